@@ -42,7 +42,7 @@ Keyspace::Found CommandContext::Write(const KeyRef& key) {
   Keyspace& owner = Owner(key);
   const Keyspace::Found found = owner.Find(session.db, key, now);
   if (!found) return found;
-  owner.BeforeWrite(session.db, found.entry);
+  owner.BeforeWrite(session.db, key.partition, found.entry);
   if (!session.no_touch) owner.access_clock().Touch(found.entry);
   return found;
 }

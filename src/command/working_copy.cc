@@ -19,7 +19,7 @@ Keyspace::Found WorkingCopy::Commit() {
   // The table may have changed around it, the entry has not.
   found_ = context_->Find(key_);
   TORC_CHECK(found_, "a held key stays");
-  copy_->SwapWith(context_->session.db, found_);
+  copy_->SwapWith(context_->session.db, key_, found_);
   copy_.reset();
   return found_;
 }

@@ -41,6 +41,7 @@ ShardGroups::ShardGroups(Parts parts)
   copies_->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
   copies_->keyspace().SuspendExpiry(true);
+  parts_.shard->keyspace().SetTwin(&copies());
   parts_.shard->keyspace().SetUndo(&undo_);
   parts_.shard->feed().Add(this);
   parts_.shard->services().cluster = this;
@@ -54,6 +55,11 @@ ShardGroups::~ShardGroups() {
   Keyspace& keyspace = parts_.shard->keyspace();
   keyspace.Forget(undo_.TakeAll());
   keyspace.SetUndo(nullptr);
+  // A snapshot may outlive this object: it keeps what it lacks of the copies.
+  for (size_t i = 0; i < groups_.size(); ++i) {
+    copies().DropPartition(copies().TakePartition(PartitionId(static_cast<uint16_t>(i))));
+  }
+  keyspace.SetTwin(nullptr);
   for (Group& group : groups_) group.tail.Agree(UINT64_MAX, &keyspace);
   copies_->Farewell(replay_session_);
   parts_.shard->services().process->tracking->RemoveFeed(&copies_ear_);

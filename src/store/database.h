@@ -34,6 +34,24 @@ struct EntryTraits {
 };
 using EntryTable = Table<EntryTraits>;
 
+class Keyspace;
+
+// One partition of one database: its entries, what is counted of them, and where it stands in a
+// snapshot. All of it moves to another keyspace without a look at any entry.
+struct PartitionTable : EntryTable {
+  explicit PartitionTable(uint64_t hash_seed) : EntryTable(EntryTraits{hash_seed}) {}
+  // Bytes of the entries and their values.
+  size_t data_bytes() const;
+
+  // New entries get it. Those with the other one have yet to be shown to the snapshot of `owed_to`.
+  bool mark = false;
+  Keyspace* owed_to = nullptr;  // null: no snapshot lacks any entry
+  DbIndex snapshot_db;          // its database when that snapshot began: SWAPDB may change it
+  size_t expiry_count = 0;
+  size_t parts_deadline_count = 0;  // of entries whose parts may have deadlines
+  FiguresByType by_type;
+};
+
 // A key with what is computed from it once: valid as long as the text it views.
 struct KeyRef {
   std::string_view text;
@@ -50,13 +68,12 @@ struct KeyspaceOptions {
 
 // One numbered database of a shard.
 struct Database {
-  std::vector<EntryTable> tables;  // by partition
+  std::vector<PartitionTable> tables;  // by partition
+  // Sums over the tables.
   size_t key_count = 0;
-  FiguresByType by_type;
   size_t expiry_count = 0;
-  size_t parts_deadline_count = 0;  // of entries whose parts may have deadlines
-  bool counts_as_lazy = false;      // it was flushed, and by a client that did not want to wait
-  DbIndex snapshot_db;  // its number when the snapshot under way began: SWAPDB may change it
+  size_t parts_deadline_count = 0;
+  bool counts_as_lazy = false;  // it was flushed, and by a client that did not want to wait
 };
 
 }  // namespace torc

@@ -85,13 +85,13 @@ Database& Keyspace::GetOrMake(DbIndex db) {
     database = std::make_unique<Database>();
     database->tables.reserve(static_cast<size_t>(options_->partition_count));
     for (int i = 0; i < options_->partition_count; ++i) {
-      database->tables.emplace_back(EntryTraits{options_->hash_seed});
+      database->tables.emplace_back(options_->hash_seed);
     }
   }
   return *database;
 }
 
-EntryTable* Keyspace::TableOf(DbIndex db, PartitionId partition) const {
+PartitionTable* Keyspace::TableOf(DbIndex db, PartitionId partition) const {
   Database* database = Get(db);
   return database == nullptr ? nullptr : &database->tables[partition.value()];
 }
@@ -135,7 +135,7 @@ Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
   if (!found) return found;
   if (found.entry->ExpiredAt(now)) {
     if (!expiry_suspended_ && !IsLocked(key.hash)) {
-      BeforeWrite(db, found.entry);
+      BeforeWrite(db, key.partition, found.entry);
       EmitExpired(db, key.text);
       Remove(db, key, found);
     }
@@ -143,7 +143,7 @@ Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
   }
   if (!found.entry->PartsDueAt(now) || expiry_suspended_) return found;
   if (IsLocked(key.hash)) return found;
-  ExpireParts(db, found.entry, now, SIZE_MAX);
+  ExpireParts(db, key.partition, found.entry, now, SIZE_MAX);
   if (ops(*found.entry).length(*found.entry) > 0) return found;
   Remove(db, key, found);
   return {};
@@ -181,7 +181,7 @@ void Keyspace::FreeValue(Entry* entry) {
 }
 
 Entry* Keyspace::Put(DbIndex db, const KeyRef& key, Found found, const Entry::Shape& shape) {
-  if (found) BeforeWrite(db, found.entry);
+  if (found) BeforeWrite(db, key.partition, found.entry);
   if (found && found.entry->boxed()) FreeValue(found.entry);
   return Reshape(db, key, found, shape);
 }
@@ -197,8 +197,8 @@ void Keyspace::EmitNew(DbIndex db, std::string_view key) {
 
 Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry::Shape& shape) {
   Database& database = GetOrMake(db);
-  EntryTable& table = database.tables[key.partition.value()];
-  if (found) BeforeWrite(db, found.entry);
+  PartitionTable& table = database.tables[key.partition.value()];
+  if (found) BeforeWrite(db, key.partition, found.entry);
   // One that has expired but was left where it is, because expiry is suspended, must not be there
   // twice.
   if (!found && expiry_suspended_ && database.expiry_count > 0) [[unlikely]] {
@@ -208,15 +208,15 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
     }
   }
   Entry* entry = Entry::New(key.text, shape);
-  entry->set_mark(mark_);
-  CountIn(database, *entry);
-  if (entry->boxed()) writing_.push_back({&database, entry});
+  entry->set_mark(table.mark);
+  CountIn(database, table, *entry);
+  if (entry->boxed()) writing_.push_back({&table, entry});
   if (s3_fifo_.active()) [[unlikely]] {
     entry->set_clock(found ? found.entry->clock()
                            : s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
   }
   if (found) {
-    CountOut(database, *found.entry);
+    CountOut(database, table, *found.entry);
     table.Replace(found.slot, entry);
     Entry::Delete(found.entry);
   } else {
@@ -257,10 +257,10 @@ void Keyspace::PrefetchAdopt(DbIndex db, const KeyRef& key) const {
 
 void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
   Database& database = GetOrMake(db);
-  EntryTable& table = database.tables[key.partition.value()];
-  entry->set_mark(mark_);
-  CountIn(database, *entry);
-  if (entry->boxed()) AddValueBytes(database, *entry, ops(*entry).outside_bytes(*entry));
+  PartitionTable& table = database.tables[key.partition.value()];
+  entry->set_mark(table.mark);
+  CountIn(database, table, *entry);
+  if (entry->boxed()) AddValueBytes(table, *entry, ops(*entry).outside_bytes(*entry));
   if (s3_fifo_.active()) [[unlikely]] {
     entry->set_clock(s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
   }
@@ -271,13 +271,13 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
 }
 
 void Keyspace::Remove(DbIndex db, const KeyRef& key, Found found) {
-  BeforeWrite(db, found.entry);
+  BeforeWrite(db, key.partition, found.entry);
   if (found.entry->boxed()) FreeValue(found.entry);
   RemoveKeepingValue(db, key, found);
 }
 
-void Keyspace::SwapValue(DbIndex db, Found found, Entry* other) {
-  BeforeWrite(db, found.entry);
+void Keyspace::SwapValue(DbIndex db, const KeyRef& key, Found found, Entry* other) {
+  BeforeWrite(db, key.partition, found.entry);
   const uint8_t encoding = found.entry->encoding();
   void* const box = found.entry->value_box();
   found.entry->set_encoding(other->encoding());
@@ -287,16 +287,17 @@ void Keyspace::SwapValue(DbIndex db, Found found, Entry* other) {
 }
 
 void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
-  BeforeWrite(db, found.entry);
+  BeforeWrite(db, key.partition, found.entry);
   Database& database = *Get(db);
-  CountOut(database, *found.entry);
-  Entry::Delete(database.tables[key.partition.value()].Erase(found.slot, key.hash));
+  PartitionTable& table = database.tables[key.partition.value()];
+  CountOut(database, table, *found.entry);
+  Entry::Delete(table.Erase(found.slot, key.hash));
 }
 
 Entry* Keyspace::SetExpiry(DbIndex db, const KeyRef& key, Found found, int64_t expiry_ms) {
   Entry* entry = found.entry;
   if (entry->has_expiry() && expiry_ms != Entry::kNoExpiry) {
-    BeforeWrite(db, entry);
+    BeforeWrite(db, key.partition, entry);
     entry->set_expiry_ms(expiry_ms);
     TableOf(db, key.partition)->NoteRank(key.hash, static_cast<uint64_t>(expiry_ms));
     return entry;
@@ -335,7 +336,7 @@ Entry* Keyspace::SetPartsDeadline(DbIndex db, const KeyRef& key, Found found, in
                      .clock = entry->clock()});
     entry->set_value_box(box);
   }
-  BeforeWrite(db, entry);
+  BeforeWrite(db, key.partition, entry);
   entry->set_parts_deadline_ms(deadline_ms);
   NoteDeadlines(db, key, *entry);
   return entry;
@@ -385,8 +386,9 @@ size_t Keyspace::FreeFlushed(size_t entries_max) {
     return 0;
   }
   size_t freed = 0;
-  const size_t left = database.tables.back().FreeSome(entries_max, [&](Entry* entry) {
-    CountOut(database, *entry);
+  PartitionTable& table = database.tables.back();
+  const size_t left = table.FreeSome(entries_max, [&](Entry* entry) {
+    CountOut(database, table, *entry);
     FreeEntry(entry);
     ++freed;
   });

@@ -29,7 +29,6 @@
 #include "store/text_packer.h"
 #include "store/type_ops.h"
 #include "store/undo_log.h"
-#include "store/value_limits.h"
 #include "store/watch_table.h"
 
 namespace torc {
@@ -92,7 +91,7 @@ class Keyspace {
 
   // The value of the entry becomes that of `other`, an entry outside any table with the same shape,
   // and the other way round.
-  void SwapValue(DbIndex db, Found found, Entry* other);
+  void SwapValue(DbIndex db, const KeyRef& key, Found found, Entry* other);
   // Frees an entry that is in no table, by slices if its value is large.
   void Discard(Entry* entry) { FreeEntry(entry); }
 
@@ -216,19 +215,22 @@ class Keyspace {
   bool snapshot_under_way() const { return snapshot_.under_way; }
   // To be called before an entry's value is changed in place: CommandContext::Write does, and so do
   // all functions above that change or remove an entry.
-  void BeforeWrite(DbIndex db, Entry* entry) {
-    if (entry->boxed()) NoteWriting(db, *entry);
+  void BeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
+    if (entry->boxed()) NoteWriting(db, partition, *entry);
     if (writes_are_shown_) [[unlikely]]
-      ShowBeforeWrite(db, entry);
+      ShowBeforeWrite(db, partition, entry);
   }
 
   // --- Partitions as a whole, and changes that are taken back (keyspace_partitions.cc)
   // All that a partition holds, in no keyspace; ends in one's PutPartition or DropPartition.
-  using PartitionData = std::vector<std::pair<DbIndex, EntryTable>>;
-  PartitionData TakePartition(PartitionId partition);  // O(keys), as is the next
+  using PartitionData = std::vector<std::pair<DbIndex, PartitionTable>>;
+  // The keyspace of this thread that partitions move to and from; null: none.
+  void SetTwin(Keyspace* twin);
+  PartitionData TakePartition(PartitionId partition);  // O(databases), as are the next two
   void PutPartition(PartitionId partition, PartitionData data);
   void DropPartition(PartitionData data);  // its memory goes in slices, from Reclaim
   size_t KeyCount(DbIndex db, PartitionId partition) const;
+  PartitionTable* TableOf(DbIndex db, PartitionId partition) const;  // null: an unused database
   // From now on `undo` gets an image of whatever changes; null: not any more.
   void SetUndo(UndoLog* undo);
   // Takes changes back, the last first, without an effect; or frees the images: they stay.
@@ -238,9 +240,8 @@ class Keyspace {
   // --- Figures
   // Bytes of an entry with its value, as MEMORY USAGE counts them (the slot's share included).
   size_t EntryBytes(const Entry& entry) const;
-  // Bytes of tables (buckets and directories) over all databases.
+  // Bytes of tables (buckets and directories) over all databases, or of one.
   size_t TableBytes() const;
-  // The same of one database.
   size_t TableBytes(DbIndex db) const;
   // Bytes of entries and their values (size classes), flushed ones that wait included; those of
   // one database, by type. Exact between commands.
@@ -272,7 +273,6 @@ class Keyspace {
  private:
   Database* Get(DbIndex db) const;
   Database& GetOrMake(DbIndex db);
-  EntryTable* TableOf(DbIndex db, PartitionId partition) const;
   void FreeEntry(Entry* entry);
   size_t FreeFlushed(size_t entries_max);
   // Lets go of what the entry's value holds: at once, or by slices if it is large.
@@ -281,25 +281,26 @@ class Keyspace {
   size_t SampleVolatile(std::span<SampledKey> out);
   // `entry` leaves or enters the counts of its database. A boxed value counts from the next
   // EndWrites on, not while it may change: so figures are exact, and no type keeps any.
-  void CountOut(Database& database, const Entry& entry);
-  void CountIn(Database& database, const Entry& entry);
-  void NoteWriting(DbIndex db, const Entry& entry);
+  void CountOut(Database& database, PartitionTable& table, const Entry& entry);
+  void CountIn(Database& database, PartitionTable& table, const Entry& entry);
+  void NoteWriting(DbIndex db, PartitionId partition, const Entry& entry);
   void CountWritten();
-  void AddValueBytes(Database& database, const Entry& entry, size_t bytes);
+  void AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes);
   void EmitNew(DbIndex db, std::string_view key);
   // Emits the DEL and the event of an expiry and counts it; the entry still exists.
   void EmitExpired(DbIndex db, std::string_view key);
   // Removes due parts of the entry's value, with their effect; returns how many.
-  size_t ExpireParts(DbIndex db, Entry* entry, UnixMs now, size_t parts_max);
-  size_t SweepTable(DbIndex db, Database& database, EntryTable& table, UnixMs now, size_t* budget);
-  void ShowBeforeWrite(DbIndex db, Entry* entry);
-  void NoteWhoIsShownWrites() { writes_are_shown_ = snapshot_.under_way || undo_ != nullptr; }
-  void ImageOf(DbIndex db, const Entry& entry);
+  size_t ExpireParts(DbIndex db, PartitionId partition, Entry* entry, UnixMs now, size_t parts_max);
+  size_t SweepTable(DbIndex db, PartitionId partition, UnixMs now, size_t* budget);
+  void ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry);
+  void NoteWhoIsShownWrites();
+  void ImageOf(DbIndex db, PartitionId partition, const Entry& entry);
   void KeepFlushed(DbIndex db, std::unique_ptr<Database> database);
-  void Bury(EntryTable table);
+  void Bury(PartitionTable table);
   void UndoOne(UndoImage& image);
-  void Show(DbIndex db, Entry* entry);
-  size_t VisitSegment(const Database& database, const EntryTable::SegmentView& segment);
+  static void Show(const PartitionTable& table, Entry* entry);
+  PartitionTable* OwedTable() const;
+  size_t VisitSegment(const PartitionTable& table, const EntryTable::SegmentView& segment);
   // Whether a database that is flushed must be kept because the snapshot has not passed it.
   bool SnapshotNeeds(const Database* database) const;
   void BuryPassed();
@@ -315,24 +316,22 @@ class Keyspace {
   std::vector<std::unique_ptr<Database>> databases_;   // by number; null while never used
   std::vector<std::unique_ptr<Database>> graveyard_;   // flushed, freed by Reclaim
   std::vector<std::unique_ptr<ClonedValue>> dropped_;  // large values, likewise
-  // The snapshot under way. Entries whose mark is not mark_ have not been shown to its visitor; new
-  // ones get mark_. Between snapshots all entries have the same mark.
   struct Snapshot {
     bool under_way = false;
-    SnapshotVisitor* visitor = nullptr;  // null: abandoned
-    std::vector<Database*> databases;    // what is left; the walk is in the last one
-    size_t partition = 0;                // where in it
-    uint64_t hash = 0;                   // all entries of that table with lower hashes were shown
+    SnapshotVisitor* visitor = nullptr;                    // null: abandoned
+    std::vector<std::pair<DbIndex, Database*>> databases;  // left; the walk is in the last one
+    size_t partition = 0;                                  // where in it
+    uint64_t hash = 0;  // all entries of that table with lower hashes were shown
   };
   Snapshot snapshot_;
-  bool mark_ = false;
+  Keyspace* twin_ = nullptr;
   UndoLog* undo_ = nullptr;
   bool writes_are_shown_ = false;                // to a snapshot, or to undo_
   std::vector<std::unique_ptr<Database>> kept_;  // flushed, but the snapshot has not passed them
   size_t graveyard_keys_ = 0;
   // Entries with boxed values that the command under way may change: their values do not count.
   struct Writing {
-    Database* database;
+    PartitionTable* table;
     const Entry* entry;
   };
   std::vector<Writing> writing_;

@@ -100,7 +100,7 @@ size_t Keyspace::SampleEarliest(void (*show)(void* context, const SampledKey& ke
     EntryTable* lowest = nullptr;
     for (size_t db = 0; db < databases_.size(); ++db) {
       if (databases_[db] == nullptr || databases_[db]->expiry_count == 0) continue;
-      std::vector<EntryTable>& tables = databases_[db]->tables;
+      std::vector<PartitionTable>& tables = databases_[db]->tables;
       for (size_t at = 0; at < tables.size(); ++at) {
         if (tables[at].least_rank() >= (lowest == nullptr ? kNoRank : lowest->least_rank()))
           continue;
@@ -157,7 +157,7 @@ void Keyspace::Evict(const SampledKey& key, uint64_t hash) {
   const EntryTable* table = TableOf(key.db, key.partition);
   const auto slot = table->Find(hash, [&](const Entry* entry) { return entry == key.entry; });
   const KeyRef ref{key.entry->key(), hash, key.partition};
-  BeforeWrite(key.db, key.entry);
+  BeforeWrite(key.db, key.partition, key.entry);
   if (feed_->active()) {
     const std::array<std::string_view, 2> args = {"DEL", ref.text};
     const KeyEvent event{EventClass::kEvicted, "evicted", ref.text, key.db};

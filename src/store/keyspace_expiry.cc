@@ -33,8 +33,9 @@ void Keyspace::EmitExpired(DbIndex db, std::string_view key) {
   feed_->EndUnit();
 }
 
-size_t Keyspace::ExpireParts(DbIndex db, Entry* entry, UnixMs now, size_t parts_max) {
-  BeforeWrite(db, entry);
+size_t Keyspace::ExpireParts(DbIndex db, PartitionId partition, Entry* entry, UnixMs now,
+                             size_t parts_max) {
+  BeforeWrite(db, partition, entry);
   std::vector<std::string> parts;
   const TypeOps& type = ops(*entry);
   const size_t count = type.take_due_parts(entry, now, parts_max, [&](std::string_view part) {
@@ -59,27 +60,28 @@ size_t Keyspace::ExpireParts(DbIndex db, Entry* entry, UnixMs now, size_t parts_
   return count;
 }
 
-size_t Keyspace::SweepTable(DbIndex db, Database& database, EntryTable& table, UnixMs now,
-                            size_t* budget) {
+size_t Keyspace::SweepTable(DbIndex db, PartitionId partition, UnixMs now, size_t* budget) {
+  Database& database = *Get(db);
+  PartitionTable& table = database.tables[partition.value()];
   size_t removed = 0;
   const auto decide = [&](Entry* entry) {
     if (IsLocked(*entry)) return EntryTable::Visit::kKeep;
     if (entry->ExpiredAt(now)) return EntryTable::Visit::kErase;
     if (!entry->PartsDueAt(now)) return EntryTable::Visit::kKeep;
-    const size_t parts = ExpireParts(db, entry, now, std::max<size_t>(*budget, 1));
+    const size_t parts = ExpireParts(db, partition, entry, now, std::max<size_t>(*budget, 1));
     *budget -= std::min(*budget, parts);
     if (ops(*entry).length(*entry) == 0) return EntryTable::Visit::kErase;
     EndWrites();
     return EntryTable::Visit::kKeep;
   };
   const auto drop = [&](Entry* entry) {
-    BeforeWrite(db, entry);
+    BeforeWrite(db, partition, entry);
     // An entry whose last part went has had its effect.
     if (entry->ExpiredAt(now)) {
       EmitExpired(db, entry->key());
       ++stats_.expired_by_sweep;
     }
-    CountOut(database, *entry);
+    CountOut(database, table, *entry);
     FreeEntry(entry);
     ++removed;
   };
@@ -101,7 +103,8 @@ size_t Keyspace::SweepExpired(UnixMs now, size_t entries_max) {
     const DbIndex db(static_cast<uint32_t>(at / partition_count));
     Database* database = Get(db);
     if (database == nullptr || !HasDeadlines(*database)) continue;
-    removed += SweepTable(db, *database, database->tables[at % partition_count], now, &budget);
+    removed +=
+        SweepTable(db, PartitionId(static_cast<uint16_t>(at % partition_count)), now, &budget);
     // The next sweep begins where this one ran out, so that no table starves.
     if (budget == 0) sweep_next_ = at;
   }

@@ -27,22 +27,40 @@ void AddFigures(const FiguresByType& from, FiguresByType* to) {
   }
 }
 
-void Keyspace::CountIn(Database& database, const Entry& entry) {
+size_t PartitionTable::data_bytes() const {
+  size_t bytes = 0;
+  for (const TypeFigures& figures : by_type) bytes += figures.entry_bytes + figures.value_bytes;
+  return bytes;
+}
+
+void Keyspace::CountIn(Database& database, PartitionTable& table, const Entry& entry) {
   ++database.key_count;
-  if (entry.has_expiry()) ++database.expiry_count;
-  if (entry.has_parts_deadline()) ++database.parts_deadline_count;
-  TypeFigures& figures = database.by_type[static_cast<size_t>(entry.type())];
+  if (entry.has_expiry()) {
+    ++database.expiry_count;
+    ++table.expiry_count;
+  }
+  if (entry.has_parts_deadline()) {
+    ++database.parts_deadline_count;
+    ++table.parts_deadline_count;
+  }
+  TypeFigures& figures = table.by_type[static_cast<size_t>(entry.type())];
   ++figures.key_count;
   const size_t bytes = entry.allocated_bytes();
   figures.entry_bytes += bytes;
   data_bytes_ += bytes;
 }
 
-void Keyspace::CountOut(Database& database, const Entry& entry) {
+void Keyspace::CountOut(Database& database, PartitionTable& table, const Entry& entry) {
   --database.key_count;
-  if (entry.has_expiry()) --database.expiry_count;
-  if (entry.has_parts_deadline()) --database.parts_deadline_count;
-  TypeFigures& figures = database.by_type[static_cast<size_t>(entry.type())];
+  if (entry.has_expiry()) {
+    --database.expiry_count;
+    --table.expiry_count;
+  }
+  if (entry.has_parts_deadline()) {
+    --database.parts_deadline_count;
+    --table.parts_deadline_count;
+  }
+  TypeFigures& figures = table.by_type[static_cast<size_t>(entry.type())];
   --figures.key_count;
   const size_t bytes = entry.allocated_bytes();
   figures.entry_bytes -= bytes;
@@ -50,28 +68,28 @@ void Keyspace::CountOut(Database& database, const Entry& entry) {
   if (!entry.boxed()) return;
   const auto writing = FindWriting(writing_, entry);
   if (writing == writing_.end()) {
-    AddValueBytes(database, entry, size_t{0} - ops(entry).outside_bytes(entry));
+    AddValueBytes(table, entry, size_t{0} - ops(entry).outside_bytes(entry));
   } else {
     *writing = writing_.back();
     writing_.pop_back();
   }
 }
 
-void Keyspace::AddValueBytes(Database& database, const Entry& entry, size_t bytes) {
-  database.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
+void Keyspace::AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes) {
+  table.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
   data_bytes_ += bytes;
 }
 
-void Keyspace::NoteWriting(DbIndex db, const Entry& entry) {
+void Keyspace::NoteWriting(DbIndex db, PartitionId partition, const Entry& entry) {
   if (FindWriting(writing_, entry) != writing_.end()) return;
-  Database& database = *Get(db);
-  AddValueBytes(database, entry, size_t{0} - ops(entry).outside_bytes(entry));
-  writing_.push_back({&database, &entry});
+  PartitionTable& table = databases_[db.value()]->tables[partition.value()];
+  AddValueBytes(table, entry, size_t{0} - ops(entry).outside_bytes(entry));
+  writing_.push_back({&table, &entry});
 }
 
 void Keyspace::CountWritten() {
   for (const Writing& writing : writing_) {
-    AddValueBytes(*writing.database, *writing.entry,
+    AddValueBytes(*writing.table, *writing.entry,
                   ops(*writing.entry).outside_bytes(*writing.entry));
   }
   writing_.clear();
@@ -102,13 +120,18 @@ size_t Keyspace::TableBytes(DbIndex db) const {
   const Database* const database = Get(db);
   if (database == nullptr) return 0;
   size_t total = sizeof(Database);
-  for (const EntryTable& table : database->tables) total += sizeof(table) + table.size_bytes();
+  for (const PartitionTable& table : database->tables) total += sizeof(table) + table.size_bytes();
   return total;
 }
 
 FiguresByType Keyspace::Figures(DbIndex db) const {
   const Database* const database = Get(db);
-  return database == nullptr ? FiguresByType() : database->by_type;
+  FiguresByType by_type;
+  if (database == nullptr) return by_type;
+  for (const PartitionTable& table : database->tables) {
+    if (!table.empty()) AddFigures(table.by_type, &by_type);
+  }
+  return by_type;
 }
 
 FiguresByType Keyspace::CountFigures(DbIndex db) const {

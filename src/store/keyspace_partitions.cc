@@ -1,30 +1,32 @@
 // Partitions as a whole: they leave one keyspace for another when a node's role changes. And the
 // images of an UndoLog, by which changes that a group never agreed on are taken back.
-//
-// Taking a partition out walks over its keys: databases do not count by partition, since roles
-// change rarely and keys all the time.
 
 #include <utility>
 
 #include "base/check.h"
-#include "base/key_slot.h"
 #include "store/keyspace.h"
 
 namespace torc {
+
+void Keyspace::SetTwin(Keyspace* twin) {
+  if (twin_ != nullptr) twin_->twin_ = nullptr;
+  twin_ = twin;
+  if (twin_ != nullptr) twin_->twin_ = this;
+}
 
 Keyspace::PartitionData Keyspace::TakePartition(PartitionId partition) {
   TORC_CHECK(writing_.empty(), "between commands");
   PartitionData data;
   for (uint32_t i = 0; i < databases_.size(); ++i) {
-    const DbIndex db(i);
-    Database* const database = Get(db);
-    if (database == nullptr || database->tables[partition.value()].empty()) continue;
-    EntryTable& table = database->tables[partition.value()];
-    table.ForEach([&](Entry* entry) {
-      if (snapshot_.under_way && entry->mark() != mark_) Show(database->snapshot_db, entry);
-      CountOut(*database, *entry);
-    });
-    data.emplace_back(db, std::exchange(table, EntryTable(EntryTraits{options_->hash_seed})));
+    Database* const database = databases_[i].get();
+    if (database == nullptr) continue;
+    PartitionTable& table = database->tables[partition.value()];
+    database->key_count -= table.size();
+    database->expiry_count -= table.expiry_count;
+    database->parts_deadline_count -= table.parts_deadline_count;
+    data_bytes_ -= table.data_bytes();
+    PartitionTable taken = std::exchange(table, PartitionTable(options_->hash_seed));
+    if (!taken.empty()) data.emplace_back(DbIndex(i), std::move(taken));
   }
   return data;
 }
@@ -33,36 +35,38 @@ void Keyspace::PutPartition(PartitionId partition, PartitionData data) {
   for (auto& [db, table] : data) {
     Database& database = GetOrMake(db);
     TORC_CHECK(database.tables[partition.value()].empty(), "a partition is in one place");
-    table.ForEach([&, &keys = database](Entry* entry) {
-      entry->set_mark(mark_);
-      CountIn(keys, *entry);
-      if (entry->boxed()) AddValueBytes(keys, *entry, ops(*entry).outside_bytes(*entry));
-    });
+    TORC_CHECK(table.owed_to == nullptr || table.owed_to == this || table.owed_to == twin_,
+               "a snapshot finds what it lacks");
+    database.key_count += table.size();
+    database.expiry_count += table.expiry_count;
+    database.parts_deadline_count += table.parts_deadline_count;
+    data_bytes_ += table.data_bytes();
     database.tables[partition.value()] = std::move(table);
   }
 }
 
 void Keyspace::DropPartition(PartitionData data) {
   for (auto& [db, table] : data) {
-    // Until it is freed it counts here.
-    Database counts;
-    table.ForEach([&](Entry* entry) {
-      CountIn(counts, *entry);
-      if (entry->boxed()) AddValueBytes(counts, *entry, ops(*entry).outside_bytes(*entry));
-    });
-    Bury(std::move(table));
+    // Until it is freed it counts here, or where a snapshot still needs it.
+    Keyspace& last = table.owed_to != nullptr ? *table.owed_to : *this;
+    last.data_bytes_ += table.data_bytes();
+    last.Bury(std::move(table));
   }
 }
 
 // The table's entries are in data_bytes_ already.
-void Keyspace::Bury(EntryTable table) {
+void Keyspace::Bury(PartitionTable table) {
   if (table.empty()) return;
   auto database = std::make_unique<Database>();
   database->counts_as_lazy = true;
   database->key_count = table.size();
   graveyard_keys_ += table.size();
+  const bool is_owed = table.owed_to != nullptr;
+  if (is_owed) {
+    snapshot_.databases.insert(snapshot_.databases.begin(), {table.snapshot_db, database.get()});
+  }
   database->tables.push_back(std::move(table));
-  graveyard_.push_back(std::move(database));
+  (is_owed ? kept_ : graveyard_).push_back(std::move(database));
 }
 
 size_t Keyspace::KeyCount(DbIndex db, PartitionId partition) const {
@@ -75,10 +79,7 @@ void Keyspace::SetUndo(UndoLog* undo) {
   NoteWhoIsShownWrites();
 }
 
-void Keyspace::ImageOf(DbIndex db, const Entry& entry) {
-  const PartitionId partition = options_->partition_count == 1
-                                    ? PartitionId(0)
-                                    : PartitionOf(KeySlot(entry.key()), options_->partition_count);
+void Keyspace::ImageOf(DbIndex db, PartitionId partition, const Entry& entry) {
   // A value whose last part has just expired is no value: its key is about to go.
   if (entry.has_parts_deadline() && ops(entry).length(entry) == 0) {
     return undo_->AddAbsent(db, partition, entry.key(), &entry);
@@ -99,15 +100,16 @@ void Keyspace::ImageOf(DbIndex db, const Entry& entry) {
 void Keyspace::KeepFlushed(DbIndex db, std::unique_ptr<Database> database) {
   const bool needed = SnapshotNeeds(database.get());
   for (size_t i = 0; i < database->tables.size(); ++i) {
-    EntryTable& table = database->tables[i];
-    if (table.empty()) continue;
-    if (needed) {
+    PartitionTable& table = database->tables[i];
+    if (table.owed_to != nullptr) {
       table.ForEach([&](Entry* entry) {
-        if (entry->mark() != mark_) Show(database->snapshot_db, entry);
+        if (entry->mark() != table.mark) Show(table, entry);
       });
+      table.owed_to = nullptr;
     }
+    if (table.empty()) continue;
     undo_->AddTable(db, PartitionId(static_cast<uint16_t>(i)),
-                    std::exchange(table, EntryTable(EntryTraits{options_->hash_seed})));
+                    std::exchange(table, PartitionTable(options_->hash_seed)));
   }
   // The walk of a snapshot knows it by its address.
   if (needed) kept_.push_back(std::move(database));
@@ -116,8 +118,9 @@ void Keyspace::KeepFlushed(DbIndex db, std::unique_ptr<Database> database) {
 void Keyspace::UndoOne(UndoImage& image) {
   if (image.kind == UndoImage::Kind::kTable) {
     // What came into being after the flush has images of its own, which were behind this one.
-    Database counts;
-    image.table->ForEach([&](Entry* entry) { CountOut(counts, *entry); });
+    // Its bytes still count where it was flushed.
+    Keyspace& flushed = twin_ != nullptr && twin_->undo_ != nullptr ? *twin_ : *this;
+    flushed.data_bytes_ -= image.table->data_bytes();
     PartitionData data;
     data.emplace_back(image.db, std::move(*image.table));
     return PutPartition(image.partition, std::move(data));

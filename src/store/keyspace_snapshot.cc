@@ -1,7 +1,7 @@
 // Snapshots: a walk over all entries of one instant while writes go on.
 //
-// The idea: each entry has a mark, one bit, and so has the keyspace. Between snapshots they are all
-// equal. A snapshot begins by turning the keyspace's mark over: now the entries that it has not
+// The idea: each entry has a mark, one bit, and so has its table. Between snapshots they are all
+// equal. A snapshot begins by turning the tables' marks over: now the entries that it has not
 // seen are those whose mark differs, and they are all that were there at that instant, as new
 // entries get the new mark. The walk visits table after table in the order of hashes and marks what
 // it has shown. A write shows the entry it is about to change or remove first, if its mark differs;
@@ -14,6 +14,9 @@
 // A database that is flushed is kept until the walk has passed it, and swapped databases are known
 // by their address. A snapshot that is given up goes on marking in silence, because the next one
 // needs equal marks.
+//
+// A table that moves to the twin keyspace, because a cluster's node changes its role, stays owed to
+// the snapshot: writes there show its entries, and the walk looks for it there.
 //
 // Considered and refused: versions per segment, where a write saves the whole segment first. It
 // makes a write pay for up to 500 neighbours, however large, and must be thought of wherever a
@@ -32,30 +35,57 @@ namespace torc {
 void Keyspace::BeginSnapshot(SnapshotVisitor* visitor) {
   TORC_CHECK(!snapshot_.under_way, "one snapshot at a time");
   snapshot_ = {.under_way = true, .visitor = visitor, .databases = {}, .partition = 0, .hash = 0};
-  mark_ = !mark_;
   NoteWhoIsShownWrites();
   // The walk takes the last first: databases in ascending order.
   for (size_t i = databases_.size(); i-- > 0;) {
     Database* const database = databases_[i].get();
     if (database == nullptr) continue;
-    database->snapshot_db = DbIndex(static_cast<uint32_t>(i));
-    snapshot_.databases.push_back(database);
+    const DbIndex db(static_cast<uint32_t>(i));
+    snapshot_.databases.emplace_back(db, database);
+    for (PartitionTable& table : database->tables) {
+      TORC_CHECK(table.owed_to == nullptr, "twins begin their snapshots together");
+      if (table.empty()) continue;
+      table.mark = !table.mark;
+      table.owed_to = this;
+      table.snapshot_db = db;
+    }
   }
 }
 
-void Keyspace::Show(DbIndex db, Entry* entry) {
-  if (snapshot_.visitor != nullptr) snapshot_.visitor->Visit(db, *entry);
-  entry->set_mark(mark_);
+void Keyspace::NoteWhoIsShownWrites() {
+  const bool walks = snapshot_.under_way || (twin_ != nullptr && twin_->snapshot_.under_way);
+  writes_are_shown_ = walks || undo_ != nullptr;
+  if (twin_ != nullptr) twin_->writes_are_shown_ = walks || twin_->undo_ != nullptr;
 }
 
-void Keyspace::ShowBeforeWrite(DbIndex db, Entry* entry) {
-  if (snapshot_.under_way && entry->mark() != mark_) Show(Get(db)->snapshot_db, entry);
-  if (undo_ != nullptr && !undo_->Covers(entry)) ImageOf(db, *entry);
+void Keyspace::Show(const PartitionTable& table, Entry* entry) {
+  SnapshotVisitor* const visitor = table.owed_to->snapshot_.visitor;
+  if (visitor != nullptr) visitor->Visit(table.snapshot_db, *entry);
+  entry->set_mark(table.mark);
+}
+
+void Keyspace::ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
+  const PartitionTable& table = *TableOf(db, partition);
+  if (table.owed_to != nullptr && entry->mark() != table.mark) Show(table, entry);
+  if (undo_ != nullptr && !undo_->Covers(entry)) ImageOf(db, partition, *entry);
+}
+
+// The table at the walk's place, wherever it is now; null if the snapshot lacks nothing of it.
+PartitionTable* Keyspace::OwedTable() const {
+  const auto& [db, database] = snapshot_.databases.back();
+  PartitionTable* table = &database->tables[snapshot_.partition];
+  if (table->owed_to != this && twin_ != nullptr) {
+    const PartitionId partition(static_cast<uint16_t>(snapshot_.partition));
+    table = twin_->TableOf(db, partition);
+    // It may have come back to a database that was flushed meanwhile.
+    if (table == nullptr || table->owed_to != this) table = TableOf(db, partition);
+  }
+  return table != nullptr && table->owed_to == this ? table : nullptr;
 }
 
 // Shows the entries of a segment that were not; returns how many it looked at. Stops in the middle
 // when the visitor is full: the segment is then looked through again.
-size_t Keyspace::VisitSegment(const Database& database, const EntryTable::SegmentView& segment) {
+size_t Keyspace::VisitSegment(const PartitionTable& table, const EntryTable::SegmentView& segment) {
   // A segment that can be split has no more entries than this.
   constexpr size_t kEntriesMax = 576;
   constexpr size_t kAhead = 8;
@@ -70,9 +100,9 @@ size_t Keyspace::VisitSegment(const Database& database, const EntryTable::Segmen
     for (size_t i = 0; i < kAhead; ++i) prefetch(i);
     for (size_t i = 0; i < count; ++i) {
       prefetch(i + kAhead);
-      if (entries[i]->mark() == mark_) continue;
+      if (entries[i]->mark() == table.mark) continue;
       if (snapshot_.visitor != nullptr && snapshot_.visitor->full()) break;
-      Show(database.snapshot_db, entries[i]);
+      Show(table, entries[i]);
     }
     looked_at += count;
     count = 0;
@@ -88,7 +118,7 @@ size_t Keyspace::VisitSegment(const Database& database, const EntryTable::Segmen
 bool Keyspace::AdvanceSnapshot(size_t entries_max) {
   if (!snapshot_.under_way) return false;
   while (!snapshot_.databases.empty()) {
-    Database& database = *snapshot_.databases.back();
+    const Database& database = *snapshot_.databases.back().second;
     if (snapshot_.partition == database.tables.size()) {
       snapshot_.databases.pop_back();
       snapshot_.partition = 0;
@@ -96,12 +126,20 @@ bool Keyspace::AdvanceSnapshot(size_t entries_max) {
       continue;
     }
     if (entries_max == 0) return true;
-    const auto segment = database.tables[snapshot_.partition].SegmentAt(snapshot_.hash);
-    const size_t looked_at = segment ? VisitSegment(database, segment) : 0;
+    PartitionTable* const table = OwedTable();
+    if (table == nullptr) {
+      snapshot_.hash = 0;
+      ++snapshot_.partition;
+      continue;
+    }
+    const auto segment = table->SegmentAt(snapshot_.hash);
+    const size_t looked_at = segment ? VisitSegment(*table, segment) : 0;
     if (snapshot_.visitor != nullptr && snapshot_.visitor->full()) return true;
     entries_max -= std::min(entries_max, looked_at);
     snapshot_.hash = segment ? segment.last_hash() + 1 : 0;
-    if (snapshot_.hash == 0) ++snapshot_.partition;
+    if (snapshot_.hash != 0) continue;
+    table->owed_to = nullptr;
+    ++snapshot_.partition;
   }
   snapshot_ = {};
   NoteWhoIsShownWrites();
@@ -109,8 +147,8 @@ bool Keyspace::AdvanceSnapshot(size_t entries_max) {
 }
 
 bool Keyspace::SnapshotNeeds(const Database* database) const {
-  return std::find(snapshot_.databases.begin(), snapshot_.databases.end(), database) !=
-         snapshot_.databases.end();
+  return std::any_of(snapshot_.databases.begin(), snapshot_.databases.end(),
+                     [=](const auto& left) { return left.second == database; });
 }
 
 // Flushed databases that the walk has passed may go now.

@@ -48,7 +48,9 @@ class PrivateValue {
     return put;
   }
   // The value and that of an entry of the same shape change places.
-  void SwapWith(DbIndex db, Keyspace::Found found) { owner_->SwapValue(db, found, entry_); }
+  void SwapWith(DbIndex db, const KeyRef& key, Keyspace::Found found) {
+    owner_->SwapValue(db, key, found, entry_);
+  }
 
  private:
   Keyspace* owner_;

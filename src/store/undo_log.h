@@ -28,10 +28,10 @@ struct UndoImage {
   Kind kind = Kind::kAbsent;
   DbIndex db{};
   PartitionId partition{};
-  Entry* entry = nullptr;               // kEntry: owned; Keyspace::Forget frees it
-  const Entry* original = nullptr;      // kEntry: where it was
-  std::string key{};                    // kAbsent
-  std::unique_ptr<EntryTable> table{};  // kTable: it was emptied by a flush
+  Entry* entry = nullptr;                   // kEntry: owned; Keyspace::Forget frees it
+  const Entry* original = nullptr;          // kEntry: where it was
+  std::string key{};                        // kAbsent
+  std::unique_ptr<PartitionTable> table{};  // kTable: it was emptied by a flush
 };
 
 class UndoLog {
@@ -40,7 +40,7 @@ class UndoLog {
   void AddEntry(DbIndex db, PartitionId partition, const Entry* entry, Entry* copy);
   // `entry` has just come into being.
   void AddAbsent(DbIndex db, PartitionId partition, std::string_view key, const Entry* entry);
-  void AddTable(DbIndex db, PartitionId partition, EntryTable table);
+  void AddTable(DbIndex db, PartitionId partition, PartitionTable table);
   // Whether the entry at this address needs no image: it has one, or came into being since.
   bool Covers(const Entry* entry) const;
 

@@ -90,5 +90,58 @@ TEST_CASE("a partition leaves one keyspace for another with all that is counted 
   CHECK(target.data_bytes() < bytes);
 }
 
+// Sums up what a snapshot shows, as Keyspace::Digest does.
+struct DigestOfShown final : SnapshotVisitor {
+  explicit DigestOfShown(const Keyspace* of) : keyspace(of) {}
+  void Visit(DbIndex db, const Entry& entry) override {
+    digest += keyspace->EntryDigest(db, entry);
+    ++count;
+  }
+  const Keyspace* keyspace;
+  uint64_t digest = 0;
+  size_t count = 0;
+};
+
+TEST_CASE("a snapshot keeps its instant while partitions move, change there, and are dropped") {
+  constexpr uint16_t kCount = 8;
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    FakeClock clock;
+    const TestShard::Settings settings{.partition_count = kCount, .hash_seed = seed};
+    TestShard one(settings, &clock);
+    TestShard other(settings, &clock);
+    Keyspace* const twins[] = {&one.shard().keyspace(), &other.shard().keyspace()};
+    Client clients[] = {Client(&one.shard()), Client(&other.shard())};
+    twins[0]->SetTwin(twins[1]);
+    CommandStream stream(seed);
+    std::vector<size_t> where(kCount);
+    const auto write = [&] {
+      const std::string key = "key:" + std::to_string(stream.Below(400));
+      Client& client = clients[where[twins[0]->Ref(key).partition.value()]];
+      stream.Below(4) == 0 ? client.Run({"DEL", key}) : client.Run({"RPUSH", key, "item"});
+    };
+    for (size_t round = 0; round < 4; ++round) {
+      for (int i = 0; i < 300; ++i) write();
+      Keyspace& saved = *twins[round % 2];
+      const uint64_t digest = saved.Digest();
+      DigestOfShown shown(&saved);
+      saved.BeginSnapshot(&shown);
+      do {
+        const size_t count = shown.count;
+        const PartitionId partition(static_cast<uint16_t>(stream.Below(kCount)));
+        size_t& at = where[partition.value()];
+        Keyspace::PartitionData data = twins[at]->TakePartition(partition);
+        at = 1 - at;
+        stream.Below(5) == 0 ? twins[at]->DropPartition(std::move(data))
+                             : twins[at]->PutPartition(partition, std::move(data));
+        CHECK(shown.count == count);  // no entry is looked at for it
+        for (int i = 0; i < 20; ++i) write();
+        saved.Reclaim(100);
+      } while (saved.AdvanceSnapshot(stream.Below(2)));
+      CHECK(shown.digest == digest);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace torc

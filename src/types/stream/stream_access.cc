@@ -31,14 +31,15 @@ StreamKey ReadStreamForUpdate(CommandContext& context, const KeyRef& key) {
 
 StreamKey StreamForUpdate(CommandContext& context, const KeyRef& key, Entry* entry) {
   const StreamKey found = StreamIn(context, entry);
-  if (found.stream != nullptr) context.Owner(key).BeforeWrite(context.session.db, entry);
+  if (found.stream != nullptr)
+    context.Owner(key).BeforeWrite(context.session.db, key.partition, entry);
   return found;
 }
 
 StreamValue* WriteLockedStream(CommandContext& context, const KeyRef& key) {
   Entry* const entry = context.Find(key).entry;
   TORC_CHECK(entry != nullptr, "a held key stays");
-  context.Owner(key).BeforeWrite(context.session.db, entry);
+  context.Owner(key).BeforeWrite(context.session.db, key.partition, entry);
   return static_cast<StreamValue*>(entry->value_box());
 }
 

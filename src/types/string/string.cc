@@ -119,7 +119,7 @@ bool AssignInPlace(const StringPlace& place, std::string_view bytes, StringEncod
       entry->has_expiry() != (expiry_ms != Entry::kNoExpiry)) {
     return false;
   }
-  place.keyspace->BeforeWrite(place.db, entry);
+  place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
   if (!entry->ResizeInline(bytes.size())) return false;
   if (entry->has_expiry()) place.keyspace->SetExpiry(place.db, place.key, place.found, expiry_ms);
   entry->set_encoding(static_cast<uint8_t>(encoding));
@@ -253,7 +253,7 @@ Entry* SetInteger(const StringPlace& place, int64_t value, int64_t expiry_ms) {
   Entry* entry = place.found.entry;
   if (entry != nullptr && entry->type() == ValueType::kString && !entry->boxed() &&
       EncodingOf(*entry) == StringEncoding::kInt && entry->expiry_ms() == expiry_ms) {
-    place.keyspace->BeforeWrite(place.db, entry);
+    place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
     StoreInt(entry, value);
     entry->set_clock(ClockFor(place));
     return entry;
@@ -280,7 +280,7 @@ bool ResizeCopies(const Entry& entry, size_t size_bytes) {
 char* ResizeString(const StringPlace& place, size_t size_bytes) {
   Entry* entry = place.found.entry;
   TORC_DCHECK(entry != nullptr, "only an existing string is resized");
-  place.keyspace->BeforeWrite(place.db, entry);
+  place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
   if (entry->boxed() && EncodingOf(*entry) != StringEncoding::kPacked) {
     if (GrowsFar(entry, size_bytes)) return Lengthen(entry, size_bytes);
     Blob* blob = GrowBlob(entry, size_bytes);

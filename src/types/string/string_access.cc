@@ -43,7 +43,7 @@ void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t si
   }
   string->place.found = context.Find(string->place.key);
   TORC_CHECK(string->place.found, "a held key stays");
-  longer.SwapWith(string->place.db, string->place.found);
+  longer.SwapWith(string->place.db, string->place.key, string->place.found);
 }
 
 void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
