@@ -1,13 +1,13 @@
 #include "host/background_threads.h"
 
 #include <dirent.h>
-#include <sys/resource.h>
 
 #include <cstdlib>
 #include <memory>
 #include <set>
 
 #include "base/memory.h"
+#include "host/scheduling.h"
 
 namespace torc {
 namespace {
@@ -33,7 +33,7 @@ void StartAllocatorThread() {
   const std::set<id_t> before = ThreadIds();
   PurgeInBackground();
   for (const id_t id : ThreadIds()) {
-    if (!before.contains(id)) setpriority(PRIO_PROCESS, id, kNiceness);
+    if (!before.contains(id)) LowerPriority(id, kNiceness);
   }
 }
 

@@ -42,9 +42,18 @@ void RestForAMoment() {
   nanosleep(&kMoment, nullptr);
 }
 
+void GiveWay() {
+  sched_yield();
+}
+
+void LowerPriority(id_t thread, int niceness) {
+  setpriority(PRIO_PROCESS, thread,
+              getpriority(PRIO_PROCESS, static_cast<id_t>(getpid())) + niceness);
+}
+
 void WorkInBackground(const char* name, int niceness) {
   pthread_setname_np(pthread_self(), name);
-  setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
+  LowerPriority(static_cast<id_t>(gettid()), niceness);
 }
 
 }  // namespace torc

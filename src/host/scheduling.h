@@ -3,6 +3,8 @@
 // How the kernel's scheduler is asked to treat our threads where they share a core. All of it is
 // best effort: what a kernel or a container refuses is left out.
 
+#include <sys/types.h>
+
 namespace torc {
 
 // The calling thread runs a shard's loop: when something arrives for it, it takes the core from the
@@ -18,8 +20,15 @@ void PreferPromptWakeUps();
 // lock to collect it.
 void RestForAMoment();
 
+// A thread that waits for the caller's core gets it now, not at the next tick of the kernel's clock.
+void GiveWay();
+
+// The thread is so much nicer than the process's first one. A fixed niceness would starve it in a
+// server that was started with a high priority, and with it whoever waits for its sync or its lock.
+void LowerPriority(id_t thread, int niceness);
+
 // The calling thread does work for which no client waits: it gets this name (at most 15 letters)
-// and niceness.
+// and a lower priority.
 void WorkInBackground(const char* name, int niceness);
 
 }  // namespace torc

@@ -1,7 +1,5 @@
 #include "host/work_thread.h"
 
-#include <sched.h>
-
 #include <utility>
 
 #include "host/scheduling.h"
@@ -45,8 +43,7 @@ void WorkThread::Serve() {
     waiting_.pop_front();
     lock.unlock();
     item.work();
-    // A loop on this core that never sleeps gets its turn now, not at the next tick of the clock.
-    sched_yield();
+    GiveWay();
     lock.lock();
     finished_.push_back(std::move(item));
     // Several may come back before the loop looks: one message is enough.
