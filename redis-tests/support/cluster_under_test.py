@@ -106,6 +106,19 @@ class Node:
             self.process.wait(20)
         self.process = None
 
+    def call(self, *words):
+        """One command, on a connection of its own."""
+        client = Client(self.port, 60)
+        try:
+            return client.call(*words)
+        finally:
+            client.close()
+
+    def figures(self, *words):
+        """The lines of CLUSTER INFO, or of another command that has such, by name."""
+        lines = self.call(*(words or ("CLUSTER", "INFO"))).decode().splitlines()
+        return dict(line.split(":", 1) for line in lines if ":" in line)
+
     def wipe(self):
         shutil.rmtree(os.path.join(self.folder, "clusterdir"), ignore_errors=True)
 
@@ -202,6 +215,21 @@ class Cluster:
         while not (all("votes on the two copies" in node.log() for node in self.running()) and self.is_settled()):
             if time.monotonic() > end:
                 raise TimeoutError("no witnesses come\n" + self.logs())
+            time.sleep(0.05)  # one step of a bounded poll
+
+    def wait_placed(self, timeout_s=60):
+        """Until the running nodes are the cluster, each leads something, and all copies are where they should be."""
+        end = time.monotonic() + timeout_s
+        wanted = {"cluster_state": "ok", "cluster_partitions_moving": "0", "cluster_partitions_lacking_copies": "0",
+                  "cluster_size": str(len(self.running())), "cluster_known_nodes": str(len(self.running()))}
+        looks = 0
+        while looks < 4:  # the figures are counted ten times a second, and a partition may be between two nodes
+            if time.monotonic() > end:
+                raise TimeoutError("the copies do not come to rest\n" + self.states() + self.logs())
+            try:
+                looks = looks + 1 if all(wanted.items() <= node.figures().items() for node in self.running()) else 0
+            except (OSError, ReplyError):
+                looks = 0
             time.sleep(0.05)  # one step of a bounded poll
 
     def is_settled(self):

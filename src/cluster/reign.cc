@@ -223,8 +223,8 @@ void Reign::SendAppends(MonoUs now, Output* out) {
       peer.GiveUpState();
     }
     if (peer.next <= state_->log.base_index()) {
-      // A whole state only for who has answered: a newcomer may not have begun yet.
-      if (peer.round == Round(0)) continue;
+      // A whole state only for who answers: a newcomer may not have begun yet.
+      if (peer.round == Round(0) || !Reachable(peer.member, now)) continue;
       peer.BeginSnapshot(state_->checkpoint.index, now);
       out->snapshot_sends.push_back(
           {state_->group, state_->self, peer.member, state_->term, state_->checkpoint});

@@ -104,6 +104,12 @@ Result Reign::Transfer(const Member& to, MonoUs now) {
   const bool is_ready = IsEstablished() && state_->log.membership_index() <= state_->committed;
   if (!is_ready && !state_->IsWitness()) return Result::kNotReady;
   if (!Reachable(to, now)) return Result::kNotCaughtUp;
+  // Clients wait from now on until it has all: that must be on its way.
+  const PeerProgress& heir = *peers_.Find(to);
+  const LogIndex last = state_->log.last_index();
+  const bool is_near = heir.match == last || (heir.flow == PeerProgress::Flow::kStream &&
+                                              heir.next + state_->options.promotion_lag_max > last);
+  if (state_->options.pause_first && !is_near) return Result::kNotCaughtUp;
   Wake(now);
   transfer_.to = to;
   transfer_.is_asked = transfer_.is_invited = false;

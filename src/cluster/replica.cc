@@ -196,14 +196,18 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
 }
 
 void Replica::ForgetShared(LogIndex applied, uint64_t count) {
-  if (state_.IsWitness()) return;
   const LogIndex shared = std::min({applied, state_.committed, state_.disk.written(),
                                     IsPrimary() ? reign_.KnownToAll() : state_.needed});
-  if (shared < state_.log.base_index() + count) return;
-  if (shared > state_.checkpoint.index) {
-    state_.checkpoint = {shared, state_.log.TermAt(shared), state_.log.MembershipAt(shared)};
+  if (shared >= state_.log.base_index() + count) Forget(shared);
+}
+
+void Replica::Forget(LogIndex applied) {
+  if (state_.IsWitness()) return;
+  const LogIndex last = std::min({applied, state_.committed, state_.disk.written()});
+  if (last > state_.checkpoint.index) {
+    state_.checkpoint = {last, state_.log.TermAt(last), state_.log.MembershipAt(last)};
   }
-  state_.log.TrimTo(shared);
+  state_.log.TrimTo(last);
 }
 
 bool Replica::Removed() const {

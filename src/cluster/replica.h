@@ -68,6 +68,8 @@ class Replica {
   // from memory; the disk keeps them until the next CheckpointTaken. For a driver that can give the
   // partition's present state to who needs it. It looks up no entry up to `applied` again.
   void ForgetShared(LogIndex applied, uint64_t count);
+  // The same whoever lacks them, who then gets the whole state: memory is short.
+  void Forget(LogIndex applied);
   // A whole state sent by `from` in `term` is here, not yet installed.
   void SnapshotArrived(const Member& from, Term term, const Checkpoint& checkpoint, MonoUs now,
                        Output* out);

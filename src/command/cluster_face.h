@@ -69,6 +69,15 @@ struct ClusterSlotRun {
 };
 std::vector<ClusterSlotRun> SlotRunsOf(const ClusterPicture& picture);
 
+// How far the partitions that this node leads are on their way.
+struct ClusterMoveView {
+  uint64_t percent = 100;
+  uint64_t bytes_per_s = 0;
+  int64_t seconds_left = 0;                                 // -1: not known yet
+  uint64_t bytes_sent = 0;                                  // since the process began
+  std::vector<std::pair<std::string, uint64_t>> targets{};  // a node's name, partitions it lacks
+};
+
 struct ClusterFigures {
   uint64_t messages_sent = 0;
   uint64_t messages_received = 0;
@@ -78,6 +87,10 @@ struct ClusterFigures {
   uint64_t partitions_lacking_copies = 0;
   WriteCopies write_copies = kUsualWriteCopies;  // as configured
   uint64_t commands_forwarded = 0;               // to other nodes
+  uint64_t elections_won = 0;
+  uint64_t writes_given_up = 0;  // when another primary took over
+  uint64_t log_memory_bytes = 0;
+  ClusterMoveView move{};
 };
 
 // A connection to another node, as CLUSTER LINKS shows it.

@@ -151,7 +151,7 @@ void ShardLoop::BeginTurn() {
 
 void ShardLoop::EndTurn() {
   if (background_work_) background_work_ = shard_->Tick();
-  if (groups_ != nullptr) background_work_ |= groups_->Reclaim();
+  if (groups_ != nullptr) background_work_ |= groups_->WorkBetweenTurns();
   if (limits_.anybody_waits_for_room()) [[unlikely]]
     limits_.ContinueMakingRoom();
   if (group_ == nullptr) {

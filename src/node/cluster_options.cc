@@ -37,6 +37,15 @@ Status CheckSlotStats(ConfigWords words) {
   return Status::InvalidArgument("argument must be 'yes' or 'no', or any of cpu, net and mem");
 }
 
+void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
+  config.Integer({.name = "cluster-move-partitions", .min = 1, .max = 64},
+                 &options->move_partitions);
+  config.Memory({.name = "cluster-move-rate"}, &options->move_bytes_per_s);
+  config.Integer({.name = "cluster-move-slice-us", .min = 1, .max = 100'000},
+                 &options->move_slice_us);
+  config.Memory({.name = "cluster-log-memory", .min = 1 << 20}, &options->log_memory_bytes);
+}
+
 }  // namespace
 
 StatusOr<NodeAddress> ParseNodeAddress(const std::string& text) {
@@ -66,6 +75,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   const auto immutable = [](std::string_view name) {
     return ParameterSpec{.name = name, .immutable = true};
   };
+  DeclareLiveOptions(config, &options->live);
   config.YesNo(immutable("cluster-enabled"), &options->enabled);
   config.Text(immutable("cluster-name"), &options->name, {}, [](const std::string& name) {
     return name.empty() ? Status::InvalidArgument("cluster-name can't be empty") : Status::Ok();

@@ -19,7 +19,17 @@ inline constexpr int kBusPortOffset = 10000;
 // Within the server's working directory.
 inline constexpr const char* kDataFolder = "clusterdir";
 
+// Those that CONFIG SET may change. The consensus thread reads a copy of them (NodeBoard).
+struct LiveOptions {
+  int64_t move_partitions = 8;
+  int64_t move_bytes_per_s = 0;  // 0: no limit
+  int64_t move_slice_us = 200;
+  int64_t log_memory_bytes = int64_t{256} << 20;
+};
+inline const LiveOptions kUsualLiveOptions;
+
 struct ClusterOptions {
+  LiveOptions live{};
   bool enabled = false;
   std::string name = "torc";
   std::vector<std::string> nodes{};  // "host:port", in the file's order

@@ -72,17 +72,20 @@ void Consensus::Turn() {
     log_tick_at_ = now.mono + kLogTickUs;
     log_->Tick(now.mono);
     LookAtLog(now.mono);
+    settings_ = parts_.board->settings.Get();
+    parts_.board->writes_given_up += lost_->Flush();
   }
   if (leave_asked_) GoOnLeaving(now);
   Drain();
+  if (receiver_->Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
   if (!left_behind_.empty()) LookForHeirs();
   if (parts_.available != nullptr) LookAtAvailable();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
-  ArmTimer();
   PumpTransfers(now.mono);
+  ArmTimer();
   // The first shard last: when it reads that a checkpoint is wanted the others have their letters.
   for (size_t shard = letters_.size(); shard-- > 0;) {
     if (letters_[shard].empty()) continue;
@@ -183,7 +186,9 @@ void Consensus::TakeLetters() {
 
 // What a shard was asked to make.
 void Consensus::TakeMade(ToConsensus& letter, size_t shard) {
-  if (letter.kind == ToConsensus::Kind::kSaved) Saved(letter);
+  if (letter.kind == ToConsensus::Kind::kSaveBegan || letter.kind == ToConsensus::Kind::kSaved) {
+    sender_->Take(letter, BootNow());
+  }
   if (letter.kind == ToConsensus::Kind::kCheckpointBegan) CheckpointBegan(letter, shard);
   if (letter.kind == ToConsensus::Kind::kCheckpointMade) CheckpointMade(letter);
   if (letter.kind == ToConsensus::Kind::kWish) Do(*letter.wish);
@@ -247,7 +252,8 @@ void Consensus::DoOutput() {
     bus_->Send(frame.to, frame.address, frame.kind, frame.payload);
   }
   DoOutcomes(groups.outcomes);
-  for (const SnapshotSend& send : groups.snapshot_sends) BeginSaving(send);
+  for (const SnapshotSend& send : groups.snapshot_sends) sender_->Want(send);
+  parts_.board->elections_won += groups.elected.size();
   if (output_.routes_changed) PublishPicture();
   tick_at_ = std::min(tick_at_, output_.next_tick);
   if (output_.left && !leave_asked_ && !std::exchange(said_left_, true)) {
@@ -263,6 +269,10 @@ void Consensus::DoOutput() {
 
 void Consensus::DoStoreSteps(const Output& output) {
   for (const LostEntry& lost : output.lost) {
+    // What a state takes the place of at a follower is in that state, as a rule.
+    if (lost.replaced || !Desk(lost.group).settled()) lost_->Add(lost.entry.payload);
+  }
+  for (const LostEntry& lost : output.lost) {
     Desk(lost.group).Lost(lost.index);
     if (checkpoint_.groups.empty()) continue;
     checkpoint_.is_void |= lost.index <= checkpoint_.groups[lost.group.value()].index;
@@ -275,19 +285,14 @@ void Consensus::DoStoreSteps(const Output& output) {
     const PartitionId partition = PartitionOfGroup(step.group);
     GroupDesk& desk = Desk(step.group);
     const Replica* const replica = node_->groups().Find(step.group);
-    std::string state;
     const bool replaces =
         step.kind == StoreStep::Kind::kInstall || step.kind == StoreStep::Kind::kClear;
     checkpoint_.is_void |= replaces && checkpoint_.phase == Checkpointing::Phase::kAsked;
-    if (step.kind == StoreStep::Kind::kInstall) {
-      if (const auto arrived = arrived_.find(step.group.value()); arrived != arrived_.end()) {
-        state = arrived->second;
-      }
-    }
+    auto loaded = step.kind == StoreStep::Kind::kInstall ? receiver_->Take(step.group) : nullptr;
     if (replica == nullptr && step.kind == StoreStep::Kind::kApply) continue;
     const bool leads = replica != nullptr && replica->role() == Role::kPrimary;
     if (desk.leading() && !leads) desk.Yield(Letters(partition));
-    desk.StoreStep(step, replica, std::move(state), Letters(partition));
+    desk.StoreStep(step, replica, std::move(loaded), Letters(partition));
   }
 }
 
@@ -326,18 +331,16 @@ void Consensus::DoRoles(const Output& output) {
   }
   const MonoUs now = BootNow();
   for (const CommitAdvance& advance : output.commits) {
-    const PartitionId partition = PartitionOfGroup(advance.group);
     Replica* const replica = node_->groups().Find(advance.group);
     if (replica == nullptr) continue;
     BeginReign(*replica, &Desk(advance.group));
-    if (!saving_.empty()) SendSaved(partition);
     // While it is asked for a base the log in memory must reach back to where that will begin.
     const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
     if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index(), kSharedEntries);
     const bool is_long = replica->committed() >= replica->state().recorded + kCheckpointEntries ||
                          (replica->log().size_bytes() >= kCheckpointBytes &&
                           replica->committed() > replica->checkpoint().index);
-    if (may_cut && is_long) {
+    if (may_cut && is_long && !sender_->Pins(advance.group)) {
       // The log on disk has all of it.
       replica->CheckpointTaken(replica->committed(), now, node_->groups().output());
     }
@@ -347,12 +350,14 @@ void Consensus::DoRoles(const Output& output) {
 void Consensus::DoWrites(std::vector<Write>* writes) {
   if (writes->empty()) return;
   for (const Write& write : *writes) {
-    if (write.kind != Write::Kind::kInstall) continue;
     if (write.group == kTopologyGroup) {
+      if (write.kind != Write::Kind::kInstall) continue;
       log_->AppendState(write.group, node_->topology_checkpoint());
-    } else if (const auto arrived = arrived_.find(write.group.value()); arrived != arrived_.end()) {
-      log_->AppendState(write.group, arrived->second);
-      arrived_.erase(arrived);
+    } else if (write.kind == Write::Kind::kRetire && node_->groups().Find(write.group) == nullptr) {
+      // The copy has moved to another node.
+      Desk(write.group)
+          .StoreStep({StoreStep::Kind::kClear, write.group, {}, {}, {}}, nullptr, nullptr,
+                     Letters(PartitionOfGroup(write.group)));
     }
   }
   if (!log_->Append(HeldBack(*writes))) return;
@@ -473,7 +478,7 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
 }
 
 void Consensus::OnPeerReset(NodeId peer) {
-  std::erase_if(transfers_, [=](const Transfer& transfer) { return transfer.to.node == peer; });
+  sender_->PeerReset(peer);
   node_->PeerReset(peer, Now());
 }
 

@@ -12,9 +12,7 @@
 // for stores; writes are done first, then frames leave.
 
 #include <atomic>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <thread>
@@ -32,10 +30,13 @@
 #include "node/cluster_options.h"
 #include "node/group_desk.h"
 #include "node/link_proof.h"
+#include "node/lost_and_found.h"
+#include "node/move_progress.h"
 #include "node/node_board.h"
 #include "node/shard_link.h"
 #include "node/shared_texts.h"
-#include "node/state_transfer.h"
+#include "node/state_receiver.h"
+#include "node/state_sender.h"
 #include "torc/env.h"
 #include "wal/node_folder.h"
 #include "wal/write_ahead_log.h"
@@ -106,23 +107,6 @@ class Consensus final : private BusHandler, private RecoverySink {
     uint64_t bytes = 0;
     MonoUs retry_at{INT64_MIN};
   };
-  struct Saving {
-    uint64_t number;  // of the request to the shard
-    Member to;
-    Member from;
-    Term term;
-    LogIndex index;  // of the state: known at once if clients are not served yet, else when made
-    std::string state;
-    bool made = false;
-  };
-
-  // A state on its way to a replica.
-  struct Transfer {
-    GroupId group;
-    Member to;
-    NodeAddress address;
-    std::deque<std::string> payloads;
-  };
 
   // --- BusHandler
   void OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
@@ -176,12 +160,12 @@ class Consensus final : private BusHandler, private RecoverySink {
   // Shards hear who took over as soon as a replica here does: clients wait for it.
   void LookForHeirs();
   // --- consensus_transfer.cc: states for replicas that are too far behind
-  void BeginSaving(const SnapshotSend& send);
-  void Saved(ToConsensus& letter);
-  void SendSaved(PartitionId partition);
+  void SetUpTransfers();
   void OnTransfer(std::string_view payload);
-  // Sends states piece by piece, as fast as the connections take them.
   void PumpTransfers(MonoUs now);
+  void PublishMoves(MonoUs now);
+  // Keeps the logs of all replicas together within their bound in memory.
+  void LimitLogs();
 
   // --- consensus_checkpoint.cc
   void LookAtLog(MonoUs now);
@@ -249,11 +233,15 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::vector<std::pair<int, int>> claims_;  // slots, by CLUSTER ADDSLOTS; first and last
   bool has_met_ = false;                     // by CLUSTER MEET: it joins others
   bool said_left_ = false;
-  std::map<uint32_t, Saving> saving_;  // by partition
-  uint64_t saves_ = 0;                 // how many the shards were asked for
-  std::deque<Transfer> transfers_;
-  std::map<uint32_t, TransferAssembly> assemblies_;  // by partition
-  std::map<uint32_t, std::string> arrived_;          // states that replicas are about to install
+  LiveSettings settings_;  // as of the last look at the board
+  std::unique_ptr<WorkThread> load_queue_;
+  std::unique_ptr<StateSender> sender_;
+  std::unique_ptr<StateReceiver> receiver_;
+  uint64_t received_bytes_ = 0;  // of states, since the log's base
+  MonoUs full_said_at_{INT64_MIN / 2};
+  MoveProgress progress_;
+  std::unique_ptr<LostAndFound> lost_;
+  PartitionState recovered_state_;
   std::function<void(ToShard)> restore_;
   TopologyState recovered_topology_;
   std::string recovered_topology_bytes_;

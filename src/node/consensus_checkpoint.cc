@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "node/boot_clock.h"
 #include "node/consensus.h"
@@ -40,6 +41,8 @@ void Consensus::LookAtLog(MonoUs now) {
                       now >= checkpoint_.retry_at && log_->log_bytes() >= limit &&
                       log_->state() == WriteAheadLog::State::kWriting;
   if (!is_due) return;
+  // Partitions that have come whole are as good as a base, unless they came again and again.
+  if (log_->log_bytes() < limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes())) return;
   checkpoint_ = {.phase = Checkpointing::Phase::kAsked, .number = checkpoint_.number + 1};
   for (const GroupDesk& desk : desks_) {
     checkpoint_.groups.push_back({desk.whole_index(), desk.leading(), desk.term()});
@@ -158,6 +161,7 @@ void Consensus::AdoptIfCommitted() {
     checkpoint_.phase = Checkpointing::Phase::kNone;
     if (status.ok()) {
       base_bytes_ = bytes;
+      received_bytes_ = 0;
       Log(LogLevel::kNotice, "Cluster: the log begins anew, behind a base of %s",
           HumanBytes(bytes).c_str());
     } else {

@@ -28,6 +28,8 @@ bool Consensus::LookAtOperators(GossipNow now) {
   operators_at_ = now.mono + kLookUs;
   if (parts_.options->announce_host.empty()) asked |= FindOwnHost();
   PublishLinks();
+  PublishMoves(now.mono);
+  LimitLogs();
   parts_.board->partitions_lacking = node_->LackingCount();
   const bool founds = !claims_.empty() && !has_met_ && !node_->founded() &&
                       !bus_->OwnHost().empty() && node_->Nodes().size() > 1;
@@ -109,7 +111,7 @@ void Consensus::PublishLinks() {
                      .send_buffer_allocated_bytes = link.send_buffer_allocated_bytes,
                      .send_buffer_used_bytes = link.send_buffer_used_bytes});
   }
-  parts_.board->SetLinks(std::move(links));
+  parts_.board->links.Set(std::move(links));
 }
 
 void Consensus::SetTls(const TlsContext* tls) {

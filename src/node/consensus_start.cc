@@ -70,9 +70,7 @@ Status Consensus::OnState(GroupId group, std::string_view bytes) {
     recovered_topology_bytes_.append(bytes);
     return Status::Ok();
   }
-  ToShard letter{.kind = ToShard::Kind::kState, .partition = PartitionOfGroup(group)};
-  letter.payloads.emplace_back(bytes);
-  restore_(std::move(letter));
+  recovered_state_.Add(bytes);
   return Status::Ok();
 }
 
@@ -84,7 +82,13 @@ Status Consensus::OnInstall(GroupId group, const Checkpoint& /*checkpoint*/) {
     recovered_topology_ = std::move(*state);
     return Status::Ok();
   }
-  restore_({.kind = ToShard::Kind::kInstall, .partition = PartitionOfGroup(group)});
+  received_bytes_ += recovered_state_.size_bytes;
+  auto loaded = LoadedPartition::Load(std::exchange(recovered_state_, {}), settings_.store,
+                                      UnixMs(parts_.clock->WallMs()));
+  if (!loaded.ok()) return Status(loaded.status()).WithContext("a partition in the cluster's log");
+  restore_({.kind = ToShard::Kind::kInstall,
+            .partition = PartitionOfGroup(group),
+            .loaded = std::move(*loaded)});
   return Status::Ok();
 }
 
@@ -116,6 +120,8 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   auto opened = OpenFolder(parts_.disk, folder);
   if (!opened.ok()) return opened.status();
   folder_ = std::move(opened).value();
+  lost_ = std::make_unique<LostAndFound>(parts_.disk, log_queue_.get(), folder + "/lost-and-found");
+  settings_ = parts_.board->settings.Get();
   boot_id_ = BootId();
   time_ = CommonTime(KeptClock());
   if (time_.known()) parts_.clock->Set(time_.clock_ms());
@@ -146,7 +152,13 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
     log_->EndDoubt();
   }
   for (GroupState& group : recovered->groups) {
-    if (group.group != kTopologyGroup) Desk(group.group).Restored(group.state.checkpoint.index);
+    if (group.group != kTopologyGroup) {
+      // The base may have a copy that has moved away.
+      if (group.state.retired || group.group.value() >= desks_.size()) {
+        TORC_RETURN_IF_ERROR(OnClear(group.group));
+      }
+      Desk(group.group).Restored(group.state.checkpoint.index);
+    }
     recovered_.groups[group.group] = std::move(group.state);
   }
   recovered_.topology = recovered_topology_.founded() ? recovered_topology_.Encode() : "";
@@ -275,6 +287,7 @@ Status Consensus::Start() {
   TORC_RETURN_IF_ERROR(bus_->Listen());
   node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
   if (parts_.options->recovers_unsafely) node_->FoundMissing(Now());
+  SetUpTransfers();
   tick_ = std::make_unique<Timer>(loop_.get(), [] {});
   thread_ = std::thread([this] { Main(); });
   return Status::Ok();

@@ -1,138 +1,132 @@
-// Consensus: whole states for replicas that are too far behind the log.
-//
-// The shard saves the partition as it is: at the end of the log, since all that it has done before
-// was proposed before its letter. That state counts once the group has agreed on its last entry;
-// then it is the newest checkpoint, and leaves.
-//
-// A new primary may need others to agree on anything who need the state first: one was gone for
-// long, and another has lost its disk. Then it leaves before, to a voter that makes a majority with
-// this node: what both have is agreed on.
+// Consensus: what is kept and sent for replicas that are behind: the end of the log, within one bound
+// for all groups, and else whole states (state_sender.h, state_receiver.h).
 
-#include <iterator>
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
 #include "node/boot_clock.h"
+#include "node/cluster_picture.h"
 #include "node/consensus.h"
 
 namespace torc::cluster {
+namespace {
 
-void Consensus::BeginSaving(const SnapshotSend& send) {
-  const PartitionId partition = PartitionOfGroup(send.group);
-  if (send.group == kTopologyGroup) return;  // the node's own
-  if (const auto found = saving_.find(send.group.value());
-      found != saving_.end() && found->second.term == send.term) {
-    found->second.to = send.to;
-    return SendSaved(partition);
-  }
-  const GroupDesk& desk = Desk(send.group);
-  if (!desk.leading() && !desk.is_told_all()) {
-    Replica* const replica = node_->groups().Find(send.group);
-    if (replica == nullptr) return;
-    return replica->SnapshotFailed(send.to, BootNow(), node_->groups().output());
-  }
-  saving_[send.group.value()] = {.number = ++saves_,
-                                 .to = send.to,
-                                 .from = send.from,
-                                 .term = send.term,
-                                 .index = desk.leading() ? LogIndex(0) : desk.whole_index(),
-                                 .state = {}};
-  Letters(partition)->push_back(
-      {.kind = ToShard::Kind::kSave, .partition = partition, .number = saves_});
+// What is kept for others counts as memory: it must not take the place of many keys.
+size_t LogMemoryBound(const LiveSettings& settings) {
+  const auto bound = static_cast<size_t>(settings.cluster.log_memory_bytes);
+  return settings.memory_limit_bytes == 0 ? bound
+                                          : std::min(bound, settings.memory_limit_bytes / 10);
 }
 
-void Consensus::Saved(ToConsensus& letter) {
-  const auto found = saving_.find(letter.partition.value());
-  if (found == saving_.end() || found->second.number != letter.number) return;
-  const Replica* const replica = node_->groups().Find(GroupId(letter.partition.value()));
-  const GroupDesk& desk = desks_[letter.partition.value()];
-  const bool is_known = found->second.index != LogIndex(0);
-  const bool counts = replica != nullptr && (is_known || desk.leading());
-  if (!counts || replica->term() != found->second.term) {
-    saving_.erase(found);
-    return;
-  }
-  if (!is_known) found->second.index = replica->log().last_index();
-  found->second.state = std::move(letter.payload);
-  found->second.made = true;
-  SendSaved(letter.partition);
+size_t MemoryOf(const ReplicatedLog& log) {
+  return log.size_bytes() + (log.last_index() - log.base_index()) * sizeof(Entry);
 }
 
-// Whether what this node and that one have is agreed on.
-static bool MakeMajority(const Replica& replica, const Member& other, LogIndex index) {
-  const Membership& members = replica.membership();
-  return MajorityOf(members.voters.size()) <= 2 && members.IsVoter(replica.self()) &&
-         members.IsVoter(other) && replica.log().TermAt(index) == replica.term();
-}
+}  // namespace
 
-void Consensus::SendSaved(PartitionId partition) {
-  const auto found = saving_.find(partition.value());
-  if (found == saving_.end() || !found->second.made) return;
-  Saving& saving = found->second;
-  const GroupId group(partition.value());
-  Replica* const replica = node_->groups().Find(group);
-  if (replica == nullptr || replica->role() != Role::kPrimary || replica->term() != saving.term) {
-    saving_.erase(found);
-    return;
-  }
-  const bool is_agreed = replica->committed() >= saving.index;
-  if (!is_agreed && !MakeMajority(*replica, saving.to, saving.index)) return;  // a later commit
-  if (saving.index < replica->log().base_index()) {
-    // The log has moved on: the replica asks again.
-    saving_.erase(found);
-    return;
-  }
-  if (is_agreed && replica->checkpoint().index < saving.index) {
-    replica->CheckpointTaken(saving.index, BootNow(), node_->groups().output());
-  }
-  const Checkpoint checkpoint{saving.index, replica->log().TermAt(saving.index),
-                              replica->log().MembershipAt(saving.index)};
-  const SnapshotSend send{group, saving.from, saving.to, saving.term, checkpoint};
-  const auto address = node_->AddressOf(saving.to.node);
-  if (address.has_value()) {
-    std::erase_if(transfers_, [&](const Transfer& transfer) {
-      return transfer.group == group && transfer.to == saving.to;
-    });
-    std::vector<std::string> payloads = EncodeTransfer(send, saving.state);
-    transfers_.push_back(
-        {group,
-         saving.to,
-         *address,
-         {std::make_move_iterator(payloads.begin()), std::make_move_iterator(payloads.end())}});
-  } else {
-    replica->SnapshotFailed(saving.to, BootNow(), node_->groups().output());
-  }
-  saving_.erase(found);
-}
-
-void Consensus::PumpTransfers(MonoUs now) {
-  // Beyond it a connection has enough to do, and heartbeats would wait behind it.
-  constexpr size_t kWaitingBytesMax = size_t{4} << 20;
-  for (Transfer& transfer : transfers_) {
-    const NodeId to = transfer.to.node;
-    while (!transfer.payloads.empty() && bus_->WaitingBytes(to) < kWaitingBytesMax) {
-      bus_->Send(to, transfer.address, FrameKind::kTransfer, transfer.payloads.front());
-      transfer.payloads.pop_front();
-    }
-    Replica* const replica = node_->groups().Find(transfer.group);
-    if (replica != nullptr) replica->reign().SnapshotGoesOn(transfer.to, now);
-  }
-  std::erase_if(transfers_, [](const Transfer& transfer) { return transfer.payloads.empty(); });
+void Consensus::SetUpTransfers() {
+  sender_ = std::make_unique<StateSender>(StateSender::Parts{
+      .groups = &node_->groups(),
+      .desks = desks_,
+      .tell = [this](ToShard letter) { Letters(letter.partition)->push_back(std::move(letter)); },
+      .waiting_bytes = [this](NodeId to) { return bus_->WaitingBytes(to); },
+      .send =
+          [this](NodeId to, std::string_view payload) {
+            bus_->Send(to, node_->AddressOf(to).value_or(NodeAddress()), FrameKind::kTransfer,
+                       payload);
+          }});
+  load_queue_ = std::make_unique<WorkThread>(loop_.get());
+  receiver_ = std::make_unique<StateReceiver>(StateReceiver::Parts{
+      .groups = &node_->groups(),
+      .log = log_.get(),
+      .queue = load_queue_.get(),
+      .load = [board = parts_.board, clock = parts_.clock](PartitionState state) {
+        return LoadedPartition::Load(std::move(state), board->settings.Get().store,
+                                     UnixMs(clock->WallMs()));
+      }});
 }
 
 void Consensus::OnTransfer(std::string_view payload) {
+  constexpr int64_t kSayFullUs = 60'000'000;
   const auto piece = DecodeTransferPiece(payload);
   if (!piece.has_value() || piece->group.value() >= desks_.size()) return;
-  Replica* const replica = node_->groups().Find(piece->group);
-  if (replica == nullptr || replica->self() != piece->to) return;
-  auto state = assemblies_[piece->group.value()].Add(*piece);
-  if (!state.has_value()) return;
-  assemblies_.erase(piece->group.value());
-  const LogIndex before = replica->checkpoint().index;
-  arrived_[piece->group.value()] = std::move(*state);
-  replica->SnapshotArrived(piece->from, piece->term, piece->checkpoint, BootNow(),
-                           node_->groups().output());
-  if (replica->checkpoint().index == before) arrived_.erase(piece->group.value());
+  const MonoUs now = BootNow();
+  // A copy that only takes the place of an older one is always taken.
+  const size_t limit = settings_.memory_limit_bytes;
+  const bool is_full = piece->offset == 0 && limit != 0 && !settings_.may_evict &&
+                       !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
+  if (!is_full) {
+    received_bytes_ += piece->bytes.size();
+    return receiver_->OnPiece(*piece, now);
+  }
+  if (now < full_said_at_ + kSayFullUs) return;
+  full_said_at_ = now;
+  Log(LogLevel::kWarning,
+      "Cluster: this node's share of the keys does not fit into its maxmemory of %s, so the rest "
+      "stays where it is. Raise maxmemory, lower its cluster-weight, or add another node",
+      HumanBytes(limit).c_str());
+}
+
+void Consensus::PumpTransfers(MonoUs now) {
+  const MonoUs next =
+      sender_->Pump({.count = static_cast<size_t>(settings_.cluster.move_partitions),
+                     .held_bytes = LogMemoryBound(settings_) / 4,
+                     .bytes_per_s = static_cast<uint64_t>(settings_.cluster.move_bytes_per_s)},
+                    now);
+  if (next <= now) return loop_->Wake();
+  tick_at_ = std::min(tick_at_, next);
+}
+
+void Consensus::PublishMoves(MonoUs now) {
+  const size_t moving = node_->MovingCount();
+  if (const auto line = progress_.Look(moving, sender_->bytes_sent(), now)) {
+    Log(LogLevel::kNotice, "Cluster: %s", line->c_str());
+  }
+  ClusterMoveView view = progress_.view();
+  if (moving > 0 && node_->placement() != nullptr) {
+    std::map<NodeId, uint64_t> targets;
+    for (const auto& [group, replica] : node_->groups().replicas()) {
+      if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;
+      for (const NodeId owner : node_->placement()->owners(PartitionOfGroup(group))) {
+        const std::optional<Member> member = replica->membership().OnNode(owner);
+        if (!member.has_value() || !replica->membership().IsVoter(*member)) ++targets[owner];
+      }
+    }
+    for (const auto& [id, count] : targets) view.targets.emplace_back(NameOf(id), count);
+  }
+  parts_.board->move.Set(std::move(view));
+}
+
+void Consensus::LimitLogs() {
+  // While a base is asked for, the log in memory must reach back to where that will begin.
+  if (checkpoint_.phase == Checkpointing::Phase::kAsked) return;
+  size_t bytes = 0;
+  std::vector<Replica*> keeping;
+  for (const auto& [group, replica] : node_->groups().replicas()) {
+    if (group == kTopologyGroup || MemoryOf(replica->log()) == 0) continue;
+    // No later commit comes by to drop the last few entries.
+    if (replica->quiescent()) replica->ForgetShared(Desk(group).whole_index(), 1);
+    bytes += MemoryOf(replica->log());
+    keeping.push_back(replica.get());
+  }
+  const size_t bound = LogMemoryBound(settings_);
+  if (bytes > bound) {
+    // First what is kept in case this node comes to lead, last what a state on its way needs.
+    std::ranges::sort(keeping, {}, [this](const Replica* replica) {
+      return std::tuple(sender_->Pins(replica->group()), replica->role() == Role::kPrimary,
+                        SIZE_MAX - MemoryOf(replica->log()));
+    });
+  }
+  for (size_t i = 0; i < keeping.size() && bytes > bound; ++i) {
+    bytes -= MemoryOf(keeping[i]->log());
+    keeping[i]->Forget(Desk(keeping[i]->group()).whole_index());
+    bytes += MemoryOf(keeping[i]->log());
+  }
+  parts_.board->log_memory_bytes = bytes;
 }
 
 }  // namespace torc::cluster

@@ -26,8 +26,8 @@ void GroupDesk::Followed(LogIndex index, const Entry& entry) {
   has_parts_ = has_more;
 }
 
-void GroupDesk::StoreStep(const cluster::StoreStep& step, const Replica* replica, std::string state,
-                          std::vector<ToShard>* out) {
+void GroupDesk::StoreStep(const cluster::StoreStep& step, const Replica* replica,
+                          std::unique_ptr<LoadedPartition> loaded, std::vector<ToShard>* out) {
   using Kind = cluster::StoreStep::Kind;
   switch (step.kind) {
     case Kind::kClear:
@@ -35,15 +35,11 @@ void GroupDesk::StoreStep(const cluster::StoreStep& step, const Replica* replica
       store_index_ = LogIndex(0);
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kClear}, out);
-    case Kind::kInstall: {
+    case Kind::kInstall:
       units_.clear();
       store_index_ = step.checkpoint.index;
       has_parts_ = false;
-      ToShard bytes{.kind = ToShard::Kind::kState};
-      if (!state.empty()) bytes.payloads.push_back(std::move(state));
-      Send(std::move(bytes), out);
-      return Send({.kind = ToShard::Kind::kInstall}, out);
-    }
+      return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
     case Kind::kReload:
       // Not from the checkpoint: what was given up is taken back, and the rest is still there.
       return Send(

@@ -9,7 +9,7 @@
 // Pure: letters in, letters out. One for each data group, on the consensus thread.
 
 #include <deque>
-#include <string>
+#include <memory>
 #include <vector>
 
 #include "cluster/replica.h"
@@ -29,8 +29,8 @@ class GroupDesk {
 
   // --- What the replica said, in the order of Output's fields; letters go to `out`
   void Lost(LogIndex index);
-  void StoreStep(const StoreStep& step, const Replica* replica, std::string state,
-                 std::vector<ToShard>* out);
+  void StoreStep(const StoreStep& step, const Replica* replica,
+                 std::unique_ptr<LoadedPartition> loaded, std::vector<ToShard>* out);
   void Committed(LogIndex index, std::vector<ToShard>* out);
   // The replica leads, and has committed an entry of its own reign: clients may be served.
   void Lead(Term term, std::vector<ToShard>* out);

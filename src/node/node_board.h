@@ -1,7 +1,7 @@
 #pragma once
 
-// What the consensus thread shows to the shards, who read it at any time: until when this node may
-// answer strong reads of each partition by itself, and what there is between it and other nodes.
+// What the consensus thread and the shards show to one another, to be read at any time: until when
+// this node may answer strong reads of each partition by itself, figures, and the settings in force.
 
 #include <atomic>
 #include <cstdint>
@@ -12,8 +12,35 @@
 
 #include "base/ids.h"
 #include "command/cluster_face.h"
+#include "node/cluster_options.h"
+#include "node/partition_state.h"
 
 namespace torc::cluster {
+
+// A value that one thread sets now and then, and others copy.
+template <typename Value>
+class Posted {
+ public:
+  void Set(Value value) {
+    const std::lock_guard lock(mutex_);
+    value_ = std::move(value);
+  }
+  Value Get() const {
+    const std::lock_guard lock(mutex_);
+    return value_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  Value value_{};
+};
+
+struct LiveSettings {
+  LiveOptions cluster{};
+  LoadedPartition::Settings store{};
+  size_t memory_limit_bytes = 0;  // 0: none
+  bool may_evict = false;
+};
 
 class NodeBoard {
  public:
@@ -37,19 +64,15 @@ class NodeBoard {
   std::atomic<uint64_t> commands_forwarded = 0;
   std::atomic<uint64_t> text_bytes = 0;  // of all texts that the nodes share
 
-  void SetLinks(std::vector<ClusterLinkView> links) {
-    const std::lock_guard lock(links_mutex_);
-    links_ = std::move(links);
-  }
-  std::vector<ClusterLinkView> links() const {
-    const std::lock_guard lock(links_mutex_);
-    return links_;
-  }
+  std::atomic<uint64_t> elections_won = 0;
+  std::atomic<uint64_t> writes_given_up = 0;
+  std::atomic<uint64_t> log_memory_bytes = 0;
+  Posted<std::vector<ClusterLinkView>> links;
+  Posted<ClusterMoveView> move;
+  Posted<LiveSettings> settings;  // by the first shard
 
  private:
   std::unique_ptr<std::atomic<int64_t>[]> until_us_;
-  mutable std::mutex links_mutex_;
-  std::vector<ClusterLinkView> links_;
 };
 
 }  // namespace torc::cluster

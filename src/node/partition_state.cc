@@ -1,45 +1,77 @@
 #include "node/partition_state.h"
 
-#include <limits>
+#include <algorithm>
+#include <cstring>
+#include <utility>
 
-#include "persist/rdb_format.h"
-#include "persist/rdb_frame.h"
+#include "host/scheduling.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
-#include "persist/rdb_writer.h"
-#include "persist/snapshot_producer.h"
 
 namespace torc::cluster {
+namespace {
 
-std::string SavePartition(const Keyspace& keyspace, PartitionId partition) {
-  Buffer out;
-  WriteRdbHeader({}, {}, &out);
-  RdbWriter writer(&out, {.compress = false});
-  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
-    if (keyspace.KeyCount(db, partition) == 0) continue;
-    writer.U8(static_cast<uint8_t>(RdbOpcode::kSelectDb));
-    writer.Length(db.value());
-    uint64_t position = 0;
-    do {
-      position = keyspace.ScanPartition(db, partition, position, [&](const torc::Entry& entry) {
-        WriteRdbRecord(keyspace, entry, RdbAccess::kNone, writer);
-      });
-    } while (position != 0);
+// Frees each piece when it has been read.
+class PieceSource final : public RdbSource {
+ public:
+  explicit PieceSource(std::deque<Buffer> pieces) : pieces_(std::move(pieces)) {}
+
+  StatusOr<size_t> Read(char* to, size_t bytes_max) override {
+    if (pieces_.empty()) return size_t{0};
+    GiveWay();
+    Buffer& piece = pieces_.front();
+    const size_t count = std::min({bytes_max, piece.size(), kReadBytesMax});
+    std::memcpy(to, piece.data(), count);
+    piece.Consume(count);
+    if (piece.empty()) pieces_.pop_front();
+    return count;
   }
-  // Frames have a checksum of their own.
-  WriteRdbFooter(nullptr, &out);
-  return std::string(out.view());
+
+ private:
+  static constexpr size_t kReadBytesMax = size_t{32} << 10;
+  std::deque<Buffer> pieces_;
+};
+
+}  // namespace
+
+void PartitionState::Add(Buffer piece) {
+  size_bytes += piece.size();
+  if (!piece.empty()) pieces.push_back(std::move(piece));
 }
 
-Status LoadPartition(std::string_view bytes, const TypeTable& types, int64_t databases,
-                     Keyspace* keyspace) {
-  RdbReader reader(bytes);
-  RdbLoader loader(
-      &reader, &types, keyspace, [keyspace](PartitionId) -> Keyspace& { return *keyspace; },
-      {.verify_checksum = false, .keep_expired = true, .databases = databases, .now = UnixMs(0)});
-  while (loader.Step(std::numeric_limits<size_t>::max())) {
+void PartitionState::Add(std::string_view piece) {
+  Buffer copy;
+  copy.ReserveLast(piece.size());
+  copy.Append(piece);
+  Add(std::move(copy));
+}
+
+LoadedPartition::LoadedPartition(const Settings& settings)
+    : options_(settings.keyspace), keyspace_(&options_, settings.types, &feed_) {
+  options_.partition_count = 1;
+}
+
+StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState state,
+                                                                 const Settings& settings,
+                                                                 UnixMs now) {
+  constexpr size_t kKeysInStep = 100'000;
+  std::unique_ptr<LoadedPartition> loaded(new LoadedPartition(settings));
+  if (state.size_bytes == 0) return loaded;
+  Keyspace* const keyspace = &loaded->keyspace_;
+  keyspace->SetNow(now, settings.clock);
+  PieceSource source(std::move(state.pieces));
+  RdbReader reader(&source, state.size_bytes);
+  // Frames and the log have checksums of their own.
+  RdbLoader loader(&reader, settings.types, keyspace,
+                   [keyspace](PartitionId) -> Keyspace& { return *keyspace; },
+                   {.verify_checksum = false,
+                    .keep_expired = true,
+                    .databases = settings.databases,
+                    .now = now});
+  while (loader.Step(kKeysInStep)) {
   }
-  return loader.status();
+  if (!loader.status().ok()) return loader.status();
+  return loaded;
 }
 
 }  // namespace torc::cluster

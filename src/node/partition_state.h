@@ -1,19 +1,49 @@
 #pragma once
 
-// A partition's data as bytes on their way to another node: an RDB file of its keys alone.
+// A partition's data on its way to another node: an RDB file of its keys alone. It is made in slices
+// between commands (partition_saver.h), and loaded on a thread that serves no client.
 
-#include <string>
-#include <string_view>
+#include <cstdint>
+#include <deque>
+#include <memory>
 
+#include "base/buffer.h"
 #include "store/keyspace.h"
 #include "store/type_ops.h"
 #include "torc/status.h"
 
 namespace torc::cluster {
 
-std::string SavePartition(const Keyspace& keyspace, PartitionId partition);
-// Into a keyspace in which the partition is empty. An error leaves it with a part of the keys.
-Status LoadPartition(std::string_view bytes, const TypeTable& types, int64_t databases,
-                     Keyspace* keyspace);
+// In pieces, so that nothing large is ever copied or freed at a stretch.
+struct PartitionState {
+  void Add(Buffer piece);
+  void Add(std::string_view piece);
+
+  std::deque<Buffer> pieces{};
+  uint64_t size_bytes = 0;  // of all that were added
+};
+
+// The keys of a state, in no shard's keyspace. One thread at a time, whichever.
+class LoadedPartition {
+ public:
+  struct Settings {
+    const TypeTable* types = nullptr;
+    KeyspaceOptions keyspace{};
+    ClockKind clock = ClockKind::kLru;
+    int64_t databases = 1;
+  };
+  // Takes as long as the state is large. One without bytes has no keys.
+  static StatusOr<std::unique_ptr<LoadedPartition>> Load(PartitionState state,
+                                                         const Settings& settings, UnixMs now);
+  // O(databases). What is not taken is freed with the object.
+  Keyspace::PartitionData Take() { return keyspace_.TakePartition(PartitionId(0)); }
+
+ private:
+  explicit LoadedPartition(const Settings& settings);
+
+  KeyspaceOptions options_;
+  EffectFeed feed_;
+  Keyspace keyspace_;
+};
 
 }  // namespace torc::cluster

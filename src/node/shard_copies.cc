@@ -16,7 +16,7 @@ constexpr size_t kReplayedBytesMax = size_t{64} << 10;
 
 }  // namespace
 
-void ShardGroups::Install(PartitionId partition) {
+void ShardGroups::Install(PartitionId partition, LoadedPartition* loaded) {
   Keyspace& copies = copies_->keyspace();
   Group& group = GroupOf(partition);
   TORC_CHECK(!group.leading, "only copies are replaced");
@@ -24,15 +24,13 @@ void ShardGroups::Install(PartitionId partition) {
   group.tail.Agree(UINT64_MAX, &copies);
   group.units.Clear();
   copies.DropPartition(copies.TakePartition(partition));
+  if (loaded != nullptr) copies.PutPartition(partition, loaded->Take());
+  saver_.GiveUp(partition);
   InvalidateCopy(partition);
-  const std::string state = std::exchange(group.state, std::string());
-  if (state.empty()) return;
-  const Status loaded =
-      LoadPartition(state, *parts_.types, parts_.options->command.databases, &copies);
-  TORC_CHECK(loaded.ok(), "what one node saves another loads");
 }
 
 void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
+  if (saver_.busy()) saver_.GiveUp(partition);
   const std::optional<std::string_view> unit = GroupOf(partition).units.Add(payload);
   if (!unit.has_value()) return;
   TORC_CHECK(view_.Decode(*unit), "an entry that the group agreed on can be read");

@@ -4,15 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/log.h"
-#include "base/memory.h"
-#include "base/text.h"
 #include "command/key_extraction.h"
 #include "command/process_totals.h"
-#include "features/cluster/cluster_capacity.h"
 #include "node/driver_bug.h"
 #include "node/messages.h"
-#include "node/partition_state.h"
 
 namespace torc::cluster {
 namespace {
@@ -21,8 +16,6 @@ namespace {
 // over. A replica gives up sooner.
 constexpr int64_t kPauseUs = 1'000'000;
 constexpr int64_t kHeirUs = 500'000;
-// Between two looks at how full this node is.
-constexpr int64_t kCapacityUs = 10'000'000;
 
 }  // namespace
 
@@ -45,7 +38,9 @@ ShardGroups::ShardGroups(Parts parts)
   parts_.shard->keyspace().SetUndo(&undo_);
   parts_.shard->feed().Add(this);
   parts_.shard->services().cluster = this;
-  if (parts_.shard->index() == 0) parts_.shard->AddBackground(this);
+  if (parts_.shard->index() > 0) return;
+  parts_.shard->AddBackground(this);
+  EveryTick();
 }
 
 ShardGroups::~ShardGroups() {
@@ -145,15 +140,8 @@ void ShardGroups::Handle(ToShard& letter) {
     case ToShard::Kind::kApply:
       return;  // seen to above
     case ToShard::Kind::kClear:
-      group.state.clear();
-      group.units.Clear();
-      copies.DropPartition(copies.TakePartition(partition));
-      return InvalidateCopy(partition);
-    case ToShard::Kind::kState:
-      for (const std::string& bytes : letter.payloads) group.state.append(bytes);
-      return;
     case ToShard::Kind::kInstall:
-      return Install(partition);
+      return Install(partition, letter.loaded.get());
     case ToShard::Kind::kLead:
       return Lead(partition, letter.term);
     case ToShard::Kind::kPause:
@@ -167,6 +155,7 @@ void ShardGroups::Handle(ToShard& letter) {
       return Follow(partition);
     case ToShard::Kind::kUndoAfter:
       TORC_CHECK(!group.leading, "nothing is taken back within a reign");
+      saver_.GiveUp(partition);
       if (IsPlanted(DriverBug::kUndoSkipped)) return group.tail.Agree(UINT64_MAX, &copies);
       return group.tail.UndoAfter(letter.number, &copies);
     case ToShard::Kind::kCommitted:
@@ -175,15 +164,8 @@ void ShardGroups::Handle(ToShard& letter) {
       return group.tail.ReleaseAll(letter.number, [this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kReadsDone:
       return group.tail.ReleaseReads(letter.number, [this](GroupWait wait) { Met(wait); });
-    case ToShard::Kind::kSave: {
-      Keyspace& owner = group.leading ? parts_.shard->keyspace() : copies;
-      outgoing_.push_back({.kind = ToConsensus::Kind::kSaved,
-                           .partition = partition,
-                           .term = group.term,
-                           .number = letter.number,
-                           .payload = SavePartition(owner, partition)});
-      return;
-    }
+    case ToShard::Kind::kSave:
+      return saver_.Begin(partition, letter.number);
     case ToShard::Kind::kMessage:
       return TakeMessage(letter.payloads);
     case ToShard::Kind::kText:
@@ -203,39 +185,6 @@ void ShardGroups::Handle(ToShard& letter) {
           [this](PartitionId of) { return !GroupOf(of).leading && PrimaryElsewhere(of); });
       return AwaitPrimaries();
   }
-}
-
-bool ShardGroups::Reclaim() {
-  return copies_->keyspace().has_garbage() && copies_->keyspace().Reclaim(kReclaimItems);
-}
-
-bool ShardGroups::Step() {
-  if (!checkpoint_.under_way()) return false;
-  const bool more = checkpoint_.Step();
-  if (const auto result = checkpoint_.TakeResult()) {
-    outgoing_.push_back({.kind = ToConsensus::Kind::kCheckpointMade,
-                         .term = Term(result->ok() ? **result : 0),
-                         .number = checkpoint_number_,
-                         .payload = result->ok() ? "" : result->status().message()});
-  }
-  return more;
-}
-
-void ShardGroups::EveryTick() {
-  const MonoUs now = parts_.now();
-  if (!picture_.founded || picture_.primaries.empty() || now < capacity_at_) return;
-  capacity_at_ = now + kCapacityUs;
-  const Eviction& eviction = *parts_.shard->services().eviction;
-  const size_t limit = eviction.budget().limit_bytes();
-  const size_t used = AllocatedBytes();
-  const auto news =
-      capacity_.Look({.data_bytes_max = ClusterCapacity(picture_, limit),
-                      .node_bytes_max = limit,
-                      .node_bytes = used - std::min(used, eviction.budget().uncounted_bytes()),
-                      .copies = picture_.copies,
-                      .may_evict = eviction.may_evict()});
-  if (!news.has_value()) return;
-  Log(news->is_warning ? LogLevel::kWarning : LogLevel::kNotice, "Cluster: %s", news->text.c_str());
 }
 
 Status ShardGroups::LoadBase(const std::string& path) {
@@ -375,6 +324,7 @@ void ShardGroups::Propose(PartitionId partition, std::string_view unit,
   } else {
     for (SharedBytes& part : CutUnit(unit)) propose(std::move(part));
   }
+  if (shard.saver_.busy()) shard.saver_.NoteUnit(partition, images);
   group.tail.Add(group.proposed, std::move(images));
   if (!std::exchange(group.listed, true)) shard.unsettled_.push_back(partition);
   last_changed_ = partition;

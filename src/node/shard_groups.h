@@ -33,6 +33,7 @@
 #include "node/group_tail.h"
 #include "node/link_proof.h"
 #include "node/node_board.h"
+#include "node/partition_saver.h"
 #include "node/paused_partitions.h"
 #include "node/shard_checkpoint.h"
 #include "node/shard_link.h"
@@ -52,13 +53,14 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     const CommandRegistry* commands = nullptr;
     const TypeTable* types = nullptr;
     ConfigRegistry* config = nullptr;
+    const LiveOptions* live = &kUsualLiveOptions;
     const WriteCopies* write_copies = &kUsualWriteCopies;  // as configured
     const bool* counts_slots = nullptr;                    // likewise; null: never
     Clock* clock = nullptr;
     Mailbox<ToShard>* in = nullptr;
     Mailbox<ToConsensus>* out = nullptr;
     std::function<void()> wake_consensus = {};
-    const NodeBoard* board = nullptr;
+    NodeBoard* board = nullptr;
     const LinkProof* link_proof = nullptr;
     AvailableNode* available = nullptr;  // null: no keys are
     std::function<MonoUs()> now = {};    // the clock of the leases
@@ -98,10 +100,10 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void HandOver();
   // Before shards that were borrowed are given back.
   void EndBorrow();
-  // Whether letters could be handled that were not.
+  // Whether letters could be handled that were not, or what they asked for could go on.
   bool HasLetters() const {
     return (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) ||
-           checkpoint_waits_;
+           checkpoint_waits_ || (saver_.busy() && !parts_.shard->keyspace().locks_keys());
   }
   // While it lives others run in the middle of a command, and what that has noted is put aside. Their
   // replies do not wait for it: EndRun comes next for what its client ran before, or DropTouches.
@@ -157,15 +159,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void Share(ClusterText kind, std::string_view name, std::optional<std::string> text) override;
   bool HasJustFollowed(ClusterText kind, std::string_view name) const override;
   void Ask(ClusterWish wish) override;
-  std::vector<ClusterLinkView> links() const override { return parts_.board->links(); }
-  ClusterFigures figures() const override {
-    return {parts_.board->frames_sent,
-            parts_.board->frames_received,
-            parts_.board->partitions_moving,
-            parts_.board->partitions_lacking,
-            *parts_.write_copies,
-            parts_.board->commands_forwarded};
-  }
+  std::vector<ClusterLinkView> links() const override { return parts_.board->links.Get(); }
+  ClusterFigures figures() const override;
   std::string LinkChallenge(const Session& session) const override {
     return parts_.link_proof->Challenge(session.id);
   }
@@ -177,8 +172,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override;
 
-  // Frees some of what the copies have dropped; true if there is more.
-  bool Reclaim();
+  // A slice of what no client waits for: shard_background.cc. True if memory is still to be freed.
+  bool WorkBetweenTurns();
 
   // --- BackgroundWork: a checkpoint under way, of the first shard for all
   bool Step() override;
@@ -187,7 +182,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool WaitsForTime() const override { return false; }
 
  private:
-  static constexpr size_t kReclaimItems = 100;
   struct Group {
     std::atomic<bool> leading = false;  // others read it
     bool served = true;                 // here or elsewhere, by the last picture
@@ -198,7 +192,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     UnitNumber proposed = 0;  // the last unit
     UnitNumber agreed = 0;
     GroupTail tail;
-    std::string state;  // what has come of one that will be installed
     UnitAssembly units;
   };
 
@@ -230,7 +223,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Requests for partitions that have just lost their primary wait for the next one.
   void AwaitPrimaries();
   void Agree(PartitionId partition, UnitNumber number);
-  void Install(PartitionId partition);
+  void Install(PartitionId partition, LoadedPartition* loaded);
   // Runs committed units on the copies: many at a time, whatever partitions they are about.
   void Apply(PartitionId partition, SharedBytes payload);
   void Replay();
@@ -291,6 +284,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool at_checkpoint_ = false;     // the next letter asks for one: all shards wait for the instant
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;
+  PartitionSaver saver_{&parts_.shard->keyspace(), &copies_->keyspace(), &outgoing_};
   CommitWaits waits_;
   UndoLog undo_;
   UnitNumber last_number_ = 0;

@@ -30,6 +30,7 @@
 #include "base/shared_bytes.h"
 #include "cluster/ids.h"
 #include "command/cluster_face.h"
+#include "node/partition_state.h"
 
 namespace torc::cluster {
 
@@ -46,8 +47,7 @@ struct ToShard {
   enum class Kind : uint8_t {
     kApply,       // unit: one that is committed, or a part of it
     kClear,       // the partition's data is void
-    kState,       // payloads: the next bytes of a state that will take the data's place
-    kInstall,     // all of it has come
+    kInstall,     // loaded: takes the place of the partition's data; null: nothing does
     kLead,        // term
     kPause,       // term
     kResume,      // the hand-over was given up
@@ -73,6 +73,7 @@ struct ToShard {
   std::vector<std::string> payloads{};
   std::unique_ptr<ClusterPicture> picture{};
   std::unique_ptr<SharedChange> change{};
+  std::unique_ptr<LoadedPartition> loaded{};
 };
 
 struct ToConsensus {
@@ -83,7 +84,8 @@ struct ToConsensus {
     kPublish,   // payload: EncodeMessage
     kPaused,    // term
     kStopped,
-    kSaved,            // number: of the request; payload: the state
+    kSaveBegan,        // number: of the request; the state has the units before this letter
+    kSaved,            // number; state, or null if it was given up
     kCheckpointBegan,  // number; payload: why not, if it did not
     kCheckpointMade,   // number; term: the file's bytes; payload: what failed
     kText,             // number, change: a client of this shard made it
@@ -97,6 +99,7 @@ struct ToConsensus {
   std::string payload{};
   std::unique_ptr<SharedChange> change{};
   std::unique_ptr<ClusterWish> wish{};
+  std::unique_ptr<PartitionState> state{};
 };
 
 template <typename Letter>

@@ -1,8 +1,5 @@
 #include "node/state_transfer.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/bytes.h"
 
 namespace torc::cluster {
@@ -26,25 +23,18 @@ Member ReadOne(ByteReader* reader) {
 
 }  // namespace
 
-std::vector<std::string> EncodeTransfer(const SnapshotSend& send, std::string_view state) {
-  std::vector<std::string> payloads;
-  size_t offset = 0;
-  do {
-    const std::string_view piece = state.substr(offset, kTransferPieceBytes);
-    ByteWriter writer(&payloads.emplace_back());
-    writer.U32(send.group.value());
-    WriteOne(send.from, &writer);
-    WriteOne(send.to, &writer);
-    writer.Varint(send.term.value());
-    writer.Varint(send.checkpoint.index.value());
-    writer.Varint(send.checkpoint.term.value());
-    writer.Blob(EncodeMembership(send.checkpoint.membership));
-    writer.Varint(state.size());
-    writer.Varint(offset);
-    writer.Blob(piece);
-    offset += piece.size();
-  } while (offset < state.size());
-  return payloads;
+void EncodeTransferPiece(const TransferPiece& piece, std::string* out) {
+  ByteWriter writer(out);
+  writer.U32(piece.group.value());
+  WriteOne(piece.from, &writer);
+  WriteOne(piece.to, &writer);
+  writer.Varint(piece.term.value());
+  writer.Varint(piece.checkpoint.index.value());
+  writer.Varint(piece.checkpoint.term.value());
+  writer.Blob(EncodeMembership(piece.checkpoint.membership));
+  writer.Varint(piece.total_bytes);
+  writer.Varint(piece.offset);
+  writer.Blob(piece.bytes);
 }
 
 std::optional<TransferPiece> DecodeTransferPiece(std::string_view payload) {
@@ -65,21 +55,6 @@ std::optional<TransferPiece> DecodeTransferPiece(std::string_view payload) {
   if (!reader.done() || !membership.has_value() || !fits) return std::nullopt;
   piece.checkpoint.membership = *membership;
   return piece;
-}
-
-std::optional<std::string> TransferAssembly::Add(const TransferPiece& piece) {
-  if (piece.offset == 0) {
-    from_ = piece.from;
-    checkpoint_ = piece.checkpoint;
-    total_bytes_ = piece.total_bytes;
-    state_.clear();
-  }
-  const bool follows = piece.from == from_ && piece.checkpoint == checkpoint_ &&
-                       piece.total_bytes == total_bytes_ && piece.offset == state_.size();
-  if (!follows) return std::nullopt;
-  state_.append(piece.bytes);
-  if (state_.size() < total_bytes_) return std::nullopt;
-  return std::exchange(state_, std::string());
 }
 
 }  // namespace torc::cluster

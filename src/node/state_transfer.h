@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "cluster/replica_output.h"
 
@@ -29,22 +28,9 @@ struct TransferPiece {
   std::string_view bytes{};
 };
 
-// The payloads of all frames that carry `state`.
-std::vector<std::string> EncodeTransfer(const SnapshotSend& send, std::string_view state);
+// Appends the payload of its frame.
+void EncodeTransferPiece(const TransferPiece& piece, std::string* out);
 // Nothing if the bytes are not exactly one piece within the limits. It views them.
 std::optional<TransferPiece> DecodeTransferPiece(std::string_view payload);
-
-// Puts the pieces of one state together; a new state, or a piece that does not follow, starts over.
-class TransferAssembly {
- public:
-  // The whole state, once its last piece has come.
-  std::optional<std::string> Add(const TransferPiece& piece);
-
- private:
-  Member from_;
-  Checkpoint checkpoint_;
-  uint64_t total_bytes_ = 0;
-  std::string state_;
-};
 
 }  // namespace torc::cluster

@@ -48,8 +48,8 @@ void WriteRdbRecord(const Keyspace& keyspace, const Entry& entry, RdbAccess acce
 }
 
 SnapshotProducer::SnapshotProducer(Keyspace* keyspace, SnapshotOptions options)
-    : keyspace_(keyspace), options_(options) {
-  keyspace_->BeginSnapshot(this);
+    : keyspace_(keyspace), options_(options), walking_(options.walks) {
+  if (walking_) keyspace_->BeginSnapshot(this);
 }
 
 SnapshotProducer::~SnapshotProducer() {

@@ -29,6 +29,7 @@ enum class RdbAccess : uint8_t { kNone, kIdleTime, kFrequency };
 struct SnapshotOptions {
   bool compress = true;
   RdbAccess access = RdbAccess::kNone;
+  bool walks = true;  // false: its owner shows it the entries (Visit), and it takes no snapshot
 };
 
 // One entry as a record: expiry, access, type, key, value; behind it the deadlines of its parts.
@@ -83,7 +84,7 @@ class SnapshotProducer final : public SnapshotVisitor {
   size_t work_bytes_ = 0;               // of this step so far
   size_t work_bytes_max_ = 0;           // of this step
   uint64_t key_count_ = 0;
-  bool walking_ = true;
+  bool walking_;
   bool abandoned_ = false;
 };
 

@@ -14,8 +14,8 @@ std::string Text(const std::vector<ToShard>& letters) {
   std::string text;
   for (const ToShard& letter : letters) {
     static constexpr const char* kNames[] = {
-        "apply", "clear",     "state",     "install",   "lead", "pause",      "resume",  "follow",
-        "undo>", "committed", "keptbyall", "readsdone", "save", "checkpoint", "message", "picture"};
+        "apply",     "clear",     "install",   "lead", "pause",      "resume",  "follow", "undo>",
+        "committed", "keptbyall", "readsdone", "save", "checkpoint", "message", "picture"};
     text += (text.empty() ? "" : " ") + std::string(kNames[static_cast<size_t>(letter.kind)]);
     if (letter.kind == Kind::kUndoAfter || letter.kind == Kind::kCommitted ||
         letter.kind == Kind::kKeptByAll) {
@@ -101,7 +101,7 @@ TEST_CASE("what another primary replaced is taken back") {
                   .first = {},
                   .last = {},
                   .checkpoint = {}},
-                 nullptr, "", &out);
+                 nullptr, nullptr, &out);
   desk.Committed(LogIndex(6), &out);
   CHECK(Text(out) == "lead follow undo>11 undo>10 committed10");
 }

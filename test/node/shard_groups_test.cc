@@ -34,6 +34,7 @@ class Member {
     parts.commands = &test_.commands();
     parts.types = test_.shard().services().process->types;
     parts.config = &test_.config();
+    parts.live = &live_;
     parts.clock = clock;
     parts.in = &in_;
     parts.out = &out_;
@@ -83,6 +84,7 @@ class Member {
 
  private:
   FakeClock* clock_;
+  LiveOptions live_{.move_slice_us = 0};  // one step a turn
   NodeBoard board_;
   TestShard test_;
   Mailbox<ToShard> in_;
@@ -108,7 +110,11 @@ class FakeConsensus {
   }
   void Collect() {
     for (ToConsensus& letter : primary_->Letters()) {
-      if (letter.kind == ToConsensus::Kind::kPropose) pending_.push_back(std::move(letter));
+      if (letter.kind == ToConsensus::Kind::kPropose) {
+        pending_.push_back(std::move(letter));
+      } else if (letter.kind == ToConsensus::Kind::kSaved) {
+        saved.push_back(std::move(letter.state));
+      }
     }
   }
   // The first `count` units are agreed on.
@@ -140,6 +146,8 @@ class FakeConsensus {
   size_t pending() const { return pending_.size(); }
   Member& primary() { return *primary_; }
   Member& follower() { return *follower_; }
+
+  std::vector<std::unique_ptr<PartitionState>> saved;  // in the order of the requests
 
  private:
   static PartitionId Partition(int i) { return PartitionId(static_cast<uint16_t>(i)); }
@@ -192,6 +200,90 @@ TEST_CASE("a deposed primary takes back what was not agreed on") {
   const uint64_t count =
       more == nullptr ? (given == nullptr ? 20 : 1) : std::strtoull(more, nullptr, 10);
   for (uint64_t seed = first; seed < first + count; ++seed) PlayReigns(seed);
+}
+
+void SaveAll(Member* member) {
+  for (uint16_t i = 0; i < kPartitions; ++i) {
+    member->Tell({.kind = ToShard::Kind::kSave, .partition = PartitionId(i), .number = i + 1U});
+  }
+}
+
+void InstallAll(FakeConsensus* consensus, Member* member) {
+  REQUIRE(consensus->saved.size() == kPartitions);
+  for (uint16_t i = 0; i < kPartitions; ++i) {
+    REQUIRE(consensus->saved[i] != nullptr);
+    auto loaded = LoadedPartition::Load(std::move(*consensus->saved[i]),
+                                        member->board().settings.Get().store, UnixMs(0));
+    REQUIRE(loaded.ok());
+    member->Tell({.kind = ToShard::Kind::kInstall,
+                  .partition = PartitionId(i),
+                  .loaded = std::move(*loaded)});
+  }
+}
+
+TEST_CASE("partitions are saved in steps as they were when asked for, whatever comes between") {
+  constexpr uint64_t kKeys = 5000;
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    CAPTURE(seed);
+    FakeClock clock;
+    Member one(&clock);
+    Member two(&clock);
+    FakeConsensus consensus(&one, &two);
+    CommandStream stream(seed);
+    const auto run_any = [&] {
+      const std::vector<std::string> words = stream.Next();
+      if (!IsFlush(words[0])) one.Run(words);
+    };
+    std::vector<std::string> large = {"SADD", "large"};
+    for (uint64_t i = 0; i < kKeys; ++i) {
+      one.Run({"SET", std::to_string(i), std::string(seed == 1 ? 4000 : 10, 'v')});
+      large.push_back(std::string(40, 'm') + std::to_string(i));
+      if (i % 20 == 0) run_any();
+    }
+    one.Run(large);
+    const uint64_t digest = one.Digest();
+    SaveAll(&one);
+    int steps = 0;
+    for (; one.groups().HasLetters(); ++steps) {
+      one.groups().WorkBetweenTurns();
+      // Tables shrink, or grow, under the walk.
+      for (int i = 0; i < (seed == 1 ? 20 : 400); ++i) {
+        seed % 2 == 0 ? one.Run({"DEL", std::to_string(stream.Below(kKeys))})
+                      : one.Run({"APPEND", std::to_string(stream.Below(4 * kKeys)), "more"});
+        if (i % 20 == 0) run_any();
+      }
+      one.Run({"SPOP", "large"});
+      clock.AdvanceMs(100);
+      one.shard().Tick();
+    }
+    CHECK(steps > 3 * kPartitions);
+    consensus.Collect();
+    InstallAll(&consensus, &two);
+    CHECK(two.Digest() == digest);
+  }
+}
+
+TEST_CASE("a save is given up when its partition is flushed") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.Run({"SET", "k", "v"});
+  SaveAll(&one);
+  one.Run({"FLUSHALL"});
+  while (one.groups().HasLetters()) one.groups().WorkBetweenTurns();
+  consensus.Collect();
+  REQUIRE(consensus.saved.size() == kPartitions);
+  CHECK(consensus.saved[one.shard().keyspace().Ref("k").partition.value()] == nullptr);
+}
+
+TEST_CASE("a state that is cut short is refused") {
+  FakeClock clock;
+  Member one(&clock);
+  PartitionState state;
+  state.Add("REDIS0010\xfe");
+  CHECK_FALSE(
+      LoadedPartition::Load(std::move(state), one.board().settings.Get().store, UnixMs(0)).ok());
 }
 
 TEST_CASE("a write's reply waits until the group has agreed, a later read's as well") {

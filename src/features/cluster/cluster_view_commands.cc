@@ -180,6 +180,18 @@ void Info(CommandContext& context, ArgCursor args) {
     line(status == "joining" ? "cluster_nodes_joining" : "cluster_nodes_draining",
          static_cast<uint64_t>(std::count_if(picture.nodes.begin(), picture.nodes.end(), has)));
   }
+  line("cluster_move_percent", figures.move.percent);
+  line("cluster_move_bytes_per_second", figures.move.bytes_per_s);
+  text += "cluster_move_seconds_left:" + std::to_string(figures.move.seconds_left) + "\r\n";
+  std::string targets;
+  for (const auto& [name, count] : figures.move.targets) {
+    targets += (targets.empty() ? "" : ",") + name + "=" + std::to_string(count);
+  }
+  text += "cluster_move_targets:" + targets + "\r\n";
+  line("cluster_stats_bytes_moved", figures.move.bytes_sent);
+  line("cluster_stats_elections_won", figures.elections_won);
+  line("cluster_stats_writes_given_up", figures.writes_given_up);
+  line("cluster_log_memory_bytes", figures.log_memory_bytes);
   context.reply.Verbatim("txt", text);
 }
 

@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+"""Partitions on their way, and the memory of nodes.
+
+moves_test.py --server PATH [unittest's arguments]
+"""
+import os
+import signal
+import sys
+import unittest
+
+import cluster_test
+from cluster_test import ClusterTest
+from server_under_test import take_flags
+
+MB = 1 << 20
+VALUE = b"v" * (32 << 10)
+
+
+def used_mb(node):
+    return int(node.figures("INFO", "memory")["used_memory"]) / MB
+
+
+class Filled(ClusterTest):
+    lines = ("cluster-partitions 16", "cluster-log-memory 1mb")
+    threads = (1, 2, 1)
+
+    def write(self, megabytes):
+        client = self.client()
+        self.key_count = megabytes * MB // len(VALUE)
+        for i in range(self.key_count):
+            client.call("SET", f"large:{i}", VALUE)
+
+    def read(self):
+        client = self.client()
+        for i in range(self.key_count):
+            self.assertEqual(client.call("GET", f"large:{i}"), VALUE)
+
+    def configure(self, *words):
+        for node in self.cluster.running():
+            node.call("CONFIG", "SET", *words)
+
+    def total(self, name):
+        return sum(int(node.figures()[name]) for node in self.cluster.running())
+
+
+class Moves(Filled):
+    def test_a_slow_move_tells_its_progress_and_outlasts_kills_of_both_ends(self):
+        self.configure("cluster-move-rate", "200kb")
+        self.write(16)
+        first = self.cluster.nodes[0]
+        new = self.cluster.add()
+        new.start()
+        self.until(lambda: int(first.figures()["cluster_move_bytes_per_second"]) > 0, 30)
+        figures = first.figures()
+        self.assertLess(int(figures["cluster_move_bytes_per_second"]), 400_000)
+        self.assertLess(int(figures["cluster_move_percent"]), 100)
+        self.assertRegex(figures["cluster_move_targets"], new.call("CLUSTER", "MYID").decode() + r"=\d+")
+        for node in (new, first):
+            node.kill()
+            node.start()
+            self.cluster.wait_ok()
+        self.configure("cluster-move-rate", "0")
+        self.cluster.wait_placed()
+        self.assertEqual(self.total("cluster_move_percent"), 400)
+        self.restart_all()
+        self.read()
+
+    def test_a_node_frees_the_copies_that_have_moved_away(self):
+        self.write(24)
+        first = self.cluster.nodes[0]
+        full_mb = used_mb(first)
+        self.cluster.add().start()
+        self.cluster.wait_placed()
+        first.call("CLUSTER", "DRAIN")
+        self.until(lambda: used_mb(first) < full_mb - 20, 60)
+        self.read()
+
+    def test_what_is_kept_for_a_node_that_is_away_has_one_bound(self):
+        away = self.cluster.nodes[2]
+        away.kill()
+        self.write(8)
+        self.until(lambda: 0 < self.total("cluster_log_memory_bytes") <= 2 * MB)
+        away.start()
+        self.cluster.wait_placed()
+        self.assertGreater(self.total("cluster_stats_bytes_moved"), MB)
+        self.read()
+
+    def test_a_write_that_a_failover_loses_is_kept_in_a_file(self):
+        client = self.client()
+        client.call("SET", "k", "agreed")
+        lonely = next(node for node in self.cluster.nodes if node.port == client.where["k"])
+        others = [node for node in self.cluster.nodes if node is not lonely]
+        link = self.link(lonely.port)
+        for node in others:
+            node.kill()
+        link.send(("SET", "k", "alone"))
+        self.assertRaises(OSError, link.read)
+        lonely.process.send_signal(signal.SIGSTOP)
+        for node in others:
+            node.start()
+        self.until(lambda: all(map(self.cluster.is_ok, others)), 30)
+        self.assertEqual(self.client(others).call("GET", "k"), b"agreed")
+        lonely.process.send_signal(signal.SIGCONT)
+        self.until(lambda: "lost-and-found" in lonely.log())
+        self.assertEqual(lonely.figures()["cluster_stats_writes_given_up"], "1")
+        with open(os.path.join(lonely.folder, "clusterdir", "lost-and-found"), "rb") as file:
+            self.assertEqual(file.read().split(), b"*2 $6 SELECT $1 0 *3 $3 SET $1 k $5 alone".split())
+
+
+if __name__ == "__main__":
+    cluster_test.SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [cluster_test.SERVER])[0])
+    unittest.main(verbosity=2)

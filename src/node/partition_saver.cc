@@ -1,0 +1,142 @@
+#include "node/partition_saver.h"
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/prefetch.h"
+#include "persist/rdb_format.h"
+#include "persist/rdb_frame.h"
+#include "persist/snapshot_producer.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr size_t kSavedPieceBytes = size_t{64} << 10;
+constexpr size_t kSavedStepBytesMax = size_t{512} << 10;
+// Of a large value: its members are small, and each takes its time.
+constexpr size_t kClonedStepBytes = size_t{32} << 10;
+
+}  // namespace
+
+struct PartitionSaver::Save {
+  Save(Keyspace* keyspace, PartitionId of, UnitNumber asked_as)
+      : partition(of), number(asked_as), records(keyspace, {.compress = false, .walks = false}) {}
+
+  PartitionId partition;
+  UnitNumber number;
+  SnapshotProducer records;
+  std::unique_ptr<PartitionState> state = std::make_unique<PartitionState>();  // null: given up
+  // The databases that are left, each with its keys that the walk has to pass over.
+  std::map<DbIndex, std::set<std::string, std::less<>>> left;
+  uint64_t hash = 0;  // in the first of them, all keys below it are saved
+};
+
+PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
+    : served_(served), copies_(copies), out_(out) {}
+
+PartitionSaver::~PartitionSaver() = default;
+
+// Null if it has no keys there.
+const PartitionTable* PartitionSaver::TableOf(DbIndex db, PartitionId partition) const {
+  for (const Keyspace* keyspace : {served_, copies_}) {
+    if (keyspace->KeyCount(db, partition) > 0) return keyspace->TableOf(db, partition);
+  }
+  return nullptr;
+}
+
+void PartitionSaver::Begin(PartitionId partition, UnitNumber number) {
+  Save& save = *saves_.emplace_back(std::make_unique<Save>(served_, partition, number));
+  Buffer head;
+  WriteRdbHeader({}, {}, &head);
+  RdbWriter writer(&head, {.compress = false});
+  for (const Keyspace* keyspace : {served_, copies_}) {
+    for (const DbIndex db : keyspace->NonEmptyDatabases()) {
+      const PartitionTable& table = *keyspace->TableOf(db, partition);
+      if (table.empty()) continue;
+      save.left[db];
+      writer.U8(static_cast<uint8_t>(RdbOpcode::kSelectDb));
+      writer.Length(db.value());
+      writer.U8(static_cast<uint8_t>(RdbOpcode::kResizeDb));
+      writer.Length(table.size());
+      writer.Length(table.expiry_count);
+    }
+  }
+  save.state->Add(std::move(head));
+  out_->push_back(
+      {.kind = ToConsensus::Kind::kSaveBegan, .partition = partition, .number = number});
+}
+
+void PartitionSaver::NoteUnit(PartitionId partition, std::span<const UndoImage> images) {
+  for (const auto& save : saves_) {
+    if (save->partition != partition) continue;
+    for (const UndoImage& image : images) {
+      const auto db = save->left.find(image.db);
+      if (db == save->left.end()) continue;
+      if (image.kind == UndoImage::Kind::kTable) return GiveUp(partition);
+      const std::string_view key = image.entry != nullptr ? image.entry->key() : image.key;
+      const bool is_passed = db == save->left.begin() && served_->HashOf(key) < save->hash;
+      if (is_passed || !db->second.emplace(key).second) continue;
+      if (image.entry != nullptr) save->records.Visit(image.db, *image.entry);
+    }
+  }
+}
+
+void PartitionSaver::GiveUp(PartitionId partition) {
+  for (const auto& save : saves_) {
+    if (save->partition != partition) continue;
+    save->records.Abandon();
+    save->state.reset();
+    save->left.clear();
+  }
+}
+
+// One segment of the table, or as much of it as makes a step.
+void PartitionSaver::Walk(Save* save) {
+  constexpr size_t kAhead = 12;
+  constexpr size_t kEntryBytes = 128;  // as much as most have
+  auto& [db, done] = *save->left.begin();
+  uint64_t next = 0;
+  segment_.clear();
+  if (const PartitionTable* const table = TableOf(db, save->partition)) {
+    const auto segment = table->SegmentAt(save->hash);
+    // It may have been merged with one that the walk has passed.
+    const bool overlaps = segment.first_hash() < save->hash;
+    segment.ForEach([&](const torc::Entry* entry) {
+      if (!overlaps || served_->HashOf(entry->key()) >= save->hash) segment_.push_back(entry);
+    });
+    next = segment.last_hash() + 1;
+  }
+  for (size_t i = 0; i < segment_.size(); ++i) {
+    if (i + kAhead < segment_.size()) PrefetchBytes(segment_[i + kAhead], kEntryBytes);
+    if (done.contains(segment_[i]->key())) continue;
+    save->records.Visit(db, *segment_[i]);
+    if (save->records.pending_bytes() < kSavedStepBytesMax) continue;
+    for (size_t saved = 0; saved <= i; ++saved) done.emplace(segment_[saved]->key());
+    return;
+  }
+  save->hash = next;
+  if (next == 0) save->left.erase(save->left.begin());
+}
+
+void PartitionSaver::Step() {
+  Save& save = *saves_.front();
+  const bool had_clones = save.records.Step(kClonedStepBytes);
+  const bool goes_on = had_clones || !save.left.empty();
+  if (goes_on && !had_clones) Walk(&save);
+  if (save.state != nullptr && (!goes_on || save.records.pending_bytes() >= kSavedPieceBytes)) {
+    Buffer made = save.records.TakeBytes();
+    if (!goes_on) WriteRdbFooter(nullptr, &made);
+    save.state->Add(made.view());
+    save.records.GiveRoom(std::move(made));
+  }
+  if (goes_on) return;
+  out_->push_back({.kind = ToConsensus::Kind::kSaved,
+                   .partition = save.partition,
+                   .number = save.number,
+                   .state = std::move(save.state)});
+  saves_.pop_front();
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,53 @@
+#pragma once
+
+// PartitionSaver: partitions as they were at one instant each, saved in slices while commands go on.
+//
+// A walk goes through a partition in the order of hashes. What a unit changes ahead of the walk is
+// saved from the unit's undo images, which are the keys as they were, and the walk passes these keys
+// over. So a save needs no mark in the entries, and any number of them run beside a snapshot of the
+// whole keyspace. A large value is saved from a clone that shares its nodes.
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "node/shard_link.h"
+#include "store/keyspace.h"
+
+namespace torc::cluster {
+
+class PartitionSaver {
+ public:
+  // A partition is in one of the two keyspaces, and changes only in `served`. Letters go to `out`.
+  // All must outlive the saver.
+  PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out);
+  ~PartitionSaver();
+  PartitionSaver(const PartitionSaver&) = delete;
+  PartitionSaver& operator=(const PartitionSaver&) = delete;
+
+  // This is the instant, as a kSaveBegan says. A kSaved of the same number follows.
+  void Begin(PartitionId partition, UnitNumber number);
+  // A unit has changed the partition. A flush ends its saves without a state.
+  void NoteUnit(PartitionId partition, std::span<const UndoImage> images);
+  // It changes in some other way: its saves end without a state.
+  void GiveUp(PartitionId partition);
+
+  bool busy() const { return !saves_.empty(); }
+  // About 0.1 ms of the oldest save; only while no command is in the middle of its changes.
+  void Step();
+
+ private:
+  struct Save;
+  const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
+  void Walk(Save* save);
+
+  Keyspace* served_;
+  Keyspace* copies_;
+  std::vector<ToConsensus>* out_;
+  std::deque<std::unique_ptr<Save>> saves_;
+  std::vector<const torc::Entry*> segment_;  // used again
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,85 @@
+// ShardGroups: work between commands, and what the shards and the consensus thread show each other.
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "features/cluster/cluster_capacity.h"
+#include "node/shard_groups.h"
+
+namespace torc::cluster {
+namespace {
+
+// Between two looks at how full this node is.
+constexpr int64_t kCapacityUs = 10'000'000;
+constexpr size_t kReclaimItems = 200;
+
+}  // namespace
+
+bool ShardGroups::WorkBetweenTurns() {
+  if (!saver_.busy() && !copies().has_garbage()) return false;
+  const MonoUs end = parts_.now() + parts_.live->move_slice_us;
+  // A command that has yielded may have changed keys whose images are yet to come.
+  const bool may_save = !parts_.shard->keyspace().locks_keys();
+  bool goes_on = true;
+  do {
+    goes_on = copies().Reclaim(kReclaimItems);
+    if (!may_save || !saver_.busy()) continue;
+    saver_.Step();
+    goes_on = true;
+  } while (goes_on && parts_.now() < end);
+  return copies().has_garbage();
+}
+
+bool ShardGroups::Step() {
+  if (!checkpoint_.under_way()) return false;
+  const bool more = checkpoint_.Step();
+  if (const auto result = checkpoint_.TakeResult()) {
+    outgoing_.push_back({.kind = ToConsensus::Kind::kCheckpointMade,
+                         .term = Term(result->ok() ? **result : 0),
+                         .number = checkpoint_number_,
+                         .payload = result->ok() ? "" : result->status().message()});
+  }
+  return more;
+}
+
+void ShardGroups::EveryTick() {
+  const EngineOptions& options = *parts_.options;
+  parts_.board->settings.Set({.cluster = *parts_.live,
+                              .store = {.types = parts_.types,
+                                        .keyspace = options.keyspace,
+                                        .clock = ClockKindOf(options.eviction.policy),
+                                        .databases = options.command.databases},
+                              .memory_limit_bytes = MemoryLimitBytes(options),
+                              .may_evict = parts_.shard->eviction().may_evict()});
+  const MonoUs now = parts_.now();
+  if (!picture_.founded || picture_.primaries.empty() || now < capacity_at_) return;
+  capacity_at_ = now + kCapacityUs;
+  const Eviction& eviction = *parts_.shard->services().eviction;
+  const size_t limit = eviction.budget().limit_bytes();
+  const size_t used = AllocatedBytes();
+  const auto news =
+      capacity_.Look({.data_bytes_max = ClusterCapacity(picture_, limit),
+                      .node_bytes_max = limit,
+                      .node_bytes = used - std::min(used, eviction.budget().uncounted_bytes()),
+                      .copies = picture_.copies,
+                      .may_evict = eviction.may_evict()});
+  if (!news.has_value()) return;
+  Log(news->is_warning ? LogLevel::kWarning : LogLevel::kNotice, "Cluster: %s", news->text.c_str());
+}
+
+ClusterFigures ShardGroups::figures() const {
+  const NodeBoard& board = *parts_.board;
+  return {.messages_sent = board.frames_sent,
+          .messages_received = board.frames_received,
+          .partitions_moving = board.partitions_moving,
+          .partitions_lacking_copies = board.partitions_lacking,
+          .write_copies = *parts_.write_copies,
+          .commands_forwarded = board.commands_forwarded,
+          .elections_won = board.elections_won,
+          .writes_given_up = board.writes_given_up,
+          .log_memory_bytes = board.log_memory_bytes,
+          .move = board.move.Get()};
+}
+
+}  // namespace torc::cluster
