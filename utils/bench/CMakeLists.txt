@@ -14,7 +14,10 @@ if(TARGET PkgConfig::URING)
   target_compile_definitions(load PRIVATE TORC_BENCH_URING)
 endif()
 
-add_custom_target(bench_tools DEPENDS bare_responder load hitratio)
+add_executable(cluster_load cluster_load.cc probe.cc)
+target_link_libraries(cluster_load PRIVATE torc_bench_net torc_resp)
+
+add_custom_target(bench_tools DEPENDS bare_responder load cluster_load hitratio)
 
 # `ctest --test-dir build/bench/utils/bench`: the tools counted against a real redis-server.
 enable_testing()

@@ -1,0 +1,40 @@
+"""Runs cluster_load (cluster_load.cc) on a cluster of redis-tests/support/cluster_under_test.py."""
+import contextlib
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+sys.path.insert(0, os.path.join(ROOT, "redis-tests", "support"))
+from cluster_under_test import Cluster, Node  # noqa: E402
+
+PROGRAM = os.environ.get("TORC_CLUSTER_LOAD", os.path.join(ROOT, "build", "bench", "utils", "bench", "cluster_load"))
+SECONDS_MAX = 3600
+
+
+def start(cluster: Cluster, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
+    slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in cluster.running()[0].call("CLUSTER", "SLOTS")]
+    probes = [f"probe:{node.port}:{node.process.pid}" for node in probed]
+    return subprocess.Popen([PROGRAM, *map(str, (keys, sets, gets, SECONDS_MAX)), *slots, *probes],
+                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+
+def fill(cluster: Cluster, keys: int) -> None:
+    """Keys of 16 bytes with values of 64."""
+    with start(cluster, keys, 0, 0, ()) as process:
+        if process.wait() != 0 or json.loads(process.communicate()[0])["errors"] > 0:
+            raise RuntimeError("the cluster did not take all keys")
+
+
+@contextlib.contextmanager
+def load(cluster: Cluster, keys: int, sets: int, gets: int, probed: Sequence[Node] = ()) -> Iterator[dict[str, float]]:
+    """So many requests a second while the block runs; behind it the dictionary has their figures."""
+    figures: dict[str, float] = {}
+    with start(cluster, keys, sets, gets, probed) as process:
+        try:
+            yield figures
+            figures.update(json.loads(process.communicate(timeout=60)[0]))
+        finally:
+            process.kill()
