@@ -11,8 +11,10 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import ssl
+import struct
 import subprocess
 import sys
 import time
@@ -20,7 +22,9 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from certificates import Certificates  # noqa: E402
+from cluster_under_test import Client, Cluster  # noqa: E402
 from free_ports import free_port  # noqa: E402
+from replicas import await_that  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
 
 SERVER = ""
@@ -92,6 +96,13 @@ class Requests(HttpTest):
                            ask.format("/nowhere", "Connection: close\r\n")).encode())
         self.assertEqual(re.findall(r"HTTP/1.1 (\d+)", answer), ["200", "200", "404"])
         self.assertLess(answer.index("redis_up 1"), answer.index("alive"))
+
+    def test_a_client_that_has_shut_its_side_gets_all_replies(self):
+        with socket.create_connection(("127.0.0.1", self.port), timeout=TIMEOUT_S) as client:
+            client.sendall(b"GET /v1/keys/k HTTP/1.1\r\nHost: localhost\r\n\r\n" * 3)
+            client.shutdown(socket.SHUT_WR)
+            with client.makefile("rb") as replies:
+                self.assertEqual(replies.read().count(b"HTTP/1.1 404"), 3)
 
     def test_head_has_the_length_and_no_body(self):
         client = self.client()
@@ -230,11 +241,118 @@ class Keys(HttpTest):
         self.assertEqual(self.key("PUT", "k", b"v", If_Match="one")[0], 400)
         self.assertEqual(self.key("POST", "k", b"v")[0], 405)
 
+    def test_a_batch_has_an_outcome_for_each_key(self):
+        value = bytes(range(256))
+        etag = self.key("PUT", "a%20b", value)[1]
+        self.redis("LPUSH", "list", "a")
+        found = json.loads(self.ask("/v1/keys?key=list&key=a+b&key=none")[1])
+        self.assertEqual([(one["key"], one["status"]) for one in found], [("list", 409), ("a b", 200), ("none", 404)])
+        self.assertEqual((found[1]["etag"], base64.b64decode(found[1]["value_base64"])), (etag, value))
+        self.assertEqual(self.ask("/v1/keys")[0], 400)
+        self.assertEqual(self.ask("/v1/keys?key=a", headers={"Host": "page.example.org"})[0], 403)
+
+    def test_a_single_server_promises_no_copies(self):
+        self.assertEqual(self.key("PUT", "k?write-copies=all", b"v")[0], 400)
+        self.assertEqual(self.key("GET", "k")[0], 404)
+
     def test_a_page_of_another_name_reaches_no_key(self):
         self.assertEqual(self.key("GET", "k", Host="page.example.org")[0], 403)
         self.redis("CONFIG", "SET", "requirepass", "secret")
         self.assertEqual(self.key("GET", "k", Host="page.example.org")[0], 401)
         self.assertEqual(self.key("GET", "k", Host="page.example.org", **basic("default", "secret"))[0], 404)
+
+
+class SharedReads(HttpTest):
+    """Reads that arrive together share a pipeline to the shards. Every other client is a user who may not read its key."""
+    settings = ("--threads", "2", "--user", "guest", "on", ">pass", "+get", "~other")
+
+    def setUp(self):
+        super().setUp()
+        self.admin = Client(self.server.port, TIMEOUT_S)
+        self.addCleanup(self.admin.close)
+        self.clients = [self.client() for _ in range(12)]
+        for i in range(len(self.clients)):
+            self.admin.call("SET", i, f"value {i}")
+        await_that(lambda: self.read_all() or self.shared().count("cmd=get") == 2, self.shared)
+
+    def shared(self):
+        return "\n".join(re.findall(".*name=http:shared.*", self.admin.call("CLIENT", "LIST").decode()))
+
+    def send_all(self):
+        self.server.process.send_signal(signal.SIGSTOP)  # so that they arrive in one turn
+        try:
+            for i, client in enumerate(self.clients):
+                client.request("GET", f"/v1/keys/{i}", headers=basic("guest", "pass") if i % 2 else {})
+        finally:
+            self.server.process.send_signal(signal.SIGCONT)
+
+    def check_all(self):
+        for i, client in enumerate(self.clients):
+            reply = client.getresponse()
+            self.assertEqual(reply.status, 403 if i % 2 else 200)
+            self.assertRegex(reply.read().decode(), "^NOPERM" if i % 2 else f"^value {i}$")
+
+    def read_all(self):
+        self.send_all()
+        self.check_all()
+
+    def test_a_changed_password_opens_nothing(self):
+        self.admin.call("ACL", "SETUSER", "guest", "resetpass", ">new")
+        self.assertEqual(self.ask("/v1/keys/other", headers=basic("guest", "pass"))[0], 401)
+        await_that(lambda: not self.shared(), self.shared)
+        for _ in range(10):
+            self.read_all()
+
+    def test_reads_outlive_a_pipeline_that_is_killed_or_stalls(self):
+        self.admin.call("CLIENT", "PAUSE", 400)
+        self.send_all()
+        for client in (self.clients.pop(), self.clients.pop()):
+            client.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            client.close()
+        self.check_all()
+        for _ in range(10):
+            self.send_all()
+            for number in re.findall(r"^id=(\d+)", self.shared(), re.M):
+                self.admin.call("CLIENT", "KILL", "ID", number)
+            self.check_all()
+
+
+class ClusterNode(HttpTest):
+    def setUp(self):
+        self.port = free_port()
+        self.cluster = Cluster(SERVER, threads=(1,), lines=("cluster-slot-stats-enabled yes",))
+        self.addCleanup(self.cluster.stop)
+        self.server = self.cluster.nodes[0]
+
+    def test_it_is_not_ready_without_a_quorum_even_with_a_password(self):
+        self.server.start("--http-port", str(self.port), "--requirepass", "secret")
+        self.cluster.wait_up()
+        await_that(lambda: "Ready to accept" in self.server.log(), self.server.log)
+        client = self.client()
+        self.assertEqual(self.ask("/readyz", client=client)[0], 503)
+        for node in self.cluster.nodes[1:]:
+            node.start("--requirepass", "secret")
+        await_that(lambda: self.ask("/readyz", client=client)[0] == 200, self.cluster.logs)
+
+    def test_copies_are_chosen_for_each_request(self):
+        self.server.start("--http-port", str(self.port))
+        for node in self.cluster.nodes[1:]:
+            node.start()
+        self.cluster.wait_ok()
+        client = self.client()
+        batch = "/v1/keys?" + "&".join(f"key={i}" for i in range(50))
+
+        def statuses(query=""):
+            return [one["status"] for one in json.loads(self.ask(batch + query, client=client)[1])]
+
+        await_that(lambda: self.cluster.is_settled() and set(statuses()) == {404, 421}, self.cluster.states)
+        await_that(lambda: set(statuses("&read-copies=1")) == {404}, self.cluster.states)
+        own, other = statuses().index(404), statuses().index(421)
+        for method, path, status in (("GET", f"{other}?read-copies=1", 404), ("GET", other, 421),
+                                     ("GET", f"{own}?read-copies=2", 400), ("PUT", f"{own}?write-copies=4", 400),
+                                     ("GET", own, 404), ("PUT", f"{own}?write-copies=all", 204),
+                                     ("DELETE", f"{own}?write-copies=1", 204)):
+            self.assertEqual(self.ask(f"/v1/keys/{path}", method, client=client)[0], status, (method, path))
 
 
 class SeveralShards(HttpTest):

@@ -29,4 +29,11 @@ std::optional<BasicCredentials> ReadBasicCredentials(std::string_view header) {
   return out;
 }
 
+std::vector<std::string> LoginCommand(std::string_view authorization, std::string client_name) {
+  if (authorization.empty()) return {"HELLO", "2", "SETNAME", std::move(client_name)};
+  const auto user = ReadBasicCredentials(authorization);
+  if (!user) return {};
+  return {"HELLO", "2", "AUTH", user->user, user->password, "SETNAME", std::move(client_name)};
+}
+
 }  // namespace torc

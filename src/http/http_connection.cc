@@ -10,12 +10,12 @@ namespace {
 std::string_view Reason(int status) {
   switch (status) {
     case 408:
-      return "The request did not arrive in time.";
+      return "The request did not arrive in time: send it within 10 seconds.";
     case 413:
-      return "The body is too large.";
+      return "The body is larger than 1 MiB: write such values with a Redis client.";
     case 414:
     case 431:
-      return "The request's head is too large.";
+      return "The request's head is too large: keep URL and headers within 16 KiB.";
     case 505:
       return "HTTP/1.0 and HTTP/1.1 are spoken here.";
     default:
@@ -27,7 +27,10 @@ std::string_view Reason(int status) {
 
 HttpConnection::HttpConnection(Stream stream, const HttpSession::Parts* parts,
                                HttpOpenness openness)
-    : parts_(parts), stream_(std::move(stream)), session_(parts, stream_.PeerAddress(), openness) {
+    : parts_(parts),
+      stream_(std::move(stream)),
+      session_(parts, stream_.PeerAddress(), openness,
+               [this](const HttpReply& reply) { Finish(reply); }) {
   stream_.SetNoDelay();
   stream_.Attach(this);
   stream_.StartReading();
@@ -43,19 +46,22 @@ void HttpConnection::CheckTime() {
   if (ended() || NowMs() < due_ms_) return;
   if (state_ == State::kAnswering) {
     end_ = HttpEnd::kClose;
-    return Finish(HttpReply::Text(503, "The server is too busy to answer."));
+    return Finish(
+        HttpReply::Text(503, "The server is too busy to answer: try again, and see SLOWLOG GET."));
   }
   if (state_ == State::kReading && !reader_.idle()) {
     Enter(State::kAnswering, kAnswerMsMax);
     end_ = HttpEnd::kClose;
     return Finish(HttpReply::Text(408, Reason(408)));
   }
-  OnEnd({});
+  Close();
 }
 
 void HttpConnection::OnRead(std::string_view bytes) {
   if (state_ == State::kLingering) return;
   input_ += bytes;
+  // To pause costs two system calls, so only a client that sends ahead is made to wait.
+  if (state_ != State::kReading) return stream_.PauseReading();
   Advance();
 }
 
@@ -75,14 +81,15 @@ void HttpConnection::Advance() {
     }
   }
   advancing_ = false;
+  if (state_ != State::kReading) return;
+  input_ended_ ? Close() : stream_.StartReading();
 }
 
-void HttpConnection::Begin(const HttpRequest& request) {
+void HttpConnection::Begin(HttpRequest request) {
   body_ = request.method == "HEAD" ? HttpBody::kLeftOut : HttpBody::kSent;
   end_ = request.keep_alive ? HttpEnd::kKeepAlive : HttpEnd::kClose;
-  stream_.PauseReading();
   Enter(State::kAnswering, kAnswerMsMax);
-  session_.Answer(request, [this](const HttpReply& reply) { Finish(reply); });
+  session_.Answer(std::move(request));
 }
 
 void HttpConnection::Finish(const HttpReply& reply) {
@@ -94,13 +101,13 @@ void HttpConnection::Finish(const HttpReply& reply) {
 
 void HttpConnection::Send(std::string_view bytes) {
   if (stream_.encrypted()) {
-    if (!stream_.Seal(bytes)) return OnEnd({});
+    if (!stream_.Seal(bytes)) return Close();
     const auto result = stream_.TryWrite(stream_.sealed());
-    if (result.outcome == Stream::WriteOutcome::kBroken) return OnEnd({});
+    if (result.outcome == Stream::WriteOutcome::kBroken) return Close();
     return stream_.SealedSent(result.written_bytes);
   }
   const auto result = stream_.TryWrite(bytes);
-  if (result.outcome == Stream::WriteOutcome::kBroken) return OnEnd({});
+  if (result.outcome == Stream::WriteOutcome::kBroken) return Close();
   if (result.outcome == Stream::WriteOutcome::kDone) return;
   Buffer rest;
   rest.Append(bytes.substr(result.written_bytes));
@@ -112,17 +119,24 @@ void HttpConnection::OnWritable() {
 }
 
 void HttpConnection::Sent() {
-  stream_.StartReading();
   if (end_ == HttpEnd::kKeepAlive) {
     Enter(State::kReading, kIdleMsMax);
     return Advance();
   }
+  if (input_ended_) return Close();
+  stream_.StartReading();
   // To close while the client still sends would take the reply away from it.
   Enter(State::kLingering, kLingerMsMax);
   ::shutdown(stream_.descriptor(), SHUT_WR);
 }
 
-void HttpConnection::OnEnd(StreamEnd /*end*/) {
+void HttpConnection::OnEnd(StreamEnd end) {
+  input_ended_ = true;
+  const bool owes_reply = state_ == State::kAnswering || state_ == State::kSending;
+  if (!end.orderly() || !owes_reply) Close();
+}
+
+void HttpConnection::Close() {
   stream_.Close();
   state_ = State::kEnded;
 }

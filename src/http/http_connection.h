@@ -37,10 +37,11 @@ class HttpConnection final : private StreamHandler {
   int64_t NowMs() const { return parts_->clock->MonoNs() / 1'000'000; }
   // Answers the requests that are there.
   void Advance();
-  void Begin(const HttpRequest& request);
+  void Begin(HttpRequest request);
   void Finish(const HttpReply& reply);
   void Send(std::string_view bytes);
   void Sent();
+  void Close();
   void OnRead(std::string_view bytes) override;
   void OnWritable() override;
   void OnEnd(StreamEnd end) override;
@@ -55,6 +56,7 @@ class HttpConnection final : private StreamHandler {
   HttpBody body_ = HttpBody::kSent;
   HttpEnd end_ = HttpEnd::kKeepAlive;
   bool advancing_ = false;
+  bool input_ended_ = false;  // the client sends no more, but may still read its replies
 };
 
 }  // namespace torc

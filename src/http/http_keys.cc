@@ -1,6 +1,9 @@
 #include "http/http_keys.h"
 
+#include <openssl/evp.h>
+
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <optional>
 #include <utility>
@@ -12,13 +15,29 @@ namespace torc {
 namespace {
 
 constexpr size_t kDigestDigits = 16;
+constexpr const char* kBadPercent = "A % in a key is followed by two hexadecimal digits.";
+constexpr std::string_view kNoSuchKey = "There is no such key.";
 
-std::string DigestText(std::string_view value) {
-  return Format("%016llx", static_cast<unsigned long long>(HashBytes(value, 0)));
-}
+class ValueDigest {
+ public:
+  explicit ValueDigest(std::string_view value) {
+    uint64_t hash = HashBytes(value, 0);
+    for (size_t i = kDigestDigits; i-- > 0; hash >>= 4) digits_[i] = "0123456789abcdef"[hash & 15];
+  }
+  std::string_view view() const { return {digits_.data(), digits_.size()}; }
+  std::string EtagLine() const { return std::string("ETag: \"").append(view()).append("\"\r\n"); }
 
-std::string EtagLine(std::string_view value) {
-  return "ETag: \"" + DigestText(value) + "\"\r\n";
+ private:
+  std::array<char, kDigestDigits> digits_;
+};
+
+std::string ToBase64(std::string_view bytes) {
+  std::string out((bytes.size() + 2) / 3 * 4 + 1, '\0');  // OpenSSL writes a 0 at the end
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                  reinterpret_cast<const unsigned char*>(bytes.data()),
+                  static_cast<int>(bytes.size()));
+  out.pop_back();
+  return out;
 }
 
 int HexDigit(char c) {
@@ -28,6 +47,7 @@ int HexDigit(char c) {
 }
 
 std::optional<std::string> PercentDecoded(std::string_view text) {
+  if (text.find('%') == std::string_view::npos) return std::string(text);
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '%') {
@@ -41,6 +61,39 @@ std::optional<std::string> PercentDecoded(std::string_view text) {
     i += 2;
   }
   return out;
+}
+
+// The parameters of a URL. The views are into it.
+struct KeyQuery {
+  KeyQuorum quorum;
+  std::optional<std::string_view> ttl;
+  std::vector<std::string_view> keys;
+  bool has_unknown = false;
+};
+
+KeyQuery ParseKeyQuery(std::string_view text) {
+  KeyQuery query;
+  if (text.empty()) return query;
+  for (const std::string_view parameter : Split(text, '&')) {
+    const std::string_view value = parameter.substr(parameter.find('=') + 1);
+    if (parameter.starts_with("ttl=")) {
+      query.ttl = value;
+    } else if (parameter.starts_with("key=")) {
+      query.keys.push_back(value);
+    } else if (parameter.starts_with("write-copies=")) {
+      query.quorum.write_copies = value;
+    } else if (parameter.starts_with("read-copies=")) {
+      query.quorum.read_copies = value;
+    } else {
+      query.has_unknown = true;
+    }
+  }
+  return query;
+}
+
+HttpReply ReplyForKeyError(std::string_view error) {
+  if (StartsWith(error, "WRONGTYPE")) return HttpReply::Text(409, error);
+  return StartsWith(error, "ERR") ? HttpReply::Text(400, error) : ReplyForError(error);
 }
 
 // The digest of an ETag that may be one of ours.
@@ -57,7 +110,15 @@ KeyCommand Refused(int status, std::string_view why) {
   return {.words = {}, .refusal = HttpReply::Text(status, why)};
 }
 
-KeyCommand Put(const HttpRequest& request, std::string key) {
+KeyCommand Get(std::string key) {
+  KeyCommand out;
+  out.words.reserve(2);
+  out.words.emplace_back("GET");
+  out.words.push_back(std::move(key));
+  return out;
+}
+
+KeyCommand Put(const HttpRequest& request, const KeyQuery& query, std::string key) {
   KeyCommand out{.words = {"SET", std::move(key), request.body}, .refusal = {}};
   const auto condition = [&](std::string_view header, const char* any, const char* digest) {
     if (header == "*") {
@@ -76,10 +137,9 @@ KeyCommand Put(const HttpRequest& request, std::string key) {
       !condition(request.if_none_match, "NX", "IFDNE")) {
     return Refused(400, "A condition is * or one ETag of this server.");
   }
-  if (request.query.empty()) return out;
-  constexpr std::string_view kTtl = "ttl=";
-  if (!StartsWith(request.query, kTtl)) return Refused(400, "There is ?ttl=SECONDS and no other.");
-  out.words.insert(out.words.end(), {"EX", request.query.substr(kTtl.size())});
+  if (query.has_unknown || !query.keys.empty())
+    return Refused(400, "PUT takes ?ttl=SECONDS and ?write-copies=COPIES.");
+  if (query.ttl) out.words.insert(out.words.end(), {"EX", std::string(*query.ttl)});
   return out;
 }
 
@@ -95,47 +155,110 @@ KeyCommand Delete(const HttpRequest& request, std::string key) {
 
 }  // namespace
 
-KeyCommand CommandForKey(const HttpRequest& request) {
-  auto key = PercentDecoded(std::string_view(request.path).substr(kKeysPath.size()));
-  if (!key) return Refused(400, "A % in a key is followed by two hexadecimal digits.");
-  if (key->empty()) return Refused(400, "Name a key: /v1/keys/{key}.");
-  if (request.method == "PUT") return Put(request, *std::move(key));
-  if (request.method == "DELETE") return Delete(request, *std::move(key));
-  return {.words = {"GET", *std::move(key)}, .refusal = {}};
+std::vector<std::string> KeyQuorum::Command() const {
+  return {"CLIENT", "QUORUM",
+          "W",      write_copies.value_or("configured"),
+          "R",      read_copies.value_or("majority")};
 }
 
-HttpReply ReplyForKey(const HttpRequest& request, const Reply& reply) {
-  if (reply.error()) {
-    const int status = StartsWith(reply.text, "WRONGTYPE") ? 409 : 400;
-    return HttpReply::Text(status, reply.text);
-  }
+KeyCommand CommandForKey(const HttpRequest& request) {
+  auto key = PercentDecoded(std::string_view(request.path).substr(kKeysPath.size()));
+  if (!key) return Refused(400, kBadPercent);
+  if (key->empty()) return Refused(400, "Name a key: /v1/keys/{key}.");
+  KeyQuery query = ParseKeyQuery(request.query);
+  const std::string_view method = request.method;
+  KeyCommand out = method == "PUT"      ? Put(request, query, *std::move(key))
+                   : method == "DELETE" ? Delete(request, *std::move(key))
+                                        : Get(*std::move(key));
+  out.quorum = std::move(query.quorum);
+  return out;
+}
+
+HttpReply ReplyForKey(const HttpRequest& request, Reply reply) {
+  if (reply.error()) return ReplyForKeyError(reply.text);
+  const std::string_view method = request.method;
   const bool conditional = !request.if_match.empty() || !request.if_none_match.empty();
-  const bool changes = request.method == "PUT" || request.method == "DELETE";
+  const bool changes = method == "PUT" || method == "DELETE";
   const bool absent = reply.kind == Reply::Kind::kNull ||
                       (reply.kind == Reply::Kind::kInteger && reply.integer == 0);
   if (absent && changes && conditional) return HttpReply::Text(412, "The value is another one.");
-  if (absent) return HttpReply::Text(404, "There is no such key.");
+  if (absent) return HttpReply::Text(404, kNoSuchKey);
   HttpReply out;
   out.status = changes ? 204 : 200;
-  if (request.method == "PUT") out.more_headers = EtagLine(request.body);
+  if (method == "PUT") out.more_headers = ValueDigest(request.body).EtagLine();
   if (changes) return out;
-  out.more_headers = EtagLine(reply.text);
+  const ValueDigest digest(reply.text);
+  out.more_headers = digest.EtagLine();
   const bool known = request.if_none_match == "*" ||
-                     request.if_none_match.find(DigestText(reply.text)) != std::string::npos;
+                     request.if_none_match.find(digest.view()) != std::string::npos;
   if (known) {
     out.status = 304;
     return out;
   }
   out.content_type = "application/octet-stream";
-  out.body = reply.text;
+  out.body = std::move(reply.text);
   return out;
+}
+
+StatusOr<KeyBatch> KeyBatch::Parse(std::string_view query) {
+  const KeyQuery parsed = ParseKeyQuery(query);
+  if (parsed.keys.empty() || parsed.keys.size() > kKeysMax || parsed.has_unknown || parsed.ttl) {
+    return Status::InvalidArgument(Format(
+        "Name 1 to %zu keys: /v1/keys?key=a&key=b, and optionally &read-copies=1.", kKeysMax));
+  }
+  KeyBatch batch;
+  batch.quorum_ = parsed.quorum;
+  for (const std::string_view encoded : parsed.keys) {
+    // Libraries write a blank in a query as '+'.
+    std::string blanked(encoded);
+    std::replace(blanked.begin(), blanked.end(), '+', ' ');
+    auto key = PercentDecoded(blanked);
+    if (!key) return Status::InvalidArgument(kBadPercent);
+    batch.keys_.push_back(*std::move(key));
+  }
+  batch.out_.Open('[');
+  return batch;
+}
+
+std::optional<HttpReply> KeyBatch::FailureOf(const std::optional<Reply>& reply) const {
+  if (!reply) return HttpReply::Text(503, "The server has closed the connection: try again.");
+  if (reply->error()) return ReplyForKeyError(reply->text);
+  if (reply->kind == Reply::Kind::kNull) return HttpReply::Text(404, kNoSuchKey);
+  if (value_bytes_ + reply->text.size() <= kValueBytesMax) return std::nullopt;
+  return HttpReply::Text(413, "The batch is too large: read this key by itself.");
+}
+
+void KeyBatch::Add(const std::optional<Reply>& reply) {
+  out_.Open('{');
+  out_.Name("key");
+  out_.Text(keys_[answered_++]);
+  out_.Name("status");
+  if (const auto failure = FailureOf(reply)) {
+    out_.Number(failure->status);
+    out_.Name("error");
+    out_.Text(TrimBlanks(failure->body));
+  } else {
+    value_bytes_ += reply->text.size();
+    out_.Number(200);
+    out_.Name("etag");
+    out_.Text(std::string("\"").append(ValueDigest(reply->text).view()).append("\""));
+    out_.Name("value_base64");
+    out_.Text(ToBase64(reply->text));
+  }
+  out_.Close('}');
+}
+
+HttpReply KeyBatch::Finish() {
+  out_.Close(']');
+  return HttpReply::Json(out_.document() + "\n");
 }
 
 bool IsHostAddress(std::string_view host) {
   if (StartsWith(host, "[")) return true;  // IPv6
   const std::string_view name = host.substr(0, host.find(':'));
+  const auto is_numeric = [](char c) { return c == '.' || (c >= '0' && c <= '9'); };
   return EqualsIgnoreCase(name, "localhost") ||
-         (!name.empty() && name.find_first_not_of("0123456789.") == std::string_view::npos);
+         (!name.empty() && std::ranges::all_of(name, is_numeric));
 }
 
 }  // namespace torc

@@ -17,10 +17,14 @@ StatusOr<std::unique_ptr<HttpPort>> HttpPort::Start(HttpSession::Parts parts) {
 }
 
 HttpPort::HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts)
-    : loop_(std::move(loop)), parts_(std::move(parts)), every_second_(loop_.get(), [this] {
+    : loop_(std::move(loop)),
+      parts_(std::move(parts)),
+      shared_reads_(loop_.get(), parts_.connect),
+      every_second_(loop_.get(), [this] {
         for (const auto& connection : connections_) connection->CheckTime();
       }) {
   parts_.loop = loop_.get();
+  parts_.shared_reads = &shared_reads_;
   every_second_.StartRepeating(1000);
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "torc-http");
@@ -37,6 +41,7 @@ void HttpPort::Run() {
   while (!loop_->stop_requested()) {
     loop_->RunOnce(EventLoop::Wait::kForEvent);
     std::erase_if(connections_, [](const auto& connection) { return connection->ended(); });
+    shared_reads_.Flush();
     loop_->EndTurn();
   }
   connections_.clear();
@@ -53,7 +58,8 @@ void HttpPort::Take(int descriptor, const TlsContext* tls, HttpOpenness openness
   Stream stream = Stream::Adopt(loop_.get(), descriptor);
   if (!stream.open()) return;
   if (connections_.size() >= kConnectionsMax) {
-    const HttpReply reply = HttpReply::Text(503, "Too many HTTP connections.");
+    const HttpReply reply =
+        HttpReply::Text(503, "Too many HTTP connections: use fewer, and keep them alive.");
     if (tls == nullptr) stream.TryWrite(HttpReplyBytes(reply, HttpBody::kSent, HttpEnd::kClose));
     return;
   }

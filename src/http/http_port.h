@@ -8,6 +8,7 @@
 
 #include "http/http_connection.h"
 #include "http/http_session.h"
+#include "http/shared_reads.h"
 #include "net/event_loop.h"
 #include "net/timer.h"
 #include "torc/status.h"
@@ -20,7 +21,7 @@ class HttpPort {
  public:
   static constexpr size_t kConnectionsMax = 256;
 
-  // `parts` without a loop; what it points to must outlive the port.
+  // `parts` without loop and shared reads; what it points to must outlive the port.
   static StatusOr<std::unique_ptr<HttpPort>> Start(HttpSession::Parts parts);
   // Ends all connections.
   ~HttpPort();
@@ -38,6 +39,7 @@ class HttpPort {
 
   std::unique_ptr<EventLoop> loop_;
   HttpSession::Parts parts_;
+  SharedReads shared_reads_;
   std::vector<std::unique_ptr<HttpConnection>> connections_;
   Timer every_second_;
   std::thread thread_;

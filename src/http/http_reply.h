@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace torc {
 
@@ -17,7 +18,16 @@ struct HttpReply {
   static HttpReply Text(int status, std::string_view line) {
     return {.status = status, .body = std::string(line) + "\n"};
   }
+  // A document that no page of another origin may load.
+  static HttpReply Json(std::string document) {
+    return {.body = std::move(document),
+            .content_type = "application/json",
+            .more_headers = "Cross-Origin-Resource-Policy: same-origin\r\n"};
+  }
 };
+
+// What a command's error is as an HTTP reply.
+HttpReply ReplyForError(std::string_view error);
 
 enum class HttpBody : bool { kLeftOut, kSent };  // HEAD is answered without it
 enum class HttpEnd : bool { kKeepAlive, kClose };

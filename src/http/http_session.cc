@@ -15,9 +15,7 @@
 namespace torc {
 namespace {
 
-constexpr std::string_view kAskForUser =
-    "WWW-Authenticate: Basic realm=\"Torc\", charset=\"UTF-8\"\r\n";
-constexpr std::string_view kNobodyAnswers = "The server has closed the connection.";
+constexpr std::string_view kNobodyAnswers = "The server has closed the connection: try again.";
 
 // Nobody needs a password to hear that the server lives.
 bool AsksForUser(const Reply& reply) {
@@ -26,160 +24,205 @@ bool AsksForUser(const Reply& reply) {
 
 }  // namespace
 
-HttpReply ReplyForError(std::string_view error) {
-  if (StartsWith(error, "NOPERM")) return HttpReply::Text(403, error);
-  if (StartsWith(error, "MOVED")) return HttpReply::Text(421, error);  // ask that node
-  if (StartsWith(error, "OOM")) return HttpReply::Text(507, error);
-  if (!StartsWith(error, "NOAUTH") && !StartsWith(error, "WRONGPASS")) {
-    return HttpReply::Text(503, error);
-  }
-  HttpReply reply = HttpReply::Text(401, "Log in as a user of this server.");
-  reply.more_headers = kAskForUser;
-  return reply;
-}
-
 const std::vector<HttpSession::Route>& HttpSession::Routes() {
-  constexpr std::string_view kRead = "GET, HEAD";
+  static const std::vector<std::string_view> read = {"GET", "HEAD"};
   static const std::vector<Route> routes = {
-      {kKeysPath, "GET, HEAD, PUT, DELETE", &HttpSession::AnswerKey},
-      {"/metrics", kRead, &HttpSession::AnswerMetrics},
-      {"/", kRead, &HttpSession::AnswerPage},
-      {"/v1/status", kRead, &HttpSession::AnswerStatus},
-      {"/livez", kRead, &HttpSession::AnswerLive},
-      {"/readyz", kRead, &HttpSession::AnswerReady}};
+      {kKeysPath, {"GET", "HEAD", "PUT", "DELETE"}, &HttpSession::AnswerKey},
+      {"/v1/keys", read, &HttpSession::AnswerBatch},
+      {"/metrics", read, &HttpSession::AnswerMetrics},
+      {"/", read, &HttpSession::AnswerPage},
+      {"/v1/status", read, &HttpSession::AnswerStatus},
+      {"/livez", read, &HttpSession::AnswerLive},
+      {"/readyz", read, &HttpSession::AnswerReady}};
   return routes;
 }
 
-void HttpSession::Answer(const HttpRequest& request, const Done& done) {
+void HttpSession::Answer(HttpRequest request) {
+  request_ = std::move(request);
   const auto& routes = Routes();
   const auto route = std::find_if(routes.begin(), routes.end(), [&](const Route& r) {
     const bool is_folder = r.path.size() > 1 && r.path.back() == '/';
-    return is_folder ? StartsWith(request.path, r.path) : request.path == r.path;
+    return is_folder ? request_.path.starts_with(r.path) : request_.path == r.path;
   });
   if (route == routes.end()) {
-    return done(HttpReply::Text(
-        404, "There are /, /metrics, /livez, /readyz, /v1/status and /v1/keys/{key}."));
+    return done_(HttpReply::Text(
+        404, "There are /, /metrics, /livez, /readyz, /v1/status, /v1/keys and /v1/keys/{key}."));
   }
-  const auto methods = Split(route->methods, ',');
-  const auto is_asked = [&](std::string_view method) {
-    return TrimBlanks(method) == request.method;
-  };
-  if (std::none_of(methods.begin(), methods.end(), is_asked)) {
-    HttpReply reply = HttpReply::Text(405, "This takes " + std::string(route->methods) + ".");
-    reply.more_headers = "Allow: " + std::string(route->methods) + "\r\n";
-    return done(std::move(reply));
+  const auto& methods = route->methods;
+  if (std::find(methods.begin(), methods.end(), request_.method) != methods.end()) {
+    return (this->*route->handler)();
   }
-  (this->*route->handler)(request, done);
+  std::string allowed;
+  for (const std::string_view method : methods)
+    allowed.append(allowed.empty() ? "" : ", ").append(method);
+  HttpReply reply = HttpReply::Text(405, "This takes " + allowed + ".");
+  reply.more_headers = "Allow: " + allowed + "\r\n";
+  done_(reply);
 }
 
-bool HttpSession::RefusesName(const HttpRequest& request, const Done& done) const {
-  if (openness_ == HttpOpenness::kAllHavePasswords || IsHostAddress(request.host)) return false;
-  done(HttpReply::Text(
+// --- The client of the shards
+
+void HttpSession::OpenClient() {
+  client_ = ShardClient::Open(parts_->loop, parts_->connect);
+  client_authorization_.reset();
+  client_quorum_ = {};
+}
+
+bool HttpSession::IsLoggedIn() const {
+  return client_ != nullptr && client_->open() && client_authorization_ == request_.authorization;
+}
+
+void HttpSession::LogIn(Then then) {
+  if (IsLoggedIn()) return then();
+  ShardClient::Command login = LoginCommand(request_.authorization, "http:" + peer_);
+  if (login.empty())
+    return done_(HttpReply::Text(400, "Use HTTP Basic in the Authorization header."));
+  OpenClient();
+  if (client_ == nullptr) {
+    return done_(HttpReply::Text(503, "The process has no descriptors left: raise its limit."));
+  }
+  client_->Ask({std::move(login)}, [this, then = std::move(then)](const auto& replies) {
+    if (replies.empty()) return done_(HttpReply::Text(503, kNobodyAnswers));
+    if (replies[0].error()) return done_(ReplyForError(replies[0].text));
+    client_authorization_ = request_.authorization;
+    then();
+  });
+}
+
+void HttpSession::AskAsUser(std::vector<ShardClient::Command> commands,
+                            ShardClient::OnReplies then) {
+  LogIn([this, commands = std::move(commands), then = std::move(then)] {
+    client_->Ask(commands, [this, then, asked = commands.size()](std::vector<Reply> replies) {
+      if (replies.size() < asked) return done_(HttpReply::Text(503, kNobodyAnswers));
+      then(std::move(replies));
+    });
+  });
+}
+
+// The command waits for the reply to CLIENT QUORUM, or it might run with fewer copies than asked for.
+void HttpSession::Prepare(const KeyQuorum& quorum, Then then) {
+  if (quorum == (IsLoggedIn() ? client_quorum_ : KeyQuorum{})) return LogIn(std::move(then));
+  AskAsUser({quorum.Command()}, [this, quorum, then = std::move(then)](const auto& replies) {
+    if (replies[0].error()) return done_(ReplyForKey(request_, replies[0]));
+    client_quorum_ = quorum;
+    then();
+  });
+}
+
+// --- Keys
+
+bool HttpSession::RefusesName() const {
+  if (openness_ == HttpOpenness::kAllHavePasswords || IsHostAddress(request_.host)) return false;
+  done_(HttpReply::Text(
       403,
       "While a user needs no password, keys are served by the machine's address only: use it "
       "in the URL, or give all users passwords."));
   return true;
 }
 
-void HttpSession::AnswerKey(const HttpRequest& request, const Done& done) {
-  if (RefusesName(request, done)) return;
-  KeyCommand command = CommandForKey(request);
-  if (command.words.empty()) return done(std::move(command.refusal));
-  AskAsUser(request, {std::move(command.words)}, done,
-            [done, request](const std::vector<Reply>& replies) {
-              const Reply& reply = replies[0];
-              const bool of_key = !reply.error() || StartsWith(reply.text, "ERR") ||
-                                  StartsWith(reply.text, "WRONGTYPE");
-              done(of_key ? ReplyForKey(request, reply) : ReplyForError(reply.text));
-            });
+void HttpSession::AnswerKey() {
+  if (RefusesName()) return;
+  KeyCommand command = CommandForKey(request_);
+  if (command.words.empty()) return done_(command.refusal);
+  key_command_ = std::move(command.words);
+  const bool is_read = key_command_[0] == std::string_view("GET");
+  if (is_read && command.quorum == KeyQuorum{} && IsLoggedIn()) {
+    return parts_->shared_reads->Add(request_.authorization, this);
+  }
+  Prepare(command.quorum, [this] { RunKeyCommand(); });
 }
+
+void HttpSession::RunKeyCommand() {
+  client_->Queue(std::exchange(key_command_, {}), [this](std::optional<Reply> reply) {
+    done_(reply ? ReplyForKey(request_, *std::move(reply)) : HttpReply::Text(503, kNobodyAnswers));
+  });
+  client_->Flush();
+}
+
+void HttpSession::OnSharedReply(Reply reply) {
+  done_(ReplyForKey(request_, std::move(reply)));
+}
+
+void HttpSession::ReadAlone() {
+  Prepare({}, [this] { RunKeyCommand(); });
+}
+
+void HttpSession::AnswerBatch() {
+  if (RefusesName()) return;
+  StatusOr<KeyBatch> parsed = KeyBatch::Parse(request_.query);
+  if (!parsed.ok()) return done_(HttpReply::Text(400, parsed.status().message()));
+  const auto batch = std::make_shared<KeyBatch>(std::move(parsed).value());
+  const auto take = [this, batch](const std::optional<Reply>& reply) {
+    batch->Add(reply);
+    if (batch->complete()) done_(batch->Finish());
+  };
+  Prepare(batch->quorum(), [this, batch, take] {
+    for (const std::string& key : batch->keys())
+      client_->Queue(ShardClient::Command{"GET", key}, take);
+    client_->Flush();
+  });
+}
+
+// --- Monitoring
 
 void HttpSession::Probe(std::vector<ShardClient::Command> commands,
                         const ShardClient::OnReplies& then) {
-  if (client_ == nullptr || !client_->open()) {
-    client_ = ShardClient::Open(parts_->loop, parts_->connect);
-    client_authorization_.reset();
-  }
+  if (client_ == nullptr || !client_->open()) OpenClient();
   if (client_ == nullptr) return then({});
   client_->Ask(std::move(commands), then);
 }
 
-void HttpSession::AnswerLive(const HttpRequest& /*request*/, const Done& done) {
-  Probe({{"PING"}}, [done](const std::vector<Reply>& replies) {
+void HttpSession::AnswerLive() {
+  Probe({{"PING"}}, [this](const std::vector<Reply>& replies) {
     // Whatever it says, it speaks.
-    done(replies.empty() ? HttpReply::Text(503, kNobodyAnswers) : HttpReply::Text(200, "alive"));
+    done_(replies.empty() ? HttpReply::Text(503, kNobodyAnswers) : HttpReply::Text(200, "alive"));
   });
 }
 
-void HttpSession::AnswerReady(const HttpRequest& /*request*/, const Done& done) {
+void HttpSession::AnswerReady() {
   if (!parts_->serving->load()) {
-    return done(HttpReply::Text(503, "The data set is being loaded, or the server ends."));
+    return done_(HttpReply::Text(503, "The data set is being loaded, or the server ends."));
   }
-  Probe({{"PING"}, {"CLUSTER", "INFO"}}, [done](const auto& replies) {
-    if (replies.size() < 2) return done(HttpReply::Text(503, kNobodyAnswers));
-    if (replies[0].error() && !AsksForUser(replies[0])) return done(ReplyForError(replies[0].text));
+  Probe({{"PING"}, {"CLUSTER", "INFO"}}, [this](const auto& replies) {
+    if (replies.size() < 2) return done_(HttpReply::Text(503, kNobodyAnswers));
+    if (replies[0].error() && !AsksForUser(replies[0]))
+      return done_(ReplyForError(replies[0].text));
     if (replies[1].text.find("cluster_state:fail") != std::string::npos) {
-      return done(HttpReply::Text(503, "The cluster does not serve all slots."));
+      return done_(HttpReply::Text(503, "The cluster does not serve all slots."));
     }
-    done(HttpReply::Text(200, "ready"));
+    if (AsksForUser(replies[1]) && !parts_->has_all_keys->load()) {
+      return done_(HttpReply::Text(
+          503, "The data set is being loaded, or the cluster does not serve all slots."));
+    }
+    done_(HttpReply::Text(200, "ready"));
   });
 }
 
-void HttpSession::AskAsUser(const HttpRequest& request, std::vector<ShardClient::Command> commands,
-                            const Done& done, ShardClient::OnReplies then) {
-  const size_t asked = commands.size();
-  const auto take = [done, asked, then = std::move(then)](std::vector<Reply> replies) {
-    if (replies.size() < asked) return done(HttpReply::Text(503, kNobodyAnswers));
-    then(std::move(replies));
-  };
-  const bool logged_in =
-      client_ != nullptr && client_->open() && client_authorization_ == request.authorization;
-  if (logged_in) return client_->Ask(std::move(commands), take);
-  ShardClient::Command hello = {"HELLO", "2"};
-  if (!request.authorization.empty()) {
-    const auto user = ReadBasicCredentials(request.authorization);
-    if (!user) return done(HttpReply::Text(400, "The Authorization header is no Basic one."));
-    hello.insert(hello.end(), {"AUTH", user->user, user->password});
-  }
-  hello.insert(hello.end(), {"SETNAME", "http:" + peer_});
-  client_ = ShardClient::Open(parts_->loop, parts_->connect);
-  client_authorization_ = request.authorization;
-  if (client_ == nullptr) return done(HttpReply::Text(503, "The process has no descriptors left."));
-  client_->Ask({std::move(hello)}, [this, done, take, commands](const std::vector<Reply>& replies) {
-    if (!replies.empty() && !replies[0].error()) return client_->Ask(commands, take);
-    client_authorization_.reset();
-    done(replies.empty() ? HttpReply::Text(503, kNobodyAnswers) : ReplyForError(replies[0].text));
-  });
-}
-
-void HttpSession::AnswerMetrics(const HttpRequest& request, const Done& done) {
+void HttpSession::AnswerMetrics() {
   const int64_t now_s = parts_->clock->WallMs() / 1000;
-  AskAsUser(request, MetricsCommands(), done, [done, now_s](const std::vector<Reply>& replies) {
-    if (replies[0].error()) return done(ReplyForError(replies[0].text));
-    done({.body = MetricsText(replies, now_s),
-          .content_type = "text/plain; version=0.0.4; charset=utf-8"});
+  AskAsUser(MetricsCommands(), [this, now_s](const std::vector<Reply>& replies) {
+    if (replies[0].error()) return done_(ReplyForError(replies[0].text));
+    done_({.body = MetricsText(replies, now_s),
+           .content_type = "text/plain; version=0.0.4; charset=utf-8"});
   });
 }
 
-void HttpSession::AnswerStatus(const HttpRequest& request, const Done& done) {
-  if (RefusesName(request, done)) return;
+void HttpSession::AnswerStatus() {
+  if (RefusesName()) return;
   const int64_t now_ms = parts_->clock->WallMs();
-  AskAsUser(request, StatusCommands(), done, [done, now_ms](const std::vector<Reply>& replies) {
-    if (replies[0].error()) return done(ReplyForError(replies[0].text));
-    done({.body = StatusJson(replies, now_ms),
-          .content_type = "application/json",
-          .more_headers = "Cross-Origin-Resource-Policy: same-origin\r\n"});
+  AskAsUser(StatusCommands(), [this, now_ms](const std::vector<Reply>& replies) {
+    if (replies[0].error()) return done_(ReplyForError(replies[0].text));
+    done_(HttpReply::Json(StatusJson(replies, now_ms)));
   });
 }
 
 // Nothing in it is secret. But a browser that has logged in for the page does so for /v1/status.
-void HttpSession::AnswerPage(const HttpRequest& request, const Done& done) {
-  AskAsUser(request, {{"INFO", "server"}}, done,
-            [done, named = !request.authorization.empty()](const std::vector<Reply>& replies) {
-              if (!replies[0].error()) return done(StatusPage());
-              // Who has named no user yet may be asked for one who is allowed to.
-              done(ReplyForError(named ? std::string_view(replies[0].text) : "NOAUTH"));
-            });
+void HttpSession::AnswerPage() {
+  AskAsUser({{"INFO", "server"}}, [this](const std::vector<Reply>& replies) {
+    if (!replies[0].error()) return done_(StatusPage());
+    // Who has named no user yet may be asked for one who is allowed to.
+    done_(ReplyForError(request_.authorization.empty() ? "NOAUTH" : replies[0].text));
+  });
 }
 
 }  // namespace torc

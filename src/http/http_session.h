@@ -11,9 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "http/http_keys.h"
 #include "http/http_reply.h"
 #include "http/http_request.h"
 #include "http/shard_client.h"
+#include "http/shared_reads.h"
 #include "torc/env.h"
 
 namespace torc {
@@ -22,56 +24,77 @@ namespace torc {
 // this machine could have its visitors' browsers read and write keys: they are served by address only.
 enum class HttpOpenness : bool { kAllHavePasswords, kSomeUserIsOpen };
 
-class HttpSession {
+class HttpSession final : private SharedReads::Reader {
  public:
   struct Parts {
-    EventLoop* loop;
+    EventLoop* loop = nullptr;
+    SharedReads* shared_reads = nullptr;
     ShardClient::Connect connect;
     Clock* clock;
     const std::atomic<bool>* serving;  // the data set is there, and the end has not begun
+    // Nothing is being loaded, and all slots have a leader; at most a second old. It is for probes,
+    // which have no password to ask with.
+    const std::atomic<bool>* has_all_keys;
   };
-  using Done = std::function<void(HttpReply)>;
+  using Done = std::function<void(const HttpReply&)>;
 
   // `peer` names the client in CLIENT LIST. All of `parts` must outlive the session.
-  HttpSession(const Parts* parts, std::string peer, HttpOpenness openness)
-      : parts_(parts), peer_(std::move(peer)), openness_(openness) {}
+  HttpSession(const Parts* parts, std::string peer, HttpOpenness openness, Done done)
+      : parts_(parts), peer_(std::move(peer)), openness_(openness), done_(std::move(done)) {}
+  ~HttpSession() { parts_->shared_reads->Forget(this); }
+  HttpSession(const HttpSession&) = delete;
+  HttpSession& operator=(const HttpSession&) = delete;
 
-  // `done` is called once: before this returns, or later within RunOnce. One request at a time.
-  void Answer(const HttpRequest& request, const Done& done);
+  // `done` is called once, before this returns or later, and may begin the next request.
+  void Answer(HttpRequest request);
 
  private:
-  using Handler = void (HttpSession::*)(const HttpRequest& request, const Done& done);
+  using Then = std::function<void()>;
   struct Route {
     std::string_view path;  // the beginning of it, if it ends with '/'
-    std::string_view methods;
-    Handler handler;
+    std::vector<std::string_view> methods;
+    void (HttpSession::*handler)();
   };
   static const std::vector<Route>& Routes();
 
-  void AnswerLive(const HttpRequest& request, const Done& done);
-  void AnswerReady(const HttpRequest& request, const Done& done);
-  void AnswerMetrics(const HttpRequest& request, const Done& done);
-  void AnswerKey(const HttpRequest& request, const Done& done);
-  void AnswerStatus(const HttpRequest& request, const Done& done);
-  void AnswerPage(const HttpRequest& request, const Done& done);
-  // Whether keys are not shown to who calls the server by this name; `done` has heard of it then.
-  bool RefusesName(const HttpRequest& request, const Done& done) const;
+  void AnswerLive();
+  void AnswerReady();
+  void AnswerMetrics();
+  void AnswerKey();
+  void AnswerBatch();
+  void AnswerStatus();
+  void AnswerPage();
+  // Whether keys are not shown to who calls the server by this name; the request is answered then.
+  bool RefusesName() const;
+  void RunKeyCommand();
+  void OpenClient();
   // Asks without saying who asks.
   void Probe(std::vector<ShardClient::Command> commands, const ShardClient::OnReplies& then);
-  // Asks as the request's user. `then` has the commands' replies; if that user may not log in, or the
-  // server closes the connection, `done` hears of it instead.
-  void AskAsUser(const HttpRequest& request, std::vector<ShardClient::Command> commands,
-                 const Done& done, ShardClient::OnReplies then);
+
+  bool IsLoggedIn() const;
+  // These three call `then` on success, and answer the request themselves on failure.
+  // Makes client_ one of the request's user.
+  void LogIn(Then then);
+  // Logs in, and gives client_ this quorum.
+  void Prepare(const KeyQuorum& quorum, Then then);
+  // Logs in and runs the commands.
+  void AskAsUser(std::vector<ShardClient::Command> commands, ShardClient::OnReplies then);
+
+  // --- SharedReads::Reader
+  const ShardClient::Command& read_command() const override { return key_command_; }
+  void OnSharedReply(Reply reply) override;
+  void ReadAlone() override;
 
   const Parts* parts_;
   std::string peer_;
   HttpOpenness openness_;
+  Done done_;
+  HttpRequest request_;               // that is being answered
+  ShardClient::Command key_command_;  // of request_, if that is for one key
   std::unique_ptr<ShardClient> client_;
   // The header that client_ has logged in with, which may be none at all; nothing: it has not.
   std::optional<std::string> client_authorization_;
+  KeyQuorum client_quorum_;
 };
-
-// What a command's error is as an HTTP reply.
-HttpReply ReplyForError(std::string_view error);
 
 }  // namespace torc

@@ -38,33 +38,55 @@ void ShardClient::Ask(std::vector<Command> commands, OnReplies then) {
 }
 
 void ShardClient::SendNext() {
-  const Command& command = commands_[replies_.size()];
-  Buffer request;
-  request.Append(Format("*%zu\r\n", command.size()));
+  Queue(commands_[replies_.size()], [this](std::optional<Reply> reply) {
+    const bool answered = reply.has_value();
+    if (answered) replies_.push_back(*std::move(reply));
+    if (answered && replies_.size() < commands_.size()) return SendNext();
+    std::exchange(then_, nullptr)(std::move(replies_));
+  });
+  Flush();
+}
+
+void ShardClient::Queue(std::span<const std::string> command, OnReply then) {
+  const auto add_length = [this](char type, size_t length) {
+    output_ += type;
+    output_.append(DecimalText::Unsigned(length).view()).append("\r\n");
+  };
+  add_length('*', command.size());
   for (const std::string& word : command) {
-    request.Append(Format("$%zu\r\n", word.size()) + word + "\r\n");
+    add_length('$', word.size());
+    output_.append(word).append("\r\n");
   }
-  stream_.Send(request.view());
+  awaited_.push_back(std::move(then));
+}
+
+void ShardClient::Flush() {
+  stream_.Send(std::exchange(output_, {}));
+}
+
+bool ShardClient::Deliver(std::optional<Reply> reply) {
+  const OnReply then = std::move(awaited_.front());
+  awaited_.pop_front();
+  const bool more = !awaited_.empty();
+  then(std::move(reply));
+  return more;
 }
 
 void ShardClient::OnRead(std::string_view bytes) {
-  input_ += bytes;
-  const size_t size_bytes = scanner_.Find(input_);
-  if (size_bytes == 0 || then_ == nullptr) return;
-  replies_.push_back(ParseReply(std::string_view(input_).substr(0, size_bytes)));
-  input_.erase(0, size_bytes);
-  replies_.size() < commands_.size() ? SendNext() : Finish();
+  input_.Append(bytes);
+  for (bool more = !awaited_.empty(); more;) {
+    const size_t size_bytes = scanner_.Find(input_.view());
+    if (size_bytes == 0) return;
+    Reply reply = ParseReply(input_.view().substr(0, size_bytes));
+    input_.Consume(size_bytes);
+    if (input_.empty()) input_.Release();
+    more = Deliver(std::move(reply));
+  }
 }
 
 void ShardClient::OnEnd(StreamEnd /*end*/) {
   stream_.Close();
-  Finish();
-}
-
-void ShardClient::Finish() {
-  if (then_ == nullptr) return;
-  const OnReplies then = std::exchange(then_, nullptr);
-  then(std::move(replies_));
+  for (bool more = !awaited_.empty(); more;) more = Deliver(std::nullopt);
 }
 
 }  // namespace torc

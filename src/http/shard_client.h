@@ -4,12 +4,16 @@
 // server serves the other end like any client's. So users, limits, MONITOR, loading, several shards
 // and a cluster mean the same for HTTP as for RESP, and no shard does an HTTP client's work.
 
+#include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/buffer.h"
 #include "net/stream.h"
 #include "resp/reply_scanner.h"
 #include "torc/reply.h"
@@ -23,6 +27,8 @@ class ShardClient final : private StreamHandler {
   using Command = std::vector<std::string>;
   // One reply for each command; fewer if the server has closed the connection meanwhile.
   using OnReplies = std::function<void(std::vector<Reply>)>;
+  // Nothing if the server has closed the connection.
+  using OnReply = std::function<void(std::optional<Reply>)>;
   // Takes over a connected socket to be served as a new client's. Any thread.
   using Connect = std::function<void(int descriptor)>;
 
@@ -33,21 +39,28 @@ class ShardClient final : private StreamHandler {
   // take together holds up nobody. `then` runs within RunOnce and may destroy the client. One call
   // at a time.
   void Ask(std::vector<Command> commands, OnReplies then);
+  // Adds a command to the pipeline, which Flush sends. `then` runs within RunOnce; that of the last
+  // command may destroy the client.
+  void Queue(std::span<const std::string> command, OnReply then);
+  void Flush();
   // False once the server has closed the connection.
   bool open() const { return stream_.open(); }
 
  private:
   explicit ShardClient(Stream stream);
   void SendNext();
-  void Finish();
+  // Passes on the oldest reply. False if it was the last one: the client may be gone then.
+  bool Deliver(std::optional<Reply> reply);
   void OnRead(std::string_view bytes) override;
   void OnWritable() override {}
   void OnEnd(StreamEnd end) override;
 
   Stream stream_;
-  std::string input_;
+  std::string output_;
+  std::deque<OnReply> awaited_;
+  Buffer input_;
   ReplyScanner scanner_;
-  std::vector<Command> commands_;
+  std::vector<Command> commands_;  // of Ask, as are the next two
   std::vector<Reply> replies_;
   OnReplies then_;
 };

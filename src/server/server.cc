@@ -491,6 +491,7 @@ void Server::EverySecond() {
   log_.CheckRotation();
   SetCrashReportDescriptor(log_.descriptor());
   tls_.EverySecond();
+  if (http_ != nullptr) NoteReadiness();
   if (!shutdown_after_command_ || !shard_->gate().busy.empty()) return;
   RunAlone([this] {
     if (!shutdown_after_command_ || CommandUnderWay()) return;

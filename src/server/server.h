@@ -78,6 +78,7 @@ class Server final : public ServerControl {
   void AcceptHttp(Stream stream);
   // Those that ask the shards for HTTP clients are clients like any others.
   void AcceptFromHttp(int descriptor);
+  void NoteReadiness();
   // While no password is set, clients from other machines are refused.
   bool IsProtectedFrom(const Stream& stream) const;
   Status StartShards();
@@ -163,8 +164,9 @@ class Server final : public ServerControl {
   std::unique_ptr<ClusterMember> cluster_;  // null: this is no cluster's node
   size_t thread_count_ = 1;                 // shards: as `threads` says, or for this machine
   std::unique_ptr<Aof> append_log_;
-  std::unique_ptr<HttpPort> http_;     // null until the first HTTP client comes
-  std::atomic<bool> serving_ = false;  // the data set is there, and the end has not begun
+  std::atomic<bool> has_all_keys_ = false;  // for the HTTP port: see HttpSession::Parts
+  std::unique_ptr<HttpPort> http_;          // null until the first HTTP client comes
+  std::atomic<bool> serving_ = false;       // the data set is there, and the end has not begun
   std::unique_ptr<Replication> replication_;
   std::mutex peer_tls_mutex_;
   const TlsContext* peer_tls_ = nullptr;  // guarded by it; null until it is needed

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "command/cluster_face.h"
 #include "resp/errors.h"
 #include "server/server.h"
 
@@ -21,8 +22,10 @@ void Server::AcceptHttp(Stream stream) {
     const auto connect = [this](int descriptor) {
       loop_->Post([this, descriptor] { AcceptFromHttp(descriptor); });
     };
-    auto port = HttpPort::Start(
-        {.loop = nullptr, .connect = connect, .clock = &clock_, .serving = &serving_});
+    auto port = HttpPort::Start({.connect = connect,
+                                 .clock = &clock_,
+                                 .serving = &serving_,
+                                 .has_all_keys = &has_all_keys_});
     if (!port.ok()) {
       return Log(LogLevel::kWarning, "http-port: %s", port.status().message().c_str());
     }
@@ -36,9 +39,16 @@ void Server::AcceptHttp(Stream stream) {
                some_open ? HttpOpenness::kSomeUserIsOpen : HttpOpenness::kAllHavePasswords);
 }
 
+void Server::NoteReadiness() {
+  const ClusterFace* const cluster = shard_->services().cluster;
+  has_all_keys_ = !shard_->gate().loading &&
+                  (cluster == nullptr || cluster->picture().SlotsWithoutPrimary() == 0);
+}
+
 void Server::AcceptFromHttp(int descriptor) {
   Stream stream = Stream::Adopt(loop_.get(), descriptor);
   if (!stream.open() || loop_->stop_requested()) return;
+  NoteReadiness();
   Accept(std::move(stream), Listeners::Kind::kPlain);
 }
 

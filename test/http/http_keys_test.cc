@@ -70,5 +70,42 @@ TEST_CASE("addresses are told from names") {
   }
 }
 
+TEST_CASE("a request may say how many copies answer for it") {
+  HttpRequest put = Request("PUT", "/v1/keys/a");
+  put.query = "write-copies=all&ttl=5";
+  CHECK(CommandForKey(put).words == Words{"SET", "a", "v", "EX", "5"});
+  CHECK(CommandForKey(put).quorum.Command() ==
+        Words{"CLIENT", "QUORUM", "W", "all", "R", "majority"});
+  HttpRequest get = Request("GET", "/v1/keys/a");
+  get.query = "r=0.123&nocache";
+  CHECK(CommandForKey(get).words == Words{"GET", "a"});
+  CHECK(CommandForKey(get).quorum == KeyQuorum{});
+}
+
+TEST_CASE("a batch has 1 to 1000 keys") {
+  CHECK(KeyBatch::Parse("key=a+b%2B&key=%ff=")->keys() == Words{"a b+", "\xff="});
+  for (const char* query : {"", "key", "key=%f", "key=a&ttl=1", "key=a&keys=b"}) {
+    CHECK_FALSE(KeyBatch::Parse(query).ok());
+  }
+  std::string query = "key=a";
+  for (size_t i = 1; i < KeyBatch::kKeysMax; ++i) query += "&key=a";
+  CHECK(KeyBatch::Parse(query).ok());
+  CHECK_FALSE(KeyBatch::Parse(query + "&key=a").ok());
+}
+
+TEST_CASE("a value that does not fit a batch, or is lost, fails alone") {
+  KeyBatch batch = KeyBatch::Parse("key=a&key=b&key=c").value();
+  batch.Add(Bulk("v"));
+  batch.Add(Bulk(std::string(KeyBatch::kValueBytesMax, 'v')));
+  CHECK_FALSE(batch.complete());
+  batch.Add(std::nullopt);
+  REQUIRE(batch.complete());
+  const std::string body = batch.Finish().body;
+  for (const char* part :
+       {R"("value_base64":"dg==")", R"("b","status":413)", R"("c","status":503)"}) {
+    CHECK(body.find(part) != std::string::npos);
+  }
+}
+
 }  // namespace
 }  // namespace torc
