@@ -97,6 +97,7 @@ class Aof final : public AofControl, public BackgroundWork {
     bool adopting = false;
     Status failure;
     int64_t began_ms = 0;
+    ProgressLog log;
     uint64_t number = 0;  // tells a late answer to an earlier one apart
   };
 
@@ -126,6 +127,7 @@ class Aof final : public AofControl, public BackgroundWork {
   void CancelRewrite();
   void DeleteHistory(std::vector<std::string> paths);
   bool RewriteIsDue() const;
+  Progress RewriteProgress() const;
   // Runs `work` where the directory is worked on, and `then` on this thread with what it returns.
   void OnLogThread(std::function<Status(AofDirectory&, AofWriter*)> work,
                    std::function<void(const Status&)> then);

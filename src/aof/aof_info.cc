@@ -1,7 +1,5 @@
 // What INFO says about the append-only log.
 
-#include <algorithm>
-
 #include "aof/aof.h"
 
 namespace torc {
@@ -35,21 +33,20 @@ void Aof::WriteInfo(InfoWriter& out) const {
     out.Field("aof_slowest_fsync_usec", int64_t{figures.slowest_sync_us});
     out.Field("aof_position", uint64_t{figures.position});
   }
+  if (rewriting_ != nullptr) out.Field("progress_rewrite", RewriteProgress().InfoValue());
   if (loader_ != nullptr) WriteLoadInfo(out);
 }
 
 void Aof::WriteLoadInfo(InfoWriter& out) const {
   const LoadProgress& progress = loader_->progress();
-  const double share = static_cast<double>(progress.loaded_bytes) /
-                       static_cast<double>(std::max<uint64_t>(progress.total_bytes, 1));
-  const double elapsed_s = static_cast<double>(parts_.clock->MonoNs() - progress.started_ns) / 1e9;
+  const Progress now = progress.At(parts_.clock->MonoNs());
   out.Field("loading_start_time", progress.started_unix_s);
   out.Field("loading_total_bytes", progress.total_bytes);
   out.Field("loading_rdb_used_mem", 0);
   out.Field("loading_loaded_bytes", progress.loaded_bytes);
-  out.Decimal("loading_loaded_perc", share * 100);
-  out.Field("loading_eta_seconds",
-            share > 0 ? static_cast<int64_t>(elapsed_s / share - elapsed_s) : int64_t{1});
+  out.Decimal("loading_loaded_perc", now.Percent().value_or(0));
+  out.Field("loading_eta_seconds", now.SecondsLeft().value_or(1));
+  out.Field("progress_load", now.InfoValue());
 }
 
 }  // namespace torc

@@ -17,7 +17,6 @@ namespace {
 // overlap.
 constexpr size_t kBatchCommands = 64;
 constexpr int kBatchesPerSlice = 64;
-constexpr int64_t kLogPeriodNs = 5'000'000'000;
 // After this part of a file the number of keys is foreseen for the first time, and then each time
 // that the file has come this much further: so tables are never much larger than what has been
 // read. Below, growing is quick enough.
@@ -51,7 +50,7 @@ AofLoader::AofLoader(Shard* shard, Disk* disk, std::vector<std::string> paths,
   shard_->Welcome(session_, ClientId(0));
   session_.internal = true;
   progress_.started_unix_s = shard_->clock().WallMs() / 1000;
-  progress_.started_ns = logged_ns_ = shard_->clock().MonoNs();
+  progress_.started_ns = shard_->clock().MonoNs();
   for (const std::string& path : paths_) {
     const auto file = disk_->Open(path, Disk::Mode::kRead);
     if (!file.ok()) continue;  // told when its turn comes
@@ -71,16 +70,7 @@ AofLoader::Step AofLoader::Next() {
     }
     if (!status_.ok()) return Step::kFailed;
   }
-  const int64_t now_ns = shard_->clock().MonoNs();
-  if (now_ns - logged_ns_ >= kLogPeriodNs && progress_.loaded_bytes > 0) {
-    logged_ns_ = now_ns;
-    const double elapsed_s = static_cast<double>(now_ns - progress_.started_ns) / 1e9;
-    const double share = static_cast<double>(progress_.loaded_bytes) /
-                         static_cast<double>(std::max<uint64_t>(progress_.total_bytes, 1));
-    Log(LogLevel::kNotice, "Loading DB in memory: %.1f%% of %s, %.0f commands/s, about %.0f s left",
-        share * 100, HumanBytes(progress_.total_bytes).c_str(),
-        static_cast<double>(progress_.commands) / elapsed_s, elapsed_s / share - elapsed_s);
-  }
+  log_.Note("Loading DB in memory", progress_.At(shard_->clock().MonoNs()));
   return Step::kMore;
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/progress.h"
 #include "command/session.h"
 #include "engine/shard.h"
 #include "persist/aof_file_reader.h"
@@ -28,6 +29,11 @@ struct LoadProgress {
   uint64_t commands = 0;
   int64_t started_unix_s = 0;
   int64_t started_ns = 0;
+
+  Progress At(int64_t now_ns) const {
+    return {
+        .done = loaded_bytes, .total = total_bytes, .elapsed_ms = (now_ns - started_ns) / kNsPerMs};
+  }
 };
 
 class AofLoader {
@@ -102,7 +108,7 @@ class AofLoader {
   uint64_t judged_bytes_ = 0;
   size_t judged_keys_ = 0;
   bool made_room_ = false;
-  int64_t logged_ns_ = 0;
+  ProgressLog log_;
 };
 
 }  // namespace torc

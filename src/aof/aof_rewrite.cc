@@ -205,12 +205,17 @@ bool Aof::RewriteIsDue() const {
          (bytes - before) * 100 / before >= static_cast<uint64_t>(options.rewrite_percentage);
 }
 
+Progress Aof::RewriteProgress() const {
+  return rewriting_->job->ProgressAfter(parts_.clock->WallMs() - rewriting_->began_ms);
+}
+
 bool Aof::WaitsForTime() const {
-  return loading() || scheduled_ || needs_base_ || !last_rewrite_ok_;
+  return loading() || rewriting_ != nullptr || scheduled_ || needs_base_ || !last_rewrite_ok_;
 }
 
 void Aof::EveryTick() {
   NoteLatency();
+  if (rewriting_ != nullptr) rewriting_->log.Note("Rewriting the AOF", RewriteProgress());
   if (loading() || rewriting_ != nullptr || parts_.snapshots->job_under_way()) return;
   if (!RewriteIsDue()) return;
   const Status begun = BeginRewrite();

@@ -77,6 +77,7 @@ class Coordinator final : private LogReader {
   const Table& table() const { return table_; }
   const Layout& layout() const { return layout_; }
   const CoordinatorFigures& figures() const { return figures_; }
+  std::optional<Progress> RepairProgress(MonoUs now) const { return repair_.ProgressAt(now); }
   const RepairFigures& repair_figures() const { return repair_.figures(); }
   // The records that a new log begins with.
   std::string WriterRecord() const;

@@ -62,6 +62,7 @@ uint64_t Repair::TopDigest(NodeId peer) const {
 
 void Repair::Tick(MonoUs now) {
   sent_bytes_.clear();
+  std::erase_if(backlogs_, [now](const auto& of) { return of.second.seen + 2 * kPeriodUs < now; });
   for (const NodeId peer : layout_.Peers()) {
     if (peer < layout_.self || next_[peer] > now) continue;
     next_[peer] = now + kPeriodUs;
@@ -82,8 +83,34 @@ void Repair::OnTop(NodeId from, const Message& message) {
   out_.Send(from, {.kind = Message::Kind::kGroups, .digests = GroupDigests(from)});
 }
 
+void Repair::NoteDifference(NodeId peer, size_t groups, MonoUs now) {
+  if (groups <= kGroupsAtOnce) {
+    backlogs_.erase(peer);
+    return;
+  }
+  Backlog& backlog = backlogs_.try_emplace(peer, Backlog{.began = now}).first->second;
+  backlog.seen = now;
+  backlog.groups = groups;
+  backlog.groups_max = std::max(backlog.groups_max, groups);
+}
+
+std::optional<Progress> Repair::ProgressAt(MonoUs now) const {
+  if (backlogs_.empty()) return std::nullopt;
+  Progress progress = {.unit = Progress::Unit::kSlots};
+  for (const auto& [peer, backlog] : backlogs_) {
+    progress.done += (backlog.groups_max - backlog.groups) * kGroupSlots;
+    progress.total += backlog.groups_max * kGroupSlots;
+    progress.elapsed_ms =
+        std::max(progress.elapsed_ms, (now.value() - backlog.began.value()) / 1000);
+  }
+  return progress;
+}
+
 void Repair::OnGroups(NodeId from, const Message& message, MonoUs now) {
   const std::vector<uint64_t> own = GroupDigests(from);
+  size_t differing = 0;
+  for (size_t i = 0; i < kGroupCount; ++i) differing += own[i] != message.digests[i] ? 1 : 0;
+  NoteDifference(from, differing, now);
   size_t found = 0;
   for (size_t i = 0; i < kGroupCount; ++i) {
     const size_t group = (first_group_ + i) % kGroupCount;

@@ -10,12 +10,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "available/layout.h"
 #include "available/message.h"
 #include "available/outbox.h"
 #include "available/table.h"
+#include "base/progress.h"
 
 namespace torc::available {
 
@@ -49,9 +51,21 @@ class Repair {
   std::vector<Summary> Reconcile(NodeId from, Slot slot, std::vector<Summary> theirs,
                                  MonoUs before = MonoUs(INT64_MAX));
 
+  // Of the differences that are too large for one comparison, in slots, by whole groups; nothing if
+  // there are none. Only the node that begins the comparisons knows of them.
+  std::optional<Progress> ProgressAt(MonoUs now) const;
   const RepairFigures& figures() const { return figures_; }
 
  private:
+  // A large difference with one peer. It is only shown, and decides nothing.
+  struct Backlog {
+    MonoUs began{};
+    MonoUs seen{};  // last; a peer that has become equal says nothing
+    size_t groups_max = 0;
+    size_t groups = 0;
+  };
+
+  void NoteDifference(NodeId peer, size_t groups, MonoUs now);
   uint64_t TopDigest(NodeId peer) const;
   std::vector<uint64_t> GroupDigests(NodeId peer) const;
   std::vector<uint64_t> SlotDigests(NodeId peer, size_t group) const;
@@ -67,6 +81,7 @@ class Repair {
   std::map<NodeId, MonoUs> next_;        // comparison
   std::map<NodeId, size_t> sent_bytes_;  // since the last Tick
   size_t first_group_ = 0;               // of the next comparison that finds many groups
+  std::map<NodeId, Backlog> backlogs_;
   RepairFigures figures_;
 };
 

@@ -14,11 +14,6 @@
 #include "features/scripting/scripting.h"
 
 namespace torc {
-namespace {
-
-constexpr int64_t kLogEveryMs = 2000;
-
-}  // namespace
 
 Status Snapshots::BeginLoad(bool replace) {
   copy_loaded_ = {};
@@ -67,7 +62,7 @@ Status Snapshots::BeginLoadOf(const std::string& path, bool replace, bool keep_e
   auto size = (*file)->Size();
   if (!size.ok()) return size.status();
   load_ = std::make_unique<Load>(path, std::move(file).value(), *size);
-  load_->began_ms = load_->logged_ms = NowMs();
+  load_->began_ms = NowMs();
   Services& services = *parts_.services;
   const auto owner_of = [&services](PartitionId partition) -> Keyspace& {
     return services.process->dataset->Owner(partition);
@@ -126,34 +121,16 @@ void Snapshots::FinishLoad() {
       static_cast<unsigned long long>(stats.keys_empty));
 }
 
-void Snapshots::AofLoadProgress() {
-  Load& load = *load_;
-  const int64_t now_ms = NowMs();
-  if (now_ms - load.logged_ms < kLogEveryMs) return;
-  load.logged_ms = now_ms;
-  const auto loaded = static_cast<double>(load.reader.offset());
-  const double share = load.total_bytes == 0 ? 1 : loaded / static_cast<double>(load.total_bytes);
-  const double elapsed_s = std::max(static_cast<double>(now_ms - load.began_ms) / 1000, 0.001);
-  Log(LogLevel::kNotice, "Loading: %.1f%%, %s/s, %.0f keys/s, %.0f seconds left", 100 * share,
-      HumanBytes(static_cast<uint64_t>(loaded / elapsed_s)).c_str(),
-      static_cast<double>(load.loader->stats().keys_loaded) / elapsed_s,
-      share <= 0 ? 0 : elapsed_s * (1 - share) / share);
-}
-
 void Snapshots::WriteLoadInfo(InfoWriter& out) const {
   const Load& load = *load_;
-  const uint64_t loaded = load.reader.offset();
-  const double share = load.total_bytes == 0
-                           ? 1
-                           : static_cast<double>(loaded) / static_cast<double>(load.total_bytes);
-  const double elapsed_s = static_cast<double>(NowMs() - load.began_ms) / 1000;
+  const Progress progress = load.ProgressAt(NowMs());
   out.Field("loading_start_time", load.began_ms / 1000);
   out.Field("loading_total_bytes", load.total_bytes);
   out.Field("loading_rdb_used_mem", load.loader->stats().used_memory_bytes);
-  out.Field("loading_loaded_bytes", loaded);
-  out.Decimal("loading_loaded_perc", 100 * share);
-  out.Field("loading_eta_seconds",
-            share <= 0 ? int64_t{1} : static_cast<int64_t>(elapsed_s * (1 - share) / share));
+  out.Field("loading_loaded_bytes", progress.done);
+  out.Decimal("loading_loaded_perc", progress.Percent().value_or(100));
+  out.Field("loading_eta_seconds", progress.SecondsLeft().value_or(1));
+  out.Field("progress_load", progress.InfoValue());
 }
 
 void Snapshots::EmptyDataSet() {

@@ -24,6 +24,10 @@ struct Snapshots::Load {
         reader(&source, size_bytes),
         total_bytes(size_bytes) {}
 
+  Progress ProgressAt(int64_t now_ms) const {
+    return {.done = reader.offset(), .total = total_bytes, .elapsed_ms = now_ms - began_ms};
+  }
+
   std::string path;
   std::unique_ptr<File> file;
   RdbFileSource source;
@@ -31,7 +35,7 @@ struct Snapshots::Load {
   std::unique_ptr<RdbLoader> loader;
   uint64_t total_bytes = 0;
   int64_t began_ms = 0;
-  int64_t logged_ms = 0;
+  ProgressLog log;
   bool told_origin = false;
 };
 

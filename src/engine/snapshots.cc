@@ -77,6 +77,7 @@ std::unique_ptr<SnapshotJob> Snapshots::NewJob() {
 void Snapshots::BeginSave() {
   scheduled_ = false;
   began_ms_ = last_try_ms_ = NowMs();
+  save_log_ = {};
   changes_at_begin_ = TotalChanges();
   job_ = NewJob();
 }
@@ -119,7 +120,10 @@ Status Snapshots::Save() {
   if (job_ != nullptr) return Status::Unavailable("Background save already in progress");
   if (other_job_ != nullptr) other_job_->StepToEnd();
   BeginSave();
-  job_->StepToEnd();
+  while (!job_->done()) {
+    if (!job_->Step()) parts_.queue->Wait();
+    LogProgress();
+  }
   const Status status = job_->status();
   FinishSave();
   return status.ok() ? Status::Ok() : Status::IoError("");
@@ -161,8 +165,14 @@ bool Snapshots::Step() {
   return more;
 }
 
+void Snapshots::LogProgress() {
+  if (load_ != nullptr) load_->log.Note("Loading", load_->ProgressAt(NowMs()));
+  if (job_ != nullptr) save_log_.Note("Saving", job_->ProgressAfter(NowMs() - began_ms_));
+}
+
 void Snapshots::EveryTick() {
-  if (loading()) return AofLoadProgress();
+  LogProgress();
+  if (loading()) return;
   if (parts_.services->process->gate.loading) return;  // a log: half of it is no data set to save
   if (!last_ok_) SetLastStatus(false);
   if (job_ != nullptr || other_job_ != nullptr) return;
@@ -182,7 +192,7 @@ void Snapshots::EveryTick() {
 }
 
 bool Snapshots::WaitsForTime() const {
-  return loading() || scheduled_ || !last_ok_ || (unsaved_ && HasSavePoints());
+  return HasStep() || scheduled_ || !last_ok_ || (unsaved_ && HasSavePoints());
 }
 
 void Snapshots::WriteInfo(InfoWriter& out) const {
@@ -209,6 +219,8 @@ void Snapshots::WriteInfo(InfoWriter& out) const {
   out.Field("rdb_last_cow_size", 0);
   out.Field("rdb_last_load_keys_expired", last_load_.keys_expired);
   out.Field("rdb_last_load_keys_loaded", last_load_.keys_loaded);
+  if (job != nullptr)
+    out.Field("progress_save", job->ProgressAfter(NowMs() - began_ms_).InfoValue());
   if (loading()) WriteLoadInfo(out);
 }
 

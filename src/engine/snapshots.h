@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/config.h"
+#include "base/progress.h"
 #include "command/persistence.h"
 #include "command/services.h"
 #include "engine/background_work.h"
@@ -106,7 +107,7 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   void StepLoad(size_t keys_max);
   void FinishLoad();
   void TellLoaded();
-  void AofLoadProgress();
+  void LogProgress();
   void SetLastStatus(bool ok);
   void WriteLoadInfo(InfoWriter& out) const;
 
@@ -123,6 +124,7 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   int64_t last_try_ms_ = 0;
   int64_t last_duration_s_ = -1;
   int64_t began_ms_ = 0;
+  ProgressLog save_log_;
   uint64_t saves_ = 0;
   uint64_t changes_at_last_save_ = 0;
   uint64_t changes_at_begin_ = 0;

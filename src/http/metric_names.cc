@@ -126,6 +126,9 @@ constexpr MetricName kGauges[] = {
     {"aof_slowest_fsync_usec", "torc_aof_slowest_fsync_seconds", kFromUs},
     {"loading_loaded_perc", "torc_loading_percent"},
     {"loading_eta_seconds", "torc_loading_remaining_seconds"},
+    {"available_items", "torc_available_items"},
+    {"available_bytes", "torc_available_bytes"},
+    {"available_all_nodes_reached", "torc_available_all_nodes_reached"},
 };
 
 constexpr MetricName kCounters[] = {
@@ -176,6 +179,12 @@ constexpr MetricName kCounters[] = {
     {"borrowed_shards", "torc_shards_borrowed_total"},
     {"aof_fsyncs", "torc_aof_fsyncs_total"},
     {"aof_writes", "torc_aof_writes_total"},
+    {"cluster_stats_elections_won", "torc_cluster_elections_won_total"},
+    {"cluster_stats_bytes_moved", "torc_cluster_moved_bytes_total"},
+    {"available_items_received", "torc_available_items_received_total"},
+    {"available_items_repaired", "torc_available_items_repaired_total"},
+    {"available_siblings_made", "torc_available_siblings_total"},
+    {"available_clocks_refused", "torc_available_clocks_refused_total"},
 };
 
 }  // namespace

@@ -29,6 +29,7 @@ enum Asked : size_t {
   kSlowlogLast,
   kDatabases,
   kClusterInfo,
+  kSlotStats,
   kAskedCount,
 };
 
@@ -57,6 +58,9 @@ class MetricsWriter {
     Named(info, Counters(), kCounter);
     Databases(info);
     for (const auto& [name, value] : info) Numbered(name, value);
+    Evictions(info);
+    Tasks(info);
+    Slots();
     Primary(info);
     Commands();
     Histograms();
@@ -140,6 +144,51 @@ class MetricsWriter {
       out_.Add("torc_shard_clients", kGauge, label, InfoPart(figures, "clients"));
       out_.Add("torc_shard_queue", kGauge, label, InfoPart(figures, "queue"));
       out_.Add("torc_shard_slow_turns_total", kCounter, label, InfoPart(figures, "slow_turns"));
+    }
+  }
+
+  // The count goes on when the policy changes; its rate belongs to the policy of that time.
+  void Evictions(const InfoFields& info) {
+    const auto policy = info.find("maxmemory_policy");
+    const auto count = info.find("evicted_keys");
+    if (policy == info.end() || count == info.end()) return;
+    out_.Add("torc_evicted_keys_total", kCounter, Label("policy", policy->second), count->second);
+  }
+
+  void Tasks(const InfoFields& info) {
+    constexpr std::string_view kPrefix = "progress_";
+    for (const auto& field : info) {
+      if (!StartsWith(field.first, kPrefix)) continue;
+      const std::string label = Label("task", field.first.substr(kPrefix.size())) + "," +
+                                Label("unit", InfoPart(field.second, "unit"));
+      const auto add = [&](std::string_view metric, std::string_view part) {
+        if (const auto value = Value(InfoPart(field.second, part)))
+          out_.Add(metric, kGauge, label, *value);
+      };
+      add("torc_progress_percent", "percent");
+      add("torc_progress_per_second", "per_second");
+      add("torc_progress_remaining_seconds", "seconds_left");
+    }
+  }
+
+  void Slots() {
+    constexpr std::string_view kPrefix = "slotstat_";
+    for (const auto& [name, figures] : ReadInfoFields(replies_[kSlotStats].text)) {
+      if (!StartsWith(name, kPrefix)) continue;
+      const std::string label = Label("slot", name.substr(kPrefix.size()));
+      out_.Add("torc_slot_cpu_seconds_total", kCounter, label,
+               SecondsOfUs(InfoPart(figures, "usec")));
+      out_.Add("torc_slot_input_bytes_total", kCounter, label, InfoPart(figures, "bytes_in"));
+      out_.Add("torc_slot_output_bytes_total", kCounter, label, InfoPart(figures, "bytes_out"));
+    }
+  }
+
+  // "node=partitions,node=partitions"
+  void MoveTargets(std::string_view targets) {
+    for (const std::string_view target : Split(targets, ',')) {
+      const auto words = Split(target, '=');
+      if (words.size() == 2)
+        out_.Add("torc_cluster_move_partitions", kGauge, Label("to", words[0]), words[1]);
     }
   }
 
@@ -261,6 +310,7 @@ class MetricsWriter {
         return known.field == field;
       };
       if (std::ranges::any_of(Gauges(), is_named)) continue;
+      if (name == "cluster_move_targets") MoveTargets(value);
       const auto number = Value(value);
       if (number) out_.Add("redis_" + std::string(name), kGauge, {}, *number);
     }
@@ -284,6 +334,7 @@ std::vector<std::vector<std::string>> MetricsCommands() {
   out[kSlowlogLast] = {"SLOWLOG", "GET", "1"};
   out[kDatabases] = {"CONFIG", "GET", "databases"};
   out[kClusterInfo] = {"CLUSTER", "INFO"};
+  out[kSlotStats] = {"INFO", "SLOTSTATS"};
   return out;
 }
 

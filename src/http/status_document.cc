@@ -32,11 +32,12 @@ struct FieldFamily {
   std::string_view prefix;
   std::string_view name;  // in the document
 };
-constexpr std::array<FieldFamily, 5> kFamilies = {{{"db", "databases"},
+constexpr std::array<FieldFamily, 6> kFamilies = {{{"db", "databases"},
                                                    {"shard", "shards"},
                                                    {"slave", "replicas"},
                                                    {"mem_keys_", "types"},
-                                                   {"errorstat_", "errors"}}};
+                                                   {"errorstat_", "errors"},
+                                                   {"progress_", "progress"}}};
 
 // What tells a field of this family from the others of it; nothing if it is none.
 std::optional<std::string_view> PlaceInFamily(const FieldFamily& family, std::string_view name,

@@ -8,6 +8,7 @@
 //   databases, shards,  {"0": {…}}
 //   replicas
 //   types, errors       {"string": {"keys": …, "bytes": …}}, {"WRONGTYPE": {"count": …}}
+//   progress            {"save": {"unit": "keys", "percent": …}}: the long tasks under way
 //   commands            {"get": {"calls": …, "usec": …}}, as INFO COMMANDSTATS
 //   latency_us          {"get": [[16, 2], [32, 7]]}: 7 calls took 32 µs or less, as LATENCY HISTOGRAM
 //   slowlog             the last entries, the newest first

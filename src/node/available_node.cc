@@ -76,6 +76,9 @@ void AvailableNode::Show(InfoWriter& out) const {
   out.Field("available_siblings_made", figures.siblings_made);
   out.Field("available_clocks_refused", figures.clocks_refused);
   out.Field("available_all_nodes_reached", coordinator_->layout().is_whole ? 1 : 0);
+  if (const auto repair = coordinator_->RepairProgress(BootNow())) {
+    out.Field("progress_repair", repair->InfoValue());
+  }
 }
 
 // --- The consensus thread
@@ -147,6 +150,7 @@ bool AvailableNode::Turn(const std::function<void(const available::Frame&)>& sen
   if (is_tick) {
     next_tick_ = now.mono + Coordinator::kTickUs;
     Snapshot();
+    LogRepair(now.mono);
   }
   Coordinator::Output output;
   uint64_t batch = 0;
@@ -164,6 +168,14 @@ bool AvailableNode::Turn(const std::function<void(const available::Frame&)>& sen
   for (const available::Frame& frame : std::exchange(unsent_, {})) send(frame);
   Sync();
   return std::exchange(grown_, false);
+}
+
+void AvailableNode::LogRepair(MonoUs now) {
+  std::unique_lock lock(mutex_);
+  const std::optional<Progress> repair = coordinator_->RepairProgress(now);
+  lock.unlock();
+  if (repair) return repair_log_.Note("Cluster: repairing available keys", *repair);
+  repair_log_ = {};
 }
 
 // A disk that is full may have room later: then all goes on, and until then nobody gets an answer.

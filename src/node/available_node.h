@@ -78,6 +78,7 @@ class AvailableNode {
   bool WriteDown(uint64_t batch);
   void Sync();
   void Snapshot();
+  void LogRepair(MonoUs now);
 
   const std::vector<std::string> prefixes_;
   std::vector<std::unique_ptr<Command>> forms_;  // by the commands' index
@@ -101,6 +102,7 @@ class AvailableNode {
   MonoUs next_sync_{};
   int snapshot_slot_ = -1;  // the next one of a snapshot under way
   MonoUs next_tick_{};
+  ProgressLog repair_log_;
 };
 
 }  // namespace torc::cluster

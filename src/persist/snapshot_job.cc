@@ -37,6 +37,14 @@ uint64_t SnapshotJob::key_count() const {
   return count;
 }
 
+uint64_t SnapshotJob::EstimatedBytes() const {
+  const uint64_t keys = key_count();
+  if (keys == 0) return 0;
+  const auto made_bytes = static_cast<double>(written_bytes_ + unwritten_bytes_ + gathered_.size());
+  return static_cast<uint64_t>(made_bytes * static_cast<double>(key_count_expected_) /
+                               static_cast<double>(keys));
+}
+
 void SnapshotJob::Fail(Status status) {
   if (!status_.ok()) return;
   status_ = std::move(status);

@@ -17,6 +17,7 @@
 #include <span>
 #include <vector>
 
+#include "base/progress.h"
 #include "persist/rdb_file.h"
 #include "persist/rdb_frame.h"
 #include "persist/snapshot_producer.h"
@@ -60,6 +61,14 @@ class SnapshotJob {
   uint64_t key_count() const;
   // How many keys there were to save; key_count() comes to this.
   uint64_t key_count_expected() const { return key_count_expected_; }
+  Progress ProgressAfter(int64_t elapsed_ms) const {
+    return {.unit = Progress::Unit::kKeys,
+            .done = key_count(),
+            .total = key_count_expected_,
+            .elapsed_ms = elapsed_ms};
+  }
+  // The size that the file will have, if the remaining keys are like those so far; 0: unknown.
+  uint64_t EstimatedBytes() const;
   uint64_t file_bytes() const { return file_bytes_; }
   // So much of it is there already.
   uint64_t written_bytes() const { return written_bytes_; }

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/progress.h"
+
 namespace torc {
 
 struct FirstCopy {
@@ -16,6 +18,8 @@ struct FirstCopy {
   std::string path;
   uint64_t position = 0;  // of the stream: what changes from then on begins here
   bool functions_only = false;
+  int64_t began_ms = 0;
+  ProgressLog log;                         // of the thread that makes it
   std::atomic<uint64_t> written_bytes{0};  // may be read; all of them before it is whole
   std::atomic<State> state{State::kMade};
 };

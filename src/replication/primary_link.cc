@@ -265,6 +265,8 @@ bool PrimaryLink::ReceiveCopy() {
     receiver_ = std::move(receiver).value();
     input_.Consume(input_.view().find('\n') + 1);
     phase_ = Phase::kGetsCopy;
+    copy_began_ns_ = NowNs();
+    copy_log_ = {};
   }
   input_.Consume(receiver_->Take(input_.view()));
   if (receiver_->congested()) stream_.PauseReading();
@@ -275,6 +277,12 @@ bool PrimaryLink::ReceiveCopy() {
   }
   LoadCopy();
   return false;
+}
+
+Progress PrimaryLink::CopyProgress() const {
+  return {.done = receiver_->received_bytes(),
+          .total = receiver_->total_bytes(),
+          .elapsed_ms = (NowNs() - copy_began_ns_) / kNsPerMs};
 }
 
 void PrimaryLink::LoadCopy() {
@@ -428,6 +436,7 @@ void PrimaryLink::EveryTick() {
     if (now_ns >= next_try_ns_) Connect();
     return;
   }
+  if (phase_ == Phase::kGetsCopy) copy_log_.Note("Copying from the primary", CopyProgress());
   if (phase_ == Phase::kLoads) {
     // It takes silence for the end.
     if (now_ns - spoke_ns_ >= kNsPerS && end_.empty()) {
@@ -483,6 +492,7 @@ void PrimaryLink::WriteInfo(InfoWriter& out) const {
     out.Decimal("master_sync_perc", 100 * Ratio(read, total));
     out.Field("master_sync_last_io_seconds_ago", (now_ns - heard_ns_) / kNsPerS);
   }
+  if (phase_ == Phase::kGetsCopy) out.Field("progress_copy_in", CopyProgress().InfoValue());
   if (!follows()) out.Field("master_link_down_since_seconds", (now_ns - lost_ns_) / kNsPerS);
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/buffer.h"
+#include "base/progress.h"
 #include "command/info.h"
 #include "command/persistence.h"
 #include "command/session.h"
@@ -121,6 +122,7 @@ class PrimaryLink final : public StreamHandler {
   bool ReadAnswer(std::string_view line);
   bool ReadPlace(std::string_view line);
   bool ReceiveCopy();
+  Progress CopyProgress() const;
   void LoadCopy();
   void OnLoaded(const Status& status, const RdbLoadStats& stats);
   bool Apply();
@@ -151,6 +153,8 @@ class PrimaryLink final : public StreamHandler {
   std::vector<std::string_view> asked_;  // whose answers are awaited, in order
 
   std::unique_ptr<CopyReceiver> receiver_;
+  int64_t copy_began_ns_ = 0;
+  ProgressLog copy_log_;
   std::string copy_id_;
   uint64_t copy_position_ = 0;
 

@@ -147,6 +147,7 @@ void ReplicaService::BeginCopy() {
                                       [&](const auto& copy) { return copy->path == name; });
     if (is_taken) name.clear();
   }
+  copy_->began_ms = MonoMs();
   copy_->path = name;
   copy_->position = copy_position_ = parts_.place().position;
   parts_.stream->SelectAnew();
@@ -260,6 +261,9 @@ void ReplicaService::LookAt(Session& session, int64_t now_ms) {
 void ReplicaService::EveryTick(int64_t now_ms) {
   RemoveOldCopies();
   if (replicas_.empty()) return;
+  if (const ReplicaState* least = LeastCopied()) {
+    least->copy->log.Note("Copying to a replica", CopyProgress(*least));
+  }
   const bool says_blank = now_ms - blank_ms_ >= kMsPerS;
   if (says_blank) blank_ms_ = now_ms;
   for (Session* session : std::vector<Session*>(replicas_)) {
@@ -281,6 +285,23 @@ void ReplicaService::PingAll(int64_t now_ms) {
 }
 
 // --- What is told of them
+
+const ReplicaState* ReplicaService::LeastCopied() const {
+  const ReplicaState* least = nullptr;
+  for (const Session* session : replicas_) {
+    const ReplicaState& replica = *session->replica;
+    if (replica.phase != Phase::kGetsCopy || replica.copy == nullptr) continue;
+    if (least == nullptr || replica.copy_bytes_sent < least->copy_bytes_sent) least = &replica;
+  }
+  return least;
+}
+
+Progress ReplicaService::CopyProgress(const ReplicaState& replica) const {
+  const bool is_being_made = replica.copy == copy_;
+  return {.done = replica.copy_bytes_sent,
+          .total = is_being_made ? job_->EstimatedBytes() : replica.copy->written_bytes.load(),
+          .elapsed_ms = MonoMs() - replica.copy->began_ms};
+}
 
 int64_t ReplicaService::CountGood(int64_t now_ms) const {
   const int64_t lag_max_ms = parts_.options->lag_max_s * kMsPerS;
@@ -335,6 +356,9 @@ void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
                static_cast<long long>(address.port), std::string(StateName(replica.phase)).c_str(),
                static_cast<unsigned long long>(replica.acknowledged),
                static_cast<long long>(follows ? (now_ms - replica.heard_ms) / kMsPerS : 0)));
+  }
+  if (const ReplicaState* least = LeastCopied()) {
+    out.Field("progress_copy_out", CopyProgress(*least).InfoValue());
   }
 }
 

@@ -99,6 +99,10 @@ class ReplicaService {
   void Disconnect(Session& session, const std::string& why);
   void LookAt(Session& session, int64_t now_ms);
   Session* AwaitingCopy() const;
+  // Of those that are being sent a copy, the one that has the least of it; null: there is none.
+  const ReplicaState* LeastCopied() const;
+  Progress CopyProgress(const ReplicaState& replica) const;
+  int64_t MonoMs() const { return parts_.services->process->clock->MonoNs() / kNsPerMs; }
 
   Parts parts_;
   std::vector<Session*> replicas_;  // that have asked for the stream

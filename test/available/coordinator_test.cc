@@ -48,6 +48,19 @@ TEST_CASE("repair costs as much as there is difference") {
   CHECK_FALSE(pair.keys(1).Get(Key(101)).has_value());
 }
 
+TEST_CASE("a large repair shows its progress until it ends") {
+  TwoOwners pair;
+  const auto progress = [&pair] { return pair.node(0).RepairProgress(pair.now().mono); };
+  for (int i = 0; i < 2000; ++i) pair.keys(1).Set(Key(i), "v");
+  pair.LoseFrames();
+  for (int i = 0; i < 5; ++i) pair.Tick();
+  REQUIRE(progress().has_value());
+  CHECK(progress()->Text() == "50.0% of 16384 slots, 20480 slots/s, 1 second left");
+  for (int i = 0; i < 3; ++i) pair.Tick();
+  CHECK(pair.Equal());
+  CHECK_FALSE(progress().has_value());
+}
+
 TEST_CASE("an owner that has lost everything gets it back, also of one large slot") {
   constexpr int kItems = 20'000;
   TwoOwners pair;

@@ -114,6 +114,30 @@ TEST_CASE(
   saving.engine.Run("MSET a new list text");
 }
 
+TEST_CASE("a long save or load shows its progress in INFO, and in the log every two seconds") {
+  std::vector<std::string> lines;
+  Saving saving;
+  Fill(saving.engine, 5000);
+  SetLogSink([&lines](LogLevel, std::string_view line) {
+    if (line.ends_with(" left")) lines.emplace_back(line.substr(0, line.find(':')));
+  });
+  const auto watch = [&saving](std::string_view field) {
+    saving.snapshots.Step();
+    for (int i = 0; i < 3; ++i) {
+      saving.engine.clock().AdvanceMs(1000);
+      saving.snapshots.EveryTick();
+    }
+    CHECK(saving.Info(field).find(",seconds_left=") != std::string::npos);
+    saving.Finish();
+    CHECK(saving.Info(field) == "(none)");
+  };
+  saving.engine.Run("BGSAVE");
+  watch("progress_save");
+  REQUIRE(saving.snapshots.BeginLoad(true).ok());
+  watch("progress_load");
+  CHECK(lines == std::vector<std::string>{"Saving", "Loading"});
+}
+
 TEST_CASE("BGSAVE saves what was there when it was called") {
   Saving saving;
   Fill(saving.engine, 3000);

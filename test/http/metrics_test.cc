@@ -103,5 +103,22 @@ TEST_CASE("a label may be anything") {
   CHECK(Label("err", "A\"B\\C\nD\xff") == "err=\"A\\\"B\\\\C?D?\"");
 }
 
+TEST_CASE("evictions, tasks, slots and moves have labels") {
+  const std::string text =
+      Replies()
+          .With({"INFO"}, Text("maxmemory_policy:allkeys-lru\r\nevicted_keys:7\r\n"
+                               "progress_copy_in:unit=bytes,done=8,per_second=4\r\n"))
+          .With({"INFO", "SLOTSTATS"}, Text("slotstat_42:usec=500000,bytes_in=2,bytes_out=3\r\n"))
+          .With({"CLUSTER", "INFO"},
+                Text("cluster_move_targets:a=1,b=2\r\ncluster_stats_elections_won:5\r\n"))
+          .Metrics();
+  CHECK(Has(text, R"(torc_evicted_keys_total{policy="allkeys-lru"} 7)"));
+  CHECK(Has(text, R"(torc_progress_per_second{task="copy_in",unit="bytes"} 4)"));
+  CHECK(text.find("torc_progress_percent") == std::string::npos);
+  CHECK(Has(text, R"(torc_slot_cpu_seconds_total{slot="42"} 0.5)"));
+  CHECK(Has(text, R"(torc_cluster_move_partitions{to="b"} 2)"));
+  CHECK(Has(text, "torc_cluster_elections_won_total 5"));
+}
+
 }  // namespace
 }  // namespace torc

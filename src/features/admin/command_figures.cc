@@ -1,13 +1,32 @@
 #include "features/admin/command_figures.h"
 
+#include <algorithm>
 #include <cinttypes>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
 #include "command/process_totals.h"
+#include "command/slot_figures.h"
 
 namespace torc {
+namespace {
+
+SlotFigures::Slot TotalOfSlot(const Services& services, int slot) {
+  SlotFigures::Slot total;
+  for (const Services* shard : services.process->shards) {
+    if (shard->stats->slots == nullptr) continue;
+    const SlotFigures::Slot& figures = shard->stats->slots->Of(slot);
+    total.cpu_ns += figures.cpu_ns;
+    total.bytes_in += figures.bytes_in;
+    total.bytes_out += figures.bytes_out;
+  }
+  return total;
+}
+
+}  // namespace
 
 void WriteCommandStats(InfoWriter& out, const Services& services) {
   for (const Command& command : services.process->commands->all()) {
@@ -47,6 +66,24 @@ void WriteLatencyStats(InfoWriter& out, const Services& services) {
       text += Format("p%.6g=%.3f", percentile, usec);
     }
     out.Field("latency_percentiles_usec_" + command.full_name, text);
+  }
+}
+
+void WriteSlotStats(InfoWriter& out, const Services& services) {
+  constexpr size_t kSlotsShownMax = 32;
+  if (services.stats->slots == nullptr) return;
+  std::vector<std::pair<uint64_t, int>> used;  // time and slot
+  for (int slot = 0; slot < kSlotCount; ++slot) {
+    const uint64_t cpu_ns = TotalOfSlot(services, slot).cpu_ns;
+    if (cpu_ns > 0) used.emplace_back(cpu_ns, slot);
+  }
+  std::vector<std::pair<uint64_t, int>> busiest(std::min(used.size(), kSlotsShownMax));
+  std::partial_sort_copy(used.begin(), used.end(), busiest.begin(), busiest.end(), std::greater());
+  for (const auto& [cpu_ns, slot] : busiest) {
+    const SlotFigures::Slot total = TotalOfSlot(services, slot);
+    out.Field(Format("slotstat_%d", slot),
+              Format("usec=%" PRIu64 ",bytes_in=%" PRIu64 ",bytes_out=%" PRIu64, cpu_ns / 1000,
+                     total.bytes_in, total.bytes_out));
   }
 }
 
