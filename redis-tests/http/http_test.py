@@ -218,6 +218,10 @@ class Keys(HttpTest):
         self.assertEqual(self.key("DELETE", "a%00/b")[0], 204)
         self.assertEqual([self.key(method, "a%00/b")[0] for method in ("GET", "DELETE")], [404, 404])
 
+    def test_a_value_that_is_larger_than_the_socket_takes(self):
+        self.redis("SETRANGE", "k", "10000000", "end")
+        self.assertTrue(self.key("GET", "k")[2] == bytes(10_000_000) + b"end")
+
     def test_a_deadline_is_a_keys(self):
         self.key("PUT", "k?ttl=100", b"v")
         self.assertIn(self.redis("TTL", "k"), ("99", "100"))
@@ -320,7 +324,7 @@ class SharedReads(HttpTest):
 class ClusterNode(HttpTest):
     def setUp(self):
         self.port = free_port()
-        self.cluster = Cluster(SERVER, threads=(1,), lines=("cluster-slot-stats-enabled yes",))
+        self.cluster = Cluster(SERVER, threads=(1,))
         self.addCleanup(self.cluster.stop)
         self.server = self.cluster.nodes[0]
 
@@ -339,8 +343,9 @@ class ClusterNode(HttpTest):
         for node in self.cluster.nodes[1:]:
             node.start()
         self.cluster.wait_ok()
+        self.redis("CONFIG", "SET", "cluster-slot-stats-enabled", "yes")
         client = self.client()
-        batch = "/v1/keys?" + "&".join(f"key={i}" for i in range(50))
+        batch = "/v1/keys?" + "&".join(f"key={i}" for i in range(30))
 
         def statuses(query=""):
             return [one["status"] for one in json.loads(self.ask(batch + query, client=client)[1])]
@@ -353,6 +358,39 @@ class ClusterNode(HttpTest):
                                      ("GET", own, 404), ("PUT", f"{own}?write-copies=all", 204),
                                      ("DELETE", f"{own}?write-copies=1", 204)):
             self.assertEqual(self.ask(f"/v1/keys/{path}", method, client=client)[0], status, (method, path))
+        slot = self.redis("CLUSTER", "KEYSLOT", str(own))
+        self.assertGreater(samples(self.ask("/metrics")[1])[f'torc_slot_cpu_seconds_total{{slot="{slot}"}}'], 0)
+
+
+class Progress(HttpTest):
+    settings = ("--rdbcompression", "no")
+
+    def progress(self, task):
+        return json.loads(self.ask("/v1/status")[1])["progress"].get(task, {})
+
+    def test_a_rewrite(self):
+        client = Client(self.server.port, TIMEOUT_S)
+        self.addCleanup(client.close)
+        client.call("SETRANGE", "k", 20_000_000, "v")
+        client.send(("BGREWRITEAOF",), ("INFO", "persistence"))
+        client.read()
+        self.assertRegex(client.read().decode(), "progress_rewrite:unit=keys,.*total=1,percent=")
+
+    def test_a_copy_to_a_replica_that_does_not_read(self):
+        self.redis("SETRANGE", "k", "40000000", "v")
+        with socket.create_connection(("127.0.0.1", self.server.port), timeout=TIMEOUT_S) as replica:
+            replica.sendall(b"PSYNC ? -1\r\n")
+            await_that(lambda: "seconds_left" in self.progress("copy_out"), lambda: self.redis("INFO", "replication"))
+            self.assertAlmostEqual(self.progress("copy_out")["total"], 40_000_000, delta=1000)
+        await_that(lambda: not self.progress("copy_out"), lambda: self.redis("INFO", "replication"))
+
+    def test_a_copy_from_a_primary_that_sends_a_quarter(self):
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            listener.settimeout(TIMEOUT_S)
+            self.redis("REPLICAOF", "127.0.0.1", str(listener.getsockname()[1]))
+            with listener.accept()[0] as primary:
+                primary.sendall(b"+OK\r\n+OK\r\n+FULLRESYNC " + b"a" * 40 + b" 0\r\n$36\r\nREDIS0010")
+                await_that(lambda: self.progress("copy_in").get("percent") == 25, lambda: self.redis("INFO", "replication"))
 
 
 class SeveralShards(HttpTest):

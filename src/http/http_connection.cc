@@ -66,8 +66,6 @@ void HttpConnection::OnRead(std::string_view bytes) {
 }
 
 void HttpConnection::Advance() {
-  if (advancing_) return;
-  advancing_ = true;
   while (state_ == State::kReading && !input_.empty()) {
     const bool was_idle = reader_.idle();
     input_.erase(0, reader_.Read(input_));
@@ -80,7 +78,6 @@ void HttpConnection::Advance() {
       Begin(reader_.Take());
     }
   }
-  advancing_ = false;
   if (state_ != State::kReading) return;
   input_ended_ ? Close() : stream_.StartReading();
 }
@@ -95,7 +92,18 @@ void HttpConnection::Begin(HttpRequest request) {
 void HttpConnection::Finish(const HttpReply& reply) {
   if (state_ != State::kAnswering) return;  // it came too late
   Enter(State::kSending, kSendMsMax);
-  Send(HttpReplyBytes(reply, body_, end_));
+  output_ = HttpReplyBytes(reply, body_, end_);
+}
+
+bool HttpConnection::AddOutputTo(SendRing& ring) const {
+  if (stream_.encrypted()) return false;
+  ring.Add(stream_.descriptor(), output_);
+  return true;
+}
+
+void HttpConnection::SendOutput(size_t sent_bytes) {
+  const std::string output = std::exchange(output_, {});
+  if (sent_bytes < output.size()) Send(std::string_view(output).substr(sent_bytes));
   if (state_ == State::kSending && stream_.pending_bytes() == 0) Sent();
 }
 
@@ -115,7 +123,7 @@ void HttpConnection::Send(std::string_view bytes) {
 }
 
 void HttpConnection::OnWritable() {
-  if (state_ == State::kSending && stream_.pending_bytes() == 0) Sent();
+  if (state_ == State::kSending && output_.empty() && stream_.pending_bytes() == 0) Sent();
 }
 
 void HttpConnection::Sent() {

@@ -10,6 +10,7 @@
 #include "http/http_reply.h"
 #include "http/http_request.h"
 #include "http/http_session.h"
+#include "net/send_ring.h"
 #include "net/stream.h"
 
 namespace torc {
@@ -29,6 +30,13 @@ class HttpConnection final : private StreamHandler {
   void CheckTime();
   // It may be destroyed, outside of callbacks.
   bool ended() const { return state_ == State::kEnded; }
+
+  // A reply waits until the end of the turn, when the port sends those of all connections.
+  bool has_output() const { return state_ == State::kSending && !output_.empty(); }
+  // False if it has to be encrypted first.
+  bool AddOutputTo(SendRing& ring) const;
+  // Sends the reply, less its first so many bytes, which a ring has sent.
+  void SendOutput(size_t sent_bytes);
 
  private:
   enum class State : uint8_t { kReading, kAnswering, kSending, kLingering, kEnded };
@@ -51,11 +59,11 @@ class HttpConnection final : private StreamHandler {
   HttpRequestReader reader_;
   HttpSession session_;
   std::string input_;  // read, but not parsed yet
+  std::string output_;
   State state_ = State::kReading;
   int64_t due_ms_ = 0;  // when the state has lasted too long
   HttpBody body_ = HttpBody::kSent;
   HttpEnd end_ = HttpEnd::kKeepAlive;
-  bool advancing_ = false;
   bool input_ended_ = false;  // the client sends no more, but may still read its replies
 };
 

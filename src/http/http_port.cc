@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -10,13 +11,14 @@
 
 namespace torc {
 
-StatusOr<std::unique_ptr<HttpPort>> HttpPort::Start(HttpSession::Parts parts) {
+StatusOr<std::unique_ptr<HttpPort>> HttpPort::Start(HttpSession::Parts parts, Sending sending) {
   auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
-  return std::unique_ptr<HttpPort>(new HttpPort(std::move(loop).value(), std::move(parts)));
+  return std::unique_ptr<HttpPort>(
+      new HttpPort(std::move(loop).value(), std::move(parts), sending));
 }
 
-HttpPort::HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts)
+HttpPort::HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts, Sending sending)
     : loop_(std::move(loop)),
       parts_(std::move(parts)),
       shared_reads_(loop_.get(), parts_.connect),
@@ -26,9 +28,9 @@ HttpPort::HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts)
   parts_.loop = loop_.get();
   parts_.shared_reads = &shared_reads_;
   every_second_.StartRepeating(1000);
-  thread_ = std::thread([this] {
+  thread_ = std::thread([this, sending] {
     pthread_setname_np(pthread_self(), "torc-http");
-    Run();
+    Run(sending);
   });
 }
 
@@ -37,14 +39,36 @@ HttpPort::~HttpPort() {
   thread_.join();
 }
 
-void HttpPort::Run() {
+void HttpPort::Run(Sending sending) {
+  const auto ring = sending == Sending::kByRing ? SendRing::Create() : nullptr;
   while (!loop_->stop_requested()) {
-    loop_->RunOnce(EventLoop::Wait::kForEvent);
+    const bool has_output = std::ranges::any_of(connections_, &HttpConnection::has_output);
+    loop_->RunOnce(has_output ? EventLoop::Wait::kDontWait : EventLoop::Wait::kForEvent);
+    SendReplies(ring.get());
     std::erase_if(connections_, [](const auto& connection) { return connection->ended(); });
     shared_reads_.Flush();
     loop_->EndTurn();
   }
   connections_.clear();
+}
+
+void HttpPort::SendReplies(SendRing* ring) {
+  static_assert(kConnectionsMax <= SendRing::kSendsMax);
+  std::vector<HttpConnection*> added;
+  for (const auto& connection : connections_) {
+    if (!connection->has_output()) continue;
+    if (ring != nullptr && connection->AddOutputTo(*ring)) {
+      added.push_back(connection.get());
+    } else {
+      connection->SendOutput(0);
+    }
+  }
+  if (added.empty()) return;
+  const std::vector<int>& results = ring->Submit();
+  for (size_t i = 0; i < added.size(); ++i) {
+    // After an error the connection's own write finds out what is wrong.
+    added[i]->SendOutput(static_cast<size_t>(std::max(results[i], 0)));
+  }
 }
 
 void HttpPort::Serve(Stream stream, const TlsContext* tls, HttpOpenness openness) {

@@ -20,9 +20,10 @@ class TlsContext;
 class HttpPort {
  public:
   static constexpr size_t kConnectionsMax = 256;
+  enum class Sending : bool { kByWrite, kByRing };  // a ring only where the kernel allows it
 
   // `parts` without loop and shared reads; what it points to must outlive the port.
-  static StatusOr<std::unique_ptr<HttpPort>> Start(HttpSession::Parts parts);
+  static StatusOr<std::unique_ptr<HttpPort>> Start(HttpSession::Parts parts, Sending sending);
   // Ends all connections.
   ~HttpPort();
   HttpPort(const HttpPort&) = delete;
@@ -33,8 +34,10 @@ class HttpPort {
   void Serve(Stream stream, const TlsContext* tls, HttpOpenness openness);
 
  private:
-  HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts);
-  void Run();
+  HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts, Sending sending);
+  void Run(Sending sending);
+  // `ring` may be null.
+  void SendReplies(SendRing* ring);
   void Take(int descriptor, const TlsContext* tls, HttpOpenness openness);
 
   std::unique_ptr<EventLoop> loop_;

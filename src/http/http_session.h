@@ -45,7 +45,7 @@ class HttpSession final : private SharedReads::Reader {
   HttpSession(const HttpSession&) = delete;
   HttpSession& operator=(const HttpSession&) = delete;
 
-  // `done` is called once, before this returns or later, and may begin the next request.
+  // `done` is called once, before this returns or later. One request at a time.
   void Answer(HttpRequest request);
 
  private:

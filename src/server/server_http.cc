@@ -22,10 +22,12 @@ void Server::AcceptHttp(Stream stream) {
     const auto connect = [this](int descriptor) {
       loop_->Post([this, descriptor] { AcceptFromHttp(descriptor); });
     };
-    auto port = HttpPort::Start({.connect = connect,
-                                 .clock = &clock_,
-                                 .serving = &serving_,
-                                 .has_all_keys = &has_all_keys_});
+    auto port = HttpPort::Start(
+        {.connect = connect,
+         .clock = &clock_,
+         .serving = &serving_,
+         .has_all_keys = &has_all_keys_},
+        options_.io_uring ? HttpPort::Sending::kByRing : HttpPort::Sending::kByWrite);
     if (!port.ok()) {
       return Log(LogLevel::kWarning, "http-port: %s", port.status().message().c_str());
     }

@@ -29,6 +29,7 @@ constexpr const char* kUsage = R"(usage: load [options]
   --probe-pid PID --probe-interval-us N   PING on its own connection; CPU time of PID between two answers
   --io auto|calls|ring                 how sockets are read and written (auto: io_uring where it may)
   --tls                                speak TLS, believing any certificate; not with a probe
+  --http                               GET /v1/keys/{key} from an HTTP port, instead of a mix; all but 200 is an error
   --allow-errors                       error replies do not fail the run
 prints one line of JSON
 )";
@@ -111,6 +112,7 @@ bool ParseOne(std::string_view name, std::string_view value, LoadOptions& option
 // The options without a value.
 bool ParseFlag(std::string_view name, LoadOptions& options) {
   if (name == "--allow-errors") return options.errors_allowed = true;
+  if (name == "--http") return options.pool.http = true;
   if (name == "--steady") return options.steady = true;
   if (name == "--in-turn") return options.pool.in_turn = true;
   return name == "--tls" && (options.tls = true);

@@ -88,7 +88,8 @@ LoadResult LoadRun::Run() {
   const uint64_t cpu_ns = ClockNs(CLOCK_PROCESS_CPUTIME_ID) - cpu_before_ns;
   result_.own_cpu_ns = cpu_ns - result_.polling_cpu_ns;
   result_.used_ring = batch_.uses_ring();
-  for (const Link& link : links_) result_.errors += link.replies.errors();
+  for (const Link& link : links_)
+    result_.errors += link.replies.errors() + link.http_replies.errors();
   return result_;
 }
 
@@ -175,7 +176,8 @@ void LoadRun::TakeReplies(Link& link, int64_t received, uint64_t arrived_ns) {
   if (received == 0) Fail("the server closed a connection");
   std::string_view bytes(link.input.data(), static_cast<size_t>(received));
   if (link.tls) bytes = link.tls->Decrypt(bytes);
-  const size_t answers = link.replies.Feed(bytes);
+  const size_t answers =
+      options_.pool.http ? link.http_replies.Feed(bytes) : link.replies.Feed(bytes);
   if (answers == 0) return;
   if (answers > link.in_flight) Fail("more answers than requests");
   last_answer_ns_ = std::max(last_answer_ns_, arrived_ns);

@@ -24,6 +24,7 @@
 
 #include "frame_counter.h"
 #include "histogram.h"
+#include "http_reply_counter.h"
 #include "load_options.h"
 #include "probe.h"
 #include "socket_batch.h"
@@ -58,6 +59,7 @@ class LoadRun {
     int fd = -1;
     std::unique_ptr<TlsLink> tls;  // null: plain
     FrameCounter replies;
+    HttpReplyCounter http_replies;
     StampedMessage message;
     size_t in_flight = 0;        // requests of the current batch not yet answered
     uint64_t free_since_ns = 0;  // when the last answer arrived

@@ -40,15 +40,15 @@ RequestPool::RequestPool(const RequestPoolOptions& options)
     if (i % bag.size() == 0 && !options.in_turn) {
       for (size_t j = bag.size(); j > 1; --j) std::swap(bag[j - 1], bag[rng_.Below(j)]);
     }
-    Append(bag[i % bag.size()], options.value_bytes);
+    request_at_.push_back(bytes_.size());
+    first_digits_.push_back(digits_end_.size());
+    options.http ? AppendHttpGet() : Append(bag[i % bag.size()], options.value_bytes);
   }
   request_at_.push_back(bytes_.size());
   first_digits_.push_back(digits_end_.size());
 }
 
 void RequestPool::Append(std::string_view line, size_t value_bytes) {
-  request_at_.push_back(bytes_.size());
-  first_digits_.push_back(digits_end_.size());
   const std::vector<std::string> words = Words(line);
   bytes_ += "*" + std::to_string(words.size()) + "\r\n";
   for (std::string word : words) {
@@ -63,6 +63,12 @@ void RequestPool::Append(std::string_view line, size_t value_bytes) {
     }
     bytes_ += word + "\r\n";
   }
+}
+
+void RequestPool::AppendHttpGet() {
+  bytes_.append("GET /v1/keys/key:").append(kDigits);
+  digits_end_.push_back(bytes_.size());
+  bytes_ += " HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n";
 }
 
 bool RequestPool::WrapsAt(size_t count) const {

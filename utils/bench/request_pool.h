@@ -35,6 +35,7 @@ struct RequestPoolOptions {
   // The requests of the mix follow one another as given, not shuffled: MULTI, SET, EXEC. batch_max
   // and each Take() must be multiples of their number.
   bool in_turn = false;
+  bool http = false;  // every request is a GET of /v1/keys/__key__, whatever the mix
   size_t value_bytes = 64;
   size_t batch_max = 1;  // the largest argument of Take()
   uint64_t seed = 1;
@@ -53,6 +54,7 @@ class RequestPool {
 
  private:
   void Append(std::string_view line, size_t value_bytes);
+  void AppendHttpGet();
   void WriteKey(char* last_digit);
   uint64_t NextKey();
 
