@@ -41,10 +41,14 @@ class CommandBatch {
   }
   // Some have not been parsed yet.
   bool has_unserved() const { return served_ < serving_.size(); }
-  // They are told to `take`, and are not this batch's any more.
+  // They are told to `take`, and are not this batch's any more. They may be served in a later turn,
+  // when the arena holds what other clients have sent: so their input is copied out of it.
   template <typename Take>
   void GiveUpUnserved(Take&& take) {
-    for (; served_ < serving_.size(); ++served_) take(*serving_[served_]);
+    for (; served_ < serving_.size(); ++served_) {
+      serving_[served_]->input().Settle();
+      take(*serving_[served_]);
+    }
   }
   // The turn is over. An empty list gets the memory of the one that was served.
   void End(std::vector<Connection*>* connections) {

@@ -73,6 +73,18 @@ TEST_CASE("a long pipeline leaves room for others, and a full batch for the next
   CHECK(bench.batch.command_count() == 1);
 }
 
+TEST_CASE("a connection that is given up keeps its input when the arena is used again") {
+  BatchBench bench;
+  std::string arena = "ECHO a\r\n";
+  std::vector<Connection*> ready = {bench.Add(1, arena)};
+  bench.batch.Serve(&ready);
+  bench.batch.GiveUpUnserved([&](Connection& connection) { ready.push_back(&connection); });
+  arena[5] = 'b';
+  bench.batch.Serve(&ready);
+  bench.batch.ParseNext(bench.shard.shard());
+  CHECK(bench.ArgsOfBatch() == std::vector<std::string>{"a"});
+}
+
 TEST_CASE("what was not run is parsed again") {
   BatchBench bench;
   const std::string input = Echoes(5);
