@@ -20,7 +20,7 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import WebDriverWait
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import Client, Cluster  # noqa: E402
+from cluster_under_test import Client, Cluster, ClusterClient  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
 
@@ -169,6 +169,28 @@ class ClusterNode(PageTest):
         self.wait_text("#nodes", "down")
         self.wait_text("#notices", f"127.0.0.1:{cluster.nodes[2].port} is")
         self.wait_text("#moves", "from")
+        cluster.nodes[1].kill()
+        self.wait_text("#notices", "no leader")
+
+    def test_a_move_is_shown_with_its_progress(self):
+        self.port = free_port()
+        cluster = Cluster(SERVER, threads=(1,), lines=("cluster-move-rate 20kb",))
+        self.addCleanup(cluster.stop)
+        cluster.nodes[0].start("--http-port", str(self.port))
+        for node in cluster.nodes[1:]:
+            node.start()
+        cluster.wait_ok()
+        client = ClusterClient(node.port for node in cluster.nodes)
+        self.addCleanup(client.close)
+        for i in range(1000):
+            client.call("SET", f"key{i}", os.urandom(5000))
+        self.open()
+        self.wait_text("#ring", "3 nodes")
+        cluster.add().start()
+        self.wait_text("#copies", "to D")
+        self.assertTrue(self.browser.find_elements(By.CSS_SELECTOR, "#ring .copy"))
+        self.wait_text("#tasks", "left")
+        self.assertRegex(self.text("#tasks"), r"Moving partitions led here\s+\d+%, .*B/s")
 
 
 if __name__ == "__main__":
