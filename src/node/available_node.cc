@@ -174,8 +174,15 @@ void AvailableNode::LogRepair(MonoUs now) {
   std::unique_lock lock(mutex_);
   const std::optional<Progress> repair = coordinator_->RepairProgress(now);
   lock.unlock();
-  if (repair) return repair_log_.Note("Cluster: repairing available keys", *repair);
-  repair_log_ = {};
+  if (!repair) {
+    repair_log_ = {};
+    repaired_slots_max_ = 0;
+    return;
+  }
+  // Under heavy load, writes in flight look like a repair that never advances.
+  if (repair->done <= repaired_slots_max_) return;
+  repaired_slots_max_ = repair->done;
+  repair_log_.Note("Cluster: repairing available keys", *repair);
 }
 
 // A disk that is full may have room later: then all goes on, and until then nobody gets an answer.

@@ -103,6 +103,7 @@ class AvailableNode {
   int snapshot_slot_ = -1;  // the next one of a snapshot under way
   MonoUs next_tick_{};
   ProgressLog repair_log_;
+  uint64_t repaired_slots_max_ = 0;  // of the repair under way
 };
 
 }  // namespace torc::cluster
