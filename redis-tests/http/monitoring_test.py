@@ -50,19 +50,29 @@ class Monitoring(unittest.TestCase):
                 wanted |= set(METRIC.findall(target["expr"]))
         primary, port = self.start("--threads", "2", "--appendonly", "yes")
         _, replica_port = self.start("--replicaof", f"127.0.0.1 {primary.port}")
-        cluster = Cluster(SERVER, count=1)
+        cluster = Cluster(SERVER, count=1, lines=("cluster-available-prefix cart:",))
         self.addCleanup(cluster.stop)
         node_port = free_port()
         cluster.nodes[0].start("--http-port", str(node_port))
-        cluster.wait_up()
+        cluster.wait_ok()
+        node = Client(cluster.nodes[0].port)
+        self.addCleanup(node.close)
+        node.call("CONFIG", "SET", "cluster-slot-stats-enabled", "yes")
+        node.call("GET", "key")
         # There are no figures of types and errors before there are any.
         client = Client(primary.port)
         self.addCleanup(client.close)
         client.call("SET", "key", "value")
         with self.assertRaises(ReplyError):
             client.call("GET")
+        # A copy that nobody reads stays in progress.
+        stalled, stalled_port = self.start("--rdbcompression", "no")
+        idle_replica = Client(stalled.port)
+        self.addCleanup(idle_replica.close)
+        idle_replica.call("SETRANGE", "large", 40_000_000, "v")
+        idle_replica.send(("PSYNC", "?", "-1"))
         deadline = time.monotonic() + TIMEOUT_S
-        while missing := wanted - metrics(port) - metrics(replica_port) - metrics(node_port):
+        while missing := wanted - metrics(port) - metrics(replica_port) - metrics(node_port) - metrics(stalled_port):
             self.assertLess(time.monotonic(), deadline, missing)
             time.sleep(0.1)  # one step of a bounded poll: the replica may not be there yet
 

@@ -4,12 +4,12 @@
 utils/bench/http_port.py get|scrape [--ours SERVER] [--load GENERATOR] [--threads N]
 
 All threads of the server share one core, and the generator has another. `get` alternates between the protocols: 50 connections,
-no pipelining, values of 64 bytes. `scrape` counts the CPU time of all threads but that of the HTTP port, which is an upper bound
-for any one shard.
+no pipelining, values of 64 bytes. `scrape` counts the CPU time of all shards together, an upper bound for any one shard.
 """
 import argparse
 import http.client
 import pathlib
+import re
 import statistics
 import sys
 
@@ -17,6 +17,7 @@ from suite.process import REDIS_STYLE, Bench, Failure, Server, free_port, in_tur
 
 GET_KEYS = 100_000
 SCRAPES = 200
+NOT_SHARDS = ("torc-http", "jemalloc_bg_thd")  # the latter returns memory to the system after the fill
 
 
 def measure_gets(bench: Bench, server: Server, http_port: int, rounds: int) -> None:
@@ -37,7 +38,7 @@ def measure_gets(bench: Bench, server: Server, http_port: int, rounds: int) -> N
 def shards_cpu_ns(server: Server) -> int:
     tasks = pathlib.Path(f"/proc/{server.pid}/task").iterdir()
     return sum(int((task / "schedstat").read_text().split()[0])
-               for task in tasks if (task / "comm").read_text() != "torc-http\n")
+               for task in tasks if (task / "comm").read_text().strip() not in NOT_SHARDS)
 
 
 def measure_scrapes(bench: Bench, server: Server, http_port: int, keys: int) -> None:
@@ -50,7 +51,7 @@ def measure_scrapes(bench: Bench, server: Server, http_port: int, keys: int) -> 
         text = client.getresponse().read().decode()
         costs_ms.append((shards_cpu_ns(server) - before_ns) / 1e6)
         if f'redis_db_keys{{db="db0"}} {keys}\n' not in text:
-            raise Failure(f"/metrics does not show {keys} keys")
+            raise Failure(f"/metrics does not show {keys} keys: {re.findall('.*db0.*', text) or text}")
     client.close()
     print(f"CPU time of all shards per scrape at {keys:,} keys: first {costs_ms[0]:.2f} ms, "
           f"median {statistics.median(costs_ms):.2f} ms, worst of {SCRAPES} {max(costs_ms):.2f} ms")
