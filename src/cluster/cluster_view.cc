@@ -123,6 +123,7 @@ size_t ClusterView::LackingCount() const {
       if (!IsAlive(voter.node) || members.IsWitness(voter)) return false;
       // Of two copies one that is behind is no second one: the witness may lack what it needs.
       const LogIndex match = primary.reign().MatchOf(voter).value_or(LogIndex(0));
+      if (match < primary.log().base_index()) return false;  // it waits for a whole state
       return members.witnesses.empty() || match + kBehindMax >= primary.committed();
     };
     const auto there = static_cast<size_t>(std::ranges::count_if(members.voters, has_copy));

@@ -62,6 +62,8 @@ struct PeerProgress {
   void Refuse(LogIndex index, LogIndex hint) {
     // A refusal of something older than what is known by now says nothing.
     if (index < match || index >= next) return;
+    // It has lost power, and with it what it had acknowledged.
+    if (index == match) match = LogIndex(0);
     ProbeFrom(std::max(match + 1, std::min(hint, index) + 1));
   }
   // What was sent may be lost, or still on its way over a slow link or through a busy machine. There

@@ -26,6 +26,12 @@ bool LogIsCurrent(const ReplicaState& state, const Message& message) {
   return message.index >= state.log.last_index();
 }
 
+bool Vouches(ReplicaState& state, NodeId candidate, LogDoubt::End end, MonoUs now) {
+  if (!state.doubt.has_value()) return true;
+  state.doubt->Hear(candidate, end);
+  return state.doubt->Vouches(end, state.membership(), state.self, now);
+}
+
 void AskForVotes(const ReplicaState& state, Message::Kind kind, Term term, bool is_transfer,
                  Output* out) {
   for (const Member& voter : state.membership().voters) {
@@ -79,8 +85,9 @@ void Replica::OnPreVoteRequest(const Message& message, MonoUs now, Output* out) 
   Message reply = state_.Reply(message, Message::Kind::kPreVoteReply);
   const bool primary_is_silent_by_agreement = state_.quiescent && !IsPrimary();
   const bool primary_lives = IsPrimary() || primary_is_silent_by_agreement;
-  reply.yes = message.term > state_.term && LogIsCurrent(state_, message) && !primary_lives &&
-              !PromiseHolds(now);
+  const bool vouches = Vouches(state_, message.from.node, {message.index_term, message.index}, now);
+  reply.yes = vouches && message.term > state_.term && LogIsCurrent(state_, message) &&
+              !primary_lives && !PromiseHolds(now);
   if (reply.yes) reply.term = message.term;
   // Who wants to lead lacks what this witness has: it cannot win, and the witness may not wait.
   const bool is_needed = state_.IsWitness() && state_.IsVoter() && !LogIsCurrent(state_, message) &&
@@ -110,7 +117,8 @@ void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
   const bool is_free = !state_.vote.has_value() || *state_.vote == message.from ||
                        state_.Has(PlantedBug::kVoteTwice);
   if (!is_free || state_.role != Role::kFollower || state_.primary.has_value() ||
-      !LogIsCurrent(state_, message)) {
+      !LogIsCurrent(state_, message) ||
+      !Vouches(state_, message.from.node, {message.index_term, message.index}, now)) {
     out->messages.push_back(state_.Reply(message, Message::Kind::kVoteReply));
     return;
   }
@@ -151,7 +159,9 @@ void Replica::CountVotes(MonoUs now, Output* out) {
   const Membership& now_in_force = state_.membership();
   const bool is_pre = state_.role == Role::kPreCandidate;
   // The own vote counts like any other: once it is on disk.
-  const bool own_counts = is_pre || state_.disk.VoteIsOnDisk();
+  const bool own_counts =
+      (is_pre || state_.disk.VoteIsOnDisk()) &&
+      Vouches(state_, state_.self.node, {state_.log.last_term(), state_.log.last_index()}, now);
   size_t votes = own_counts && state_.IsVoter() ? 1 : 0;
   for (const Member& voter : votes_) votes += now_in_force.IsVoter(voter) ? 1 : 0;
   size_t needed = MajorityOf(now_in_force.voters.size());
@@ -195,6 +205,7 @@ void Replica::Stand(bool is_transfer, MonoUs now, Output* out) {
 
 void Replica::BecomePrimary(MonoUs now, Output* out) {
   state_.role = Role::kPrimary;
+  state_.doubt.reset();
   state_.primary = state_.self;
   primary_lost_ = false;
   candidacies_ = pre_votes_ = 0;

@@ -6,6 +6,22 @@
 #include "cluster/replica.h"
 
 namespace torc::cluster {
+namespace {
+
+// The log is not the primary's at the message's index.
+Message RefusalOf(const ReplicaState& state, const Message& message) {
+  Message reply = state.Reply(message, Message::Kind::kAppendReply);
+  reply.index = message.index;
+  reply.hint = message.index > state.log.last_index() ? state.log.last_index() : state.committed;
+  return reply;
+}
+
+// Whether the log has all that was agreed on before the message, in this reign or an earlier one.
+bool HasAllAgreed(const ReplicaState& state, const Message& message) {
+  return state.verified >= message.commit && state.log.Matches(state.verified, state.term);
+}
+
+}  // namespace
 
 // False if the sender is not the primary of the present term.
 bool Replica::AcceptPrimary(const Message& message, MonoUs now, Output* out) {
@@ -37,7 +53,8 @@ bool Replica::HearPulse(NodeId node, Incarnation incarnation, Term term, MonoUs 
                        state_.primary.has_value() && state_.primary->node == node &&
                        state_.primary->incarnation == incarnation;
   if (follows) HearPrimary(now);
-  return follows;
+  // Only a heartbeat tells whether all is here again.
+  return follows && !state_.doubt;
 }
 
 void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
@@ -47,15 +64,12 @@ void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
   // What this log has trimmed was committed, so it is the primary's too.
   const bool precedes_base = message.index < state_.log.base_index();
   if (!precedes_base && !state_.log.Matches(message.index, message.index_term)) {
-    Message reply = state_.Reply(message, Message::Kind::kAppendReply);
-    reply.index = message.index;
-    reply.hint = state_.committed;
-    if (message.index > state_.log.last_index()) reply.hint = state_.log.last_index();
-    out->messages.push_back(std::move(reply));
+    out->messages.push_back(RefusalOf(state_, message));
     return;
   }
   state_.TakeEntries(message.index, message.entries, out);
   state_.Verified(message.index + message.entries.size(), message.commit, out);
+  if (state_.doubt && HasAllAgreed(state_, message)) state_.doubt.reset();
   state_.FlushVote(out);
   state_.FlushEntries(out);
   Acknowledge(message, out);
@@ -80,6 +94,11 @@ void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
   state_.needed = message.hint;
   const bool matches = state_.log.Matches(message.index, message.index_term);
   state_.Verified(matches ? message.index : state_.verified, message.commit, out);
+  if (state_.doubt && !matches && message.index > state_.log.base_index()) {
+    // The primary counts on what is forgotten here.
+    return out->messages.push_back(RefusalOf(state_, message));
+  }
+  if (state_.doubt && HasAllAgreed(state_, message)) state_.doubt.reset();
   // Silence only with everything in hand: the same end of the log, all of it committed. And not on
   // the word of a primary that was reported lost just now: that may be its last message, come late.
   state_.quiescent = message.quiesce && now >= doubted_at_ + state_.options.election_us &&
@@ -119,6 +138,7 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
   }
   state_.checkpoint = checkpoint;
   state_.recorded = checkpoint.index;
+  if (checkpoint.term == state_.term) state_.doubt.reset();
   state_.verified = state_.committed = checkpoint.index;
   state_.applied = checkpoint.index;
   if (!state_.IsWitness()) {

@@ -26,6 +26,7 @@ ReplicaState::ReplicaState(GroupId group_id, const ReplicaOptions& settings, Rec
     : group(group_id),
       options(settings),
       self(recovered.self),
+      doubt(recovered.doubt_until),
       term(recovered.term),
       vote(recovered.vote),
       log(LogOf(&recovered)),

@@ -8,6 +8,7 @@
 
 #include "cluster/disk_progress.h"
 #include "cluster/ids.h"
+#include "cluster/log_doubt.h"
 #include "cluster/membership.h"
 #include "cluster/planted_bug.h"
 #include "cluster/replica_message.h"
@@ -56,6 +57,7 @@ struct ReplicaState {
   Role role = Role::kFollower;
   std::optional<Member> primary;
   bool quiescent = false;
+  std::optional<LogDoubt> doubt;
 
   // Durable, once `disk` says so.
   Term term;

@@ -25,7 +25,7 @@ enum class Durability : uint8_t {
 enum class Demise : uint8_t { kProcess, kMachine };
 
 // Whether what is found at start still is all that was acknowledged at `level`. If not, the node
-// must come back as a new incarnation: it holds no vote and no copy that others may count on.
+// comes back as a new incarnation, or with Recovered::doubt_until.
 constexpr bool SurvivesWhole(Durability level, Demise demise) {
   return demise == Demise::kProcess ? level >= Durability::kOs : level == Durability::kDisk;
 }
@@ -67,6 +67,7 @@ struct Recovered {
   Checkpoint checkpoint;
   std::vector<Entry> entries;  // the first follows checkpoint.index
   bool retired = false;
+  std::optional<MonoUs> doubt_until{};  // it may lack entries that it acknowledged: log_doubt.h
   // Of a replica that begins where another of the same process ended: the last write that one asked
   // for. Numbers go on, so that the end of an old write is not taken for that of a new one.
   WriteSeq last_seq;

@@ -262,7 +262,9 @@ void Consensus::DoOutput() {
   }
   if (output_.identity_conflict) {
     Log(LogLevel::kWarning,
-        "Another process lives under this node's identity: was its folder copied? Exiting.");
+        "Another process lives under this node's identity: was its folder copied? Exiting. To make "
+        "this a new node, remove its clusterdir");
+    parts_.fail();
     loop_->RequestStop();
   }
 }

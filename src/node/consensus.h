@@ -65,6 +65,7 @@ class Consensus final : private BusHandler, private RecoverySink {
     std::vector<ShardPort*> shards{};  // by index
     NodeBoard* board = nullptr;
     const LinkProof* link_proof = nullptr;
+    std::function<void()> fail = {};     // ends the process with an error; any thread
     AvailableNode* available = nullptr;  // null: no keys are
   };
   // All parts must outlive it.
@@ -221,6 +222,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   Checkpointing checkpoint_;
   uint64_t base_bytes_ = 0;
   ClusterPicture picture_;  // the last that shards were given
+  bool in_doubt_ = false;   // some replica may lack what it acknowledged before a loss of power
   bool has_witnesses_ = false;
   std::string boot_id_;  // of this run of the machine
   CommonTime time_{{}};

@@ -35,6 +35,12 @@ std::string Consensus::CheckpointPath() const {
 }
 
 void Consensus::LookAtLog(MonoUs now) {
+  if (in_doubt_) {
+    in_doubt_ = std::ranges::any_of(node_->groups().replicas(), [](const auto& item) {
+      return item.second->state().doubt.has_value();
+    });
+    if (!in_doubt_) log_->EndDoubt();
+  }
   if (checkpoint_.phase == Checkpointing::Phase::kMade) return AdoptIfCommitted();
   const uint64_t limit = std::max(kLogBytesMin, base_bytes_);
   const bool is_due = checkpoint_.phase == Checkpointing::Phase::kNone &&

@@ -148,8 +148,9 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
     Log(LogLevel::kWarning,
         "Cluster: this machine went down before its disk had all of the log (cluster-durability "
         "was below disk). What is missing here comes back from the other nodes; had a majority of "
-        "them lost power at once, acknowledged writes may be gone");
-    log_->EndDoubt();
+        "them lost power at once, the longest log leads when all are back (or after "
+        "cluster-replace-after), and the writes of about the last second may be gone");
+    in_doubt_ = true;
   }
   for (GroupState& group : recovered->groups) {
     if (group.group != kTopologyGroup) {
@@ -158,6 +159,9 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
         TORC_RETURN_IF_ERROR(OnClear(group.group));
       }
       Desk(group.group).Restored(group.state.checkpoint.index);
+    }
+    if (in_doubt_ && !group.state.retired) {
+      group.state.doubt_until = BootNow() + parts_.options->replace_after_s * 1'000'000;
     }
     recovered_.groups[group.group] = std::move(group.state);
   }

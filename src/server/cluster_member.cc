@@ -48,6 +48,7 @@ cluster::Consensus::Parts ClusterMember::ConsensusParts() {
   parts.client_tls_port = parts_.tls_port;
   parts.tls = parts_.tls;
   parts.directory = parts_.directory;
+  parts.fail = parts_.fail;
   parts.disk = parts_.disk;
   parts.entropy = parts_.entropy;
   parts.clock = parts_.clock;

@@ -29,6 +29,7 @@ class ClusterMember {
       EventLoop* loop = nullptr;
     };
     std::vector<ShardParts> shards{};  // by index
+    std::function<void()> fail = {};   // ends the process with an error; any thread
     Disk* disk = nullptr;
     Entropy* entropy = nullptr;
     cluster::ClusterClock* clock = nullptr;  // the shards'

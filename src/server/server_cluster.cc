@@ -90,6 +90,12 @@ Status Server::StartCluster() {
       other_shards_ == nullptr ? work() : loop->RunAlone(std::move(work));
     };
   }
+  parts.fail = [this] {
+    loop_->Post([this] {
+      failed_ = true;
+      loop_->RequestStop();
+    });
+  };
   parts.disk = &disk_;
   parts.entropy = &entropy_;
   parts.clock = cluster_clock_.get();
