@@ -107,6 +107,26 @@ class Moves(Filled):
             self.assertEqual(file.read().split(), b"*2 $6 SELECT $1 0 *3 $3 SET $1 k $5 alone".split())
 
 
+class Memory(Filled):
+    lines = ("cluster-partitions 64", "maxmemory-policy allkeys-lru", "cluster-weight 2")
+
+    def test_all_nodes_evict_their_oldest_keys_for_the_one_that_is_full(self):
+        small = self.cluster.nodes[0]
+        limit_mb = used_mb(small) + 16
+        for node in self.cluster.nodes:
+            node.call("CONFIG", "SET", "maxmemory", int(limit_mb * MB) * (1 if node is small else 4))
+        client = self.client()
+        for i in range(1200):
+            client.call("SET", f"large:{i}", VALUE)
+            if i % 8 == 0:  # at a pace that leaves the others time to hear of it
+                self.until(lambda: used_mb(small) < limit_mb - 0.3)
+        counts = [node.call("DBSIZE") for node in self.cluster.nodes]
+        self.assertGreater(min(counts), max(counts) / 2)
+        self.assertGreater(sum(counts), 150)
+        self.assertGreater(sum(client.call("EXISTS", f"large:{i}") for i in range(1100, 1200)), 85)
+        self.assertLess(sum(client.call("EXISTS", f"large:{i}") for i in range(100)), 10)
+
+
 if __name__ == "__main__":
     cluster_test.SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [cluster_test.SERVER])[0])
     unittest.main(verbosity=2)

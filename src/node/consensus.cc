@@ -11,6 +11,7 @@
 #include "node/boot_clock.h"
 #include "node/cluster_picture.h"
 #include "node/driver_bug.h"
+#include "node/eviction_wishes.h"
 #include "node/messages.h"
 
 namespace torc::cluster {
@@ -20,6 +21,7 @@ namespace {
 constexpr uint64_t kCheckpointEntries = 256;
 // With so many that everybody has they are dropped from memory.
 constexpr uint64_t kSharedEntries = 8;
+constexpr size_t kSharedBytes = 2048;
 // What a turn takes of each shard's units: heartbeats wait for its end.
 constexpr size_t kTurnBytesMax = size_t{2} << 20;
 constexpr size_t kCheckpointBytes = size_t{8} << 20;
@@ -338,7 +340,8 @@ void Consensus::DoRoles(const Output& output) {
     BeginReign(*replica, &Desk(advance.group));
     // While it is asked for a base the log in memory must reach back to where that will begin.
     const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
-    if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index(), kSharedEntries);
+    const uint64_t count = replica->log().size_bytes() < kSharedBytes ? kSharedEntries : 1;
+    if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index(), count);
     const bool is_long = replica->committed() >= replica->state().recorded + kCheckpointEntries ||
                          (replica->log().size_bytes() >= kCheckpointBytes &&
                           replica->committed() > replica->checkpoint().index);
@@ -467,7 +470,15 @@ void Consensus::Forward(const std::string& payload) {
   }
 }
 
+void Consensus::ForwardTo(NodeId to, std::string_view payload) {
+  if (to == node_->id()) return OnForwarded(to, payload);
+  bus_->Send(to, node_->AddressOf(to).value_or(NodeAddress()), FrameKind::kForward, payload);
+}
+
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
+  if (const auto bytes = DecodeEviction(payload)) {
+    return DealEviction(*bytes, desks_, *parts_.board, letters_);
+  }
   if (const auto keys = DecodeAvailable(payload)) {
     if (parts_.available != nullptr) parts_.available->Receive(from, *keys);
     return;

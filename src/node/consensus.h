@@ -129,6 +129,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   void TakeLetters();
   void TakeMade(ToConsensus& letter, size_t shard);
   void Forward(const std::string& payload);
+  // The same to one node, which may be this one.
+  void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);
   void Propose(ToConsensus& letter, Replica* replica);
   void Read(const ToConsensus& letter, Replica* replica);

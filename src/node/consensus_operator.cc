@@ -12,6 +12,8 @@
 #include "node/boot_clock.h"
 #include "node/cluster_picture.h"
 #include "node/consensus.h"
+#include "node/eviction_wishes.h"
+#include "node/messages.h"
 
 namespace torc::cluster {
 namespace {
@@ -30,6 +32,9 @@ bool Consensus::LookAtOperators(GossipNow now) {
   PublishLinks();
   PublishMoves(now.mono);
   LimitLogs();
+  for (const auto& [primary, bytes] : WantedEvictions(node_->groups(), *parts_.board, settings_)) {
+    ForwardTo(primary, EncodeEviction(bytes));
+  }
   parts_.board->partitions_lacking = node_->LackingCount();
   const bool founds = !claims_.empty() && !has_met_ && !node_->founded() &&
                       !bus_->OwnHost().empty() && node_->Nodes().size() > 1;

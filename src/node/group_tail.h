@@ -10,6 +10,7 @@
 
 #include "node/shard_link.h"
 #include "store/keyspace.h"
+#include "store/memory_budget.h"
 
 namespace torc::cluster {
 
@@ -21,14 +22,18 @@ struct GroupWait {
 
 class GroupTail {
  public:
-  // A unit was executed. Numbers grow.
-  void Add(UnitNumber number, std::vector<UndoImage> images) {
-    units_.push_back({number, std::move(images)});
+  // It must outlive the tail.
+  void set_budget(MemoryBudget* budget) { budget_ = budget; }
+  // A unit was executed. Numbers grow. `leaving_bytes`: of an eviction, what it frees in the end.
+  void Add(UnitNumber number, std::vector<UndoImage> images, int64_t leaving_bytes) {
+    units_.push_back({number, std::move(images), leaving_bytes});
+    budget_->AddLeavingBytes(leaving_bytes);
   }
   // All units up to `number` are agreed on. `keyspace` frees their images.
   void Agree(UnitNumber number, Keyspace* keyspace) {
     size_t count = 0;
     for (; count < units_.size() && units_[count].number <= number; ++count) {
+      budget_->AddLeavingBytes(-units_[count].leaving_bytes);
       keyspace->Forget(std::move(units_[count].images));
     }
     units_.erase(units_.begin(), units_.begin() + static_cast<ptrdiff_t>(count));
@@ -36,6 +41,7 @@ class GroupTail {
   // Takes back all units beyond `number`, the last first.
   void UndoAfter(UnitNumber number, Keyspace* keyspace) {
     for (; !units_.empty() && units_.back().number > number; units_.pop_back()) {
+      budget_->AddLeavingBytes(-units_.back().leaving_bytes);
       keyspace->Undo(std::move(units_.back().images));
     }
   }
@@ -73,6 +79,7 @@ class GroupTail {
   struct Unit {
     UnitNumber number;
     std::vector<UndoImage> images;
+    int64_t leaving_bytes;
   };
   struct Waiting {
     UnitNumber number;
@@ -87,6 +94,7 @@ class GroupTail {
     list->erase(list->begin(), list->begin() + static_cast<ptrdiff_t>(count));
   }
 
+  MemoryBudget* budget_ = nullptr;
   std::vector<Unit> units_;          // ascending
   std::vector<Waiting> unit_waits_;  // ascending
   std::vector<Waiting> all_waits_;   // ascending

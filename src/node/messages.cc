@@ -7,6 +7,7 @@ namespace {
 
 constexpr uint8_t kMessage = 1;
 constexpr char kAvailable = 2;
+constexpr uint8_t kEvictionWanted = 3;
 
 }  // namespace
 
@@ -37,6 +38,21 @@ std::string EncodeAvailable(std::string_view message) {
 std::optional<std::string_view> DecodeAvailable(std::string_view bytes) {
   if (bytes.empty() || bytes[0] != kAvailable) return std::nullopt;
   return bytes.substr(1);
+}
+
+std::string EncodeEviction(uint64_t wanted_bytes) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kEvictionWanted);
+  writer.Varint(wanted_bytes);
+  return bytes;
+}
+
+std::optional<uint64_t> DecodeEviction(std::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.U8() != kEvictionWanted) return std::nullopt;
+  const uint64_t wanted_bytes = reader.Varint();
+  return reader.done() ? std::optional(wanted_bytes) : std::nullopt;
 }
 
 }  // namespace torc::cluster

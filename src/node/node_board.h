@@ -45,7 +45,8 @@ struct LiveSettings {
 class NodeBoard {
  public:
   explicit NodeBoard(size_t partition_count)
-      : until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
+      : partition_bytes(partition_count),
+        until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
   }
 
@@ -69,7 +70,8 @@ class NodeBoard {
   std::atomic<uint64_t> log_memory_bytes = 0;
   Posted<std::vector<ClusterLinkView>> links;
   Posted<ClusterMoveView> move;
-  Posted<LiveSettings> settings;  // by the first shard
+  std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
+  Posted<LiveSettings> settings;                       // by the first shard
 
  private:
   std::unique_ptr<std::atomic<int64_t>[]> until_us_;

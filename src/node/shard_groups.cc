@@ -17,6 +17,16 @@ namespace {
 constexpr int64_t kPauseUs = 1'000'000;
 constexpr int64_t kHeirUs = 500'000;
 
+// What an eviction holds until its group has agreed: the key's image, and the unit on its way.
+int64_t LeavingBytes(const Keyspace& keyspace, std::string_view unit,
+                     std::span<const UndoImage> images) {
+  size_t bytes = unit.size() + sizeof(ToConsensus);
+  for (const UndoImage& image : images) {
+    bytes += sizeof(image) + (image.entry == nullptr ? 0 : keyspace.EntryBytes(*image.entry));
+  }
+  return static_cast<int64_t>(bytes);
+}
+
 }  // namespace
 
 ShardGroups::ShardGroups(Parts parts)
@@ -31,6 +41,7 @@ ShardGroups::ShardGroups(Parts parts)
   TrackingTable* const tracking = parts_.shard->services().process->tracking;
   copies_->services().process->tracking = tracking;
   tracking->AddFeed(&copies_ear_);
+  for (Group& group : groups_) group.tail.set_budget(&parts_.shard->eviction().budget());
   copies_->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
   copies_->keyspace().SuspendExpiry(true);
@@ -166,6 +177,8 @@ void ShardGroups::Handle(ToShard& letter) {
       return group.tail.ReleaseReads(letter.number, [this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kSave:
       return saver_.Begin(partition, letter.number);
+    case ToShard::Kind::kEvict:
+      return shared_eviction_.Owe(letter.number);
     case ToShard::Kind::kMessage:
       return TakeMessage(letter.payloads);
     case ToShard::Kind::kText:
@@ -325,7 +338,9 @@ void ShardGroups::Propose(PartitionId partition, std::string_view unit,
     for (SharedBytes& part : CutUnit(unit)) propose(std::move(part));
   }
   if (shard.saver_.busy()) shard.saver_.NoteUnit(partition, images);
-  group.tail.Add(group.proposed, std::move(images));
+  const int64_t leaving_bytes =
+      unit_cause_ == Cause::kEviction ? LeavingBytes(parts_.shard->keyspace(), unit, images) : 0;
+  group.tail.Add(group.proposed, std::move(images), leaving_bytes);
   if (!std::exchange(group.listed, true)) shard.unsettled_.push_back(partition);
   last_changed_ = partition;
   Touch(partition, unit_cause_ == Cause::kCommand ? write_copies_ : WriteCopies::kMost);

@@ -37,6 +37,7 @@
 #include "node/paused_partitions.h"
 #include "node/shard_checkpoint.h"
 #include "node/shard_link.h"
+#include "node/shared_eviction.h"
 #include "node/unit_codec.h"
 #include "resp/request_batch.h"
 #include "store/undo_log.h"
@@ -285,6 +286,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;
   PartitionSaver saver_{&parts_.shard->keyspace(), &copies_->keyspace(), &outgoing_};
+  SharedEviction shared_eviction_{&parts_.shard->eviction(), &parts_.shard->keyspace(), &copies(),
+                                  parts_.board};
   CommitWaits waits_;
   UndoLog undo_;
   UnitNumber last_number_ = 0;

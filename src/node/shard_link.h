@@ -64,6 +64,7 @@ struct ToShard {
     kTextFailed,  // number: the same, but nobody knows whether it ever will
     kPicture,     // picture
     kKeysKept,    // number: batches of available keys up to it are safe
+    kEvict,       // number: bytes of keys that are to go, because some node with copies is full
   };
   Kind kind{};
   PartitionId partition{};

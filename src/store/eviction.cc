@@ -63,11 +63,11 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
 
 bool Eviction::Shed(size_t bytes) {
   if (suspended_ || !may_evict()) return false;
-  const int64_t target = budget_->own_bytes() - static_cast<int64_t>(bytes);
+  const int64_t target = budget_->staying_bytes() - static_cast<int64_t>(bytes);
   constexpr int kEvictionsMax = 1000;  // a slice: who asked asks again
   int evictions = 0;
-  while (budget_->own_bytes() > target && evictions < kEvictionsMax && EvictOne()) ++evictions;
-  const bool made_room = evictions > 0 || budget_->own_bytes() <= target;
+  while (budget_->staying_bytes() > target && evictions < kEvictionsMax && EvictOne()) ++evictions;
+  const bool made_room = evictions > 0 || budget_->staying_bytes() <= target;
   // What has gone is for who asked, not for this shard; and whoever asks next must not think that
   // it is still here.
   budget_->Renew(0, false);

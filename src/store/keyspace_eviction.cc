@@ -25,11 +25,15 @@ size_t PickDatabase(const std::vector<std::unique_ptr<Database>>& databases, Rng
   }
 }
 
-// The first table from a random one on that has what is looked for.
+// A random table that has what is looked for. In a cluster long runs of tables are other nodes': to
+// go on from a random place would nearly always find the first one behind such a run.
 template <typename Has>
 size_t PickTable(const Database& database, Rng& rng, Has&& has) {
   const size_t count = database.tables.size();
   size_t at = count == 1 ? 0 : static_cast<size_t>(rng.Below(count));
+  for (size_t i = 1; i < count && !has(database.tables[at]); ++i) {
+    at = static_cast<size_t>(rng.Below(count));
+  }
   for (size_t i = 0; i < count && !has(database.tables[at]); ++i) at = (at + 1) % count;
   return at;
 }

@@ -55,6 +55,10 @@ class MemoryBudget {
   // they do not count.
   void set_uncounted_bytes(size_t bytes) { uncounted_bytes_ = bytes; }
   size_t uncounted_bytes() const { return uncounted_bytes_; }
+  // In a cluster an evicted key is freed when its group has agreed. Until then it does not count
+  // either, or more would go for the same room.
+  void AddLeavingBytes(int64_t bytes) { leaving_bytes_ += bytes; }
+  int64_t staying_bytes() const { return own_bytes() - leaving_bytes_; }
 
   size_t used_bytes() const {
     return ledger_ == nullptr ? account_.meter.allocated_bytes() : ledger_->UsedBytes();
@@ -65,8 +69,10 @@ class MemoryBudget {
   size_t ExcessBytes(size_t wanted_bytes = 0) const {
     if (!limited()) return 0;
     const MemoryMeter& meter = account_.meter;
-    const auto counted = static_cast<int64_t>(
-        (ledger_ == nullptr ? meter.allocated_bytes() : meter.thread_bytes()) + wanted_bytes);
+    const auto counted =
+        static_cast<int64_t>((ledger_ == nullptr ? meter.allocated_bytes() : meter.thread_bytes()) +
+                             wanted_bytes) -
+        leaving_bytes_;
     const int64_t allowed =
         ledger_ == nullptr ? static_cast<int64_t>(counted_limit_bytes()) : account_.leased_to;
     return counted <= allowed ? 0 : static_cast<size_t>(counted - allowed);
@@ -109,6 +115,7 @@ class MemoryBudget {
   MemoryLedger::Account account_;
   size_t limit_bytes_ = 0;
   size_t uncounted_bytes_ = 0;
+  int64_t leaving_bytes_ = 0;
 };
 
 }  // namespace torc
