@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/node_card.h"
 #include "cluster/topology_voters.h"
 
 namespace torc::cluster {
@@ -18,6 +19,7 @@ std::vector<Announcement> GroupLeader::Lead(bool leaving, MonoUs now) {
     const Replica* replica = groups_->Find(group);
     return replica != nullptr && replica->role() == Role::kPrimary && Teaches(*replica);
   });
+  leaving |= CardOf(view_->topology(), view_->self()).rests;
   std::vector<Announcement> news;
   std::erase_if(restless_, [&](GroupId group) {
     Replica* replica = groups_->Find(group);
@@ -55,7 +57,7 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
   if (Approach(replica, wanted, now)) return true;
   const NodeId first = wanted.front().node;
   const std::optional<Member> heir = replica->membership().OnNode(first);
-  if (first == view_->self() || !heir.has_value() || !view_->IsAlive(first)) return false;
+  if (first == view_->self() || !heir.has_value() || !MayLead(first)) return false;
   if (replica->Transfer(*heir, now) == Result::kOk) groups_->Flush(replica, now);
   return true;
 }
@@ -63,7 +65,7 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
 void GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
   for (const WantedOwner& owner : wanted) {
     const std::optional<Member> heir = replica->membership().OnNode(owner.node);
-    const bool may = owner.node != view_->self() && heir.has_value() && view_->IsAlive(owner.node);
+    const bool may = owner.node != view_->self() && heir.has_value() && MayLead(owner.node);
     if (!may || replica->Transfer(*heir, now) != Result::kOk) continue;
     return groups_->Flush(replica, now);
   }
@@ -86,6 +88,10 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
   }
   groups_->Flush(replica, now);
   return true;
+}
+
+bool GroupLeader::MayLead(NodeId node) const {
+  return view_->IsAlive(node) && !CardOf(view_->topology(), node).rests;
 }
 
 bool GroupLeader::Teaches(const Replica& replica) const {

@@ -34,6 +34,7 @@ class GroupLeader {
   bool LeadGroup(Replica* replica, bool leaving, MonoUs now, std::vector<Announcement>* news);
   bool LeadToPlacement(Replica* replica, bool leaving, MonoUs now);
   void HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
+  bool MayLead(NodeId node) const;
   bool Teaches(const Replica& replica) const;
   std::vector<NodeId> Gone(const Replica& replica, MonoUs now) const;
 

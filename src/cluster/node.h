@@ -40,6 +40,7 @@
 #include "cluster/gossip.h"
 #include "cluster/group_leader.h"
 #include "cluster/group_table.h"
+#include "cluster/node_card.h"
 #include "cluster/node_codec.h"
 #include "cluster/node_types.h"
 #include "cluster/placement_of_topology.h"
@@ -71,6 +72,8 @@ class Node {
   // The driver has met itself behind an address of the list, after the start.
   void SetPlace(size_t place, GossipNow now);
   void SetAddress(const NodeAddress& address, GossipNow now);
+  // From now on the node sees to it that the topology has this card and this weight of it.
+  void Describe(const NodeCard& card, uint32_t weight, GossipNow now);
   // CLUSTER MEET: whoever is at the address is asked for all it knows.
   void Meet(const NodeAddress& address, GossipNow now);
   // An operator wants the topology changed: CLUSTER DRAIN, a new weight, FORGET. The node asks for
@@ -194,6 +197,7 @@ class Node {
   Epoch placed_;  // the topology of this epoch has the placement that it should have
   // A write in this turn's output goes with topology_checkpoint(): it stays as it is.
   bool copy_is_written_ = false;
+  std::optional<NodeCard> card_;
   bool leaving_ = false;
   bool drained_ = false;       // the topology has let us go: we do not come back by ourselves
   std::set<GroupId> doubted_;  // not wanted here, and still here

@@ -55,6 +55,14 @@ void Node::SetPlace(size_t place, GossipNow now) {
   Hurry();
 }
 
+void Node::Describe(const NodeCard& card, uint32_t weight, GossipNow now) {
+  if (card_ == card && settings_.weight == weight) return;
+  now_ = now;
+  card_ = card;
+  settings_.weight = weight;
+  Hurry();
+}
+
 void Node::FoundAlone(GossipNow now) {
   now_ = now;
   if (founded() || !settings_.initial.empty()) return;
@@ -148,16 +156,20 @@ void Node::AskToJoinOrLeave() {
   const bool is_in = is_known && known->status != NodeStatus::kDraining;
   const bool has_to_say =
       topology().copies() == kCopiesBesideWitness && !IsSaid(topology(), ReadsWitnesses(id()));
-  if (is_in && !has_to_say) return;
+  const bool has_new_card = card_.has_value() && CardOf(topology(), id()) != *card_;
+  const bool has_new_weight = card_.has_value() && is_in && known->weight != self.weight;
+  if (is_in && !has_to_say && !has_new_card && !has_new_weight) return;
   LookAgain(kWishUs);
   if (now_.mono < wish_at_) return;
   wish_at_ = now_.mono + kWishUs;
-  if (is_in) return Wish({.command = ReadsWitnesses(id())});
-  if (is_known && !groups_.replicas().empty()) return;
-  TopologyWish wish;
-  wish.command.kind = is_known ? TopologyCommand::Kind::kRemove : TopologyCommand::Kind::kJoin;
-  wish.command.nodes = {is_known ? *known : self};
-  Wish(std::move(wish));
+  using Kind = TopologyCommand::Kind;
+  if (!is_known) Wish({.command = {.kind = Kind::kJoin, .nodes = {self}}});
+  if (has_new_card) Wish({.command = ShowCard(id(), *card_)});
+  if (has_new_weight) Wish({.command = {.kind = Kind::kSetWeight, .nodes = {self}}});
+  if (is_in && has_to_say) Wish({.command = ReadsWitnesses(id())});
+  if (is_known && !is_in && groups_.replicas().empty()) {
+    Wish({.command = {.kind = Kind::kRemove, .nodes = {*known}}});
+  }
 }
 
 }  // namespace torc::cluster

@@ -153,7 +153,7 @@ std::vector<TopologyCommand> Node::Decide(const Replica& replica) {
   if (table != nullptr) owners.insert(table->witnesses().begin(), table->witnesses().end());
   std::vector<TopologyCommand> commands =
       keeper_.Decide(topology(), unreachable, owners, now_.mono);
-  std::ranges::move(ForgetReaders(topology()), std::back_inserter(commands));
+  std::ranges::move(ForgetWordsOfGone(topology()), std::back_inserter(commands));
   for (TopologyCommand& wish : wishes_) {
     if (IsNews(topology(), wish)) commands.push_back(std::move(wish));
   }

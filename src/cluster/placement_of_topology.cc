@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "cluster/node_card.h"
 #include "cluster/placement_codec.h"
 #include "cluster/placement_witnesses.h"
 
@@ -21,6 +22,25 @@ bool HaveWitnesses(const TopologyState& topology, const PlacementTable* present)
   });
 }
 
+// Unless an operator has given weights, or some node does not say what it has. In eighths of the
+// smallest: machines that are sold as equal differ by some megabytes.
+void WeighByMemory(const TopologyState& topology, std::vector<PlacementNode>* nodes) {
+  constexpr uint64_t kParts = 8;
+  constexpr uint64_t kRatioMax = 1000;
+  std::map<PlacementNode*, uint64_t> memory;
+  uint64_t least = UINT64_MAX;
+  for (PlacementNode& node : *nodes) {
+    if (node.weight == 0) continue;
+    memory[&node] = CardOf(topology, node.id).memory_mb;
+    least = std::min(least, memory[&node]);
+    if (node.weight != 1 || least == 0) return;
+  }
+  for (const auto& [node, mb] : memory) {
+    node->weight =
+        static_cast<uint32_t>(std::min((mb * kParts + least / 2) / least, kParts * kRatioMax));
+  }
+}
+
 }  // namespace
 
 std::vector<PlacementNode> PlacementNodes(const TopologyState& topology) {
@@ -34,6 +54,7 @@ std::vector<PlacementNode> PlacementNodes(const TopologyState& topology) {
     if (!is_active && node.status != NodeStatus::kDraining) continue;
     nodes.push_back({id, ZoneId(zones[node.zone]), is_active ? node.weight : 0});
   }
+  WeighByMemory(topology, &nodes);
   return nodes;
 }
 
@@ -57,14 +78,12 @@ bool IsSaid(const TopologyState& topology, const TopologyCommand& policy) {
   return topology.policies().contains(policy.name);
 }
 
-std::vector<TopologyCommand> ForgetReaders(const TopologyState& topology) {
+std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology) {
   std::vector<TopologyCommand> commands;
   for (const auto& [name, bytes] : topology.policies()) {
-    if (!StartsWith(name, kReaderPrefix)) continue;
-    const bool is_there = std::ranges::any_of(topology.nodes(), [&said = name](const auto& item) {
-      return ReadsWitnesses(item.first).name == said;
-    });
-    if (is_there) continue;
+    if (!StartsWith(name, kReaderPrefix) && !StartsWith(name, NodeCard::kPrefix)) continue;
+    const auto id = ParseUint64(std::string_view(name).substr(name.find('/') + 1));
+    if (topology.Find(NodeId(id.value_or(0))) != nullptr) continue;
     TopologyCommand& command = commands.emplace_back();
     command.kind = TopologyCommand::Kind::kSetPolicy;
     command.name = name;

@@ -29,7 +29,7 @@ std::optional<TopologyCommand> NextPlacement(const PlacementPolicy& policy,
 TopologyCommand ReadsWitnesses(NodeId id);
 bool IsSaid(const TopologyState& topology, const TopologyCommand& policy);
 // What was said by nodes that have gone is taken back.
-std::vector<TopologyCommand> ForgetReaders(const TopologyState& topology);
+std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology);
 
 // The owners of a partition with the lives the topology knows of them, as NextStep wants them, and
 // its witness.

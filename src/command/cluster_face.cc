@@ -1,12 +1,41 @@
 #include "command/cluster_face.h"
 
 #include "base/key_slot.h"
+#include "base/text.h"
+#include "command/session.h"
 
 namespace torc {
 
+uint16_t ClientPort(const ClusterNodeView& node, bool encrypted) {
+  const uint16_t announced = encrypted ? node.client_tls_port : node.client_port;
+  if (announced != 0) return announced;
+  return encrypted ? node.tls_port : node.port;
+}
+
 uint16_t PortFor(const ClusterNodeView& node, bool encrypted) {
-  const bool takes_tls = encrypted ? node.tls_port != 0 : node.port == 0;
-  return takes_tls ? node.tls_port : node.port;
+  const uint16_t port = ClientPort(node, encrypted);
+  return port != 0 ? port : ClientPort(node, !encrypted);
+}
+
+const std::string& IpFor(const ClusterNodeView& node, const Session& client) {
+  const std::string& announced = client.ipv6 ? node.client_ipv6 : node.client_ipv4;
+  return announced.empty() ? node.host : announced;
+}
+
+std::string_view EndpointFor(const ClusterNodeView& node, const Session& client,
+                             EndpointType type) {
+  if (type == EndpointType::kUnknown) return "";
+  // Redis says "?" of a node without a host name, by which no client gets anywhere.
+  return type == EndpointType::kHostname && !node.hostname.empty() ? node.hostname
+                                                                   : IpFor(node, client);
+}
+
+// Not formatted: where commands are forwarded each of them comes here.
+void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, EndpointType type,
+                std::string* out) {
+  out->assign("MOVED ").append(DecimalText(slot).view()).append(" ");
+  out->append(EndpointFor(node, client, type)).append(":");
+  out->append(DecimalText(PortFor(node, client.encrypted)).view());
 }
 
 size_t ClusterPicture::SlotsWithoutPrimary() const {

@@ -35,11 +35,29 @@ struct ClusterNodeView {
   bool member = true;                   // the topology knows it
   std::string_view status = "joining";  // "active", "draining", "dead": as the topology has it
   std::string zone{};                   // empty: none is known
+  // For clients, in place of host and ports; empty or 0: these hold.
+  std::string hostname{};
+  std::string client_ipv4{};
+  std::string client_ipv6{};
+  uint16_t client_port = 0;
+  uint16_t client_tls_port = 0;
   bool operator==(const ClusterNodeView&) const = default;
 };
 
-// The port for a client that speaks TLS, or does not; the other one if there is no such.
+// By what clients are sent to a node: cluster-preferred-endpoint-type.
+enum class EndpointType : uint8_t { kIp, kHostname, kUnknown };
+
+// The port for clients that speak TLS, or for those that do not; 0 if there is no such.
+uint16_t ClientPort(const ClusterNodeView& node, bool encrypted);
+// The same, or else the other one.
 uint16_t PortFor(const ClusterNodeView& node, bool encrypted);
+// Of the family that the client uses, if the node has one.
+const std::string& IpFor(const ClusterNodeView& node, const Session& client);
+// Empty for kUnknown: the client keeps the host that it has.
+std::string_view EndpointFor(const ClusterNodeView& node, const Session& client, EndpointType type);
+// "MOVED slot endpoint:port"
+void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, EndpointType type,
+                std::string* out);
 
 // As one node sees it, at one moment.
 struct ClusterPicture {
@@ -49,6 +67,7 @@ struct ClusterPicture {
   uint64_t epoch = 0;
   int partition_count = 1;
   int copies = 1;
+  EndpointType endpoint_type = EndpointType::kIp;
   std::vector<ClusterNodeView> nodes;
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
@@ -107,7 +126,8 @@ struct ClusterWish {
   enum class Kind : uint8_t {
     kMeet,    // host, port, bus_port: get to know the node there
     kDrain,   // node: it gives away all it has, and leaves
-    kStay,    // node: it does not, after all
+    kRest,    // this node leads nothing until it has started again
+    kStay,    // node: it does neither, after all
     kForget,  // node: it will not come back
     kClaim,   // first, last: these slots are this node's, if it is to found a cluster
     kUnclaim,

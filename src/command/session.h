@@ -66,6 +66,7 @@ struct Session {
   bool readonly = false;
   WriteCopies write_copies = WriteCopies::kConfigured;
   bool encrypted = false;  // its client speaks TLS
+  bool ipv6 = false;       // in a cluster: it has come that way
   bool forwards = false;   // other nodes have commands of it, or keep a connection for it
   bool internal = false;   // shadow replay, log replay: no authentication, no pause, no statistics
   bool in_script = false;  // its command is called by a script

@@ -23,10 +23,6 @@ constexpr AcceptedRow ReliedOnOther(AcceptedReason reason, std::string_view name
 
 constexpr AcceptedRow kOtherRows[] = {
     Other(kCluster, "availability-zone"),
-    Other(kCluster, "cluster-announce-client-ipv4"),
-    Other(kCluster, "cluster-announce-client-ipv6"),
-    Other(kCluster, "cluster-announce-client-port"),
-    Other(kCluster, "cluster-announce-client-tls-port"),
     Other(kCluster, "cluster-blacklist-ttl"),
     Other(kCluster, "cluster-bus-port-protected-mode"),
     Other(kCluster, "cluster-compatibility-sample-ratio"),

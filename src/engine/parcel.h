@@ -57,6 +57,7 @@ class Parcel {
     bool readonly = false;  // a copy of what another node leads will do
     WriteCopies write_copies = WriteCopies::kConfigured;
     bool encrypted = false;
+    bool ipv6 = false;
     uint32_t forward_round = 0;
     bool wants_reply = true;
     bool late = false;   // it is answered later, by a parcel of its own

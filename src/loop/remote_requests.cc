@@ -49,6 +49,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->readonly = session.readonly;
   request->write_copies = session.write_copies;
   request->encrypted = session.encrypted;
+  request->ipv6 = session.ipv6;
   request->forward_round = session.forward_round;
   request->wants_reply = session.reply_mode == ReplyMode::kOn;
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;

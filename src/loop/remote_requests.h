@@ -83,6 +83,7 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.readonly = request.readonly;
     visitor.write_copies = request.write_copies;
     visitor.encrypted = request.encrypted;
+    visitor.ipv6 = request.ipv6;
     visitor.forward_round = request.forward_round;
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(parcel.request_block());

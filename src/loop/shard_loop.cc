@@ -91,6 +91,8 @@ void ShardLoop::Serve(Stream stream, ClientId id) {
   if (!serves_busy()) shard_->BeginTurn();
   shard_->Welcome(connection->session(), connection->session().id);
   connection->session().encrypted = connection->stream().encrypted();
+  connection->session().ipv6 =
+      groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
   connection->stream().StartReading();
 }
 

@@ -1,6 +1,9 @@
 #include "node/cluster_options.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
+#include <cctype>
 #include <initializer_list>
 #include <limits>
 
@@ -37,7 +40,54 @@ Status CheckSlotStats(ConfigWords words) {
   return Status::InvalidArgument("argument must be 'yes' or 'no', or any of cpu, net and mem");
 }
 
+constexpr ConfigChoice kEndpointTypes[] = {
+    {"ip", static_cast<int>(EndpointType::kIp)},
+    {"hostname", static_cast<int>(EndpointType::kHostname)},
+    {"unknown-endpoint", static_cast<int>(EndpointType::kUnknown)}};
+
+Status CheckAddresses(ConfigWords words) {
+  for (const std::string& word : words) {
+    if (!word.empty()) TORC_RETURN_IF_ERROR(ParseNodeAddress(word).status());
+  }
+  return Status::Ok();
+}
+
+Status CheckHostname(const std::string& name) {
+  if (name.size() > NodeCard::kTextBytesMax) {
+    return Status::InvalidArgument("Hostnames must be less than 256 characters");
+  }
+  const auto fits = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
+  };
+  if (std::ranges::all_of(name, fits)) return Status::Ok();
+  return Status::InvalidArgument(
+      "Hostnames may only contain alphanumeric characters, hyphens or dots");
+}
+
+template <int kFamily>
+Status CheckIp(const std::string& text) {
+  in6_addr address;
+  const bool fits =
+      text.find('\0') == std::string::npos && inet_pton(kFamily, text.c_str(), &address) == 1;
+  if (text.empty() || fits) return Status::Ok();
+  return Status::InvalidArgument(kFamily == AF_INET ? "Invalid IPv4 address"
+                                                    : "Invalid IPv6 address");
+}
+
 void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
+  const auto port = [](std::string_view name) {
+    return ParameterSpec{.name = name, .max = kMaxPort};
+  };
+  NodeCard& card = options->card;
+  config.Text({.name = "cluster-announce-hostname"}, &card.hostname, {}, CheckHostname);
+  config.Text({.name = "cluster-announce-client-ipv4"}, &card.client_ipv4, {}, CheckIp<AF_INET>);
+  config.Text({.name = "cluster-announce-client-ipv6"}, &card.client_ipv6, {}, CheckIp<AF_INET6>);
+  config.Integer(port("cluster-announce-client-port"), &card.client_port);
+  config.Integer(port("cluster-announce-client-tls-port"), &card.client_tls_port);
+  config.Integer(port("cluster-announce-bus-port"), &options->announce_bus_port);
+  config.Integer(port("cluster-announce-tls-port"), &options->announce_tls_port);
+  config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);
+  config.Integer({.name = "cluster-weight", .min = 1, .max = 1000}, &options->weight);
   config.Integer({.name = "cluster-move-partitions", .min = 1, .max = 64},
                  &options->move_partitions);
   config.Memory({.name = "cluster-move-rate"}, &options->move_bytes_per_s);
@@ -48,16 +98,20 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
 
 }  // namespace
 
-StatusOr<NodeAddress> ParseNodeAddress(const std::string& text) {
+StatusOr<NodeAddress> ParseNodeAddress(const std::string& text, int64_t usual_bus_port) {
   const size_t colon = text.rfind(':');
-  const int64_t port = colon == std::string::npos
-                           ? 0
-                           : ParseInt64(std::string_view(text).substr(colon + 1)).value_or(0);
+  const std::string_view ports =
+      colon == std::string::npos ? "" : std::string_view(text).substr(colon + 1);
+  const size_t at = ports.find('@');
+  const int64_t port = ParseInt64(ports.substr(0, at)).value_or(0);
+  int64_t bus_port =
+      usual_bus_port != 0 ? usual_bus_port : std::min<int64_t>(port, kMaxPort) + kBusPortOffset;
+  if (at != std::string_view::npos) bus_port = ParseInt64(ports.substr(at + 1)).value_or(0);
   std::string host = text.substr(0, colon);
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
   }
-  if (port < 1 || port > kMaxPort - kBusPortOffset || host.empty()) {
+  if (port < 1 || port > kMaxPort || bus_port < 1 || bus_port > kMaxPort || host.empty()) {
     return Status::InvalidArgument("'" + text +
                                    "' is no node's address: write host:port, with a port up to " +
                                    std::to_string(kMaxPort - kBusPortOffset));
@@ -67,7 +121,7 @@ StatusOr<NodeAddress> ParseNodeAddress(const std::string& text) {
                                    std::to_string(kHostBytesMax) + " bytes");
   }
   return NodeAddress{.host = std::move(host),
-                     .bus_port = static_cast<uint16_t>(port + kBusPortOffset),
+                     .bus_port = static_cast<uint16_t>(bus_port),
                      .port = static_cast<uint16_t>(port)};
 }
 
@@ -80,14 +134,8 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   config.Text(immutable("cluster-name"), &options->name, {}, [](const std::string& name) {
     return name.empty() ? Status::InvalidArgument("cluster-name can't be empty") : Status::Ok();
   });
-  config.Words(immutable("cluster-nodes"), &options->nodes, {}, [](ConfigWords words) {
-    for (const std::string& word : words) {
-      if (word.empty()) continue;
-      const auto address = ParseNodeAddress(word);
-      if (!address.ok()) return address.status();
-    }
-    return Status::Ok();
-  });
+  config.Words(immutable("cluster-nodes"), &options->nodes, {}, CheckAddresses);
+  config.Words(immutable("cluster-join"), &options->joins, {}, CheckAddresses);
   config.Integer({.name = "cluster-copies", .min = 1, .max = kCopiesMax, .immutable = true},
                  &options->copies);
   config.Enum({.name = "write-copies"}, kWriteCopies, &options->write_copies);
@@ -112,8 +160,6 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   config.Enum(immutable("cluster-durability"), kDurabilities, &options->durability);
   config.Text({.name = "cluster-secret", .immutable = true, .sensitive = true}, &options->secret);
   config.Text(immutable("cluster-zone"), &options->zone);
-  config.Integer({.name = "cluster-weight", .min = 1, .max = 1000, .immutable = true},
-                 &options->weight);
   config.Text(immutable("cluster-announce-ip"), &options->announce_host);
   config.Integer({.name = "cluster-announce-port", .min = 0, .max = kMaxPort, .immutable = true},
                  &options->announce_port);

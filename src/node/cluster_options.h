@@ -8,7 +8,9 @@
 
 #include "base/config.h"
 #include "cluster/gossip_types.h"
+#include "cluster/node_card.h"
 #include "cluster/replica_storage.h"
+#include "command/cluster_face.h"
 #include "command/write_copies.h"
 #include "torc/status.h"
 
@@ -21,6 +23,11 @@ inline constexpr const char* kDataFolder = "clusterdir";
 
 // Those that CONFIG SET may change. The consensus thread reads a copy of them (NodeBoard).
 struct LiveOptions {
+  int64_t weight = 1;
+  NodeCard card{};  // as far as it is configured
+  uint16_t announce_bus_port = 0;
+  uint16_t announce_tls_port = 0;
+  EndpointType endpoint_type = EndpointType::kIp;
   int64_t move_partitions = 8;
   int64_t move_bytes_per_s = 0;  // 0: no limit
   int64_t move_slice_us = 200;
@@ -33,6 +40,7 @@ struct ClusterOptions {
   bool enabled = false;
   std::string name = "torc";
   std::vector<std::string> nodes{};  // "host:port", in the file's order
+  std::vector<std::string> joins{};  // the same of a cluster that is there
   int64_t copies = 3;
   WriteCopies write_copies = kUsualWriteCopies;
   int64_t partitions = 1024;
@@ -42,7 +50,6 @@ struct ClusterOptions {
   Durability durability = Durability::kOs;
   std::string secret{};
   std::string zone{};
-  int64_t weight = 1;
   std::string announce_host{};  // cluster-announce-ip
   int64_t announce_port = 0;
   // cluster-slot-stats-enabled: no, yes, or, as later releases have it, which figures.
@@ -56,7 +63,8 @@ struct ClusterOptions {
 // `options` must outlive the registry.
 void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options);
 
-// "host:port" as the address of a node; its bus port is its port + 10000.
-StatusOr<NodeAddress> ParseNodeAddress(const std::string& text);
+// "host:port", or "host:port@bus-port", as the address of a node. The former has `usual_bus_port`, or
+// if that is 0 its port + 10000.
+StatusOr<NodeAddress> ParseNodeAddress(const std::string& text, int64_t usual_bus_port = 0);
 
 }  // namespace torc::cluster

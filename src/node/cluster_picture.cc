@@ -55,6 +55,7 @@ ClusterPicture DrawPicture(const Node& node) {
     const bool is_stranger = node.founded() && !view.status.has_value() && view.id != node.id();
     if (is_stranger) continue;
     places[view.id] = static_cast<uint16_t>(picture.nodes.size());
+    const NodeCard card = CardOf(node.topology(), view.id);
     picture.nodes.push_back({.name = NameOf(view.id),
                              .host = view.address.host,
                              .port = view.address.port,
@@ -66,7 +67,12 @@ ClusterPicture DrawPicture(const Node& node) {
                              .leaving = view.state == MemberState::kLeft,
                              .member = view.status.has_value(),
                              .status = StatusText(view.status),
-                             .zone = view.zone});
+                             .zone = view.zone,
+                             .hostname = card.hostname,
+                             .client_ipv4 = card.client_ipv4,
+                             .client_ipv6 = card.client_ipv6,
+                             .client_port = card.client_port,
+                             .client_tls_port = card.client_tls_port});
   }
   const PlacementTable* const placement = node.placement();
   if (placement == nullptr) return picture;

@@ -419,6 +419,7 @@ void Consensus::PublishLeases(MonoUs now) {
 
 void Consensus::PublishPicture() {
   ClusterPicture picture = DrawPicture(*node_);
+  picture.endpoint_type = settings_.cluster.endpoint_type;
   if (!picture.founded) picture.claims = claims_;
   for (const std::string& news : NewsOf(picture_, picture)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
@@ -496,14 +497,11 @@ void Consensus::OnPeerReset(NodeId peer) {
 }
 
 void Consensus::OnSelf(const NodeAddress& address) {
-  for (size_t i = 0; i < parts_.options->nodes.size(); ++i) {
-    const auto listed = ParseNodeAddress(parts_.options->nodes[i]);
-    if (!listed.ok() || listed->host != address.host || listed->bus_port != address.bus_port) {
-      continue;
-    }
+  for (size_t i = 0; i < listed_.size(); ++i) {
+    if (listed_[i].host != address.host || listed_[i].bus_port != address.bus_port) continue;
     if (parts_.options->announce_host.empty()) {
       NodeAddress own = OwnAddress();
-      own.host = listed->host;
+      own.host = address.host;
       node_->SetAddress(own, Now());
     }
     return node_->SetPlace(i, Now());

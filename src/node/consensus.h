@@ -152,7 +152,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   bool LookAtTexts(MonoUs now);
   void Do(const ClusterWish& wish);
   void SetStatus(NodeId id, NodeStatus status);
-  bool FindOwnHost();
+  // Tells the node what the settings and the peers say of it by now.
+  void DescribeSelf(GossipNow now);
   void PublishLinks();
 
   // --- consensus_clock.cc: by what time keys expire
@@ -237,6 +238,11 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::vector<std::pair<int, int>> claims_;  // slots, by CLUSTER ADDSLOTS; first and last
   bool has_met_ = false;                     // by CLUSTER MEET: it joins others
   bool said_left_ = false;
+  bool rests_ = false;  // by CLUSTER DRAIN FOR restart
+  bool said_rests_ = false;
+  std::vector<NodeAddress> listed_;  // by cluster-nodes
+  std::vector<NodeAddress> joined_;  // by cluster-join
+  MonoUs join_at_{INT64_MIN};
   LiveSettings settings_;  // as of the last look at the board
   std::unique_ptr<WorkThread> load_queue_;
   std::unique_ptr<StateSender> sender_;

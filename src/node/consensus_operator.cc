@@ -28,7 +28,11 @@ bool Consensus::LookAtOperators(GossipNow now) {
   if (texts_.busy() || texts_epoch_ != node_->epoch()) asked = LookAtTexts(now.mono);
   if (now.mono < operators_at_) return asked;
   operators_at_ = now.mono + kLookUs;
-  if (parts_.options->announce_host.empty()) asked |= FindOwnHost();
+  DescribeSelf(now);
+  if (!node_->founded() && now.mono >= join_at_) {
+    join_at_ = now.mono + 10 * kLookUs;
+    for (const NodeAddress& address : joined_) node_->Meet(address, now);
+  }
   PublishLinks();
   PublishMoves(now.mono);
   LimitLogs();
@@ -39,7 +43,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
   const bool founds = !claims_.empty() && !has_met_ && !node_->founded() &&
                       !bus_->OwnHost().empty() && node_->Nodes().size() > 1;
   if (founds) node_->FoundAlone(now);
-  return asked || founds;
+  return true;
 }
 
 bool Consensus::LookAtTexts(MonoUs now) {
@@ -83,7 +87,11 @@ void Consensus::Do(const ClusterWish& wish) {
       return node_->Meet({.host = wish.host, .bus_port = wish.bus_port, .port = wish.port}, Now());
     case ClusterWish::Kind::kDrain:
       return SetStatus(node, NodeStatus::kDraining);
+    case ClusterWish::Kind::kRest:
+      rests_ = true;
+      return;
     case ClusterWish::Kind::kStay:
+      if (node == node_->id()) rests_ = false;
       return SetStatus(node, NodeStatus::kActive);
     case ClusterWish::Kind::kForget:
       return SetStatus(node, NodeStatus::kDead);
@@ -96,15 +104,23 @@ void Consensus::Do(const ClusterWish& wish) {
   }
 }
 
-// A node that is not in the list of the config file learns from its peers how it is reached.
-bool Consensus::FindOwnHost() {
-  const auto own = node_->AddressOf(node_->id());
-  if (!own.has_value() || !own->host.empty()) return false;
+void Consensus::DescribeSelf(GossipNow now) {
+  const NodeAddress known = node_->AddressOf(node_->id()).value_or(NodeAddress());
   NodeAddress address = OwnAddress();
-  address.host = bus_->OwnHost();
-  if (address.host.empty()) return false;
-  node_->SetAddress(address, Now());
-  return true;
+  // A node that is not in the list of the config file learns from its peers how it is reached.
+  if (address.host.empty()) address.host = known.host.empty() ? bus_->OwnHost() : known.host;
+  if (address != known) node_->SetAddress(address, now);
+  NodeCard card = settings_.cluster.card;
+  const size_t limit = settings_.memory_limit_bytes;
+  const size_t memory_bytes = limit != 0 ? limit : settings_.machine_memory_bytes;
+  card.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));
+  card.rests = rests_;
+  node_->Describe(card, static_cast<uint32_t>(settings_.cluster.weight), now);
+  if (picture_.endpoint_type != settings_.cluster.endpoint_type) PublishPicture();
+  const bool is_at_rest = rests_ && std::ranges::none_of(desks_, &GroupDesk::leading);
+  if (is_at_rest != std::exchange(said_rests_, is_at_rest) && is_at_rest) {
+    Log(LogLevel::kNotice, "Cluster: others lead all that this node led: it may be restarted");
+  }
 }
 
 void Consensus::PublishLinks() {

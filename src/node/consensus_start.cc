@@ -47,6 +47,14 @@ StatusOr<std::unique_ptr<NodeFolder>> OpenFolder(Disk* disk, const std::string& 
   }
 }
 
+std::vector<NodeAddress> AddressesOf(const std::vector<std::string>& words, int64_t bus_port) {
+  std::vector<NodeAddress> addresses;
+  for (const std::string& word : words) {
+    if (!word.empty()) addresses.push_back(*ParseNodeAddress(word, bus_port));
+  }
+  return addresses;
+}
+
 }  // namespace
 
 // --- What the log tells of the data
@@ -232,11 +240,13 @@ Status Consensus::Identify(bool log_is_new) {
 
 NodeAddress Consensus::OwnAddress() const {
   const ClusterOptions& options = *parts_.options;
-  return {.host = options.announce_host,
-          .bus_port = bus_->port(),
-          .port = options.announce_port != 0 ? static_cast<uint16_t>(options.announce_port)
-                                             : parts_.client_port,
-          .tls_port = parts_.client_tls_port};
+  const LiveOptions& live = settings_.cluster;
+  return {
+      .host = options.announce_host,
+      .bus_port = live.announce_bus_port != 0 ? live.announce_bus_port : bus_->port(),
+      .port = options.announce_port != 0 ? static_cast<uint16_t>(options.announce_port)
+                                         : parts_.client_port,
+      .tls_port = live.announce_tls_port != 0 ? live.announce_tls_port : parts_.client_tls_port};
 }
 
 NodeSettings Consensus::Settings() const {
@@ -264,19 +274,32 @@ NodeSettings Consensus::Settings() const {
   for (const std::string& node : options.nodes) {
     settings.section["cluster-nodes"] +=
         (settings.section["cluster-nodes"].empty() ? "" : " ") + node;
-    settings.initial.push_back(*ParseNodeAddress(node));
   }
+  settings.initial = listed_;
   settings.keeper.replace_after_us = options.replace_after_s * 1'000'000;
   settings.address = OwnAddress();
   settings.zone = options.zone;
-  settings.weight = static_cast<uint32_t>(options.weight);
+  settings.weight = static_cast<uint32_t>(options.live.weight);
   settings.seed = parts_.entropy->Seed();
   return settings;
 }
 
 Status Consensus::Start() {
-  const int port = parts_.options->port != 0 ? static_cast<int>(parts_.options->port)
-                                             : parts_.client_port + kBusPortOffset;
+  const int64_t beside_clients =
+      (parts_.client_port != 0 ? parts_.client_port : parts_.client_tls_port) + kBusPortOffset;
+  const int64_t port = parts_.options->port != 0 ? parts_.options->port : beside_clients;
+  if (port > UINT16_MAX) {
+    return Status::InvalidArgument(
+        "port + 10000, where nodes talk to one another, is above 65535: choose a lower port, or "
+        "set cluster-port");
+  }
+  // A node that has a bus port of its own from the common file expects it of the others, too.
+  const auto has_own_port = [&](const NodeAddress& node) {
+    return node.bus_port == beside_clients;
+  };
+  const bool is_common = std::ranges::all_of(AddressesOf(parts_.options->nodes, 0), has_own_port);
+  listed_ = AddressesOf(parts_.options->nodes, is_common ? port : 0);
+  joined_ = AddressesOf(parts_.options->joins, 0);
   identity_.cluster = ClusterTag(HashBytes(parts_.options->name, 0x746f7263));
   identity_.self = recovered_.id;
   authenticator_ = parts_.link_proof->NewAuthenticator();

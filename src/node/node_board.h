@@ -39,6 +39,7 @@ struct LiveSettings {
   LiveOptions cluster{};
   LoadedPartition::Settings store{};
   size_t memory_limit_bytes = 0;  // 0: none
+  size_t machine_memory_bytes = 0;
   bool may_evict = false;
 };
 

@@ -75,8 +75,7 @@ std::string_view ShardGroups::RedirectToOwner(int slot, const Session& session) 
     if (target == nullptr && !node.failed && !node.suspect) target = &node;
   }
   if (target == nullptr) return kAvailable;
-  redirect_ = Format("MOVED %d %s:%d", slot, target->host.c_str(),
-                     static_cast<int>(PortFor(*target, session.encrypted)));
+  WriteMoved(slot, *target, session, picture_.endpoint_type, &redirect_);
   return redirect_;
 }
 

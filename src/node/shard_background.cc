@@ -56,6 +56,7 @@ void ShardGroups::EveryTick() {
                                         .clock = ClockKindOf(options.eviction.policy),
                                         .databases = options.command.databases},
                               .memory_limit_bytes = MemoryLimitBytes(options),
+                              .machine_memory_bytes = options.machine_memory_bytes,
                               .may_evict = parts_.shard->eviction().may_evict()});
   const MonoUs now = parts_.now();
   if (!picture_.founded || picture_.primaries.empty() || now < capacity_at_) return;

@@ -171,9 +171,7 @@ std::string_view ShardGroups::Redirect(int slot, const Session& session) {
   const PartitionId partition = PartitionOfSlot(slot);
   if (!PrimaryElsewhere(partition)) return errors::kSlotNotServed;
   const ClusterNodeView& node = picture_.nodes[picture_.primaries[partition.value()]];
-  // Not formatted: where commands are forwarded each of them comes here.
-  redirect_.assign("MOVED ").append(DecimalText(slot).view()).append(" ").append(node.host);
-  redirect_.append(":").append(DecimalText(PortFor(node, session.encrypted)).view());
+  WriteMoved(slot, node, session, picture_.endpoint_type, &redirect_);
   return redirect_;
 }
 

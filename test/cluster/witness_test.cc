@@ -327,7 +327,7 @@ TEST_CASE("there are witnesses once every node has said that it can read of them
     CHECK(state.Apply(ReadsWitnesses(NodeId(id))) == TopologyResult::kOk);
   }
   CHECK(witnesses() == 16);
-  CHECK(ForgetReaders(state).empty());
+  CHECK(ForgetWordsOfGone(state).empty());
   CHECK(WantedOwners(*DecodePlacement(state.placement()), PartitionId(0), state).size() == 3);
 
   // One that joins has not said it yet, and that changes nothing.
@@ -337,9 +337,9 @@ TEST_CASE("there are witnesses once every node has said that it can read of them
   CHECK(witnesses() == 16);
   // What the dead had said is forgotten with them.
   CHECK(state.Apply(ReadsWitnesses(NodeId(9))) == TopologyResult::kOk);
-  REQUIRE(ForgetReaders(state).size() == 1);
-  CHECK(state.Apply(ForgetReaders(state)[0]) == TopologyResult::kOk);
-  CHECK(ForgetReaders(state).empty());
+  REQUIRE(ForgetWordsOfGone(state).size() == 1);
+  CHECK(state.Apply(ForgetWordsOfGone(state)[0]) == TopologyResult::kOk);
+  CHECK(ForgetWordsOfGone(state).empty());
 }
 
 }  // namespace

@@ -55,12 +55,20 @@ void Forget(CommandContext& context, ArgCursor args) {
 }
 
 void Drain(CommandContext& context, ArgCursor args) {
-  bool stays = args.Take("CANCEL");
+  bool stays = false;
+  bool rests = false;
+  const auto take_purpose = [&] {
+    stays |= args.Take("CANCEL");
+    if (stays || !args.Take("FOR")) return;
+    rests = args.Take("restart");
+    if (!rests) args.FailSyntax();
+  };
+  take_purpose();
   const ClusterNodeView* node = nullptr;
-  if (!args.AtEnd()) {
+  if (args.ok() && !args.AtEnd()) {
     node = FindNode(context, args.Next());
     if (node == nullptr) return;
-    stays |= args.Take("CANCEL");
+    take_purpose();
   }
   if (!args.Done(context.reply)) return;
   const ClusterPicture& picture = PictureOf(context);
@@ -76,7 +84,11 @@ void Drain(CommandContext& context, ArgCursor args) {
   if (others == 0) {
     return context.reply.Error("ERR There is no other node that could take what this one has");
   }
-  Ask(context, {.kind = ClusterWish::Kind::kDrain, .node = node->name});
+  if (rests && !node->myself) {
+    return context.reply.Error("ERR Send CLUSTER DRAIN FOR restart to the node that is to restart");
+  }
+  Ask(context,
+      {.kind = rests ? ClusterWish::Kind::kRest : ClusterWish::Kind::kDrain, .node = node->name});
 }
 
 void Claim(CommandContext& context, const std::vector<std::pair<int, int>>& slots) {

@@ -41,15 +41,17 @@ std::string ClaimsText(const ClusterPicture& picture) {
 }
 
 std::string NodeLine(const ClusterPicture& picture, const std::vector<ClusterSlotRun>& runs,
-                     size_t at, int64_t now_ms, bool encrypted) {
+                     size_t at, int64_t now_ms, const Session& client) {
   const ClusterNodeView& node = picture.nodes[at];
   std::string flags = node.myself ? "myself,master" : "master";
   if (node.failed) flags += ",fail";
   if (node.suspect) flags += ",fail?";
   const std::string slots = SlotsText(runs, at) + (node.myself ? ClaimsText(picture) : "");
-  return Format("%s %s:%d@%d %s - 0 %lld %llu %s%s\n", node.name.c_str(), node.host.c_str(),
-                static_cast<int>(PortFor(node, encrypted)), static_cast<int>(node.bus_port),
-                flags.c_str(), node.myself ? 0LL : static_cast<long long>(now_ms),
+  const std::string hostname = node.hostname.empty() ? "" : "," + node.hostname;
+  return Format("%s %s:%d@%d%s %s - 0 %lld %llu %s%s\n", node.name.c_str(),
+                IpFor(node, client).c_str(), static_cast<int>(PortFor(node, client.encrypted)),
+                static_cast<int>(node.bus_port), hostname.c_str(), flags.c_str(),
+                node.myself ? 0LL : static_cast<long long>(now_ms),
                 static_cast<unsigned long long>(picture.epoch),
                 node.failed ? "disconnected" : "connected", slots.c_str());
 }
@@ -60,17 +62,28 @@ void Nodes(CommandContext& context, ArgCursor args) {
   const auto runs = SlotRunsOf(picture);
   std::string text;
   for (size_t i = 0; i < picture.nodes.size(); ++i) {
-    text += NodeLine(picture, runs, i, context.now.value(), context.session.encrypted);
+    text += NodeLine(picture, runs, i, context.now.value(), context.session);
   }
   context.reply.Verbatim("txt", text);
 }
 
-void WriteSlotNode(ReplyWriter& reply, const ClusterNodeView& node, bool encrypted) {
+void WriteSlotNode(ReplyWriter& reply, const ClusterNodeView& node, const Session& client,
+                   EndpointType type) {
   reply.Array(4);
-  reply.Bulk(node.host);
-  reply.Integer(PortFor(node, encrypted));
+  type == EndpointType::kUnknown ? reply.Null() : reply.Bulk(EndpointFor(node, client, type));
+  reply.Integer(PortFor(node, client.encrypted));
   reply.Bulk(node.name);
-  reply.Array(0);
+  const bool adds_ip = type != EndpointType::kIp;
+  const bool adds_hostname = type != EndpointType::kHostname && !node.hostname.empty();
+  reply.Map((adds_ip ? 1 : 0) + (adds_hostname ? 1 : 0));
+  if (adds_ip) {
+    reply.Bulk("ip");
+    reply.Bulk(IpFor(node, client));
+  }
+  if (adds_hostname) {
+    reply.Bulk("hostname");
+    reply.Bulk(node.hostname);
+  }
 }
 
 void Slots(CommandContext& context, ArgCursor args) {
@@ -91,7 +104,8 @@ void Slots(CommandContext& context, ArgCursor args) {
     context.reply.Array(3);
     context.reply.Integer(run.first);
     context.reply.Integer(run.last);
-    WriteSlotNode(context.reply, picture.nodes[run.primary], context.session.encrypted);
+    WriteSlotNode(context.reply, picture.nodes[run.primary], context.session,
+                  picture.endpoint_type);
   }
 }
 
@@ -116,22 +130,28 @@ void Shards(CommandContext& context, ArgCursor args) {
     reply.CloseArray(mark, count);
     reply.Bulk("nodes");
     reply.Array(1);
-    reply.Map(6 + (node.port != 0 ? 1 : 0) + (node.tls_port != 0 ? 1 : 0) +
+    const uint16_t port = ClientPort(node, false);
+    const uint16_t tls_port = ClientPort(node, true);
+    reply.Map(6 + (port != 0 ? 1 : 0) + (tls_port != 0 ? 1 : 0) + (node.hostname.empty() ? 0 : 1) +
               (node.zone.empty() ? 0 : 1));
     reply.Bulk("id");
     reply.Bulk(node.name);
-    if (node.port != 0) {
+    if (port != 0) {
       reply.Bulk("port");
-      reply.Integer(node.port);
+      reply.Integer(port);
     }
-    if (node.tls_port != 0) {
+    if (tls_port != 0) {
       reply.Bulk("tls-port");
-      reply.Integer(node.tls_port);
+      reply.Integer(tls_port);
     }
     reply.Bulk("ip");
-    reply.Bulk(node.host);
+    reply.Bulk(IpFor(node, context.session));
     reply.Bulk("endpoint");
-    reply.Bulk(node.host);
+    reply.Bulk(EndpointFor(node, context.session, picture.endpoint_type));
+    if (!node.hostname.empty()) {
+      reply.Bulk("hostname");
+      reply.Bulk(node.hostname);
+    }
     reply.Bulk("role");
     reply.Bulk("master");
     reply.Bulk("replication-offset");
