@@ -76,6 +76,8 @@ enum CommandFlag : uint32_t {
   // Torc's own: without keys it reads or changes nothing but its own session and constants, so that
   // any shard may run it while the others go on.
   kOwnSession = 1U << 30,
+  // In a cluster another command stands behind its options, and runs in its place.
+  kQuorumPrefix = 1U << 31,
 };
 
 // ACL categories a spec declares itself; the others follow from flags (see AclCategories).

@@ -222,15 +222,6 @@ class Three(ClusterTest):
         with self.assertRaisesRegex(ReplyError, "CROSSSLOT"):
             link.call("MGET", "{a}1", "{b}1")
 
-    def test_wait_counts_the_copies_that_every_answer_stands_for(self):
-        client = self.client()
-        client.call("SET", "k", 1)
-        link = self.link(client.where["k"])
-        self.assertEqual(link.call("WAIT", 1, 0), 1)
-        self.assertEqual(link.call("WAIT", 2, 20), 1)
-        link.call("CLIENT", "QUORUM", "W", 1)
-        self.assertEqual(link.call("WAIT", 1, 20), 0)
-
     def test_a_lost_node_is_missed(self):
         self.wait_for_copies()
         self.cluster.nodes[0].kill()

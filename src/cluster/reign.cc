@@ -25,7 +25,7 @@ void Reign::Begin(MonoUs now, Output* out) {
   lease_.Begin();
   in_flight_.Clear();
   peers_.Clear();
-  busy_at_ = now;
+  began_at_ = busy_at_ = now;
   peers_.Follow(state_->membership(), state_->self, state_->log.last_index(), now);
   Entry reign;
   reign.term = state_->term;

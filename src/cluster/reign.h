@@ -26,6 +26,7 @@ class Reign {
   void End(Output* out);
   // Its first entry. Once that is committed the log is this primary's alone.
   LogIndex start() const { return start_; }
+  MonoUs began_at() const { return began_at_; }
   const Lease& lease() const { return lease_; }
 
   // --- Events, and what follows from them
@@ -102,6 +103,7 @@ class Reign {
   ReplicaState* state_;
   PeerList peers_;  // empty while there is no reign
   LogIndex start_;
+  MonoUs began_at_;
   Lease lease_;
   InFlightKeys in_flight_;
   WaitingRequests waiting_;

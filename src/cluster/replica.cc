@@ -107,7 +107,11 @@ void Replica::Flush(MonoUs now, Output* out) {
   state_.FlushVote(out);
   state_.FlushEntries(out);
   if (IsPrimary()) reign_.Flush(now, out);
-  SendOwedVote(out);
+  if (vote_owed_to_.has_value() && state_.disk.VoteIsOnDisk()) {
+    out->messages.push_back(state_.NewMessage(Message::Kind::kVoteReply, *vote_owed_to_));
+    out->messages.back().yes = true;
+    vote_owed_to_.reset();
+  }
   state_.EmitApplies(out);
   if (state_.IsWitness()) state_.TrimWitness(out);
 }

@@ -59,6 +59,8 @@ class Replica {
   // One word of a node about all groups that it leads (pulse.h). False if this replica does not
   // follow it in that term.
   bool HearPulse(NodeId node, Incarnation incarnation, Term term, MonoUs now);
+  // The primary of the present term has said, ahead of its next message, that so much is agreed on.
+  void HearCommit(LogIndex committed, MonoUs now, Output* out);
   // The connection to a node was reset, or the failure detector says that it is dead or lives a new
   // life. A silent group depends on it: nobody in it would notice.
   void PeerLost(NodeId node, MonoUs now);
@@ -135,7 +137,6 @@ class Replica {
   void StandForPreVote(MonoUs now, Output* out);
   void CountVotes(MonoUs now, Output* out);
   void BecomePrimary(MonoUs now, Output* out);
-  void SendOwedVote(Output* out);
   int64_t Stagger(int64_t step_us);
 
   // replica_follower.cc

@@ -130,14 +130,6 @@ void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
   election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
 }
 
-void Replica::SendOwedVote(Output* out) {
-  if (!vote_owed_to_.has_value() || !state_.disk.VoteIsOnDisk()) return;
-  Message reply = state_.NewMessage(Message::Kind::kVoteReply, *vote_owed_to_);
-  reply.yes = true;
-  out->messages.push_back(std::move(reply));
-  vote_owed_to_.reset();
-}
-
 void Replica::OnVoteReply(const Message& message, MonoUs now, Output* out) {
   const bool is_pre = message.kind == Message::Kind::kPreVoteReply;
   if (!message.yes) {

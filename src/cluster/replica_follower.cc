@@ -57,6 +57,11 @@ bool Replica::HearPulse(NodeId node, Incarnation incarnation, Term term, MonoUs 
   return follows && !state_.doubt;
 }
 
+void Replica::HearCommit(LogIndex committed, MonoUs now, Output* out) {
+  state_.Verified(state_.verified, committed, out);
+  Flush(now, out);
+}
+
 void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
   if (!AcceptPrimary(message, now, out)) return;
   state_.quiescent = false;

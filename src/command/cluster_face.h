@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,7 +14,8 @@
 
 #include "base/ids.h"
 #include "command/arg_cursor.h"
-#include "command/write_copies.h"
+#include "command/cluster_session.h"
+#include "command/quorum.h"
 #include "store/database.h"
 
 namespace torc {
@@ -131,6 +133,7 @@ struct ClusterWish {
     kForget,  // node: it will not come back
     kClaim,   // first, last: these slots are this node's, if it is to found a cluster
     kUnclaim,
+    kCount,  // count: of a client, not an operator
   };
   Kind kind{};
   std::string node{};  // its name
@@ -139,6 +142,7 @@ struct ClusterWish {
   uint16_t bus_port = 0;
   int first = 0;
   int last = 0;
+  std::shared_ptr<CopyCount> count{};
 };
 
 // What all nodes of a cluster have in common beside their keys.
@@ -154,12 +158,11 @@ class ClusterFace {
   virtual ~ClusterFace() = default;
   // Why the call may not run here, as the client is told ("MOVED 42 10.0.0.1:6379"); empty if it
   // may, kLater if that is not decided. The view lives until the next call. `hint`: its first key, if that is known.
-  virtual std::string_view Refusal(const Session& session, const Command& command, Argv argv,
+  virtual std::string_view Refusal(Session& session, const Command& command, Argv argv,
                                    const KeyRef& hint) = 0;
   virtual const Command& AvailableForm(const Command& command) const { return command; }
-  // Reads a copy of what another node leads, for a client that said READONLY; false if the call is
-  // none that may, or the copy is not here.
-  virtual bool ReadCopy(Session& session, const Command& command, Argv argv) = 0;
+  // Reads a copy of what another node leads, where Refusal has set Session::reads_copy; false if the copy is not here.
+  virtual bool ReadCopy(Session& session, Argv argv) = 0;
   // A client that had waited got its reply, from what the last command changed.
   virtual void HoldServed(Session& session) = 0;
   // Why a call of the script that runs may not run: scripts stay within one slot.
@@ -174,6 +177,7 @@ class ClusterFace {
   // Whether it was changed or removed here a moment ago because a client of another node did so.
   // One that tells each node the same finds it done, which is no error then.
   virtual bool HasJustFollowed(ClusterText kind, std::string_view name) const = 0;
+  virtual ClusterSession& SessionOf(Session& session) = 0;
   virtual void Ask(ClusterWish wish) = 0;
   // Who says that it is another node, to run what its clients want, has to answer this with the
   // cluster's secret, on the same connection.

@@ -236,8 +236,7 @@ Dispatcher::Place Dispatcher::PlaceInCluster(Session& session, const Command& co
   if (refusal.empty() && !session.forwards) [[likely]]
     return Place::kHere;
   if (refusal == ClusterFace::kAvailable) return Place::kAvailable;
-  if (!refusal.empty() && session.readonly &&
-      services_->cluster->ReadCopy(session, command, argv)) {
+  if (!refusal.empty() && session.reads_copy && services_->cluster->ReadCopy(session, argv)) {
     return Place::kElsewhere;
   }
   if (refusal == ClusterFace::kLater) return Place::kUndecided;
@@ -306,6 +305,7 @@ Outcome Dispatcher::Execute(Session& session, Argv argv, const PreparedCommand& 
     return Outcome::kDone;
   }
   if (services_->cluster != nullptr) [[unlikely]] {
+    if (command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Place place = PlaceInCluster(session, *command, argv, prepared.key, reply);
     if (place == Place::kElsewhere) Finish(session, reply_from, nullptr, mode);
     if (place == Place::kBehindReplies) session.last_command = command_before;  // not done yet

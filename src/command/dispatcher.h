@@ -111,6 +111,7 @@ class Dispatcher final : public NewKeyListener {
   enum class Place : uint8_t { kHere, kElsewhere, kUndecided, kAway, kBehindReplies, kAvailable };
   Place PlaceInCluster(Session& session, const Command& command, Argv argv, const KeyRef& key,
                        ReplyWriter& reply);
+  Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.
   bool Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
   bool PermitInside(const CommandContext& outer, const Command& command, Argv argv,

@@ -11,13 +11,14 @@
 
 #include "base/ids.h"
 #include "command/blocked_command.h"
+#include "command/cluster_session.h"
 #include "command/field_sets.h"
+#include "command/quorum.h"
 #include "command/replication.h"
 #include "command/reply_queue.h"
 #include "command/subscriptions.h"
 #include "command/tracking_mode.h"
 #include "command/transaction.h"
-#include "command/write_copies.h"
 #include "store/watch_table.h"
 
 namespace torc {
@@ -63,7 +64,8 @@ struct Session {
   bool no_evict = false;
   bool no_touch = false;
   bool asking = false;
-  bool readonly = false;
+  ReadLevel reads;
+  bool reads_copy = false;  // the command in hand may read a copy of what another node leads
   WriteCopies write_copies = WriteCopies::kConfigured;
   bool encrypted = false;  // its client speaks TLS
   bool ipv6 = false;       // in a cluster: it has come that way
@@ -101,6 +103,7 @@ struct Session {
   std::unique_ptr<TrackingMode> tracking;        // null unless keys are tracked for it
   std::unique_ptr<FieldSets> field_sets;         // null unless some are prepared
   std::unique_ptr<ReplicaState> replica;         // null unless its client is another server
+  std::unique_ptr<ClusterSession> cluster;       // null until it is needed
   bool monitor = false;
   // Watched keys, each with the table that knows its record.
   std::vector<std::pair<WatchTable*, WatchTable::Watch>> watches;

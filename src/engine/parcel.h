@@ -28,7 +28,7 @@
 #include "base/ids.h"
 #include "command/arg_cursor.h"
 #include "command/command_registry.h"
-#include "command/write_copies.h"
+#include "command/quorum.h"
 #include "store/keyspace.h"
 #include "store/request_block.h"
 
@@ -54,7 +54,7 @@ class Parcel {
     DbIndex db;
     uint8_t protocol = 2;
     bool no_touch = false;
-    bool readonly = false;  // a copy of what another node leads will do
+    bool reads_copy = false;  // a copy of what another node leads will do
     WriteCopies write_copies = WriteCopies::kConfigured;
     bool encrypted = false;
     bool ipv6 = false;

@@ -170,12 +170,14 @@ Forwarder::Placement NodeForwarder::Place(Session& session, const Command& comma
 
 bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& request,
                               std::string_view reply) {
-  const Session& session = connection.session();
+  Session& session = connection.session();
   if (!StartsWith(reply, "-MOVED ") || !MayForward(session, *request.command)) return false;
   const std::vector<std::string_view> words = Split(reply, ' ');
+  if (session.cluster != nullptr)
+    session.cluster->seen_elsewhere[request.key.partition.value()] = true;
   Call call = {
       .client = &connection,
-      .caller = CallerOf(session),
+      .caller = CallerOf(session, request.write_copies),
       .hash_slot = static_cast<int>(ParseInt64(words[1]).value_or(0)),
       .reply_slot = request.slot,
       .wants_reply = request.wants_reply,
@@ -190,12 +192,12 @@ bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& req
 
 // --- On its way
 
-const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session) {
+const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCopies write_copies) {
   const std::string_view user = session.user == nullptr ? std::string_view("default")
                                                         : std::string_view(session.user->name());
   const NodeLink::Caller* const last = last_caller_;
   if (last != nullptr && last->user == user && last->db == session.db &&
-      last->protocol == session.protocol && last->write_copies == session.write_copies &&
+      last->protocol == session.protocol && last->write_copies == write_copies &&
       last->no_touch == session.no_touch) {
     return last;
   }
@@ -203,7 +205,7 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session) {
                        .insert({.user = std::string(user),
                                 .db = session.db,
                                 .protocol = session.protocol,
-                                .write_copies = session.write_copies,
+                                .write_copies = write_copies,
                                 .no_touch = session.no_touch})
                        .first;
   return last_caller_;
@@ -222,7 +224,7 @@ Forwarder::Placement NodeForwarder::Send(Connection& connection, Call call, cons
   Session& session = connection.session();
   ForwardedCalls& calls = connection.forwarded;
   call.client = &connection;
-  call.caller = CallerOf(session);
+  call.caller = CallerOf(session, session.write_copies);
   call.hash_slot = parts_.groups->called_slot();
   NodeLink* const link = LinkFor(call);
   const bool is_behind = link != nullptr && link->waiting_bytes() > kWaitingBytesMax;

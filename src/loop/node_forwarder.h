@@ -94,7 +94,7 @@ class NodeForwarder final : public Forwarder {
   Placement Send(Connection& connection, Call call, const Write& write);
   // One more reply of the connection's comes from another node.
   void NoteAwaited(Connection& connection);
-  const NodeLink::Caller* CallerOf(const Session& session);
+  const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);
 
   // The link for a call; null: nobody takes it just now.
   NodeLink* LinkFor(const Call& call);

@@ -14,7 +14,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
-#include "command/write_copies.h"
+#include "command/quorum.h"
 #include "net/connector.h"
 #include "net/stream.h"
 #include "node/link_proof.h"

@@ -46,7 +46,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->db = session.db;
   request->protocol = static_cast<uint8_t>(session.protocol);
   request->no_touch = session.no_touch;
-  request->readonly = session.readonly;
+  request->reads_copy = session.reads_copy;
   request->write_copies = session.write_copies;
   request->encrypted = session.encrypted;
   request->ipv6 = session.ipv6;

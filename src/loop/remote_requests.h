@@ -80,7 +80,7 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.id = request.client;
     visitor.protocol = request.protocol;
     visitor.no_touch = request.no_touch;
-    visitor.readonly = request.readonly;
+    visitor.reads_copy = request.reads_copy;
     visitor.write_copies = request.write_copies;
     visitor.encrypted = request.encrypted;
     visitor.ipv6 = request.ipv6;

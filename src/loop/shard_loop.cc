@@ -403,7 +403,9 @@ void ShardLoop::OnTick() {
 }
 
 int64_t ShardLoop::IdleWaitMs() const {
-  return groups_ != nullptr && groups_->pausing() ? 0 : shard_->MsUntilTick();
+  return groups_ != nullptr && (groups_->pausing() || groups_->copy_reads().waiting())
+             ? 0
+             : shard_->MsUntilTick();
 }
 
 // All shards stand still for it, those that sleep are woken, and all wait for one that is busy with

@@ -40,6 +40,12 @@ Status CheckSlotStats(ConfigWords words) {
   return Status::InvalidArgument("argument must be 'yes' or 'no', or any of cpu, net and mem");
 }
 
+constexpr ConfigChoice kReadCopies[] = {{"strong", static_cast<int>(ReadCopies::kMost)},
+                                        {"majority", static_cast<int>(ReadCopies::kMost)},
+                                        {"session", static_cast<int>(ReadCopies::kSession)},
+                                        {"eventual", static_cast<int>(ReadCopies::kOne)},
+                                        {"1", static_cast<int>(ReadCopies::kOne)}};
+
 constexpr ConfigChoice kEndpointTypes[] = {
     {"ip", static_cast<int>(EndpointType::kIp)},
     {"hostname", static_cast<int>(EndpointType::kHostname)},
@@ -87,6 +93,9 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Integer(port("cluster-announce-bus-port"), &options->announce_bus_port);
   config.Integer(port("cluster-announce-tls-port"), &options->announce_tls_port);
   config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);
+  config.Enum({.name = "read-copies"}, kReadCopies, &options->reads.copies);
+  config.Integer({.name = "read-max-age", .min = ReadLevel::kAnyAge, .max = INT32_MAX},
+                 &options->reads.age_ms_max);
   config.Integer({.name = "cluster-weight", .min = 1, .max = 1000}, &options->weight);
   config.Integer({.name = "cluster-move-partitions", .min = 1, .max = 64},
                  &options->move_partitions);

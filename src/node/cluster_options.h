@@ -11,7 +11,7 @@
 #include "cluster/node_card.h"
 #include "cluster/replica_storage.h"
 #include "command/cluster_face.h"
-#include "command/write_copies.h"
+#include "command/quorum.h"
 #include "torc/status.h"
 
 namespace torc::cluster {
@@ -23,6 +23,7 @@ inline constexpr const char* kDataFolder = "clusterdir";
 
 // Those that CONFIG SET may change. The consensus thread reads a copy of them (NodeBoard).
 struct LiveOptions {
+  ReadLevel reads{ReadCopies::kMost};
   int64_t weight = 1;
   NodeCard card{};  // as far as it is configured
   uint16_t announce_bus_port = 0;

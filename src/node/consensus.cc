@@ -64,7 +64,7 @@ void Consensus::Main() {
 }
 
 void Consensus::Turn() {
-  TakeLetters();
+  const bool has_all_units = TakeLetters();
   const GossipNow now = Now();
   if (now.mono >= tick_at_) {
     tick_at_ = MonoUs(INT64_MAX);
@@ -81,6 +81,7 @@ void Consensus::Turn() {
   Drain();
   if (receiver_->Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
+  while (has_all_units && checks_->busy() && checks_->Look(BootNow())) Drain();
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
   if (!left_behind_.empty()) LookForHeirs();
@@ -136,13 +137,16 @@ void Consensus::ArmTimer() {
 
 // --- What shards say
 
-void Consensus::TakeLetters() {
+bool Consensus::TakeLetters() {
+  bool has_all = true;
   for (size_t shard = 0; shard < parts_.shards.size(); ++shard) {
     Incoming& incoming = incoming_[shard];
     if (incoming.taken == incoming.letters.size()) {
       incoming.letters.clear();
       incoming.taken = 0;
       parts_.shards[shard]->from_shard.Take(&incoming.letters);
+    } else {
+      has_all = false;  // more may have come behind these
     }
     size_t bytes = 0;
     while (incoming.taken < incoming.letters.size() && bytes < kTurnBytesMax) {
@@ -177,13 +181,15 @@ void Consensus::TakeLetters() {
       }
       touched_.push_back(replica);
     }
-    if (incoming.taken < incoming.letters.size()) loop_->Wake();
+    has_all &= incoming.taken == incoming.letters.size();
   }
+  if (!has_all) loop_->Wake();
   std::sort(touched_.begin(), touched_.end());
   touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
   const MonoUs now = BootNow();
   for (Replica* replica : touched_) node_->groups().Flush(replica, now);
   touched_.clear();
+  return has_all;
 }
 
 // What a shard was asked to make.
@@ -193,6 +199,7 @@ void Consensus::TakeMade(ToConsensus& letter, size_t shard) {
   }
   if (letter.kind == ToConsensus::Kind::kCheckpointBegan) CheckpointBegan(letter, shard);
   if (letter.kind == ToConsensus::Kind::kCheckpointMade) CheckpointMade(letter);
+  if (letter.kind == ToConsensus::Kind::kCheckCopy) checks_->Check(letter.partition, BootNow());
   if (letter.kind == ToConsensus::Kind::kWish) Do(*letter.wish);
   if (letter.kind == ToConsensus::Kind::kText) {
     texts_.Change(std::move(*letter.change), {shard, letter.number}, BootNow());
@@ -337,6 +344,7 @@ void Consensus::DoRoles(const Output& output) {
   for (const CommitAdvance& advance : output.commits) {
     Replica* const replica = node_->groups().Find(advance.group);
     if (replica == nullptr) continue;
+    Desk(advance.group).NoteMembers(*replica, Letters(PartitionOfGroup(advance.group)));
     BeginReign(*replica, &Desk(advance.group));
     // While it is asked for a base the log in memory must reach back to where that will begin.
     const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
@@ -374,6 +382,10 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
 
 void Consensus::DoOutcomes(const std::vector<Outcome>& outcomes) {
   for (const Outcome& outcome : outcomes) {
+    if ((outcome.token.value() & CopyChecks::kTokenBit) != 0) {
+      checks_->OnRead(outcome);
+      continue;
+    }
     if (outcome.group == kTopologyGroup || (outcome.token.value() & kIsRead) == 0) continue;
     Replica* const replica = node_->groups().Find(outcome.group);
     if (replica == nullptr || outcome.result != Result::kOk) continue;
@@ -477,6 +489,7 @@ void Consensus::ForwardTo(NodeId to, std::string_view payload) {
 }
 
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
+  if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
   if (const auto bytes = DecodeEviction(payload)) {
     return DealEviction(*bytes, desks_, *parts_.board, letters_);
   }

@@ -28,6 +28,7 @@
 #include "node/available_node.h"
 #include "node/cluster_clock.h"
 #include "node/cluster_options.h"
+#include "node/copy_checks.h"
 #include "node/group_desk.h"
 #include "node/link_proof.h"
 #include "node/lost_and_found.h"
@@ -126,7 +127,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   void Turn();
   void ArmTimer();
   void GoOnLeaving(GossipNow now);
-  void TakeLetters();
+  // False if some are left for the next turn.
+  bool TakeLetters();
   void TakeMade(ToConsensus& letter, size_t shard);
   void Forward(const std::string& payload);
   // The same to one node, which may be this one.
@@ -249,6 +251,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::unique_ptr<StateReceiver> receiver_;
   uint64_t received_bytes_ = 0;  // of states, since the log's base
   MonoUs full_said_at_{INT64_MIN / 2};
+  std::unique_ptr<CopyChecks> checks_;
   MoveProgress progress_;
   std::unique_ptr<LostAndFound> lost_;
   PartitionState recovered_state_;

@@ -98,6 +98,8 @@ void Consensus::Do(const ClusterWish& wish) {
     case ClusterWish::Kind::kClaim:
       claims_.emplace_back(wish.first, wish.last);
       return PublishPicture();
+    case ClusterWish::Kind::kCount:
+      return checks_->Count(wish.count, BootNow());
     case ClusterWish::Kind::kUnclaim:
       claims_.clear();
       return PublishPicture();

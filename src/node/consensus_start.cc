@@ -315,6 +315,17 @@ Status Consensus::Start() {
   node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
   if (parts_.options->recovers_unsafely) node_->FoundMissing(Now());
   SetUpTransfers();
+  checks_ = std::make_unique<CopyChecks>(CopyChecks::Parts{
+      .node = node_.get(),
+      .log = log_.get(),
+      .desks = desks_,
+      .current = [this](PartitionId of,
+                        MonoUs as_of) { desks_[of.value()].Current(as_of, Letters(of)); },
+      .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
+  for (const auto& [group, replica] : node_->groups().replicas()) {
+    if (group != kTopologyGroup)
+      Desk(group).NoteMembers(*replica, Letters(PartitionOfGroup(group)));
+  }
   tick_ = std::make_unique<Timer>(loop_.get(), [] {});
   thread_ = std::thread([this] { Main(); });
   return Status::Ok();

@@ -32,6 +32,7 @@ void GroupDesk::StoreStep(const cluster::StoreStep& step, const Replica* replica
   switch (step.kind) {
     case Kind::kClear:
       units_.clear();
+      is_whole_ = false;
       store_index_ = LogIndex(0);
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kClear}, out);
@@ -85,6 +86,17 @@ void GroupDesk::Yield(std::vector<ToShard>* out) {
   awaited_by_all_.clear();
   Send({.kind = ToShard::Kind::kFollow}, out);
   stopping_ = true;
+}
+
+void GroupDesk::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {
+  if (is_whole_ || IsWitness(replica) || !replica.membership().IsVoter(replica.self())) return;
+  is_whole_ = true;
+  Send({.kind = ToShard::Kind::kCurrent}, out);
+}
+
+void GroupDesk::Current(MonoUs as_of, std::vector<ToShard>* out) {
+  if (leading_ || !is_whole_) return;
+  Send({.kind = ToShard::Kind::kCurrent, .number = static_cast<uint64_t>(as_of.value())}, out);
 }
 
 void GroupDesk::AwaitAll(UnitNumber number, LogIndex committed) {

@@ -38,6 +38,10 @@ class GroupDesk {
   void Pause(bool pause, std::vector<ToShard>* out);
   // It leads no more.
   void Yield(std::vector<ToShard>* out);
+  // A copy may be read once it is a voter's: a learner's may be empty yet.
+  void NoteMembers(const Replica& replica, std::vector<ToShard>* out);
+  // With what the shard was told so far, it has all that was acknowledged before that moment.
+  void Current(MonoUs as_of, std::vector<ToShard>* out);
 
   // --- What the shard said
   // Whether a unit belongs to the present reign: then it is proposed, and Appended says where.
@@ -72,6 +76,7 @@ class GroupDesk {
 
   PartitionId partition_;
   bool leading_ = false;
+  bool is_whole_ = false;
   bool stopping_ = false;  // the shard has not said yet that it has stopped
   Term term_;
   std::deque<Unit> units_;  // appended by us, not known to be agreed on

@@ -8,6 +8,7 @@ namespace {
 constexpr uint8_t kMessage = 1;
 constexpr char kAvailable = 2;
 constexpr uint8_t kEvictionWanted = 3;
+constexpr uint8_t kCopyWords = 4;
 
 }  // namespace
 
@@ -53,6 +54,38 @@ std::optional<uint64_t> DecodeEviction(std::string_view bytes) {
   if (reader.U8() != kEvictionWanted) return std::nullopt;
   const uint64_t wanted_bytes = reader.Varint();
   return reader.done() ? std::optional(wanted_bytes) : std::nullopt;
+}
+
+std::string EncodeCopyWords(std::span<const CopyWord> words) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kCopyWords);
+  for (const CopyWord& word : words) {
+    writer.U8(static_cast<uint8_t>(word.kind));
+    writer.U16(word.partition.value());
+    writer.Varint(word.number);
+    writer.Varint(word.term.value());
+    writer.Varint(word.index.value());
+    writer.Varint(word.reign_us);
+  }
+  return bytes;
+}
+
+std::optional<std::vector<CopyWord>> DecodeCopyWords(std::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.U8() != kCopyWords) return std::nullopt;
+  std::vector<CopyWord> words;
+  while (reader.ok() && reader.remaining() > 0) {
+    CopyWord& word = words.emplace_back();
+    word.kind = static_cast<CopyWord::Kind>(reader.U8());
+    word.partition = PartitionId(reader.U16());
+    word.number = reader.Varint();
+    word.term = Term(reader.Varint());
+    word.index = LogIndex(reader.Varint());
+    word.reign_us = reader.Varint();
+    if (word.kind > CopyWord::Kind::kKept) reader.Invalidate();
+  }
+  return reader.done() ? std::optional(std::move(words)) : std::nullopt;
 }
 
 }  // namespace torc::cluster

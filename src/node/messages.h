@@ -4,9 +4,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/ids.h"
 
 namespace torc::cluster {
 
@@ -22,5 +27,25 @@ std::optional<std::string_view> DecodeAvailable(std::string_view bytes);
 // A node that is nearly full asks a primary to evict so many bytes (shared_eviction.h).
 std::string EncodeEviction(uint64_t wanted_bytes);
 std::optional<uint64_t> DecodeEviction(std::string_view bytes);
+
+// A question about a copy, or its answer (copy_checks.h).
+struct CopyWord {
+  enum class Kind : uint8_t {
+    kAskIndex,  // number: when, by the asker's clock
+    kIndex,  // number: the question's; term, index: the primary's log ended there, and has been agreed on
+    kAskKept,    // number: names the question
+    kAskSynced,  // likewise
+    kKept,       // number: the question's; reign_us: for how long the sender has led, if it does
+  };
+  Kind kind{};
+  PartitionId partition{};
+  uint64_t number = 0;
+  Term term{};
+  LogIndex index{};
+  uint64_t reign_us = 0;
+  bool operator==(const CopyWord&) const = default;
+};
+std::string EncodeCopyWords(std::span<const CopyWord> words);
+std::optional<std::vector<CopyWord>> DecodeCopyWords(std::string_view bytes);
 
 }  // namespace torc::cluster

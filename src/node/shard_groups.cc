@@ -151,6 +151,8 @@ void ShardGroups::Handle(ToShard& letter) {
     case ToShard::Kind::kApply:
       return;  // seen to above
     case ToShard::Kind::kClear:
+      copy_reads_.SetCurrent(partition, CopyReads::kNoCopy);
+      [[fallthrough]];
     case ToShard::Kind::kInstall:
       return Install(partition, letter.loaded.get());
     case ToShard::Kind::kLead:
@@ -177,6 +179,10 @@ void ShardGroups::Handle(ToShard& letter) {
       return group.tail.ReleaseReads(letter.number, [this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kSave:
       return saver_.Begin(partition, letter.number);
+    case ToShard::Kind::kCurrent:
+      return copy_reads_.SetCurrent(partition, letter.number == 0
+                                                   ? CopyReads::kAgeUnknown
+                                                   : static_cast<int64_t>(letter.number));
     case ToShard::Kind::kEvict:
       return shared_eviction_.Owe(letter.number);
     case ToShard::Kind::kMessage:
@@ -222,6 +228,7 @@ void ShardGroups::Follow(PartitionId partition) {
   Group& group = GroupOf(partition);
   if (group.leading) {
     copies_->keyspace().PutPartition(partition, parts_.shard->keyspace().TakePartition(partition));
+    copy_reads_.SetCurrent(partition, CopyReads::kAgeUnknown);
     group.leading = false;
     ++role_changes_;
     paused_.Pause(partition, parts_.now() + kHeirUs);

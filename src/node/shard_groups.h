@@ -30,6 +30,7 @@
 #include "engine/background_work.h"
 #include "engine/shard.h"
 #include "node/capacity_watch.h"
+#include "node/copy_reads.h"
 #include "node/group_tail.h"
 #include "node/link_proof.h"
 #include "node/node_board.h"
@@ -57,6 +58,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     const LiveOptions* live = &kUsualLiveOptions;
     const WriteCopies* write_copies = &kUsualWriteCopies;  // as configured
     const bool* counts_slots = nullptr;                    // likewise; null: never
+    bool forwards = false;                                 // cluster-forward
     Clock* clock = nullptr;
     Mailbox<ToShard>* in = nullptr;
     Mailbox<ToConsensus>* out = nullptr;
@@ -85,11 +87,14 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool BeginTurn();
   // Whether held replies should be looked at; tells it once.
   bool TakeRelease() { return std::exchange(release_, false); }
-  // Whether requests that waited for a hand-over should be tried again, on all shards.
+  // Whether requests that waited for a hand-over or a copy should be tried again, on all shards.
   bool TakeResumed() {
     if (!paused_.empty()) paused_.ResumeLate(parts_.now());
-    return paused_.TakeResumed();
+    if (copy_reads_.waiting()) copy_reads_.NoteTime(parts_.now().value());
+    const bool has_news = copy_reads_.TakeNews();
+    return paused_.TakeResumed() || has_news;
   }
+  const CopyReads& copy_reads() const { return copy_reads_; }
   bool pausing() const { return !paused_.empty(); }
   // Another shard's client asks for a partition that waits for a hand-over.
   bool IsPaused(PartitionId partition) const { return paused_.Has(partition); }
@@ -148,10 +153,10 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   Status LoadBase(const std::string& path);
 
   // --- ClusterFace
-  std::string_view Refusal(const Session& session, const Command& command, Argv argv,
+  std::string_view Refusal(Session& session, const Command& command, Argv argv,
                            const KeyRef& hint) override;
   const Command& AvailableForm(const Command& command) const override;
-  bool ReadCopy(Session& session, const Command& command, Argv argv) override;
+  bool ReadCopy(Session& session, Argv argv) override;
   void HoldServed(Session& session) override;
   std::string_view RefusalInScript(const Command& command, Argv argv) override;
   void Publish(std::string_view channel, std::string_view message) override;
@@ -159,6 +164,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const override;
   void Share(ClusterText kind, std::string_view name, std::optional<std::string> text) override;
   bool HasJustFollowed(ClusterText kind, std::string_view name) const override;
+  ClusterSession& SessionOf(Session& session) override;
   void Ask(ClusterWish wish) override;
   std::vector<ClusterLinkView> links() const override { return parts_.board->links.Get(); }
   ClusterFigures figures() const override;
@@ -250,8 +256,9 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Another node's clients sent a command over `session` whose slot is not served here.
   bool HasRefused(const Session& session) const;
   void NoteRefused(const Session& session);
-  // Whether a client that said READONLY may get it from a copy here.
-  bool MayReadCopy(const Session& session, const Command& command, PartitionId partition) const;
+  // Refusal, of a partition that is not led here. `came_us`: of a read that has waited.
+  std::string_view JudgeElsewhere(Session& session, const Command& command,
+                                  std::optional<int64_t> came_us);
   uint16_t PrimaryOf(PartitionId partition) const;
   bool PrimaryElsewhere(PartitionId partition) const;
   // Clients that wait for keys of the partition, watch them, keep copies of them or listen to its
@@ -288,6 +295,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   PartitionSaver saver_{&parts_.shard->keyspace(), &copies_->keyspace(), &outgoing_};
   SharedEviction shared_eviction_{&parts_.shard->eviction(), &parts_.shard->keyspace(), &copies(),
                                   parts_.board};
+  CopyReads copy_reads_{groups_.size(), parts_.forwards, &outgoing_};
   CommitWaits waits_;
   UndoLog undo_;
   UnitNumber last_number_ = 0;

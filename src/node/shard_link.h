@@ -65,6 +65,7 @@ struct ToShard {
     kPicture,     // picture
     kKeysKept,    // number: batches of available keys up to it are safe
     kEvict,       // number: bytes of keys that are to go, because some node with copies is full
+    kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
   };
   Kind kind{};
   PartitionId partition{};
@@ -91,6 +92,7 @@ struct ToConsensus {
     kCheckpointMade,   // number; term: the file's bytes; payload: what failed
     kText,             // number, change: a client of this shard made it
     kWish,             // wish
+    kCheckCopy,        // a kCurrent of now is wanted
   };
   Kind kind{};
   PartitionId partition{};

@@ -23,7 +23,35 @@ constexpr std::string_view kBehindRefused =
 constexpr std::string_view kWaitOver =
     "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
 
+ClusterSession& ClusterPartOf(Session& session, const ShardGroups::Parts& parts) {
+  if (session.cluster == nullptr) [[unlikely]] {
+    session.cluster = std::make_unique<ClusterSession>(
+        static_cast<size_t>(parts.options->keyspace.partition_count), parts.now().value());
+  }
+  return *session.cluster;
+}
+
+// For WAIT and WAITAOF. Without a partition it may concern any.
+void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopies copies,
+               const ShardGroups::Parts& parts) {
+  if (session.visiting) return;
+  for (ClusterSession::Writes& writes : ClusterPartOf(session, parts).writes) {
+    if (partition.has_value()) {
+      writes.partitions[partition->value()] = true;
+    } else {
+      writes.partitions.assign(writes.partitions.size(), true);
+    }
+    if (copies == WriteCopies::kOne && !writes.unconfirmed_since_us.has_value()) {
+      writes.unconfirmed_since_us = parts.now().value();
+    }
+  }
+}
+
 }  // namespace
+
+ClusterSession& ShardGroups::SessionOf(Session& session) {
+  return ClusterPartOf(session, parts_);
+}
 
 bool ShardGroups::SlotOf(const Command& command, Argv argv, const KeyRef& hint, int* slot) const {
   const KeySpec* const specs = command.spec.keys.data();
@@ -59,10 +87,17 @@ PartitionId ShardGroups::PartitionOfSlot(int slot) const {
   return PartitionOf(Slot(static_cast<uint16_t>(slot)), static_cast<int>(groups_.size()));
 }
 
-std::string_view ShardGroups::Refusal(const Session& session, const Command& command, Argv argv,
+std::string_view ShardGroups::Refusal(Session& session, const Command& command, Argv argv,
                                       const KeyRef& hint) {
+  // A visitor's was decided where its client is.
+  session.reads_copy &= session.visiting;
+  std::optional<int64_t> came_us;
+  if (session.cluster != nullptr) came_us = std::exchange(session.cluster->read_waits_since_us, {});
   if (parts_.available != nullptr) [[unlikely]] {
     const std::string_view verdict = JudgeAvailable(session, command, argv, hint);
+    if (!verdict.empty() && command.Has(kWrite)) {
+      for (auto& writes : ClusterPartOf(session, parts_).writes) writes.has_available = true;
+    }
     if (!verdict.empty()) return verdict;
   }
   int slot = kNoSlot;
@@ -72,25 +107,58 @@ std::string_view ShardGroups::Refusal(const Session& session, const Command& com
   write_copies_ = session.write_copies == WriteCopies::kConfigured ? *parts_.write_copies
                                                                    : session.write_copies;
   if (!fits) return errors::kCrossSlot;
-  if (slot == kNoSlot) return {};
+  if (slot == kNoSlot) {
+    const bool may_write =
+        command.Has(kWrite) || runs_queue || command.spec.group == torc::Group::kScripting;
+    if (may_write) NoteWrite(session, std::nullopt, write_copies_, parts_);
+    return {};
+  }
   if (session.forward_round != 0 && HasRefused(session)) [[unlikely]]
     return kBehindRefused;
   const PartitionId partition = PartitionOfSlot(slot);
-  if (Of(partition).paused_.Has(partition)) return kLater;
-  const bool is_held = Holds(partition);
+  if (Of(partition).paused_.Has(partition)) {
+    // A copy needs no primary.
+    if (GroupOf(partition).leading || session.forward_round != 0) return kLater;
+    const std::string_view verdict = JudgeElsewhere(session, command, came_us);
+    return session.reads_copy ? verdict : kLater;
+  }
+  if (!command.Has(kReadonly)) NoteWrite(session, partition, write_copies_, parts_);
   if (GroupOf(partition).leading) {
     // Another shard's is judged again where it runs, once that shard has it or is borrowed.
     // What else reads, too: a script, a transaction.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
     const bool only_writes = command.Has(kWrite) && write_copies_ == WriteCopies::kOne;
-    if (is_held) Touch(partition, only_writes ? WriteCopies::kOne : WriteCopies::kMost);
+    if (Holds(partition)) Touch(partition, only_writes ? WriteCopies::kOne : WriteCopies::kMost);
     return {};
   }
-  if (!is_held && session.readonly && MayReadCopy(session, command, partition)) return {};
   // Any node begins a walk.
   if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
+  return JudgeElsewhere(session, command, came_us);
+}
+
+std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& command,
+                                             std::optional<int64_t> came_us) {
   if (session.forward_round != 0) NoteRefused(session);
-  return Redirect(slot, session);
+  if (session.forward_round != 0 || session.visiting) return Redirect(slot_, session);
+  const PartitionId partition = PartitionOfSlot(slot_);
+  ReadLevel level = session.reads;
+  if (level.copies == ReadCopies::kConfigured) level.copies = parts_.live->reads.copies;
+  if (level.age_ms_max == ReadLevel::kAnyAge) level.age_ms_max = parts_.live->reads.age_ms_max;
+  const int64_t current_us = Of(partition).copy_reads_.current_us(partition);
+  session.reads_copy = level.copies != ReadCopies::kMost && current_us != CopyReads::kNoCopy &&
+                       command.Has(kReadonly) && !command.Has(kBlocking) &&
+                       session.transaction == nullptr;
+  ClusterSession& client = ClusterPartOf(session, parts_);
+  const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
+  if (session.reads_copy && !takes_any) {
+    const int64_t now_us = parts_.now().value();
+    const auto verdict = copy_reads_.Judge(
+        session, {partition, level, current_us, came_us.value_or(now_us), now_us});
+    session.reads_copy = verdict == CopyReads::Verdict::kHere;
+    if (verdict == CopyReads::Verdict::kLater) return kLater;
+  }
+  if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
+  return session.reads_copy && !Holds(partition) ? "" : Redirect(slot_, session);
 }
 
 std::string_view ShardGroups::RefusalInScript(const Command& command, Argv argv) {
@@ -109,19 +177,12 @@ std::string_view ShardGroups::RefusalInScript(const Command& command, Argv argv)
   return {};
 }
 
-bool ShardGroups::MayReadCopy(const Session& session, const Command& command,
-                              PartitionId partition) const {
-  const bool may = command.Has(kReadonly) && !command.Has(kBlocking) &&
-                   session.transaction == nullptr && !picture_.primaries.empty();
-  if (!may || GroupOf(partition).leading) return false;
-  const std::vector<uint16_t>& replicas = picture_.replicas[partition.value()];
-  return std::any_of(replicas.begin(), replicas.end(),
-                     [this](uint16_t node) { return picture_.nodes[node].myself; });
-}
-
-bool ShardGroups::ReadCopy(Session& session, const Command& command, Argv argv) {
-  if (slot_ == kNoSlot || !MayReadCopy(session, command, PartitionOfSlot(slot_))) return false;
-  Shard& copies = *Of(PartitionOfSlot(slot_)).copies_;
+bool ShardGroups::ReadCopy(Session& session, Argv argv) {
+  if (slot_ == kNoSlot) return false;
+  const PartitionId partition = PartitionOfSlot(slot_);
+  const bool is_there = Of(partition).copy_reads_.current_us(partition) != CopyReads::kNoCopy;
+  if (!is_there || GroupOf(partition).leading) return false;
+  Shard& copies = *Of(partition).copies_;
   copies.BeginTurn();
   copies.keyspace().SuspendExpiry(true);  // what is due is hidden, and left to the primary
   copies.Execute(session, argv);

@@ -80,6 +80,7 @@ Status Server::StartCluster() {
     shard.groups.types = &types_;
     shard.groups.config = &config_;
     shard.groups.live = &cluster_options_.live;
+    shard.groups.forwards = cluster_options_.forwards;
     shard.groups.write_copies = &cluster_options_.write_copies;
     shard.groups.counts_slots = &cluster_options_.counts_slots;
     shard.groups.clock = cluster_clock_.get();

@@ -119,6 +119,7 @@ class WriteAheadLog {
   uint64_t log_bytes() const { return position_ - manifest_.first; }
   // Positions in the log, over all segments: what was appended, what has reached the disk.
   uint64_t position() const { return position_; }
+  uint64_t data_position() const { return data_position_; }  // no sync is begun for what follows it
   uint64_t synced_position() const { return syncer_.synced(); }
 
   // --- Checkpoint ---

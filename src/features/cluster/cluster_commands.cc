@@ -4,9 +4,6 @@
 
 #include "features/cluster/cluster_commands.h"
 
-#include <optional>
-
-#include "base/text.h"
 #include "command/context.h"
 #include "features/cluster/cluster_forward_command.h"
 #include "features/cluster/cluster_operator_commands.h"
@@ -30,45 +27,21 @@ void RunClusterCommand(CommandContext& context, ArgCursor args) {
 void SetConnectionMode(CommandContext& context, ArgCursor args) {
   if (context.services.cluster == nullptr) return context.reply.Error(errors::kClusterDisabled);
   if (!args.Done(context.reply)) return;
-  if (context.command.spec.name == "readonly") context.session.readonly = true;
-  if (context.command.spec.name == "readwrite") context.session.readonly = false;
+  if (context.command.spec.name == "readonly") context.session.reads = {ReadCopies::kOne};
+  if (context.command.spec.name == "readwrite") context.session.reads = {};
   context.reply.Ok();
-}
-
-// What W says: a word of write-copies, or how many copies.
-std::optional<WriteCopies> ParseWriteCopies(std::string_view text, int copies) {
-  if (EqualsIgnoreCase(text, "configured")) return WriteCopies::kConfigured;
-  if (EqualsIgnoreCase(text, "majority")) return WriteCopies::kMost;
-  if (EqualsIgnoreCase(text, "all")) return WriteCopies::kAll;
-  const auto count = ParseInt64(text);
-  if (!count || *count < 1 || *count > copies) return std::nullopt;
-  if (*count == 1) return WriteCopies::kOne;
-  return *count <= copies / 2 + 1 ? WriteCopies::kMost : WriteCopies::kAll;
 }
 
 // CLIENT QUORUM: how many copies answer for what this connection writes and reads.
 void SetQuorum(CommandContext& context, ArgCursor args) {
   if (context.services.cluster == nullptr) return context.reply.Error(errors::kClusterDisabled);
   const int copies = context.services.cluster->picture().copies;
-  std::optional<WriteCopies> write_copies = context.session.write_copies;
-  bool readonly = context.session.readonly;
-  do {
-    if (args.Take("W")) {
-      write_copies = ParseWriteCopies(args.Next(), copies);
-      if (!write_copies) {
-        args.Fail(
-            Format("ERR W is majority, all, configured, or a number of copies up to %d", copies));
-      }
-    } else if (args.Take("R")) {
-      readonly = args.Take("1");
-      if (!readonly && !args.Take("majority")) args.Fail("ERR R is 1 or majority");
-    } else {
-      args.FailSyntax();
-    }
-  } while (args.ok() && !args.AtEnd());
+  WriteCopies writes = context.session.write_copies;
+  ReadLevel reads = context.session.reads;
+  TakeQuorum(args, copies, &writes, &reads);
   if (!args.Done(context.reply)) return;
-  context.session.write_copies = *write_copies;
-  context.session.readonly = readonly;
+  context.session.write_copies = writes;
+  context.session.reads = reads;
   context.reply.Ok();
 }
 
@@ -80,9 +53,30 @@ constexpr CommandSpec kQuorumSpec = {
     .since = "7.2.0",
     .flags = kNoScript | kLoading | kStale,
     .acl = kAclConnection,
-    .syntax = "[W <copies | majority | all | configured>] [R <1 | majority>]",
+    .syntax =
+        "[W <copies | majority | all | configured>] [R <copies | strong | session | eventual | "
+        "configured>] [MAXAGE milliseconds]",
     .complexity = "O(1)",
     .summary = "Says how many copies answer for the connection's writes and reads."};
+
+// In a cluster the dispatcher runs the command behind it instead.
+void RefusePrefix(CommandContext& context, ArgCursor /*args*/) {
+  context.reply.Error(errors::kClusterDisabled);
+}
+
+constexpr CommandSpec kQuorumPrefixSpec = {
+    .name = "quorum",
+    .arity = AtLeast(5),
+    .group = Group::kCluster,
+    .since = "7.2.0",
+    .flags = kNoScript | kNoMulti | kQuorumPrefix,
+    .acl = kAclConnection,
+    .keys = {OneKey(1, kKeyNotKey)},
+    .syntax =
+        "key [W <copies | majority | all>] [R <copies | strong | session | eventual>] [MAXAGE "
+        "milliseconds] command [arg [arg ...]]",
+    .complexity = "That of the command.",
+    .summary = "Runs one command with its own number of copies; clients route it by the key."};
 
 constexpr CommandSpec ConnectionSpec(std::string_view name, uint32_t flags,
                                      std::string_view summary) {
@@ -220,6 +214,7 @@ void RegisterClusterCommands(CommandRegistry& registry) {
   for (const CommandSpec& spec : kClusterSubSpecs) registry.Add(spec, RunClusterCommand);
   RegisterClusterScan(registry);
   registry.Add(kQuorumSpec, SetQuorum);
+  registry.Add(kQuorumPrefixSpec, RefusePrefix);
   registry.Add(kAskingSpec, SetConnectionMode);
   registry.Add(kReadonlySpec, SetConnectionMode);
   registry.Add(kReadwriteSpec, SetConnectionMode);

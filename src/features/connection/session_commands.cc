@@ -231,7 +231,7 @@ void Reset(CommandContext& context, ArgCursor /*args*/) {
   session.name.clear();
   session.field_sets.reset();
   session.asking = false;
-  session.readonly = false;
+  session.reads = {};
   session.write_copies = WriteCopies::kConfigured;
   session.no_evict = false;
   session.no_touch = false;

@@ -1,7 +1,6 @@
 // WAIT and WAITAOF: until what has been written so far is with others, or on the disk.
 //
-// In a cluster a write is answered, and with it what follows, when most of its copies have it: so many
-// are counted. Replicas say how far they are when they are asked, and so does the log's thread, which
+// In a cluster the copies are counted (cluster_wait.h). Replicas say how far they are when they are asked, and so does the log's thread, which
 // is also told to sync soon, whatever appendfsync says: both are looked at again and again.
 //
 // Neither waits for a key, so the dispatcher runs them again at the deadline they gave. What they
@@ -16,11 +15,11 @@
 
 #include "base/ids.h"
 #include "base/text.h"
-#include "command/cluster_face.h"
 #include "command/context.h"
 #include "command/persistence.h"
 #include "command/replication.h"
 #include "command/run_again.h"
+#include "features/persistence/cluster_wait.h"
 #include "features/persistence/log_commands.h"
 #include "resp/errors.h"
 
@@ -107,19 +106,24 @@ void WaitFor(CommandContext& context, const Wait& wait, int64_t pause_ns) {
 
 // How many others have all that was answered before.
 int64_t OtherCopies(const CommandContext& context, const Wait& wait, bool on_disk) {
-  if (context.services.cluster == nullptr) {
-    const ReplicationControl* const replication = context.services.process->replication;
-    return replication == nullptr ? 0 : replication->CountBeyond(wait.position, on_disk);
+  const ReplicationControl* const replication = context.services.process->replication;
+  return replication == nullptr ? 0 : replication->CountBeyond(wait.position, on_disk);
+}
+
+// `local`: nothing for WAIT. It is the copy of the node that leads the keys.
+void WaitInCluster(CommandContext& context, const Wait& wait, std::optional<int64_t> local,
+                   int64_t others) {
+  const auto copies = CopiesInCluster(
+      context, {.copies = others > 0 ? std::min<int64_t>(others, INT32_MAX) + 1 : local.value_or(0),
+                .on_disk = local.has_value(),
+                .begins = context.session.blocked == nullptr,
+                .ends = wait.over || !context.may_block()});
+  if (!copies.has_value()) return WaitFor(context, wait, kLookAtReplicasEveryNs);
+  if (local.has_value()) {
+    context.reply.Array(2);
+    context.reply.Integer(*copies > 0 ? 1 : 0);
   }
-  if (on_disk) return 0;  // nobody knows
-  const WriteCopies own = context.session.write_copies;
-  const WriteCopies copies =
-      own == WriteCopies::kConfigured ? context.services.cluster->figures().write_copies : own;
-  if (copies == WriteCopies::kOne) return 0;
-  const ClusterPicture& picture = context.services.cluster->picture();
-  const auto members = std::count_if(picture.nodes.begin(), picture.nodes.end(),
-                                     [](const ClusterNodeView& node) { return node.member; });
-  return std::min<int64_t>(picture.copies, members) / 2;
+  context.reply.Integer(std::max<int64_t>(*copies - 1, 0));
 }
 
 // Whether replicas are to be asked; false, having replied, on a replica, whose changes are not its own.
@@ -140,6 +144,7 @@ void WaitForReplicas(CommandContext& context, ArgCursor args) {
   const std::string_view timeout = args.Next();
   const auto wait = WaitOrReply(context, args, timeout);
   if (!wait) return;
+  if (context.services.cluster != nullptr) return WaitInCluster(context, *wait, {}, *replicas);
   const int64_t copies = OtherCopies(context, *wait, false);
   if (*replicas <= copies || wait->over || !context.may_block()) {
     return context.reply.Integer(copies);
@@ -176,6 +181,7 @@ void WaitForLog(CommandContext& context, ArgCursor args) {
   if (!again && !MayCountReplicas(context, "WAITAOF")) return;
   const auto wait = WaitOrReply(context, args, timeout);
   if (!wait) return;
+  if (context.services.cluster != nullptr) return WaitInCluster(context, *wait, local, *replicas);
   if (*local > 0 && !enabled) {
     return context.reply.Error(
         "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");

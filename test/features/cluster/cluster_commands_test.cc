@@ -33,10 +33,10 @@ class FakeCluster final : public ClusterFace {
     picture_.primaries = {0, 0, 1, 0};
     picture_.replicas = {{1}, {1}, {0}, {1}};
   }
-  std::string_view Refusal(const Session&, const Command&, Argv argv, const KeyRef&) override {
+  std::string_view Refusal(Session&, const Command&, Argv argv, const KeyRef&) override {
     return argv.size() > 1 && argv[1] == "elsewhere" ? "MOVED 1 10.0.0.2:6379" : "";
   }
-  bool ReadCopy(Session&, const Command&, Argv) override { return false; }
+  bool ReadCopy(Session&, Argv) override { return false; }
   std::string_view RefusalInScript(const Command&, Argv) override { return {}; }
   void Publish(std::string_view channel, std::string_view message) override {
     published = std::string(channel) + ": " + std::string(message);
@@ -47,6 +47,7 @@ class FakeCluster final : public ClusterFace {
     shared += std::string(name) + "=" + text.value_or("(gone)") + ";";
   }
   bool HasJustFollowed(ClusterText, std::string_view) const override { return false; }
+  ClusterSession& SessionOf(Session&) override { return session_; }
   void Ask(ClusterWish wish) override { wishes.push_back(std::move(wish)); }
   const ClusterPicture& picture() const override { return picture_; }
   ClusterFigures figures() const override { return {5, 6}; }
@@ -63,6 +64,7 @@ class FakeCluster final : public ClusterFace {
 
  private:
   ClusterPicture picture_;
+  ClusterSession session_{4, 0};
 };
 
 struct Node {
@@ -177,16 +179,17 @@ TEST_CASE("a connection says how many copies answer for it") {
   Session& session = node.engine.client().session();
   CHECK(node.engine.Run("CLIENT QUORUM W 1 R 1") == "OK");
   CHECK(session.write_copies == WriteCopies::kOne);
-  CHECK(session.readonly);
+  CHECK(session.reads.copies == ReadCopies::kOne);
   CHECK(node.engine.Run("CLIENT QUORUM W 2") == "OK");  // of two: both are most
   CHECK(session.write_copies == WriteCopies::kMost);
-  CHECK(session.readonly);
+  CHECK(session.reads.copies == ReadCopies::kOne);
   CHECK(node.engine.Run("CLIENT QUORUM R majority W all") == "OK");
   CHECK(session.write_copies == WriteCopies::kAll);
-  CHECK_FALSE(session.readonly);
+  CHECK_FALSE(session.reads.copies == ReadCopies::kOne);
   CHECK(node.engine.Run("CLIENT QUORUM W 3") ==
         "(error) ERR W is majority, all, configured, or a number of copies up to 2");
-  CHECK(node.engine.Run("CLIENT QUORUM W 1 R 7") == "(error) ERR R is 1 or majority");
+  CHECK(node.engine.Run("CLIENT QUORUM W 1 R 7") ==
+        "(error) ERR R is strong, session, eventual, configured, or a number of copies up to 2");
   CHECK(session.write_copies == WriteCopies::kAll);
   CHECK(node.engine.Run("CLIENT QUORUM X 1") == "(error) ERR syntax error");
   node.engine.Run("RESET");
