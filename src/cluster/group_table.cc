@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/key_slot.h"
 
 namespace torc::cluster {
 
@@ -37,6 +38,10 @@ GroupTable::GroupTable(NodeId node, Incarnation incarnation, const ReplicaOption
 
 Replica* GroupTable::Put(GroupId group, Recovered recovered, MonoUs now) {
   auto replica = std::make_unique<Replica>(group, options_, std::move(recovered), rng_.Next(), now);
+  if (group.value() < kSlotCount) {
+    by_number_.resize(std::max<size_t>(by_number_.size(), group.value() + 1));
+    by_number_[group.value()] = replica.get();
+  }
   return (replicas_[group] = std::move(replica)).get();
 }
 
@@ -71,12 +76,8 @@ void GroupTable::Retire(GroupId group) {
     rest.last_seq = replica->state().disk.last_seq();
   }
   retired_[group] = std::move(rest);
+  if (group.value() < by_number_.size()) by_number_[group.value()] = nullptr;
   replicas_.erase(group);
-}
-
-Replica* GroupTable::Find(GroupId group) const {
-  const auto found = replicas_.find(group);
-  return found == replicas_.end() ? nullptr : found->second.get();
 }
 
 bool GroupTable::Knows(GroupId group) const {

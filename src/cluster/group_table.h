@@ -49,7 +49,11 @@ class GroupTable {
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
 
   // Null if there is none. Valid until the group is retired or born again.
-  Replica* Find(GroupId group) const;
+  Replica* Find(GroupId group) const {
+    if (group.value() < by_number_.size()) return by_number_[group.value()];
+    const auto found = replicas_.find(group);
+    return found == replicas_.end() ? nullptr : found->second.get();
+  }
   // Whether there is a replica, or was one until it was retired.
   bool Knows(GroupId group) const;
   const std::map<GroupId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
@@ -69,6 +73,8 @@ class GroupTable {
   Rng rng_;
   MonoUs heartbeat_at_{INT64_MIN};
   std::map<GroupId, std::unique_ptr<Replica>> replicas_;
+  std::vector<Replica*>
+      by_number_;  // those of partitions again: each write looks its own up ten times
   std::map<GroupId, Recovered> retired_;  // only self, term and vote
   Output output_;
 };

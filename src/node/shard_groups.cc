@@ -16,6 +16,11 @@ namespace {
 // over. A replica gives up sooner.
 constexpr int64_t kPauseUs = 1'000'000;
 constexpr int64_t kHeirUs = 500'000;
+// A slice of letters, and one while more and more of them wait.
+constexpr int64_t kLettersUs = 400;
+constexpr int64_t kLettersBehindUs = 1'000'000;
+constexpr size_t kLettersPerLook = 64;
+constexpr size_t kManyLetters = 50'000;
 
 // What an eviction holds until its group has agreed: the key's image, and the unit on its way.
 int64_t LeavingBytes(const Keyspace& keyspace, std::string_view unit,
@@ -94,11 +99,24 @@ void ShardGroups::HandleLetters() {
   if (letters_.empty()) return;
   copies_->BeginTurn();
   copies_->keyspace().SuspendExpiry(true);
+  // Clients are served between slices. If they take long, so does the next slice: copies must keep up.
+  const MonoUs began = parts_.now();
+  const MonoUs end =
+      began + (handled_ > 0 && letters_.size() > kManyLetters
+                   ? std::clamp(4 * (began - letters_cut_at_), kLettersUs, kLettersBehindUs)
+                   : kLettersUs);
   while (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) {
     at_checkpoint_ = letters_[handled_].kind == ToShard::Kind::kCheckpoint;
     if (!at_checkpoint_) Handle(letters_[handled_++]);
+    if (handled_ % kLettersPerLook == 0 && (letters_cut_at_ = parts_.now()) > end) break;
   }
   Replay();
+  // The mailbox wakes the shard for its first letter only, which may have come meanwhile.
+  if (handled_ == letters_.size()) {
+    letters_.clear();
+    handled_ = 0;
+    parts_.in->Take(&letters_);
+  }
   HandOver();
   if (copies_ear_.has_pending()) parts_.run_alone([this] { copies_ear_.SendPending(); });
   if (at_checkpoint_ && parts_.shard->index() == 0) {
@@ -239,7 +257,6 @@ void ShardGroups::Follow(PartitionId partition) {
 }
 
 void ShardGroups::AwaitPrimaries() {
-  if (picture_.primaries.empty()) return;
   for (size_t i = 0; i < groups_.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (&Of(partition) != this) continue;

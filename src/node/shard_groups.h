@@ -288,7 +288,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   UnitNumber checkpoint_number_ = 0;
   std::vector<Group> groups_;  // by partition
   std::vector<ToShard> letters_;
-  size_t handled_ = 0;             // of letters_
+  size_t handled_ = 0;  // of letters_
+  MonoUs letters_cut_at_;
   bool at_checkpoint_ = false;     // the next letter asks for one: all shards wait for the instant
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;

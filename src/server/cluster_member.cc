@@ -1,5 +1,6 @@
 #include "server/cluster_member.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/boot_clock.h"
@@ -68,7 +69,15 @@ Status ClusterMember::Start() {
       [this](const std::string& path) { return groups_[0]->LoadBase(path); },
       [this](cluster::ToShard letter) { groups_[0]->Recover(std::move(letter)); }));
   groups_[0]->EndRecovery();
-  return consensus_.Start();
+  TORC_RETURN_IF_ERROR(consensus_.Start());
+  // A client may be quicker than the first picture: with an empty one its request waits for the next.
+  for (size_t shard = 0;
+       shard < std::min(groups_.size(), static_cast<size_t>(parts_.options->partitions)); ++shard) {
+    groups_[0]->Recover({.kind = cluster::ToShard::Kind::kPicture,
+                         .partition = PartitionId(static_cast<uint16_t>(shard)),
+                         .picture = std::make_unique<ClusterPicture>()});
+  }
+  return Status::Ok();
 }
 
 void ClusterMember::Leave() {
