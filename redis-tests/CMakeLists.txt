@@ -214,7 +214,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   # Nodes are killed, suspended and cut off under load; README.md has the long form.
   add_test(NAME redis_cluster_faults COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 10
-    --partitions 64 --jumps)
+    --partitions 64 --jumps --members)
   add_test(NAME redis_cluster_cuts COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 10
     --partitions 64 --cuts)

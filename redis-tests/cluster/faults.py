@@ -3,11 +3,12 @@
 nothing stale is read. What is written, and what must hold, is in load.py.
 
 faults.py --server PATH [--seconds 10] [--nodes 3] [--partitions 1024] [--copies 3] [--seed N] [--all]
-          [--cuts] [--jumps] [--forward]
+          [--cuts] [--jumps] [--forward] [--members] [--pause SECONDS]
 
 Faults: a node is killed, told to stop, loses its disk, or is suspended for up to three seconds; with --all sometimes all nodes
 are killed at once; with --cuts the network between nodes fails as well, in one direction or both, while clients reach them all;
-with --jumps the wall clock of one node at a time is a minute or an hour ahead or behind. With --forward any
+with --jumps the wall clock of one node at a time is a minute or an hour ahead or behind; with --members nodes join, are
+drained, get another weight, are lost for good, and are all restarted in turn. With --forward any
 node answers for all keys; then what a client has given up on may still be on its way between two nodes, and be done later, but
 once at most. A seed chooses the faults and their times; what the processes make of it differs from run to run.
 
@@ -23,13 +24,13 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 import shifted_clock  # noqa: E402
-from cluster_under_test import Cluster  # noqa: E402
+from cluster_under_test import ADDRESSES, Cluster  # noqa: E402
 from load import Load  # noqa: E402
 from network_hosts import Hosts, run_in_own_network  # noqa: E402
-from strikes import Strikes  # noqa: E402
+from strikes import PATIENCE_S, Strikes  # noqa: E402
 
 NOT_PERMITTED = 77
-PATIENCE_S = 180  # for a machine that has no time for its nodes
+SPARES = 2
 
 
 def arguments():
@@ -45,6 +46,8 @@ def arguments():
     parser.add_argument("--cuts", action="store_true", help="each node on a host of its own, and links that fail")
     parser.add_argument("--jumps", action="store_true", help="wall clocks that jump")
     parser.add_argument("--forward", action="store_true", help="with cluster-forward yes")
+    parser.add_argument("--members", action="store_true", help="nodes that come and go")
+    parser.add_argument("--pause", type=float, default=0, help="seconds between a client's requests, but around each fault")
     return parser.parse_args()
 
 
@@ -53,7 +56,13 @@ def start_cluster(options):
                       [f"cluster-partitions {options.partitions}", f"cluster-copies {options.copies}",
                        f"cluster-forward {'yes' if options.forward else 'no'}"],
                       options.threads,
-                      hosts=Hosts(options.nodes) if options.cuts else None)
+                      hosts=Hosts(options.nodes + SPARES) if options.cuts else None)
+    if options.members:
+        for _ in range(SPARES):
+            cluster.add()
+        addresses = " ".join(f"{ADDRESSES.get(node.port, '127.0.0.1')}:{node.port}" for node in cluster.nodes)
+        with open(cluster.config, "a", encoding="utf-8") as file:
+            file.write(f"cluster-join {addresses}\ncluster-replace-after 5\n")
     clocks = []
     if options.jumps:
         library = shifted_clock.build(cluster.folder)
@@ -77,10 +86,13 @@ def play(cluster, strikes, load, options):
             print(strikes.strike(), flush=True)
             cluster.wait_ok(PATIENCE_S)
             load.anomalies += [f"{node.port} has ended by itself" for node in cluster.nodes if node not in cluster.running()]
+        seconds = time.monotonic() - began
+        if not load.has_found:
+            strikes.settle()
     finally:
         load.end()
     load.check_end()
-    return time.monotonic() - began
+    return seconds
 
 
 def main():
@@ -91,8 +103,10 @@ def main():
     print(f"seed {options.seed}", flush=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # its nodes end with it
     cluster, clocks = start_cluster(options)
-    strikes = Strikes(cluster, random.Random(options.seed), clocks, options.all)
-    load = Load([node.port for node in cluster.nodes], options.forward)
+    load = Load([node.port for node in cluster.nodes], options.forward, options.pause)
+    cluster.nodes, spares = cluster.nodes[:options.nodes], cluster.nodes[options.nodes:]
+    strikes = Strikes(cluster, random.Random(options.seed), clocks, options.all, spares)
+    strikes.before = load.hurry
     failed = True
     try:
         seconds = play(cluster, strikes, load, options)

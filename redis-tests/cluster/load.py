@@ -2,7 +2,8 @@
 
 Each writer has keys of its own: a register, a list, a set, a counter, two registers that transactions change together, and a
 list and a counter that a script changes together. It is the only one to write there, so a few bounds say what is right:
-  - a read shows at least what was acknowledged before it began, and never less than an earlier read showed;
+  - a read shows at least what was acknowledged before it began, and never less than an earlier read showed: from the
+    primary, and from any copy with MAXAGE 0;
   - two registers that are written together are equal whenever they are read together;
   - a counter's replies grow, and none comes twice;
   - in the end lists, sets and counters have every acknowledged number, in order, once.
@@ -22,6 +23,7 @@ READERS = 3
 DEADLINE_DOUBT_S = 0.5
 LONG_LIFE_S = 1800  # longer than a test, shorter than a clock's jump
 IDLE_LINKS = 8
+HURRY_S = 0.015
 SILENCE_S = 0.7  # after which some clients try another node: one that hangs does not know that others have taken over
 SCRIPT = "redis.call('RPUSH', KEYS[1], ARGV[1]) return redis.call('INCR', KEYS[2])"
 
@@ -40,7 +42,10 @@ class Register:
 
 
 class Load:
-    def __init__(self, ports, forwards=False):
+    def __init__(self, ports, forwards=False, pause_s=0):
+        """`pause_s`: of each client between two requests, but for the moments around a fault."""
+        self.pause_s = pause_s
+        self.hurried = threading.Event()
         self.ports, self.forwards = ports, forwards
         self.registers = [Register() for _ in range(WRITERS)]
         self.stop = threading.Event()
@@ -64,8 +69,23 @@ class Load:
         for thread in self.threads:
             thread.join()
 
-    def write(self, which):
+    def client(self):
         client = ClusterClient(self.ports, timeout_s=30)
+        client.retry_s = max(client.retry_s, self.pause_s)
+        return client
+
+    def hurry(self):
+        """Full speed for a moment, so that the fault that follows meets requests on their way."""
+        self.hurried.set()
+        threading.Timer(3 * HURRY_S, self.hurried.clear).start()
+        time.sleep(HURRY_S)  # until all clients are at it
+
+    def rest(self):
+        if self.pause_s > 0:
+            self.hurried.wait(self.pause_s)
+
+    def write(self, which):
+        client = self.client()
         client.link_timeout_s = SILENCE_S
         register = self.registers[which]
         number = 0
@@ -94,6 +114,7 @@ class Load:
 
     def reply(self, call, *words, **more):
         """None if there was none. Such a command is not repeated: it may be done."""
+        self.rest()
         try:
             reply = call(*words, retry_unknown=False, **more)
             self.writes += 1
@@ -114,8 +135,9 @@ class Load:
 
     def read(self, seed):
         chance = random.Random(seed)
-        client = ClusterClient(self.ports, timeout_s=30)
+        client = self.client()
         while not self.stop.is_set():
+            self.rest()
             which = chance.randrange(WRITERS)
             try:
                 if chance.random() < 0.3:
@@ -136,6 +158,7 @@ class Load:
         chance = random.Random(seed)
         idle = {port: deque() for port in self.ports}
         while not self.stop.is_set():
+            self.rest()
             port = chance.choice(self.ports)
             try:
                 client = idle[port].popleft() if len(idle[port]) >= IDLE_LINKS else Client(port, SILENCE_S)
@@ -143,7 +166,7 @@ class Load:
                 time.sleep(0.01)  # it does not run
                 continue
             try:
-                self.read_register(chance.randrange(WRITERS), client.call)
+                self.read_register(chance.randrange(WRITERS), client.call, from_copy=chance.random() < 0.5)
                 self.reads += 1
             except ReplyError:
                 pass  # another leads it
@@ -154,11 +177,12 @@ class Load:
         for client in (client for links in idle.values() for client in links):
             client.close()
 
-    def read_register(self, which, call):
+    def read_register(self, which, call, from_copy=False):
         register = self.registers[which]
         with register.lock:
             least = max(register.acknowledged, register.seen)
-        value = int(call("GET", f"register:{which}") or 0)
+        key = f"register:{which}"
+        value = int(call(*(("QUORUM", key, "R", 1, "MAXAGE", 0) if from_copy else ()), "GET", key) or 0)
         with register.lock:
             if not least <= value <= register.begun and not (self.forwards and value in register.in_doubt):
                 self.anomalies.append(f"register {which}: read {value}, not within {least} and {register.begun}")
@@ -167,7 +191,7 @@ class Load:
     def expire(self, seed):
         """Keys with deadlines: short ones, looked at before and after their end, and long ones."""
         chance = random.Random(seed)
-        client = ClusterClient(self.ports, timeout_s=30)
+        client = self.client()
         living = []  # key, and between which two moments it ends
         number = 0
         while not self.stop.is_set():
@@ -205,7 +229,7 @@ class Load:
 
     def check_end(self):
         """When all is quiet again: is there what was acknowledged?"""
-        client = ClusterClient(self.ports, timeout_s=30)
+        client = self.client()
         for which, register in enumerate(self.registers):
             script = f"{{script:{which}}}"
             there = {"list": client.call("LRANGE", f"list:{which}", 0, -1), "set": client.call("SMEMBERS", f"set:{which}"),

@@ -217,20 +217,25 @@ class Cluster:
                 raise TimeoutError("no witnesses come\n" + self.logs())
             time.sleep(0.05)  # one step of a bounded poll
 
-    def wait_placed(self, timeout_s=60):
-        """Until the running nodes are the cluster, each leads something, and all copies are where they should be."""
-        end = time.monotonic() + timeout_s
+    def is_placed(self):
+        """Whether the running nodes are the cluster, each leads something, and all copies are where they should be."""
+        count = str(len(self.running()))
         wanted = {"cluster_state": "ok", "cluster_partitions_moving": "0", "cluster_partitions_lacking_copies": "0",
-                  "cluster_size": str(len(self.running())), "cluster_known_nodes": str(len(self.running()))}
-        looks = 0
-        while looks < 4:  # the figures are counted ten times a second, and a partition may be between two nodes
+                  "cluster_size": count, "cluster_known_nodes": count}
+        try:
+            for _ in range(4):
+                time.sleep(0.05)  # the figures are counted ten times a second, and a partition may be between two nodes
+                if not all(wanted.items() <= node.figures().items() for node in self.running()):
+                    return False
+        except (OSError, ReplyError):
+            return False
+        return True
+
+    def wait_placed(self, timeout_s=60):
+        end = time.monotonic() + timeout_s
+        while not self.is_placed():
             if time.monotonic() > end:
                 raise TimeoutError("the copies do not come to rest\n" + self.states() + self.logs())
-            try:
-                looks = looks + 1 if all(wanted.items() <= node.figures().items() for node in self.running()) else 0
-            except (OSError, ReplyError):
-                looks = 0
-            time.sleep(0.05)  # one step of a bounded poll
 
     def is_settled(self):
         """Whether every key has all its copies, and none is on its way: another node may go."""
@@ -262,6 +267,7 @@ class ClusterClient:
     def __init__(self, ports, timeout_s=10):
         self.ports, self.timeout_s = list(ports), timeout_s
         self.link_timeout_s = 2
+        self.retry_s = 0.01
         self.links = {}
         self.where = {}  # slot → port
         self.at = 0
@@ -300,6 +306,7 @@ class ClusterClient:
     def routed(self, key, exchange, retry_unknown):
         port = self.where.get(key, None) or self.any_port()
         deadline = time.monotonic() + self.timeout_s
+        hops = 0
         while True:
             sent = False
             try:
@@ -312,6 +319,9 @@ class ClusterClient:
                 word = str(error).split(" ")
                 if word[0] == "MOVED":
                     port = int(word[2].rsplit(":", 1)[1])
+                    hops += 1
+                    if hops > 2:
+                        time.sleep(self.retry_s)  # two nodes send it to one another until they have heard the news
                     continue
                 if word[0] not in ("CLUSTERDOWN", "TRYAGAIN", "LOADING") or time.monotonic() > deadline:
                     raise
@@ -321,7 +331,7 @@ class ClusterClient:
                 self.where.pop(key, None)
                 if (sent and not retry_unknown) or time.monotonic() > deadline:
                     raise
-            time.sleep(0.01)  # one step of a bounded poll
+            time.sleep(self.retry_s)  # one step of a bounded poll
             port = self.any_port()
 
     def close(self):
