@@ -41,10 +41,11 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(link.close)
         return link
 
-    def until(self, condition, timeout_s=10):
+    def until(self, condition, timeout_s=10, shown=str):
         end = time.monotonic() + timeout_s
         while not condition():
-            self.assertLess(time.monotonic(), end, "in vain")
+            if time.monotonic() > end:
+                self.fail("in vain\n" + shown())
             time.sleep(0.01)  # one step of a bounded poll
 
     def wait_for_copies(self):

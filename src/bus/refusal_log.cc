@@ -27,7 +27,8 @@ std::string_view Explain(BusRefusal why) {
     case BusRefusal::kCrowd:
       return "too many connections to the cluster bus have not introduced themselves";
     case BusRefusal::kTurnedAway:
-      return "it ended the connection instead of introducing itself. Its log says why";
+      return "it ended the connection instead of introducing itself. Its log says why: most often "
+             "'cluster-secret' or 'cluster-name' differs";
   }
   return "";
 }

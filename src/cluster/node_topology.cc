@@ -30,12 +30,15 @@ void Node::TakeTopology(TopologyState topology) {
   const uint64_t ours = bootstrap_.state().cluster_id;
   if (!topology.founded()) return;
   if (ours != 0 && ours != topology.cluster_id()) {
-    return Complain("a node of another cluster, with the same name and secret, is in touch");
+    return Complain(
+        "a node of another cluster, with the same name and secret, is in touch: stop it, and give "
+        "each cluster its own cluster-name");
   }
   if (topology.partition_count() != settings_.partition_count) {
     return Complain("the cluster has " + std::to_string(topology.partition_count()) +
                     " partitions and this node " + std::to_string(settings_.partition_count) +
-                    ": it cannot join");
+                    ": it cannot join without cluster-partitions " +
+                    std::to_string(topology.partition_count()));
   }
   const TopologyState before = follower_.state();
   if (!follower_.Take(std::move(topology))) return;

@@ -19,6 +19,7 @@ namespace {
 Status SystemError(const std::string& what, int error) {
   const std::string message = what + ": " + std::strerror(error);
   switch (error) {
+    case EFBIG:
     case ENOSPC:
     case EDQUOT:
       return Status::ResourceExhausted(message);

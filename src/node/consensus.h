@@ -25,6 +25,7 @@
 #include "host/work_thread.h"
 #include "net/event_loop.h"
 #include "net/timer.h"
+#include "node/advice.h"
 #include "node/available_node.h"
 #include "node/cluster_clock.h"
 #include "node/cluster_options.h"
@@ -253,6 +254,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   MonoUs full_said_at_{INT64_MIN / 2};
   std::unique_ptr<CopyChecks> checks_;
   MoveProgress progress_;
+  Advice advice_;
   std::unique_ptr<LostAndFound> lost_;
   PartitionState recovered_state_;
   std::function<void(ToShard)> restore_;

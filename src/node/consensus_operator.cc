@@ -33,6 +33,9 @@ bool Consensus::LookAtOperators(GossipNow now) {
     join_at_ = now.mono + 10 * kLookUs;
     for (const NodeAddress& address : joined_) node_->Meet(address, now);
   }
+  if (const auto advice = advice_.Look(*node_, listed_.empty() ? joined_ : listed_, now.mono)) {
+    Log(LogLevel::kWarning, "Cluster: %s", advice->c_str());
+  }
   PublishLinks();
   PublishMoves(now.mono);
   LimitLogs();
@@ -116,7 +119,7 @@ void Consensus::DescribeSelf(GossipNow now) {
   const size_t limit = settings_.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : settings_.machine_memory_bytes;
   card.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));
-  card.rests = rests_;
+  card.rests = rests_ || log_->state() != WriteAheadLog::State::kWriting;
   node_->Describe(card, static_cast<uint32_t>(settings_.cluster.weight), now);
   if (picture_.endpoint_type != settings_.cluster.endpoint_type) PublishPicture();
   const bool is_at_rest = rests_ && std::ranges::none_of(desks_, &GroupDesk::leading);

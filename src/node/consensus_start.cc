@@ -17,6 +17,7 @@
 #include "node/consensus.h"
 #include "node/driver_bug.h"
 #include "node/forced_recovery.h"
+#include "node/scout.h"
 
 namespace torc::cluster {
 namespace {
@@ -307,6 +308,16 @@ Status Consensus::Start() {
   const bool is_open = authenticator_ == nullptr && parts_.tls == nullptr;
   TORC_RETURN_IF_ERROR(
       CheckExposure(parts_.bind, is_open ? BusProtection::kNone : BusProtection::kSecretOrTls));
+  if (recovered_.bootstrap.cluster_id != 0) {
+    FrameIdentity nobody = identity_;
+    nobody.self = NodeId(parts_.entropy->Seed() | 1);
+    TORC_RETURN_IF_ERROR(Scout({.identity = nobody,
+                                .tls = parts_.tls,
+                                .node = recovered_.id,
+                                .topology = &recovered_topology_,
+                                .cluster_id = recovered_.bootstrap.cluster_id,
+                                .seeds = joined_.empty() ? listed_ : joined_}));
+  }
   bus_ = std::make_unique<Bus>(
       loop_.get(),
       BusOptions{.bind = parts_.bind, .port = static_cast<uint16_t>(port), .tls = parts_.tls},

@@ -54,6 +54,7 @@ void Consensus::OnTransfer(std::string_view payload) {
   constexpr int64_t kSayFullUs = 60'000'000;
   const auto piece = DecodeTransferPiece(payload);
   if (!piece.has_value() || piece->group.value() >= desks_.size()) return;
+  if (log_->state() != WriteAheadLog::State::kWriting) return;  // it would wait in memory
   const MonoUs now = BootNow();
   // A copy that only takes the place of an older one is always taken.
   const size_t limit = settings_.memory_limit_bytes;

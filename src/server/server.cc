@@ -146,6 +146,7 @@ Status Server::PrepareProcess() {
   });
   InstallCrashReport(log_.descriptor());
   signal(SIGPIPE, SIG_IGN);
+  signal(SIGXFSZ, SIG_IGN);  // a limit on the size of files is a full disk
   signal(SIGHUP, SIG_IGN);
   // As a container's first process it is also the parent of what others left behind.
   if (getpid() == 1) signal(SIGCHLD, SIG_IGN);

@@ -1,0 +1,84 @@
+#include "node/scout.h"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cluster/address_text.h"
+#include "cluster/topology_codec.h"
+#include "net/event_loop.h"
+#include "net/timer.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr uint64_t kScoutPatienceMs = 500;
+
+struct ScoutEars final : BusHandler {
+  void OnFrame(NodeId /*from*/, const NodeAddress& /*source*/, FrameKind kind,
+               std::string_view payload) override {
+    auto topology = kind == FrameKind::kReplication ? DecodeTopologyAnswer(payload) : std::nullopt;
+    if (!topology.has_value()) return;
+    if (topology->cluster_id() == cluster_id) {
+      ours = std::move(topology);
+    } else {
+      ++foreign_count;
+    }
+  }
+  void OnPeerReset(NodeId /*peer*/) override {}
+  void OnSelf(const NodeAddress& /*address*/) override {}
+
+  uint64_t cluster_id = 0;
+  std::optional<TopologyState> ours;
+  size_t foreign_count = 0;
+};
+
+void TalkUntil(EventLoop* loop, Bus* bus, const std::function<bool()>& is_done) {
+  bool is_late = false;
+  Timer patience(loop, [&] { is_late = true; });
+  patience.StartOnce(kScoutPatienceMs);
+  for (bus->Flush(); !is_late && !is_done(); loop->EndTurn()) {
+    loop->RunOnce(EventLoop::Wait::kForEvent);
+    bus->Flush();
+  }
+}
+
+}  // namespace
+
+Status Scout(const Scouting& scouting) {
+  const auto loop = EventLoop::Create();
+  if (!loop.ok()) return loop.status();
+  ScoutEars ears;
+  ears.cluster_id = scouting.cluster_id;
+  std::string question;
+  EncodeTopologyQuestion(Epoch(0), &question);
+  {
+    Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
+    for (const NodeAddress& seed : scouting.seeds)
+      bus.Send(NodeId(), seed, FrameKind::kReplication, question);
+    TalkUntil(loop->get(), &bus, [&] {
+      return ears.ours.has_value() ||
+             ears.foreign_count + bus.counters().frames_dropped >= scouting.seeds.size();
+    });
+  }
+  if (!ears.ours.has_value() && ears.foreign_count * 2 > scouting.seeds.size()) {
+    return Status::InvalidArgument(
+        "this node's clusterdir belongs to another cluster than the nodes in its configuration: "
+        "correct cluster-nodes or cluster-join, or remove the folder to join them empty");
+  }
+  const TopologyNode* const known =
+      (ears.ours.has_value() ? *ears.ours : *scouting.topology).Find(scouting.node);
+  const auto address = known == nullptr ? std::nullopt : ParseAddress(known->address);
+  if (!address.has_value()) return Status::Ok();
+  Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
+  bus.Send(scouting.node, *address, FrameKind::kReplication, question);
+  TalkUntil(loop->get(), &bus,
+            [&] { return bus.Connected(scouting.node) || bus.counters().frames_dropped > 0; });
+  if (!bus.Connected(scouting.node)) return Status::Ok();
+  return Status::AlreadyExists(
+      "this node runs already, at " + address->host + ":" + std::to_string(address->port) +
+      ": was its folder copied? To make this a new node, remove its clusterdir");
+}
+
+}  // namespace torc::cluster

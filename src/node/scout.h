@@ -1,0 +1,28 @@
+#pragma once
+
+// Before a node with data opens its bus it asks, under a name of no meaning, whether it may: a clone of a
+// node's machine, whose files NodeFolder cannot tell from the first ones, would vote in its name, and the disk of another cluster would
+// tell everybody of primaries that do not exist. Who does not answer within half a second is no
+// objection, or no cluster could start after a power cut.
+
+#include <span>
+
+#include "bus/bus.h"
+#include "cluster/topology_state.h"
+#include "torc/status.h"
+
+namespace torc::cluster {
+
+struct Scouting {
+  FrameIdentity identity;                   // with a random `self`
+  const TlsContext* tls = nullptr;          // null: none
+  NodeId node;                              // that is about to start
+  const TopologyState* topology = nullptr;  // as its disk has it
+  uint64_t cluster_id = 0;                  // likewise
+  std::span<const NodeAddress> seeds;
+};
+
+// Blocks. The message of an error is for the operator.
+Status Scout(const Scouting& scouting);
+
+}  // namespace torc::cluster
