@@ -178,6 +178,40 @@ class Members(ClusterTest):
         self.assertEqual({link[link.index(b"node") + 1] for link in links}, names)
 
 
+class Announced(ClusterTest):
+    lines = (*ClusterTest.lines, "bind 127.0.0.1 -::1", "cluster-announce-hostname cache.example",
+             "cluster-announce-client-ipv4 192.0.2.4", "cluster-announce-client-ipv6 2001:db8::6", "cluster-announce-client-port 6380")
+
+    def test_clients_are_told_the_announced_address_of_their_kind(self):
+        self.cluster.wait_placed()
+        node = next(node for node in self.cluster.nodes[1:] if not self.leads(node, "k"))
+        link = self.link(node.port)
+
+        def moved():
+            link.send(("GET", "k"))
+            return str(link.read_item())
+
+        self.until(lambda: all(run[2][:2] == [b"192.0.2.4", 6380] for run in link.call("CLUSTER", "SLOTS")))
+        self.assertEqual(moved(), "MOVED 7629 192.0.2.4:6380")
+        self.assertEqual(link.call("CLUSTER", "SLOTS")[0][2][3], [b"hostname", b"cache.example"])
+        self.assertIn(b" 192.0.2.4:6380@%d,cache.example myself" % (node.port + BUS_OFFSET), link.call("CLUSTER", "NODES"))
+        over_ipv6 = subprocess.run(["redis-cli", "-h", "::1", "-p", str(node.port), "GET", "k"], capture_output=True, check=False)
+        if over_ipv6.returncode == 0:  # not every machine has it
+            self.assertIn(b"MOVED 7629 2001:db8::6:6380", over_ipv6.stdout)
+        for kind, endpoint in (("hostname", b"cache.example"), ("unknown-endpoint", None)):
+            link.call("CONFIG", "SET", "cluster-preferred-endpoint-type", kind)
+            self.until(lambda endpoint=endpoint: link.call("CLUSTER", "SLOTS")[0][2][0] == endpoint)
+            self.until(lambda endpoint=endpoint: moved() == f"MOVED 7629 {(endpoint or b'').decode()}:6380")
+        self.assertRaisesRegex(ReplyError, "Hostnames", link.call, "CONFIG", "SET", "cluster-announce-hostname", "a b")
+
+    @staticmethod
+    def leads(node, key):
+        try:
+            return node.call("GET", key) is None
+        except ReplyError:
+            return False
+
+
 class Encrypted(unittest.TestCase):
     """Nodes that speak TLS to one another, beside clients that do and others that don't."""
 

@@ -107,6 +107,44 @@ class Moves(Filled):
             self.assertEqual(file.read().split(), b"*2 $6 SELECT $1 0 *3 $3 SET $1 k $5 alone".split())
 
 
+class Shares(Filled):
+    lines = ("cluster-partitions 64",)
+
+    def slots_of(self, node):
+        return sum(last - first + 1 for first, last, owner in node.call("CLUSTER", "SLOTS") if owner[1] == node.port)
+
+    def test_shares_follow_memory_until_an_operator_gives_weights(self):
+        first, second, _ = self.cluster.nodes
+        self.configure("maxmemory", "1gb")
+        small = self.cluster.add()
+        small.start("--cluster-nodes", "", "--cluster-join", f"127.0.0.1:{first.port}", "--maxmemory", "250mb")
+        self.cluster.wait_up()
+        self.until(lambda: 0 < self.slots_of(small) < 2000 and self.cluster.is_placed(), 30)
+        second.call("CONFIG", "SET", "cluster-weight", 2)
+        self.until(lambda: self.slots_of(second) > self.slots_of(small) > 3000, 30)
+
+    def test_a_node_that_is_too_small_takes_what_fits(self):
+        self.configure("cluster-weight", 2, "cluster-move-partitions", 1, "cluster-log-memory", "1mb")
+        limit_mb = int(used_mb(self.cluster.nodes[0])) + 4
+        self.write(32)
+        small = self.cluster.add()
+        small.start("--cluster-weight", "2", "--maxmemory", f"{limit_mb}mb")
+        self.until(lambda: "does not fit into its maxmemory" in small.log(), 30)
+        self.read()
+        self.assertLess(used_mb(small), limit_mb + 12)
+
+    def test_a_node_that_is_to_restart_leads_nothing_until_it_has(self):
+        self.write(1)
+        node = self.cluster.nodes[0]
+        node.call("CLUSTER", "DRAIN", "FOR", "restart")
+        self.until(lambda: "may be restarted" in node.log() and self.slots_of(node) == 0)
+        self.read()
+        self.assertEqual(self.total("cluster_stats_bytes_moved"), 0)
+        node.kill(signal.SIGTERM)
+        node.start()
+        self.cluster.wait_placed()
+
+
 class Memory(Filled):
     lines = ("cluster-partitions 64", "maxmemory-policy allkeys-lru", "cluster-weight 2")
 
