@@ -132,8 +132,12 @@ bool SnapshotJob::Step() {
   SnapshotProducer& producer = *producers_[current_];
   const bool more = producer.Step(kStepBytes);
   if (status_.ok()) Gather(producer.TakeBytes());
+  // The others gather what is written to, or evicted, on their side: that must not pile up.
+  for (size_t i = current_ + 1; i < producers_.size() && producer.at_record_end(); ++i) {
+    if (status_.ok() && producers_[i]->pending_bytes() >= kStepBytes)
+      Gather(producers_[i]->TakeBytes());
+  }
   if (more) return true;
-  // The others have been gathering what was written to on their side.
   if (++current_ < producers_.size()) return true;
   Finish();
   return false;
