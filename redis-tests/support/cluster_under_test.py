@@ -194,7 +194,7 @@ class Cluster:
         while time.monotonic() < began + timeout_s:
             if all(self.is_ok(node) for node in self.running()):
                 return time.monotonic() - began
-            time.sleep(0.01)  # one step of a bounded poll
+            time.sleep(0.05)  # one step of a bounded poll
         raise TimeoutError("the cluster does not come up\n" + self.states() + self.logs())
 
     def states(self):

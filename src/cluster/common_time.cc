@@ -9,7 +9,7 @@ namespace {
 
 // Clocks that differ by less agree.
 constexpr int64_t kAgreeMs = 500;
-constexpr int64_t kWaitUs = 1'000'000;
+constexpr int64_t kWaitUs = 5'000'000;
 constexpr int64_t kLastsUs = 10'000'000;
 
 std::optional<int64_t> MiddleOf(std::vector<int64_t> clocks_ms) {
@@ -31,6 +31,12 @@ std::optional<int64_t> MostOf(const std::vector<int64_t>& clocks_ms, size_t memb
 }
 
 }  // namespace
+
+void CommonTime::Hear(UnixMs time, MonoUs asked_at, MonoUs now) {
+  if (known_ || asked_at > now || asked_at < now - kAgreeMs * 1000 / 2) return;
+  known_ = true;
+  clock_ms_ = time.value() - (asked_at.value() + now.value()) / 2000;
+}
 
 bool CommonTime::Look(const std::vector<int64_t>& clocks_ms, size_t members, MonoUs now) {
   if (!began_.has_value()) began_ = now;

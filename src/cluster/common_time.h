@@ -23,13 +23,15 @@ namespace torc::cluster {
 class CommonTime {
  public:
   // `kept`: the time that a former process on this machine went by, since the machine was started.
-  // Otherwise nothing is known until most clocks are, or, for more than a second, only those of others. A node
+  // Otherwise nothing is known until another node tells it (Hear), most clocks are, or, for five seconds, only those of others. A node
   // that hears nobody goes by its own clock after ten.
   explicit CommonTime(std::optional<int64_t> kept) : clock_ms_(kept.value_or(0)), known_(kept) {}
 
   // From time to time. `clocks_ms`: our own first, then those of others, as far as they have been
-  // measured; `members`: how many are there. True if there was a jump.
+  // measured; `members`: how many nodes the cluster has. True if there was a jump.
   bool Look(const std::vector<int64_t>& clocks_ms, size_t members, MonoUs now);
+  // Another node went by `time` when it answered a question of `asked_at`.
+  void Hear(UnixMs time, MonoUs asked_at, MonoUs now);
 
   bool known() const { return known_; }
   int64_t clock_ms() const { return clock_ms_; }

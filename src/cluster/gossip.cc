@@ -350,7 +350,8 @@ int64_t Gossip::SkewMsMax() const {
 std::vector<int64_t> Gossip::ClocksMs(GossipNow now) const {
   std::vector<int64_t> clocks = {now.clock_ms()};
   for (const GossipMember& member : members_.all()) {
-    if (member.round_trip_us != 0) clocks.push_back(member.clock_ms);
+    const bool is_there = member.record.state < MemberState::kDead;
+    if (is_there && member.round_trip_us != 0) clocks.push_back(member.clock_ms);
   }
   return clocks;
 }

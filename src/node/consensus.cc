@@ -311,7 +311,7 @@ void Consensus::DoStoreSteps(const Output& output) {
 // end: another node that is to take over has been told that nobody is served here. Nor before it is
 // known what time it is: a key that lives would be taken for expired.
 void Consensus::BeginReign(const Replica& replica, GroupDesk* desk) {
-  if (!time_.known()) return;
+  if (!clock_is_set_) return;
   if (replica.CanPropose() != Result::kOk || !replica.Established() || !desk->settled()) return;
   desk->Lead(replica.term(), Letters(desk->partition()));
 }
@@ -490,6 +490,7 @@ void Consensus::ForwardTo(NodeId to, std::string_view payload) {
 
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
+  if (const auto word = DecodeTime(payload)) return OnTime(from, *word);
   if (const auto bytes = DecodeEviction(payload)) {
     return DealEviction(*bytes, desks_, *parts_.board, letters_);
   }

@@ -162,6 +162,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   // --- consensus_clock.cc: by what time keys expire
   std::optional<int64_t> KeptClock() const;
   void KeepClock();
+  void OnTime(NodeId from, TimeWord word);
   void LookAtClocks(GossipNow now);
 
   // Shards hear who took over as soon as a replica here does: clients wait for it.
@@ -234,6 +235,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   CommonTime time_{{}};
   int64_t kept_clock_ms_ = INT64_MIN / 2;  // as the file has it
   MonoUs clocks_at_{INT64_MIN};
+  bool clock_is_set_ = false;  // the shards go by time_
   bool clock_is_wrong_ = false;
   SharedTexts texts_;
   Epoch texts_epoch_;  // of the topology that was looked at

@@ -2,12 +2,10 @@
 // has it for the next process, together with the run of the machine that it belongs to: that process
 // may lead again before it has heard of other clocks.
 
-#include <algorithm>
 #include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/log.h"
 #include "base/small_file.h"
@@ -52,20 +50,26 @@ void Consensus::KeepClock() {
   if (written.ok() && *written == line.size()) (void)parts_.disk->Rename(path + ".new", path);
 }
 
+void Consensus::OnTime(NodeId from, TimeWord word) {
+  if (word.time != UnixMs(0)) {
+    time_.Hear(word.time, word.asked_at, Now().mono);
+    if (time_.known()) clocks_at_ = MonoUs(INT64_MIN);
+  } else if (clock_is_set_) {
+    ForwardTo(from, EncodeTime({word.asked_at, UnixMs(parts_.clock->WallMs())}));
+  }
+}
+
 void Consensus::LookAtClocks(GossipNow now) {
   if (now.mono < clocks_at_ || !node_->founded()) return;
   clocks_at_ = now.mono + kClockLookUs;
-  const bool was_known = time_.known();
-  const std::vector<NodeView> nodes = node_->Nodes();
-  const auto there = std::count_if(nodes.begin(), nodes.end(), [](const NodeView& view) {
-    return view.state < MemberState::kDead;
-  });
-  // Before the time is known, those that have not been found yet count as well.
-  const size_t members = was_known ? static_cast<size_t>(there) : nodes.size();
+  const bool was_known = clock_is_set_;
+  // Those out of reach count as well: a node that is cut off is no majority of clocks.
+  const size_t members = node_->topology().nodes().size();
   if (time_.Look(node_->gossip().ClocksMs(now), members, now.mono) && was_known) {
     Log(LogLevel::kWarning, "Cluster: the clocks of most nodes were set: keys expire by them");
   }
-  if (!time_.known()) return;
+  if (!time_.known()) return Forward(EncodeTime({Now().mono, UnixMs(0)}));
+  clock_is_set_ = true;
   parts_.clock->Set(time_.clock_ms());
   KeepClock();
   const int64_t off_ms = now.clock_ms() - time_.clock_ms();

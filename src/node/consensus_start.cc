@@ -133,7 +133,8 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   settings_ = parts_.board->settings.Get();
   boot_id_ = BootId();
   time_ = CommonTime(KeptClock());
-  if (time_.known()) parts_.clock->Set(time_.clock_ms());
+  clock_is_set_ = time_.known();
+  if (clock_is_set_) parts_.clock->Set(time_.clock_ms());
   log_ = std::make_unique<WriteAheadLog>(
       parts_.disk, log_queue_.get(), vote_queue_.get(),
       WriteAheadLog::Options{.directory = folder,

@@ -9,6 +9,7 @@ constexpr uint8_t kMessage = 1;
 constexpr char kAvailable = 2;
 constexpr uint8_t kEvictionWanted = 3;
 constexpr uint8_t kCopyWords = 4;
+constexpr uint8_t kTimeWord = 5;
 
 }  // namespace
 
@@ -54,6 +55,25 @@ std::optional<uint64_t> DecodeEviction(std::string_view bytes) {
   if (reader.U8() != kEvictionWanted) return std::nullopt;
   const uint64_t wanted_bytes = reader.Varint();
   return reader.done() ? std::optional(wanted_bytes) : std::nullopt;
+}
+
+std::string EncodeTime(const TimeWord& word) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kTimeWord);
+  writer.U64(static_cast<uint64_t>(word.asked_at.value()));
+  writer.U64(static_cast<uint64_t>(word.time.value()));
+  return bytes;
+}
+
+std::optional<TimeWord> DecodeTime(std::string_view bytes) {
+  constexpr uint64_t kTimeMax = uint64_t{1} << 52;
+  ByteReader reader(bytes);
+  const uint8_t kind = reader.U8();
+  const uint64_t asked_at = reader.U64();
+  const uint64_t time = reader.U64();
+  if (kind != kTimeWord || !reader.done() || time > kTimeMax) return std::nullopt;
+  return TimeWord{MonoUs(static_cast<int64_t>(asked_at)), UnixMs(static_cast<int64_t>(time))};
 }
 
 std::string EncodeCopyWords(std::span<const CopyWord> words) {

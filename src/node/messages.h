@@ -28,6 +28,14 @@ std::optional<std::string_view> DecodeAvailable(std::string_view bytes);
 std::string EncodeEviction(uint64_t wanted_bytes);
 std::optional<uint64_t> DecodeEviction(std::string_view bytes);
 
+// A node that has just started asks by what time keys expire, and is told.
+struct TimeWord {
+  MonoUs asked_at;  // by the asker's clock
+  UnixMs time;      // 0: the question
+};
+std::string EncodeTime(const TimeWord& word);
+std::optional<TimeWord> DecodeTime(std::string_view bytes);
+
 // A question about a copy, or its answer (copy_checks.h).
 struct CopyWord {
   enum class Kind : uint8_t {

@@ -90,6 +90,19 @@ TEST_CASE("a node that knows no time yet trusts others' clocks before its own") 
   CHECK(alone.clock_ms() == kNowMs);
 }
 
+TEST_CASE("a node that joins is told the time, whoever's clock it has measured first") {
+  CommonTime time({});
+  MonoUs now = kStart;
+  LookFor(&time, {kNowMs, kNowMs + kHourMs}, 4, &now, 3);
+  const UnixMs told(kNowMs + now.value() / 1000);
+  time.Hear(told, now - 1'000'000, now + 1'000'000);  // too slow to say much
+  CHECK_FALSE(time.known());
+  time.Hear(told, now - 2000, now + 2000);
+  time.Hear(told + kHourMs, now, now);
+  CHECK(time.known());
+  CHECK(time.clock_ms() == kNowMs);
+}
+
 TEST_CASE("of two nodes neither moves the other's time, nor does one that was cut off") {
   for (const int64_t jump : {kHourMs, -kHourMs}) {
     CommonTime time(kNowMs);
