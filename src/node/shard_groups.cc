@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/key_slot.h"
 #include "command/key_extraction.h"
 #include "command/process_totals.h"
 #include "node/driver_bug.h"
@@ -237,6 +238,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.leading = true;
   ++role_changes_;
   group.term = term;
+  group.first_slot = SlotsOf(partition, static_cast<int>(groups_.size())).first;
   group.agreed = group.proposed;  // what an earlier reign of ours had left open was given up
   group.units.Clear();
   paused_.Resume(partition);

@@ -195,6 +195,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     bool touched = false;               // since the last EndRun
     WriteCopies awaited{};              // by the reply: the most that a command wanted since then
     bool listed = false;                // in unsettled_
+    int first_slot = 0;                 // stands for any of the partition
     Term term;
     UnitNumber proposed = 0;  // the last unit
     UnitNumber agreed = 0;
@@ -256,7 +257,10 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Another node's clients sent a command over `session` whose slot is not served here.
   bool HasRefused(const Session& session) const;
   void NoteRefused(const Session& session);
-  // Refusal, of a partition that is not led here. `came_us`: of a read that has waited.
+  // Refusal, of any call.
+  std::string_view JudgeAny(Session& session, const Command& command, Argv argv,
+                            const KeyRef& hint);
+  // The same, of a partition that is not led here. `came_us`: of a read that has waited.
   std::string_view JudgeElsewhere(Session& session, const Command& command,
                                   std::optional<int64_t> came_us);
   uint16_t PrimaryOf(PartitionId partition) const;

@@ -89,6 +89,23 @@ PartitionId ShardGroups::PartitionOfSlot(int slot) const {
 
 std::string_view ShardGroups::Refusal(Session& session, const Command& command, Argv argv,
                                       const KeyRef& hint) {
+  // Most calls read one key of this shard's: for them the slot is not worked out a second time.
+  const bool is_plain_read = command.has_one_key && command.Has(kReadonly) &&
+                             hint.text.data() != nullptr && parts_.available == nullptr &&
+                             session.forward_round == 0 && !IsPlanted(DriverBug::kReadNotHeld);
+  Group& group = groups_[hint.partition.value()];
+  if (!is_plain_read || !group.leading || !paused_.empty())
+    return JudgeAny(session, command, argv, hint);
+  session.reads_copy = false;
+  if (session.cluster != nullptr) session.cluster->read_waits_since_us.reset();
+  slot_ = group.first_slot;
+  if (!std::exchange(group.touched, true)) touched_.push_back(hint.partition);
+  group.awaited = std::max(group.awaited, WriteCopies::kMost);
+  return {};
+}
+
+[[gnu::noinline]] std::string_view ShardGroups::JudgeAny(Session& session, const Command& command,
+                                                         Argv argv, const KeyRef& hint) {
   // A visitor's was decided where its client is.
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;

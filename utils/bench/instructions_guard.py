@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Whether the main commands take more instructions than they did: user space, pipeline 16, counted by callgrind.
 
-utils/bench/instructions_guard.py SERVER [--update]
+utils/bench/instructions_guard.py SERVER [--update | --cluster]
 
 Compares with instructions.json beside it, and fails if a command takes 2 % more. --update writes the new figures there.
 On a busy machine fewer requests are ready together, and each takes a little more: the best of three tries counts.
+--cluster compares a GET with that of a cluster's only node instead, which has one partition like the single server.
 """
 import argparse
 import glob
@@ -14,10 +15,10 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Sequence
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
-from cluster_under_test import Client  # noqa: E402
-from free_ports import free_port  # noqa: E402
+from cluster_under_test import Client, node_port  # noqa: E402
 
 RECORDED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "instructions.json")
 TOLERANCE = 1.02
@@ -68,20 +69,22 @@ def counted(folder: str) -> list[int]:
     return totals
 
 
-def measure(server: str) -> dict[str, int]:
-    port = free_port()
+def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[str] = ()) -> dict[str, int]:
+    """`more`: arguments of the server, in which {port} stands for its port."""
+    port = node_port()
     with tempfile.TemporaryDirectory(prefix="instructions-") as folder:
         process = subprocess.Popen(
             ["valgrind", "--tool=callgrind", "--quiet", f"--callgrind-out-file={folder}/out",
-             f"--dump-before={MARK_FUNCTION}", server, "--port", str(port), "--dir", folder, "--save", "", "--hz", "1"],
+             f"--dump-before={MARK_FUNCTION}", server, "--port", str(port), "--dir", folder, "--save", "", "--hz", "1",
+             *(word.format(port=port) for word in more)],
             stdout=subprocess.DEVNULL)
         try:
             end = time.monotonic() + 60
-            while subprocess.run(["redis-cli", "-p", str(port), "PING"], check=False, capture_output=True).returncode != 0:
+            while subprocess.run(["redis-cli", "-e", "-p", str(port), "GET", "k"], check=False, capture_output=True).returncode != 0:
                 if process.poll() is not None or time.monotonic() > end:
                     raise SystemExit("error: the server does not start under valgrind")
                 time.sleep(0.1)  # one step of a bounded poll
-            for command in COMMANDS.values():
+            for command in (COMMANDS[name] for name in names):
                 load(port, REQUESTS, command)  # then nearly all keys are there
                 mark(port)
                 load(port, REQUESTS, command)
@@ -90,7 +93,7 @@ def measure(server: str) -> dict[str, int]:
             process.terminate()
             process.wait()
         totals = counted(folder)
-    return {name: round(totals[2 * i + 1] / REQUESTS) for i, name in enumerate(COMMANDS)}
+    return {name: round(totals[2 * i + 1] / REQUESTS) for i, name in enumerate(names)}
 
 
 def grown(now: dict[str, int], before: dict[str, int]) -> list[str]:
@@ -101,7 +104,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("--update", action="store_true")
+    parser.add_argument("--cluster", action="store_true")
     options = parser.parse_args()
+    if options.cluster:
+        node = ["--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-nodes", "127.0.0.1:{port}", "--cluster-partitions", "1"]
+        for name, more in (("single server", []), ("node", node)):
+            print(f"{name:16}{measure(os.path.abspath(options.server), ('SET', 'GET'), more)['GET']:7}", flush=True)
+        return
     before: dict[str, int] = {}
     if not options.update:
         with open(RECORDED, encoding="ascii") as file:
