@@ -12,6 +12,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <deque>
 #include <list>
@@ -78,7 +79,8 @@ class ClusterLoad {
   bool Receive(NodeConnection* connection);
   void TakeReply(Request request, std::string_view reply);
 
-  std::vector<uint16_t> ports_ = std::vector<uint16_t>(kSlotCount);
+  // By partition, of 1024: a library reads the whole map again after one MOVED.
+  std::vector<uint16_t> ports_ = std::vector<uint16_t>(kSlotCount / kSlotsInPartition);
   std::vector<uint16_t> known_;
   Rng rng_{1};
   std::vector<Request> due_;
@@ -100,9 +102,10 @@ void ClusterLoad::Configure(std::string_view argument) {
     probes_.emplace_back(address, static_cast<int>(NumberOf(words[2])), kMillisecondNs);
     return;
   }
-  if (words.size() != 4 || NumberOf(words[2]) >= ports_.size()) Die("an unknown argument");
+  if (words.size() != 4 || NumberOf(words[2]) >= kSlotCount) Die("an unknown argument");
   known_.push_back(static_cast<uint16_t>(NumberOf(words[3])));
-  for (uint64_t i = NumberOf(words[1]); i <= NumberOf(words[2]); ++i) ports_[i] = known_.back();
+  for (uint64_t i = NumberOf(words[1]); i <= NumberOf(words[2]); ++i)
+    ports_[i / kSlotsInPartition] = known_.back();
 }
 
 // Null if the node is gone.
@@ -132,11 +135,11 @@ void ClusterLoad::SendDue() {
   std::map<uint16_t, std::pair<NodeConnection*, std::string>> batches;
   for (Request& request : std::exchange(due_, {})) {
     const std::string key = KeyText(request.key);
-    uint16_t& port = ports_[KeySlot(key).value()];
+    const uint16_t port = ports_[KeySlot(key).value() / kSlotsInPartition];
     if (!batches.contains(port)) batches[port].first = ConnectionTo(port);
     auto& [connection, bytes] = batches[port];
     if (connection == nullptr) {
-      port = known_[rng_.Below(known_.size())];
+      std::ranges::replace(ports_, port, known_[rng_.Below(known_.size())]);
       request.redirected = true;
       due_.push_back(request);
       continue;
@@ -155,7 +158,7 @@ void ClusterLoad::SendDue() {
 void ClusterLoad::TakeReply(Request request, std::string_view reply) {
   if (StartsWith(reply, "-MOVED ")) {
     reply.remove_suffix(2);
-    ports_[NumberOf(Split(reply, ' ')[1])] =
+    ports_[NumberOf(Split(reply, ' ')[1]) / kSlotsInPartition] =
         static_cast<uint16_t>(NumberOf(reply.substr(reply.rfind(':') + 1)));
     request.redirected = true;
     return due_.push_back(request);

@@ -1,6 +1,7 @@
 """Runs cluster_load (cluster_load.cc) on a cluster of redis-tests/support/cluster_under_test.py."""
 import contextlib
 import json
+import math
 import os
 import subprocess
 import sys
@@ -12,12 +13,13 @@ from cluster_under_test import Cluster, Node  # noqa: E402
 
 PROGRAM = os.environ.get("TORC_CLUSTER_LOAD", os.path.join(ROOT, "build", "bench", "utils", "bench", "cluster_load"))
 SECONDS_MAX = 3600
+SHARE = float(os.environ.get("TORC_LOAD_SHARE", 1))  # of each rate: for a machine that the whole would saturate
 
 
 def start(cluster: Cluster, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
     slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in cluster.running()[0].call("CLUSTER", "SLOTS")]
     probes = [f"probe:{node.port}:{node.process.pid}" for node in probed]
-    return subprocess.Popen([PROGRAM, *map(str, (keys, sets, gets, SECONDS_MAX)), *slots, *probes],
+    return subprocess.Popen([PROGRAM, *map(str, (keys, math.ceil(sets * SHARE), math.ceil(gets * SHARE), SECONDS_MAX)), *slots, *probes],
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """How long a cluster of three does without a node: the time from kill -9 of a node to each client's next write.
 
-utils/bench/failover.py SERVER [--kills 20] [--suspend | --stop]
+utils/bench/failover.py SERVER [--kills 20] [--suspend | --stop] [--load 2000]
 
 One client for each node writes to a key that the node leads, a command at a time. A node is killed (or suspended, which
 nobody is told of, or stopped in order, by SIGTERM), and what counts is the longest pause between two acknowledged writes of the clients concerned.
+Meanwhile --load writes a second go to all partitions (cluster_load.cc), and the slowest of these is told as well.
 """
 import argparse
 import os
@@ -14,11 +15,12 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
+from cluster_loads import load  # noqa: E402
 from cluster_under_test import Cluster, ClusterClient, Client, Node, ReplyError  # noqa: E402
 
 
 class Writer(threading.Thread):
-    """Writes to one key without a break; the time of each acknowledgement."""
+    """Writes to one key all the time; the time of each acknowledgement."""
 
     def __init__(self, ports: list[int], key: str) -> None:
         super().__init__()
@@ -33,6 +35,7 @@ class Writer(threading.Thread):
             try:
                 client.call("SET", self.key, "x")
                 self.acknowledged.append(time.monotonic())
+                time.sleep(0.002)  # a steady trickle, no flood
             except (OSError, ReplyError):
                 pass
         client.close()
@@ -59,7 +62,7 @@ def key_led_by(node: Node) -> str:
 def strike(cluster: Cluster, node: Node, suspend: bool, how: signal.Signals) -> float:
     writer = Writer([other.port for other in cluster.nodes], key_led_by(node))
     writer.start()
-    while len(writer.acknowledged) < 50:
+    while len(writer.acknowledged) < 10:
         time.sleep(0.01)  # one step of a bounded poll
     struck = time.monotonic()
     if suspend:
@@ -70,7 +73,7 @@ def strike(cluster: Cluster, node: Node, suspend: bool, how: signal.Signals) -> 
     deadline = struck + 30
     while not any(at > struck + 0.02 for at in writer.acknowledged[-50:]) and time.monotonic() < deadline:
         time.sleep(0.01)  # one step of a bounded poll
-    time.sleep(0.2)  # a first write that comes through is not yet all of it
+    time.sleep(0.1)  # a first write that comes through is not yet all of it
     writer.stopping = True
     writer.join()
     if suspend:
@@ -78,7 +81,7 @@ def strike(cluster: Cluster, node: Node, suspend: bool, how: signal.Signals) -> 
         node.process.send_signal(signal.SIGCONT)
     else:
         node.start()
-    cluster.wait_ok()
+    cluster.wait_placed()
     return writer.longest_pause_s(struck)
 
 
@@ -88,15 +91,25 @@ def main() -> None:
     parser.add_argument("--kills", type=int, default=20)
     parser.add_argument("--suspend", action="store_true")
     parser.add_argument("--stop", action="store_true")
+    parser.add_argument("--load", type=int, default=2000)
     options = parser.parse_args()
     how = signal.SIGTERM if options.stop else signal.SIGKILL
-    cluster = Cluster(os.path.abspath(options.server))
+    cluster = Cluster(os.path.abspath(options.server), threads=(1,))
     try:
         cluster.start()
         print(f"up after {cluster.wait_ok():.2f} s")
-        pauses = sorted(strike(cluster, cluster.nodes[i % 3], options.suspend, how) for i in range(options.kills))
-        at = lambda share: pauses[min(len(pauses) - 1, int(share * len(pauses)))] * 1000  # noqa: E731
-        print(f"{len(pauses)} times: p50 {at(0.5):.0f} ms, p90 {at(0.9):.0f} ms, worst {pauses[-1] * 1000:.0f} ms")
+        cluster.wait_placed()
+        one, slowest, errors = [], [], 0.0
+        for i in range(options.kills):
+            with load(cluster, 100_000, options.load, 0) as figures:
+                one.append(strike(cluster, cluster.nodes[i % 3], options.suspend, how) * 1000)
+            slowest.append(figures["pause_worst_ms"])
+            errors += figures["errors"]
+        # The load has no time-out: it waits for a suspended node.
+        for name, pauses in [("one key", sorted(one))] + ([] if options.suspend else [("slowest partition", sorted(slowest))]):
+            p50, p99 = pauses[len(pauses) // 2], pauses[(len(pauses) * 99 - 1) // 100]
+            print(f"{name}, {len(pauses)} times: p50 {p50:.0f} ms, p99 {p99:.0f} ms, worst {pauses[-1]:.0f} ms")
+        print(f"error replies: {errors:.0f}")
     finally:
         cluster.stop()
 

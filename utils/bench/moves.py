@@ -1,28 +1,35 @@
 #!/usr/bin/env python3
 """What clients notice, and what it costs, when partitions move between the nodes of a cluster.
 
-utils/bench/moves.py SERVER [wipe] [restart] [join] [cost] [large] [link] [--keys 10000000] [--line DIRECTIVE ...]
+utils/bench/moves.py SERVER [wipe] [restart] [join] [clients] [cost] [large] [link] [--keys 10000000] [--line DIRECTIVE ...]
 
   wipe     one of three nodes is killed, loses its disk and is filled again, under 50,000 writes a second
   restart  each node is stopped and started in turn, under 30,000 requests a second, half of them writes
   join     a fourth node comes, under 30,000 writes and as many reads a second
+  clients  the same while ioredis, node-redis, redis-py and redis-benchmark write, too: their errors
   cost     a node comes while nobody asks: CPU time of all nodes for each key that moves, against SAVE and a start from the file
   large    a sorted set of half as many members as there would be keys moves to a node that has lost its disk
   link     a node comes whose link takes 1 Gbit/s (as root, and not together with others)
 
 `stall` is the CPU time of a node's serving thread between a PING and its answer (probe.h); `pause` the longest that a request
 for a partition took which had to be sent to another node; p50, p99 and worst are of all other requests.
+TORC_LOAD_SHARE=0.1 offers a tenth of the requests.
 """
 import argparse
 import os
 import signal
 import subprocess
+import sys
 import time
 
 from cluster_cost import cpu_s
-from cluster_loads import fill, load
+from cluster_loads import ROOT, fill, load
 from cluster_under_test import Cluster, ClusterClient, Node
 from network_hosts import Hosts, run_in_own_network
+
+PROGRAMS = os.path.join(ROOT, "redis-tests", "ecosystem", "cluster")
+sys.path.insert(0, PROGRAMS)
+from cluster_clients_test import Program, modules, need_modules  # noqa: E402
 
 PATIENCE_S = 600
 CONTROL_S = 10
@@ -73,6 +80,9 @@ def restart(cluster: Cluster, keys: int) -> None:
         for node in cluster.nodes:
             node.kill(signal.SIGTERM)
             node.start()
+            cluster.wait_up(PATIENCE_S)
+            node.call("PING")
+            print(f"  a start takes {cpu_s([node.process.pid]) / keys * 1e9:.0f} ns of CPU time for each key")
             cluster.wait_placed(PATIENCE_S)
     show("  all restarted", figures)
 
@@ -85,6 +95,28 @@ def join(cluster: Cluster, keys: int) -> None:
         seconds = placed_after_s(cluster)
     least = keys * 3 / len(cluster.nodes) * RECORD_BYTES
     show(f"  in place after {seconds:.1f} s, {(bytes_moved(cluster) - before) / least:.3f} x the least was sent", figures)
+
+
+def clients(cluster: Cluster, keys: int) -> None:
+    need_modules()
+    environment = dict(os.environ, TORC_TEST_PORTS=",".join(str(node.port) for node in cluster.nodes), NODE_PATH=modules(),
+                       TORC_TEST_OVER=os.path.join(cluster.folder, "over"), TORC_TEST_ONLY_WRITES="1")
+    programs = {name: Program([runner, os.path.join(PROGRAMS, name)], environment)
+                for runner, name in (("node", "ioredis.js"), ("node", "node_redis.js"), ("/usr/bin/python3", "redis_py.py"))}
+    try:
+        for program in programs.values():
+            program.await_calm(0)
+        programs["redis-benchmark"] = Program(["redis-benchmark", "--cluster", "-p", str(cluster.nodes[0].port), "-t", "set", "-q",
+                                               "-c", str(len(cluster.nodes)), "-n", "10000000"], environment)
+        with load(cluster, keys, 30_000, 30_000):
+            cluster.add().start()
+            cluster.wait_placed(PATIENCE_S)
+        for name, program in programs.items():
+            errors = [line for _, line in program.lines if line.startswith("- ") or ("Error" in line and "MOVED" not in line)]
+            print(f"  {name}: {len(errors)} errors, {'runs' if program.process.poll() is None else 'has ended'}", *errors[:1])
+    finally:
+        for program in programs.values():
+            program.end()
 
 
 def by_file_s(cluster: Cluster, keys: int) -> float:
@@ -103,6 +135,7 @@ def by_file_s(cluster: Cluster, keys: int) -> float:
         alone.wait_up()
         while node.figures("INFO", "persistence")["loading"] != "0":
             time.sleep(0.05)  # one step of a poll that the load ends
+        print(f"  a single server's start takes {cpu_s([node.process.pid]) / keys * 1e9:.0f} ns of CPU time for each key")
         return saving_s + cpu_s([node.process.pid])
     finally:
         alone.stop()
@@ -139,7 +172,7 @@ def link(cluster: Cluster, keys: int) -> None:
 
 
 def main() -> None:
-    plays = {play.__name__: play for play in (wipe, restart, join, cost, large, link)}
+    plays = {play.__name__: play for play in (wipe, restart, join, clients, cost, large, link)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("plays", nargs="+", choices=plays, help="one after the other, on the same cluster")

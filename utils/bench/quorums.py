@@ -4,7 +4,7 @@
 utils/bench/quorums.py SERVER [--rounds 7] [--requests 4000]
 
 Three nodes of SERVER on this machine with three copies. One client sends one request after the other to the node that leads
-the key, or, for reads with R 1, to another one. The levels take turns, and the medians of the rounds count.
+the key, or, for reads from a copy, to another one. The levels take turns, and the medians of the rounds count.
 """
 import argparse
 import os
@@ -46,7 +46,7 @@ class Level:
 
 def level(port: int, writes: str, reads: str, words: tuple[object, ...]) -> Level:
     link = Client(port, 30)
-    link.call("CLIENT", "QUORUM", "W", writes, "R", reads)
+    link.call("CLIENT", "QUORUM", "W", writes, "R", *reads.split())
     name = f"SET, W {writes}" if words[0] == "SET" else f"GET, R {reads}"
     return Level(name, link, words)
 
@@ -66,7 +66,8 @@ def main() -> None:
         leader = client.where[KEY]
         other = next(node.port for node in cluster.nodes if node.port != leader)
         levels = [level(leader, writes, "majority", ("SET", KEY, VALUE)) for writes in ("1", "majority", "all")]
-        levels += [level(leader, "majority", "majority", ("GET", KEY)), level(other, "majority", "1", ("GET", KEY))]
+        levels += [level(leader, "majority", "majority", ("GET", KEY))]
+        levels += [level(other, "majority", reads, ("GET", KEY)) for reads in ("session", "1 MAXAGE 100", "1")]
         pids = [node.process.pid for node in cluster.nodes]
         for _ in range(options.rounds):
             for each in levels:

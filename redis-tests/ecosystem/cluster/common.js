@@ -32,7 +32,7 @@ async function trickle(write) {
 // Tasks, the trickle, the same tasks again with the same clients, and the end.
 async function run(tasks, write) {
   for (const name of ['before', 'after']) {
-    await tasks(name);
+    if (!process.env.TORC_TEST_ONLY_WRITES) await tasks(name);
     console.log(`ok ${name}`);
     if (name === 'before') await trickle(write);
   }

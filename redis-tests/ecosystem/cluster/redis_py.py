@@ -69,6 +69,9 @@ def main():
     # redis-py before 4.4 never gets over the loss of a node that it asks first where the slots are: here it is the last.
     nodes = [ClusterNode("127.0.0.1", port) for port in reversed(PORTS)]
     r = RedisCluster(startup_nodes=nodes, dynamic_startup_nodes=False)
+    if os.environ.get("TORC_TEST_ONLY_WRITES"):
+        trickle(r)
+        return
     tasks(r, "before")
     trickle(r)
     tasks(r, "after")
