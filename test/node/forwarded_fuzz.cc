@@ -1,0 +1,34 @@
+// Arbitrary bytes as what another node sends beside the words of its replicas: either refused, or the
+// same again after another trip.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/check.h"
+#include "cluster/node_card.h"
+#include "node/messages.h"
+#include "node/state_transfer.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
+  using namespace torc::cluster;
+  const std::string_view bytes(reinterpret_cast<const char*>(data), size_bytes);
+  if (const auto words = DecodeCopyWords(bytes)) {
+    TORC_CHECK(DecodeCopyWords(EncodeCopyWords(*words)) == words, "words about copies come back");
+  }
+  if (const auto wanted = DecodeEviction(bytes)) {
+    TORC_CHECK(DecodeEviction(EncodeEviction(*wanted)) == wanted, "a wish for room comes back");
+  }
+  if (const auto word = DecodeTime(bytes))
+    TORC_CHECK(EncodeTime(*word) == bytes, "a time comes back");
+  if (const auto card = DecodeCard(bytes)) {
+    TORC_CHECK(DecodeCard(ShowCard({}, *card).bytes) == card, "a card comes back");
+  }
+  if (const auto piece = DecodeTransferPiece(bytes)) {
+    std::string again;
+    EncodeTransferPiece(*piece, &again);
+    const auto read = DecodeTransferPiece(again);
+    TORC_CHECK(read.has_value() && read->bytes == piece->bytes, "a piece comes back");
+  }
+  return 0;
+}
