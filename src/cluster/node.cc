@@ -98,6 +98,10 @@ void Node::Tick(GossipNow now) {
     SendPulses();
   }
   groups_at_ = groups_.AnyAwake() ? now.mono + GroupTable::kTickUs : kNever;
+  // The room that the last burst took is given back.
+  if (groups_at_ != kNever || !groups_.output()->empty()) return;
+  *groups_.output() = {};
+  taken_ = {};
 }
 
 void Node::PeerReset(NodeId peer, GossipNow now) {

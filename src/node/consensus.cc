@@ -96,6 +96,12 @@ void Consensus::Turn() {
   }
   // Behind the letters: when others hear who leads now, and send clients here, the shards know it.
   bus_->Flush();
+  if (now.mono < release_room_at_) return;
+  release_room_at_ = now.mono + kReleaseRoomUs;
+  for (std::vector<ToShard>& letters : letters_) ReleaseRoom(&letters);
+  for (Incoming& incoming : incoming_) ReleaseRoom(&incoming.letters);
+  ReleaseRoom(&touched_);
+  output_ = {};
 }
 
 void Consensus::Leave(std::function<void()> left) {

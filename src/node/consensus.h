@@ -214,6 +214,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   MonoUs tick_at_{INT64_MAX};
   MonoUs armed_for_{INT64_MAX};
   MonoUs log_tick_at_{INT64_MIN};
+  MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};
   std::vector<GroupDesk> desks_;               // by partition
   std::vector<std::vector<ToShard>> letters_;  // by shard

@@ -45,6 +45,10 @@ class GroupTail {
       keyspace->Undo(std::move(units_.back().images));
     }
   }
+  void ReleaseRoom() {
+    cluster::ReleaseRoom(&units_);
+    for (auto* list : {&unit_waits_, &all_waits_, &read_waits_}) cluster::ReleaseRoom(list);
+  }
   bool empty() const { return units_.empty(); }
   UnitNumber last() const { return units_.empty() ? 0 : units_.back().number; }
 

@@ -17,13 +17,21 @@ constexpr size_t kReclaimItems = 200;
 }  // namespace
 
 bool ShardGroups::WorkBetweenTurns() {
+  const MonoUs now = parts_.now();
+  if (now >= release_room_at_) {
+    release_room_at_ = now + kReleaseRoomUs;
+    ReleaseRoom(&letters_);
+    ReleaseRoom(&outgoing_);
+    parts_.in->ReleaseRoom();
+    parts_.out->ReleaseRoom();
+    for (Group& group : groups_) group.tail.ReleaseRoom();
+  }
   const Eviction& eviction = parts_.shard->eviction();
-  if (eviction.limited() && eviction.may_evict())
-    shared_eviction_.Weigh(shards_.size(), parts_.now());
+  if (eviction.limited() && eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
   // A unit in the middle of a hand-over would end the reign before its time.
   if (shared_eviction_.owes() && !pausing()) shared_eviction_.Step();
   if (!saver_.busy() && !copies().has_garbage()) return shared_eviction_.owes();
-  const MonoUs end = parts_.now() + parts_.live->move_slice_us;
+  const MonoUs end = now + parts_.live->move_slice_us;
   // A command that has yielded may have changed keys whose images are yet to come.
   const bool may_save = !parts_.shard->keyspace().locks_keys();
   bool goes_on = true;

@@ -294,6 +294,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   std::vector<ToShard> letters_;
   size_t handled_ = 0;  // of letters_
   MonoUs letters_cut_at_;
+  MonoUs release_room_at_{INT64_MIN};
   bool at_checkpoint_ = false;     // the next letter asks for one: all shards wait for the instant
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;

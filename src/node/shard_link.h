@@ -105,6 +105,13 @@ struct ToConsensus {
   std::unique_ptr<PartitionState> state{};
 };
 
+// Lists that are used again keep the room of the largest burst: now and then they give it back.
+inline constexpr int64_t kReleaseRoomUs = 2'000'000;
+template <typename Item>
+void ReleaseRoom(std::vector<Item>* items) {
+  if (items->empty()) *items = std::vector<Item>();
+}
+
 template <typename Letter>
 class Mailbox {
  public:
@@ -125,6 +132,10 @@ class Mailbox {
   void Take(std::vector<Letter>* letters) {
     const std::lock_guard lock(mutex_);
     letters_.swap(*letters);
+  }
+  void ReleaseRoom() {
+    const std::lock_guard lock(mutex_);
+    cluster::ReleaseRoom(&letters_);
   }
 
  private:

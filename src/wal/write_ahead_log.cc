@@ -145,7 +145,7 @@ void WriteAheadLog::Tick(MonoUs now) {
     // So that damage to the log's end is not taken for one that a crash tore off.
     position_ = Writer().Finish();
     noted_synced_ = syncer_.synced();
-    (void)Flush();
+    if (Flush()) out_.Release();
   }
 }
 
