@@ -118,7 +118,11 @@ void GroupTable::Receive(const Message& message, MonoUs now) {
 void GroupTable::Tick(MonoUs now) {
   const bool heartbeat_due = now >= heartbeat_at_;
   if (heartbeat_due) heartbeat_at_ = now + options_.heartbeat_us;
-  for (auto& [group, replica] : replicas_) replica->Tick(now, heartbeat_due, &output_);
+  due_at_ = heartbeat_at_;
+  for (auto& [group, replica] : replicas_) {
+    due_at_ = std::min(due_at_, replica->Tick(now, heartbeat_due, &output_));
+  }
+  due_at_ = std::max(due_at_, now + kTickUs);
 }
 
 void GroupTable::Persisted(GroupId group, WriteSeq seq, Durability level, MonoUs now) {

@@ -41,8 +41,10 @@ class GroupTable {
   void Retire(GroupId group);
 
   void Receive(const Message& message, MonoUs now);
-  // Every kTickUs while AnyAwake(); may be left out otherwise.
+  // At due_at(), or more often, while AnyAwake(); may be left out otherwise.
   void Tick(MonoUs now);
+  // With the next heartbeat, or sooner if a replica is about to stand; not before kTickUs are over.
+  MonoUs due_at() const { return due_at_; }
   void Persisted(GroupId group, WriteSeq seq, Durability level, MonoUs now);
   void PeerLost(NodeId node, MonoUs now);
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
@@ -71,6 +73,7 @@ class GroupTable {
   Incarnation incarnation_;
   ReplicaOptions options_;
   Rng rng_;
+  MonoUs due_at_{INT64_MIN};
   MonoUs heartbeat_at_{INT64_MIN};
   std::map<GroupId, std::unique_ptr<Replica>> replicas_;
   std::vector<Replica*>

@@ -97,7 +97,7 @@ void Node::Tick(GossipNow now) {
     pulse_at_ = now.mono + settings_.replica.lease_us / kPulsesInLease;
     SendPulses();
   }
-  groups_at_ = groups_.AnyAwake() ? now.mono + GroupTable::kTickUs : kNever;
+  groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), pulse_at_) : kNever;
   // The room that the last burst took is given back.
   if (groups_at_ != kNever || !groups_.output()->empty()) return;
   *groups_.output() = {};
@@ -106,8 +106,13 @@ void Node::Tick(GossipNow now) {
 
 void Node::PeerReset(NodeId peer, GossipNow now) {
   now_ = now;
-  groups_.PeerLost(peer, now.mono);
+  LosePeer(peer);
   Feed(GossipPeerReset{peer});
+}
+
+void Node::LosePeer(NodeId peer) {
+  groups_.PeerLost(peer, now_.mono);
+  groups_at_ = std::min(groups_at_, now_.mono + GroupTable::kTickUs);
 }
 
 void Node::Persisted(GroupId group, WriteSeq seq, Durability level, GossipNow now) {
@@ -162,7 +167,7 @@ void Node::OnMember(const MemberChange& change) {
   const bool was_there = change.before.has_value() && is_there(*change.before);
   const bool is_new_life =
       change.before.has_value() && change.before->incarnation < after.incarnation;
-  if (is_new_life || (was_there && !is_there(after))) groups_.PeerLost(after.id, now_.mono);
+  if (is_new_life || (was_there && !is_there(after))) LosePeer(after.id);
   if (was_there == is_there(after) && !is_new_life) return;
   // Who leads what may have to change, and a founder may have come back.
   if (is_there(after)) bootstrap_.Hurry(now_.mono);
@@ -239,7 +244,7 @@ void Node::SendTo(NodeId to, std::string payload) {
 void Node::DrainGroups() {
   while (!groups_.output()->empty()) {
     std::swap(taken_, *groups_.output());
-    groups_at_ = std::min(groups_at_, now_.mono + GroupTable::kTickUs);
+    groups_at_ = std::min(groups_at_, std::max(groups_.due_at(), now_.mono + GroupTable::kTickUs));
     KeepOwnSteps();
     NoticeCommits();
     for (const Parcel& parcel : Bundle(std::exchange(taken_.messages, {}))) {

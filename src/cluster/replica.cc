@@ -89,8 +89,8 @@ void Replica::Receive(const Message& message, MonoUs now, Output* out) {
   Flush(now, out);
 }
 
-void Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
-  if (state_.quiescent) return;
+MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
+  if (state_.quiescent) return MonoUs(INT64_MAX);
   if (IsPrimary()) {
     if (!reign_.QuorumHeard(now)) {
       BecomeFollower(std::nullopt, now, out);
@@ -101,6 +101,7 @@ void Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
     StandForPreVote(now, out);
   }
   Flush(now, out);
+  return IsPrimary() ? MonoUs(INT64_MAX) : election_at_;
 }
 
 void Replica::Flush(MonoUs now, Output* out) {

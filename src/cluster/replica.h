@@ -54,7 +54,8 @@ class Replica {
 
   // Events.
   void Receive(const Message& message, MonoUs now, Output* out);
-  void Tick(MonoUs now, bool heartbeat_due, Output* out);
+  // Returns when it is due next, heartbeats aside; INT64_MAX: never.
+  MonoUs Tick(MonoUs now, bool heartbeat_due, Output* out);
   void Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out);
   // One word of a node about all groups that it leads (pulse.h). False if this replica does not
   // follow it in that term.
