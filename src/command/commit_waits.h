@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <set>
 
 namespace torc {
 
@@ -18,49 +19,45 @@ class CommitWaits {
 
   // A ticket for something that `count` other things must come before; count > 0. From 1 on.
   uint64_t Open(uint32_t count) {
-    tickets_.push_back({count, false});
+    tickets_.push_back(count);
     return first_ + tickets_.size() - 1;
   }
   // One of them has come. True if it was the last.
   bool Met(uint64_t number) {
     if (number < first_) return false;
-    Ticket& ticket = tickets_[static_cast<size_t>(number - first_)];
-    if (ticket.missing == 0 || --ticket.missing > 0) return false;
+    uint32_t& missing = tickets_[static_cast<size_t>(number - first_)];
+    if (missing == 0 || --missing > 0) return false;
     DropDone();
     return true;
   }
-  // One of them never will.
+  // One of them never will. Nobody may come to Forget it, so it leaves the queue of open ones now.
   void Fail(uint64_t number) {
-    if (number >= first_) tickets_[static_cast<size_t>(number - first_)].failed = true;
+    if (Done(number) || !failed_.insert(number).second) return;
+    tickets_[static_cast<size_t>(number - first_)] = 0;
+    DropDone();
   }
 
   bool Done(uint64_t number) const {
-    return number < first_ || tickets_[static_cast<size_t>(number - first_)].missing == 0;
+    return (number < first_ || tickets_[static_cast<size_t>(number - first_)] == 0) &&
+           !Failed(number);
   }
   bool Failed(uint64_t number) const {
-    return number >= first_ && tickets_[static_cast<size_t>(number - first_)].failed;
+    return !failed_.empty() && number <= *failed_.rbegin() && failed_.contains(number);
   }
-  // Whoever waited for a failed ticket is gone: it holds up nobody.
-  void Forget(uint64_t number) {
-    if (number < first_) return;
-    tickets_[static_cast<size_t>(number - first_)].missing = 0;
-    DropDone();
-  }
+  // Whoever waited for a failed ticket is gone.
+  void Forget(uint64_t number) { failed_.erase(number); }
   size_t open_count() const { return tickets_.size(); }
 
  private:
-  struct Ticket {
-    uint32_t missing;
-    bool failed;
-  };
   void DropDone() {
-    while (!tickets_.empty() && tickets_.front().missing == 0) {
+    while (!tickets_.empty() && tickets_.front() == 0) {
       tickets_.pop_front();
       ++first_;
     }
   }
 
-  std::deque<Ticket> tickets_;
+  std::deque<uint32_t> tickets_;  // what each still misses
+  std::set<uint64_t> failed_;
   uint64_t first_ = 1;
 };
 

@@ -50,6 +50,12 @@ class ReplyQueue {
     if (holds_ == nullptr) holds_ = std::make_unique<std::deque<HeldReply>>();
     holds_->push_back({sent_ + from, position});
   }
+  // Whether the next HoldNew may have anything to hold.
+  bool has_new() const {
+    if (slots_ == nullptr) return sent_ + bytes_.size() > std::max(judged_, sent_);
+    return !slots_->judged || slots_->moved_bytes + bytes_.size() > slots_->judged_bytes ||
+           slots_->whole_to > std::max(judged_, sent_);
+  }
   // Holds what was appended since the last call.
   void HoldNew(uint64_t position) {
     if (slots_ != nullptr) return HoldRun(position);
@@ -94,10 +100,13 @@ class ReplyQueue {
   // The ticket that what leaves next waits for in vain: it will never be known what became of the
   // commands. 0: there is none.
   uint64_t FailedTicket(const CommitWaits& waits) const {
-    if (holds_ == nullptr || holds_->empty()) return 0;
-    const uint64_t position = holds_->front().position;
-    const uint64_t ticket = position & ~CommitWaits::kTicketBit;
-    return ticket != position && waits.Failed(ticket) ? ticket : 0;
+    if (holds_ == nullptr) return 0;
+    for (const HeldReply& held : *holds_) {
+      const uint64_t ticket = held.position & ~CommitWaits::kTicketBit;
+      if (ticket == held.position) return 0;
+      if (!waits.Done(ticket)) return waits.Failed(ticket) ? ticket : 0;
+    }
+    return 0;
   }
   // Bytes that have not been sent, held ones and those behind open slots included.
   size_t pending_bytes() const {

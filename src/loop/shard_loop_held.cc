@@ -45,7 +45,7 @@ void ShardLoop::HoldForGroups(const Work& work) {
   Session& session = work.connection->session();
   const bool is_told = work.command_count == 0 || session.subscriptions != nullptr ||
                        session.tracking != nullptr || session.monitor;
-  session.replies.HoldNew(groups_->EndRun(is_told));
+  session.replies.HoldNew(groups_->EndRun(is_told && session.replies.has_new()));
 }
 
 void ShardLoop::ReleaseHeld() {

@@ -30,6 +30,16 @@ TEST_CASE("a failed ticket holds up nobody once it is forgotten") {
   CHECK(waits.open_count() == 0);
 }
 
+TEST_CASE("tickets do not pile up behind a failed one that nobody forgets") {
+  CommitWaits waits;
+  const uint64_t failed = waits.Open(2);
+  waits.Fail(failed);
+  CHECK_FALSE(waits.Met(failed));
+  for (int i = 0; i < 100; ++i) waits.Met(waits.Open(1));
+  CHECK(waits.open_count() == 0);
+  CHECK_FALSE(waits.Done(failed));
+}
+
 TEST_CASE("however far the log is, a ticket waits for its groups") {
   CommitWaits waits;
   const uint64_t awaited = waits.Open(1) | CommitWaits::kTicketBit;
