@@ -26,6 +26,14 @@ std::string_view StatusText(const std::optional<NodeStatus>& status) {
   return "dead";
 }
 
+bool HasVotedForHeir(const Node& node, PartitionId partition) {
+  const Replica* const replica = node.groups().Find(GroupId(partition.value()));
+  const auto announced = node.gossip().board().Of(partition);
+  return replica != nullptr && replica->role() == Role::kFollower && announced.has_value() &&
+         replica->term() == announced->term + 1 && replica->state().vote.has_value() &&
+         replica->reign().start() != LogIndex(0);
+}
+
 }  // namespace
 
 std::optional<NodeId> IdOf(std::string_view name) {
@@ -84,7 +92,9 @@ ClusterPicture DrawPicture(const Node& node) {
   };
   for (int i = 0; i < placement->partition_count(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
-    const auto primary = node.PrimaryOf(partition);
+    auto primary = node.PrimaryOf(partition);
+    // Libraries give up on a map with a hole. Requests wait here until the heir is known.
+    if (!primary.has_value() && HasVotedForHeir(node, partition)) primary = node.id();
     picture.primaries.push_back(primary.has_value() ? place_of(*primary) : ClusterPicture::kNobody);
     std::vector<uint16_t>& replicas = picture.replicas.emplace_back();
     for (const NodeId owner : placement->owners(partition)) {

@@ -84,7 +84,7 @@ void Consensus::Turn() {
   while (has_all_units && checks_->busy() && checks_->Look(BootNow())) Drain();
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
-  if (!left_behind_.empty()) LookForHeirs();
+  if (std::exchange(routes_changed_, false)) PublishPicture();
   if (parts_.available != nullptr) LookAtAvailable();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
   PumpTransfers(now.mono);
@@ -269,7 +269,7 @@ void Consensus::DoOutput() {
   DoOutcomes(groups.outcomes);
   for (const SnapshotSend& send : groups.snapshot_sends) sender_->Want(send);
   parts_.board->elections_won += groups.elected.size();
-  if (output_.routes_changed) PublishPicture();
+  routes_changed_ |= output_.routes_changed;
   tick_at_ = std::min(tick_at_, output_.next_tick);
   if (output_.left && !leave_asked_ && !std::exchange(said_left_, true)) {
     Log(LogLevel::kNotice,
@@ -344,7 +344,6 @@ void Consensus::DoRoles(const Output& output) {
                        replica->term() == Desk(group).term();
     if (leads) continue;
     Desk(group).Yield(Letters(PartitionOfGroup(group)));
-    left_behind_.push_back(PartitionOfGroup(group));
   }
   const MonoUs now = BootNow();
   for (const CommitAdvance& advance : output.commits) {
@@ -369,6 +368,9 @@ void Consensus::DoRoles(const Output& output) {
 void Consensus::DoWrites(std::vector<Write>* writes) {
   if (writes->empty()) return;
   for (const Write& write : *writes) {
+    // Shards hear who has taken over as soon as a replica here does: clients wait for it.
+    routes_changed_ |= std::ranges::any_of(
+        write.entries, [](const Entry& entry) { return entry.kind == Entry::Kind::kReign; });
     if (write.group == kTopologyGroup) {
       if (write.kind != Write::Kind::kInstall) continue;
       log_->AppendState(write.group, node_->topology_checkpoint());
@@ -455,16 +457,6 @@ void Consensus::PublishPicture() {
   }
   picture_ = std::move(picture);
   if (parts_.available != nullptr) parts_.available->Learn(picture_);
-}
-
-void Consensus::LookForHeirs() {
-  const size_t found = std::erase_if(left_behind_, [this](PartitionId partition) {
-    const std::optional<NodeId> primary = node_->PrimaryOf(partition);
-    return primary.has_value() && *primary != node_->id();
-  });
-  std::erase_if(left_behind_,
-                [this](PartitionId partition) { return desks_[partition.value()].leading(); });
-  if (found > 0) PublishPicture();
 }
 
 // --- BusHandler

@@ -165,8 +165,6 @@ class Consensus final : private BusHandler, private RecoverySink {
   void OnTime(NodeId from, TimeWord word);
   void LookAtClocks(GossipNow now);
 
-  // Shards hear who took over as soon as a replica here does: clients wait for it.
-  void LookForHeirs();
   // --- consensus_transfer.cc: states for replicas that are too far behind
   void SetUpTransfers();
   void OnTransfer(std::string_view payload);
@@ -219,7 +217,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::vector<GroupDesk> desks_;               // by partition
   std::vector<std::vector<ToShard>> letters_;  // by shard
   std::vector<PartitionId> awaiting_all_;      // their shards wait for all copies
-  std::vector<PartitionId> left_behind_;       // led no more, and the next primary is not known
+  bool routes_changed_ = false;                // since the last picture
   struct Incoming {
     std::vector<ToConsensus> letters;
     size_t taken = 0;
