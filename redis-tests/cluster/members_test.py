@@ -180,7 +180,12 @@ class Members(ClusterTest):
 
 class Announced(ClusterTest):
     lines = (*ClusterTest.lines, "bind 127.0.0.1 -::1", "cluster-announce-hostname cache.example",
-             "cluster-announce-client-ipv4 192.0.2.4", "cluster-announce-client-ipv6 2001:db8::6", "cluster-announce-client-port 6380")
+             "cluster-announce-client-ipv4 192.0.2.4", "cluster-announce-client-ipv6 2001:db8::6", "cluster-announce-client-port 6380",
+             "cluster-slot-stats-enabled yes")
+
+    def test_slots_are_counted_if_the_file_says_so(self):
+        node = self.cluster.nodes[0]
+        self.until(lambda: "cpu-usec" in str(node.call("CLUSTER", "SLOT-STATS", "ORDERBY", "key-count", "LIMIT", 1)))
 
     def test_clients_are_told_the_announced_address_of_their_kind(self):
         self.cluster.wait_placed()

@@ -134,6 +134,10 @@ StatusOr<NodeAddress> ParseNodeAddress(const std::string& text, int64_t usual_bu
                      .port = static_cast<uint16_t>(port)};
 }
 
+bool CountsSlots(const ClusterOptions& options) {
+  return !EqualsIgnoreCase(options.slot_stats.at(0), "no");
+}
+
 void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   const auto immutable = [](std::string_view name) {
     return ParameterSpec{.name = name, .immutable = true};
@@ -151,7 +155,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   config.Words(
       {.name = "cluster-slot-stats-enabled"}, &options->slot_stats,
       [options] {
-        options->counts_slots = !EqualsIgnoreCase(options->slot_stats.at(0), "no");
+        options->counts_slots = CountsSlots(*options);
         return Status::Ok();
       },
       CheckSlotStats);

@@ -61,6 +61,8 @@ struct ClusterOptions {
   bool recovers_unsafely = false;  // this start only: see forced_recovery.h
 };
 
+bool CountsSlots(const ClusterOptions& options);
+
 // `options` must outlive the registry.
 void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options);
 

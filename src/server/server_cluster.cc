@@ -45,6 +45,7 @@ Status Server::PrepareCluster() {
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);
   engine_options_.command.databases = cluster_options_.databases;
+  cluster_options_.counts_slots = cluster::CountsSlots(cluster_options_);
   append_log_options_.enabled = false;
   snapshot_settings_.save_points.clear();
   return Status::Ok();
