@@ -76,6 +76,7 @@ void NodeLink::OnEnd(StreamEnd end) {
 }
 
 void NodeLink::Say(std::string_view word, std::string_view argument) {
+  if (ended()) return;  // behind the reply that this answers
   std::vector<std::string_view> args = {"CLUSTER", "FORWARD", word};
   if (!argument.empty()) args.push_back(argument);
   Buffer command;

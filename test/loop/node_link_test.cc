@@ -89,6 +89,16 @@ TEST_CASE("commands wait for the greeting, and are answered in order") {
   CHECK(bench.link->idle());
 }
 
+TEST_CASE("a node that ends behind its challenge gets no answer, and has run nothing") {
+  LinkBench bench;
+  bench.Add("SET a");
+  bench.Answer("HELLO", "$3\r\nabc\r\n");
+  bench.peer.stream = {};
+  REQUIRE(RunUntil(bench.server.loop.get(), [&] { return bench.link->ended(); }));
+  bench.Take();
+  CHECK(bench.told == Told{"SET a: not run"});
+}
+
 TEST_CASE("behind a refusal the link settles before it takes more") {
   LinkBench bench;
   bench.Greet();
