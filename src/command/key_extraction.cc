@@ -59,6 +59,25 @@ KeyRun RunOf(const KeySpec& spec, Argv argv, int64_t begin) {
   return {first, first + (*count - 1) * spec.step, spec.step, true};
 }
 
+// MIGRATE's specifications only come near: with KEYS an empty third argument is no key, and that word
+// may also be a password or a key.
+std::vector<KeyArgument> KeysOfMigrate(const CommandSpec& spec, Argv argv) {
+  constexpr uint32_t kKeyAt = 3;
+  constexpr uint32_t kOptionsAt = 6;
+  uint32_t at = kOptionsAt;
+  for (; at < argv.size() && !EqualsIgnoreCase(argv[at], "KEYS"); ++at) {
+    if (EqualsIgnoreCase(argv[at], "AUTH")) {
+      at += 1;
+    } else if (EqualsIgnoreCase(argv[at], "AUTH2")) {
+      at += 2;
+    }
+  }
+  std::vector<KeyArgument> keys;
+  while (++at < argv.size()) keys.push_back({at, spec.keys[0].use});
+  if (keys.empty() || !argv[kKeyAt].empty()) keys.insert(keys.begin(), {kKeyAt, spec.keys[0].use});
+  return keys;
+}
+
 }  // namespace
 
 std::optional<std::vector<KeyArgument>> KeysOf(const Command& command, Argv argv) {
@@ -70,6 +89,9 @@ std::optional<std::vector<KeyArgument>> KeysOf(const Command& command, Argv argv
       const uint32_t at = spec.locate == nullptr ? 0 : spec.locate(argv);
       if (at != 0) out.push_back({at, spec.use});
       continue;
+    }
+    if (spec.begin == KeySpec::Begin::kKeyword && command.spec.name == "migrate") {
+      return KeysOfMigrate(command.spec, argv);
     }
     if (MayRepeat(spec)) {
       AddKeysAfter(spec, argv, &out);

@@ -103,5 +103,13 @@ TEST_CASE("COMMAND GETKEYSANDFLAGS tells what is done with each key") {
         "[[\"a\", [RW, access, delete]], [\"b\", [OW, update]]]");
 }
 
+TEST_CASE("the keys of MIGRATE are those that it moves") {
+  EngineHarness engine;
+  CHECK(engine.Run("COMMAND GETKEYS MIGRATE host 1 '' 0 9 KEYS a keys b") ==
+        R"(["a", "keys", "b"])");
+  CHECK(engine.Run("COMMAND GETKEYS MIGRATE host 1 '' 0 9 AUTH2 keys keys KEYS a") == R"(["a"])");
+  CHECK(engine.Run("COMMAND GETKEYS MIGRATE host 1 a 0 9 AUTH keys COPY") == R"(["a"])");
+}
+
 }  // namespace
 }  // namespace torc
