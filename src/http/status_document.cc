@@ -189,7 +189,7 @@ class StatusWriter {
 
   void Hotkeys() {
     if (!Begin("hotkeys", kOfHotkeys, '{')) return;
-    const std::vector<Reply>& fields = replies_[kOfHotkeys].elements;
+    const std::vector<Reply>& fields = replies_[kOfHotkeys].elements.front().elements;
     for (size_t i = 0; i + 1 < fields.size(); i += 2) {
       out_.Name(JsonName(fields[i].text));
       const Reply& value = fields[i + 1];

@@ -60,8 +60,8 @@ TEST_CASE("commands have their figures, times and slow calls") {
        {"SLOWLOG GET 20",
         Array({Array({Number(4), Number(99), Number(10000), Array({Text("GET"), Text("<b>")}),
                       Text("a:1"), Text("")})})},
-       {"HOTKEYS GET", Array({Text("tracking-active"), Number(1), Text("by-net-bytes"),
-                              Array({Text("k\xff"), Number(8)})})}});
+       {"HOTKEYS GET", Array({Array({Text("tracking-active"), Number(1), Text("by-net-bytes"),
+                                     Array({Text("k\xff"), Number(8)})})})}});
   Contains(text, R"("commands":{"get":{"calls":2,"usec":3}},"latency_us":{"get":[[1,1],[2,2]]})");
   Contains(text, R"("slowlog":[{"id":4,"time_unix_s":99,"duration_us":10000,)"
                  R"("command":["GET","<b>"],"client":"a:1","client_name":""}])");

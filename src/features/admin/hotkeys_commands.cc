@@ -1,4 +1,4 @@
-// HOTKEYS START, STOP, GET, RESET, as Redis 8.6 has them, and INFO's section hotkeys. The metric
+// HOTKEYS START, STOP, GET, RESET, as Redis 8.8 has them, and INFO's section hotkeys. The metric
 // SIZE is our own: the largest of the keys that are written.
 
 #include <sys/resource.h>
@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/key_slot.h"
 #include "base/text.h"
 #include "command/context.h"
 #include "command/hot_keys.h"
@@ -96,6 +97,10 @@ void TakeMetrics(ArgCursor& args, HotKeysSettings* settings) {
 void HotkeysStart(CommandContext& context, ArgCursor args) {
   constexpr int64_t kCountMax = 64;
   constexpr int64_t kSecondsMax = 1'000'000;
+  const auto states = AllStates(context.services);
+  if (*states[0] != nullptr && (*states[0])->ActiveAt(context.now)) {
+    return context.reply.Error("ERR hotkey tracking session already in progress");
+  }
   HotKeysSettings settings;
   TakeMetrics(args, &settings);
   while (!args.AtEnd() && args.ok()) {
@@ -107,17 +112,13 @@ void HotkeysStart(CommandContext& context, ArgCursor args) {
           args.IntegerIn(0, kSecondsMax, "ERR DURATION must be between 0 and 1000000") * 1000;
     } else if (args.TakeWith("SAMPLE", 1)) {
       settings.sample_ratio = args.IntegerIn(1, INT32_MAX, "ERR SAMPLE ratio must be positive");
-    } else if (args.Take("SLOTS")) {
+    } else if (args.TakeWith("SLOTS", 1)) {
       args.Fail("ERR SLOTS parameter cannot be used in non-cluster mode");
     } else {
       args.FailSyntax();
     }
   }
   if (!args.Done(context.reply)) return;
-  const auto states = AllStates(context.services);
-  if (*states[0] != nullptr && (*states[0])->ActiveAt(context.now)) {
-    return context.reply.Error("ERR hotkeys collection is already in progress");
-  }
   for (auto* state : states) {
     *state = std::make_unique<HotKeys>(settings, context.now, CpuTimesNow());
   }
@@ -133,13 +134,14 @@ constexpr CommandSpec kHotkeysStart = {
     .flags = kAdmin | kNoScript,
     .syntax = "METRICS count [CPU] [NET] [SIZE] [COUNT k] [DURATION seconds] [SAMPLE ratio]",
     .complexity = "O(1)",
-    .summary = "Begins to note which keys take the most time, network and memory."};
+    .summary = "Begins to note which keys take the most time, network and memory.",
+    .tips = "REQUEST_POLICY:SPECIAL"};
 
 void HotkeysStop(CommandContext& context, ArgCursor /*args*/) {
   bool any = false;
   for (auto* state : AllStates(context.services)) {
     if (*state == nullptr) continue;
-    any = true;
+    any = any || (*state)->ActiveAt(context.now);
     (*state)->Stop(context.now);
   }
   if (!any) return context.reply.Null();
@@ -153,7 +155,8 @@ constexpr CommandSpec kHotkeysStop = {.name = "stop",
                                       .since = "8.6.0",
                                       .flags = kAdmin | kNoScript,
                                       .complexity = "O(1)",
-                                      .summary = "Ends it; what was found stays."};
+                                      .summary = "Ends it; what was found stays.",
+                                      .tips = "REQUEST_POLICY:SPECIAL"};
 
 void HotkeysReset(CommandContext& context, ArgCursor /*args*/) {
   for (auto* state : AllStates(context.services)) {
@@ -172,7 +175,8 @@ constexpr CommandSpec kHotkeysReset = {.name = "reset",
                                        .since = "8.6.0",
                                        .flags = kAdmin | kNoScript,
                                        .complexity = "O(1)",
-                                       .summary = "Forgets what was found."};
+                                       .summary = "Forgets what was found.",
+                                       .tips = "REQUEST_POLICY:SPECIAL"};
 
 void Figure(ReplyWriter& reply, std::string_view name, int64_t value) {
   reply.Bulk(name);
@@ -192,11 +196,15 @@ void HotkeysGet(CommandContext& context, ArgCursor /*args*/) {
   const auto report = Report(context.services);
   if (!report) return reply.Null();
   const HotKeysSettings& settings = report->first->settings();
+  reply.Array(1);  // one report for each node that was asked
   reply.Map(7 + (settings.cpu ? 3 : 0) + (settings.net ? 2 : 0) + (settings.size ? 1 : 0));
   Figure(reply, "tracking-active", report->first->ActiveAt(context.now) ? 1 : 0);
   Figure(reply, "sample-ratio", settings.sample_ratio);
   reply.Bulk("selected-slots");
-  reply.Array(0);
+  reply.Array(1);
+  reply.Array(2);
+  reply.Integer(0);
+  reply.Integer(kSlotCount - 1);
   Figure(reply, "all-commands-all-slots-us", static_cast<int64_t>(report->totals.cpu_us));
   Figure(reply, "net-bytes-all-commands-all-slots", static_cast<int64_t>(report->totals.net_bytes));
   Figure(reply, "collection-start-time-unix-ms", report->first->started().value());
@@ -224,7 +232,7 @@ constexpr CommandSpec kHotkeysGet = {
     .flags = kAdmin | kNoScript,
     .complexity = "O(K) with K the keys answered",
     .summary = "Returns the keys that took the most time and network.",
-    .tips = "NONDETERMINISTIC_OUTPUT"};
+    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL"};
 
 // One line a key; names stay out of it where they would break the line.
 void WriteItems(InfoWriter& out, std::string_view metric, const Items& items) {

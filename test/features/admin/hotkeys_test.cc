@@ -8,7 +8,9 @@
 namespace torc {
 namespace {
 
-std::string FieldText(const Reply& map, std::string_view name) {
+std::string FieldText(const Reply& reports, std::string_view name) {
+  REQUIRE(reports.elements.size() == 1);
+  const Reply& map = reports.elements[0];
   for (size_t i = 0; i + 1 < map.elements.size(); i += 2) {
     if (map.elements[i].text == name) return ReplyText(map.elements[i + 1]);
   }
@@ -31,7 +33,7 @@ TEST_CASE("HOTKEYS tells which keys took the most time and network") {
   const Reply report = engine.Ask("HOTKEYS GET");
   CHECK(FieldText(report, "tracking-active") == "1");
   CHECK(FieldText(report, "sample-ratio") == "1");
-  CHECK(FieldText(report, "selected-slots") == "[]");
+  CHECK(FieldText(report, "selected-slots") == "[[0, 16383]]");
   CHECK(FieldText(report, "collection-duration-ms") == "70");
   CHECK(FieldText(report, "by-cpu-time-us") == "[\"often\", 300, \"seldom\", 50]");
   CHECK(FieldText(report, "by-net-bytes").find("[\"large\", 50") == 0);
@@ -42,6 +44,7 @@ TEST_CASE("HOTKEYS tells which keys took the most time and network") {
   CHECK(engine.Run("INFO").find("hotkeys_tracking_active") == std::string::npos);
 
   CHECK(engine.Run("HOTKEYS STOP") == "OK");
+  CHECK(engine.Run("HOTKEYS STOP") == "(nil)");
   for (int i = 0; i < 100; ++i) engine.Run("GET seldom");
   CHECK(FieldText(engine.Ask("HOTKEYS GET"), "by-cpu-time-us") ==
         "[\"often\", 300, \"seldom\", 50]");
