@@ -41,6 +41,11 @@ class ArgCursor {
     at_ = argv_.size();
     return rest;
   }
+  // The next `count` arguments; so many must be left.
+  Argv Several(size_t count) {
+    at_ += count;
+    return argv_.subspan(at_ - count, count);
+  }
   // Takes the next argument if it is this word, in any case.
   bool Take(std::string_view word) {
     if (AtEnd() || !EqualsIgnoreCase(argv_[at_], word)) return false;

@@ -114,6 +114,7 @@ std::optional<ClientType> ParseClientType(std::string_view name) {
   if (EqualsIgnoreCase(name, "replica")) return ClientType::kReplica;
   if (EqualsIgnoreCase(name, "pubsub")) return ClientType::kPubsub;
   if (EqualsIgnoreCase(name, "master")) return ClientType::kMaster;
+  if (EqualsIgnoreCase(name, "primary")) return ClientType::kMaster;
   return std::nullopt;
 }
 

@@ -54,6 +54,13 @@ void CommandContext::ChangedIn(DbIndex db, EventClass event_class, std::string_v
     changes_->events.push_back({event_class, event, std::string(key), db});
 }
 
+void CommandContext::NotifyOverwrite(DbIndex db, std::string_view key,
+                                     std::optional<ValueType> before, ValueType after) {
+  if (!before || !services.feed->wants_overwrites()) return;
+  Notify(db, EventClass::kOverwritten, "overwritten", key);
+  if (*before != after) Notify(db, EventClass::kTypeChanged, "type_changed", key);
+}
+
 void CommandContext::TellParts(std::span<const std::string_view> words, size_t stride) {
   if (!wants_parts() || !services.feed->wants_events()) return;
   std::vector<std::string>& parts = changes_->events.back().parts;

@@ -51,6 +51,11 @@ struct ChangeRecord {
   }
 };
 
+// The type of a key's value; nothing if the key was not found.
+inline std::optional<ValueType> TypeFound(const Keyspace::Found& found) {
+  return found ? std::optional(found.entry->type()) : std::nullopt;
+}
+
 class CommandContext {
  public:
   CommandContext(const Command& command_in, Argv argv_in, Session& session_in,
@@ -130,6 +135,10 @@ class CommandContext {
   void Notify(DbIndex db, EventClass event_class, std::string_view event, std::string_view key) {
     ChangedIn(db, event_class, event, key, 0);
   }
+  // The key gets a whole new value of type `after`: the events "overwritten" and "type_changed", if
+  // it had one before.
+  void NotifyOverwrite(DbIndex db, std::string_view key, std::optional<ValueType> before,
+                       ValueType after);
   // For commands over the whole data set: every shard's keyspace (all of them borrowed).
   const std::vector<Keyspace*>& AllKeyspaces() const {
     TellsData();

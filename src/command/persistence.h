@@ -77,6 +77,8 @@ class SnapshotControl {
   virtual Status Save() = 0;
   // BGSAVE: the reply.
   virtual StatusOr<std::string> SaveInBackground(BackgroundStart start) = 0;
+  // BGSAVE CANCEL: the reply.
+  virtual StatusOr<std::string> CancelBackgroundSave() = 0;
   // FLUSHALL has emptied the data set: no save of what was there goes on, and where there are save
   // points the file is empty from now on, too. `changes`: those that the flush will be counted as.
   virtual void DataSetFlushed(uint64_t changes) = 0;

@@ -27,7 +27,8 @@ ScanOptions ParseScanOptions(ArgCursor& args, ScanKind kind) {
       options.pattern = args.Next();
     } else if (kind == ScanKind::kKeys && args.TakeWith("TYPE", 1)) {
       options.type = args.Next();
-    } else if (kind == ScanKind::kFields && args.Take("NOVALUES")) {
+    } else if ((kind == ScanKind::kFields && args.Take("NOVALUES")) ||
+               (kind == ScanKind::kScoredMembers && args.Take("NOSCORES"))) {
       options.no_values = true;
     } else {
       args.FailSyntax();

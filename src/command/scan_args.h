@@ -19,12 +19,12 @@ struct ScanOptions {
   std::string_view pattern = "*";
   std::optional<std::string_view> type;  // SCAN's alone
   int64_t count = 10;
-  bool no_values = false;  // HSCAN's alone
+  bool no_values = false;  // HSCAN's NOVALUES, ZSCAN's NOSCORES
 
   bool Matches(std::string_view text) const { return pattern == "*" || GlobMatch(pattern, text); }
 };
 
-enum class ScanKind : uint8_t { kKeys, kFields, kMembers };
+enum class ScanKind : uint8_t { kKeys, kFields, kMembers, kScoredMembers };
 
 // Reads MATCH, COUNT and what else this kind of scan takes; errors are latched.
 ScanOptions ParseScanOptions(ArgCursor& args, ScanKind kind);

@@ -63,6 +63,7 @@ struct Session {
   bool authenticated = false;
   bool no_evict = false;
   bool no_touch = false;
+  bool follows_redirects = false;  // CLIENT CAPA redirect
   bool asking = false;
   ReadLevel reads;
   bool reads_copy = false;  // the command in hand may read a copy of what another node leads

@@ -47,6 +47,9 @@ constexpr AcceptedRow kOtherRows[] = {
     Other(kHousekeeping, "prefetch-batch-max-size"),
 
     Other(kNewer, "aof-load-corrupt-tail-max-size"),
+    Other(kNewer, "array-slice-size"),
+    Other(kNewer, "array-sparse-kmax"),
+    Other(kNewer, "array-sparse-kmin"),
     Other(kNewer, "debug-context"),
     Other(kNewer, "enable-debug-assert"),
     Other(kNewer, "extended-redis-compatibility"),
@@ -57,6 +60,7 @@ constexpr AcceptedRow kOtherRows[] = {
     Other(kNewer, "rdb-version-check"),
     Other(kNewer, "slowlog-entry-max-argc"),
     Other(kNewer, "slowlog-entry-max-string-len"),
+    Other(kNewer, "vset-force-single-threaded-execution"),
 
     ReliedOnOther(kOlder, "gopher-enabled", "no"),
     Other(kOlder, "glueoutputbuf"),

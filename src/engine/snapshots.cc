@@ -145,6 +145,15 @@ StatusOr<std::string> Snapshots::SaveInBackground(BackgroundStart start) {
   return std::string("Background saving started");
 }
 
+StatusOr<std::string> Snapshots::CancelBackgroundSave() {
+  if (job_ != nullptr) {
+    CancelSave();
+    return std::string("Background saving cancelled");
+  }
+  if (std::exchange(scheduled_, false)) return std::string("Scheduled background saving cancelled");
+  return Status::Unavailable("Background saving is currently not in progress or scheduled");
+}
+
 void Snapshots::DataSetFlushed(uint64_t changes) {
   // A log that is replayed has more to say, and the file may be all there is if it cannot be read.
   if (parts_.services->process->gate.loading) return;

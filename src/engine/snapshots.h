@@ -89,6 +89,7 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   // --- SnapshotControl ---
   Status Save() override;
   StatusOr<std::string> SaveInBackground(BackgroundStart start) override;
+  StatusOr<std::string> CancelBackgroundSave() override;
   void DataSetFlushed(uint64_t changes) override;
   int64_t LastSaveUnixS() const override { return last_save_ms_ / 1000; }
   Status ReloadNow(const Reload& reload) override;

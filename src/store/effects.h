@@ -29,8 +29,11 @@ enum class EventClass : char {
   kExpired = 'x',
   kEvicted = 'e',
   kStream = 't',
+  kArray = 'a',
   kKeyMiss = 'm',
   kNew = 'n',
+  kOverwritten = 'o',
+  kTypeChanged = 'c',
   // No event at all: who watches the key or has it in a cache is told of the change, nobody else.
   kUnannounced = '-',
 };
@@ -100,6 +103,9 @@ class EffectFeed {
   // Whether somebody wants to know of which fields an event tells.
   bool wants_parts() const { return wants_parts_; }
   void set_wants_parts(bool wants) { wants_parts_ = wants; }
+  // Whether somebody wants the events "overwritten" or "type_changed".
+  bool wants_overwrites() const { return wants_overwrites_; }
+  void set_wants_overwrites(bool wants) { wants_overwrites_ = wants; }
   // Null: an effect of its own tells of each. The listener must outlive the feed.
   NewKeyListener* new_keys() const { return new_keys_; }
   void set_new_keys(NewKeyListener* listener) { new_keys_ = listener; }
@@ -168,6 +174,7 @@ class EffectFeed {
   bool emitted_ = false;
   bool announce_new_keys_ = false;
   bool wants_parts_ = false;
+  bool wants_overwrites_ = false;
   NewKeyListener* new_keys_ = nullptr;
 };
 

@@ -15,6 +15,8 @@ inline bool ChangesKey(const KeyEvent& event, const Effect& effect) {
   switch (event.event_class) {
     case EventClass::kKeyMiss:
     case EventClass::kNew:
+    case EventClass::kOverwritten:
+    case EventClass::kTypeChanged:
       return false;
     case EventClass::kStream:
       break;

@@ -198,31 +198,30 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
   for (const Command& command : registry.all()) {
     if (table.find(command.full_name) == table.end()) beyond.insert(command.full_name);
   }
-  CHECK(beyond == std::set<std::string>{"delifeq", "msetex",
-                                        // Redis 7.4: deadlines of fields
-                                        "hexpire", "hexpireat", "hexpiretime", "hpersist",
-                                        "hpexpire", "hpexpireat", "hpexpiretime", "hpttl", "httl",
-                                        // Redis 8.0
-                                        "hgetdel", "hgetex", "hsetex",
-                                        // Redis 8.2
-                                        "xackdel", "xdelex",
-                                        // Redis 8.4
-                                        "delex", "digest",
-                                        // Redis 8.8 and Valkey 9.2
-                                        "increx", "xidmprecord", "xnack",
-                                        // Redis 8.2 and Valkey 9.1, in a cluster
-                                        "cluster|forward", "cluster|slot-stats", "clusterscan",
-                                        // Redis 8.10
-                                        "blmovem", "lmovem", "sdiffcard", "sunioncard", "himport",
-                                        "himport|discard", "himport|discardall", "himport|help",
-                                        "himport|prepare", "himport|set",
-                                        // Valkey 8.0 and 8.1
-                                        "script|show", "commandlog", "commandlog|get",
-                                        "commandlog|help", "commandlog|len", "commandlog|reset",
-                                        // Redis 8.6
-                                        "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset",
-                                        "hotkeys|start", "hotkeys|stop", "xcfgset", "cluster|drain",
-                                        "client|quorum", "changes", "quorum"});
+  CHECK(beyond == std::set<std::string>{
+                      "delifeq", "msetex", "quorum",
+                      // Redis 7.4: deadlines of fields
+                      "hexpire", "hexpireat", "hexpiretime", "hpersist", "hpexpire", "hpexpireat",
+                      "hpexpiretime", "hpttl", "httl",
+                      // Redis 8.0
+                      "hgetdel", "hgetex", "hsetex",
+                      // Redis 8.2
+                      "xackdel", "xdelex",
+                      // Redis 8.4
+                      "delex", "digest",
+                      // Redis 8.8 and Valkey 9.2
+                      "increx", "xidmprecord", "xnack",
+                      // Redis 8.2 and Valkey 9.1, in a cluster
+                      "cluster|forward", "cluster|slot-stats", "clusterscan",
+                      // Redis 8.10
+                      "blmovem", "lmovem", "sdiffcard", "sunioncard", "himport", "himport|discard",
+                      "himport|discardall", "himport|help", "himport|prepare", "himport|set",
+                      // Valkey 8.0 and 8.1
+                      "client|capa", "script|show", "commandlog", "commandlog|get",
+                      "commandlog|help", "commandlog|len", "commandlog|reset",
+                      // Redis 8.6
+                      "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset", "hotkeys|start",
+                      "hotkeys|stop", "xcfgset", "cluster|drain", "client|quorum", "changes"});
 }
 
 TEST_CASE("every command says what it is for, and its syntax can be read") {

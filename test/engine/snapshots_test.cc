@@ -219,6 +219,20 @@ TEST_CASE("FLUSHALL ends a save of what was there, and without save points leave
   CHECK(s.Info("rdb_last_bgsave_status") == "ok");
 }
 
+TEST_CASE("BGSAVE CANCEL ends a save that runs or is scheduled") {
+  Saving s;
+  Fill(s.engine, 100);
+  CHECK(s.engine.Run("BGSAVE") == "Background saving started");
+  CHECK(s.engine.Run("BGSAVE CANCEL") == "Background saving cancelled");
+  CHECK(s.File().empty());
+  s.engine.Run("MULTI");
+  s.engine.Run("BGSAVE");
+  s.engine.Run("EXEC");
+  CHECK(s.engine.Run("BGSAVE CANCEL") == "Scheduled background saving cancelled");
+  CHECK(s.engine.Run("BGSAVE CANCEL") ==
+        "(error) ERR Background saving is currently not in progress or scheduled");
+}
+
 TEST_CASE("within a transaction BGSAVE only makes a note, and the next tick begins") {
   Saving s;
   Fill(s.engine, 10);

@@ -125,6 +125,18 @@ constexpr CommandSpec kClientNoTouch =
     ClientSub("no-touch", Exactly(3), "7.2.0", "<ON | OFF>",
               "Lets the connection's commands leave the age of keys as it is.");
 
+// Capabilities that the server does not know are ignored, so that clients can name any.
+void ClientCapa(CommandContext& context, ArgCursor args) {
+  for (const std::string_view name : args.Rest()) {
+    if (EqualsIgnoreCase(name, "redirect")) context.session.follows_redirects = true;
+  }
+  context.reply.Ok();
+}
+
+constexpr CommandSpec kClientCapa =
+    ClientSub("capa", AtLeast(3), "8.0.0", "capability [capability ...]",
+              "Declares what the client can handle.");
+
 void ClientReply(CommandContext& context, ArgCursor args) {
   ReplyMode& mode = context.session.reply_mode;
   if (args.Take("ON")) {
@@ -153,6 +165,7 @@ void RegisterClientCommands(CommandRegistry& registry) {
   registry.Add(kClientSetinfo, ClientSetinfo);
   registry.Add(kClientNoEvict, ClientNoEvict);
   registry.Add(kClientNoTouch, ClientNoTouch);
+  registry.Add(kClientCapa, ClientCapa);
   registry.Add(kClientReply, ClientReply);
 }
 

@@ -86,10 +86,14 @@ bool ClientFilter::TakeText(const CommandContext& context, ArgCursor& args) {
     if (text == &user_ && context.services.process->access->users.Find(**place) == nullptr) {
       args.Fail("ERR No such user '" + shown + "'");
     }
-    const bool known = (*place)->find_first_not_of(kClientFlagLetters) == std::string_view::npos;
-    if (text == &flags_ && !known) {
-      args.Fail("ERR Unknown flags found in the provided filter: " + shown);
-    }
+    const bool negated = place == &text->is_not;
+    const auto check_letters = [&, filter = name](std::string_view known) {
+      if ((*place)->find_first_not_of(known) == std::string_view::npos) return;
+      args.Fail("ERR Unknown " + Lowercase(filter) + " found in the " +
+                (negated ? "NOT-" + std::string(filter) : "provided") + " filter: " + shown);
+    };
+    if (text == &flags_) check_letters(kClientFlagLetters);
+    if (text == &capabilities_) check_letters("r");
     return true;
   }
   return false;
@@ -157,7 +161,7 @@ bool ClientFilter::Fits(const CommandContext& context, const Session& session,
          user_.Allows([&](std::string_view text) { return user == text; }) &&
          name_.Allows(is(session.name)) && lib_name_.Allows(is(session.lib_name)) &&
          lib_version_.Allows(is(session.lib_version)) &&
-         capabilities_.Allows([](std::string_view) { return false; }) &&
+         capabilities_.Allows([&](std::string_view) { return session.follows_redirects; }) &&
          FitsSocket(session, now, socket);
 }
 

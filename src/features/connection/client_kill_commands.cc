@@ -62,10 +62,14 @@ constexpr CommandSpec kClientKill = {
     .flags = kAdmin | kNoScript | kLoading | kStale,
     .acl = kAclConnection,
     .syntax =
-        "<ip:port | [ID client-id [client-id ...]] [TYPE <NORMAL | MASTER | SLAVE | REPLICA | "
+        "<ip:port | [ID client-id [client-id ...]] [TYPE <NORMAL | MASTER | PRIMARY | SLAVE | "
+        "REPLICA | "
         "PUBSUB>] [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME <YES | NO>] "
         "[MAXAGE maxage] [FLAGS flags] [NAME name] [IDLE idle] [LIB-NAME lib-name] "
-        "[LIB-VER lib-version] [DB db] [IP ip] [CAPA capa]>",
+        "[LIB-VER lib-version] [DB db] [IP ip] [CAPA capa] "
+        "[NOT-ID client-id [client-id ...]] [NOT-TYPE type] [NOT-USER username] [NOT-ADDR ip:port] "
+        "[NOT-LADDR ip:port] [NOT-FLAGS flags] [NOT-NAME name] [NOT-LIB-NAME lib-name] "
+        "[NOT-LIB-VER lib-version] [NOT-DB db] [NOT-IP ip] [NOT-CAPA capa]>",
     .complexity = "O(N) with N the number of connections",
     .summary =
         "Closes connections, by address or by filters that must all fit. NOT- before a filter's "

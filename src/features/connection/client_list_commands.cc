@@ -64,10 +64,13 @@ constexpr CommandSpec kClientList = {
     .flags = kAdmin | kNoScript | kLoading | kStale,
     .acl = kAclConnection,
     .syntax =
-        "[TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [ID client-id [client-id ...]] "
+        "[TYPE <NORMAL | MASTER | PRIMARY | REPLICA | PUBSUB>] [ID client-id [client-id ...]] "
         "[USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME <YES | NO>] [MAXAGE maxage] "
         "[FLAGS flags] [NAME name] [IDLE idle] [LIB-NAME lib-name] [LIB-VER lib-version] [DB db] "
-        "[IP ip] [CAPA capa]",
+        "[IP ip] [CAPA capa] "
+        "[NOT-ID client-id [client-id ...]] [NOT-TYPE type] [NOT-USER username] [NOT-ADDR ip:port] "
+        "[NOT-LADDR ip:port] [NOT-FLAGS flags] [NOT-NAME name] [NOT-LIB-NAME lib-name] "
+        "[NOT-LIB-VER lib-version] [NOT-DB db] [NOT-IP ip] [NOT-CAPA capa]",
     .complexity = "O(N) with N the number of connections",
     .summary =
         "Lists the open connections, or those that filters fit. NOT- before a filter's name, as in "

@@ -131,6 +131,7 @@ void Restore(CommandContext& context, ArgCursor args) {
   Entry* entry = LoadPayload(owner, *context.services.process->types, key.text, payload, expiry_ms,
                              ClockFor(owner.access_clock(), options));
   if (entry == nullptr) return context.reply.Error(kBadFormat);
+  const std::optional<ValueType> old_type = TypeFound(old);
   if (old) owner.Remove(context.session.db, key, old);
   if (expiry_ms != Entry::kNoExpiry && expiry_ms <= context.now.value()) {
     FreeEntry(owner, entry);
@@ -143,6 +144,7 @@ void Restore(CommandContext& context, ArgCursor args) {
   owner.Adopt(context.session.db, key, entry);
   context.Notify(context.session.db, EventClass::kNew, "new", key.text);
   context.Changed(EventClass::kGeneric, "restore", key.text);
+  context.NotifyOverwrite(context.session.db, key.text, old_type, entry->type());
   if (context.recording()) context.Replay(ReplayOfRestore(key.text, expiry_ms, payload));
   context.reply.Ok();
 }

@@ -49,9 +49,10 @@ void RenameKey(CommandContext& context, ArgCursor args, bool only_if_absent) {
   const DbIndex db = context.session.db;
   const Place from{db, context.Key(args.Key())};
   const Place to{db, context.Key(args.Key())};
-  if (!context.Write(from.key)) return context.reply.Error(errors::kNoSuchKey);
+  const std::optional<ValueType> type = TypeFound(context.Write(from.key));
+  if (!type) return context.reply.Error(errors::kNoSuchKey);
   const bool same = from.key.text == to.key.text;
-  const bool taken = same || FindAt(context, to);
+  const std::optional<ValueType> taken = TypeFound(FindAt(context, to));
   if (same || (taken && only_if_absent)) {
     if (only_if_absent) {
       context.reply.Integer(0);
@@ -65,6 +66,7 @@ void RenameKey(CommandContext& context, ArgCursor args, bool only_if_absent) {
   if (taken) context.Notify(db, EventClass::kNew, "new", to.key.text);
   context.Changed(EventClass::kGeneric, "rename_from", from.key.text);
   context.Notify(db, EventClass::kGeneric, "rename_to", to.key.text);
+  context.NotifyOverwrite(db, to.key.text, taken, *type);
   if (only_if_absent) {
     context.reply.Integer(1);
   } else {
@@ -175,7 +177,7 @@ void Copy(CommandContext& context, ArgCursor args) {
     return context.reply.Error(errors::kSameObject);
   }
   if (context.Read(from.key) == nullptr) return context.reply.Integer(0);
-  const bool taken = static_cast<bool>(FindAt(context, to));
+  const std::optional<ValueType> taken = TypeFound(FindAt(context, to));
   if (taken && !options.replace) return context.reply.Integer(0);
   if (taken) context.Notify(to.db, EventClass::kNew, "new", to.key.text);
   Keyspace& target = context.Owner(to.key);
@@ -187,6 +189,7 @@ void Copy(CommandContext& context, ArgCursor args) {
   target.ops(original).copy_value(original, copy);
   target.NoteDeadlines(to.db, to.key, *copy);
   context.ChangedIn(to.db, EventClass::kGeneric, "copy_to", to.key.text);
+  context.NotifyOverwrite(to.db, to.key.text, taken, shape.type);
   context.reply.Integer(1);
 }
 

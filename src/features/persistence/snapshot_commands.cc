@@ -27,6 +27,7 @@ constexpr CommandSpec kSave = {.name = "save",
 
 void Bgsave(CommandContext& context, ArgCursor args) {
   auto start = BackgroundStart::kNow;
+  const bool cancels = args.remaining() == 1 && args.Take("CANCEL");
   if (!args.AtEnd()) {
     if (args.remaining() != 1 || !args.Take("SCHEDULE")) {
       return context.reply.Error(errors::kSyntax);
@@ -35,9 +36,10 @@ void Bgsave(CommandContext& context, ArgCursor args) {
   }
   if (context.session.transaction != nullptr) start = BackgroundStart::kLater;
   if (context.services.process->snapshots == nullptr) return context.reply.Error(kNoDisk);
-  const auto begun = context.services.process->snapshots->SaveInBackground(start);
-  if (!begun.ok()) return context.reply.Error("ERR " + begun.status().message());
-  context.reply.SimpleString(*begun);
+  SnapshotControl& snapshots = *context.services.process->snapshots;
+  const auto done = cancels ? snapshots.CancelBackgroundSave() : snapshots.SaveInBackground(start);
+  if (!done.ok()) return context.reply.Error("ERR " + done.status().message());
+  context.reply.SimpleString(*done);
 }
 
 constexpr CommandSpec kBgsave = {.name = "bgsave",
@@ -45,7 +47,7 @@ constexpr CommandSpec kBgsave = {.name = "bgsave",
                                  .group = Group::kServer,
                                  .since = "1.0.0",
                                  .flags = kAdmin | kNoScript | kNoAsyncLoading,
-                                 .syntax = "[SCHEDULE]",
+                                 .syntax = "[SCHEDULE | CANCEL]",
                                  .complexity = "O(1), and O(N) in slices with N the number of keys",
                                  .summary = "Begins to save all databases while commands go on."};
 

@@ -7,8 +7,9 @@ namespace torc {
 namespace {
 
 // Every class, in the order in which CONFIG GET shows the letters.
-constexpr std::string_view kAllClasses = "g$lshzxetdnm";
-// What the letter A stands for: all but new keys and misses.
+constexpr std::string_view kAllClasses = "g$lshzxetdanocm";
+// What the letter A stands for: those of Redis 7.2 but new keys and misses. Arrays come with
+// them, so that A and these letters mean the same.
 constexpr std::string_view kUsualClasses = "g$lshzxetd";
 // Channels that tell of fields.
 constexpr std::string_view kFieldChannels = "STIV";
@@ -30,11 +31,12 @@ Status SetNotifications(NotificationOptions* options, ConfigWords words) {
       } else if (kAllClasses.find(letter) != std::string_view::npos) {
         wanted += letter;
       } else {
-        // Redis 7.2's text, which does not have the letters of fields.
+        // Redis 7.2's text, which does not have the later letters.
         return Status::InvalidArgument("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
       }
     }
   }
+  if (kUsualClasses.find_first_not_of(wanted) == std::string_view::npos) wanted += 'a';
   for (const char letter : kAllClasses) {
     if (wanted.find(letter) != std::string::npos) out.classes += letter;
   }
@@ -50,11 +52,12 @@ Status SetNotifications(NotificationOptions* options, ConfigWords words) {
 }
 
 std::string GetNotifications(const NotificationOptions& options) {
-  // As in Redis, new keys are not mentioned beside A, and misses come last.
+  // As in Redis, new keys are not mentioned beside A, and misses come last. Unlike there, o and c
+  // are: CONFIG REWRITE would lose them.
   std::string out = options.classes;
   const bool misses = !out.empty() && out.back() == 'm';
   if (misses) out.pop_back();
-  if (StartsWith(out, kUsualClasses)) out = "A";
+  if (StartsWith(out, kUsualClasses)) out.replace(0, out.find_first_of("oc"), 1, 'A');
   if (options.keyspace) out += 'K';
   if (options.keyevent) out += 'E';
   if (misses) out += 'm';
@@ -85,6 +88,8 @@ KeyspaceNotifier::~KeyspaceNotifier() {
 
 void KeyspaceNotifier::Follow() {
   feed_->set_wants_parts(options_->any() && !options_->of_fields.empty());
+  feed_->set_wants_overwrites(options_->any() &&
+                              options_->classes.find_first_of("oc") != std::string::npos);
   if (options_->any() == listening_) return;
   listening_ = options_->any();
   listening_ ? feed_->Add(this) : feed_->Remove(this);

@@ -61,11 +61,11 @@ constexpr CommandSpec kExists =
 void ShowScript(CommandContext& context, ArgCursor args) {
   const CachedScript* const script =
       context.services.process->scripting->scripts().Peek(args.Next());
-  if (script == nullptr) return context.reply.Error(errors::kNoScript);
+  if (script == nullptr) return context.reply.Error("NOSCRIPT No matching script.");
   context.reply.Bulk(script->body);
 }
 
-constexpr CommandSpec kShowScript = ScriptSub("show", Exactly(3), 0, "8.0.0", "sha1", "O(1)",
+constexpr CommandSpec kShowScript = ScriptSub("show", Exactly(3), kStale, "8.0.0", "sha1", "O(1)",
                                               "Returns the text of a script that is kept.");
 
 void FlushScripts(CommandContext& context, ArgCursor args) {

@@ -148,7 +148,9 @@ void Bitop(CommandContext& context, ArgCursor args) {
   const auto sources = ReadSources(context, keys);
   if (!sources) return;
   if (sources->size_bytes > 0) {
+    const auto before = TypeFound(context.Find(target));
     StoreCombination(context, target, *combination, *sources);
+    context.NotifyOverwrite(context.session.db, target.text, before, ValueType::kString);
     context.Changed(EventClass::kString, "set", target.text);
   } else if (const Keyspace::Found found = context.Find(target)) {
     context.Owner(target).Remove(context.session.db, target, found);

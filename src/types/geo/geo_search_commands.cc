@@ -98,11 +98,12 @@ class GeoQueryReader {
 
   void TakePolygon() {
     constexpr int64_t kVerticesMin = 3;
-    const int64_t count = args_.Integer("ERR need the number of vertices");
-    if (args_.ok() && count < kVerticesMin) {
-      args_.Fail("ERR a polygon has at least 3 vertices");
+    if (query_.from_member || query_.from_point) args_.FailSyntax();
+    const int64_t count = args_.Integer("ERR invalid number of vertices");
+    if (args_.ok() &&
+        (count < kVerticesMin || static_cast<uint64_t>(count) > args_.remaining() / 2)) {
+      args_.Fail("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
     }
-    if (args_.ok() && static_cast<uint64_t>(count) > args_.remaining() / 2) args_.FailSyntax();
     std::vector<GeoPoint>& vertices = query_.shape.vertices;
     vertices.clear();
     for (int64_t i = 0; i < count && args_.ok(); ++i) vertices.push_back(TakePoint(args_));
@@ -191,10 +192,7 @@ class GeoQueryReader {
                        "and WITHCOORD options");
     }
     if (query_.by_polygon) {
-      if (query_.from_member || query_.from_point) {
-        args_.Fail(
-            "ERR BYPOLYGON has its own center: neither FROMMEMBER nor FROMLONLAT goes with it");
-      }
+      if (query_.from_member || query_.from_point) args_.FailSyntax();
       query_.shape.center = MeanOf(query_.shape.vertices);
     } else if (IsSearch(form_) && !query_.from_member && !query_.from_point) {
       args_.Fail("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " + name);
@@ -301,6 +299,8 @@ void StoreMatches(CommandContext& context, const GeoQuery& query, SearchForm for
   }
   const Keyspace::Found found = context.Find(target);
   if (count > 0) {
+    context.NotifyOverwrite(context.session.db, target.text, TypeFound(found),
+                            ValueType::kSortedSet);
     large ? StoreLargeZset(owner, context.session.db, target, found, *large)
           : StoreZset(owner, context.session.db, target, found, elements);
     context.Changed(EventClass::kSortedSet, IsSearch(form) ? "geosearchstore" : "georadiusstore",

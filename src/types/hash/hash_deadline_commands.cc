@@ -1,8 +1,9 @@
 // HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT, HTTL, HPTTL, HEXPIRETIME, HPEXPIRETIME, HPERSIST: the
-// deadlines of fields, as Redis 7.4 has them.
+// deadlines of fields, as Redis 8.8 has them.
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "command/context.h"
@@ -96,6 +97,24 @@ void SetDeadlines(CommandContext& context, const WritableHash& hash, const Deadl
   ReplayDelete(context, key, deleted);
 }
 
+void TakeConditionAndFields(ArgCursor& args, DeadlineOrder* order) {
+  bool conditions_differ = false;
+  while (args.ok() && !args.AtEnd()) {
+    if (args.Take("FIELDS")) {
+      if (order->fields.empty() && args.remaining() < 2) {
+        args.Fail("ERR FIELDS requires at least numfields and one field argument");
+      }
+      TakeFieldList(args, 1, "ERR Parameter `numFields` should be greater than 0", &order->fields);
+    } else {
+      const Condition before = std::exchange(order->condition, TakeCondition(args));
+      if (order->condition == Condition::kNone) FailUnknownArgument(args);
+      conditions_differ |= before != Condition::kNone && before != order->condition;
+    }
+  }
+  if (order->fields.empty()) args.Fail(kMissingFields);
+  if (conditions_differ) args.Fail("ERR Multiple condition flags specified");
+}
+
 void ExpireFields(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   const KeyRef key = context.Key(args.Key());
   const WritableHash hash = WriteHash(context, key);
@@ -103,8 +122,7 @@ void ExpireFields(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   DeadlineOrder order;
   order.deadline_ms =
       FieldDeadline(args.Next(), unit, context.time_of_day(), context.command.spec.name, args);
-  order.condition = TakeCondition(args);
-  order.fields = TakeFields(args);
+  TakeConditionAndFields(args, &order);
   if (!args.ok()) return context.reply.Error(args.error());
   if (!hash.found) return ReplyNoFields(context, order.fields.size());
   SetDeadlines(context, hash, order);
@@ -116,7 +134,7 @@ constexpr CommandSpec ExpireSpec(std::string_view name, std::string_view syntax,
           .arity = AtLeast(6),
           .group = Group::kHash,
           .since = "7.4.0",
-          .flags = kWrite | kDenyOom | kFast,
+          .flags = kWrite | kFast,
           .acl = kAclHash,
           .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
           .syntax = syntax,
@@ -160,7 +178,7 @@ enum class TtlForm : uint8_t { kRemaining, kUnixTime };
 void ReplyDeadlines(CommandContext& context, ArgCursor args, TtlForm form, int64_t unit_ms) {
   const FoundHash hash = ReadHash(context, context.Key(args.Key()));
   if (hash.wrong_type) return;
-  const Argv fields = TakeFields(args, 1, kFieldCountNotPositive);
+  const Argv fields = TakeFields(args);
   if (!args.ok()) return context.reply.Error(args.error());
   if (!hash.exists) return ReplyNoFields(context, fields.size());
   context.reply.Array(fields.size());
@@ -223,7 +241,7 @@ void Hpersist(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const WritableHash hash = WriteHash(context, key);
   if (hash.wrong_type) return;
-  const Argv fields = TakeFields(args, 1, kFieldCountNotPositive);
+  const Argv fields = TakeFields(args);
   if (!args.ok()) return context.reply.Error(args.error());
   if (!hash.found) return ReplyNoFields(context, fields.size());
   HashEdit edit(context, hash);

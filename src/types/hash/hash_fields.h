@@ -16,15 +16,17 @@ namespace torc {
 // the next), in the year 4199.
 inline constexpr int64_t kFieldDeadlineMax = (int64_t{1} << 46) - 1;
 
-// What commands say of a count that is none: those that write deadlines or values, and the others.
-inline constexpr std::string_view kBadFieldCount =
-    "ERR Parameter `numFields` should be greater than 0";
-inline constexpr std::string_view kFieldCountNotPositive =
-    "ERR Number of fields must be a positive integer";
-// Takes the word FIELDS, a count, and `words_per_field` words for each, which must be all that is
-// left. Errors are latched.
-Argv TakeFields(ArgCursor& args, size_t words_per_field = 1,
-                std::string_view bad_count = kBadFieldCount);
+// Takes the word FIELDS, a count, and the fields, which must be all that is left. Errors are
+// latched.
+Argv TakeFields(ArgCursor& args);
+
+// For commands whose options may stand on both sides of the fields: behind the word FIELDS, takes a
+// count and `words_per_field` words for each into `*fields`, which must still be empty.
+void TakeFieldList(ArgCursor& args, size_t words_per_field, std::string_view bad_count,
+                   Argv* fields);
+// Takes the next argument, which is none of the command's options.
+void FailUnknownArgument(ArgCursor& args);
+inline constexpr std::string_view kMissingFields = "ERR missing FIELDS argument";
 
 // The deadline that a command's number means; errors are latched: not a number, negative, too
 // late.

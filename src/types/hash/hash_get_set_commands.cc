@@ -1,4 +1,4 @@
-// HGETEX, HSETEX, HGETDEL: fields read or set together with their deadlines, as Redis 8.0 has them.
+// HGETEX, HSETEX, HGETDEL: fields read or set together with their deadlines, as Redis 8.8 has them.
 
 #include <optional>
 #include <string>
@@ -15,51 +15,69 @@ namespace {
 
 enum class FieldCondition : uint8_t { kNone, kIfNoneExists, kIfAllExist };
 
-// What HGETEX and HSETEX take before FIELDS.
+// What HGETEX and HSETEX take behind the key, in any order.
 struct DeadlineOptions {
+  Argv fields;  // HSETEX's with their values
   std::optional<int64_t> deadline_ms;
   bool keep = false;                                 // KEEPTTL, HSETEX's alone
   bool persist = false;                              // PERSIST, HGETEX's alone
   FieldCondition condition = FieldCondition::kNone;  // HSETEX's alone
+  std::optional<bool> key_must_exist;                // Valkey's XX or NX, likewise
 };
 
 enum class OptionsOf : uint8_t { kGet, kSet };
 
-void TakeFieldCondition(ArgCursor& args, FieldCondition condition, DeadlineOptions* options) {
-  args.Next();
-  if (options->condition != FieldCondition::kNone) {
-    args.Fail("ERR Only one of FXX or FNX arguments can be specified");
+bool TakeSetCondition(ArgCursor& args, DeadlineOptions* options) {
+  if (const bool if_all = args.Take("FXX"); if_all || args.Take("FNX")) {
+    if (options->condition != FieldCondition::kNone) {
+      args.Fail("ERR Only one of FXX or FNX arguments can be specified");
+    }
+    options->condition = if_all ? FieldCondition::kIfAllExist : FieldCondition::kIfNoneExists;
+    return true;
   }
-  options->condition = condition;
+  const bool if_present = args.Take("XX");
+  if (!if_present && !args.Take("NX")) return false;
+  if (options->key_must_exist == !if_present) args.FailSyntax();
+  options->key_must_exist = if_present;
+  return true;
+}
+
+bool TakeDeadline(CommandContext& context, ArgCursor& args, OptionsOf of,
+                  DeadlineOptions* options) {
+  const bool set = of == OptionsOf::kSet;
+  const auto expiry = TakeExpiry(args);
+  const bool lacks_time =
+      !expiry && (args.Take("EX") || args.Take("PX") || args.Take("EXAT") || args.Take("PXAT"));
+  if (!expiry && !lacks_time && !args.Take(set ? "KEEPTTL" : "PERSIST")) return false;
+  if (options->deadline_ms || options->keep || options->persist) {
+    args.Fail(set ? "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"
+                  : "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified");
+  } else if (lacks_time) {
+    args.Fail("ERR missing expire time");
+  } else if (expiry) {
+    options->deadline_ms = FieldDeadline(expiry->text, expiry->unit, context.time_of_day(),
+                                         context.command.spec.name, args);
+  } else {
+    (set ? options->keep : options->persist) = true;
+  }
+  return true;
 }
 
 DeadlineOptions TakeDeadlineOptions(CommandContext& context, ArgCursor& args, OptionsOf of) {
   const bool set = of == OptionsOf::kSet;
   DeadlineOptions options;
-  int deadlines = 0;
-  while (args.ok() && !args.AtEnd() && !EqualsIgnoreCase(args.Peek(), "FIELDS")) {
-    if (set && EqualsIgnoreCase(args.Peek(), "FNX")) {
-      TakeFieldCondition(args, FieldCondition::kIfNoneExists, &options);
-    } else if (set && EqualsIgnoreCase(args.Peek(), "FXX")) {
-      TakeFieldCondition(args, FieldCondition::kIfAllExist, &options);
-    } else if (set && args.Take("KEEPTTL")) {
-      options.keep = true;
-      ++deadlines;
-    } else if (!set && args.Take("PERSIST")) {
-      options.persist = true;
-      ++deadlines;
-    } else if (const auto expiry = TakeExpiry(args)) {
-      options.deadline_ms = FieldDeadline(expiry->text, expiry->unit, context.time_of_day(),
-                                          context.command.spec.name, args);
-      ++deadlines;
-    } else {
-      args.Fail("ERR unknown argument: " + std::string(errors::ShownText(args.Next())));
-    }
-    if (deadlines > 1) {
-      args.Fail(set ? "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"
-                    : "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified");
+  while (args.ok() && !args.AtEnd()) {
+    if (set && TakeSetCondition(args, &options)) continue;
+    if (args.Take("FIELDS")) {
+      if (options.fields.empty() && args.AtEnd()) {
+        args.Fail(errors::WrongArgumentCount(context.command.spec.name));
+      }
+      TakeFieldList(args, set ? 2 : 1, "ERR invalid number of fields", &options.fields);
+    } else if (!TakeDeadline(context, args, of, &options)) {
+      FailUnknownArgument(args);
     }
   }
+  if (options.fields.empty()) args.Fail(kMissingFields);
   return options;
 }
 
@@ -68,9 +86,28 @@ void ReplyNulls(CommandContext& context, size_t count) {
   for (size_t i = 0; i < count; ++i) context.reply.Null();
 }
 
+void ReplyAndDelete(CommandContext& context, const WritableHash& hash, Argv fields) {
+  HashEdit edit(context, hash);
+  std::vector<std::string_view> deleted;
+  context.reply.Array(fields.size());
+  for (const std::string_view name : fields) {
+    const FoundHash found = {.exists = edit.value().size() > 0, .view = edit.value().view()};
+    const HashView::Field field = found.Find(name);
+    ReplyValue(context, field);
+    if (!field) continue;
+    edit.value().Remove(CompactNeedle(name));
+    deleted.push_back(name);
+  }
+  edit.Finish();
+  if (deleted.empty()) return;
+  context.ChangedParts(EventClass::kHash, "hdel", hash.key.text, deleted);
+  edit.NotifyIfRemoved();
+  ReplayDelete(context, hash.key.text, deleted);
+}
+
 // --- HGETEX
 
-// The fields that exist, each once.
+// The fields that exist.
 std::vector<std::string_view> Present(const HashView& hash, Argv names) {
   std::vector<std::string_view> present;
   for (const std::string_view name : names) {
@@ -100,29 +137,17 @@ void PersistFields(CommandContext& context, const WritableHash& hash, Argv names
   context.Replay(std::move(form));
 }
 
-// Gives the fields a deadline; one that is over deletes them.
 void SetDeadline(CommandContext& context, const WritableHash& hash, int64_t deadline_ms,
                  Argv names) {
   HashEdit edit(context, hash);
-  const bool past = IsPast(context, deadline_ms);
   const std::vector<std::string_view> present = Present(edit.value().view(), names);
   for (const std::string_view name : present) {
-    if (past) {
-      edit.value().Remove(CompactNeedle(name));
-    } else {
-      edit.value().SetDeadline(CompactNeedle(name), deadline_ms);
-    }
+    edit.value().SetDeadline(CompactNeedle(name), deadline_ms);
   }
   edit.Finish();
   if (present.empty()) return;
-  const std::string_view key = hash.key.text;
-  context.ChangedParts(EventClass::kHash, past ? "hdel" : "hexpire", key, present);
-  edit.NotifyIfRemoved();
-  if (past) {
-    ReplayDelete(context, key, present);
-  } else {
-    ReplayDeadline(context, key, deadline_ms, present);
-  }
+  context.ChangedParts(EventClass::kHash, "hexpire", hash.key.text, present);
+  ReplayDeadline(context, hash.key.text, deadline_ms, present);
 }
 
 void Hgetex(CommandContext& context, ArgCursor args) {
@@ -130,9 +155,12 @@ void Hgetex(CommandContext& context, ArgCursor args) {
   const WritableHash hash = WriteHash(context, key);
   if (hash.wrong_type) return;
   const DeadlineOptions options = TakeDeadlineOptions(context, args, OptionsOf::kGet);
-  const Argv fields = TakeFields(args);
+  const Argv fields = options.fields;
   if (!args.ok()) return context.reply.Error(args.error());
   if (!hash.found) return ReplyNulls(context, fields.size());
+  if (options.deadline_ms && IsPast(context, *options.deadline_ms)) {
+    return ReplyAndDelete(context, hash, fields);
+  }
   const FoundHash found = {.exists = true, .view = hash.view()};
   context.reply.Array(fields.size());
   for (const std::string_view field : fields) ReplyValue(context, found.Find(field));
@@ -186,13 +214,16 @@ void DeleteInstead(CommandContext& context, const WritableHash& hash, Argv pairs
   std::vector<std::string_view> names;
   for (size_t i = 0; i < pairs.size(); i += 2) names.push_back(pairs[i]);
   HashEdit edit(context, hash);
-  std::erase_if(names,
-                [&](std::string_view name) { return !edit.value().Remove(CompactNeedle(name)); });
+  for (const std::string_view name : names) edit.value().Remove(CompactNeedle(name));
   edit.Finish();
-  if (names.empty()) return;
-  context.ChangedParts(EventClass::kHash, "hdel", hash.key.text, names);
+  const std::string_view key = hash.key.text;
+  if (!hash.found) context.Notify(context.session.db, EventClass::kNew, "new", key);
+  context.Notify(context.session.db, EventClass::kHash, "hset", key);
+  context.TellParts(names);
+  context.ChangedParts(EventClass::kHash, "hdel", key, names);
   edit.NotifyIfRemoved();
-  ReplayDelete(context, hash.key.text, names);
+  if (!hash.found) context.Notify(context.session.db, EventClass::kGeneric, "del", key);
+  ReplayDelete(context, key, names);
 }
 
 void SetAll(CommandContext& context, const WritableHash& hash, const DeadlineOptions& options,
@@ -217,12 +248,12 @@ void SetAll(CommandContext& context, const WritableHash& hash, const DeadlineOpt
 
 void Hsetex(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
-  const WritableHash hash = WriteHash(context, key);
-  if (hash.wrong_type) return;
   const DeadlineOptions options = TakeDeadlineOptions(context, args, OptionsOf::kSet);
-  const Argv pairs = TakeFields(args, 2);
+  const Argv pairs = options.fields;
   if (!args.ok()) return context.reply.Error(args.error());
-  if (!CheckHashWords(context, pairs)) return;
+  const WritableHash hash = WriteHash(context, key);
+  if (hash.wrong_type || !CheckHashWords(context, pairs)) return;
+  if (options.key_must_exist == !hash.found) return context.reply.Integer(0);
   if (!ConditionHolds(hash, options.condition, pairs)) return context.reply.Integer(0);
   if (options.deadline_ms && IsPast(context, *options.deadline_ms)) {
     DeleteInstead(context, hash, pairs);
@@ -241,7 +272,7 @@ constexpr CommandSpec kHsetex = {
     .acl = kAclHash,
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax =
-        "key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
+        "key [NX | XX] [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
         "unix-time-milliseconds | KEEPTTL] FIELDS numfields field value [field value ...]",
     .complexity = "O(1) for each pair",
     .summary = "Sets fields together with a deadline."};
@@ -255,22 +286,7 @@ void Hgetdel(CommandContext& context, ArgCursor args) {
   const Argv fields = TakeFields(args);
   if (!args.ok()) return context.reply.Error(args.error());
   if (!hash.found) return ReplyNulls(context, fields.size());
-  HashEdit edit(context, hash);
-  std::vector<std::string_view> deleted;
-  context.reply.Array(fields.size());
-  for (const std::string_view name : fields) {
-    const FoundHash found = {.exists = edit.value().size() > 0, .view = edit.value().view()};
-    const HashView::Field field = found.Find(name);
-    ReplyValue(context, field);
-    if (!field) continue;
-    edit.value().Remove(CompactNeedle(name));
-    deleted.push_back(name);
-  }
-  edit.Finish();
-  if (deleted.empty()) return;
-  context.ChangedParts(EventClass::kHash, "hdel", key.text, deleted);
-  edit.NotifyIfRemoved();
-  ReplayDelete(context, key.text, deleted);
+  ReplyAndDelete(context, hash, fields);
 }
 
 constexpr CommandSpec kHgetdel = {.name = "hgetdel",

@@ -78,8 +78,7 @@ void Lmovem(CommandContext& context, ArgCursor args) {
   WritableList from = WriteList(context, from_key);
   if (from.wrong_type) return;
   const uint64_t size = from.found ? from.list(context).size() : 0;
-  if (move.exactly && size < move.count) return context.reply.NullArray();
-  if (size == 0) return context.reply.Array(0);
+  if (size == 0 || (move.exactly && size < move.count)) return context.reply.NullArray();
   WritableList to = WriteList(context, to_key);
   if (to.wrong_type) return;
   List source = from.list(context);

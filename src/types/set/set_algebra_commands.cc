@@ -129,6 +129,7 @@ void StoreCombined(CommandContext& context, ArgCursor args, Operation operation,
   const uint64_t count = result.size();
   const Keyspace::Found old = context.Find(target);
   if (count > 0) {
+    context.NotifyOverwrite(context.session.db, target.text, TypeFound(old), ValueType::kSet);
     PutSet(context, target, old, std::move(result));
     context.Changed(EventClass::kSet, event, target.text);
   } else if (old) {

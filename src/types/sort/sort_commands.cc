@@ -164,6 +164,7 @@ void StoreResult(CommandContext& context, const KeyRef& target, SortResult resul
   result.items.Free(pace);
   const Keyspace::Found found = context.Write(target);
   if (count > 0) {
+    context.NotifyOverwrite(context.session.db, target.text, TypeFound(found), ValueType::kList);
     stored.PutAt(context.session.db, target, found);
     context.Changed(EventClass::kList, "sortstore", target.text, static_cast<uint64_t>(count));
   } else if (found) {

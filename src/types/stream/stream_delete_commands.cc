@@ -1,5 +1,6 @@
 // XDELEX and XACKDEL: deleting entries with an eye on the groups that still have them to do.
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,24 +16,32 @@ namespace {
 
 struct DeleteArgs {
   ReferencesArg references;
-  std::vector<StreamId> ids;
+  Argv ids;
 };
 
-void TakeIds(ArgCursor& args, std::vector<StreamId>* ids) {
-  constexpr std::string_view kBadCount = "ERR Number of IDs must be a positive integer";
-  const int64_t count = args.Integer(kBadCount);
-  if (args.ok() && (count < 1 || !ids->empty())) args.Fail(kBadCount);
-  if (args.ok() && static_cast<uint64_t>(count) > args.remaining()) {
+Argv TakeCountedIds(ArgCursor& args) {
+  const auto count = static_cast<size_t>(
+      args.IntegerIn(1, INT64_MAX, "ERR Number of IDs must be a positive integer"));
+  if (count > args.remaining()) {
     args.Fail("ERR The `numids` parameter must match the number of arguments");
   }
-  for (int64_t i = 0; i < count && args.ok(); ++i) ids->push_back(TakeStreamId(args));
+  return args.ok() ? args.Several(count) : Argv();
+}
+
+// Nothing, with the error replied, if a word is no id.
+std::optional<std::vector<StreamId>> ParseIds(ReplyWriter& reply, Argv words) {
+  std::vector<StreamId> ids;
+  ArgCursor args(words, 0);
+  while (!args.AtEnd()) ids.push_back(TakeStreamId(args));
+  if (!args.Done(reply)) return std::nullopt;
+  return ids;
 }
 
 DeleteArgs ParseDeleteArgs(ArgCursor& args) {
   DeleteArgs given;
   while (!args.AtEnd() && args.ok()) {
     if (args.TakeWith("IDS", 1)) {
-      TakeIds(args, &given.ids);
+      given.ids = TakeCountedIds(args);
     } else if (!given.references.Take(args)) {
       args.FailSyntax();
     }
@@ -93,14 +102,16 @@ void ReplyNoSuchIds(ReplyWriter& reply, size_t count) {
 
 void Xdelex(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
-  const DeleteArgs given = ParseDeleteArgs(args);
-  if (!args.Done(context.reply)) return;
   const StreamKey found = WriteStream(context, key);
   if (found.wrong_type) return;
+  const DeleteArgs given = ParseDeleteArgs(args);
+  if (!args.Done(context.reply)) return;
   if (found.stream == nullptr) return ReplyNoSuchIds(context.reply, given.ids.size());
+  const auto ids = ParseIds(context.reply, given.ids);
+  if (!ids) return;
   EntryDeleter deleter(context, key, found.stream, given.references.value());
   context.reply.Array(given.ids.size());
-  for (const StreamId id : given.ids) context.reply.Integer(deleter.Delete(id));
+  for (const StreamId id : *ids) context.reply.Integer(deleter.Delete(id));
   deleter.Finish();
 }
 
@@ -119,16 +130,18 @@ constexpr CommandSpec kXdelex = {
 void Xackdel(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const std::string_view name = args.Next();
-  const DeleteArgs given = ParseDeleteArgs(args);
-  if (!args.Done(context.reply)) return;
   const StreamKey found = WriteStream(context, key);
   if (found.wrong_type) return;
+  const DeleteArgs given = ParseDeleteArgs(args);
+  if (!args.Done(context.reply)) return;
   if (found.stream == nullptr || found.stream->FindGroup(name) == nullptr) {
     return ReplyNoSuchIds(context.reply, given.ids.size());
   }
+  const auto ids = ParseIds(context.reply, given.ids);
+  if (!ids) return;
   EntryDeleter deleter(context, key, found.stream, given.references.value());
   context.reply.Array(given.ids.size());
-  for (const StreamId id : given.ids) {
+  for (const StreamId id : *ids) {
     if (!found.stream->WriteGroup(name)->RemovePending(id)) {
       context.reply.Integer(EntryDeleter::kNoSuchId);
       continue;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "command/told_version.h"
 #include "command/working_copy.h"
 #include "command/yielder.h"
 #include "resp/errors.h"
@@ -11,6 +12,15 @@
 
 namespace torc {
 namespace {
+
+// What becomes of ENTRIESREAD. More than were ever added is unknown, or all of them for clients
+// that expect Redis 8.2.
+int64_t EntriesRead(const CommandContext& context, const StreamValue& stream, int64_t given) {
+  const int64_t possible = stream.PossibleRead(given);
+  const bool clamps = possible != given && !context.session.internal &&
+                      IsToldSince(context.services.process->options->redis_version, 8, 2);
+  return clamps ? static_cast<int64_t>(stream.entries_added) : possible;
+}
 
 constexpr CommandSpec kXgroup = {
     .name = "xgroup",
@@ -110,14 +120,19 @@ void XgroupCreate(CommandContext& context, ArgCursor args) {
   if (!id) return;
   const bool made = stream == nullptr;
   if (made) stream = CreateStream(context, key);
-  if (!stream->AddGroup(name, *id, options.entries_read)) {
+  const int64_t entries_read = EntriesRead(context, *stream, options.entries_read);
+  if (!stream->AddGroup(name, *id, entries_read)) {
     return context.reply.Error("BUSYGROUP Consumer Group name already exists");
   }
   context.Changed(EventClass::kStream, "xgroup-create", key.text);
   // Whether the stream was made is told from the form that is replayed (store/key_change.h).
-  if (options.make_stream && !made && context.recording()) {
-    context.Replay({"XGROUP", "CREATE", std::string(key.text), std::string(name), StreamIdText(*id),
-                    "ENTRIESREAD", std::to_string(options.entries_read)});
+  const bool is_exact = options.make_stream == made && entries_read == options.entries_read;
+  if (!is_exact && context.recording()) {
+    ReplayForm form = {
+        "XGROUP",          "CREATE",      std::string(key.text),       std::string(name),
+        StreamIdText(*id), "ENTRIESREAD", std::to_string(entries_read)};
+    if (made) form.emplace_back("MKSTREAM");
+    context.Replay(std::move(form));
   }
   context.reply.Ok();
 }
@@ -152,8 +167,12 @@ void XgroupSetid(CommandContext& context, ArgCursor args) {
   if (!id) return;
   ConsumerGroup* const group = found.stream->WriteGroup(name);
   group->last_id = *id;
-  group->entries_read = found.stream->PossibleRead(options.entries_read);
+  group->entries_read = EntriesRead(context, *found.stream, options.entries_read);
   context.Changed(EventClass::kStream, "xgroup-setid", key.text);
+  if (group->entries_read != options.entries_read && context.recording()) {
+    context.Replay({"XGROUP", "SETID", std::string(key.text), std::string(name), StreamIdText(*id),
+                    "ENTRIESREAD", std::to_string(group->entries_read)});
+  }
   context.reply.Ok();
 }
 

@@ -6,6 +6,7 @@
 namespace torc {
 
 bool ReferencesArg::Take(ArgCursor& args) {
+  if (given_) return false;
   if (args.Take("KEEPREF")) {
     value_ = References::kKeep;
   } else if (args.Take("DELREF")) {
@@ -15,7 +16,7 @@ bool ReferencesArg::Take(ArgCursor& args) {
   } else {
     return false;
   }
-  if (std::exchange(given_, true)) args.FailSyntax();
+  given_ = true;
   return true;
 }
 
@@ -55,13 +56,11 @@ std::optional<StreamId> FirstReferenced(const StreamValue& stream) {
 // Entries between those that have to stay, read and acknowledged by all groups.
 void DeleteBehind(StreamValue* stream, const StreamTrim& trim, Pace& pace, Trimmed* trimmed) {
   constexpr uint64_t kUnitsOfLook = 24;
-  constexpr uint64_t kWorthLooking = 100;  // the entries of a usual block
   const bool by_length = trim.by == StreamTrim::By::kLength;
   uint64_t count_max =
       trim.limit == 0 ? UINT64_MAX : trim.limit - std::min(trim.limit, trimmed->count);
   if (by_length) {
     const uint64_t excess = stream->length() - std::min(stream->length(), trim.length_max);
-    if (trim.approximate && excess < kWorthLooking) return;
     count_max = std::min(count_max, excess);
   }
   StreamId high = ReadByAll(*stream);
@@ -122,6 +121,8 @@ Trimmed TrimStream(StreamValue* stream, const StreamTrim& trim, References refer
   Trimmed trimmed;
   const bool any_groups = stream->group_count() > 0;
   StreamTrim front = trim;
+  // As in Redis, only KEEPREF stops at the border of a block; the limit holds for all.
+  if (references != References::kKeep) front.approximate = false;
   if (any_groups && references == References::kAcked) front.id_end = FirstReferenced(*stream);
   const StreamId first = stream->first_id();
   const StreamId last = stream->top_id();

@@ -65,9 +65,6 @@ IncrexArgs ParseIncrex(ArgCursor& args) {
   if (given.by_int && given.by_float) args.FailSyntax();
   if (given.persist && (given.expiry || given.if_no_expiry)) args.FailSyntax();
   if (given.if_absent && given.if_present) args.FailSyntax();
-  if (given.if_no_expiry && !given.expiry) {
-    args.Fail("ERR ENX flag requires an expiration option (EX, PX, EXAT or PXAT)");
-  }
   return given;
 }
 
@@ -77,9 +74,8 @@ struct IntegerMode {
   static constexpr Number kMin = std::numeric_limits<int64_t>::min();
   static constexpr Number kMax = std::numeric_limits<int64_t>::max();
   static constexpr std::string_view kEvent = "incrby";
-  static constexpr std::string_view kBadIncrement =
-      "ERR Increment is not an integer or out of range";
-  static constexpr std::string_view kBadBound = "ERR LBOUND or UBOUND is not an integer";
+  static constexpr std::string_view kNoNumber = " is not an integer or out of range";
+  static constexpr std::string_view kTooFar = "ERR applied increment would overflow";
 
   static std::optional<Number> Parse(std::string_view text) { return ParseInt64(text); }
   static std::optional<Number> Held(CommandContext& context, const Entry& entry) {
@@ -110,8 +106,8 @@ struct FloatMode {
   static constexpr Number kMin = -LDBL_MAX;
   static constexpr Number kMax = LDBL_MAX;
   static constexpr std::string_view kEvent = "incrbyfloat";
-  static constexpr std::string_view kBadIncrement = "ERR Increment is not a valid float";
-  static constexpr std::string_view kBadBound = "ERR LBOUND or UBOUND is not a valid float";
+  static constexpr std::string_view kNoNumber = " is not a valid float";
+  static constexpr std::string_view kTooFar = "ERR applied increment would be Infinity";
 
   static std::optional<Number> Parse(std::string_view text) { return ParseLongDouble(text); }
   static std::optional<Number> Held(CommandContext& context, const Entry& entry) {
@@ -156,15 +152,15 @@ Addition<Mode> ParseAddition(const IncrexArgs& given, std::optional<std::string_
                              ArgCursor& args) {
   Addition<Mode> addition;
   const auto parse = [&](std::optional<std::string_view> text, typename Mode::Number* number,
-                         std::string_view error) {
+                         std::string_view name) {
     if (!text) return;
     const auto value = Mode::Parse(*text);
-    if (!value) return args.Fail(error);
+    if (!value) return args.Fail(std::string("ERR ").append(name).append(Mode::kNoNumber));
     *number = *value;
   };
-  parse(increment, &addition.increment, Mode::kBadIncrement);
-  parse(given.low, &addition.low, Mode::kBadBound);
-  parse(given.high, &addition.high, Mode::kBadBound);
+  parse(increment, &addition.increment, "Increment");
+  parse(given.low, &addition.low, "LBOUND");
+  parse(given.high, &addition.high, "UBOUND");
   if (addition.low > addition.high) args.Fail("ERR LBOUND can't be greater than UBOUND");
   return addition;
 }
@@ -183,11 +179,10 @@ std::optional<Sum<typename Mode::Number>> Add(CommandContext& context, typename 
   bool passes = false;
   const auto sum = Mode::Add(old, addition.increment, &passes);
   const auto value = std::clamp(sum, addition.low, addition.high);
-  if (!passes && value == sum) return Sum<typename Mode::Number>{value, addition.increment};
-  if (!saturate) return Sum<typename Mode::Number>{old, 0, true};
+  if ((passes || value != sum) && !saturate) return Sum<typename Mode::Number>{old, 0, true};
   const auto applied = Mode::Difference(value, old);
   if (!applied) {
-    context.reply.Error("ERR applied increment would overflow");
+    context.reply.Error(Mode::kTooFar);
     return std::nullopt;
   }
   return Sum<typename Mode::Number>{value, *applied};
@@ -248,6 +243,7 @@ void ParseAndIncrease(CommandContext& context, const KeyRef& key, const IncrexAr
   if (given.expiry && args.ok()) {
     deadline_ms = DeadlineMs(*given.expiry, context.time_of_day(), "increx", args);
   }
+  if (given.if_no_expiry && !given.expiry) args.Fail("ERR ENX flag requires an expiration");
   if (args.Done(context.reply)) Increase<Mode>(context, key, given, addition, deadline_ms);
 }
 

@@ -45,6 +45,12 @@ void Delex(CommandContext& context, ArgCursor args) {
   if (args.remaining() != 2) {
     return context.reply.Error(errors::WrongArgumentCount(context.command.full_name));
   }
+  // As in Redis, the key is looked at before the condition.
+  const std::optional<ValueType> type = TypeFound(context.Find(key));
+  if (!type) return context.reply.Integer(0);
+  if (type != ValueType::kString) {
+    return context.reply.Error("ERR Key should be of string type if conditions are specified");
+  }
   StringCondition condition;
   if (!TakeStringCondition(args, &condition)) {
     args.Fail("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");

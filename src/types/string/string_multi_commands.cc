@@ -20,15 +20,21 @@ bool AnyExists(CommandContext& context, Argv pairs) {
 }
 
 void StoreOne(CommandContext& context, std::string_view key_text, std::string_view value,
-              int64_t expiry_ms) {
+              int64_t expiry_ms, bool expiry_is_new) {
   const KeyRef key = context.Key(key_text);
-  SetString({&context.Owner(key), context.session.db, key, context.Find(key)}, value, expiry_ms);
+  const StringPlace place{&context.Owner(key), context.session.db, key, context.Find(key)};
+  const std::optional<ValueType> before = TypeFound(place.found);
+  SetString(place, value, expiry_ms);
+  if (!context.services.feed->wants_events()) return context.ChangedSilently();
+  context.NotifyOverwrite(place.db, key.text, before, ValueType::kString);
+  // In Redis's order, which is not that of SET.
+  if (expiry_is_new) context.Notify(place.db, EventClass::kGeneric, "expire", key.text);
   context.Changed(EventClass::kString, "set", key.text);
 }
 
 void StorePairs(CommandContext& context, Argv pairs) {
   for (size_t i = 0; i < pairs.size(); i += 2) {
-    StoreOne(context, pairs[i], pairs[i + 1], Entry::kNoExpiry);
+    StoreOne(context, pairs[i], pairs[i + 1], Entry::kNoExpiry, false);
   }
 }
 
@@ -91,7 +97,8 @@ MsetexOptions ParseMsetexOptions(ArgCursor& args) {
       if (options.expiry) args.FailSyntax();
       options.keep_ttl = true;
     } else if (const auto expiry = TakeExpiry(args)) {
-      if (options.expiry || options.keep_ttl) args.FailSyntax();
+      const bool other_unit = options.expiry && options.expiry->unit != expiry->unit;
+      if (other_unit || options.keep_ttl) args.FailSyntax();
       options.expiry = expiry;
     } else {
       args.FailSyntax();
@@ -114,7 +121,7 @@ bool MsetexConditionHolds(CommandContext& context, const MsetexOptions& options,
 
 void Msetex(CommandContext& context, ArgCursor args) {
   const int64_t key_count = args.Integer();
-  if (!args.ok() || key_count <= 0) {
+  if (!args.ok() || key_count <= 0 || key_count > INT32_MAX) {
     return context.reply.Error("ERR invalid numkeys value");
   }
   if (static_cast<uint64_t>(key_count) > args.remaining() / 2) {
@@ -136,7 +143,7 @@ void Msetex(CommandContext& context, ArgCursor args) {
       const Keyspace::Found found = context.Find(context.Key(pairs[i]));
       if (found) key_expiry_ms = found.entry->expiry_ms();
     }
-    StoreOne(context, pairs[i], pairs[i + 1], key_expiry_ms);
+    StoreOne(context, pairs[i], pairs[i + 1], key_expiry_ms, options.expiry.has_value());
     if (!context.recording()) continue;
     ReplayForm form{"SET", std::string(pairs[i]), std::string(pairs[i + 1])};
     if (key_expiry_ms != Entry::kNoExpiry) {
@@ -151,7 +158,7 @@ constexpr CommandSpec kMsetex = {
     .name = "msetex",
     .arity = AtLeast(4),
     .group = Group::kString,
-    .since = "9.0.0",
+    .since = "8.4.0",
     .flags = kWrite | kDenyOom,
     .acl = kAclString,
     .keys = {KeySpec{.begin = KeySpec::Begin::kIndex,
@@ -165,7 +172,8 @@ constexpr CommandSpec kMsetex = {
         "numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | "
         "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
     .complexity = "O(N) with N the number of keys",
-    .summary = "Stores several strings at once with one condition and one time to live."};
+    .summary = "Stores several strings at once with one condition and one time to live.",
+    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:ALL_SUCCEEDED"};
 
 }  // namespace
 

@@ -75,13 +75,25 @@ void ReplyString(ReplyWriter& reply, const Entry* entry) {
   }
 }
 
-// Writes the value and records the change.
+[[gnu::noinline]] void StoreWithEvents(CommandContext& context, const StringPlace& place,
+                                       std::string_view value, int64_t expiry_ms,
+                                       bool expiry_is_new) {
+  context.NotifyOverwrite(place.db, place.key.text, TypeFound(place.found), ValueType::kString);
+  SetString(place, value, expiry_ms);
+  context.Changed(EventClass::kString, "set", place.key.text);
+  if (expiry_is_new) context.Notify(place.db, EventClass::kGeneric, "expire", place.key.text);
+}
+
+// Writes the value and records the change. While nobody looks at events, all of them together cost
+// one branch.
 void Store(CommandContext& context, const KeyRef& key, Keyspace::Found found,
            std::string_view value, int64_t expiry_ms, bool expiry_is_new) {
-  SetString({&context.Owner(key), context.session.db, key, found}, value, expiry_ms);
-  context.Changed(EventClass::kString, "set", key.text);
-  if (expiry_is_new) {
-    context.Notify(context.session.db, EventClass::kGeneric, "expire", key.text);
+  const StringPlace place{&context.Owner(key), context.session.db, key, found};
+  if (context.services.feed->wants_events()) {
+    StoreWithEvents(context, place, value, expiry_ms, expiry_is_new);
+  } else {
+    SetString(place, value, expiry_ms);
+    context.ChangedSilently();
   }
   if (expiry_ms != Entry::kNoExpiry || context.command.spec.name != "set" ||
       context.argv.size() > 3) {

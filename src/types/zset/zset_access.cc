@@ -51,6 +51,8 @@ void StoreResult(CommandContext& context, const KeyRef& target,
   const Keyspace::Found found = context.Find(target);
   Keyspace& owner = context.Owner(target);
   if (!elements.empty()) {
+    context.NotifyOverwrite(context.session.db, target.text, TypeFound(found),
+                            ValueType::kSortedSet);
     StoreZset(owner, context.session.db, target, found, elements);
     context.Changed(EventClass::kSortedSet, event, target.text);
   } else if (found) {
@@ -63,8 +65,10 @@ void StoreResult(CommandContext& context, const KeyRef& target,
 void StoreLargeResult(CommandContext& context, const KeyRef& target, PrivateValue& result,
                       std::string_view event) {
   if (ZsetView(*result.entry()).size() == 0) return StoreResult(context, target, {}, event);
-  const Entry* const stored = StoreLargeZset(context.Owner(target), context.session.db, target,
-                                             context.Find(target), result);
+  const Keyspace::Found found = context.Find(target);
+  context.NotifyOverwrite(context.session.db, target.text, TypeFound(found), ValueType::kSortedSet);
+  const Entry* const stored =
+      StoreLargeZset(context.Owner(target), context.session.db, target, found, result);
   context.Changed(EventClass::kSortedSet, event, target.text);
   context.reply.Integer(static_cast<int64_t>(ZsetView(*stored).size()));
 }

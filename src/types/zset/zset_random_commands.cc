@@ -155,7 +155,7 @@ void Zscan(CommandContext& context, ArgCursor args) {
   const ZsetKey zset = ReadZset(context, key);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return ReplyEmptyScan(context.reply);
-  const ScanOptions options = ParseScanOptions(args, ScanKind::kMembers);
+  const ScanOptions options = ParseScanOptions(args, ScanKind::kScoredMembers);
   if (!args.Done(context.reply)) return;
   std::vector<ScannedText> elements;
   const ZsetView view(*zset.entry);
@@ -167,10 +167,10 @@ void Zscan(CommandContext& context, ArgCursor args) {
   }
   context.reply.Array(2);
   context.reply.Bulk(DecimalText::Unsigned(next).view());
-  context.reply.Array(elements.size() * 2);
+  context.reply.Array(elements.size() * (options.no_values ? 1 : 2));
   for (const auto& [member, score] : elements) {
     context.reply.Bulk(member);
-    context.reply.Bulk(score);
+    if (!options.no_values) context.reply.Bulk(score);
   }
 }
 
@@ -182,7 +182,7 @@ constexpr CommandSpec kZscan = {
     .flags = kReadonly,
     .acl = kAclSortedSet,
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
-    .syntax = "key cursor [MATCH pattern] [COUNT count]",
+    .syntax = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
     .complexity = "O(1) for each call, O(N) for a whole walk over N members",
     .summary = "Walks over the members of a sorted set and their scores in steps.",
     .tips = "NONDETERMINISTIC_OUTPUT"};

@@ -254,5 +254,13 @@ TEST_CASE("passwords do not reach the slow log of commands that are wrong either
   }
 }
 
+TEST_CASE("clients are found by the capability that they have declared") {
+  EngineHarness engine;
+  CHECK(engine.NewClient().Run("CLIENT CAPA unknown") == "OK");
+  CHECK(engine.Run("CLIENT KILL CAPA r") == "0");
+  CHECK(engine.NewClient().Run("CLIENT CAPA unknown redirect") == "OK");
+  CHECK(engine.Run("CLIENT KILL CAPA r NOT-TYPE primary") == "1");
+}
+
 }  // namespace
 }  // namespace torc

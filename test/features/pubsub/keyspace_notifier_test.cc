@@ -175,5 +175,47 @@ TEST_CASE("each command on a hash names its fields") {
   CHECK(heard("PING") == "hexpired|1:b,1:y");
 }
 
+TEST_CASE("a value that takes the place of another is announced, and so is another type") {
+  EngineHarness engine;
+  Listener listener(engine);
+  engine.Run("CONFIG SET notify-keyspace-events Eoc");
+  engine.Run("SET string 1");
+  engine.Run("SADD set 1");
+  engine.Run("GEOADD zset 1 1 place");
+  CHECK(listener.Heard().empty());
+  const std::string both = "__keyevent@0__:overwritten k, __keyevent@0__:type_changed k";
+  for (const char* line :
+       {"SET k v", "SETEX k 9 v", "MSET k v", "MSETEX 1 k v", "BITOP NOT k string",
+        "SUNIONSTORE k set", "ZUNIONSTORE k 1 zset", "ZRANGESTORE k zset 0 1", "SORT set STORE k",
+        "GEORADIUS zset 1 1 1 km STORE k", "COPY set k REPLACE"}) {
+    CAPTURE(line);
+    engine.Run("DEL k");
+    engine.Run("HSET k f v");
+    engine.Run(line);
+    CHECK(listener.Heard() == both);
+    engine.Run(line);
+    CHECK(listener.Heard() == "__keyevent@0__:overwritten k");
+  }
+  engine.RunArgs({"RESTORE", "k", "0", engine.Ask("DUMP zset").text, "REPLACE"});
+  CHECK(listener.Heard() == both);
+  engine.Run("RENAME string k");
+  CHECK(listener.Heard() == both);
+  engine.Run("INCR k");
+  engine.Run("APPEND k 1");
+  CHECK(listener.Heard().empty());
+  engine.Run("CONFIG SET notify-keyspace-events EAco");
+  CHECK(engine.Run("CONFIG GET notify-keyspace-events") == R"(["notify-keyspace-events", "AocE"])");
+}
+
+TEST_CASE("MSETEX announces its deadline, and HSETEX fields that end at once") {
+  EngineHarness engine;
+  Listener listener(engine);
+  engine.Run("CONFIG SET notify-keyspace-events EA");
+  engine.Run("MSETEX 1 k v EX 10");
+  CHECK(listener.Heard() == "__keyevent@0__:expire k, __keyevent@0__:set k");
+  engine.Run("HSETEX h PXAT 1 FIELDS 1 f v");
+  CHECK(listener.Heard() == "__keyevent@0__:hset h, __keyevent@0__:hdel h, __keyevent@0__:del h");
+}
+
 }  // namespace
 }  // namespace torc

@@ -61,7 +61,7 @@ TEST_CASE("bad arguments are told as Redis tells them") {
         "(error) ERR invalid expire time in 'hpexpireat' command");
   CHECK(engine.Run("HPEXPIREAT h 70368744177663 FIELDS 1 none") == "[-2]");
   CHECK(engine.Run("HEXPIRE h 1 NX XX FIELDS 1 f") ==
-        "(error) ERR Mandatory argument FIELDS is missing or not at the right position");
+        "(error) ERR Multiple condition flags specified");
   CHECK(engine.Run("HEXPIRE h 1 FIELDS 0 f") ==
         "(error) ERR Parameter `numFields` should be greater than 0");
   CHECK(engine.Run("HTTL h FIELDS 0 a") ==
@@ -269,6 +269,17 @@ TEST_CASE("a shadow that sees only effects holds the same hashes after any strea
     engine.Tick();
     engine.CheckShadow();
   }
+}
+
+TEST_CASE("options may follow the fields, and HSETEX may ask for the key") {
+  EngineHarness engine;
+  CHECK(engine.Run("HSETEX h XX FIELDS 1 f v") == "0");
+  CHECK(engine.Run("HSETEX h FIELDS 1 f v EX 10 NX") == "1");
+  CHECK(engine.Run("HSETEX h NX FIELDS 1 g v") == "0");
+  CHECK(engine.Run("HEXPIRE h 20 FIELDS 1 f LT") == "[0]");
+  CHECK(engine.Run("HGETEX h FIELDS 1 f PERSIST") == R"(["v"])");
+  CHECK(engine.Run("HTTL h FIELDS 1 f") == "[-1]");
+  CHECK(engine.Run("HGETEX h FIELDS 2 f f PXAT 1") == R"(["v", (nil)])");
 }
 
 }  // namespace

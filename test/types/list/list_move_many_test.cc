@@ -31,7 +31,7 @@ TEST_CASE("LMOVEM moves elements one by one, or in their order") {
   CHECK(moved("LEFT LEFT EXACTLY 5 BULK") == R"((nil) ["x"] 4)");
   CHECK(moved("LEFT RIGHT EXACTLY 4 BULK") ==
         R"(["1", "2", "3", "4"] ["x", "1", "2", "3", "4"] 0)");
-  CHECK(engine.Run("LMOVEM none b LEFT LEFT COUNT 2 OBO") == "[]");
+  CHECK(engine.Run("LMOVEM none b LEFT LEFT COUNT 2 OBO") == "(nil)");
   CHECK(engine.Run("LMOVEM none b LEFT LEFT EXACTLY 2 OBO") == "(nil)");
 }
 

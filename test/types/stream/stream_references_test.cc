@@ -33,11 +33,11 @@ TEST_CASE("ACKED trims what all groups have read and acknowledged") {
   CHECK(engine.Run("XTRIM s MAXLEN 4 ACKED") == "2");
   CHECK(engine.Ask("XINFO STREAM s").elements[9].text == "5-0");  // greatest id deleted
   CHECK(engine.Run("XTRIM s MINID 7 ACKED") == "1");
-  CHECK(engine.Run("XTRIM s MAXLEN ~ 0 ACKED") == "0");  // not worth a look at each entry
   CHECK(engine.Run("XRANGE s - +") ==
         "[[\"2-0\", [\"f\", \"v\"]], [\"4-0\", [\"f\", \"v\"]], [\"7-0\", [\"f\", \"v\"]]]");
+  CHECK(engine.Run("XTRIM s MAXLEN ~ 0 ACKED") == "1");
   engine.Run("XACK s g 2-0 4-0");
-  CHECK(engine.Run("XTRIM s MAXLEN 0 ACKED") == "3");
+  CHECK(engine.Run("XTRIM s MAXLEN 0 ACKED") == "2");
 }
 
 TEST_CASE("DELREF takes what is pending along, KEEPREF leaves it") {
@@ -75,9 +75,20 @@ TEST_CASE("a log says what became of references in words that older servers know
 
 TEST_CASE("one way to treat references is enough") {
   EngineHarness engine;
-  CHECK(engine.Run("XADD s KEEPREF ACKED * f v") == "(error) ERR syntax error");
+  CHECK(engine.Run("XADD s KEEPREF ACKED * f v") ==
+        "(error) ERR Invalid stream ID specified as stream command argument");
   CHECK(engine.Run("XTRIM s MAXLEN 1 DELREF DELREF") == "(error) ERR syntax error");
   CHECK(engine.Run("XTRIM s ACKED").find("(error) ") == 0);
+}
+
+TEST_CASE("for clients of Redis 8.2 a group has read at most what was added") {
+  EngineHarness engine;
+  engine.options().command.redis_version = "8.2.2";
+  AddUpTo(&engine, 3);
+  engine.Run("XGROUP CREATE s g 0 ENTRIESREAD 7");
+  CHECK(engine.Run("XINFO GROUPS s").ends_with(R"("entries-read", 3, "lag", 3]])"));
+  engine.Run("XGROUP SETID s g 1 ENTRIESREAD 7");
+  CHECK(engine.Run("XINFO GROUPS s").ends_with(R"("entries-read", 3, "lag", 0]])"));
 }
 
 }  // namespace

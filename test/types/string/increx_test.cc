@@ -109,5 +109,11 @@ TEST_CASE("a log holds INCREX as the value that came of it") {
   CHECK(engine.TakeEffects() == Lines{"DEL k | del k"});
 }
 
+TEST_CASE("an increment that is lost in rounding is not reported as applied") {
+  EngineHarness engine;
+  engine.Run("SET k 1e300");
+  CHECK(engine.Ask("INCREX k BYFLOAT 5").elements[1].text == "0");
+}
+
 }  // namespace
 }  // namespace torc

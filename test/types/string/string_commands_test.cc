@@ -102,10 +102,12 @@ TEST_CASE("DELEX without a condition deletes any type, with one only strings") {
   engine.Run("RPUSH l a");
   const std::string wrong_type =
       "(error) WRONGTYPE Operation against a key holding the wrong kind of value";
-  CHECK(engine.Run("DELEX l IFEQ a") == wrong_type);
+  CHECK(engine.Run("DELEX l IFEQ a") ==
+        "(error) ERR Key should be of string type if conditions are specified");
   CHECK(engine.Run("DIGEST l") == wrong_type);
   CHECK(engine.Run("SET l a IFNE b") == wrong_type);
-  CHECK(engine.Run("DELEX l IFXX a") ==
+  engine.Run("SET text a");
+  CHECK(engine.Run("DELEX text IFXX a") ==
         "(error) ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
   CHECK(engine.Run("DELEX l IFEQ") == "(error) ERR wrong number of arguments for 'delex' command");
   CHECK(engine.Run("DELEX l") == "1");

@@ -170,5 +170,11 @@ TEST_CASE("other types are refused by every command") {
   }
 }
 
+TEST_CASE("ZSCAN leaves scores out if asked to") {
+  EngineHarness engine;
+  engine.Run("ZADD z 1 a 2 b");
+  CHECK(engine.Run("ZSCAN z 0 NOSCORES") == R"(["0", ["a", "b"]])");
+}
+
 }  // namespace
 }  // namespace torc
