@@ -30,6 +30,7 @@ enum class Group : uint8_t {
   kGeo,
   kStream,
   kBitmap,
+  kArray,
 };
 
 // Flags, with Redis's meaning. Those up to kNoMulti are shown by COMMAND.
@@ -103,6 +104,7 @@ enum AclCategory : uint32_t {
   kAclConnection = 1U << 18,
   kAclTransaction = 1U << 19,
   kAclScripting = 1U << 20,
+  kAclArray = 1U << 21,
 };
 
 // What a command does with a key it names.

@@ -92,7 +92,10 @@ OTHERS = (
     ("GETEX", "o:float", "EX", 5000), ("COPY", "o:geo", "o:copied"), ("LMOVE", "o:list", "o:moved", "LEFT", "RIGHT"),
     ("ZPOPMIN", "o:union"), ("HEXPIRE", "o:hash", 5000, "FIELDS", 1, "f"),
     ("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)"),
+    ("ARSET", "o:array", 5_000_000_000, "short", "x" * 100, -7, "1.0", "0.125", ""), ("ARRING", "o:ring", 5000, *range(6000)),
 )
+# What an older Redis cannot read.
+READ_SINCE = {"HEXPIRE": (7, 4), "ARSET": (8, 8), "ARRING": (8, 8)}
 
 
 def write_all(server, reader_version, rng, keys):
@@ -101,8 +104,7 @@ def write_all(server, reader_version, rng, keys):
     if server.knows("XGROUP"):
         fill_streams(server.link, rng)
     for command in OTHERS:
-        # Deadlines of fields are the one thing here that an older Redis cannot read in a log.
-        if server.knows(command[0]) and (command[0] != "HEXPIRE" or reader_version >= (7, 4)):
+        if server.knows(command[0]) and reader_version >= READ_SINCE.get(command[0], ()):
             server.link.ask(*command)
 
 
@@ -197,7 +199,7 @@ def main():
             version = server.version
         shutil.rmtree(directory)
         for way in ("snapshot", "log", "rewritten log"):
-            pass_on(peer, options.server, (7, 4), way, options)
+            pass_on(peer, options.server, (8, 8), way, options)
             if version >= (7, 0):
                 pass_on(options.server, peer, version, way, options)
 

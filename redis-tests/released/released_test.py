@@ -73,6 +73,14 @@ XCFGSET named IDMP-DURATION 300 IDMP-MAXSIZE 5
 XADD named IDMP producer first * f v
 XADD named IDMP producer first * f again
 XADD named IDMPAUTO other * f w
+ARSET array 3 short 17 1.5 "" {"y" * 40}
+ARMSET array 5000000000 far 1 gone 2 gone
+ARDEL array 1
+ARDELRANGE array 2 0
+ARRING ring 3 a b c d
+ARRING ring 5 e
+ARSEEK ring 9
+ARINSERT ring f
 MULTI
 SET transaction 1
 INCR transaction
@@ -172,6 +180,8 @@ def value_of(link, key, kind):
         return sorted(link.ask("SMEMBERS", key))
     if kind == b"zset":
         return link.ask("ZRANGE", key, 0, -1, "WITHSCORES")
+    if kind == b"array":
+        return [link.ask("ARSCAN", key, 0, 2**64 - 2), link.ask("ARNEXT", key)]
     if kind == b"stream":
         return stream_of(link, key)
     flat = link.ask("HGETALL", key)

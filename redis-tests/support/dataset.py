@@ -64,6 +64,8 @@ def value_of(link, key):
         # As numbers: 7.0 writes scores with seventeen digits, 7.2 with the fewest that read back the same.
         flat = link.ask("ZRANGE", key, 0, -1, "WITHSCORES")
         return kind, [(member, float(score)) for member, score in zip(flat[::2], flat[1::2])]
+    if kind == b"array":
+        return kind, [link.ask("ARSCAN", key, 0, 2**64 - 2), link.ask("ARNEXT", key)]
     if kind == b"stream":
         groups = [group[:8] for group in link.ask("XINFO", "GROUPS", key)]  # name, consumers, pending, last id
         return kind, [link.ask("XRANGE", key, "-", "+"), groups]

@@ -46,6 +46,7 @@ constexpr FlagName kCategoryNames[] = {
     {kAclList, "@list"},
     {kAclHash, "@hash"},
     {kAclString, "@string"},
+    {kAclArray, "@array"},
     {kAclBitmap, "@bitmap"},
     {kAclHyperLogLog, "@hyperloglog"},
     {kAclGeo, "@geo"},
@@ -110,7 +111,7 @@ std::string_view GroupName(Group group) {
   static constexpr std::string_view kNames[] = {
       "generic", "string",       "list",       "set",    "sorted-set", "hash",
       "pubsub",  "transactions", "connection", "server", "scripting",  "hyperloglog",
-      "cluster", "geo",          "stream",     "bitmap",
+      "cluster", "geo",          "stream",     "bitmap", "array",
   };
   return kNames[static_cast<size_t>(group)];
 }

@@ -15,6 +15,8 @@
 #include "features/scripting/scripting_commands.h"
 #include "features/tracking/tracking_commands.h"
 #include "features/transactions/transaction_commands.h"
+#include "types/array/array_commands.h"
+#include "types/array/array_type.h"
 #include "types/bitmap/bitmap_commands.h"
 #include "types/geo/geo_commands.h"
 #include "types/hash/hash.h"
@@ -44,6 +46,7 @@ void RegisterAllCommands(CommandRegistry& registry) {
   RegisterHashCommands(registry);
   RegisterGeoCommands(registry);
   RegisterStreamCommands(registry);
+  RegisterArrayCommands(registry);
   RegisterSortCommands(registry);
   RegisterKeyCommands(registry);
   RegisterConnectionCommands(registry);
@@ -70,6 +73,7 @@ TypeTable AllTypes() {
   types[static_cast<size_t>(ValueType::kSet)] = &kSetType;
   types[static_cast<size_t>(ValueType::kHash)] = &kHashType;
   types[static_cast<size_t>(ValueType::kStream)] = &kStreamType;
+  types[static_cast<size_t>(ValueType::kArray)] = &kArrayType;
   return types;
 }
 

@@ -11,11 +11,12 @@
 namespace torc {
 
 // What Torc writes: the version of Redis 7.0, and where they stand alone, a hash with deadlines of
-// fields in that of Redis 7.4, a stream that remembers its producers in that of 8.6. What it reads: 1
-// to 14 (Redis 8.8), and 80, which is Valkey's own.
+// fields in that of Redis 7.4, a stream that remembers its producers in that of 8.6, an array in that
+// of 8.8. What it reads: 1 to 14 (Redis 8.8), and 80, which is Valkey's own.
 inline constexpr int kRdbVersionWritten = 10;
 inline constexpr int kRdbVersionOfDeadlines = 12;
 inline constexpr int kRdbVersionOfProducers = 13;
+inline constexpr int kRdbVersionOfArrays = 14;
 inline constexpr int kRdbVersionMin = 1;
 inline constexpr int kRdbVersionMax = 14;
 inline constexpr int kRdbVersionValkey = 80;
@@ -33,7 +34,7 @@ constexpr std::string_view RdbVersionDigits(std::string_view magic) {
 }
 
 // How a value is written. Version 10 knows those up to kStreamListpacks2; files that Torc writes
-// have no later one.
+// have no later one but kArray.
 enum class RdbType : uint8_t {
   kString = 0,
   kList = 1,
@@ -62,6 +63,7 @@ enum class RdbType : uint8_t {
   kHashListpackDeadlines = 25,
   kStreamListpacks4 = 26,
   kStreamListpacks5 = 27,
+  kArray = 28,
   kHashDeadlinesValkey = 31,  // 22 in files of version 80; this number is Torc's, and in no file
 };
 inline constexpr uint8_t kRdbTypeMax = 31;
@@ -71,7 +73,7 @@ constexpr uint8_t RdbTypeIn(int version, uint8_t byte) {
   if (version == kRdbVersionValkey && byte == 22) {
     return static_cast<uint8_t>(RdbType::kHashDeadlinesValkey);
   }
-  const uint8_t last = version == kRdbVersionValkey ? 21 : 27;
+  const uint8_t last = version == kRdbVersionValkey ? 21 : 28;
   return byte <= last ? byte : kRdbTypeUnknown;
 }
 

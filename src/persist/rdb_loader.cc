@@ -19,10 +19,11 @@ bool IsOpcode(uint8_t byte) {
 
 std::string RdbTypeName(uint8_t rdb_type) {
   constexpr std::string_view kNames[] = {
-      "string",       "list",   "set",  "sorted set", "hash", "sorted set", "module value",
-      "module value", "",       "hash", "list",       "set",  "sorted set", "hash",
-      "list",         "stream", "hash", "sorted set", "list", "stream",     "set",
-      "stream",       "hash",   "hash", "hash",       "hash", "stream"};
+      "string",       "list",         "set",    "sorted set", "hash", "sorted set",
+      "module value", "module value", "",       "hash",       "list", "set",
+      "sorted set",   "hash",         "list",   "stream",     "hash", "sorted set",
+      "list",         "stream",       "set",    "stream",     "hash", "hash",
+      "hash",         "hash",         "stream", "stream",     "array"};
   const std::string_view name =
       rdb_type < std::size(kNames) && !kNames[rdb_type].empty() ? kNames[rdb_type] : "unknown";
   return Format("%s (RDB type %d)", std::string(name).c_str(), rdb_type);

@@ -22,7 +22,16 @@ class RdbReader;  // persist/rdb_reader.h
 class RdbWriter;  // persist/rdb_writer.h
 
 // Redis's type numbers; the low four bits of an entry's first byte.
-enum class ValueType : uint8_t { kString, kList, kSet, kSortedSet, kHash, kModule, kStream };
+enum class ValueType : uint8_t {
+  kString,
+  kList,
+  kSet,
+  kSortedSet,
+  kHash,
+  kModule,
+  kStream,
+  kArray
+};
 inline constexpr size_t kValueTypeCount = 8;
 
 // A value read from an RDB, not yet in a keyspace. Whoever gets it puts it into an entry of this
@@ -108,7 +117,8 @@ struct TypeOps {
 
   // The RDB types (bits 1 << number, see persist/rdb_format.h) that `load` reads.
   uint32_t rdb_types;
-  // The RDB type of what `save` writes for this value: one that version 10 knows (at most 19).
+  // The RDB type of what `save` writes for this value: one that version 10 knows (at most 19),
+  // if it knows the data type at all.
   uint8_t (*rdb_type)(const Entry& entry);
   // Writes the value: what stands behind the key.
   void (*save)(const Entry& entry, RdbWriter& writer);

@@ -211,6 +211,10 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
                       "delex", "digest",
                       // Redis 8.8 and Valkey 9.2
                       "increx", "xidmprecord", "xnack",
+                      // Redis 8.8: arrays
+                      "arcount", "ardel", "ardelrange", "arget", "argetrange", "argrep", "arinfo",
+                      "arinsert", "arlastitems", "arlen", "armget", "armset", "arnext", "arop",
+                      "arring", "arscan", "arseek", "arset",
                       // Redis 8.2 and Valkey 9.1, in a cluster
                       "cluster|forward", "cluster|slot-stats", "clusterscan",
                       // Redis 8.10

@@ -139,6 +139,7 @@ void FillAll(EngineHarness& engine) {
     const std::string n = std::to_string(i);
     engine.Run("RPUSH list " + std::to_string(i % 50));
     engine.Run("SADD set " + n);
+    engine.Run("ARINSERT array " + n);
     engine.Run("ZADD zset " + n + " m" + n);
     engine.Run("GEOADD geo " + std::to_string(i % 90) + " " + std::to_string(i % 60) + " m" + n);
     engine.Run("XADD stream " + std::to_string(i + 1) + "-1 f v");
@@ -159,6 +160,8 @@ TEST_CASE("each command that changes large values is seen before or after, whate
   };
   constexpr Case kCases[] = {
       {"LREM list 0 7", "LLEN list", "6", "294"},
+      {"ARDELRANGE array 0 199", "ARCOUNT array", "200", "100"},
+      {"ARRING array 200 x", "ARCOUNT array", "0", "200"},
       {"LTRIM list 10 19", "LLEN list", "OK", "10"},
       {"LINSERT list AFTER 49 x", "LLEN list", "301", "301"},
       {"ZREMRANGEBYRANK zset 0 199", "ZCARD zset", "200", "100"},

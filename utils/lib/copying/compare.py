@@ -30,6 +30,7 @@ QUESTIONS = {
     "set": [Question(("SMEMBERS",), (), frozenset)],
     "hash": [Question(("HGETALL",), (), lambda flat: dict(pairs(flat)))],
     "zset": [Question(("ZRANGE",), (0, -1, "WITHSCORES"), lambda flat: [(name, float(score)) for name, score in pairs(flat)])],
+    "array": [Question(("ARSCAN",), (0, 2**64 - 2)), Question(("ARNEXT",))],
     # Of groups: name, consumers, pending, last-delivered-id. Later versions tell more.
     "stream": [Question(("XRANGE",), ("-", "+")),
                Question(("XINFO", "GROUPS"), (), lambda groups: [group[:8] for group in groups])],

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "command/command_registry.h"
+
+namespace torc {
+
+void RegisterArrayWriteCommands(CommandRegistry& registry);
+void RegisterArrayReadCommands(CommandRegistry& registry);
+void RegisterArraySearchCommands(CommandRegistry& registry);
+
+inline void RegisterArrayCommands(CommandRegistry& registry) {
+  RegisterArrayWriteCommands(registry);
+  RegisterArrayReadCommands(registry);
+  RegisterArraySearchCommands(registry);
+}
+
+}  // namespace torc

@@ -1,0 +1,8 @@
+// Arrays from hostile bytes.
+
+#include "support/codec_fuzz.h"
+#include "types/array/array_type.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
+  return torc::FuzzCodec(torc::kArrayType, data, size_bytes);
+}
