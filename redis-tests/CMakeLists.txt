@@ -88,6 +88,32 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --groups generic,hash,hash-deadline)
     set_tests_properties(redis_differential_hash_deadline_${threads} PROPERTIES TIMEOUT 300)
   endforeach()
+  # So does what Redis 8 and Valkey 9 have added.
+  set(torc_redis_8_groups string-8,hash,hash-deadline,hash-8,zset,zset-8,stream,stream-8,array)
+  add_test(NAME redis_differential_newer_log COMMAND differential
+    --ours $<TARGET_FILE:torc-server> --ours-arg --threads --ours-arg 2
+    --ours-arg --long-command-slice-us --ours-arg 1 --peer $<TARGET_FILE:torc-server>
+    --commands 12000 --epoch 3000 --log --reloads 1 --groups ${torc_redis_8_groups},valkey-9)
+  set_tests_properties(redis_differential_newer_log PROPERTIES TIMEOUT 300)
+  # The variables name a redis-server 8.8 and a valkey-server 9.1.
+  if(DEFINED ENV{TORC_REDIS_8_8})
+    set(torc_against_redis_8 --ours $<TARGET_FILE:torc-server>
+      --ours-arg --redis-version --ours-arg 8.8.0 --peer $ENV{TORC_REDIS_8_8})
+    add_test(NAME redis_differential_redis_8 COMMAND differential ${torc_against_redis_8}
+      --commands 100000 --epoch 10000 --groups ${torc_redis_8_groups},server-8)
+    add_test(NAME redis_differential_redis_8_events COMMAND differential ${torc_against_redis_8}
+      --commands 30000 --epoch 10000 --groups ${torc_redis_8_groups},events-8)
+    add_test(NAME redis_versions_redis_8 COMMAND python3
+      ${CMAKE_CURRENT_SOURCE_DIR}/persistence/versions_test.py --server $<TARGET_FILE:torc-server>
+      --peer $ENV{TORC_REDIS_8_8})
+    set_tests_properties(redis_differential_redis_8 redis_differential_redis_8_events redis_versions_redis_8
+      PROPERTIES TIMEOUT 300)
+  endif()
+  if(DEFINED ENV{TORC_VALKEY_9_1})
+    add_test(NAME redis_differential_valkey_9 COMMAND differential --ours $<TARGET_FILE:torc-server>
+      --peer $ENV{TORC_VALKEY_9_1} --commands 50000 --epoch 10000 --groups valkey-9)
+    set_tests_properties(redis_differential_valkey_9 PROPERTIES TIMEOUT 300)
+  endif()
   # Scripts' errors are worded as in 7.2, which no package of Debian 12 is: the variable names a binary of it.
   if(DEFINED ENV{TORC_REDIS_7_2})
     add_test(NAME redis_differential_script COMMAND differential

@@ -62,7 +62,7 @@ bool SameHello(RespValue ours, RespValue peer) {
 }
 
 // A stream's description, or what is pending in it, without the times in it: of a pending entry
-// [id, consumer, time, deliveries] or [id, time, deliveries], and of a consumer what it says by
+// [id, consumer or fields, time, deliveries] or [id, time, deliveries], and of a consumer what it says by
 // name, which Redis 7.2 does of more than 7.0.
 RespValue WithoutStreamTimes(RespValue value) {
   auto& items = value.items;
@@ -70,7 +70,7 @@ RespValue WithoutStreamTimes(RespValue value) {
   const auto is_number = [&](size_t i) { return items[i].type == RespType::kInteger; };
   const bool entry = items.size() >= 3 && items[0].type == RespType::kBulk &&
                      is_number(items.size() - 1) && is_number(items.size() - 2);
-  if (entry && items.size() == 4 && items[1].type == RespType::kBulk) items[2] = {};
+  if (entry && items.size() == 4 && items[1].type != RespType::kInteger) items[2] = {};
   if (entry && items.size() == 3) items[1] = {};
   for (size_t i = 0; i + 1 < items.size();) {
     if (items[i].Is("idle") || items[i].Is("seen-time")) items[i + 1] = {};

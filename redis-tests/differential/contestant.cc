@@ -33,7 +33,9 @@ StatusOr<Contestant> Contestant::Open(std::string name, std::string_view where,
   }
   auto connection = contestant.Connect();
   if (!connection.ok()) return connection.status();
-  contestant.version_ = InfoField(connection->Do("INFO server").text, "redis_version");
+  const std::string info = connection->Do("INFO server").text;
+  const std::string valkey = InfoField(info, "valkey_version");
+  contestant.version_ = valkey.empty() ? InfoField(info, "redis_version") : "Valkey " + valkey;
   return contestant;
 }
 

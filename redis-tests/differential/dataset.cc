@@ -28,6 +28,9 @@ std::vector<Command> Readers(const std::string& type, const std::string& key) {
   if (type == "set") return {Compared({"SMEMBERS", key}, Check::kUnordered)};
   if (type == "hash") return {Compared({"HGETALL", key}, Check::kUnorderedPairs)};
   if (type == "zset") return {Compared({"ZRANGE", key, "0", "-1", "WITHSCORES"})};
+  if (type == "array") {
+    return {Compared({"ARSCAN", key, "0", "18446744073709551614"}), Compared({"ARNEXT", key})};
+  }
   if (type == "stream")
     return {Compared({"XRANGE", key, "-", "+"}), Compared({"XINFO", "STREAM", key}),
             Compared({"XINFO", "STREAM", key, "FULL", "COUNT", "0"}, Check::kStream)};

@@ -85,6 +85,31 @@ constexpr KnownDifference kTable[] = {
     {"*", kDoubleForm, kDoubleForm, "7.2.",
      "Redis's search for the fewest digits (Grisu2) finds one or two too many for about one double "
      "in a thousand, and between two ways of so many digits takes either"},
+    {"*", kDoubleForm, kDoubleForm, "8.", "as with 7.2"},
+    {"OBJECT ENCODING *", "\"listpack\"", "\"listpackex\"", "8.", "as with 7.4"},
+    {"*SCAN *", "*", "-ERR invalid cursor", "8.", "as with 7.4"},
+    {"*SCAN *", "-ERR invalid cursor", "*", "8.", "as with 7.4"},
+    {"OBJECT ENCODING *", "\"embstr\"", "\"raw\"", "8.",
+     "8.2 counts the key into what is embedded"},
+    {"*", "-ERR unknown command '*', with args beginning with: ", "-ERR unknown command '*'", "8.",
+     "7.2 announces arguments where there are none"},
+    {"XREAD*", "-ERR Unbalanced 'xread' *", "-ERR Unbalanced 'xread' *", "8.",
+     "7.2 does not name the id +"},
+    {"XINFO *", kDeletions, kDeletions, "8.",
+     "ours knows a group's lag in more cases, and counts what ACKED trims from the middle as "
+     "deleted"},
+    {"INCREX *", "-ERR syntax error", "-ERR *ncrement *", "8.",
+     "of two mistakes Redis names the first"},
+    {"DELEX *", "-ERR must be exactly 16 *", ":0", "8.",
+     "Redis checks only the length of a digest"},
+    {"OBJECT ENCODING *", "\"listpack\"", "\"skiplist\"", "8.",
+     "Redis makes room for all members of a ZADD, even with XX"},
+    {"CONFIG SET notify-keyspace-events *", "*Invalid event class*", "*Invalid event class*", "8.",
+     "7.2 names fewer letters"},
+    {"OBJECT ENCODING *", "\"listpack*", "\"hashtable\"", "8.",
+     "Redis makes room for the fields of an HSETEX whose deadline is over"},
+    {"*", kDoubleForm, kDoubleForm, "Valkey ", "as with Redis 7.2"},
+    {"OBJECT ENCODING *", "\"embstr\"", "\"raw\"", "Valkey ", "as with Redis 8"},
 };
 
 // Whether both tell as much of each place, and where they tell a distance first, the same one.
@@ -117,13 +142,26 @@ testing::RespValue WithoutProgress(testing::RespValue value) {
   return value;
 }
 
+testing::RespValue WithoutDeletedId(testing::RespValue value) {
+  for (size_t i = 1; i < value.items.size(); ++i) {
+    if (value.items[i - 1].Is("max-deleted-entry-id")) value.items[i] = {};
+  }
+  return value;
+}
+
+bool SameButForProgress(const Command& command, const testing::RespValue& ours,
+                        const testing::RespValue& peer) {
+  const testing::RespValue our_rest = WithoutProgress(ours);
+  const testing::RespValue peer_rest = WithoutProgress(peer);
+  return our_rest == peer_rest ||
+         (command.check != Check::kExact && SameValue(command, our_rest, peer_rest));
+}
+
 bool Matches(const KnownDifference& known, const Command& command, const testing::RespValue& ours,
              const testing::RespValue& peer) {
-  if (known.ours == kGroupProgress) {
-    const testing::RespValue our_rest = WithoutProgress(ours);
-    const testing::RespValue peer_rest = WithoutProgress(peer);
-    return our_rest == peer_rest ||
-           (command.check != Check::kExact && SameValue(command, our_rest, peer_rest));
+  if (known.ours == kGroupProgress) return SameButForProgress(command, ours, peer);
+  if (known.ours == kDeletions) {
+    return SameButForProgress(command, WithoutDeletedId(ours), WithoutDeletedId(peer));
   }
   if (known.ours == kDoubleForm) return SameButForDoubleForm(ours, peer);
   if (known.ours == kTies) return SameButForTies(ours, peer);

@@ -18,7 +18,7 @@ struct KnownDifference {
   std::string_view
       ours;  // glob over our reply as RespValue::Print writes it, or one of those below
   std::string_view peer;          // glob over the peer's, or the same
-  std::string_view peer_version;  // prefix of the redis_version for which it holds
+  std::string_view peer_version;  // prefix of the version for which it holds: "7.0.", "Valkey "
   std::string_view reason;
 };
 
@@ -30,6 +30,8 @@ inline constexpr std::string_view kTies = "(ties)";
 inline constexpr std::string_view kTiesCut = "(ties cut)";
 // Stands for both replies where only how far consumer groups have read differs.
 inline constexpr std::string_view kGroupProgress = "(group progress)";
+// The same where the greatest id that was deleted from a stream may differ too.
+inline constexpr std::string_view kDeletions = "(deletions)";
 
 std::span<const KnownDifference> KnownDifferences();
 

@@ -107,6 +107,14 @@ void KeepReplyWhole(Command* command) {
     std::replace(args.begin(), args.end(), std::string(kLineBreak), std::string("+"));
 }
 
+// HSETEX takes these words here, as in Valkey, and not in Redis.
+void KeepToRedisOptions(Command* command) {
+  if (CommandName(*command) != "HSETEX") return;
+  for (std::string& arg : command->args) {
+    if (arg == "NX" || arg == "XX") arg.insert(0, 1, 'F');
+  }
+}
+
 // Of places equally far away Redis keeps any within COUNT: only their distances can be compared.
 void AskForDistances(Command* command) {
   auto& args = command->args;
@@ -150,6 +158,7 @@ void MaybeSpoil(Rng& rng, Command* command) {
   MoveTimesAway(rng, command);
   KeepFromOverflow(command);
   KeepReplyWhole(command);
+  KeepToRedisOptions(command);
   AskForDistances(command);
 }
 

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "redis-tests/differential/script_terms.h"
 
@@ -50,6 +51,16 @@ std::string LexKey(Source& s) {
   return LetterKey(s, 'y');
 }
 
+// Streams whose ids are far in the future: no other term names them.
+std::string FutureKey(Source& s) {
+  return LetterKey(s, 'u');
+}
+
+// Streams in which nothing that was deleted is pending: no other term names them.
+std::string JobsKey(Source& s) {
+  return LetterKey(s, 'j');
+}
+
 std::string SameKey(Source& s) {
   return s.last_key;
 }
@@ -83,6 +94,12 @@ std::string Float(Source& s) {
                       "",       " 1",
                       "1 ",     "5.",
                       ".5",     "0.000000000000000001"});
+}
+
+// For sums that come back as doubles of RESP3, which a reader refuses beyond their range.
+std::string FloatWithinDouble(Source& s) {
+  const std::string text = Float(s);
+  return text == "1e400" || text == "-1e308" ? "-1e300" : text;
 }
 
 // Short and of few letters: what LCS, whose work is the product of two lengths, can be asked about
@@ -247,11 +264,15 @@ std::string ScoreBound(Source& s) {
 
 // --- places
 
+// A small corner, so that circles have something in them.
+std::string CornerDegrees(Source& s) {
+  return Format("%.6f", 10 + s.rng.Unit() * 8);
+}
+
 std::string Degrees(Source& s, int64_t bound) {
   if (s.rng.Chance(0.1)) return Float(s);
   if (s.rng.Chance(0.3)) return Between(s, -bound, bound);
-  // A small corner, so that circles have something in them.
-  if (s.rng.Chance(0.7)) return Format("%.6f", 10 + s.rng.Unit() * 8);
+  if (s.rng.Chance(0.7)) return CornerDegrees(s);
   return Format("%.6f", (s.rng.Unit() * 2 - 1) * static_cast<double>(bound));
 }
 
@@ -280,6 +301,16 @@ std::string NewId(Source& s) {
   const std::string ms = std::to_string(++s.entry_serial / 2);
   if (s.rng.Chance(0.1)) return ms + "-*";
   return s.rng.Chance(0.2) ? ms : ms + "-" + Between(s, 0, 3);
+}
+
+// The id that NextId made last.
+std::string SameId(Source& s) {
+  return std::to_string(s.entry_serial / 2) + "-0";
+}
+
+std::string NextId(Source& s) {
+  s.entry_serial += 2;
+  return SameId(s);
 }
 
 // Greater than all ids so far.
@@ -323,6 +354,24 @@ std::string EntryId(Source& s) {
 std::string IdBound(Source& s) {
   if (s.rng.Chance(0.3)) return Pick(s.rng, {"-", "+"});
   return (s.rng.Chance(0.2) ? "(" : "") + EntryId(s);
+}
+
+// --- arrays ---
+
+std::string ArrayIndex(Source& s) {
+  if (s.rng.Chance(0.92)) return Between(s, 0, 40);
+  return Pick(s.rng, {"4095", "4096", "5000000000", "9223372036854775808", "18446744073709551613",
+                      "18446744073709551614", "18446744073709551615", "-1", "007", "abc"});
+}
+
+std::string RegularExpression(Source& s) {
+  std::string text = Pick(s.rng, {"", "", "", "^", "\\b", "\\<", "(?i)"});
+  for (uint64_t count = 1 + s.rng.Below(3); count > 0; --count) {
+    text += Pick(s.rng, {"a", "B", "o", "1", ".", "\\.", "\\d", "\\w", "\\S", "[a-c]", "[^0-9]",
+                         "[[:alpha:]-]", "\\x61", "(a|bc|)", "(?:l+o)", "(\\d*|v)"});
+    if (s.rng.Chance(0.4)) text += Pick(s.rng, {"*", "+", "?", "+?", "{2}", "{1,3}", "{2,}", "|c"});
+  }
+  return text + Pick(s.rng, {"", "", "", "$", "\\>"});
 }
 
 // --- the keyspace ---
@@ -373,73 +422,89 @@ std::string Word(Source& s) {
   return Pick(s.rng, {"foo", "bar", "x", "lib-name", "with space", "tab\there", ""});
 }
 
+// What DIGEST returns for a word.
+std::string WordDigest(Source& s) {
+  return Format("%016llx", static_cast<unsigned long long>(HashBytes(Word(s), 0)));
+}
+
+struct NamedTerm {
+  std::string_view name;
+  Term term;
+};
+constexpr auto kTerms = std::to_array<NamedTerm>({
+    {"key", AnyKey},
+    {"skey", KeyOf<'s'>},
+    {"bkey", KeyOf<'b'>},
+    {"ikey", KeyOf<'i'>},
+    {"hkey", KeyOf<'h'>},
+    {"lkey", KeyOf<'l'>},
+    {"ckey", KeyOf<'c'>},
+    {"zkey", KeyOf<'z'>},
+    {"xkey", KeyOf<'x'>},
+    {"pkey", KeyOf<'p'>},
+    {"gkey", KeyOf<'g'>},
+    {"sortlist", SortedList},
+    {"sortset", SortedSet},
+    {"sortzset", SortedZset},
+    {"sortmember", SortMember},
+    {"weightkey", WeightKey},
+    {"weighthash", WeightHash},
+    {"namepattern", NamePattern},
+    {"ykey", LexKey},
+    {"qkey", KeyOf<'q'>},
+    {"samekey", SameKey},
+    {"int", Int},
+    {"float", Float},
+    {"index", Index},
+    {"smallindex", SmallIndex},
+    {"count", Count},
+    {"value", Text},
+    {"shorttext", ShortText},
+    {"ttl_s", TtlSeconds},
+    {"ttl_ms", TtlMs},
+    {"at_s", AtSeconds},
+    {"at_ms", AtMs},
+    {"past", Past},
+    {"past_at", PastAt},
+    {"bitoffset", BitOffset},
+    {"bfoffset", BitfieldOffset},
+    {"bftype", BitfieldType},
+    {"member", Member},
+    {"field", Field},
+    {"score", Score},
+    {"scorebound", ScoreBound},
+    {"lexbound", LexBound},
+    {"longitude", Longitude},
+    {"latitude", Latitude},
+    {"metres", Metres},
+    {"newid", NewId},
+    {"entryid", EntryId},
+    {"badid", BadId},
+    {"setid", SetId},
+    {"bound", IdBound},
+    {"channel", Channel},
+    {"channelpattern", ChannelPattern},
+    {"eventclasses", EventClasses},
+    {"db", Db},
+    {"pattern", Pattern},
+    {"typename", TypeName},
+    {"word", Word},
+    {"digest", WordDigest},
+    {"degrees", CornerDegrees},
+    {"akey", KeyOf<'a'>},
+    {"arrayindex", ArrayIndex},
+    {"regex", RegularExpression},
+    {"double", FloatWithinDouble},
+    {"jkey", JobsKey},
+    {"futurekey", FutureKey},
+    {"nextid", NextId},
+    {"sameid", SameId},
+});
+
 }  // namespace
 
 Term FindTerm(std::string_view name) {
-  struct Entry {
-    std::string_view name;
-    Term term;
-  };
-  static constexpr auto kTerms = std::to_array<Entry>({
-      {"key", AnyKey},
-      {"skey", KeyOf<'s'>},
-      {"bkey", KeyOf<'b'>},
-      {"ikey", KeyOf<'i'>},
-      {"hkey", KeyOf<'h'>},
-      {"lkey", KeyOf<'l'>},
-      {"ckey", KeyOf<'c'>},
-      {"zkey", KeyOf<'z'>},
-      {"xkey", KeyOf<'x'>},
-      {"pkey", KeyOf<'p'>},
-      {"gkey", KeyOf<'g'>},
-      {"sortlist", SortedList},
-      {"sortset", SortedSet},
-      {"sortzset", SortedZset},
-      {"sortmember", SortMember},
-      {"weightkey", WeightKey},
-      {"weighthash", WeightHash},
-      {"namepattern", NamePattern},
-      {"ykey", LexKey},
-      {"qkey", KeyOf<'q'>},
-      {"samekey", SameKey},
-      {"int", Int},
-      {"float", Float},
-      {"index", Index},
-      {"smallindex", SmallIndex},
-      {"count", Count},
-      {"value", Text},
-      {"shorttext", ShortText},
-      {"ttl_s", TtlSeconds},
-      {"ttl_ms", TtlMs},
-      {"at_s", AtSeconds},
-      {"at_ms", AtMs},
-      {"past", Past},
-      {"past_at", PastAt},
-      {"bitoffset", BitOffset},
-      {"bfoffset", BitfieldOffset},
-      {"bftype", BitfieldType},
-      {"member", Member},
-      {"field", Field},
-      {"score", Score},
-      {"scorebound", ScoreBound},
-      {"lexbound", LexBound},
-      {"longitude", Longitude},
-      {"latitude", Latitude},
-      {"metres", Metres},
-      {"newid", NewId},
-      {"entryid", EntryId},
-      {"badid", BadId},
-      {"setid", SetId},
-      {"bound", IdBound},
-      {"channel", Channel},
-      {"channelpattern", ChannelPattern},
-      {"eventclasses", EventClasses},
-      {"db", Db},
-      {"pattern", Pattern},
-      {"typename", TypeName},
-      {"word", Word},
-  });
-  for (const Entry& entry : kTerms) {
+  for (const NamedTerm& entry : kTerms) {
     if (entry.name == name) return entry.term;
   }
   return FindScriptTerm(name);

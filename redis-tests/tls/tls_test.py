@@ -273,6 +273,23 @@ class Settings(TlsTest):
         self.assertEqual(self.peer(self.connect()), "server2")
         self.assertEqual(self.ask(before, b"PING\r\n"), b"+PONG\r\n")
 
+    def test_renewed_files_are_picked_up(self):
+        def install(name):
+            for kind in ("crt", "key"):
+                shutil.copy(self.made[f"{name}.{kind}"], self.made[f"renewed.{kind}"])
+
+        install("server")
+        self.assertEqual(self.plain("CONFIG", "SET", "tls-cert-file", self.made["renewed.crt"],
+                                    "tls-key-file", self.made["renewed.key"], "tls-auto-reload-interval", "1"), "OK")
+        before = self.connect()
+        self.assertEqual(self.peer(before), "server")
+        install("server2")
+        deadline = time.monotonic() + 30
+        while self.peer(self.connect()) != "server2":
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.2)  # one step of a bounded poll
+        self.assertEqual(self.ask(before, b"PING\r\n"), b"+PONG\r\n")
+
     def test_settings_that_cannot_work_change_nothing(self):
         for setting, value in (("tls-cert-file", "/nowhere"), ("tls-protocols", "TLSv9"),
                                ("tls-ciphers", "nonsense"), ("tls-ca-cert-file", self.made["client.key"])):

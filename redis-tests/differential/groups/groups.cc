@@ -8,12 +8,14 @@
 namespace torc::differential {
 
 std::vector<Group> AllGroups() {
-  return {ConnectionGroup(),  GenericGroup(),     StringGroup(),   BitmapGroup(),
-          ServerGroup(),      ListGroup(),        HashGroup(),     SetGroup(),
-          ZsetGroup(),        TransactionGroup(), AclGroup(),      DurabilityGroup(),
-          TrackingGroup(),    HyperLogLogGroup(), BlockingGroup(), GeoGroup(),
-          StreamGroup(),      SortGroup(),        ScriptGroup(),   PubsubGroup(),
-          OwnMessagesGroup(), HashDeadlineGroup()};
+  return {ConnectionGroup(),  GenericGroup(),      StringGroup(),   BitmapGroup(),
+          ServerGroup(),      ListGroup(),         HashGroup(),     SetGroup(),
+          ZsetGroup(),        TransactionGroup(),  AclGroup(),      DurabilityGroup(),
+          TrackingGroup(),    HyperLogLogGroup(),  BlockingGroup(), GeoGroup(),
+          StreamGroup(),      SortGroup(),         ScriptGroup(),   PubsubGroup(),
+          OwnMessagesGroup(), HashDeadlineGroup(), String8Group(),  Hash8Group(),
+          Zset8Group(),       Stream8Group(),      Events8Group(),  Server8Group(),
+          Valkey9Group(),     ArrayGroup()};
 }
 
 std::vector<Group> GroupsNamed(std::string_view names) {

@@ -31,6 +31,14 @@ Group BlockingGroup();
 Group PubsubGroup();
 Group OwnMessagesGroup();
 Group ScriptGroup();
+Group String8Group();
+Group Hash8Group();
+Group Zset8Group();
+Group Stream8Group();
+Group ArrayGroup();
+Group Events8Group();
+Group Server8Group();
+Group Valkey9Group();
 
 // Every group there is, in the order of the files' list above.
 std::vector<Group> AllGroups();
