@@ -114,6 +114,7 @@ void Consensus::GoOnLeaving(GossipNow now) {
   if (!left_) return;
   if (leave_until_ == MonoUs(INT64_MAX)) {
     leave_until_ = now.mono + kLeaveUs;
+    DescribeSelf(now);
     node_->Leave(now);
   }
   const bool leads = std::any_of(desks_.begin(), desks_.end(),

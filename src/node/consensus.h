@@ -242,7 +242,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::vector<std::pair<int, int>> claims_;  // slots, by CLUSTER ADDSLOTS; first and last
   bool has_met_ = false;                     // by CLUSTER MEET: it joins others
   bool said_left_ = false;
-  bool rests_ = false;  // by CLUSTER DRAIN FOR restart
+  bool rests_ = false;                // by CLUSTER DRAIN FOR restart
+  std::optional<MonoUs> started_at_;  // until the shards have caught up
   bool said_rests_ = false;
   std::vector<NodeAddress> listed_;  // by cluster-nodes
   std::vector<NodeAddress> joined_;  // by cluster-join

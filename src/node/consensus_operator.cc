@@ -19,6 +19,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr int64_t kLookUs = 100'000;
+constexpr int64_t kCatchUpUs = 30'000'000;
 
 }  // namespace
 
@@ -119,8 +120,16 @@ void Consensus::DescribeSelf(GossipNow now) {
   const size_t limit = settings_.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : settings_.machine_memory_bytes;
   card.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));
-  card.rests = rests_ || log_->state() != WriteAheadLog::State::kWriting;
-  node_->Describe(card, static_cast<uint32_t>(settings_.cluster.weight), now);
+  // A node that stops in order leaves a card that says it rests. It stays until the shards have applied what they missed, or clients would wait for that.
+  if (started_at_.has_value()) {
+    const MonoUs behind_at = std::max(*started_at_, MonoUs(parts_.board->behind_at_us.load()));
+    if (now.mono > std::min(behind_at + 2 * kLookUs, *started_at_ + kCatchUpUs))
+      started_at_.reset();
+  }
+  card.rests = rests_ || leave_asked_ || log_->state() != WriteAheadLog::State::kWriting;
+  if (!started_at_.has_value() || node_->joining() || card.rests) {
+    node_->Describe(card, static_cast<uint32_t>(settings_.cluster.weight), now);
+  }
   if (picture_.endpoint_type != settings_.cluster.endpoint_type) PublishPicture();
   const bool is_at_rest = rests_ && std::ranges::none_of(desks_, &GroupDesk::leading);
   if (is_at_rest != std::exchange(said_rests_, is_at_rest) && is_at_rest) {

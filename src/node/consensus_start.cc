@@ -326,6 +326,7 @@ Status Consensus::Start() {
   TORC_RETURN_IF_ERROR(bus_->Listen());
   node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
   if (parts_.options->recovers_unsafely) node_->FoundMissing(Now());
+  started_at_ = BootNow();
   SetUpTransfers();
   checks_ = std::make_unique<CopyChecks>(CopyChecks::Parts{
       .node = node_.get(),

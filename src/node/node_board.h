@@ -72,7 +72,8 @@ class NodeBoard {
   Posted<std::vector<ClusterLinkView>> links;
   Posted<ClusterMoveView> move;
   std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
-  Posted<LiveSettings> settings;                       // by the first shard
+  std::atomic<int64_t> behind_at_us = 0;  // by the shards: when one last had a long backlog
+  Posted<LiveSettings> settings;          // by the first shard
 
  private:
   std::unique_ptr<std::atomic<int64_t>[]> until_us_;

@@ -21,6 +21,7 @@ constexpr int64_t kHeirUs = 500'000;
 constexpr int64_t kLettersUs = 400;
 constexpr int64_t kLettersBehindUs = 1'000'000;
 constexpr size_t kLettersPerLook = 64;
+constexpr size_t kBacklogLetters = 5'000;
 constexpr size_t kManyLetters = 50'000;
 
 // What an eviction holds until its group has agreed: the key's image, and the unit on its way.
@@ -112,6 +113,7 @@ void ShardGroups::HandleLetters() {
     if (handled_ % kLettersPerLook == 0 && (letters_cut_at_ = parts_.now()) > end) break;
   }
   Replay();
+  if (letters_.size() > handled_ + kBacklogLetters) parts_.board->behind_at_us = began.value();
   // The mailbox wakes the shard for its first letter only, which may have come meanwhile.
   if (handled_ == letters_.size()) {
     letters_.clear();
@@ -251,7 +253,8 @@ void ShardGroups::Follow(PartitionId partition) {
     copy_reads_.SetCurrent(partition, CopyReads::kAgeUnknown);
     group.leading = false;
     ++role_changes_;
-    paused_.Pause(partition, parts_.now() + kHeirUs);
+    // After a hand-over there will be one, however slowly its vote comes to the disk.
+    paused_.Pause(partition, parts_.now() + (paused_.Has(partition) ? 2 * kPauseUs : kHeirUs));
     parts_.run_alone([this, partition] { EndListening(partition); });
     group.tail.FailAll([this](GroupWait wait) { Failed(wait); });
   }
