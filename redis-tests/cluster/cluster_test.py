@@ -223,6 +223,23 @@ class Three(ClusterTest):
         with self.assertRaisesRegex(ReplyError, "CROSSSLOT"):
             link.call("MGET", "{a}1", "{b}1")
 
+    def test_an_array_reaches_a_node_that_lost_its_disk(self):
+        client = self.client()
+        client.call("ARSET", "array", 1_000_000, "far")
+        client.call("ARINSERT", "array", "first")
+        node = next(node for node in self.cluster.nodes if node.port == client.where["array"])
+        for i in range(20):  # so that it takes the whole partition, not the log
+            client.call("ARSET", "array", 10 + i, i)
+        self.cluster.wait_placed()
+        node.kill()
+        node.wipe()
+        node.start()
+        self.cluster.wait_placed()
+        self.assertEqual(client.call("ARINSERT", "array", "second"), 1)
+        link = self.link(node.port)
+        link.call("READONLY")
+        self.until(lambda: link.call("ARMGET", "array", 0, 1, 1_000_000) == [b"first", b"second", b"far"])
+
     def test_a_lost_node_is_missed(self):
         self.wait_for_copies()
         self.cluster.nodes[0].kill()
