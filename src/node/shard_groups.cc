@@ -394,8 +394,8 @@ bool ShardGroups::Holds(PartitionId partition) const {
 void ShardGroups::EndBorrow() {
   std::erase_if(touched_, [this](PartitionId partition) {
     if (&Of(partition) == this) return false;
-    GroupOf(partition).touched = false;
-    GroupOf(partition).awaited = {};
+    groups_[partition.value()].touched = false;
+    groups_[partition.value()].awaited = {};
     return true;
   });
   ForEachHeld([](ShardGroups& shard) {
@@ -425,8 +425,10 @@ void ShardGroups::Failed(GroupWait wait) {
 
 // --- Replies
 
+// The marks are this shard's own, also for a partition that it has borrowed: they say what is in its
+// list. The owner may have the same partition in its list, after an expiry or an eviction.
 void ShardGroups::Touch(PartitionId partition, WriteCopies awaited) {
-  Group& group = GroupOf(partition);
+  Group& group = groups_[partition.value()];
   if (!group.touched) touched_.push_back(partition);
   group.touched = true;
   group.awaited = std::max(group.awaited, awaited);
@@ -448,13 +450,14 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   if (touched_.empty() && shared_.empty() && awaited_batch_ == 0) return 0;
   const MonoUs now = parts_.now();
   std::erase_if(touched_, [&](PartitionId partition) {
-    Group& group = GroupOf(partition);
-    group.touched = false;
-    const bool is_enough = group.proposed == group.agreed || group.awaited == WriteCopies::kOne ||
+    const Group& group = GroupOf(partition);
+    Group& marks = groups_[partition.value()];
+    marks.touched = false;
+    const bool is_enough = group.proposed == group.agreed || marks.awaited == WriteCopies::kOne ||
                            IsPlanted(DriverBug::kReplyBeforeCommit);
     const bool is_settled = is_enough && parts_.board->LeaseHolds(partition, now);
     if (group.leading && !is_settled) return false;
-    group.awaited = {};
+    marks.awaited = {};
     return true;
   });
   const bool awaits_batch = AwaitsBatch();
@@ -465,7 +468,7 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   const GroupWait wait{parts_.shard->index(), ticket};
   if (awaits_batch) batch_waits_.emplace_back(batch, wait);
   for (const PartitionId partition : touched_) {
-    AwaitGroup(partition, std::exchange(GroupOf(partition).awaited, {}), wait);
+    AwaitGroup(partition, std::exchange(groups_[partition.value()].awaited, {}), wait);
   }
   for (const UnitNumber number : shared_) text_waits_.emplace_back(number, wait);
   touched_.clear();

@@ -35,8 +35,8 @@ ShardGroups::PutAside::~PutAside() {
 
 void ShardGroups::DropTouches() {
   for (const PartitionId partition : touched_) {
-    GroupOf(partition).touched = false;
-    GroupOf(partition).awaited = {};
+    groups_[partition.value()].touched = false;
+    groups_[partition.value()].awaited = {};
   }
   touched_.clear();
   awaited_batch_ = 0;
