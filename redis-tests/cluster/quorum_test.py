@@ -3,7 +3,10 @@
 
 quorum_test.py --server PATH [unittest's arguments]
 """
+import contextlib
 import os
+import pathlib
+import select
 import signal
 import sys
 import unittest
@@ -97,6 +100,55 @@ class Direct(Levels):
         self.assertEqual(link.call("QUORUM", "k", "R", 2, "GET", "k"), large)
         self.assertRaisesRegex(ReplyError, "NOPERM", link.call, "QUORUM", "k", "W", 2, "DEL", "k")
         self.assertRaisesRegex(ReplyError, "NOPERM", link.call, "QUORUM", "k", "R", 2, "GET", "{k}other")
+
+
+class Suspended(Levels):
+    threads = (2,)
+
+    def suspend(self, *nodes):
+        for node in nodes:
+            node.process.send_signal(signal.SIGSTOP)
+            self.addCleanup(self.resume, node)
+            os.waitpid(node.process.pid, os.WUNTRACED)
+
+    def resume(self, *nodes):
+        for node in nodes:
+            node.process.send_signal(signal.SIGCONT)
+
+    def logged(self, node, word):
+        """How often its log has the word. To ask the node instead would change what is tested."""
+        return sum(file.read_bytes().count(word) for file in pathlib.Path(node.folder).glob("clusterdir/log.*"))
+
+    def test_a_script_behind_an_expiry_waits_for_a_majority(self):
+        # One of the two is not at the thread that has the key.
+        for i, link in enumerate([self.link(self.leader.port) for _ in range(2)]):
+            brief = b"{k}brief%d" % i
+            self.until(lambda: reply_of(link, "SET", brief, 1, "PX", 200) == "OK", 30)
+            self.until(lambda: self.logged(self.leader, brief) >= 2)
+            self.suspend(*self.others)
+            link.send(("EVAL", "return redis.call('INCR', KEYS[1])", 1, "k"))
+            if select.select([link.socket], [], [], 0.1)[0]:
+                self.assertRaises((OSError, ReplyError), link.read)
+            self.resume(*self.others)
+            select.select([link.socket], [], [], 5)
+
+    def test_an_old_acknowledgement_does_not_prove_who_leads(self):
+        readers = [self.link(self.leader.port) for _ in range(8)]
+        for reader in readers:
+            reader.call("GET", "k")
+        self.suspend(*self.others)
+        self.writer.send(("SET", "k", "outdated"))
+        self.until(lambda: self.logged(self.leader, b"outdated"))
+        self.suspend(self.leader)
+        self.resume(*self.others)
+        links = [self.link(node.port) for node in self.others]
+        self.until(lambda: any(reply_of(link, "SET", "k", "current") == "OK" for link in links), 30)
+        for reader in readers:
+            reader.send(("GET", "k"))
+        self.resume(self.leader)
+        for reader in readers:
+            with contextlib.suppress(ConnectionError, ReplyError):
+                self.assertEqual(reader.read(), b"current")
 
 
 class Forwarded(Levels):

@@ -449,20 +449,25 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   if (is_told) TouchUnsettled();
   if (touched_.empty() && shared_.empty() && awaited_batch_ == 0) return 0;
   const MonoUs now = parts_.now();
+  // Without a lease the group is asked whether this node leads. That it agrees on a unit is no proof:
+  // the others may have done so long before this run, and have chosen another primary since.
+  std::vector<PartitionId> unproven;
   std::erase_if(touched_, [&](PartitionId partition) {
     const Group& group = GroupOf(partition);
     Group& marks = groups_[partition.value()];
     marks.touched = false;
-    const bool is_enough = group.proposed == group.agreed || marks.awaited == WriteCopies::kOne ||
-                           IsPlanted(DriverBug::kReplyBeforeCommit);
-    const bool is_settled = is_enough && parts_.board->LeaseHolds(partition, now);
-    if (group.leading && !is_settled) return false;
+    const bool has_lease = parts_.board->LeaseHolds(partition, now);
+    if (group.leading && !has_lease) unproven.push_back(partition);
+    const bool is_enough = has_lease && (marks.awaited == WriteCopies::kOne ||
+                                         IsPlanted(DriverBug::kReplyBeforeCommit));
+    if (group.leading && group.proposed > group.agreed && !is_enough) return false;
     marks.awaited = {};
     return true;
   });
   const bool awaits_batch = AwaitsBatch();
   const uint64_t batch = std::exchange(awaited_batch_, 0);
-  const size_t missing = touched_.size() + shared_.size() + (awaits_batch ? 1 : 0);
+  const size_t missing =
+      touched_.size() + unproven.size() + shared_.size() + (awaits_batch ? 1 : 0);
   if (missing == 0) return 0;
   const uint64_t ticket = waits_.Open(static_cast<uint32_t>(missing));
   const GroupWait wait{parts_.shard->index(), ticket};
@@ -470,26 +475,26 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   for (const PartitionId partition : touched_) {
     AwaitGroup(partition, std::exchange(groups_[partition.value()].awaited, {}), wait);
   }
+  for (const PartitionId partition : unproven) {
+    ShardGroups& shard = Of(partition);
+    Group& group = GroupOf(partition);
+    const UnitNumber number = ++shard.last_number_;
+    group.tail.AwaitRead(number, wait);
+    shard.outgoing_.push_back({ToConsensus::Kind::kRead, partition, group.term, number, {}});
+  }
   for (const UnitNumber number : shared_) text_waits_.emplace_back(number, wait);
   touched_.clear();
   shared_.clear();
   return ticket | CommitWaits::kTicketBit;
 }
 
+// The group has not agreed on its last unit yet.
 void ShardGroups::AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait) {
-  ShardGroups& shard = Of(partition);
   Group& group = GroupOf(partition);
-  if (awaited == WriteCopies::kAll && group.proposed > group.agreed) {
-    group.tail.AwaitAll(group.proposed, wait);
-    shard.outgoing_.push_back(
-        {ToConsensus::Kind::kAwaitAll, partition, group.term, group.proposed, {}});
-    return;
-  }
-  // That the group agrees behind what was read proves that this node led it then.
-  if (group.proposed > group.agreed) return group.tail.AwaitUnit(group.proposed, wait);
-  const UnitNumber number = ++shard.last_number_;
-  group.tail.AwaitRead(number, wait);
-  shard.outgoing_.push_back({ToConsensus::Kind::kRead, partition, group.term, number, {}});
+  if (awaited != WriteCopies::kAll) return group.tail.AwaitUnit(group.proposed, wait);
+  group.tail.AwaitAll(group.proposed, wait);
+  Of(partition).outgoing_.push_back(
+      {ToConsensus::Kind::kAwaitAll, partition, group.term, group.proposed, {}});
 }
 
 void ShardGroups::HoldServed(Session& session) {

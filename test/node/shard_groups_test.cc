@@ -291,6 +291,7 @@ TEST_CASE("a write's reply waits until the group has agreed, a later read's as w
   Member one(&clock);
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
+  one.board().SetLease(one.shard().keyspace().Ref("k").partition, MonoUs(INT64_MAX));
   CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
   const uint64_t write = one.condition();
   CHECK(write != 0);
@@ -300,6 +301,24 @@ TEST_CASE("a write's reply waits until the group has agreed, a later read's as w
   consensus.Agree(1);
   CHECK(one.Released());
   CHECK(ReplyGate(0, &one.groups().waits()).Opens(write));
+}
+
+TEST_CASE("without a lease the agreement on an earlier write does not release a read") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.Run({"SET", "k", "v"});
+  one.Run({"GET", "k"});
+  const auto letters = one.Letters();
+  one.Tell(
+      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = letters[0].number});
+  CHECK_FALSE(one.Released());
+  REQUIRE(letters.back().kind == ToConsensus::Kind::kRead);
+  one.Tell(
+      {.kind = ToShard::Kind::kReadsDone, .partition = partition, .number = letters.back().number});
+  CHECK(one.Released());
 }
 
 TEST_CASE("a client that asks for one copy waits for no other while nobody else can lead") {
@@ -332,6 +351,7 @@ TEST_CASE("a client that asks for all copies waits until they have its write") {
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.board().SetLease(partition, MonoUs(INT64_MAX));
   one.session().write_copies = WriteCopies::kAll;
   one.Run({"SET", "k", "v"});
   auto letters = one.Letters();
