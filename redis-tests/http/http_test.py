@@ -354,7 +354,7 @@ class ClusterNode(HttpTest):
         await_that(lambda: set(statuses("&read-copies=1")) == {404}, self.cluster.states)
         own, other = statuses().index(404), statuses().index(421)
         for method, path, status in (("GET", f"{other}?read-copies=1", 404), ("GET", other, 421),
-                                     ("GET", f"{own}?read-copies=2", 400), ("PUT", f"{own}?write-copies=4", 400),
+                                     ("GET", f"{own}?read-copies=4", 400), ("PUT", f"{own}?write-copies=4", 400),
                                      ("GET", own, 404), ("PUT", f"{own}?write-copies=all", 204),
                                      ("DELETE", f"{own}?write-copies=1", 204)):
             self.assertEqual(self.ask(f"/v1/keys/{path}", method, client=client)[0], status, (method, path))
