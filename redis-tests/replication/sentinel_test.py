@@ -48,7 +48,7 @@ class SentinelTest(NodesTest):
         with open(path, "w", encoding="utf8") as file:
             file.write(f"port {port}\nbind 127.0.0.1\ndir {directory}\n"
                        f"sentinel monitor cache 127.0.0.1 {primary.port} 2\n"
-                       "sentinel down-after-milliseconds cache 1000\nsentinel failover-timeout cache 4000\n")
+                       "sentinel down-after-milliseconds cache 3000\nsentinel failover-timeout cache 4000\n")
         with open(os.path.join(directory, "log"), "wb") as log:
             process = subprocess.Popen([replicas.PEER, path, "--sentinel"], stdout=log, stderr=log, cwd=directory)
 
