@@ -85,6 +85,13 @@ RPUSH @a x | LSET @a 0 y
 RPUSH @a x | LINSERT @a BEFORE x y
 RPUSH @a x | LREM @a 0 x
 RPUSH @a x y | LTRIM @a 0 0
+| ARSET @a 0 x
+| ARMSET @a 0 x 5 y
+| ARINSERT @a x
+| ARRING @a 3 x
+ARSET @a 0 x | ARSEEK @a 5
+ARSET @a 0 x | ARDEL @a 0
+ARSET @a 0 x | ARDELRANGE @a 0 1
 | SADD @a x
 SADD @a x | SREM @a x
 SADD @a x | SPOP @a
