@@ -48,6 +48,14 @@ class ClusterTest(unittest.TestCase):
                 self.fail("in vain\n" + shown())
             time.sleep(0.01)  # one step of a bounded poll
 
+    def read_copy(self, link, *command):
+        """None while the node has no copy: a cluster serves as soon as most copies are there."""
+        try:
+            return link.call(*command)
+        except ReplyError as error:
+            self.assertRegex(str(error), "^(MOVED|CLUSTERDOWN) ")
+            return None
+
     def wait_for_copies(self):
         """Until another node may go."""
         self.until(self.cluster.is_settled, 60)
@@ -145,13 +153,6 @@ class Three(ClusterTest):
             self.assertEqual(client.call("GET", f"count:{i}"), str(expected).encode())
         self.assertEqual(client.call("GET", "large:3"), value)
 
-    @staticmethod
-    def length(link, key):
-        try:
-            return link.call("STRLEN", key)
-        except ReplyError:  # it is not known yet who has it
-            return None
-
     def test_large_values_are_kept_like_small_ones(self):
         client = self.client()
         client.link_timeout_s = 20
@@ -168,7 +169,7 @@ class Three(ClusterTest):
         self.addCleanup(copies.close)
         copies.call("READONLY")
         for size in sizes:
-            self.until(lambda size=size: self.length(copies, f"large:{size}") == size + 1, 60)
+            self.until(lambda size=size: self.read_copy(copies, "STRLEN", f"large:{size}") == size + 1, 60)
         self.wait_for_copies()
         self.cluster.nodes[1].kill()
         self.cluster.wait_ok()
@@ -238,7 +239,7 @@ class Three(ClusterTest):
         self.assertEqual(client.call("ARINSERT", "array", "second"), 1)
         link = self.link(node.port)
         link.call("READONLY")
-        self.until(lambda: link.call("ARMGET", "array", 0, 1, 1_000_000) == [b"first", b"second", b"far"])
+        self.until(lambda: self.read_copy(link, "ARMGET", "array", 0, 1, 1_000_000) == [b"first", b"second", b"far"])
 
     def test_a_lost_node_is_missed(self):
         self.wait_for_copies()
@@ -294,7 +295,7 @@ class Three(ClusterTest):
             with self.assertRaisesRegex(ReplyError, "MOVED"):
                 link.call("GET", "k")
             self.assertEqual(link.call("READONLY"), "OK")
-            self.until(lambda link=link: link.call("GET", "k") == b"v")
+            self.until(lambda link=link: self.read_copy(link, "GET", "k") == b"v")
             with self.assertRaisesRegex(ReplyError, "MOVED"):
                 link.call("SET", "k", "w")
 
@@ -440,7 +441,7 @@ class Three(ClusterTest):
         ear.call("SUBSCRIBE", "__redis__:invalidate")
         reader.call("READONLY")
         self.assertEqual(reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", number), "OK")
-        self.until(lambda: reader.call("GET", "k") == b"1")
+        self.until(lambda: self.read_copy(reader, "GET", "k") == b"1")
         client.call("SET", "k", 2)
         self.assertEqual(ear.read(), [b"message", b"__redis__:invalidate", [b"k"]])
 
@@ -476,18 +477,12 @@ class TwoAndWitness(ClusterTest):
         self.restart_all()
         self.check(self.client())
 
-    def reads(self, link, key):
-        try:
-            return link.call("GET", key) == b"v"
-        except ReplyError:
-            return False
-
     def test_two_nodes_have_each_key(self):
         self.client().call("SET", "k", "v")
         links = [self.link(node.port) for node in self.cluster.nodes]
         for link in links:
             link.call("READONLY")
-        self.until(lambda: sum(self.reads(link, "k") for link in links) == 2)
+        self.until(lambda: sum(self.read_copy(link, "GET", "k") == b"v" for link in links) == 2)
         self.assertIn(b"cluster_copies:2", links[0].call("CLUSTER", "INFO"))
 
 
