@@ -91,13 +91,16 @@ bool ShardGroups::BeginTurn() {
   return TakeRelease();
 }
 
+void ShardGroups::RefillLetters() {
+  if (handled_ < letters_.size()) return;
+  letters_.clear();
+  handled_ = 0;
+  parts_.in->Take(&letters_);
+}
+
 void ShardGroups::HandleLetters() {
   if (at_checkpoint_) return;
-  if (handled_ == letters_.size()) {
-    letters_.clear();
-    handled_ = 0;
-    parts_.in->Take(&letters_);
-  }
+  RefillLetters();
   if (letters_.empty()) return;
   copies_->BeginTurn();
   copies_->keyspace().SuspendExpiry(true);
@@ -115,11 +118,7 @@ void ShardGroups::HandleLetters() {
   Replay();
   if (letters_.size() > handled_ + kBacklogLetters) parts_.board->behind_at_us = began.value();
   // The mailbox wakes the shard for its first letter only, which may have come meanwhile.
-  if (handled_ == letters_.size()) {
-    letters_.clear();
-    handled_ = 0;
-    parts_.in->Take(&letters_);
-  }
+  RefillLetters();
   HandOver();
   if (copies_ear_.has_pending()) parts_.run_alone([this] { copies_ear_.SendPending(); });
   if (at_checkpoint_ && parts_.shard->index() == 0) {
@@ -372,7 +371,7 @@ void ShardGroups::Propose(PartitionId partition, std::string_view unit,
   group.tail.Add(group.proposed, std::move(images), leaving_bytes);
   if (!std::exchange(group.listed, true)) shard.unsettled_.push_back(partition);
   last_changed_ = partition;
-  Touch(partition, unit_cause_ == Cause::kCommand ? write_copies_ : WriteCopies::kMost);
+  touched_.Add(partition, unit_cause_ == Cause::kCommand ? write_copies_ : WriteCopies::kMost);
 }
 
 void ShardGroups::HandOver() {
@@ -392,12 +391,7 @@ bool ShardGroups::Holds(PartitionId partition) const {
 }
 
 void ShardGroups::EndBorrow() {
-  std::erase_if(touched_, [this](PartitionId partition) {
-    if (&Of(partition) == this) return false;
-    groups_[partition.value()].touched = false;
-    groups_[partition.value()].awaited = {};
-    return true;
-  });
+  touched_.EraseIf([this](PartitionId partition) { return &Of(partition) != this; });
   ForEachHeld([](ShardGroups& shard) {
     if (!shard.undo_.empty()) shard.parts_.shard->keyspace().Forget(shard.undo_.TakeAll());
     shard.HandOver();
@@ -425,55 +419,42 @@ void ShardGroups::Failed(GroupWait wait) {
 
 // --- Replies
 
-// The marks are this shard's own, also for a partition that it has borrowed: they say what is in its
-// list. The owner may have the same partition in its list, after an expiry or an eviction.
-void ShardGroups::Touch(PartitionId partition, WriteCopies awaited) {
-  Group& group = groups_[partition.value()];
-  if (!group.touched) touched_.push_back(partition);
-  group.touched = true;
-  group.awaited = std::max(group.awaited, awaited);
-}
-
 void ShardGroups::TouchUnsettled() {
   std::erase_if(unsettled_, [this](PartitionId partition) {
     Group& group = GroupOf(partition);
     group.listed = group.leading && group.proposed > group.agreed;
     return !group.listed;
   });
-  for (const PartitionId partition : unsettled_) Touch(partition);
+  for (const PartitionId partition : unsettled_) touched_.Add(partition);
 }
 
 uint64_t ShardGroups::EndRun(bool is_told) {
   // Of commands that changed nothing; what they looked at may be elsewhere soon.
   if (!undo_.empty()) parts_.shard->keyspace().Forget(undo_.TakeAll());
   if (is_told) TouchUnsettled();
-  if (touched_.empty() && shared_.empty() && awaited_batch_ == 0) return 0;
+  if (touched_.list().empty() && shared_.empty() && awaited_batch_ == 0) return 0;
   const MonoUs now = parts_.now();
   // Without a lease the group is asked whether this node leads. That it agrees on a unit is no proof:
   // the others may have done so long before this run, and have chosen another primary since.
   std::vector<PartitionId> unproven;
-  std::erase_if(touched_, [&](PartitionId partition) {
+  touched_.EraseIf([&](PartitionId partition) {
     const Group& group = GroupOf(partition);
-    Group& marks = groups_[partition.value()];
-    marks.touched = false;
     const bool has_lease = parts_.board->LeaseHolds(partition, now);
     if (group.leading && !has_lease) unproven.push_back(partition);
-    const bool is_enough = has_lease && (marks.awaited == WriteCopies::kOne ||
+    const bool is_enough = has_lease && (touched_.awaited(partition) == WriteCopies::kOne ||
                                          IsPlanted(DriverBug::kReplyBeforeCommit));
-    if (group.leading && group.proposed > group.agreed && !is_enough) return false;
-    marks.awaited = {};
-    return true;
+    return !group.leading || group.proposed <= group.agreed || is_enough;
   });
   const bool awaits_batch = AwaitsBatch();
   const uint64_t batch = std::exchange(awaited_batch_, 0);
   const size_t missing =
-      touched_.size() + unproven.size() + shared_.size() + (awaits_batch ? 1 : 0);
+      touched_.list().size() + unproven.size() + shared_.size() + (awaits_batch ? 1 : 0);
   if (missing == 0) return 0;
   const uint64_t ticket = waits_.Open(static_cast<uint32_t>(missing));
   const GroupWait wait{parts_.shard->index(), ticket};
   if (awaits_batch) batch_waits_.emplace_back(batch, wait);
-  for (const PartitionId partition : touched_) {
-    AwaitGroup(partition, std::exchange(groups_[partition.value()].awaited, {}), wait);
+  for (const PartitionId partition : touched_.list()) {
+    AwaitGroup(partition, touched_.awaited(partition), wait);
   }
   for (const PartitionId partition : unproven) {
     ShardGroups& shard = Of(partition);
@@ -483,7 +464,7 @@ uint64_t ShardGroups::EndRun(bool is_told) {
     shard.outgoing_.push_back({ToConsensus::Kind::kRead, partition, group.term, number, {}});
   }
   for (const UnitNumber number : shared_) text_waits_.emplace_back(number, wait);
-  touched_.clear();
+  touched_.Clear();
   shared_.clear();
   return ticket | CommitWaits::kTicketBit;
 }

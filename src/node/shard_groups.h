@@ -39,6 +39,7 @@
 #include "node/shard_checkpoint.h"
 #include "node/shard_link.h"
 #include "node/shared_eviction.h"
+#include "node/touched_partitions.h"
 #include "node/unit_codec.h"
 #include "resp/request_batch.h"
 #include "store/undo_log.h"
@@ -192,8 +193,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   struct Group {
     std::atomic<bool> leading = false;  // others read it
     bool served = true;                 // here or elsewhere, by the last picture
-    bool touched = false;               // since the last EndRun
-    WriteCopies awaited{};              // by the reply: the most that a command wanted since then
     bool listed = false;                // in unsettled_
     int first_slot = 0;                 // stands for any of the partition
     Term term;
@@ -223,6 +222,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void Handle(ToShard& letter);
   // Handles letters up to the next that asks for a checkpoint, or has to wait.
   void HandleLetters();
+  void RefillLetters();
   // A partition stays here while a command uses its keys that lets others run in its middle.
   bool MustWait(const ToShard& letter) const;
   void BeginCheckpoint();
@@ -271,8 +271,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void TakeMessage(const std::vector<std::string>& channel_and_message);
   // The copy is another all at once: clients that have keys of it in a cache are told.
   void InvalidateCopy(PartitionId partition);
-  // Replies wait for the group.
-  void Touch(PartitionId partition, WriteCopies awaited = WriteCopies::kMost);
   void TouchUnsettled();
   // --- shard_texts.cc
   // Does what a client of another node did.
@@ -307,9 +305,9 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   UnitNumber last_number_ = 0;
   PartitionId last_changed_;                       // by a command that ran here
   WriteCopies write_copies_ = WriteCopies::kMost;  // wanted by the client whose command runs
-  std::vector<PartitionId> touched_;
-  std::vector<PartitionId> unsettled_;  // may have units that are not agreed on
-  std::vector<UnitNumber> shared_;      // texts, since the last EndRun
+  TouchedPartitions touched_{groups_.size()};      // since the last EndRun
+  std::vector<PartitionId> unsettled_;             // may have units that are not agreed on
+  std::vector<UnitNumber> shared_;                 // texts, since the last EndRun
   std::vector<std::pair<UnitNumber, GroupWait>> text_waits_;  // until the cluster has them
   uint64_t awaited_batch_ = 0;  // of available keys, since the last EndRun
   std::vector<std::pair<uint64_t, GroupWait>> batch_waits_;

@@ -93,14 +93,13 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   const bool is_plain_read = command.has_one_key && command.Has(kReadonly) &&
                              hint.text.data() != nullptr && parts_.available == nullptr &&
                              session.forward_round == 0 && !IsPlanted(DriverBug::kReadNotHeld);
-  Group& group = groups_[hint.partition.value()];
+  const Group& group = groups_[hint.partition.value()];
   if (!is_plain_read || !group.leading || !paused_.empty())
     return JudgeAny(session, command, argv, hint);
   session.reads_copy = false;
   if (session.cluster != nullptr) session.cluster->read_waits_since_us.reset();
   slot_ = group.first_slot;
-  if (!std::exchange(group.touched, true)) touched_.push_back(hint.partition);
-  group.awaited = std::max(group.awaited, WriteCopies::kMost);
+  touched_.Add(hint.partition);
   return {};
 }
 
@@ -145,7 +144,8 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
     // What else reads, too: a script, a transaction.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
     const bool only_writes = command.Has(kWrite) && write_copies_ == WriteCopies::kOne;
-    if (Holds(partition)) Touch(partition, only_writes ? WriteCopies::kOne : WriteCopies::kMost);
+    if (Holds(partition))
+      touched_.Add(partition, only_writes ? WriteCopies::kOne : WriteCopies::kMost);
     return {};
   }
   // Any node begins a walk.
@@ -190,7 +190,7 @@ std::string_view ShardGroups::RefusalInScript(const Command& command, Argv argv)
   if (!GroupOf(partition).leading) {
     return "ERR Script attempted to access a non local key in a cluster node";
   }
-  Touch(partition);
+  touched_.Add(partition);
   return {};
 }
 

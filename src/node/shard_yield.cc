@@ -30,15 +30,11 @@ ShardGroups::PutAside::~PutAside() {
   // Its own reply has to wait for what it reads.
   if (slot_ == kNoSlot) return;
   const PartitionId partition = groups_->PartitionOfSlot(slot_);
-  if (groups_->Holds(partition)) groups_->Touch(partition);
+  if (groups_->Holds(partition)) groups_->touched_.Add(partition);
 }
 
 void ShardGroups::DropTouches() {
-  for (const PartitionId partition : touched_) {
-    groups_[partition.value()].touched = false;
-    groups_[partition.value()].awaited = {};
-  }
-  touched_.clear();
+  touched_.Clear();
   awaited_batch_ = 0;
 }
 

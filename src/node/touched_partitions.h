@@ -1,0 +1,48 @@
+#pragma once
+
+// TouchedPartitions: the partitions that the replies of one shard have to wait for. It belongs to the
+// shard that executes the commands, also for partitions that it has borrowed: their owner may have
+// the same ones in its own list, after an expiry or an eviction.
+
+#include <algorithm>
+#include <vector>
+
+#include "base/ids.h"
+#include "command/quorum.h"
+
+namespace torc::cluster {
+
+class TouchedPartitions {
+ public:
+  explicit TouchedPartitions(size_t partition_count) : awaited_(partition_count, kUntouched) {}
+
+  // `awaited` is not kConfigured. The most that was asked for counts.
+  void Add(PartitionId partition, WriteCopies awaited = WriteCopies::kMost) {
+    WriteCopies& most = awaited_[partition.value()];
+    if (most == kUntouched) list_.push_back(partition);
+    most = std::max(most, awaited);
+  }
+  const std::vector<PartitionId>& list() const { return list_; }
+  WriteCopies awaited(PartitionId partition) const { return awaited_[partition.value()]; }
+
+  template <typename Predicate>
+  void EraseIf(const Predicate& is_done) {
+    std::erase_if(list_, [&](PartitionId partition) {
+      if (!is_done(partition)) return false;
+      awaited_[partition.value()] = kUntouched;
+      return true;
+    });
+  }
+  void Clear() {
+    EraseIf([](PartitionId) { return true; });
+  }
+
+ private:
+  static constexpr WriteCopies kUntouched = WriteCopies::kConfigured;
+  static_assert(kUntouched < WriteCopies::kOne);
+
+  std::vector<PartitionId> list_;
+  std::vector<WriteCopies> awaited_;  // by partition
+};
+
+}  // namespace torc::cluster
