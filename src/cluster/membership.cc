@@ -13,26 +13,30 @@ bool Has(const std::vector<Member>& members, const Member& member) {
 
 void WriteMembers(const std::vector<Member>& members, ByteWriter* writer) {
   writer->Varint(members.size());
-  for (const Member& member : members) {
-    writer->U64(member.node.value());
-    writer->U64(member.incarnation.value());
-    writer->Varint(member.birth);
-  }
+  for (const Member& member : members) WriteMember(member, writer);
 }
 
 void ReadMembers(ByteReader* reader, std::vector<Member>* members) {
   const uint64_t count = reader->Varint();
   if (count > Membership::kMembersMax) return reader->Invalidate();
-  for (uint64_t i = 0; i < count && reader->ok(); ++i) {
-    Member member;
-    member.node = NodeId(reader->U64());
-    member.incarnation = Incarnation(reader->U64());
-    member.birth = reader->Varint();
-    members->push_back(member);
-  }
+  for (uint64_t i = 0; i < count && reader->ok(); ++i) members->push_back(ReadMember(reader));
 }
 
 }  // namespace
+
+void WriteMember(const Member& member, ByteWriter* writer) {
+  writer->U64(member.node.value());
+  writer->U64(member.incarnation.value());
+  writer->Varint(member.birth);
+}
+
+Member ReadMember(ByteReader* reader) {
+  Member member;
+  member.node = NodeId(reader->U64());
+  member.incarnation = Incarnation(reader->U64());
+  member.birth = reader->Varint();
+  return member;
+}
 
 bool Membership::IsVoter(const Member& member) const {
   return Has(voters, member);

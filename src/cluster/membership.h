@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/bytes.h"
 #include "cluster/ids.h"
 
 namespace torc::cluster {
@@ -55,5 +56,8 @@ struct Membership {
 std::string EncodeMembership(const Membership& membership);
 // Nothing if the bytes are not exactly one membership within the limits.
 std::optional<Membership> DecodeMembership(std::string_view bytes);
+
+void WriteMember(const Member& member, ByteWriter* writer);
+Member ReadMember(ByteReader* reader);
 
 }  // namespace torc::cluster

@@ -11,7 +11,7 @@ constexpr uint64_t kGroupMembersMax = kSlotCount + 1;
 constexpr uint64_t kCountableMax = uint64_t{1} << 62;
 constexpr size_t kMembershipBytesMax = 4096;
 
-void WriteMember(const Member& member, ByteWriter* writer) {
+void WriteMemberOfNode(const Member& member, ByteWriter* writer) {
   writer->U64(member.incarnation.value());
   writer->Varint(member.birth);
 }
@@ -22,7 +22,7 @@ uint64_t ReadCountable(ByteReader* reader) {
   return number;
 }
 
-Member ReadMember(NodeId node, ByteReader* reader) {
+Member ReadMemberOfNode(NodeId node, ByteReader* reader) {
   Member member;
   member.node = node;
   member.incarnation = Incarnation(reader->U64());
@@ -59,8 +59,8 @@ void EncodeTransfer(const TopologyTransfer& transfer, std::string* out) {
   const SnapshotSend& send = transfer.send;
   ByteWriter writer(out);
   writer.U8(static_cast<uint8_t>(PayloadContent::kTopologyTransfer));
-  WriteMember(send.from, &writer);
-  WriteMember(send.to, &writer);
+  WriteMemberOfNode(send.from, &writer);
+  WriteMemberOfNode(send.to, &writer);
   writer.Varint(send.term.value());
   writer.Varint(send.checkpoint.index.value());
   writer.Varint(send.checkpoint.term.value());
@@ -74,8 +74,8 @@ std::optional<TopologyTransfer> DecodeTransfer(NodeId from, NodeId to, std::stri
   TopologyTransfer transfer;
   SnapshotSend& send = transfer.send;
   send.group = kTopologyGroup;
-  send.from = ReadMember(from, &reader);
-  send.to = ReadMember(to, &reader);
+  send.from = ReadMemberOfNode(from, &reader);
+  send.to = ReadMemberOfNode(to, &reader);
   send.term = Term(ReadCountable(&reader));
   send.checkpoint.index = LogIndex(ReadCountable(&reader));
   send.checkpoint.term = Term(ReadCountable(&reader));
@@ -95,7 +95,7 @@ void EncodeGroupMembers(PayloadContent content, const std::vector<GroupMember>& 
   writer.Varint(members.size());
   for (const GroupMember& named : members) {
     writer.U32(named.group.value());
-    WriteMember(named.member, &writer);
+    WriteMemberOfNode(named.member, &writer);
     writer.Varint(named.term.value());
   }
 }
@@ -109,7 +109,7 @@ std::optional<std::vector<GroupMember>> DecodeGroupMembers(PayloadContent conten
   std::vector<GroupMember> members;
   for (uint64_t i = 0; i < count && reader.ok(); ++i) {
     const GroupId group(reader.U32());
-    const Member member = ReadMember(node, &reader);
+    const Member member = ReadMemberOfNode(node, &reader);
     members.push_back({group, member, Term(ReadCountable(&reader))});
   }
   if (!reader.done()) return std::nullopt;

@@ -7,27 +7,13 @@ namespace {
 
 constexpr size_t kMembershipBytesMax = 4096;
 
-void WriteOne(const Member& member, ByteWriter* writer) {
-  writer->U64(member.node.value());
-  writer->U64(member.incarnation.value());
-  writer->Varint(member.birth);
-}
-
-Member ReadOne(ByteReader* reader) {
-  Member member;
-  member.node = NodeId(reader->U64());
-  member.incarnation = Incarnation(reader->U64());
-  member.birth = reader->Varint();
-  return member;
-}
-
 }  // namespace
 
 void EncodeTransferPiece(const TransferPiece& piece, std::string* out) {
   ByteWriter writer(out);
   writer.U32(piece.group.value());
-  WriteOne(piece.from, &writer);
-  WriteOne(piece.to, &writer);
+  WriteMember(piece.from, &writer);
+  WriteMember(piece.to, &writer);
   writer.Varint(piece.term.value());
   writer.Varint(piece.checkpoint.index.value());
   writer.Varint(piece.checkpoint.term.value());
@@ -41,8 +27,8 @@ std::optional<TransferPiece> DecodeTransferPiece(std::string_view payload) {
   ByteReader reader(payload);
   TransferPiece piece;
   piece.group = GroupId(reader.U32());
-  piece.from = ReadOne(&reader);
-  piece.to = ReadOne(&reader);
+  piece.from = ReadMember(&reader);
+  piece.to = ReadMember(&reader);
   piece.term = Term(reader.Varint());
   piece.checkpoint.index = LogIndex(reader.Varint());
   piece.checkpoint.term = Term(reader.Varint());

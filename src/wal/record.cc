@@ -183,14 +183,6 @@ GroupId ReadGroup(ByteReader* reader) {
   return GroupId(static_cast<uint32_t>(group));
 }
 
-Member ReadMember(ByteReader* reader) {
-  Member member;
-  member.node = NodeId(reader->U64());
-  member.incarnation = Incarnation(reader->U64());
-  member.birth = reader->Varint();
-  return member;
-}
-
 void ReadVote(ByteReader* reader, Term* term, std::optional<Member>* vote) {
   *term = Term(reader->Varint());
   const uint8_t has_vote = reader->U8();

@@ -66,7 +66,6 @@ inline RecordKind ReadKind(ByteReader* reader) {
 uint64_t ReadCount(ByteReader* reader);
 GroupId ReadGroup(ByteReader* reader);
 void ReadVote(ByteReader* reader, Term* term, std::optional<Member>* vote);
-Member ReadMember(ByteReader* reader);
 Checkpoint ReadCheckpoint(ByteReader* reader);
 // Into an entry whose memory is used again.
 void ReadEntry(ByteReader* reader, Entry* entry);
