@@ -18,6 +18,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/progress.h"
 #include "bus/bus.h"
 #include "bus/secret_authenticator.h"
 #include "cluster/common_time.h"
@@ -121,6 +122,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   Status OnState(GroupId group, std::string_view bytes) override;
   Status OnInstall(GroupId group, const Checkpoint& checkpoint) override;
   Status OnEntry(GroupId group, LogIndex index, const Entry& entry) override;
+  void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override;
 
   Status Identify(bool log_is_new);
   Status RecoverAlone();
@@ -258,6 +260,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   MoveProgress progress_;
   Advice advice_;
   std::unique_ptr<LostAndFound> lost_;
+  MonoUs replay_began_at_;
+  ProgressLog replay_log_;
   PartitionState recovered_state_;
   std::function<void(ToShard)> restore_;
   TopologyState recovered_topology_;

@@ -118,6 +118,13 @@ Status Consensus::OnEntry(GroupId group, LogIndex index, const Entry& entry) {
   return Status::Ok();
 }
 
+void Consensus::OnProgress(uint64_t read_bytes, uint64_t total_bytes) {
+  replay_log_.Note("Cluster: replaying the log",
+                   {.done = read_bytes,
+                    .total = total_bytes,
+                    .elapsed_ms = (BootNow() - replay_began_at_) / 1000});
+}
+
 Status Consensus::Recover(const std::function<Status(const std::string& path)>& load,
                           const std::function<void(ToShard)>& restore) {
   auto loop = EventLoop::Create();
@@ -152,6 +159,7 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
     base_bytes_ = base->size_bytes;
   }
   restore_ = restore;
+  replay_began_at_ = BootNow();
   auto recovered = log_->Recover(this);
   if (!recovered.ok()) return recovered.status();
   if (!recovered->is_whole) {

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "base/progress.h"
 #include "command/services.h"
 #include "features/scripting/scripting.h"
+#include "node/boot_clock.h"
 #include "persist/rdb_file.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
@@ -66,7 +68,12 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
                     .databases = services.process->options->databases,
                     .now = UnixMs(services.process->clock->WallMs()),
                     .add_function = FunctionAdder(services)});
+  const MonoUs began_at = BootNow();
+  ProgressLog log;
   while (loader.Step(kKeysAtATime)) {
+    log.Note("Cluster: loading the checkpoint", {.done = reader.offset(),
+                                                 .total = *size_bytes,
+                                                 .elapsed_ms = (BootNow() - began_at) / 1000});
   }
   return Status(loader.status()).WithContext(path);
 }

@@ -46,6 +46,13 @@ LogReader::LogReader(Disk* disk, const LogManifest& manifest, std::vector<Segmen
   position_ = manifest.states_from;
 }
 
+StatusOr<uint64_t> LogReader::TotalBytes() const {
+  if (segments_.empty()) return uint64_t{0};
+  const auto last = FileWindow::Open(disk_, segments_.back().path);
+  if (!last.ok()) return last.status();
+  return segments_.back().position + last->size_bytes() - manifest_.states_from;
+}
+
 uint64_t LogReader::SegmentEnd() const {
   const uint64_t file_end = segment_position() + file_.size_bytes();
   if (segment_ + 1 == segments_.size()) return file_end;

@@ -48,6 +48,10 @@ class LogReader {
   // Where the present batch's segment begins.
   uint64_t segment_position() const { return segments_[segment_].position; }
 
+  uint64_t read_bytes() const { return position_ - manifest_.states_from; }
+  // A torn end included.
+  StatusOr<uint64_t> TotalBytes() const;
+
   // Once Next has said that this is the end:
   uint64_t end() const { return position_; }
   // Bytes behind it that were torn off.

@@ -17,11 +17,14 @@ Status Contradiction(GroupId group, const char* what) {
 }  // namespace
 
 Status LogReplay::Run() {
+  const auto total_bytes = reader_->TotalBytes();
+  if (!total_bytes.ok()) return total_bytes.status();
   while (true) {
     const auto more = reader_->Next();
     if (!more.ok()) return more.status();
     if (!*more) return Status::Ok();
     TORC_RETURN_IF_ERROR(TakeBatch());
+    sink_->OnProgress(reader_->read_bytes(), *total_bytes);
   }
 }
 

@@ -34,7 +34,11 @@ class StoreSink final : public RecoverySink {
   Status OnState(GroupId group, std::string_view bytes) override;
   Status OnInstall(GroupId group, const Checkpoint& checkpoint) override;
   Status OnEntry(GroupId group, LogIndex index, const Entry& entry) override;
+  void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override {
+    progress.emplace_back(read_bytes, total_bytes);
+  }
   Stores stores;
+  std::vector<std::pair<uint64_t, uint64_t>> progress;
 };
 
 // All groups of a process, and their data up to their checkpoints.

@@ -65,6 +65,23 @@ TEST_CASE("A write of many megabytes is cut into batches and comes back whole") 
   CHECK(!found.is_new);
 }
 
+TEST_CASE("A recovery reports how much of all segments it has read") {
+  LogBench bench;
+  for (uint64_t life = 1; life <= 3; ++life) {
+    bench.Start();
+    const Write write = Effects(1, 1, LogIndex(life), std::string(1000, 'x'));
+    REQUIRE(bench.log->Append({&write, 1}));
+    bench.Kill();
+  }
+  WriteAheadLog log(&bench.disk, &bench.queue, &bench.queue, bench.options, {});
+  StoreSink sink;
+  REQUIRE(log.Open().ok());
+  REQUIRE(log.Recover(&sink).ok());
+  REQUIRE(sink.progress.size() >= 3);
+  CHECK(sink.progress.front().first < sink.progress.front().second / 2);
+  CHECK(sink.progress.back().first == sink.progress.front().second);
+}
+
 // A log whose disk works when the test says so.
 struct SlowBench {
   explicit SlowBench(Durability durability) {
