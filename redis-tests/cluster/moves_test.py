@@ -55,6 +55,8 @@ class Moves(Filled):
         self.assertLess(int(figures["cluster_move_bytes_per_second"]), 400_000)
         self.assertLess(int(figures["cluster_move_percent"]), 100)
         self.assertRegex(figures["cluster_move_targets"], new.call("CLUSTER", "MYID").decode() + r"=\d+")
+        self.until(lambda: first.call("CLUSTER", "MYID").decode() in new.figures()["cluster_move_sources"], 30)
+        self.assertEqual(figures["cluster_move_sources"], "")
         for node in (new, first):
             node.kill()
             node.start()

@@ -186,11 +186,16 @@ class ClusterNode(PageTest):
             client.call("SET", f"key{i}", os.urandom(5000))
         self.open()
         self.wait_text("#ring", "3 nodes")
-        cluster.add().start()
+        new_port = free_port()
+        cluster.add().start("--http-port", str(new_port))
         self.wait_text("#copies", "to D")
         self.assertTrue(self.browser.find_elements(By.CSS_SELECTOR, "#ring .copy"))
         self.wait_text("#tasks", "left")
         self.assertRegex(self.text("#tasks"), r"Moving partitions led here\s+\d+%, .*B/s")
+        self.port = new_port
+        self.open()
+        self.wait_text("#state", "Rebalancing")
+        self.wait("no copies arrive from all three", lambda: self.text("#copies").count("copying") == 3)
 
 
 if __name__ == "__main__":

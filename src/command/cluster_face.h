@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -94,9 +95,11 @@ std::vector<ClusterSlotRun> SlotRunsOf(const ClusterPicture& picture);
 struct ClusterMoveView {
   uint64_t percent = 100;
   uint64_t bytes_per_s = 0;
-  int64_t seconds_left = 0;                                 // -1: not known yet
-  uint64_t bytes_sent = 0;                                  // since the process began
-  std::vector<std::pair<std::string, uint64_t>> targets{};  // a node's name, partitions it lacks
+  int64_t seconds_left = 0;                        // -1: not known yet
+  uint64_t bytes_sent = 0;                         // since the process began
+  using Counts = std::map<std::string, uint64_t>;  // partitions, by a node's name
+  Counts targets{};                                // which that node lacks
+  Counts sources{};                                // which it leads, and this node lacks
 };
 
 struct ClusterFigures {

@@ -258,6 +258,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   MonoUs full_said_at_{INT64_MIN / 2};
   std::unique_ptr<CopyChecks> checks_;
   MoveProgress progress_;
+  Epoch filled_epoch_;  // of the last topology whose copies for this node have all arrived
   Advice advice_;
   std::unique_ptr<LostAndFound> lost_;
   MonoUs replay_began_at_;

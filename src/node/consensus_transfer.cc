@@ -2,7 +2,6 @@
 // for all groups, and else whole states (state_sender.h, state_receiver.h).
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "base/log.h"
@@ -24,6 +23,23 @@ size_t LogMemoryBound(const LiveSettings& settings) {
 
 size_t MemoryOf(const ReplicatedLog& log) {
   return log.size_bytes() + (log.last_index() - log.base_index()) * sizeof(Entry);
+}
+
+bool VotesOn(const Replica& replica, NodeId node) {
+  const std::optional<Member> member = replica.membership().OnNode(node);
+  return member.has_value() && replica.membership().IsVoter(*member);
+}
+
+ClusterMoveView::Counts SourcesOf(Node& node, const ClusterPicture& picture) {
+  ClusterMoveView::Counts sources;
+  for (size_t i = 0; i < picture.primaries.size() && node.placement() != nullptr; ++i) {
+    const auto owners = node.placement()->owners(PartitionId(static_cast<uint16_t>(i)));
+    const uint16_t primary = picture.primaries[i];
+    if (primary == ClusterPicture::kNobody || std::ranges::count(owners, node.id()) == 0) continue;
+    const Replica* const replica = node.groups().Find(GroupId(static_cast<uint32_t>(i)));
+    if (replica == nullptr || !VotesOn(*replica, node.id())) ++sources[picture.nodes[primary].name];
+  }
+  return sources;
 }
 
 }  // namespace
@@ -89,15 +105,16 @@ void Consensus::PublishMoves(MonoUs now) {
   }
   ClusterMoveView view = progress_.view();
   if (moving > 0 && node_->placement() != nullptr) {
-    std::map<NodeId, uint64_t> targets;
     for (const auto& [group, replica] : node_->groups().replicas()) {
       if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;
       for (const NodeId owner : node_->placement()->owners(PartitionOfGroup(group))) {
-        const std::optional<Member> member = replica->membership().OnNode(owner);
-        if (!member.has_value() || !replica->membership().IsVoter(*member)) ++targets[owner];
+        if (!VotesOn(*replica, owner)) ++view.targets[NameOf(owner)];
       }
     }
-    for (const auto& [id, count] : targets) view.targets.emplace_back(NameOf(id), count);
+  }
+  if (filled_epoch_ != node_->epoch()) {
+    view.sources = SourcesOf(*node_, picture_);
+    if (view.sources.empty() && picture_.SlotsWithoutPrimary() == 0) filled_epoch_ = node_->epoch();
   }
   parts_.board->move.Set(std::move(view));
 }

@@ -17,7 +17,7 @@ class MoveProgress {
   // A few times a second. `bytes_sent`: since the process began. Returns a line for the log, every
   // few seconds and at the end of a move that had one.
   std::optional<std::string> Look(uint64_t moving, uint64_t bytes_sent, MonoUs now);
-  // Without targets.
+  // Without targets and sources.
   const ClusterMoveView& view() const { return view_; }
 
  private:

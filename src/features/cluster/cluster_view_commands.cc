@@ -16,6 +16,14 @@
 namespace torc {
 namespace {
 
+std::string CountsText(const ClusterMoveView::Counts& counts) {
+  std::string text;
+  for (const auto& [name, count] : counts) {
+    text += (text.empty() ? "" : ",") + name + "=" + std::to_string(count);
+  }
+  return text;
+}
+
 std::string SlotsText(const std::vector<ClusterSlotRun>& runs, size_t node) {
   std::string text;
   for (size_t i = 0; i < runs.size(); ++i) {
@@ -203,11 +211,8 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_move_percent", figures.move.percent);
   line("cluster_move_bytes_per_second", figures.move.bytes_per_s);
   text += "cluster_move_seconds_left:" + std::to_string(figures.move.seconds_left) + "\r\n";
-  std::string targets;
-  for (const auto& [name, count] : figures.move.targets) {
-    targets += (targets.empty() ? "" : ",") + name + "=" + std::to_string(count);
-  }
-  text += "cluster_move_targets:" + targets + "\r\n";
+  text += "cluster_move_targets:" + CountsText(figures.move.targets) + "\r\n";
+  text += "cluster_move_sources:" + CountsText(figures.move.sources) + "\r\n";
   line("cluster_stats_bytes_moved", figures.move.bytes_sent);
   line("cluster_stats_elections_won", figures.elections_won);
   line("cluster_stats_writes_given_up", figures.writes_given_up);
