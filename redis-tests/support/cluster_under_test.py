@@ -192,7 +192,7 @@ class Cluster:
         """Until every running node knows a primary for each slot; how long that took."""
         began = time.monotonic()
         while time.monotonic() < began + timeout_s:
-            if all(self.is_ok(node) for node in self.running()):
+            if self.running() and all(self.is_ok(node) for node in self.running()):
                 return time.monotonic() - began
             time.sleep(0.05)  # one step of a bounded poll
         raise TimeoutError("the cluster does not come up\n" + self.states() + self.logs())
