@@ -43,6 +43,11 @@ std::string UnknownSubcommand(std::string_view container, std::string_view subco
                  Uppercase(container), " HELP."});
 }
 
+std::string SubcommandSyntax(std::string_view container, std::string_view subcommand) {
+  return Joined({"ERR unknown subcommand or wrong number of arguments for '",
+                 ShownText(subcommand, 128), "'. Try ", Uppercase(container), " HELP."});
+}
+
 std::string_view ShownText(std::string_view text, size_t bytes_max) {
   return text.substr(0, std::min(text.find('\0'), bytes_max));
 }

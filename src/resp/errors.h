@@ -127,6 +127,8 @@ std::string NoPermCommand(std::string_view user, std::string_view command);
 std::string OnlyInSubscribeContext(std::string_view command);
 // `container` in any case; the text shows it in capitals. `subcommand` is cut to 128 bytes.
 std::string UnknownSubcommand(std::string_view container, std::string_view subcommand);
+// The same for one that is known, but not with these arguments.
+std::string SubcommandSyntax(std::string_view container, std::string_view subcommand);
 
 // "unknown command" names the command and quotes the arguments that follow it, both bounded: Begin,
 // then one AddArgument each (ignored once the bound is reached), then text().

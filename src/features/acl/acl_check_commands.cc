@@ -14,8 +14,7 @@ namespace torc {
 namespace {
 
 void ReplyTooMany(CommandContext& context) {
-  context.reply.Error("ERR unknown subcommand or wrong number of arguments for '" +
-                      std::string(context.argv[1]) + "'. Try ACL HELP.");
+  context.reply.Error(errors::SubcommandSyntax("ACL", context.argv[1]));
 }
 
 void ReplyWords(ReplyWriter& reply, const std::vector<std::string_view>& words) {

@@ -208,8 +208,7 @@ void Debug(CommandContext& context, ArgCursor args) {
     if (args.remaining() < sub.args_min || args.remaining() > sub.args_max) break;
     return sub.run(context, args);
   }
-  context.reply.Error("ERR unknown subcommand or wrong number of arguments for '" +
-                      std::string(name) + "'. Try DEBUG HELP.");
+  context.reply.Error(errors::SubcommandSyntax("DEBUG", name));
 }
 
 constexpr CommandSpec kDebug = {

@@ -98,8 +98,7 @@ constexpr CommandSpec PubsubSub(std::string_view name, Arity arity, std::string_
 
 void ListChannels(CommandContext& context, ArgCursor args, ChannelKind kind) {
   if (args.remaining() > 1) {
-    return context.reply.Error("ERR unknown subcommand or wrong number of arguments for '" +
-                               std::string(context.argv[1]) + "'. Try PUBSUB HELP.");
+    return context.reply.Error(errors::SubcommandSyntax("PUBSUB", context.argv[1]));
   }
   const bool all = args.AtEnd();
   const std::string_view pattern = args.Peek();

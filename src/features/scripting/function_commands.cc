@@ -90,8 +90,7 @@ std::string JustLoaded(const CommandContext& context, std::string_view code) {
 }
 
 void ReplyWrongSubcommand(CommandContext& context) {
-  context.reply.Error("ERR unknown subcommand or wrong number of arguments for '" +
-                      std::string(context.argv[1]) + "'. Try FUNCTION HELP.");
+  context.reply.Error(errors::SubcommandSyntax("FUNCTION", context.argv[1]));
 }
 
 void LoadFunctions(CommandContext& context, ArgCursor args) {

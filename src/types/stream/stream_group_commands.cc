@@ -35,10 +35,8 @@ struct GroupOptions {
   int64_t entries_read = ConsumerGroup::kUnknownRead;
 };
 
-// "unknown subcommand or wrong number of arguments …", with the subcommand as it was sent.
 std::string OptionError(const CommandContext& context) {
-  return "ERR unknown subcommand or wrong number of arguments for '" +
-         std::string(errors::ShownText(context.argv[1], 128)) + "'. Try XGROUP HELP.";
+  return errors::SubcommandSyntax("XGROUP", context.argv[1]);
 }
 
 enum class MakeStream : uint8_t { kAllowed, kUnknown };

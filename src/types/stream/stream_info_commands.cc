@@ -244,8 +244,7 @@ void XinfoStream(CommandContext& context, ArgCursor args) {
     if (understood) count = args.Integer();
   }
   if (!understood) {
-    return reply.Error("ERR unknown subcommand or wrong number of arguments for '" +
-                       std::string(errors::ShownText(context.argv[1], 128)) + "'. Try XINFO HELP.");
+    return reply.Error(errors::SubcommandSyntax("XINFO", context.argv[1]));
   }
   if (!args.Done(reply)) return;
   ReplyInFull(context, key, *stream, static_cast<uint64_t>(count < 0 ? kCountUsual : count));
