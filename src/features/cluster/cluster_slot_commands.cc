@@ -20,7 +20,7 @@ namespace torc {
 namespace {
 
 std::optional<int> TakeSlot(CommandContext& context, ArgCursor* args) {
-  const int64_t slot = args->IntegerIn(0, kSlotCount - 1, "ERR Invalid slot");
+  const int64_t slot = args->IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot");
   if (!args->ok()) {
     context.reply.Error(args->error());
     return std::nullopt;
@@ -47,10 +47,11 @@ void VisitSlot(CommandContext& context, int slot, const Visit& visit) {
 }  // namespace
 
 void CountKeysInSlot(CommandContext& context, ArgCursor args) {
-  const auto slot = TakeSlot(context, &args);
-  if (!slot || !args.Done(context.reply)) return;
+  const int64_t slot = args.Integer();
+  if (slot < 0 || slot >= kSlotCount) args.Fail("ERR Invalid slot");
+  if (!args.Done(context.reply)) return;
   int64_t count = 0;
-  VisitSlot(context, *slot, [&](const Entry&) {
+  VisitSlot(context, static_cast<int>(slot), [&](const Entry&) {
     ++count;
     return true;
   });
@@ -58,13 +59,15 @@ void CountKeysInSlot(CommandContext& context, ArgCursor args) {
 }
 
 void GetKeysInSlot(CommandContext& context, ArgCursor args) {
-  const auto slot = TakeSlot(context, &args);
-  if (!slot) return;
-  const int64_t count_max = args.IntegerIn(0, INT32_MAX, "ERR Invalid number of keys");
+  const int64_t slot = args.Integer();
+  const int64_t count_max = args.Integer();
+  if (slot < 0 || slot >= kSlotCount || count_max < 0) {
+    args.Fail("ERR Invalid slot or number of keys");
+  }
   if (!args.Done(context.reply)) return;
   std::vector<std::string_view> keys;
   if (count_max > 0) {
-    VisitSlot(context, *slot, [&](const Entry& entry) {
+    VisitSlot(context, static_cast<int>(slot), [&](const Entry& entry) {
       keys.push_back(entry.key());
       return static_cast<int64_t>(keys.size()) < count_max;
     });
@@ -167,7 +170,7 @@ void ReplyRows(CommandContext& context, const std::vector<SlotRow>& rows, size_t
 
 void SlotStats(CommandContext& context, ArgCursor args) {
   const size_t metric_count = context.services.stats->slots == nullptr ? 1 : kMetrics.size();
-  if (args.TakeWith("SLOTSRANGE", 2)) {
+  if (args.remaining() == 3 && args.Take("SLOTSRANGE")) {
     const auto first = TakeSlot(context, &args);
     if (!first) return;
     const auto last = TakeSlot(context, &args);
@@ -179,7 +182,9 @@ void SlotStats(CommandContext& context, ArgCursor args) {
     if (args.Done(context.reply)) ReplyRows(context, RowsOf(context, *first, *last), metric_count);
     return;
   }
-  if (!args.TakeWith("ORDERBY", 1)) return context.reply.Error(errors::kSyntax);
+  if (!args.TakeWith("ORDERBY", 1)) {
+    return context.reply.Error(errors::SubcommandSyntax("CLUSTER", context.argv[1]));
+  }
   const std::string_view by = args.Next();
   const auto metric =
       std::find_if(kMetrics.begin(), kMetrics.begin() + metric_count,
@@ -275,7 +280,7 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
       if (!args.AtEnd()) others.push_back(args.Next());
       continue;
     }
-    if (only_slot) return context.reply.Error(errors::kSyntax);
+    if (only_slot) return context.reply.Error("ERR SLOT option can only be specified once");
     only_slot = TakeSlot(context, &args);
     if (!only_slot) return;
   }
@@ -293,9 +298,9 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
   };
   if (text == "0") return reply(NextCursor(seed, only_slot.value_or(0), 0), {});
   const auto cursor = ParseClusterCursor(text, seed);
-  if (!cursor) return context.reply.Error(errors::kInvalidCursor);
+  if (!cursor) return context.reply.Error("ERR Invalid cursor");
   if (only_slot && *only_slot != cursor->slot) {
-    return context.reply.Error("ERR The cursor is of another slot than SLOT says");
+    return context.reply.Error("ERR Cursor slot mismatch with SLOT argument");
   }
   const PartitionId partition =
       PartitionOf(Slot(static_cast<uint16_t>(cursor->slot)), dataset.partition_count());

@@ -166,8 +166,8 @@ TEST_CASE("a walk over the cluster goes from slot to slot") {
   CHECK(ScanCluster(node, "TYPE list") == std::vector<std::string>{"b"});
   CHECK(ScanCluster(node, "MATCH {a}1?").size() == 10);
   CHECK(node.engine.Run("CLUSTERSCAN 0-{a}-0 SLOT 1") ==
-        "(error) ERR The cursor is of another slot than SLOT says");
-  CHECK(node.engine.Run("CLUSTERSCAN 17") == "(error) ERR invalid cursor");
+        "(error) ERR Cursor slot mismatch with SLOT argument");
+  CHECK(node.engine.Run("CLUSTERSCAN 17") == "(error) ERR Invalid cursor");
   // Of a node with another order of keys: the slot begins anew.
   CHECK(
       node.engine.Ask("CLUSTERSCAN other-{a}-99999999999 COUNT 100").elements[1].elements.size() ==
