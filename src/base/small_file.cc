@@ -4,6 +4,16 @@
 
 namespace torc {
 
+Status WriteAll(File* file, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const auto count = file->Write(bytes);
+    if (!count.ok()) return count.status();
+    if (*count == 0) return Status::ResourceExhausted("the disk is full");
+    bytes.remove_prefix(*count);
+  }
+  return Status::Ok();
+}
+
 StatusOr<std::string> ReadSmallFile(Disk* disk, const std::string& path, size_t size_bytes_max) {
   auto file = disk->Open(path, Disk::Mode::kRead);
   if (!file.ok()) return file.status();
@@ -23,12 +33,7 @@ Status ReplaceWholeFile(Disk* disk, const std::string& directory, const std::str
   {
     auto file = disk->Open(temporary, Disk::Mode::kReplace);
     if (!file.ok()) return file.status();
-    while (!content.empty()) {
-      const auto count = (*file)->Write(content);
-      if (!count.ok()) return count.status();
-      if (*count == 0) return Status::ResourceExhausted(temporary + ": no room");
-      content.remove_prefix(*count);
-    }
+    TORC_RETURN_IF_ERROR(WriteAll(file->get(), content));
     TORC_RETURN_IF_ERROR((*file)->Sync());
   }
   TORC_RETURN_IF_ERROR(disk->Rename(temporary, directory + "/" + name));

@@ -11,6 +11,8 @@
 
 namespace torc {
 
+// kResourceExhausted if the disk takes only a part.
+Status WriteAll(File* file, std::string_view bytes);
 // Reads a whole small file.
 StatusOr<std::string> ReadSmallFile(Disk* disk, const std::string& path, size_t size_bytes_max);
 // A file of this content under this name, in place of any that was there, or nothing changed.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/small_file.h"
 #include "persist/aof_encoder.h"
 
 namespace torc::cluster {
@@ -14,9 +15,7 @@ Status AppendLost(Disk* disk, const std::string& path, std::string_view bytes) {
   auto file = disk->Open(path, Disk::Mode::kAppend);
   if (file.status().code() == StatusCode::kNotFound) file = disk->Open(path, Disk::Mode::kReplace);
   if (!file.ok()) return file.status();
-  const auto written = (*file)->Write(bytes);
-  if (!written.ok()) return written.status();
-  if (*written < bytes.size()) return Status::ResourceExhausted("the disk is full");
+  TORC_RETURN_IF_ERROR(WriteAll(file->get(), bytes));
   const auto size_bytes = (*file)->Size();
   if (!size_bytes.ok() || *size_bytes < LostAndFound::kFileBytesMax) return size_bytes.status();
   return disk->Rename(path, path + ".old");

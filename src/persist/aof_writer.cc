@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/crc.h"
+#include "base/small_file.h"
 #include "base/text.h"
 #include "persist/aof_note.h"
 #include "persist/aof_record.h"
@@ -21,16 +22,6 @@ constexpr size_t kUnnotedBytesMax = size_t{1} << 10;
 constexpr size_t kCopiedBytesMax = size_t{16} << 10;
 constexpr size_t kSparesMax = 8;
 constexpr size_t kSpareBytesMax = size_t{512} << 10;
-
-Status WriteAll(File* file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const auto count = file->Write(bytes);
-    if (!count.ok()) return count.status();
-    if (*count == 0) return Status::ResourceExhausted("the disk takes nothing more");
-    bytes.remove_prefix(*count);
-  }
-  return Status::Ok();
-}
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 #include <span>
 
 #include "base/crc.h"
+#include "base/small_file.h"
 #include "persist/rdb_frame.h"
 
 namespace torc {
@@ -29,12 +30,7 @@ Status RdbFileWriter::Open() {
 
 Status RdbFileWriter::Write(std::string_view bytes) {
   size_bytes_ += bytes.size();
-  while (!bytes.empty()) {
-    auto count = file_->Write(bytes);
-    if (!count.ok()) return count.status();
-    if (*count == 0) return Status::ResourceExhausted("the disk is full");
-    bytes.remove_prefix(*count);
-  }
+  TORC_RETURN_IF_ERROR(WriteAll(file_.get(), bytes));
   if (!options_.durable || size_bytes_ - synced_bytes_ < kSyncBytes) return Status::Ok();
   synced_bytes_ = size_bytes_;
   return file_->Sync();

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "base/small_file.h"
 #include "base/text.h"
 
 namespace torc {
@@ -111,14 +112,7 @@ void CopyReceiver::State::Write(std::string_view bytes) {
     checksum = Crc64(checksum, std::string_view(last).substr(0, summed));
     last.erase(0, summed);
   }
-  while (!bytes.empty()) {
-    const auto count = file->Write(bytes);
-    if (!count.ok() || *count == 0) {
-      status = count.ok() ? Status::ResourceExhausted("the disk is full") : count.status();
-      return;
-    }
-    bytes.remove_prefix(*count);
-  }
+  status = WriteAll(file.get(), bytes);
 }
 
 void CopyReceiver::State::Finish() {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/small_file.h"
 #include "wal/write_ahead_log.h"
 
 namespace torc::cluster {
@@ -25,12 +26,7 @@ Status WriteAheadLog::BeginSegment(const Buffer& content) {
   // One file object belongs to one thread: syncs have their own.
   auto file_to_sync = disk->Open(temporary, Disk::Mode::kAppend);
   if (!file_to_sync.ok()) return file_to_sync.status();
-  for (std::string_view rest = content.view(); !rest.empty();) {
-    const auto count = (*file)->Write(rest);
-    if (!count.ok()) return count.status();
-    if (*count == 0) return Status::ResourceExhausted(temporary + ": no room");
-    rest.remove_prefix(*count);
-  }
+  TORC_RETURN_IF_ERROR(WriteAll(file->get(), content.view()));
   TORC_RETURN_IF_ERROR(disk->Rename(temporary, folder_.Path(LogFolder::SegmentName(position_))));
   file_ = std::move(file).value();
   syncer_.AddSegment(position_, std::move(file_to_sync).value());
