@@ -200,6 +200,8 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/persistence/last_snapshot_test.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_found_files COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/persistence/found_files_test.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_encryption COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/persistence/encryption_test.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_start COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/start/start_test.py --server $<TARGET_FILE:torc-server>)
   # With several shards what they do together, and not what one connection says to another.
@@ -233,8 +235,8 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   endforeach()
   add_test(NAME redis_released COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/released/released_test.py --server $<TARGET_FILE:torc-server>)
-  set_tests_properties(redis_versions redis_last_snapshot redis_found_files redis_start redis_released PROPERTIES
-    TIMEOUT 300)
+  set_tests_properties(redis_versions redis_last_snapshot redis_found_files redis_encryption redis_start redis_released
+    PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/cluster_test.py --server $<TARGET_FILE:torc-server>)
   # Nodes are killed, suspended and cut off under load; README.md has the long form.

@@ -59,6 +59,7 @@ endif()
 # Of the lower floors, what the engine does without. The log of the cluster's replicas needs a header of persist only.
 torc_room(cluster DEPS torc_base)
 torc_room(available DEPS torc_base)
+torc_room(crypt DEPS torc_base PkgConfig::OPENSSL)
 torc_room(net DEPS torc_base PkgConfig::UV PkgConfig::URING PkgConfig::OPENSSL)
 if(TARGET PkgConfig::URING)
   target_compile_definitions(torc_net PRIVATE TORC_IO_URING)
@@ -67,7 +68,7 @@ torc_room(wal DEPS torc_cluster torc_base)
 # Floors 6 to 13: the process around the engine
 torc_room(host DEPS torc_engine torc_persist torc_net torc_base)
 torc_room(bus DEPS torc_cluster torc_net torc_base PkgConfig::OPENSSL)
-torc_room(config DEPS torc_host torc_engine torc_net torc_base)
+torc_room(config DEPS torc_crypt torc_host torc_engine torc_net torc_base)
 torc_room(http DEPS torc_config torc_host torc_engine torc_net torc_base)
 target_link_libraries(torc_http PRIVATE ${HTTP_PARSER_LIBRARY})
 # Its page is a file of its own, which browsers get as it is.

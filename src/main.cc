@@ -5,11 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "aof/aof_tool.h"
 #include "base/memory.h"
 #include "base/sanitizers.h"
 #include "config/config_file.h"
-#include "host/system_disk.h"
+#include "server/file_tools.h"
 #include "server/server.h"
 #include "torc/version.h"
 
@@ -25,6 +24,7 @@ constexpr const char* kHelp =
     "only\n"
     "       torc-server --check-log PATH [--records] [--until UNIX-SECONDS]   describe a log\n"
     "       torc-server --repair-log PATH [--until UNIX-SECONDS] [--yes]      cut what is torn\n"
+    "       torc-server --encrypt|--decrypt PATH... --encryption-key-file FILE   convert data\n"
     "       torc-server -v or --version\n"
     "       torc-server -h or --help\n"
     "\n"
@@ -37,28 +37,11 @@ int PrintVersion() {
   return 0;
 }
 
-int RunLogTool(const torc::StatusOr<torc::AofToolRequest>& request) {
-  if (!request.ok()) {
-    std::fprintf(stderr, "%s\n", request.status().message().c_str());
-    return 1;
-  }
-  torc::SystemDisk disk;
-  torc::AofTool tool(
-      &disk, [](const std::string& line) { std::puts(line.c_str()); },
-      [](const std::string& question) {
-        std::fputs(question.c_str(), stdout);
-        std::fflush(stdout);
-        const int answer = std::getchar();
-        return answer == 'y' || answer == 'Y';
-      });
-  return tool.Run(*request);
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
-  if (const auto request = torc::ParseLogToolRequest(arguments)) return RunLogTool(*request);
+  if (const auto exit_code = torc::RunFileTool(arguments)) return *exit_code;
   const auto command_line = torc::ParseCommandLine(arguments);
   if (!command_line.ok()) {
     std::fprintf(stderr, "%s\n", command_line.status().message().c_str());

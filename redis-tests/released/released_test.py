@@ -4,7 +4,7 @@
 released_test.py --server PATH                  compares the server with every folder beside this file
 released_test.py --server PATH --write NAME     makes such a folder with this server
 
-A folder holds what one server wrote (snapshot, log before and after a rewrite, ACL file, configuration after CONFIG
+A folder holds what one server wrote (snapshot, log before and after a rewrite and encrypted, ACL file, configuration after CONFIG
 REWRITE), and in `holds.json` what these files must hold, its commands with their arities and the names of its settings.
 The first is named after its commit. Whoever changes how something is written adds a folder in the same commit, named
 after what is new: the test fails until then.
@@ -27,6 +27,7 @@ from link import Link  # noqa: E402
 HERE = os.path.dirname(os.path.abspath(__file__))
 FAR_MS = 4102444800000  # the year 2100
 DATABASES = (0, 7)
+KEY = ("--encryption-key-command", "echo " + "a" * 64)
 LIBRARY = "#!lua name=mylib\nredis.register_function('double', function(keys, args) return args[1] * 2 end)\n"
 
 # One command a line. Together they bring every type in every form, and every kind of effect that a log holds.
@@ -255,6 +256,8 @@ def write_files(binary, folder):
         wait_for_rewrite(server.link)
         server.link.ask("SET", "behind", "the rewrite")
         server.link.ask("DEL", "behind")
+    encrypted = shutil.copytree(rewritten, os.path.join(folder, "encrypted"))
+    subprocess.run([binary, "--encrypt", os.path.join(encrypted, "appendonlydir"), *KEY], check=True, stdout=subprocess.DEVNULL)
     with Server(binary, snapshot, "--save", "") as server:
         fill(server.link)
         server.link.ask("SAVE")
@@ -301,7 +304,7 @@ def forms_of(folder):
                 continue
             with open(os.path.join(path, name), "rb") as file:
                 content = file.read()
-            forms.update(match.decode() for match in re.findall(rb"\A(?:REDIS|VALKEY)\d+", content))
+            forms.update(match.decode() for match in re.findall(rb"\A(?:(?:REDIS|VALKEY)\d+|TORCENC\d)", content))
             forms.update(match.decode() for match in re.findall(rb"^#TORC:H \d+|^#TORC:\w", content, re.MULTILINE))
             forms.update("field " + match.decode() for match in re.findall(rb"\xfa[\x01-\x3f]([a-z-]{4,40})", content))
             forms.update("log " + match.decode() for match in re.findall(rb"\r\n(select)\r\n", content, re.IGNORECASE))
@@ -335,7 +338,10 @@ def compare(binary, folder):
     wrong = []
     with tempfile.TemporaryDirectory(prefix="torc-released-") as copy:
         shutil.copytree(os.path.join(HERE, folder), copy, dirs_exist_ok=True)
-        for files, args in (("log", ("--appendonly", "yes")), ("rewritten", ("--appendonly", "yes")), ("snapshot", ())):
+        for files, args in (("log", ("--appendonly", "yes")), ("rewritten", ("--appendonly", "yes")), ("snapshot", ()),
+                            ("encrypted", ("--appendonly", "yes", *KEY))):
+            if files == "encrypted" and "encryption-key-command" not in held["settings"]:
+                continue
             with Server(binary, os.path.join(copy, files), "--save", "", *args) as server:
                 wrong += differences(files, held["data"], data_of(server.link))
                 missing = offers(held, server.link)

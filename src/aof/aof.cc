@@ -76,7 +76,8 @@ Status Aof::BeginLoad() {
 void Aof::TellUnused() const {
   const AofOptions& options = *parts_.options;
   const AofDirectory directory(parts_.disk, {options.directory_name, options.file_name});
-  if (!parts_.disk->Open(directory.ManifestPath(), Disk::Mode::kRead).ok()) return;
+  const auto manifest = parts_.disk->Open(directory.ManifestPath(), Disk::Mode::kRead);
+  if (manifest.status().code() == StatusCode::kNotFound) return;
   Log(LogLevel::kWarning,
       "'appendonly' is 'no': the append only file in %s is neither loaded nor written. CONFIG SET "
       "appendonly yes begins it anew; a start with 'appendonly yes' would load it as it is, "

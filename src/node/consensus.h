@@ -63,6 +63,7 @@ class Consensus final : private BusHandler, private RecoverySink {
     const TlsContext* tls = nullptr;  // for the bus; null: none
     std::string directory{};
     Disk* disk = nullptr;
+    Disk* plain_disk = nullptr;  // the same without encryption, for NodeFolder
     Entropy* entropy = nullptr;
     ClusterClock* clock = nullptr;     // that of the shards, which it sets
     std::vector<ShardPort*> shards{};  // by index

@@ -133,7 +133,7 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   log_queue_ = std::make_unique<WorkThread>(loop_.get());
   vote_queue_ = std::make_unique<WorkThread>(loop_.get());
   const std::string folder = parts_.directory + "/" + kDataFolder;
-  auto opened = OpenFolder(parts_.disk, folder);
+  auto opened = OpenFolder(parts_.plain_disk, folder);
   if (!opened.ok()) return opened.status();
   folder_ = std::move(opened).value();
   lost_ = std::make_unique<LostAndFound>(parts_.disk, log_queue_.get(), folder + "/lost-and-found");

@@ -11,7 +11,7 @@ AofDirectory::AofDirectory(Disk* disk, Names names) : disk_(disk), names_(std::m
 
 Status AofDirectory::Open() {
   TORC_RETURN_IF_ERROR(disk_->MakeDirectory(names_.directory));
-  auto lock = disk_->Lock(Path("torc.lock"));
+  auto lock = disk_->Lock(Path(kLockName));
   if (!lock.ok()) {
     if (lock.status().code() != StatusCode::kAlreadyExists) return lock.status();
     return Status::AlreadyExists("The append-only log in '" + names_.directory +
@@ -28,9 +28,10 @@ void AofDirectory::FindLostFiles() {
   if (!names.ok()) return;
   for (const std::string& name : *names) {
     const auto sequence = SequenceOfFile(names_.stem, name);
-    const auto file = sequence ? disk_->Open(Path(name), Disk::Mode::kRead)
-                               : StatusOr<std::unique_ptr<File>>(Status::NotFound(name));
-    if (!file.ok() || !(*file)->Size().ok() || *(*file)->Size() <= kBegunBytesMax) continue;
+    if (!sequence) continue;
+    // One that does not open, for lack of its key perhaps, may hold anything.
+    const auto file = disk_->Open(Path(name), Disk::Mode::kRead);
+    if (file.ok() && (*file)->Size().ok() && *(*file)->Size() <= kBegunBytesMax) continue;
     lost_files_.push_back(name);
     last_base_ = std::max(last_base_, *sequence);
     last_increment_ = std::max(last_increment_, *sequence);

@@ -18,6 +18,8 @@ namespace torc {
 
 class AofDirectory {
  public:
+  static constexpr const char* kLockName = "torc.lock";
+
   struct Names {
     std::string directory;  // path: "<dir>/appendonlydir"
     std::string stem;       // "appendonly.aof"

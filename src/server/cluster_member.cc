@@ -51,6 +51,7 @@ cluster::Consensus::Parts ClusterMember::ConsensusParts() {
   parts.directory = parts_.directory;
   parts.fail = parts_.fail;
   parts.disk = parts_.disk;
+  parts.plain_disk = parts_.plain_disk;
   parts.entropy = parts_.entropy;
   parts.clock = parts_.clock;
   for (size_t i = 0; i < ports_.size(); ++i) {

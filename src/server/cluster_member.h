@@ -31,6 +31,7 @@ class ClusterMember {
     std::vector<ShardParts> shards{};  // by index
     std::function<void()> fail = {};   // ends the process with an error; any thread
     Disk* disk = nullptr;
+    Disk* plain_disk = nullptr;
     Entropy* entropy = nullptr;
     cluster::ClusterClock* clock = nullptr;  // the shards'
     std::string directory{};                 // the server's working directory

@@ -122,11 +122,21 @@ Status Server::StartTls() {
   return Status::InvalidArgument("Failed to configure TLS: " + tls.message());
 }
 
+Status Server::LoadKeys() {
+  auto keys = encryption_.LoadKeys();
+  if (!keys.ok()) return keys.status();
+  disk_.SetKeys(std::move(*keys));
+  if (!disk_.encrypts() || snapshot_settings_.checksum) return Status::Ok();
+  return Status::InvalidArgument(
+      "Encrypted snapshots need their checksum: remove 'rdbchecksum no'");
+}
+
 Status Server::Check() {
   TORC_RETURN_IF_ERROR(EnterDirectory());
   TORC_RETURN_IF_ERROR(TextLog::Check(options_.log_file));
   TORC_RETURN_IF_ERROR(SetLocale());
   TORC_RETURN_IF_ERROR(StartTls());
+  TORC_RETURN_IF_ERROR(LoadKeys());
   TORC_RETURN_IF_ERROR(CheckCluster());
   auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
@@ -145,6 +155,7 @@ Status Server::PrepareProcess() {
     system_log_.Write(level, text);
   });
   InstallCrashReport(log_.descriptor());
+  TORC_RETURN_IF_ERROR(LoadKeys());  // its command needs signals as they are by default
   signal(SIGPIPE, SIG_IGN);
   signal(SIGXFSZ, SIG_IGN);  // a limit on the size of files is a full disk
   signal(SIGHUP, SIG_IGN);
@@ -401,6 +412,7 @@ void Server::LogStart() {
   } else {
     Log(LogLevel::kNotice, "Configuration loaded from %s", config_path_.c_str());
   }
+  if (disk_.encrypts()) Log(LogLevel::kNotice, "Data on disk is encrypted with AES-256-GCM");
   for (const std::string& notice : accepted_->Notices()) {
     Log(LogLevel::kNotice, "%s", notice.c_str());
   }

@@ -21,8 +21,10 @@
 #include "config/config_file.h"
 #include "config/config_renames.h"
 #include "config/config_users.h"
+#include "config/encryption_settings.h"
 #include "config/server_options.h"
 #include "config/tls_settings.h"
+#include "crypt/encrypted_disk.h"
 #include "engine/shard.h"
 #include "engine/snapshots.h"
 #include "host/oom_score.h"
@@ -73,6 +75,7 @@ class Server final : public ServerControl {
   Status EnterDirectory();
   Status SetLocale() const;
   Status StartTls();
+  Status LoadKeys();
   Status WatchSignals();
   void Accept(Stream stream, Listeners::Kind kind);
   void AcceptHttp(Stream stream);
@@ -125,7 +128,8 @@ class Server final : public ServerControl {
   SystemClock clock_;
   std::unique_ptr<cluster::ClusterClock> cluster_clock_;  // null: this is no cluster's node
   SystemEntropy entropy_;
-  SystemDisk disk_;
+  SystemDisk system_disk_;
+  EncryptedDisk disk_{&system_disk_};
   ServerOptions options_;
   EngineOptions engine_options_;
   SnapshotSettings snapshot_settings_;
@@ -146,6 +150,7 @@ class Server final : public ServerControl {
   TypeTable types_;
   TextLog log_;
   SystemLog system_log_{config_};
+  EncryptionSettings encryption_{config_};
   OomScore oom_score_{config_};
   Supervision supervision_{&options_.supervision};
   std::string run_id_;

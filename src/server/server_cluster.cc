@@ -99,6 +99,7 @@ Status Server::StartCluster() {
     });
   };
   parts.disk = &disk_;
+  parts.plain_disk = &system_disk_;
   parts.entropy = &entropy_;
   parts.clock = cluster_clock_.get();
   parts.directory = options_.working_directory;

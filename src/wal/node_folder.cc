@@ -38,11 +38,15 @@ StatusOr<NodeState> DecodeNodeState(std::string_view bytes) {
 
 }  // namespace
 
+bool NodeFolder::IsOwnFile(std::string_view name) {
+  return name == kNodeName || name == kPlaceName || name == kLockName;
+}
+
 StatusOr<std::unique_ptr<NodeFolder>> NodeFolder::Open(Disk* disk, std::string directory,
                                                        const FileNumber& file_number) {
   TORC_RETURN_IF_ERROR(disk->MakeDirectory(directory));
   std::unique_ptr<NodeFolder> folder(new NodeFolder(disk, std::move(directory)));
-  auto lock = disk->Lock(folder->Path("lock"));
+  auto lock = disk->Lock(folder->Path(kLockName));
   if (!lock.ok()) {
     if (lock.status().code() != StatusCode::kAlreadyExists) return lock.status();
     return Status::AlreadyExists("'" + folder->directory_ +

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "cluster/ids.h"
 #include "torc/env.h"
@@ -32,6 +33,11 @@ class NodeFolder {
  public:
   // What tells a file from a copy of it, 0 if that is not known (FileNumber of host/system_disk.h).
   using FileNumber = std::function<uint64_t(const std::string& path)>;
+
+  static constexpr const char* kLockName = "lock";
+  // Whether this class keeps the file. These hold no keys, and are never encrypted or converted: a
+  // file that was written anew counts as a copy.
+  static bool IsOwnFile(std::string_view name);
 
   // Makes the folder if there is none. The disk must outlive the object. An error's message is for
   // the operator.

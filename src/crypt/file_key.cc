@@ -1,0 +1,61 @@
+#include "crypt/file_key.h"
+
+#include <openssl/crypto.h>
+#include <openssl/hmac.h>
+
+#include "base/check.h"
+#include "base/text.h"
+
+namespace torc {
+namespace {
+
+using KeyBytes = std::array<uint8_t, 32>;
+
+KeyBytes Derive(const KeyBytes& key, std::string_view purpose) {
+  KeyBytes derived{};
+  const uint8_t* const done = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+                                   reinterpret_cast<const uint8_t*>(purpose.data()), purpose.size(),
+                                   derived.data(), nullptr);
+  TORC_CHECK(done != nullptr, "OpenSSL has HMAC-SHA256");
+  return derived;
+}
+
+bool ParseKeyDigits(std::string_view digits, KeyBytes* key) {
+  if (digits.size() != 2 * key->size()) return false;
+  for (size_t i = 0; i < digits.size(); ++i) {
+    const int digit = OPENSSL_hexchar2int(static_cast<unsigned char>(digits[i]));
+    if (digit < 0) return false;
+    (*key)[i / 2] = static_cast<uint8_t>((*key)[i / 2] << 4 | digit);
+  }
+  return true;
+}
+
+}  // namespace
+
+StatusOr<std::vector<FileKey>> ParseFileKeys(std::string_view text) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  if (text.find('\0') != std::string_view::npos) {
+    return Status::InvalidArgument("it is UTF-16 or binary: save the key as plain text");
+  }
+  std::vector<FileKey> keys;
+  size_t number = 0;
+  for (std::string_view line : Split(text, '\n')) {
+    ++number;
+    line = TrimBlanks(line);
+    if (line.empty() || line.starts_with('#')) continue;
+    KeyBytes key{};
+    if (!ParseKeyDigits(line, &key)) {
+      return Status::InvalidArgument(Format(
+          "line %zu is no key of 64 hexadecimal digits, as 'openssl rand -hex 32' prints one",
+          number));
+    }
+    const KeyBytes id = Derive(key, "TORCENC1 id");
+    keys.push_back(
+        {Derive(key, "TORCENC1 cipher"), std::string(id.begin(), id.begin() + FileKey::kIdBytes)});
+  }
+  if (keys.empty()) return Status::InvalidArgument("there is no key in it");
+  return keys;
+}
+
+}  // namespace torc

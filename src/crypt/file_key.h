@@ -1,0 +1,27 @@
+#pragma once
+
+// The keys that files are encrypted with, as an operator gives them and as files name them.
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "torc/status.h"
+
+namespace torc {
+
+// Both are derived from the operator's key, which may so serve backups as well.
+struct FileKey {
+  static constexpr size_t kIdBytes = 16;
+
+  std::array<uint8_t, 32> cipher_key{};
+  std::string id;  // no secret
+};
+
+// A key of 64 hexadecimal digits on each line; blank lines and those that begin with # are skipped.
+// At least one. Errors never quote the text.
+StatusOr<std::vector<FileKey>> ParseFileKeys(std::string_view text);
+
+}  // namespace torc
