@@ -384,6 +384,47 @@ class ReplicationTest(NodesTest):
         self.assertEqual(primary.info("stats")["sync_full"], "0", primary.told() + replica.told())
         self.assertEqual(sorted(replica.ask("KEYS", "*")), [b"a", b"b"])
 
+    def test_the_selected_database_outlasts_restarts_and_another_primary(self):
+        primary, replica, other = self.node(), self.node(), self.node()
+        primary.ask("SELECT", 3)
+        other.follow(primary)
+        replica.follow(primary)
+
+        def check():
+            count = primary.ask("INCR", "count")
+            replica.await_all_of(primary)
+            replica.ask("SELECT", 3)
+            self.assertEqual(replica.ask("GET", "count"), b"%d" % count)
+        check()
+        for saver in (replica, primary):
+            saver.ask("SAVE")
+            replica.kill()
+            os.rename(os.path.join(saver.directory, "dump.rdb"), os.path.join(replica.directory, "dump.rdb"))
+            replica.start("--replicaof", f"127.0.0.1 {primary.port}")
+            check()
+        other.await_all_of(primary)
+        replica.follow(other)
+        check()
+        self.assertEqual(primary.info("stats")["sync_full"], "2")
+
+    def test_deadlines_that_pass_during_a_restart_are_the_primarys_to_judge(self):
+        primary, replica = self.node(None, "--save", "3600 1"), self.node(None, "--save", "3600 1")
+        replica.follow(primary)
+
+        def restart_behind_deadline(node, key, *args):
+            primary.ask("SET", key, 1, "PX", 1500)
+            deadline = time.monotonic() + 1.5
+            replica.await_all_of(primary)
+            node.kill(signal.SIGTERM)
+            if node is replica:
+                primary.ask("PERSIST", key)
+            await_that(lambda: time.monotonic() > deadline, str)
+            node.start(*args)
+            replica.await_link()
+            await_that(lambda: replica.ask("DBSIZE") == primary.ask("EXISTS", "kept"), replica.told)
+        restart_behind_deadline(replica, "kept", "--replicaof", f"127.0.0.1 {primary.port}")
+        restart_behind_deadline(primary, "gone")
+
     def test_a_copy_under_writes(self):
         primary, replica = self.node(), self.node()
         for i in range(0, 200_000, 1000):
@@ -491,6 +532,40 @@ class BadPrimaryTest(NodesTest):
             self.assertIn(keys, ([b"old"], [b"new"]))
             return keys == [b"new"]
         await_that(has_new, replica.told)
+
+    def test_a_copy_that_breaks_off_or_is_too_large_leaves_no_file(self):
+        primary = FakePrimary([b"$9000000\r\n" + bytes(3_000_000), b"$%d\r\n" % 2**60])
+        replica = self.node()
+        replica.ask("REPLICAOF", "127.0.0.1", primary.port)
+        await_that(lambda: "four times the memory here" in replica.told(), replica.told)
+        await_that(lambda: os.listdir(replica.directory) == ["log"], lambda: str(os.listdir(replica.directory)))
+
+
+class BadReplicaTest(NodesTest):
+    def test_one_that_never_reads_is_shown_and_then_dropped(self):
+        primary, replica = self.node(None, "--client-output-buffer-limit", "replica 4mb 0 0"), self.node()
+        replica.follow(primary)
+        await_that(lambda: primary.info().get("repl_unacknowledged_bytes") == "0", primary.told)
+        replica.process.send_signal(signal.SIGSTOP)
+        primary.ask("SET", "k", bytes(1000))
+        await_that(lambda: 1000 < int(primary.info()["repl_unacknowledged_bytes"]) < 1200, primary.told)
+        for _ in range(40):
+            primary.ask("SET", "k", bytes(1_000_000))
+        await_that(lambda: primary.info()["connected_slaves"] == "0", primary.told)
+        self.assertIn("client-output-buffer-limit", primary.told())
+
+    def test_a_loop_of_replicas_repeats_nothing(self):
+        first, second = self.node(), self.node()
+        second.follow(first)
+        first.ask("INCR", "count")
+        second.await_all_of(first)
+        first.ask("REPLICAOF", "127.0.0.1", second.port)
+        await_that(lambda: "NOMASTERLINK" in first.told() or first.info()["master_link_status"] == "up", first.told)
+        second.ask("REPLICAOF", "NO", "ONE")
+        self.assertEqual(second.ask("INCR", "count"), 2)
+        first.await_link()
+        first.await_all_of(second)
+        self.assertEqual(first.ask("GET", "count"), b"2")
 
 
 if __name__ == "__main__":

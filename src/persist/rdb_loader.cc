@@ -108,8 +108,8 @@ bool RdbLoader::ReadMagic() {
 
 bool RdbLoader::Step(size_t keys_max) {
   if (!begun_ && !ReadMagic()) return false;
-  const uint64_t until = stats_.keys_loaded + keys_max;
-  while (!done_ && reader_->ok() && stats_.keys_loaded < until) ReadOne();
+  const uint64_t until = stats_.keys_loaded + stats_.keys_expired + keys_max;
+  while (!done_ && reader_->ok() && stats_.keys_loaded + stats_.keys_expired < until) ReadOne();
   return !done_ && reader_->ok();
 }
 
@@ -307,7 +307,9 @@ void RdbLoader::ReadRecord(uint8_t byte) {
     NoteCorrection(corrected);
   }
   const bool expired = expiry_ms != Entry::kNoExpiry && expiry_ms < options_.now.value();
-  last_passed_over_ = value.empty || (expired && !options_.keep_expired);
+  // Where replication goes on from this file, keys end only by the primary's DEL.
+  const bool keeps_expired = options_.keep_expired || stats_.stream_position >= 0;
+  last_passed_over_ = value.empty || (expired && !keeps_expired);
   if (value.empty) {
     ++stats_.keys_empty;
   } else if (last_passed_over_) {
@@ -318,7 +320,7 @@ void RdbLoader::ReadRecord(uint8_t byte) {
     const KeyRef key = first_shard_->Ref(entry->key());
     owner_of_(key.partition).PrefetchAdopt(db_, key);
     pending_.push_back({entry, key, db_});
-    ++stats_.keys_loaded;
+    ++(expired && !options_.keep_expired ? stats_.keys_expired : stats_.keys_loaded);
     if (pending_.size() == kPendingKeys) InsertPending(kBatchKeys);
   }
   idle_s_ = -1;

@@ -47,6 +47,11 @@ class ChangeStream {
   void AppendCommands(std::string_view bytes);
   // The next changes say which database is theirs: somebody begins to read here.
   void SelectAnew() { selected_.reset(); }
+  // The database of the next changes, unless they say another.
+  DbIndex selected() const {
+    const std::lock_guard lock(mutex_);
+    return selected_.value_or(DbIndex(0));
+  }
   // Another history, or another place in it: nothing is kept.
   void Restart(uint64_t position);
   // The first byte that is kept.

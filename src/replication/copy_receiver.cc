@@ -46,7 +46,12 @@ StatusOr<std::unique_ptr<CopyReceiver>> CopyReceiver::Begin(std::string_view hea
 CopyReceiver::~CopyReceiver() {
   state_->receiver = nullptr;
   // Behind what is being written of it.
-  queue_->Run([state = state_] { state->file.reset(); }, [] {});
+  queue_->Run(
+      [state = state_, is_done = state_->done] {
+        state->file.reset();
+        if (!is_done || !state->status.ok()) (void)state->disk->Remove(state->path).ok();
+      },
+      [] {});
 }
 
 size_t CopyReceiver::Take(std::string_view bytes) {

@@ -29,6 +29,7 @@ class CopyReceiver {
   static StatusOr<std::unique_ptr<CopyReceiver>> Begin(std::string_view header, std::string path,
                                                        Disk* disk, WorkQueue* queue,
                                                        std::function<void()> written);
+  // Removes the file, unless the copy is done and sound.
   ~CopyReceiver();
   CopyReceiver(const CopyReceiver&) = delete;
   CopyReceiver& operator=(const CopyReceiver&) = delete;

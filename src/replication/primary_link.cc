@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/user_data.h"
+#include "host/machine_memory.h"
 #include "persist/aof_encoder.h"
 
 namespace torc {
@@ -37,6 +38,12 @@ PrimaryLink::PrimaryLink(Parts parts, std::string host, int64_t port, bool place
 
 PrimaryLink::~PrimaryLink() {
   parts_.shard->Farewell(session_);
+}
+
+void PrimaryLink::Select(int64_t db) {
+  const bool is_there = db < parts_.shard->services().process->options->databases;
+  place_is_known_ &= is_there;
+  session_.db = DbIndex(is_there && db > 0 ? static_cast<uint32_t>(db) : 0);
 }
 
 // --- The connection
@@ -267,6 +274,13 @@ bool PrimaryLink::ReceiveCopy() {
     phase_ = Phase::kGetsCopy;
     copy_began_ns_ = NowNs();
     copy_log_ = {};
+    // In memory, values may be compressed better than in a file.
+    copy_bytes_max_ = 4 * MachineMemoryBytes();
+  }
+  if (copy_bytes_max_ > 0 &&
+      std::max(receiver_->total_bytes(), receiver_->received_bytes()) > copy_bytes_max_) {
+    Lose("its copy has more than " + HumanBytes(copy_bytes_max_) + ", four times the memory here");
+    return false;
   }
   input_.Consume(receiver_->Take(input_.view()));
   if (receiver_->congested()) stream_.PauseReading();
@@ -311,7 +325,7 @@ void PrimaryLink::OnLoaded(const Status& status, const RdbLoadStats& stats) {
   parts_.history->Follow(copy_id_);
   parts_.stream->Restart(copy_position_);
   place_is_known_ = true;
-  session_.db = DbIndex(static_cast<uint32_t>(std::max<int64_t>(stats.stream_db, 0)));
+  Select(stats.stream_db);
   noted_position_ = noted_appended_ = durable_position_ = 0;
   parts_.snapshots->AdoptCopy(kCopyName);
   parts_.data_set_came(true);

@@ -98,6 +98,9 @@ class PrimaryLink final : public StreamHandler {
   bool follows() const { return phase_ == Phase::kFollows; }
   // The database that the primary's changes go to.
   DbIndex db() const { return session_.db; }
+  // The database that is selected at the stream's end: a primary that goes on there does not say it
+  // again. If this server lacks it, only a full copy helps.
+  void Select(int64_t db);
   // ROLE's word.
   std::string_view StateName() const;
   void WriteInfo(InfoWriter& out) const;
@@ -155,6 +158,7 @@ class PrimaryLink final : public StreamHandler {
   std::unique_ptr<CopyReceiver> receiver_;
   int64_t copy_began_ns_ = 0;
   ProgressLog copy_log_;
+  uint64_t copy_bytes_max_ = 0;  // an endless copy would fill the disk; 0: unknown
   std::string copy_id_;
   uint64_t copy_position_ = 0;
 

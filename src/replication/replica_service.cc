@@ -346,10 +346,13 @@ void ReplicaService::WriteRole(ReplyWriter& reply) const {
 
 void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
   int number = 0;
+  std::optional<uint64_t> acknowledged;  // by all that follow
   for (const Session* session : replicas_) {
     const ReplicaState& replica = *session->replica;
     const Address address = AddressOf(*session);
     const bool follows = replica.phase == Phase::kFollows;
+    if (follows)
+      acknowledged = std::min(acknowledged.value_or(parts_.stream->end()), replica.acknowledged);
     out.Field(
         Format("slave%d", number++),
         Format("ip=%s,port=%lld,state=%s,offset=%llu,lag=%lld", address.host.c_str(),
@@ -357,6 +360,7 @@ void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
                static_cast<unsigned long long>(replica.acknowledged),
                static_cast<long long>(follows ? (now_ms - replica.heard_ms) / kMsPerS : 0)));
   }
+  if (acknowledged) out.Field("repl_unacknowledged_bytes", parts_.stream->end() - *acknowledged);
   if (const ReplicaState* least = LeastCopied()) {
     out.Field("progress_copy_out", CopyProgress(*least).InfoValue());
   }

@@ -58,6 +58,7 @@ void Replication::Start(const RdbLoadStats& loaded) {
   }
   if (will_follow) {
     BeginFollowing(parts_.options->primary_host, parts_.options->primary_port);
+    link_->Select(loaded.stream_db);
   } else if (active_) {
     AttachShards();
   }
@@ -107,7 +108,7 @@ StreamPlace Replication::Place() {
   HandOverAll();
   return {.id = history_.id(),
           .position = stream_.end(),
-          .db = link_ == nullptr ? 0 : link_->db().value()};
+          .db = (link_ == nullptr ? stream_.selected() : link_->db()).value()};
 }
 
 StreamPlace Replication::BeginReading() {
@@ -153,8 +154,8 @@ bool Replication::Follow(std::string_view host, int64_t port) {
 
 void Replication::BeginFollowing(std::string host, int64_t port) {
   const bool was_primary = link_ == nullptr;
+  const StreamPlace place = Place();
   if (was_primary) {
-    HandOverAll();
     DetachShards();
     EndWaits();
   }
@@ -192,6 +193,7 @@ void Replication::BeginFollowing(std::string host, int64_t port) {
                              },
                          .renamed = [this] { service_.DisconnectAll(); }},
       std::move(host), port, active_);
+  link_->Select(place.db);
   UpdateGate();
 }
 
