@@ -219,6 +219,9 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --peer ${TORC_REDIS_SERVER} --server-arg --threads --server-arg 2)
     set_tests_properties(redis_${what} PROPERTIES TIMEOUT 300)
   endforeach()
+  add_test(NAME redis_replication_faults COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/replication/link_faults.py --server $<TARGET_FILE:torc-server> --rounds 4)
+  set_tests_properties(redis_replication_faults PROPERTIES TIMEOUT 300)
   # utils/import
   foreach(what Cluster Trouble Single)
     string(TOLOWER ${what} name)
