@@ -31,6 +31,9 @@ add_executable(test_differential differential/differential_test.cc differential/
   $<TARGET_OBJECTS:torc_doctest_main>)
 target_link_libraries(test_differential PRIVATE torc_differential)
 set_target_properties(test_black_box_support test_differential PROPERTIES UNITY_BUILD OFF)
+foreach(target client_tests test_black_box_support test_differential)
+  torc_compile_quickly(${target})
+endforeach()
 add_test(NAME differential_parts COMMAND test_differential)
 set_tests_properties(support differential_parts PROPERTIES TIMEOUT 120)
 

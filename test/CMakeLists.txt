@@ -1,7 +1,15 @@
-# doctest itself, compiled once for all test binaries.
+# doctest itself, and the replay of a corpus, compiled once for all test binaries.
 if(TORC_TESTS)
   add_library(torc_doctest_main OBJECT support/doctest_main.cc)
+  add_library(torc_fuzz_replay_main OBJECT support/fuzz_replay_main.cc)
 endif()
+
+# With sanitizers, optimising takes 60 % of the compile time. For targets that spend little time in code of their own.
+function(torc_compile_quickly target)
+  if(TORC_SANITIZE)
+    target_compile_options(${target} PRIVATE -O0)
+  endif()
+endfunction()
 
 # One test binary per room, test/<room>/*_test.cc, linked with nothing above the room it tests.
 # test/support holds what several rooms' tests share; test/sim the cluster simulator; test/e2e needs sockets.
@@ -16,9 +24,8 @@ function(torc_tests dir)
   add_executable(test_${name} ${sources} $<TARGET_OBJECTS:torc_doctest_main>)
   target_include_directories(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/test)
   target_compile_definitions(test_${name} PRIVATE TORC_TEST_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
-  # To optimise what a sanitizer has added to tests takes half of their compile time, and only the simulator runs long.
-  if(TORC_SANITIZE AND NOT dir STREQUAL "sim")
-    target_compile_options(test_${name} PRIVATE -Og)
+  if(NOT dir MATCHES "^(sim|cluster|available|ds|store)$")
+    torc_compile_quickly(test_${name})
   endif()
   foreach(dep ${T_DEPS})
     if(TARGET ${dep})
@@ -44,7 +51,8 @@ function(torc_fuzzers dir)
       add_executable(${target} ${source})
       target_link_options(${target} PRIVATE -fsanitize=fuzzer)
     else()
-      add_executable(${target} ${source} ${CMAKE_CURRENT_SOURCE_DIR}/support/fuzz_replay_main.cc)
+      add_executable(${target} ${source} $<TARGET_OBJECTS:torc_fuzz_replay_main>)
+      torc_compile_quickly(${target})
       add_test(NAME ${target} COMMAND ${target} ${corpus})
     endif()
     set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
