@@ -6,6 +6,7 @@ found_files_test.py --server PATH [unittest's arguments]   Only the standard lib
 The files are written here, byte by byte, as the servers named in each test write them.
 """
 import os
+import resource
 import shutil
 import signal
 import sys
@@ -103,6 +104,22 @@ class FirstLog(FolderTest):
         self.stop(signal.SIGKILL)
         os.remove(self.path("dump.rdb"))
         self.assertEqual(self.start(*LOG).ask("MGET", "old", "new"), [b"world", b"1"])
+
+    def test_a_shutdown_waits_for_the_base_of_a_log_that_was_just_switched_on(self):
+        link = self.start("--save", "")
+        link.ask("SET", "k", "v")
+        link.socket.sendall(b"CONFIG SET appendonly yes\r\nSHUTDOWN\r\n")
+        self.assertEqual(self.process.wait(30), 0)
+        self.assertEqual(self.start("--appendonly", "yes").ask("GET", "k"), b"v")
+
+    def test_a_shutdown_is_refused_if_that_base_cannot_be_written(self):
+        link = self.start("--save", "")
+        link.ask("SET", "k", os.urandom(200_000))
+        resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (100_000, 100_000))
+        link.ask("CONFIG", "SET", "appendonly", "yes")
+        with self.assertRaisesRegex(RuntimeError, "Errors trying to SHUTDOWN"):
+            link.ask("SHUTDOWN")
+        self.assertIn("Writing initial AOF, can't exit", self.told())
 
     def test_a_log_that_gets_old_while_it_is_switched_off_is_told(self):
         told = "the append only file in appendonlydir is neither loaded nor written"

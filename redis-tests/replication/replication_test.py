@@ -110,9 +110,15 @@ class ReplicationTest(NodesTest):
         replica.process.send_signal(signal.SIGSTOP)
         try:
             primary.ask("SET", "last", "word")
-            primary.process.send_signal(signal.SIGTERM)
-            await_that(lambda: "replicas are behind" in primary.told(), primary.told)
+            askers = Link(primary.port), Link(primary.port)
+            for asker in askers:
+                asker.send("SHUTDOWN")
+            await_that(lambda: primary.info("clients")["blocked_clients"] == "2", primary.told)
+            self.assertGreater(int(primary.info("server")["shutdown_in_milliseconds"]), 0)
+            self.assertEqual(primary.info("clients")["connected_clients"], "3")
             self.assertEqual(primary.ask("SHUTDOWN", "ABORT"), b"OK")
+            for asker in askers:
+                self.assertIn("Errors trying to SHUTDOWN", str(asker.read()))
             self.assertEqual(primary.ask("SET", "other", "word"), b"OK")
             primary.process.send_signal(signal.SIGTERM)
             await_that(lambda: primary.told().count("replicas are behind") == 2, primary.told)
@@ -549,6 +555,7 @@ class BadReplicaTest(NodesTest):
         replica.process.send_signal(signal.SIGSTOP)
         primary.ask("SET", "k", bytes(1000))
         await_that(lambda: 1000 < int(primary.info()["repl_unacknowledged_bytes"]) < 1200, primary.told)
+        self.assertGreater(int(primary.info("memory")["mem_total_replication_buffers"]), 1000)
         for _ in range(40):
             primary.ask("SET", "k", bytes(1_000_000))
         await_that(lambda: primary.info()["connected_slaves"] == "0", primary.told)

@@ -61,6 +61,10 @@ class Aof final : public AofControl, public BackgroundWork {
   // meanwhile would stand on nothing.
   Status BeginWithDataSet();
   bool loading() const { return loader_ != nullptr || begins_; }
+  // Switched on while clients are served, and of no use to a start yet.
+  bool lacks_base() const { return enabled() && needs_base_ && !begins_; }
+  // The same, unless the last try has failed.
+  bool awaits_base() const { return lacks_base() && (rewriting_ != nullptr || last_rewrite_ok_); }
   // CONFIG SET appendonly, appendfsync.
   Status Switch();
   Status ApplyPolicy();

@@ -75,7 +75,7 @@ struct ShutdownRequest {
 class ServerControl {
  public:
   virtual ~ServerControl() = default;
-  // Begins an orderly end (or aborts one in progress); an error says why not.
+  // Begins an orderly end, or aborts one. kUnavailable: it ends later, or ends the client's wait.
   virtual Status Shutdown(const ShutdownRequest& request) = 0;
   virtual Status RewriteConfig() = 0;
   // Clients were unpaused, or the pause changed: deferred commands should be tried again.

@@ -407,6 +407,12 @@ void Replication::WriteStats(InfoWriter& out) const {
   out.Field("sync_partial_err", service_.refused());
 }
 
+void Replication::WriteMemory(InfoWriter& out) const {
+  out.Field("mem_replication_backlog", uint64_t{stream_.kept_bytes() - stream_.surplus_bytes()});
+  out.Field("mem_total_replication_buffers", uint64_t{stream_.kept_bytes()});
+  out.Field("mem_clients_slaves", uint64_t{stream_.surplus_bytes()});
+}
+
 void Replication::WriteInfo(InfoWriter& out) const {
   const int64_t now_ms = NowMs();
   const ReplicationOptions& options = *parts_.options;

@@ -62,6 +62,8 @@ class Replication final : public ReplicationControl, public BackgroundWork {
   // What was saved is loaded: follows whom the settings name, from where the file stood.
   void Start(const RdbLoadStats& loaded);
   // CONFIG RESETSTAT.
+  void WriteMemory(InfoWriter& out) const;
+  size_t replica_count() const { return service_.count(); }
   void ResetStats() { service_.ResetStats(); }
   // Settings have changed.
   Status ApplyOptions();

@@ -249,6 +249,7 @@ Status Server::Start() {
   TORC_RETURN_IF_ERROR(WatchSignals());
   every_second_ = std::make_unique<Timer>(loop_.get(), [this] { EverySecond(); });
   every_second_->StartRepeating(1000);
+  Log(LogLevel::kNotice, "Server initialized, PID: %d", static_cast<int>(getpid()));
   if (cluster_ == nullptr) {
     if (!append_log_options_.enabled) append_log_->TellUnused();
     TORC_RETURN_IF_ERROR(append_log_options_.enabled ? append_log_->BeginLoad()
@@ -451,7 +452,6 @@ int Server::Run() {
     Log(LogLevel::kWarning, "%s", started.message().c_str());
     return 1;
   }
-  Log(LogLevel::kNotice, "Server initialized, PID: %d", static_cast<int>(getpid()));
   if (!append_log_->loading() && !snapshots_->loading()) LogReady();
   if (other_shards_ != nullptr) other_shards_->Start();
   shard_loop_->Run();

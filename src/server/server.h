@@ -96,11 +96,12 @@ class Server final : public ServerControl {
   void EverySecond();
   // A script takes long, or a command pauses.
   bool CommandUnderWay() const;
-  bool WaitsForReplicas(const ShutdownRequest& request);
-  void LookAtReplicas();
+  bool BeginFarewell(const ShutdownRequest& request);
+  void LookAtFarewell();
+  Status SaveAndStop(const ShutdownRequest& request);
   void EndFarewell();
   void RegisterInfo();
-  void InfoServer(InfoWriter& out) const;
+  void InfoServer(InfoWriter& out);
   void InfoClients(InfoWriter& out);
   void InfoStats(InfoWriter& out);
   void InfoShards(InfoWriter& out);
@@ -180,13 +181,14 @@ class Server final : public ServerControl {
   std::vector<SignalWatcher> signals_;
   bool running_ = false;
   std::optional<ShutdownRequest> shutdown_after_command_;  // it came while one was running
-  // While replicas get what they lack before this server ends.
+  // While replicas and the log get what they lack before this server ends.
   struct Farewell {
     ShutdownRequest request;
     uint64_t position;  // of the stream: they are to have what lies before
     int64_t deadline_ns;
   };
   std::optional<Farewell> farewell_;
+  std::vector<ClientId> farewell_clients_;  // whose SHUTDOWN waits
   std::unique_ptr<Timer> farewell_look_;
   bool failed_ = false;  // something found after the start makes serving impossible
 };

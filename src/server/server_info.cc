@@ -47,7 +47,7 @@ std::string OwnPath() {
 
 }  // namespace
 
-void Server::InfoServer(InfoWriter& out) const {
+void Server::InfoServer(InfoWriter& out) {
   static const std::string system = SystemName();
   static const std::string executable = OwnPath();
   const int64_t uptime_s = (const_cast<SystemClock&>(clock_).MonoNs() - started_ns_) / 1000000000;
@@ -67,6 +67,10 @@ void Server::InfoServer(InfoWriter& out) const {
   out.Field("configured_hz", options_.hz);
   out.Field("executable", executable);
   out.Field("config_file", config_path_);
+  if (farewell_) {
+    const int64_t left_ms = (farewell_->deadline_ns - clock_.MonoNs()) / kNsPerMs;
+    out.Field("shutdown_in_milliseconds", std::max<int64_t>(left_ms, 0));
+  }
 }
 
 void Server::InfoClients(InfoWriter& out) {
@@ -76,7 +80,7 @@ void Server::InfoClients(InfoWriter& out) {
     count += loop->clients().served_count();
     peaks.Include(loop->clients().recent_peaks());
   }
-  out.Field("connected_clients", uint64_t{count});
+  out.Field("connected_clients", uint64_t{count - std::min(count, replication_->replica_count())});
   out.Field("cluster_connections", 0);
   out.Field("maxclients", options_.clients_max);
   out.Field("client_recent_max_input_buffer", uint64_t{peaks.input_bytes});
@@ -95,6 +99,7 @@ void Server::InfoMemory(InfoWriter& out) {
   size_t client_bytes = 0;
   for (ShardLoop* loop : shard_loops_) client_bytes += loop->clients().counted_bytes();
   out.Field("mem_clients_normal", uint64_t{client_bytes});
+  replication_->WriteMemory(out);
   WriteResidentMemory(out, engine_options_.machine_memory_bytes);
 }
 

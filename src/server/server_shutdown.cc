@@ -1,5 +1,5 @@
 // How the server ends: not in the middle of a command, not before its replicas have what it has, and
-// with nothing answered that its last snapshot lacks.
+// with nothing answered that its last snapshot, or its log, lacks.
 
 #include <algorithm>
 #include <memory>
@@ -28,32 +28,39 @@ bool Server::CommandUnderWay() const {
                      [](const Services* shard) { return shard->dispatcher->yielding(); });
 }
 
-// Whether replicas lack something that they may still get. Writes wait meanwhile.
-bool Server::WaitsForReplicas(const ShutdownRequest& request) {
-  const int64_t timeout_s = replication_options_.shutdown_timeout_s;
-  if (request.now || request.force || timeout_s == 0 || farewell_) return false;
+// Whether replicas lack something that they may still get, or the log lacks its base. Writes wait
+// meanwhile.
+bool Server::BeginFarewell(const ShutdownRequest& request) {
+  if (request.force || CommandUnderWay()) return false;
+  const int64_t timeout_s = request.now ? 0 : replication_options_.shutdown_timeout_s;
   const uint64_t position = replication_->follows() ? 0 : replication_->Place().position;
-  const int64_t behind_count = CountBehind(*replication_, position);
-  if (behind_count == 0) return false;
-  Log(LogLevel::kNotice,
-      "%lld replicas are behind: they get up to %lld seconds (shutdown-timeout) to catch up",
-      static_cast<long long>(behind_count), static_cast<long long>(timeout_s));
+  const int64_t behind_count = timeout_s == 0 ? 0 : CountBehind(*replication_, position);
+  if (behind_count == 0 && !append_log_->awaits_base()) return false;
+  int64_t deadline_ns = clock_.MonoNs() + timeout_s * 1000 * kNsPerMs;
+  if (farewell_) {
+    deadline_ns = std::min(deadline_ns, farewell_->deadline_ns);
+  } else if (behind_count > 0) {
+    Log(LogLevel::kNotice,
+        "%lld replicas are behind: they get up to %lld seconds (shutdown-timeout) to catch up",
+        static_cast<long long>(behind_count), static_cast<long long>(timeout_s));
+  } else {
+    Log(LogLevel::kNotice, "Writing initial AOF: the server exits when it is complete");
+  }
   shard_->pause() = {.mode = PauseMode::kWrites, .until = UnixMs(INT64_MAX)};
   replication_->AskForAcknowledgements();
   constexpr uint64_t kLookMs = 10;
-  farewell_ = Farewell{.request = request,
-                       .position = position,
-                       .deadline_ns = clock_.MonoNs() + timeout_s * 1000 * kNsPerMs};
+  farewell_ = Farewell{.request = request, .position = position, .deadline_ns = deadline_ns};
+  farewell_clients_.push_back(request.client);
   if (farewell_look_ == nullptr) {
     farewell_look_ =
-        std::make_unique<Timer>(loop_.get(), [this] { RunAlone([this] { LookAtReplicas(); }); });
+        std::make_unique<Timer>(loop_.get(), [this] { RunAlone([this] { LookAtFarewell(); }); });
   }
   farewell_look_->StartRepeating(kLookMs);
   return true;
 }
 
-void Server::LookAtReplicas() {
-  if (!farewell_ || !serving_) return;
+void Server::LookAtFarewell() {
+  if (!farewell_ || !serving_ || append_log_->awaits_base() || CommandUnderWay()) return;
   const int64_t behind_count = CountBehind(*replication_, farewell_->position);
   if (behind_count > 0 && clock_.MonoNs() < farewell_->deadline_ns) {
     return replication_->AskForAcknowledgements();
@@ -62,16 +69,25 @@ void Server::LookAtReplicas() {
     Log(LogLevel::kWarning, "Lagging replicas: %lld lack the last writes of this server",
         static_cast<long long>(behind_count));
   }
-  if (!Shutdown(farewell_->request).ok()) EndFarewell();
+  if (const int64_t count = replication_->CountBeyond(0, false); count > 0) {
+    Log(LogLevel::kNotice, "%lld of %lld replicas are in sync",
+        static_cast<long long>(count - behind_count), static_cast<long long>(count));
+  }
+  if (!SaveAndStop(farewell_->request).ok()) EndFarewell();
 }
 
 void Server::EndFarewell() {
   farewell_look_->Stop();
-  const ClientId client = farewell_->request.client;
   farewell_.reset();
   shard_->pause() = {};
   PauseChanged();
-  if (client != ClientId()) shard_->services().clients->Disconnect(client, false);
+  std::vector<Session*> waiting;
+  shard_->services().clients->ForEach([&](Session& session, const ClientSocket&) {
+    const bool has_asked = std::ranges::count(farewell_clients_, session.id) > 0;
+    if (has_asked && session.blocked != nullptr) waiting.push_back(&session);
+  });
+  farewell_clients_.clear();
+  for (Session* session : waiting) shard_->services().dispatcher->EndWait(*session, {});
 }
 
 Status Server::Shutdown(const ShutdownRequest& request) {
@@ -81,17 +97,27 @@ Status Server::Shutdown(const ShutdownRequest& request) {
     EndFarewell();
     return Status::Ok();
   }
-  using When = ShutdownRequest::Save;
-  if (CommandUnderWay() && request.save != When::kNoSave) {
+  if (CommandUnderWay() && request.save != ShutdownRequest::Save::kNoSave) {
     // Nothing may be saved in the middle of a script, and no command ends behind what is saved
     // last.
     shutdown_after_command_ = request;
     shard_->gate().ending = true;
     Scripting& scripting = *shard_->services().process->scripting;
     if (scripting.running() != nullptr) (void)scripting.running()->Kill();
-    return Status::Unavailable("a command is running");
+    return Status::AlreadyExists("a command is running");
   }
-  if (WaitsForReplicas(request)) return Status::Ok();
+  return BeginFarewell(request) ? Status::Unavailable("it ends later") : SaveAndStop(request);
+}
+
+Status Server::SaveAndStop(const ShutdownRequest& request) {
+  using When = ShutdownRequest::Save;
+  // The next start would load an older log, or nothing.
+  if (append_log_->lacks_base() && !request.force && request.save != When::kNoSave) {
+    Log(LogLevel::kWarning,
+        "Writing initial AOF, can't exit. Mend what made it fail, or give up its data by SHUTDOWN "
+        "FORCE");
+    return Status::IoError("the log has no base");
+  }
   const bool save = request.save == When::kSave ||
                     (request.save == When::kDefault && snapshots_->HasSavePoints());
   snapshots_->CancelSave();

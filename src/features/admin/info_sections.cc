@@ -126,8 +126,10 @@ void MemorySection(InfoWriter& out, const Services& services) {
   out.Field("maxmemory_policy", NameOf(services.eviction->options().policy));
   out.Field("mem_not_counted_for_evict", uint64_t{budget.uncounted_bytes()});
   out.Field("mem_aof_buffer", uint64_t{budget.uncounted_bytes()});
-  Zeros(out, {"mem_replication_backlog", "mem_total_replication_buffers", "mem_clients_slaves",
-              "mem_cluster_links"});
+  if (services.process->replication == nullptr) {
+    Zeros(out, {"mem_replication_backlog", "mem_total_replication_buffers", "mem_clients_slaves"});
+  }
+  Zeros(out, {"mem_cluster_links"});
   int64_t defrag_percent = 0;
   for (const Keyspace* keyspace : services.process->dataset->shards()) {
     defrag_percent = std::max(defrag_percent, keyspace->stats().defrag_percent);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "command/context.h"
+#include "command/run_again.h"
 #include "features/admin/admin_commands.h"
 #include "resp/errors.h"
 #include "torc/version.h"
@@ -94,6 +95,9 @@ bool ParseShutdown(ArgCursor args, ShutdownRequest* request) {
 }
 
 void Shutdown(CommandContext& context, ArgCursor args) {
+  constexpr std::string_view kFailed = "ERR Errors trying to SHUTDOWN. Check logs.";
+  // Its wait has ended, and the server has not.
+  if (context.session.blocked != nullptr) return context.reply.Error(kFailed);
   ShutdownRequest request{.client = context.session.id};
   if (!ParseShutdown(args, &request)) return context.reply.Error(errors::kSyntax);
   const std::string_view busy = context.services.process->gate.busy;
@@ -101,13 +105,16 @@ void Shutdown(CommandContext& context, ArgCursor args) {
     return context.reply.Error(busy);
   }
   ServerControl* server = context.services.process->server;
-  const bool done = server != nullptr && server->Shutdown(request).ok();
+  const Status status =
+      server == nullptr ? Status::NotFound("no server") : server->Shutdown(request);
   if (request.abort) {
-    if (!done) return context.reply.Error("ERR No shutdown in progress.");
+    if (!status.ok()) return context.reply.Error("ERR No shutdown in progress.");
     return context.reply.Ok();
   }
   // A server that goes down answers by closing the connection.
-  if (!done) context.reply.Error("ERR Errors trying to SHUTDOWN. Check logs.");
+  if (status.code() == StatusCode::kUnavailable && context.may_block())
+    return RunAgainAt(context, 0, std::vector<std::string>(1));
+  if (!status.ok()) context.reply.Error(kFailed);
 }
 
 constexpr CommandSpec kShutdown = {

@@ -131,7 +131,7 @@ TEST_CASE("SHUTDOWN asks the server, and its words must go together") {
   CHECK(request.force);
   CHECK_FALSE(request.abort);
   CHECK(engine.Run("SHUTDOWN ABORT") == "OK");
-  engine.server().answer = Status::Unavailable("");
+  engine.server().answer = Status::IoError("");
   CHECK(engine.Run("SHUTDOWN ABORT") == "(error) ERR No shutdown in progress.");
   CHECK(engine.Run("SHUTDOWN") == "(error) ERR Errors trying to SHUTDOWN. Check logs.");
 }
