@@ -31,8 +31,7 @@ Status Aof::OpenDirectory() {
   for (const std::string& name : directory_->lost_files()) {
     Log(LogLevel::kWarning,
         "%s/%s belongs to a log, but the manifest %s that should name it is missing: it is not "
-        "read, "
-        "and left as it is",
+        "read, and left as it is. Restore the manifest, or delete the file",
         options.directory_name.c_str(), name.c_str(), directory_->ManifestPath().c_str());
   }
   if (!opened.ok()) directory_.reset();
@@ -295,7 +294,9 @@ void Aof::Close() {
   const bool complete = thread_->Stop();
   for (LoggedShard* shard : *parts_.logged_shards) shard->log().Detach();
   if (!complete) {
-    Log(LogLevel::kWarning, "The append only file is closed without what could not be written: %s",
+    Log(LogLevel::kWarning,
+        "The append only file is closed without what could not be written: %s. Repair the disk "
+        "before the next start",
         thread_->trouble().c_str());
   }
   ReleaseOrDrop(complete);

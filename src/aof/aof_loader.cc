@@ -289,7 +289,8 @@ Status AofLoader::FinishFile() {
   }
   if (current_ == paths_.size() && errors_ > kErrorsToldMax) {
     Log(LogLevel::kWarning,
-        "%llu commands of the append only file could not be done again; the first are told above",
+        "%llu commands of the append only file could not be done again; the first are told above. "
+        "Check the keys that they name",
         static_cast<unsigned long long>(errors_));
   }
   return Status::Ok();

@@ -133,7 +133,8 @@ void Aof::FinishRewrite(const Status& status) {
   last_rewrite_ok_ = status.ok();
   if (!status.ok()) {
     ++failures_in_row_;
-    Log(LogLevel::kWarning, "Background append only file rewriting failed: %s",
+    Log(LogLevel::kWarning,
+        "Background append only file rewriting failed: %s. Check space and permissions in dir",
         status.message().c_str());
   } else {
     ++rewrites_;
@@ -168,7 +169,9 @@ void Aof::DeleteHistory(std::vector<std::string> paths) {
         OnLogThread([](AofDirectory& directory, AofWriter*) { return directory.ForgetHistory(); },
                     [this](const Status& status) {
                       if (!status.ok()) {
-                        Log(LogLevel::kWarning, "The AOF manifest still names deleted files: %s",
+                        Log(LogLevel::kWarning,
+                            "The AOF manifest still names deleted files: %s. Check space and "
+                            "permissions in dir",
                             status.message().c_str());
                       }
                       if (thread_ == nullptr && rewriting_ == nullptr) directory_.reset();
@@ -222,7 +225,9 @@ void Aof::EveryTick() {
   if (begun.ok()) return;
   last_rewrite_ok_ = false;
   ++failures_in_row_;
-  Log(LogLevel::kWarning, "The append only file cannot be rewritten: %s", begun.message().c_str());
+  Log(LogLevel::kWarning,
+      "The append only file cannot be rewritten: %s. Check space and permissions in dir",
+      begun.message().c_str());
 }
 
 }  // namespace torc

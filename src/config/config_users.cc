@@ -130,8 +130,9 @@ StatusOr<std::string> ConfiguredUsers::Read() {
 Status ConfiguredUsers::Replace(const std::string& text) {
   Status replaced = ReplaceFile(real_path_, text);
   if (!replaced.ok()) {
-    Log(LogLevel::kWarning, "The ACL file %s could not be written: %s", path_.c_str(),
-        replaced.message().c_str());
+    Log(LogLevel::kWarning,
+        "The ACL file %s could not be written: %s. Check space and permissions in its folder",
+        path_.c_str(), replaced.message().c_str());
   }
   return replaced;
 }

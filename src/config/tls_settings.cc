@@ -68,7 +68,7 @@ void TlsSettings::EverySecond() {
   } else {
     Log(LogLevel::kWarning,
         "The files of TLS have changed and are of no use: the certificate that was read before "
-        "stays in use.");
+        "stays in use. Check that certificate and key belong together");
   }
 }
 

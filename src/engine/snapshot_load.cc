@@ -41,8 +41,10 @@ void Snapshots::AdoptCopy(const std::string& path) {
         if (kept.ok()) kept = disk->Rename(path, own);
         if (kept.ok()) kept = disk->SyncDirectory(directory);
         if (kept.ok()) return;
-        Log(LogLevel::kWarning, "The primary's copy cannot take the place of %s: %s", own.c_str(),
-            kept.message().c_str());
+        Log(LogLevel::kWarning,
+            "The primary's copy cannot take the place of %s: %s. Check space and permissions in "
+            "dir, then BGSAVE",
+            own.c_str(), kept.message().c_str());
       },
       [] {});
 }

@@ -101,8 +101,8 @@ void Snapshots::FinishSave() {
     changes_at_last_save_ = changes_at_begin_;
     SetLastStatus(true);
   } else if (status.code() != StatusCode::kUnavailable) {
-    Log(LogLevel::kWarning, "Saving %s failed: %s", parts_.settings->file_name.c_str(),
-        status.message().c_str());
+    Log(LogLevel::kWarning, "Saving %s failed: %s. Check space and permissions in dir",
+        parts_.settings->file_name.c_str(), status.message().c_str());
     SetLastStatus(false);
   }
 }

@@ -77,7 +77,10 @@ Status OomScore::Write(int64_t score) const {
     const bool taken = std::fflush(file.get()) == 0;
     if (printed && taken) return Status::Ok();
   }
-  Log(LogLevel::kWarning, "Unable to write oom_score_adj: %s", std::strerror(errno));
+  Log(LogLevel::kWarning,
+      "Unable to write oom_score_adj: %s. Lowering it takes CAP_SYS_RESOURCE; or set oom-score-adj "
+      "no",
+      std::strerror(errno));
   return Status::IoError("Failed to set current oom_score_adj. Check server logs.");
 }
 

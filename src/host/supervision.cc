@@ -61,13 +61,16 @@ Supervision::Supervisor Supervision::FindSupervisor() const {
   if (is_auto || options_->supervised == SupervisedMode::kUpstart) {
     if (HasEnvironment(kUpstartJob)) return Supervisor::kUpstart;
     if (!is_auto) {
-      Log(LogLevel::kWarning, "supervised upstart: %s is not set, so nobody is told", kUpstartJob);
+      Log(LogLevel::kWarning,
+          "supervised upstart: %s is not set, so nobody is told. Set supervised auto", kUpstartJob);
     }
   }
   if (is_auto || options_->supervised == SupervisedMode::kSystemd) {
     if (HasEnvironment(kNotifySocket)) return Supervisor::kSystemd;
     if (!is_auto) {
-      Log(LogLevel::kWarning, "supervised systemd: %s is not set, so nobody is told",
+      Log(LogLevel::kWarning,
+          "supervised systemd: %s is not set, so nobody is told. Use Type=notify in the unit, or "
+          "supervised auto",
           kNotifySocket);
     }
   }
@@ -119,14 +122,17 @@ void Supervision::TellSystemd(std::string_view state) const {
   socklen_t size_bytes = 0;
   const char* name = std::getenv(kNotifySocket);
   if (name == nullptr || !NotifyAddress(name, &address, &size_bytes)) {
-    Log(LogLevel::kWarning, "%s names no socket: systemd is not told", kNotifySocket);
+    Log(LogLevel::kWarning, "%s names no socket: systemd is not told. Use Type=notify in the unit",
+        kNotifySocket);
     return;
   }
   const int descriptor = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   const bool sent =
       descriptor >= 0 && sendto(descriptor, state.data(), state.size(), MSG_NOSIGNAL,
                                 reinterpret_cast<const sockaddr*>(&address), size_bytes) >= 0;
-  if (!sent) Log(LogLevel::kWarning, "systemd could not be told: %s", std::strerror(errno));
+  if (!sent)
+    Log(LogLevel::kWarning, "systemd could not be told: %s. Check NotifyAccess in the unit",
+        std::strerror(errno));
   if (descriptor >= 0) close(descriptor);
 }
 
@@ -137,7 +143,9 @@ void Supervision::WritePidFile() {
   const bool written = descriptor >= 0 && write(descriptor, text.data(), text.size()) ==
                                               static_cast<ssize_t>(text.size());
   if (!written) {
-    Log(LogLevel::kWarning, "Can't write the pid file '%s': %s", path, std::strerror(errno));
+    Log(LogLevel::kWarning,
+        "Can't write the pid file '%s': %s. Set pidfile to a path that this user may write", path,
+        std::strerror(errno));
   }
   if (descriptor < 0) return;
   close(descriptor);

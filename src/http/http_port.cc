@@ -74,7 +74,9 @@ void HttpPort::SendReplies(SendRing* ring) {
 void HttpPort::Serve(Stream stream, const TlsContext* tls, HttpOpenness openness) {
   const int descriptor = fcntl(stream.descriptor(), F_DUPFD_CLOEXEC, 0);
   stream.Close();
-  if (descriptor < 0) return Log(LogLevel::kWarning, "Accepting HTTP client: no descriptor");
+  if (descriptor < 0)
+    return Log(LogLevel::kWarning,
+               "Accepting HTTP client: no descriptor. Raise ulimit -n, or LimitNOFILE");
   loop_->Post([this, descriptor, tls, openness] { Take(descriptor, tls, openness); });
 }
 

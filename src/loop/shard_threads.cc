@@ -81,7 +81,9 @@ void ShardThreads::Stop() {
 void ShardThreads::Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls) {
   const int descriptor = fcntl(stream.descriptor(), F_DUPFD_CLOEXEC, 0);
   stream.Close();
-  if (descriptor < 0) return Log(LogLevel::kWarning, "Accepting client connection: no descriptor");
+  if (descriptor < 0)
+    return Log(LogLevel::kWarning,
+               "Accepting client connection: no descriptor. Raise ulimit -n, or LimitNOFILE");
   ShardLoop* const to = group_.loops[shard];
   to->loop().Post([to, descriptor, id, tls] {
     Stream moved = Stream::Adopt(&to->loop(), descriptor);

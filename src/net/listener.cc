@@ -95,7 +95,8 @@ struct Listener::State {
   // Who wants to connect waits in the kernel meanwhile.
   void Rest(int error) {
     constexpr uint64_t kRestMs = 50;
-    Log(LogLevel::kWarning, "Accepting client connection: %s", std::strerror(error));
+    Log(LogLevel::kWarning, "Accepting client connection: %s. Check ulimit -n and free memory",
+        std::strerror(error));
     uv_poll_stop(&handle);
     if (rest == nullptr) rest = std::make_unique<Timer>(loop, [this] { Listen(); });
     rest->StartOnce(kRestMs);

@@ -191,7 +191,9 @@ bool AvailableNode::WriteDown(uint64_t batch) {
     const Status status = is_broken() ? log_->Begin(unwritten_) : log_->Append(unwritten_);
     if (!status.ok()) {
       if (!is_broken()) {
-        Log(LogLevel::kWarning, "Cluster: available keys cannot be written down: %s",
+        Log(LogLevel::kWarning,
+            "Cluster: available keys cannot be written down: %s. Check space and permissions in "
+            "dir",
             status.message().c_str());
       }
       broken_ = true;
@@ -220,7 +222,9 @@ void AvailableNode::Sync() {
   log_->Sync(disks_.queue, [this, batch = written_](const Status& status) {
     --syncs_;
     if (!status.ok()) {
-      Log(LogLevel::kWarning, "Cluster: the log of available keys cannot be synced: %s",
+      Log(LogLevel::kWarning,
+          "Cluster: the log of available keys cannot be synced: %s. Repair the disk and restart "
+          "this node",
           status.message().c_str());
       return;
     }
@@ -261,7 +265,8 @@ void AvailableNode::Snapshot() {
     --syncs_;
     const Status dropped = status.ok() ? log_->DropBefore(number) : status;
     if (dropped.ok()) return;
-    Log(LogLevel::kWarning, "Cluster: old logs of available keys stay: %s",
+    Log(LogLevel::kWarning,
+        "Cluster: old logs of available keys stay: %s. Check space and permissions in dir",
         dropped.message().c_str());
   });
 }

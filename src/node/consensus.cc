@@ -472,7 +472,9 @@ void Consensus::OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
 // To every other node of the cluster that is there.
 void Consensus::Forward(const std::string& payload) {
   if (payload.size() > kFramePayloadMax) {
-    Log(LogLevel::kWarning, "Cluster: a published message of %s is too long for other nodes",
+    Log(LogLevel::kWarning,
+        "Cluster: a published message of %s is too long for other nodes. Store it in a key, and "
+        "publish the name",
         HumanBytes(payload.size()).c_str());
     return;
   }

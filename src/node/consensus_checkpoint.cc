@@ -172,7 +172,8 @@ void Consensus::AdoptIfCommitted() {
           HumanBytes(bytes).c_str());
     } else {
       checkpoint_.retry_at = BootNow() + kRetryUs;
-      Log(LogLevel::kWarning, "Cluster: a new base of the log failed: %s",
+      Log(LogLevel::kWarning,
+          "Cluster: a new base of the log failed: %s. Check space and permissions in dir",
           status.message().c_str());
     }
   });

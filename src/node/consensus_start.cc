@@ -359,7 +359,8 @@ void Consensus::Stop() {
   if (parts_.available != nullptr) parts_.available->Close();
   const Status closed = log_->Close();
   if (!closed.ok()) {
-    Log(LogLevel::kWarning, "Cluster: the log could not be closed in order: %s",
+    Log(LogLevel::kWarning,
+        "Cluster: the log could not be closed in order: %s. Check the disk before the next start",
         closed.message().c_str());
   }
 }

@@ -76,7 +76,9 @@ void ShardGroups::FollowText(const SharedChange& change) {
   followed_texts_[change.name] = now;
   const std::string_view reply = session.replies.bytes().view();
   if (StartsWith(reply, "-") && change.text.has_value()) {
-    Log(LogLevel::kWarning, "Cluster: '%s' of another node cannot be had here: %s",
+    Log(LogLevel::kWarning,
+        "Cluster: '%s' of another node cannot be had here: %s. Give this node the same release and "
+        "configuration",
         change.name.c_str(), std::string(reply.substr(1, reply.find('\r') - 1)).c_str());
   }
   parts_.shard->Farewell(session);

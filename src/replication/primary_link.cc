@@ -393,7 +393,9 @@ void PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
   parts_.shard->Replay(session_, argv, prepared);
   const std::string_view reply = replies.view().substr(from);
   if (reply.starts_with('-')) {
-    Log(LogLevel::kWarning, "The primary's command %s%s%s could not be done here: %s",
+    Log(LogLevel::kWarning,
+        "The primary's command %s%s%s could not be done here: %s. The data may differ: restart "
+        "this replica without its files",
         Escaped(argv[0].substr(0, 128)).c_str(), argv.size() > 1 ? " " : "",
         argv.size() > 1 ? ShownData(argv[1]).c_str() : "",
         std::string(reply.substr(1, reply.find('\r') - 1)).c_str());

@@ -206,7 +206,8 @@ void ReplicaService::FinishCopy() {
         static_cast<unsigned long long>(job_->key_count()), HumanBytes(job_->file_bytes()).c_str());
   } else {
     copy_->state.store(FirstCopy::State::kFailed);
-    Log(LogLevel::kWarning, "The copy for replicas could not be made: %s",
+    Log(LogLevel::kWarning,
+        "The copy for replicas could not be made: %s. Check space and permissions in dir",
         status.message().c_str());
   }
   job_.reset();

@@ -352,7 +352,9 @@ void Server::StartReplication() {
           [this] {
             const Status begun = append_log_->Switch();
             if (begun.ok()) return;
-            Log(LogLevel::kWarning, "The append only file cannot begin anew: %s",
+            Log(LogLevel::kWarning,
+                "The append only file cannot begin anew: %s. Check space and permissions in dir, "
+                "then switch appendonly off and on",
                 begun.message().c_str());
           }});
 }
@@ -372,7 +374,9 @@ std::unique_ptr<PeerTalk> Server::Talk(const std::string& host, uint16_t port) {
   if (!replication_options_.encrypted) return std::make_unique<PeerSocket>(host, port, nullptr);
   const auto tls = PeerTls();
   if (!tls.ok()) {
-    Log(LogLevel::kWarning, "There is no TLS for other servers: %s",
+    Log(LogLevel::kWarning,
+        "There is no TLS for other servers: %s. Check tls-cert-file, tls-key-file and "
+        "tls-ca-cert-file",
         tls.status().message().c_str());
     return nullptr;
   }

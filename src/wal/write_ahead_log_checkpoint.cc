@@ -91,7 +91,8 @@ void WriteAheadLog::AdoptBase(uint64_t size_bytes, uint64_t checksum,
         // What is not deleted now will be after the next checkpoint or at the next start.
         const Status swept = folder_.Sweep(written, UINT64_MAX);
         if (!swept.ok()) {
-          Log(LogLevel::kWarning, "Old files of the cluster's log remain: %s",
+          Log(LogLevel::kWarning,
+              "Old files of the cluster's log remain: %s. Check space and permissions in dir",
               swept.message().c_str());
         }
       },
