@@ -7,13 +7,14 @@ The nodes live on hosts of their own, whose links can be cut: without the right 
 status 77.
 """
 import os
+import subprocess
 import sys
 import unittest
 
 import cluster_test
 from cluster_test import ClusterTest
 from cluster_under_test import Client, Cluster, ReplyError
-from network_hosts import Hosts, ip, run_in_own_network
+from network_hosts import OWN_NETWORK, Hosts, ip, run_in_own_network
 from server_under_test import take_flags
 
 LINES = ("cluster-partitions 64", "cluster-available-prefix cart: count:")
@@ -73,6 +74,22 @@ class Available(ClusterTest):
             (("SCARD", "cart:m"), 1),
         ]:
             self.assertEqual(link.call(*words), reply, words)
+
+    def test_versions_stay_side_by_side_until_a_client_merges_them(self):
+        first, second, third = self.links
+        context, values = first.call("GETVERSIONS", "cart:v")
+        self.assertEqual(values, [])
+        first.call("SETVERSION", "cart:v", context, "one")
+        second.call("SETVERSION", "cart:v", context, "two")
+        self.until(lambda: sorted(third.call("GETVERSIONS", "cart:v")[1]) == [b"one", b"two"])
+        context, values = third.call("GETVERSIONS", "cart:v")
+        self.assertEqual(third.call("GET", "cart:v"), values[0])
+        for wrong in ("", "zz", context[:-1], context[:-2], context[::-1], third.call("GETVERSIONS", "cart:other")[0]):
+            self.assertIn("the context is damaged", self.error_of(third, "SETVERSION", "cart:v", wrong, "x"))
+        third.call("SETVERSION", "cart:v", context, "both", "EX", 100)
+        self.until(lambda: first.call("GETVERSIONS", "cart:v")[1] == [b"both"])
+        self.assertGreater(first.call("TTL", "cart:v"), 0)
+        self.assertIn("only available keys", self.error_of(self.client(), "GETVERSIONS", "strong"))
 
     def test_what_needs_agreement_is_refused_with_the_reason(self):
         link = self.links[0]
@@ -146,6 +163,14 @@ class Available(ClusterTest):
 
         self.assertIn("has available keys, but there is no cluster-available-prefix", start_with(""))
         self.assertIn("has the available key 'cart:1'", start_with("cluster-available-prefix count:"))
+
+
+class Demo(unittest.TestCase):
+    def test_it_ends_with_one_right_cart(self):
+        demo = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "demo", "cart")
+        told = subprocess.check_output([demo, "--server", cluster_test.SERVER], text=True, env={**os.environ, OWN_NETWORK: ""})
+        self.assertEqual(told.count("[eggs, 6, milk, 4]"), 3, told)
+        self.assertRegex(told, "Friday, Monday|Monday, Friday")
 
 
 class Cut(ClusterTest):

@@ -209,7 +209,8 @@ COMMAND COUNT
 SLOWLOG GET
 """
 # MIGRATE wants another server (../replication/migrate_test.py); PUBLISH and its kin send, and log nothing.
-NOT_TRIED = {"migrate", "publish", "spublish"}
+# SETVERSION works only in a cluster.
+NOT_TRIED = {"migrate", "setversion", "publish", "spublish"}
 # Have a row under another name, or none of their own because they are run by what is tried.
 ANYWAY = {"eval_ro", "evalsha_ro", "fcall_ro", "himport set"}
 

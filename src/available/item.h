@@ -54,8 +54,7 @@ struct Tally {
 
 class Item {
  public:
-  // More values than this are not kept side by side: the latest are. Only as many coordinators that
-  // write at the same time can make so many.
+  // More values than this are not kept side by side: the latest are.
   static constexpr size_t kVersionsMax = 15;
 
   // A value in place of all that is here or, with `context`, of all that its reader had seen.

@@ -1,5 +1,6 @@
 #include "available/keys.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "available/deadline.h"
@@ -115,6 +116,41 @@ Fault Keys::Set(std::string_view key, std::string_view value, UnixMs expires) {
   RemoveAll(key, true);
   at_.Change(MakeName(key, Kind::kString, {}), now_, [&](Item& item) {
     item.Write(NewVersion(value, expires));
+    return true;
+  });
+  return Fault::kNone;
+}
+
+Keys::Versions Keys::GetVersions(std::string_view key) const {
+  const std::string name = MakeName(key, Kind::kString, {});
+  const Item* const item = at_.table().Find(name);
+  Versions found{EncodeContext(item == nullptr ? VersionVector() : item->seen(), name, cluster_)};
+  if (item == nullptr || !item->live(now_.wall)) return found;
+  found.values.push_back(item->Text(now_.wall));
+  const Version* const winner = item->Winner(now_.wall);
+  for (const Version& version : item->versions()) {
+    if (&version != winner && !version.ExpiredAt(now_.wall)) found.values.push_back(version.bytes);
+  }
+  return found;
+}
+
+Fault Keys::SetVersion(std::string_view key, std::string_view context, std::string_view value,
+                       UnixMs expires) {
+  if (const Fault fault = Check(key, Kind::kString, {}, value); fault != Fault::kNone) return fault;
+  const std::string name = MakeName(key, Kind::kString, {});
+  VersionVector seen;
+  if (DecodeContext(context, name, cluster_, &seen) != ContextFault::kNone)
+    return Fault::kBadContext;
+  // An item would make room by dropping a value that nobody has read.
+  const auto stays = [&](const Version& version) { return !seen.Covers(version.dot); };
+  const Item* const old = at_.table().Find(name);
+  if (old != nullptr && old->SiblingCount() == Item::kVersionsMax &&
+      std::ranges::all_of(old->versions(), stays)) {
+    return Fault::kTooManySiblings;
+  }
+  RemoveAll(key, true);
+  at_.Change(name, now_, [&](Item& item) {
+    item.Write(NewVersion(value, expires), &seen);
     return true;
   });
   return Fault::kNone;

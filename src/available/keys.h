@@ -11,18 +11,28 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "available/coordinator.h"
 #include "available/item_name.h"
 
 namespace torc::available {
 
-enum class Fault : uint8_t { kNone, kWrongType, kNotInteger, kOverflow, kTooLarge };
+enum class Fault : uint8_t {
+  kNone,
+  kWrongType,
+  kNotInteger,
+  kOverflow,
+  kTooLarge,
+  kBadContext,
+  kTooManySiblings
+};
 
 class Keys {
  public:
-  // Works at the instant `now`. The coordinator must outlive it.
-  Keys(Coordinator* coordinator, Now now) : at_(*coordinator), now_(now) {}
+  // Works at the instant `now`. The coordinator must outlive it. Contexts name `cluster`.
+  Keys(Coordinator* coordinator, Now now, uint64_t cluster = 0)
+      : at_(*coordinator), now_(now), cluster_(cluster) {}
 
   // Nothing: there is no such key.
   std::optional<Kind> TypeOf(std::string_view key) const;
@@ -41,6 +51,14 @@ class Keys {
   Fault Increment(std::string_view key, int64_t by, int64_t* result);
   // How many values were written without knowledge of one another.
   size_t SiblingCount(std::string_view key) const;
+  struct Versions {
+    std::string context{};
+    std::vector<std::string> values{};  // that of Get first
+  };
+  Versions GetVersions(std::string_view key) const;
+  // In place of the values that were read with `context`, and beside all others.
+  Fault SetVersion(std::string_view key, std::string_view context, std::string_view value,
+                   UnixMs expires = {});
 
   // --- Fields of hashes, members of sets and sorted sets
   std::optional<std::string> GetField(std::string_view key, Kind kind,
@@ -70,6 +88,7 @@ class Keys {
 
   Coordinator& at_;
   Now now_;
+  uint64_t cluster_;
 };
 
 }  // namespace torc::available

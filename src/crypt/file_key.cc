@@ -1,9 +1,9 @@
 #include "crypt/file_key.h"
 
-#include <openssl/crypto.h>
 #include <openssl/hmac.h>
 
 #include "base/check.h"
+#include "base/parse_hex.h"
 #include "base/text.h"
 
 namespace torc {
@@ -11,23 +11,13 @@ namespace {
 
 using KeyBytes = std::array<uint8_t, 32>;
 
-KeyBytes Derive(const KeyBytes& key, std::string_view purpose) {
+KeyBytes Derive(std::string_view key, std::string_view purpose) {
   KeyBytes derived{};
   const uint8_t* const done = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
                                    reinterpret_cast<const uint8_t*>(purpose.data()), purpose.size(),
                                    derived.data(), nullptr);
   TORC_CHECK(done != nullptr, "OpenSSL has HMAC-SHA256");
   return derived;
-}
-
-bool ParseKeyDigits(std::string_view digits, KeyBytes* key) {
-  if (digits.size() != 2 * key->size()) return false;
-  for (size_t i = 0; i < digits.size(); ++i) {
-    const int digit = OPENSSL_hexchar2int(static_cast<unsigned char>(digits[i]));
-    if (digit < 0) return false;
-    (*key)[i / 2] = static_cast<uint8_t>((*key)[i / 2] << 4 | digit);
-  }
-  return true;
 }
 
 }  // namespace
@@ -44,8 +34,8 @@ StatusOr<std::vector<FileKey>> ParseFileKeys(std::string_view text) {
     ++number;
     line = TrimBlanks(line);
     if (line.empty() || line.starts_with('#')) continue;
-    KeyBytes key{};
-    if (!ParseKeyDigits(line, &key)) {
+    const std::string key = ParseHexBytes(line).value_or("");
+    if (key.size() != sizeof(KeyBytes)) {
       return Status::InvalidArgument(Format(
           "line %zu is no key of 64 hexadecimal digits, as 'openssl rand -hex 32' prints one",
           number));

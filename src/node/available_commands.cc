@@ -10,6 +10,7 @@
 
 #include "available/item_codec.h"
 #include "base/bytes.h"
+#include "base/parse_hex.h"
 #include "base/text.h"
 #include "command/expiry_args.h"
 #include "resp/errors.h"
@@ -44,6 +45,14 @@ bool IsFine(Fault fault, ReplyWriter& reply, std::string_view not_integer = erro
       break;
     case Fault::kTooLarge:
       reply.Error(kTooLarge);
+      break;
+    case Fault::kBadContext:
+      reply.Error(
+          "ERR the context is damaged, or of another key or cluster: get one by GETVERSIONS");
+      break;
+    case Fault::kTooManySiblings:
+      reply.Error(
+          "ERR the key has 15 values that this context has not seen: merge those of GETVERSIONS");
       break;
   }
   return false;
@@ -81,14 +90,14 @@ void Strlen(Keys& keys, CommandContext& context, ArgCursor args) {
   context.reply.Integer(static_cast<int64_t>(keys.Get(key).value_or("").size()));
 }
 
-void Set(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  const std::string_view value = args.Next();
+// Reads the options of SET. Returns the new value's deadline.
+UnixMs TakeSetOptions(const Keys& keys, std::string_view key, CommandContext& context,
+                      ArgCursor& args) {
   std::optional<int64_t> expires;
   bool keeps = false;
   while (args.ok() && !args.AtEnd()) {
     if (const auto expiry = expires || keeps ? std::nullopt : TakeExpiry(args)) {
-      expires = DeadlineMs(*expiry, context.now, "set", args);
+      expires = DeadlineMs(*expiry, context.now, context.command.full_name, args);
     } else if (!expires && args.Take("KEEPTTL")) {
       keeps = true;
     } else if (args.Take("NX") || args.Take("XX") || args.Take("GET")) {
@@ -97,9 +106,34 @@ void Set(Keys& keys, CommandContext& context, ArgCursor args) {
       args.FailSyntax();
     }
   }
+  return keeps ? keys.ExpiryOf(key) : UnixMs(expires.value_or(0));
+}
+
+void Set(Keys& keys, CommandContext& context, ArgCursor args) {
+  const std::string_view key = args.Key();
+  const std::string_view value = args.Next();
+  const UnixMs until = TakeSetOptions(keys, key, context, args);
   if (!args.Done(context.reply)) return;
-  const UnixMs until = keeps ? keys.ExpiryOf(key) : UnixMs(expires.value_or(0));
   if (IsFine(keys.Set(key, value, until), context.reply)) context.reply.Ok();
+}
+
+void GetVersions(Keys& keys, CommandContext& context, ArgCursor args) {
+  const std::string_view key = args.Key();
+  if (!HasType(keys, key, Kind::kString, context.reply)) return;
+  const Keys::Versions versions = keys.GetVersions(key);
+  context.reply.Array(2);
+  context.reply.Bulk(Hex(versions.context));
+  context.reply.Array(versions.values.size());
+  for (const std::string& value : versions.values) context.reply.Bulk(value);
+}
+
+void SetVersion(Keys& keys, CommandContext& context, ArgCursor args) {
+  const std::string_view key = args.Key();
+  const std::string seen = ParseHexBytes(args.Next()).value_or("");
+  const std::string_view value = args.Next();
+  const UnixMs until = TakeSetOptions(keys, key, context, args);
+  if (!args.Done(context.reply)) return;
+  if (IsFine(keys.SetVersion(key, seen, value, until), context.reply)) context.reply.Ok();
 }
 
 void SetWithTime(Keys& keys, CommandContext& context, ArgCursor args, ExpiryUnit unit) {
@@ -455,6 +489,8 @@ constexpr Named kHandlers[] = {
     {"mget", Mget},
     {"strlen", Strlen},
     {"set", Set},
+    {"getversions", GetVersions},
+    {"setversion", SetVersion},
     {"setex", Setex},
     {"psetex", Psetex},
     {"incr", Incr},

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "command/info.h"
 #include "net/clock.h"
-#include "node/available_commands.h"
 #include "node/boot_clock.h"
 #include "node/cluster_picture.h"
 #include "node/shard_groups.h"
@@ -30,10 +30,15 @@ void RunForm(CommandContext& context, ArgCursor args) {
 
 }  // namespace
 
-AvailableNode::AvailableNode(std::vector<std::string> prefixes, const CommandRegistry& commands)
-    : prefixes_(std::move(prefixes)), forms_(commands.size()) {
+AvailableNode::AvailableNode(std::vector<std::string> prefixes, std::string_view cluster_name,
+                             const CommandRegistry& commands)
+    : prefixes_(std::move(prefixes)),
+      cluster_(HashBytes(cluster_name, 0)),
+      forms_(commands.size()),
+      handlers_(commands.size()) {
   for (const Command& command : commands.all()) {
-    if (FindAvailableHandler(command.full_name) == nullptr) continue;
+    handlers_[command.index] = FindAvailableHandler(command.full_name);
+    if (handlers_[command.index] == nullptr) continue;
     auto form = std::make_unique<Command>(command);
     form->handler = RunForm;
     // It runs on its client's shard, and nobody is told when what it has read changes.
@@ -54,10 +59,9 @@ const Command* AvailableNode::FormOf(const Command& command) const {
 }
 
 uint64_t AvailableNode::Run(CommandContext& context, ArgCursor args, bool* wakes) {
-  const AvailableHandler handler = FindAvailableHandler(context.command.full_name);
   const std::lock_guard lock(mutex_);
-  available::Keys keys(coordinator_.get(), {BootNow(), context.now});
-  handler(keys, context, args);
+  available::Keys keys(coordinator_.get(), {BootNow(), context.now}, cluster_);
+  handlers_[context.command.index](keys, context, args);
   *wakes = coordinator_->has_output() && !std::exchange(is_woken_, true);
   // What was changed before may be on its way yet.
   return coordinator_->has_output() ? batch_ : batch_ - 1;

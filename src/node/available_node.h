@@ -24,6 +24,7 @@
 #include "command/cluster_face.h"
 #include "command/command_registry.h"
 #include "command/info.h"
+#include "node/available_commands.h"
 #include "node/available_log.h"
 #include "persist/work_queue.h"
 #include "torc/env.h"
@@ -34,7 +35,8 @@ namespace torc::cluster {
 class AvailableNode {
  public:
   // `prefixes` are as configured; what they say holds as long as the process lives.
-  AvailableNode(std::vector<std::string> prefixes, const CommandRegistry& commands);
+  AvailableNode(std::vector<std::string> prefixes, std::string_view cluster_name,
+                const CommandRegistry& commands);
   AvailableNode(const AvailableNode&) = delete;
   AvailableNode& operator=(const AvailableNode&) = delete;
 
@@ -81,7 +83,9 @@ class AvailableNode {
   void LogRepair(MonoUs now);
 
   const std::vector<std::string> prefixes_;
+  const uint64_t cluster_;
   std::vector<std::unique_ptr<Command>> forms_;  // by the commands' index
+  std::vector<AvailableHandler> handlers_;       // likewise
 
   mutable std::mutex mutex_;
   std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next one

@@ -12,7 +12,7 @@ std::unique_ptr<cluster::AvailableNode> MakeAvailable(const ClusterMember::Parts
   std::vector<std::string> prefixes = parts.options->available_prefixes;
   std::erase(prefixes, "");
   if (prefixes.empty()) return nullptr;
-  return std::make_unique<cluster::AvailableNode>(std::move(prefixes),
+  return std::make_unique<cluster::AvailableNode>(std::move(prefixes), parts.options->name,
                                                   *parts.shards[0].groups.commands);
 }
 

@@ -24,6 +24,30 @@ size_t Count(const Keys& keys, std::string_view key, Kind kind) {
 
 }  // namespace
 
+TEST_CASE("a hundred clients that each read before the last one writes leave two values") {
+  TwoOwners pair;
+  std::string context = pair.keys(0).GetVersions("k").context;
+  for (size_t client = 0; client < 100; ++client) {
+    const std::string next = pair.keys((client + 1) % 2).GetVersions("k").context;
+    REQUIRE(pair.keys(client % 2).SetVersion("k", context, std::to_string(client)) == Fault::kNone);
+    pair.Deliver();
+    CHECK(pair.keys(0).SiblingCount("k") <= 2);
+    context = next;
+  }
+  CHECK(pair.keys(0).GetVersions("k").values == std::vector<std::string>{"99", "98"});
+}
+
+TEST_CASE("a versioned write is refused before it would push out a value that was never read") {
+  TwoOwners pair;
+  Keys keys = pair.keys(0);
+  const std::string old = keys.GetVersions("k").context;
+  for (size_t i = 0; i < Item::kVersionsMax; ++i)
+    REQUIRE(keys.SetVersion("k", old, "v") == Fault::kNone);
+  CHECK(keys.SetVersion("k", old, "v") == Fault::kTooManySiblings);
+  CHECK(keys.SetVersion("k", keys.GetVersions("k").context, "merged") == Fault::kNone);
+  CHECK(keys.GetVersions("k").values == std::vector<std::string>{"merged"});
+}
+
 TEST_CASE("keys have one type, until they are deleted or set") {
   TwoOwners pair;
   Keys keys = pair.keys(0);

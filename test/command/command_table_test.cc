@@ -199,7 +199,7 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
     if (table.find(command.full_name) == table.end()) beyond.insert(command.full_name);
   }
   CHECK(beyond == std::set<std::string>{
-                      "delifeq", "msetex", "quorum",
+                      "delifeq", "msetex", "quorum", "getversions", "setversion",
                       // Redis 7.4: deadlines of fields
                       "hexpire", "hexpireat", "hexpiretime", "hpersist", "hpexpire", "hpexpireat",
                       "hpexpiretime", "hpttl", "httl",

@@ -20,7 +20,7 @@ struct Lone {
   CommandRegistry commands{};
 
   std::unique_ptr<AvailableNode> Start(const std::string& prefix) {
-    auto node = std::make_unique<AvailableNode>(std::vector{prefix}, commands);
+    auto node = std::make_unique<AvailableNode>(std::vector{prefix}, "shop", commands);
     status = node->Recover({.disk = &disk, .directory = "available", .boot = 7, .queue = &queue},
                            kLone, 42);
     ClusterPicture picture;

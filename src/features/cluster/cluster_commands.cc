@@ -9,6 +9,7 @@
 #include "features/cluster/cluster_operator_commands.h"
 #include "features/cluster/cluster_slot_commands.h"
 #include "features/cluster/cluster_view_commands.h"
+#include "features/cluster/version_commands.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -213,6 +214,7 @@ void RegisterClusterCommands(CommandRegistry& registry) {
   registry.Add(kClusterSpec, nullptr);
   for (const CommandSpec& spec : kClusterSubSpecs) registry.Add(spec, RunClusterCommand);
   RegisterClusterScan(registry);
+  RegisterVersionCommands(registry);
   registry.Add(kQuorumSpec, SetQuorum);
   registry.Add(kQuorumPrefixSpec, RefusePrefix);
   registry.Add(kAskingSpec, SetConnectionMode);

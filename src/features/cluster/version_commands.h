@@ -1,0 +1,12 @@
+#pragma once
+
+// GETVERSIONS and SETVERSION as clients find them. They work on available keys only, for which a node
+// has handlers of its own (node/available_commands.h); here they are refused.
+
+#include "command/command_registry.h"
+
+namespace torc {
+
+void RegisterVersionCommands(CommandRegistry& registry);
+
+}  // namespace torc
