@@ -561,6 +561,17 @@ class BadReplicaTest(NodesTest):
         await_that(lambda: primary.info()["connected_slaves"] == "0", primary.told)
         self.assertIn("client-output-buffer-limit", primary.told())
 
+    def test_one_that_sends_commands_gets_no_replies_in_its_stream(self):
+        primary = self.node(None, "--repl-ping-replica-period", "3600")
+        link = Link(primary.port)
+        link.send("SYNC")
+        header = next(line for line in link.file if line != b"\n")
+        link.file.read(int(header[1:]))
+        link.send("ECHO", "reply")
+        await_that(lambda: "cmdstat_echo" in primary.info("commandstats"), primary.told)
+        primary.ask("SET", "k", "v")
+        self.assertEqual([link.read(), link.read()], [[b"SELECT", b"0"], [b"SET", b"k", b"v"]])
+
     def test_a_loop_of_replicas_repeats_nothing(self):
         first, second = self.node(), self.node()
         second.follow(first)

@@ -38,6 +38,7 @@ bool ReplicaFeeder::Feed(const UnreadBytes& unread_bytes) {
 
 bool ReplicaFeeder::FeedOne(Session& session) {
   ReplicaState& replica = *session.replica;
+  session.reply_mode = ReplyMode::kOff;  // a reply would stand in the middle of the stream
   if (replica.phase == Phase::kGetsCopy) return SendCopy(session, replica);
   if (replica.phase != Phase::kFollows || replica.position == stream_->end()) return false;
   stream_->Read(&replica.position, kTurnBytesMax, &session.replies.bytes());
