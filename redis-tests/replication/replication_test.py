@@ -124,7 +124,7 @@ class ReplicationTest(NodesTest):
             await_that(lambda: primary.told().count("replicas are behind") == 2, primary.told)
         finally:
             replica.process.send_signal(signal.SIGCONT)
-        primary.process.wait(30)
+        self.assertEqual(primary.process.wait(30), 0)
         self.assertNotIn("Lagging replicas", primary.told())
         self.assertEqual(replica.ask("MGET", "last", "other"), [b"word", b"word"])
 

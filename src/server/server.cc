@@ -74,6 +74,7 @@ Server::Server() : types_(AllTypes()) {
 Server::~Server() {
   // Connections before the loop they belong to.
   every_second_.reset();
+  farewell_look_.reset();
   signals_.clear();
   listeners_.reset();
   http_.reset();
