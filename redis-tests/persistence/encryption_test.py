@@ -63,6 +63,8 @@ class Encryption(FolderTest):
         self.check("--encryption-key-command", "cat key")
         self.assertEqual(telling(self.directory), [])
         self.assertIn("checksum fits", self.tool("--check-log", "appendonlydir"))
+        with open(self.path("appendonlydir/temp-appendonly.aof.manifest"), "wb"):
+            pass  # as a kill in the middle of a rewrite leaves it
         told = subprocess.check_output([os.path.join(HERE, "..", "..", "utils", "backup"), "check", self.path("appendonlydir"),
                                         "--server", server_in_folder.SERVER, "--key-file", self.path("key")], stderr=subprocess.STDOUT)
         self.assertIn(b"2 keys", told)
