@@ -17,6 +17,7 @@
 #include "config/config_disk.h"
 #include "config/config_users.h"
 #include "config/config_values.h"
+#include "config/encryption_settings.h"
 #include "config/server_options.h"
 #include "config/tls_settings.h"
 #include "engine/shard.h"
@@ -288,6 +289,7 @@ struct AcceptedFixture {
                          .commands = &commands,
                          .requirepass = &engine_options.command.requirepass}};
   TlsSettings tls{registry, [] { return Status::Ok(); }};
+  EncryptionSettings encryption{registry};
   SystemLog system_log{registry};
   OomScore oom_score{registry, "/dev/null"};
   std::deque<std::string> higher_settings;
