@@ -359,6 +359,8 @@ TEST_CASE("every name is one of Redis's, or one of the few of our own") {
                                           "commandlog-large-request-max-len",
                                           "commandlog-reply-larger-than",
                                           "commandlog-request-larger-than",
+                                          "encryption-key-command",
+                                          "encryption-key-file",
                                           "hide-user-data-from-log",
                                           "http-port",
                                           "io-uring",
