@@ -14,7 +14,8 @@ import unittest
 import cluster_test
 from certificates import Certificates
 from cluster_test import KEYS, ClusterTest
-from cluster_under_test import BUS_OFFSET, Client, Cluster, ReplyError
+from cluster_under_test import Client, Cluster, ReplyError
+from free_ports import BUS_OFFSET
 from server_under_test import take_flags
 
 

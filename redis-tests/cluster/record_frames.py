@@ -16,7 +16,8 @@ import sys
 import threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import BUS_OFFSET, Cluster, ClusterClient, Client  # noqa: E402
+from cluster_under_test import Cluster, ClusterClient, Client  # noqa: E402
+from free_ports import BUS_OFFSET  # noqa: E402
 from network_hosts import ip, run_in_own_network  # noqa: E402
 
 HEAD_BYTES = 60  # cluster/FORMAT.md, section 1

@@ -7,24 +7,7 @@ import subprocess
 import tempfile
 import time
 
-from free_ports import free_port
-
-BUS_OFFSET = 10000
-# Above it a bus port may be one that the system gives to outgoing connections.
-PORT_MAX = 22000
-
-
-def node_port():
-    while True:
-        port = free_port()
-        if port >= PORT_MAX:
-            continue
-        try:
-            with socket.socket() as probe:
-                probe.bind(("127.0.0.1", port + BUS_OFFSET))
-            return port
-        except OSError:
-            continue
+from free_ports import node_port
 
 
 class ReplyError(Exception):

@@ -7,6 +7,7 @@ import tempfile
 
 FIRST_PORT = 11000
 PORT_COUNT = 20000
+BUS_OFFSET = 10000
 
 
 class _Ports:
@@ -16,18 +17,27 @@ class _Ports:
         path = os.path.join(tempfile.gettempdir(), f"torc-test-ports-{os.getuid()}")
         self.file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
         self.next = random.SystemRandom().randrange(PORT_COUNT)
+        self.taken = set()
 
-    def reserve(self):
-        for _ in range(PORT_COUNT):
-            port = FIRST_PORT + self.next
-            self.next = (self.next + 1) % PORT_COUNT
-            try:
-                fcntl.lockf(self.file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", port))
+    def take(self, port):
+        if port in self.taken:  # a process gets its own locks again
+            return False
+        try:
+            fcntl.lockf(self.file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+            self.taken.add(port)
+            with socket.socket() as probe:
+                probe.bind(("127.0.0.1", port))
+            return True
+        except OSError:
+            return False
+
+    def reserve(self, offsets):
+        count = PORT_COUNT - max(offsets)
+        for _ in range(count):
+            self.next += 1
+            port = FIRST_PORT + self.next % count
+            if all(self.take(port + offset) for offset in offsets):
                 return port
-            except OSError:
-                continue
         raise RuntimeError("no port is free")
 
 
@@ -36,4 +46,9 @@ _ports = _Ports()
 
 def free_port():
     """A port of 127.0.0.1 for this process alone until it ends, and never the same one twice."""
-    return _ports.reserve()
+    return _ports.reserve([0])
+
+
+def node_port():
+    """The same for a node of a cluster. Its bus port is reserved too, and so stays free while the node is down."""
+    return _ports.reserve([0, BUS_OFFSET])

@@ -17,9 +17,8 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cluster_under_test import Client, Cluster  # noqa: E402
-from free_ports import free_port  # noqa: E402
+from free_ports import BUS_OFFSET, free_port  # noqa: E402
 
-BUS_OFFSET = 10000
 # The tag that redis-benchmark puts into keys for a cluster, six bytes, takes no more memory then: entries come in sizes.
 VALUE_BYTES = 64
 # What a SET is between nodes without any frame around it: its name, key and value.
