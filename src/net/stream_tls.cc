@@ -84,7 +84,9 @@ void Stream::ConnectTls(const TlsContext& context) {
   TORC_CHECK(!reading(), "TLS begins with the first byte");
   state_->tls = std::make_unique<TlsSession>(context, TlsSide::kClient);
   state_->tls->Read({});
-  state_->SendSealed();
+  // That the connection is lost reading says: the owner is not ready for OnEnd yet.
+  const WriteResult result = TryWrite(sealed());
+  if (result.outcome != WriteOutcome::kBroken) SealedSent(result.written_bytes);
 }
 
 bool Stream::encrypted() const {

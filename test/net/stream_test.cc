@@ -5,12 +5,15 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <csignal>
 #include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "net/net_support.h"
+#include "net/tls_context.h"
+#include "support/tls_identity.h"
 
 namespace torc {
 namespace {
@@ -324,6 +327,25 @@ TEST_CASE("an open socket can be adopted") {
   REQUIRE(RunUntil(loop.get(), [&] { return recorder.reads == 1; }));
   close(pair[1]);
   CHECK_FALSE(Stream::Adopt(loop.get(), 1'000'000).open());
+  recorder.stream.Close();
+}
+
+TEST_CASE("a peer that has gone before the TLS handshake is reported by the loop, not before") {
+  std::signal(SIGPIPE, SIG_IGN);  // as the server does
+  const TlsIdentity identity;
+  const auto tls = TlsContext::Create(identity.MutualOptions());
+  REQUIRE(tls.ok());
+  auto loop = std::move(EventLoop::Create()).value();
+  int pair[2];
+  REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0);
+  close(pair[1]);
+  Recorder recorder;
+  recorder.stream = Stream::Adopt(loop.get(), pair[0]);
+  recorder.stream.Attach(&recorder);
+  recorder.stream.ConnectTls(**tls);
+  REQUIRE(recorder.ends == 0);
+  recorder.stream.StartReading();
+  CHECK(RunUntil(loop.get(), [&] { return recorder.ends == 1; }));
   recorder.stream.Close();
 }
 
