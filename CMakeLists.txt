@@ -31,6 +31,7 @@ include(CheckIPOSupported)
 if(TORC_LTO)
   check_ipo_supported()
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
+  add_link_options($<$<BOOL:${TORC_WERROR}>:-Werror=odr>)  # only here two types of one name meet
 endif()
 
 find_program(CCACHE ccache)

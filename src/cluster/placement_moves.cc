@@ -83,7 +83,7 @@ std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId pri
   return std::nullopt;
 }
 
-std::vector<PlannedStep> StepsToStart(std::span<const PartitionState> partitions,
+std::vector<PlannedStep> StepsToStart(std::span<const PartitionVoters> partitions,
                                       const PlacementTable& desired, const ZoneOfNode& zones,
                                       std::span<const std::pair<NodeId, NodeId>> filling,
                                       const MoveLimits& limits) {
@@ -94,7 +94,7 @@ std::vector<PlannedStep> StepsToStart(std::span<const PartitionState> partitions
     size_t voters;
   };
   std::vector<Copy> copies;
-  for (const PartitionState& state : partitions) {
+  for (const PartitionVoters& state : partitions) {
     if (state.step_in_flight) continue;
     const auto step = NextStep(state.voters, state.primary, desired.owners(state.partition), zones);
     if (!step) continue;

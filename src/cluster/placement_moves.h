@@ -37,7 +37,7 @@ using ZoneOfNode = std::unordered_map<NodeId, ZoneId>;
 std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId primary,
                                       std::span<const NodeId> desired, const ZoneOfNode& zones);
 
-struct PartitionState {
+struct PartitionVoters {
   PartitionId partition;
   std::vector<NodeId> voters;
   NodeId primary;
@@ -60,7 +60,7 @@ struct MoveLimits {
 // Steps to start now, at most one per partition and none where one is in flight. Those that cost no
 // data go first; then partitions that have fewest voters. The limits count the copies in flight:
 // `filling` has an entry (primary, receiver) for each.
-std::vector<PlannedStep> StepsToStart(std::span<const PartitionState> partitions,
+std::vector<PlannedStep> StepsToStart(std::span<const PartitionVoters> partitions,
                                       const PlacementTable& desired, const ZoneOfNode& zones,
                                       std::span<const std::pair<NodeId, NodeId>> filling,
                                       const MoveLimits& limits);

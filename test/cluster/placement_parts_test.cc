@@ -162,7 +162,7 @@ TEST_CASE("with no primary known no step is taken") {
 TEST_CASE("steps to start keep the limits per receiver, per source and in all") {
   constexpr int kPartitions = 60;
   std::vector<NodeId> wanted;
-  std::vector<PartitionState> states;
+  std::vector<PartitionVoters> states;
   for (int p = 0; p < kPartitions; ++p) {
     wanted.insert(wanted.end(), {NodeId(1), NodeId(2), NodeId(4)});
     states.push_back({PartitionId(static_cast<uint16_t>(p)),
@@ -175,10 +175,10 @@ TEST_CASE("steps to start keep the limits per receiver, per source and in all") 
   CHECK(start.size() == 6);
   std::vector<std::pair<NodeId, NodeId>> filling(5, {NodeId(9), NodeId(4)});
   CHECK(StepsToStart(states, desired, {}, filling, limits).size() == 1);
-  for (PartitionState& state : states) state.step_in_flight = true;
+  for (PartitionVoters& state : states) state.step_in_flight = true;
   CHECK(StepsToStart(states, desired, {}, {}, limits).empty());
   // Steps without data are not limited.
-  for (PartitionState& state : states) {
+  for (PartitionVoters& state : states) {
     state.step_in_flight = false;
     state.voters.push_back(NodeId(4));
   }
