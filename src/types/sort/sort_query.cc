@@ -1,6 +1,7 @@
 #include "types/sort/sort_query.h"
 
 #include <algorithm>
+#include <clocale>
 #include <cstring>
 
 #include "base/scan_double.h"
@@ -34,6 +35,31 @@ int CompareAlpha(const SortQuery& query, const SortItems& items, const SortItem&
     return static_cast<int>(by_a.data() != nullptr) - static_cast<int>(by_b.data() != nullptr);
   }
   return CompareTexts(by_a, by_b, by_bytes);
+}
+
+bool CollatesByBytes() {
+  const std::string_view locale = std::setlocale(LC_COLLATE, nullptr);
+  return locale == "C" || locale == "POSIX" || locale.starts_with("C.");
+}
+
+// Gives each item the first six bytes in which texts can differ as its score: that decides most
+// comparisons without a look at the texts. A zero byte may be the end of a text, so nothing behind
+// one counts.
+void ScoreByBytes(std::vector<SortItem>* items, Pace& pace) {
+  if (items->empty()) return;
+  std::string_view common = items->front().text.data();
+  for (const SortItem& item : *items) {
+    pace.Step(1 + common.size() / 16);
+    const auto end = std::ranges::mismatch(common, item.text).in1;
+    common = common.substr(0, static_cast<size_t>(end - common.begin()));
+  }
+  for (SortItem& item : *items) {
+    pace.Step(1);
+    const char* at = item.text.data() + common.size();
+    uint64_t bytes = 0;
+    for (int i = 0; i < 6; ++i) bytes = bytes << 8 | (*at == 0 ? 0U : static_cast<uint8_t>(*at++));
+    item.score = static_cast<double>(bytes);
+  }
 }
 
 constexpr std::string_view kByDenied =
@@ -77,7 +103,10 @@ SortQuery ReadSortQuery(ArgCursor& args, SortStore store, SortAccess access) {
 }
 
 bool WeighItems(CommandContext& context, const SortQuery& query, SortItems* items, Pace& pace) {
-  if (query.alpha && !query.by) return true;
+  if (query.alpha && !query.by) {
+    if (query.target || CollatesByBytes()) ScoreByBytes(&items->items, pace);
+    return true;
+  }
   for (SortItem& item : items->items) {
     pace.Step(query.by ? kUnitsOfLookup : kUnitsOfNumber);
     std::optional<std::string> by;

@@ -45,7 +45,7 @@ SortQuery ReadSortQuery(ArgCursor& args, SortStore store, SortAccess access);
 // An element with what it is ordered by. The scores lie together: looking each up elsewhere would
 // miss the cache every time.
 struct SortItem {
-  double score = 0;       // numeric order
+  double score = 0;       // numeric order; else 0, or the beginning of the order by bytes
   std::string_view text;  // in SortItems::texts
   uint32_t index = 0;     // its place in the value
 };

@@ -1,7 +1,10 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
+#include "base/rng.h"
 #include "support/engine_harness.h"
 
 namespace torc {
@@ -211,6 +214,38 @@ TEST_CASE("LCS finds text, length and matches") {
   REQUIRE(matches.elements[1].elements.size() == 1);
   CHECK(matches.elements[1].elements[0].elements[2].integer == 4);
   CHECK(engine.Run("LCS a b LEN IDX").substr(0, 11) == "(error) ERR");
+}
+
+TEST_CASE("LCS of texts of several words of bits is what the whole table of lengths gives") {
+  EngineHarness engine;
+  Rng rng(7);
+  for (int round = 0; round < 200; ++round) {
+    std::string a(1 + rng.Below(200), 'a');
+    std::string b(1 + rng.Below(300), 'a');
+    const uint64_t letters = 1 + rng.Below(8);
+    for (std::string* text : {&a, &b}) {
+      for (char& c : *text) c = static_cast<char>('a' + rng.Below(letters));
+    }
+    std::vector<std::vector<size_t>> table(a.size() + 1, std::vector<size_t>(b.size() + 1));
+    for (size_t i = 1; i <= a.size(); ++i) {
+      for (size_t j = 1; j <= b.size(); ++j) {
+        table[i][j] = a[i - 1] == b[j - 1] ? table[i - 1][j - 1] + 1
+                                           : std::max(table[i - 1][j], table[i][j - 1]);
+      }
+    }
+    std::string common;
+    for (size_t i = a.size(), j = b.size(); i > 0 && j > 0;) {
+      if (a[i - 1] == b[j - 1]) {
+        common.insert(common.begin(), a[--i]);
+        --j;
+      } else {
+        --(table[i - 1][j] > table[i][j - 1] ? i : j);
+      }
+    }
+    engine.Run("SET a " + a);
+    engine.Run("SET b " + b);
+    REQUIRE(engine.Ask("LCS a b").text == common);
+  }
 }
 
 TEST_CASE("relative times leave as absolute ones, floats as their sums") {
