@@ -7,6 +7,7 @@ The nodes live on hosts of their own, whose links can be cut: without the right 
 status 77.
 """
 import os
+import signal
 import subprocess
 import sys
 import unittest
@@ -61,6 +62,11 @@ class Available(ClusterTest):
             (("HINCRBY", "cart:h", "a", 4), 7),
             (("HGETALL", "cart:h"), [b"a", b"7", b"b", b"2"]),
             (("HDEL", "cart:h", "a", "c"), 1),
+            (("HEXPIRE", "cart:h", 100, "FIELDS", 2, "a", "b"), [-2, 1]),
+            (("HTTL", "cart:h", "FIELDS", 1, "b"), [100]),
+            (("HPERSIST", "cart:h", "FIELDS", 2, "b", "b"), [1, -1]),
+            (("HPEXPIREAT", "cart:h", 1, "FIELDS", 1, "b"), [2]),
+            (("EXISTS", "cart:h"), 0),
             (("ZADD", "cart:z", 2, "two", 1, "one", 3.5, "more"), 3),
             (("ZRANGE", "cart:z", 0, -1, "WITHSCORES"), [b"one", b"1", b"two", b"2", b"more", b"3.5"]),
             (("ZRANGE", "cart:z", 0, 0, "REV"), [b"more"]),
@@ -118,6 +124,41 @@ class Available(ClusterTest):
                 for i in range(300):
                     self.until(lambda link=link, i=i: link.call("GET", f"cart:{i}") == str(i).encode())
 
+    def test_each_preset_shows_at_another_node_what_was_acknowledged(self):
+        self.cluster.wait_placed()
+        for writes, reads in ((2, 2), (3, 1), (1, 3)):
+            for link in self.links:
+                link.call("CLIENT", "QUORUM", "W", writes, "R", reads)
+            for i in range(100):
+                self.links[i % 3].call("SET", "cart:n", i)
+                self.assertEqual(self.links[(i + 1) % 3].call("GET", "cart:n"), b"%d" % i, (writes, reads))
+
+    def test_a_write_waits_for_a_second_copy_until_the_others_count_as_away(self):
+        self.cluster.wait_placed()
+        first, *others = self.cluster.nodes
+        for node in others:
+            node.process.send_signal(signal.SIGSTOP)
+        try:
+            self.assertEqual(self.links[0].call("QUORUM", "cart:1", "W", 1, "SET", "cart:1", "at once"), "OK")
+            self.assertEqual(first.figures("INFO")["available_quorums_missed"], "0")
+            self.assertEqual(self.links[0].call("SET", "cart:1", "alone"), "OK")
+            self.assertEqual(first.figures("INFO")["available_quorums_missed"], "1")
+        finally:
+            for node in others:
+                node.process.send_signal(signal.SIGCONT)
+        self.assertEqual(self.links[1].call("CLUSTER", "REPAIR"), "OK")
+        self.until(lambda: self.links[1].call("GET", "cart:1") == b"alone")
+
+    def test_a_long_command_on_a_large_set_causes_no_failover(self):
+        self.cluster.wait_placed()
+        link = Client(self.cluster.nodes[0].port, 120)
+        self.addCleanup(link.close)
+        before = [node.figures()["cluster_stats_elections_won"] for node in self.cluster.nodes]
+        self.assertEqual(link.call("SADD", "cart:large", *range(30_000)), 30_000)
+        link.send(*[("SCARD", "cart:large")] * 20, ("DEL", "cart:large"))
+        self.assertEqual([link.read() for _ in range(21)], [30_000] * 20 + [1])
+        self.assertEqual([node.figures()["cluster_stats_elections_won"] for node in self.cluster.nodes], before)
+
     def test_a_log_that_has_grown_is_written_anew(self):
         folder = os.path.join(self.cluster.nodes[0].folder, "clusterdir", "available")
         value = b"v" * 500_000
@@ -169,7 +210,7 @@ class Demo(unittest.TestCase):
     def test_it_ends_with_one_right_cart(self):
         demo = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "demo", "cart")
         told = subprocess.check_output([demo, "--server", cluster_test.SERVER], text=True, env={**os.environ, OWN_NETWORK: ""})
-        self.assertEqual(told.count("[eggs, 6, milk, 4]"), 3, told)
+        self.assertEqual(told.count("[None, 4, 6]"), 3, told)
         self.assertRegex(told, "Friday, Monday|Monday, Friday")
 
 
@@ -225,6 +266,8 @@ class Cut(ClusterTest):
                 self.assertEqual(links[side].call("SADD", "cart:ann", f"{side}:{i}"), 1)
                 links[side].call("INCR", "count:items")
                 expected.add(f"{side}:{i}".encode())
+        with self.assertRaisesRegex(ReplyError, "within reach|out of reach"):
+            links[0].call("CLUSTER", "POLICY", "PREFIX", "count:", "STRONG")
         self.assertEqual(links[2].call("SREM", "cart:ann", "bread"), 1)
         self.assertEqual(links[0].call("SREM", "cart:ann", "0:7"), 1)
         expected.remove(b"0:7")
@@ -233,6 +276,27 @@ class Cut(ClusterTest):
         for link in links:
             self.until(lambda link=link: set(link.call("SMEMBERS", "cart:ann")) == expected, 30)
             self.until(lambda link=link: link.call("GET", "count:items") == b"102", 30)
+
+    def test_strong_keys_keep_the_promises_of_the_table(self):
+        """That of conf/CONSISTENCY.md; moves_test.py has the writes with W 1 that are undone."""
+        self.cluster.wait_placed()
+        client = self.client()
+        client.call("QUORUM", "k", "W", "all", "SET", "k", "before")
+        ports = [node.port for node in self.cluster.nodes]
+        lonely = next(i for i, port in enumerate(ports) if port != client.where["k"])
+        alone, most = self.links[lonely], self.client([node for node in self.cluster.nodes if node.port != ports[lonely]])
+        self.until(lambda: self.read_copy(alone, "QUORUM", "k", "R", "eventual", "GET", "k") == b"before")
+        self.apart(lonely)
+        for writes in (1, "majority", "all"):
+            self.assertEqual(most.call("QUORUM", "k", "W", writes, "SET", "k", "after"), "OK")
+            self.assertIsNone(self.read_copy(alone, "QUORUM", "k", "W", writes, "SET", "k", "lost"))
+        for reads in (("strong",), ("session",), ("eventual", "MAXAGE", 100)):
+            self.until(lambda reads=reads: most.call("QUORUM", "k", "R", *reads, "GET", "k") == b"after")
+            self.assertIsNone(self.read_copy(alone, "QUORUM", "k", "R", *reads, "GET", "k"))
+        self.assertEqual(most.call("GET", "k"), b"after")
+        self.assertEqual(alone.call("QUORUM", "k", "R", "eventual", "GET", "k"), b"before")
+        self.together(lonely)
+        self.until(lambda: self.read_copy(alone, "QUORUM", "k", "R", "eventual", "GET", "k") == b"after", 30)
 
     def test_a_node_without_a_copy_stands_in_and_hands_back(self):
         self.cluster.stop()
@@ -253,6 +317,14 @@ class Cut(ClusterTest):
         self.assertEqual(other.call("SADD", "cart:bob", "milk"), 1)
         self.assertEqual(other.call("SMEMBERS", "cart:bob"), [b"milk"])
         self.assertEqual(self.links[lonely].call("SADD", "cart:bob", "eggs"), 1)
+        holder = self.cluster.nodes[(lonely + 1) % 3]
+        holder.kill()
+        holder.start("--cluster-hint-memory", "1")
+        self.cluster.wait_up()
+        other = self.link(holder.port)
+        self.until(lambda: self.read_copy(other, "SMEMBERS", "cart:bob") == [b"milk"], 30)
+        with self.assertRaisesRegex(ReplyError, "^OOM .* cluster-hint-memory"):
+            other.call("SADD", "cart:bob", "tea")
         self.together(lonely)
         self.until(lambda: set(self.links[lonely].call("SMEMBERS", "cart:bob")) == {b"bread", b"eggs", b"milk"}, 30)
         self.until(lambda: "available_items:0\r\n" in self.info(other), 30)

@@ -8,6 +8,7 @@ Needs Debian's packages chromium, chromium-driver and python3-selenium.
 import http.server
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import threading
@@ -171,6 +172,27 @@ class ClusterNode(PageTest):
         self.wait_text("#moves", "from")
         cluster.nodes[1].kill()
         self.wait_text("#notices", "no leader")
+
+    def test_the_demo_shows_two_carts_and_then_one(self):
+        demo = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "demo", "cart")
+        with subprocess.Popen([demo, "--server", SERVER, "--page"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as shop:
+            self.addCleanup(shop.terminate)
+            pages = [shop.stdout.readline().split()[1] for _ in "ABC"]
+
+            def shows(page, *values):
+                self.browser.get(page)
+                cells = "table[aria-label='Watched keys'] td:last-child"
+                self.wait(f"not {values}", lambda: self.browser.execute_script(
+                    "return [...document.querySelectorAll(arguments[0])].map(cell => cell.textContent)", cells) == list(values))
+
+            print(file=shop.stdin, flush=True)
+            shows(pages[0], "1", "3", "6", "Monday")
+            shows(pages[2], "(none)", "2", "(none)", "Friday")
+            self.wait_text("#notices", "Available keys are served")
+            print(file=shop.stdin, flush=True)
+            for page in pages:
+                shows(page, "(none)", "4", "6", "Friday")
+            shop.communicate("\n\n", timeout=60)
 
     def test_a_move_is_shown_with_its_progress(self):
         self.port = free_port()

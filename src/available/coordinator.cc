@@ -1,11 +1,11 @@
 #include "available/coordinator.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "available/deadline.h"
 #include "available/planted_bug.h"
+#include "available/read_repair.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 
@@ -36,7 +36,8 @@ void Coordinator::Remember(const Item& item) {
 
 void Coordinator::OnItem(std::string_view name, const Item& item) {
   Remember(item);
-  table_.Change(name, recovered_at_, [&](Item& own) { return own.Merge(item); });
+  table_.Change(Table::SlotOf(name), name, recovered_at_,
+                [&](Item& own) { return own.Merge(item); });
 }
 
 void Coordinator::BeginWriting(WriterId fresh, bool remembers_all) {
@@ -45,6 +46,8 @@ void Coordinator::BeginWriting(WriterId fresh, bool remembers_all) {
     count_ = WriteCount();
   }
   if (HasBug(PlantedBug::kDotUsedTwice)) count_ = WriteCount();
+  stores_.NumberFrom(fresh.value());
+  reads_.NumberFrom(fresh.value());
 }
 
 std::string Coordinator::WriterRecord() const {
@@ -53,189 +56,208 @@ std::string Coordinator::WriterRecord() const {
   return record;
 }
 
-int Coordinator::AppendSnapshot(int slot, size_t bytes_goal, std::string* out) const {
+void Coordinator::AppendSnapshot(Table::Cursor* cursor, size_t bytes_goal, std::string* out) const {
+  constexpr size_t kItemsPerLook = 16;
   const size_t end = out->size() + bytes_goal;
-  for (; slot < kSlotCount && out->size() < end; ++slot) {
-    for (const auto& [name, entry] : table_.items(Slot(static_cast<uint16_t>(slot)))) {
-      PutItemRecord(name, entry.item, out);
+  while (cursor->slot < kSlotCount && out->size() < end) {
+    for (const Table::Named* named : table_.Walk(cursor, kItemsPerLook)) {
+      PutItemRecord(named->first, named->second.item, out);
     }
   }
-  return slot;
 }
 
 // --- Changes
 
-bool Coordinator::Change(std::string_view name, Now now, const std::function<bool(Item&)>& change) {
-  if (!table_.Change(name, now.mono, change)) return false;
-  changed_.emplace(name);
-  written_.emplace(name);
-  return true;
+std::string_view Coordinator::Record(Slot slot, std::string_view name, const Item& item) {
+  figures_.siblings_max = std::max<uint64_t>(figures_.siblings_max, item.SiblingCount());
+  figures_.writers_max = std::max<uint64_t>(figures_.writers_max, item.WriterCount());
+  const std::string_view recorded = PutItemRecord(name, table_.encoded(), &log_);
+  if (!Owns(slot)) hint_bytes_ += recorded.size();
+  return recorded;
 }
 
-void Coordinator::TakeItems(const Message& message, Now now) {
-  for (const NamedItem& named : message.items) {
-    // Only clients make guests. Else what an owner has just forgotten might find a place to stay.
-    const bool is_wanted =
-        layout_.Owns(layout_.self, Table::SlotOf(named.name)) || table_.Find(named.name) != nullptr;
-    if (!is_wanted) continue;
-    for (const Version& version : named.item.versions()) {
-      if (!clock_.Observe(version.stamp, now.wall)) ++figures_.clocks_refused;
-    }
-    const bool changed = table_.Change(named.name, now.mono, [&](Item& own) {
-      const size_t siblings = own.SiblingCount();
-      if (!own.Merge(named.item)) return false;
-      if (own.SiblingCount() > std::max<size_t>(siblings, 1)) ++figures_.siblings_made;
-      return true;
-    });
-    if (!changed) continue;
-    changed_.insert(named.name);
-    ++figures_.items_received;
-  }
-}
-
-// What a writer has added to a counter is one sum. When others have that alone, and an old copy of it
-// comes back one day, the writer must not go on with it.
-void Coordinator::RenewWriter(std::string_view name) {
-  const Item* const dropped = table_.Find(name);
-  if (dropped == nullptr || layout_.Owns(layout_.self, Table::SlotOf(name))) return;
-  const bool is_mine = std::ranges::any_of(
-      dropped->tallies(), [this](const Tally& tally) { return tally.begin.writer == writer_; });
-  if (!is_mine) return;
+void Coordinator::RenewWriter() {
   char dot[16];
   StoreLe(dot, writer_.value());
   StoreLe(dot + 8, count_.value());
   writer_ = WriterId(HashBytes({dot, sizeof(dot)}, layout_.self.value()) | 1);
   count_ = WriteCount();
-  renewed_ = true;
+  log_ += WriterRecord();
 }
 
 void Coordinator::Drop(const std::vector<std::string>& names) {
+  const auto is_mine = [this](const Tally& tally) { return tally.begin.writer == writer_; };
   for (const std::string& name : names) {
-    RenewWriter(name);
+    // What a writer has added to a counter is one sum. When others have that alone, and an old copy of
+    // it comes back one day, the writer must not go on with it.
+    const Item* const guest = Owns(Table::SlotOf(name)) ? nullptr : table_.Find(name);
+    if (guest != nullptr && std::ranges::any_of(guest->tallies(), is_mine)) RenewWriter();
     table_.Erase(name);
-    changed_.erase(name);
-    written_.erase(name);
-    dropped_.push_back(name);
+    PutDropRecord(name, &log_);
     ++figures_.items_released;
   }
 }
 
-Coordinator::Output Coordinator::TakeOutput() {
-  Output output;
-  if (std::exchange(renewed_, false)) output.log += WriterRecord();
-  for (const std::string& name : std::exchange(dropped_, {})) PutDropRecord(name, &output.log);
-  std::map<NodeId, std::string> news;
-  for (const std::string& name : changed_) {
-    const Item* const item = table_.Find(name);
-    if (item == nullptr) continue;
-    PutItemRecord(name, *item, &output.log);
-    if (!written_.contains(name)) continue;
-    std::string encoded;
-    AddItem(name, *item, &encoded);
-    for (const NodeId owner : layout_.OwnersOf(Table::SlotOf(name))) {
-      if (owner == layout_.self) continue;
-      std::string& payload = news[owner];
-      if (payload.size() > kMessageBytesGoal) outbox_.Send(owner, std::exchange(payload, {}));
-      if (payload.empty()) BeginItems(&payload);
-      payload += encoded;
+size_t Coordinator::DropBefore(UnixMs time) {
+  const auto is_new = [since = HybridClock::At(time)](const Version& version) {
+    return version.stamp >= since;
+  };
+  std::vector<std::string> names;
+  for (int slot = 0; slot < kSlotCount; ++slot) {
+    for (const auto& [name, entry] : table_.items(Slot(static_cast<uint16_t>(slot)))) {
+      if (std::ranges::none_of(entry.item.versions(), is_new)) names.push_back(name);
     }
   }
-  changed_.clear();
-  written_.clear();
-  for (auto& [owner, payload] : news) outbox_.Send(owner, std::move(payload));
-  output.frames = outbox_.Take();
-  return output;
+  Drop(names);
+  // Others may have sums and values of it that it knows nothing of now.
+  RenewWriter();
+  return names.size();
+}
+
+Coordinator::Output Coordinator::TakeOutput() {
+  const uint64_t number = batch();
+  SendQuestions();
+  taken_ = number;
+  return {number, std::exchange(log_, {}), outbox_.Take()};
 }
 
 // --- Other nodes
 
 void Coordinator::SetLayout(Layout layout) {
+  // They are by the lists of before.
+  for (auto& [index, news] : std::exchange(news_, {})) SendNews(index, &news);
   layout.self = layout_.self;
   layout_ = std::move(layout);
+  preference_.Learn(layout_);
+  stores_.PassOverAway();
+  reads_.PassOverAway();
   repair_.Hurry();
 }
 
 void Coordinator::Receive(NodeId from, std::string_view payload, Now now) {
-  const std::optional<Message> message = DecodeMessage(payload);
+  std::optional<Message> message = DecodeMessage(payload);
   if (!message) {
     ++figures_.frames_refused;
     return;
   }
+  using What = Message::Kind;
   switch (message->kind) {
-    case Message::Kind::kItems:
-      return TakeItems(*message, now);
-    case Message::Kind::kTop:
-      return repair_.OnTop(from, *message);
-    case Message::Kind::kGroups:
-      return repair_.OnGroups(from, *message, now.mono);
-    case Message::Kind::kSlots:
-      return repair_.OnSlots(from, *message);
-    case Message::Kind::kLeaves:
-      return repair_.OnLeaves(from, *message);
-    case Message::Kind::kSummaries:
-      return repair_.OnSummaries(from, *message);
-    case Message::Kind::kWant:
-      return repair_.OnWant(from, *message);
-    case Message::Kind::kConfirm: {
-      // Of a node that takes this one for an owner, and would drop what nobody has then.
-      if (!layout_.Owns(from, Slot(message->place)) &&
-          !layout_.Owns(layout_.self, Slot(message->place))) {
-        return;
-      }
-      Message answer = {.kind = Message::Kind::kConfirmed, .place = message->place};
-      const auto age_us = static_cast<int64_t>(std::min<uint64_t>(message->number, UINT32_MAX));
-      const MonoUs before = now.mono - age_us;
-      answer.summaries = repair_.Reconcile(from, Slot(message->place), message->summaries, before);
-      if (!answer.summaries.empty()) outbox_.Send(from, answer);
+    case What::kItems:
+      TakeItems(*message, now);
       return;
+    case What::kStore: {
+      const What answer = TakeItems(*message, now) ? What::kStored : What::kFull;
+      return outbox_.SendReceipt(from, {.kind = answer, .number = message->number});
     }
-    case Message::Kind::kConfirmed:
+    case What::kStored:
+    case What::kFull:
+      return stores_.OnAnswer(from, message->number, message->kind == What::kStored);
+    case What::kFetch:
+      for (std::string& answer : AnswerFetch(table_, *message)) {
+        outbox_.Send(from, std::move(answer));
+      }
+      return;
+    case What::kFetched:
+      return OnFetched(from, std::move(*message), now);
+    case What::kTop:
+      return repair_.OnTop(from, *message);
+    case What::kGroups:
+      return repair_.OnGroups(from, *message, now.mono);
+    case What::kSlots:
+      return repair_.OnSlots(from, *message);
+    case What::kLeaves:
+      return repair_.OnLeaves(from, *message);
+    case What::kSummaries:
+      return repair_.OnSummaries(from, *message);
+    case What::kWant:
+      return repair_.OnWant(from, *message);
+    case What::kConfirm:
+      return OnConfirm(from, *message, now);
+    case What::kConfirmed:
       return Drop(release_.OnConfirmed(from, *message, now));
-    case Message::Kind::kForget:
+    case What::kForget:
       return Drop(release_.OnForget(*message, now));
   }
+}
+
+void Coordinator::OnConfirm(NodeId from, const Message& message, Now now) {
+  const Slot slot(message.place);
+  // Of a node that takes this one for an owner, and would drop what nobody has then.
+  if (!layout_.Owns(from, slot) && !Owns(slot)) return;
+  // Of deletions: this node may miss somebody whom the asker does not.
+  if (message.number != 0 && !layout_.is_whole) return;
+  Message answer = {.kind = Message::Kind::kConfirmed, .place = message.place};
+  const auto age_us = static_cast<int64_t>(std::min<uint64_t>(message.number, UINT32_MAX));
+  answer.summaries = repair_.Reconcile(from, slot, message.summaries, now.mono - age_us);
+  if (!answer.summaries.empty()) outbox_.SendReceipt(from, answer);
 }
 
 // --- Time
 
 void Coordinator::Tick(Now now) {
+  stores_.Tick();
+  reads_.Tick();
+  for (const NodeId node : preference_.silent()) {
+    outbox_.Send(node, {.kind = Message::Kind::kStore});
+  }
   repair_.Tick(now.mono);
   Sweep(now);
+  CountHints();
+}
+
+void Coordinator::CountHints() {
+  hint_bytes_ = 0;
+  const int count = static_cast<int>(layout_.owners.size());
+  for (int i = 0; i < count; ++i) {
+    const SlotRun run = SlotsOf(PartitionId(static_cast<uint16_t>(i)), count);
+    if (Owns(Slot(static_cast<uint16_t>(run.first)))) continue;
+    for (int slot = run.first; slot < run.end; ++slot) {
+      hint_bytes_ += table_.BytesOf(Slot(static_cast<uint16_t>(slot)));
+    }
+  }
 }
 
 void Coordinator::Sweep(Now now) {
-  size_t items = 0;
-  for (int i = 0; i < kSweepSlots && items < kSweepItems; ++i) {
-    const Slot slot(static_cast<uint16_t>(swept_));
-    swept_ = (swept_ + 1) % kSlotCount;
-    if (table_.items(slot).empty()) continue;
-    items += table_.items(slot).size();
-    ExpireIn(slot, now);
-    Drop(release_.Ask(slot, now));
+  size_t count = 0;
+  for (int i = 0; i < kSweepSlots && count < kSweepItems; ++i) {
+    swept_.slot %= kSlotCount;
+    const Slot slot(static_cast<uint16_t>(swept_.slot));
+    const std::vector<const Table::Named*> items = table_.Walk(&swept_, kSweepItems);
+    if (items.empty()) continue;
+    count += items.size();
+    Expire(slot, items, now);
+    Drop(release_.Ask(slot, items, now));
   }
 }
 
 // Every owner does it by itself, and they end up with the same: see Item::Expire. So nobody is told.
-void Coordinator::ExpireIn(Slot slot, Now now) {
-  std::vector<std::string> due;
-  for (const auto& [name, entry] : table_.items(slot)) {
-    const bool is_over = std::ranges::any_of(
-        entry.item.versions(), [&](const Version& version) { return version.ExpiredAt(now.wall); });
-    if (is_over) due.push_back(name);
-    if (IsDeadlineOver(name, entry.item, now.wall)) {
-      for (std::string& of_key : NamesUnderDeadline(table_, PartsOf(name).key)) {
-        due.push_back(std::move(of_key));
-      }
-    }
-  }
-  for (const std::string& name : due) {
-    const bool changed = table_.Change(name, now.mono, [&](Item& item) {
-      if (PartsOf(name).kind == Kind::kString) return item.Expire(now.wall);
-      if (!item.live(now.wall)) return false;
-      item.Remove();
+void Coordinator::Expire(Slot slot, const std::vector<const Table::Named*>& items, Now now) {
+  const auto expire = [&](const Table::Named& named, bool with_key) {
+    const Item* const item = table_.Change(slot, named.first, now.mono, [&](Item& changed) {
+      const bool has_expired = changed.Expire(now.wall);
+      if (!with_key || !changed.live(now.wall)) return has_expired;
+      changed.Remove();
       return true;
     });
-    if (changed) changed_.insert(name);
+    if (item != nullptr) Record(slot, named.first, *item);
+  };
+  const Item* const deadline = ending_.empty() ? nullptr : table_.Find(ending_);
+  if (deadline == nullptr || !IsDeadlineOver(ending_, *deadline, now.wall)) ending_.clear();
+  for (const Table::Named* named : items) {
+    const auto& [name, entry] = *named;
+    const bool ends = !ending_.empty() && IsUnderDeadline(name, ending_);
+    const bool is_due = std::ranges::any_of(
+        entry.item.versions(), [&](const Version& version) { return version.ExpiredAt(now.wall); });
+    if (ends || is_due) expire(*named, ends);
+    if (!IsDeadlineOver(name, entry.item, now.wall)) continue;
+    const std::vector<const Table::Named*> members = MembersOf(table_, name, kSweepItems);
+    if (members.size() == kSweepItems) {
+      // The sweep goes over the key once more, and ends it in its own time: the deadline is its last item.
+      ending_ = name;
+      swept_ = {slot.value(), members.front()->first};
+      return;
+    }
+    for (const Table::Named* member : members) expire(*member, true);
   }
 }
 

@@ -7,20 +7,22 @@
 //
 // A machine without socket, file, clock or thread: Receive, Tick and changes fill an output, which
 // the caller takes at the end of a turn. The order matters: first the log has its bytes, then frames
-// and replies leave.
+// and replies leave. What a turn has changed or asked is a batch, by whose number replies wait.
 
 #include <cstdint>
-#include <functional>
-#include <set>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "available/copies.h"
 #include "available/hybrid_clock.h"
 #include "available/layout.h"
 #include "available/log_record.h"
 #include "available/now.h"
 #include "available/outbox.h"
+#include "available/preference.h"
+#include "available/quorums.h"
 #include "available/release.h"
 #include "available/repair.h"
 #include "available/table.h"
@@ -30,24 +32,25 @@ namespace torc::available {
 struct CoordinatorFigures {
   uint64_t items_received = 0;  // that changed something here
   uint64_t siblings_made = 0;   // by merges: writes that did not know of one another
+  uint64_t siblings_max = 0;    // of any item so far
+  uint64_t writers_max = 0;     // likewise
   uint64_t frames_refused = 0;  // unreadable
   uint64_t clocks_refused = 0;  // stamps too far ahead to be followed
   uint64_t items_released = 0;
+  uint64_t hints_refused = 0;  // for lack of room
+  uint64_t read_repairs = 0;   // answers to reads that differed from this node's items
 };
 
 class Coordinator final : private LogReader {
  public:
   struct Output {
-    std::string log{};  // records
+    uint64_t batch = 0;  // this one, or the last if nothing was changed or asked
+    std::string log{};   // records
     std::vector<Frame> frames{};
   };
   static constexpr int64_t kTickUs = 100'000;
 
-  // Longer than any frame can be on its way: what was deleted must not come back with it.
-  static constexpr int64_t kDeletedUs = 60'000'000;
-
-  explicit Coordinator(NodeId self, int64_t deleted_us = kDeletedUs)
-      : release_(&table_, &layout_, &outbox_, deleted_us) {
+  explicit Coordinator(NodeId self, const Retention& retention = {}) : retention_(retention) {
     layout_.self = self;
   }
   Coordinator(const Coordinator&) = delete;
@@ -59,59 +62,114 @@ class Coordinator final : private LogReader {
     recovered_at_ = now.mono;
     return ReadRecords(records, this);
   }
-  // `fresh`: who writes from now on if the former life's memory is not certain to be whole.
+  // `fresh`, random: who writes from now on if the former life's memory is not certain to be whole.
   void BeginWriting(WriterId fresh, bool remembers_all);
 
   // --- Within a turn
   void SetLayout(Layout layout);
+  void SetRetention(const Retention& retention) { retention_ = retention; }
   void Receive(NodeId from, std::string_view payload, Now now);
   // Every kTickUs.
   void Tick(Now now);
-  // Changes an item for a client (Table::Change). The other owners hear of it.
-  bool Change(std::string_view name, Now now, const std::function<bool(Item&)>& change);
+  // Compares with all other owners at the next Tick.
+  void RepairNow() { repair_.CompareWithAll(); }
+  // For a node that has missed deletions which all others have forgotten: drops all items but those
+  // with a value written since. Returns how many it has dropped.
+  size_t DropBefore(UnixMs time);
+  bool has_output() const { return !log_.empty() || !fetches_.empty(); }
+  Output TakeOutput();
+
+  // --- For clients
+  // Of the changes that follow.
+  void Want(Copies copies) { wanted_ = copies; }
+  // Changes an item (Table::Change). The other owners hear of it.
+  template <typename Edit>
+  bool Change(std::string_view name, Now now, const Edit& edit) {
+    const Slot slot = Table::SlotOf(name);
+    const Item* const item = table_.Change(slot, name, now.mono, edit);
+    if (item != nullptr) Tell(slot, Record(slot, name, *item), wanted_);
+    return item != nullptr;
+  }
+  // Asks the other copies of a scope (read_repair.h) for what they have.
+  void Fetch(std::string scope);
+  // False if the key is others', and this node keeps as much for others as it may.
+  bool HasRoomFor(std::string_view key) const;
+  WriterId writer() const { return writer_; }
   Dot NextDot() { return {writer_, ++count_}; }
   Stamp NextStamp(UnixMs wall) { return clock_.Next(wall); }
-  bool has_output() const { return !changed_.empty() || !dropped_.empty(); }
-  Output TakeOutput();
+  // The last one that has a change or a question.
+  uint64_t batch() const { return taken_ + (has_output() ? 1 : 0); }
+  // Of the batches that were taken, the last up to which other nodes have what was wanted of them, if
+  // it was no more than `copies`; and up to which they have answered Fetch.
+  uint64_t stored(Copies copies) const;
+  uint64_t fetched() const;
 
   const Table& table() const { return table_; }
   const Layout& layout() const { return layout_; }
   const CoordinatorFigures& figures() const { return figures_; }
+  size_t hint_bytes() const { return hint_bytes_; }
+  uint64_t quorums_missed() const { return stores_.fallen_short() + reads_.fallen_short(); }
   std::optional<Progress> RepairProgress(MonoUs now) const { return repair_.ProgressAt(now); }
   const RepairFigures& repair_figures() const { return repair_.figures(); }
   // The records that a new log begins with.
   std::string WriterRecord() const;
-  // Appends records of whole slots from `slot` on, until there are so many bytes. Returns the next
-  // slot, kSlotCount at the end.
-  int AppendSnapshot(int slot, size_t bytes_goal, std::string* out) const;
+  // Appends records from the cursor on, until there are so many bytes or it is at the end.
+  void AppendSnapshot(Table::Cursor* cursor, size_t bytes_goal, std::string* out) const;
 
  private:
+  // Items for the nodes of one preference list.
+  struct News {
+    std::string items;
+    Copies wanted = Copies::kOne;
+  };
+
   // --- LogReader
   void OnWriter(const Dot& last) override;
   void OnItem(std::string_view name, const Item& item) override;
   void OnDrop(std::string_view name) override { table_.Erase(name); }
 
   void Remember(const Item& item);
-  void TakeItems(const Message& message, Now now);
-  void RenewWriter(std::string_view name);
+  // Logs the item that the table has just changed. Returns it as a message has it, until the next.
+  std::string_view Record(Slot slot, std::string_view name, const Item& item);
+  void RenewWriter();
   void Drop(const std::vector<std::string>& names);
+  void OnConfirm(NodeId from, const Message& message, Now now);
   void Sweep(Now now);
-  void ExpireIn(Slot slot, Now now);
+  void Expire(Slot slot, const std::vector<const Table::Named*>& items, Now now);
+  void CountHints();
 
+  // --- coordinator_quorums.cc
+  bool Owns(Slot slot) const { return preference_.list(preference_.IndexOf(slot))->is_own; }
+  size_t CountOf(Copies copies) const;
+  void Tell(Slot slot, std::string_view item, Copies wanted);
+  void SendNews(size_t list_index, News* news);
+  void SendQuestions();
+  // False if there was no room for one of them.
+  bool TakeItems(const Message& message, Now now);
+  void OnFetched(NodeId from, Message message, Now now);
+
+  Retention retention_;
   Table table_;
   Layout layout_;
   Outbox outbox_;
+  Preference preference_;
+  Quorums stores_{&preference_, &outbox_};
+  Quorums reads_{&preference_, &outbox_};
   Repair repair_{&table_, &layout_, &outbox_};
-  Release release_;
+  Release release_{&table_, &layout_, &outbox_, &retention_};
   HybridClock clock_;
   MonoUs recovered_at_;
   WriterId writer_;
   WriteCount count_;
-  std::set<std::string, std::less<>> changed_;  // since the last output …
-  std::set<std::string, std::less<>> written_;  // … by clients here
-  std::vector<std::string> dropped_;
-  bool renewed_ = false;  // the writer; the log does not know it
-  int swept_ = 0;         // the next slot
+  Copies wanted_ = Copies::kOne;
+  uint64_t taken_ = 0;  // batches
+  // Since the last output.
+  std::string log_;
+  std::map<size_t, News> news_;  // by the index of the list
+  std::vector<std::string> fetches_;
+  size_t hint_bytes_ = 0;  // counted at each tick, and estimated in between
+  Table::Cursor swept_;
+  std::string ending_;  // the deadline of the key that the sweep is removing
   CoordinatorFigures figures_;
 };
 

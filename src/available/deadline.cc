@@ -1,7 +1,6 @@
 #include "available/deadline.h"
 
 #include "base/bytes.h"
-#include "base/key_slot.h"
 
 namespace torc::available {
 
@@ -23,12 +22,20 @@ bool IsDeadlineOver(std::string_view name, const Item& item, UnixMs now) {
   return at != UnixMs() && at <= now;
 }
 
-std::vector<std::string> NamesUnderDeadline(const Table& table, std::string_view key) {
-  std::vector<std::string> names;
-  table.ForEachOf(KeySlot(key), NamePrefix(key), [&](std::string_view name, const Item&) {
-    if (PartsOf(name).kind != Kind::kString) names.emplace_back(name);
-  });
-  return names;
+bool IsUnderDeadline(std::string_view name, std::string_view deadline) {
+  deadline.remove_suffix(1);  // its kind
+  return name.starts_with(deadline) && PartsOf(name).kind != Kind::kString;
+}
+
+std::vector<const Table::Named*> MembersOf(const Table& table, std::string_view deadline,
+                                           size_t count_max) {
+  const Table::Items& items = table.items(Table::SlotOf(deadline));
+  std::vector<const Table::Named*> members;
+  for (auto at = items.lower_bound(NamePrefix(PartsOf(deadline).key, Kind::kHash));
+       at != items.end() && at->first <= deadline && members.size() < count_max; ++at) {
+    members.push_back(&*at);
+  }
+  return members;
 }
 
 }  // namespace torc::available

@@ -17,7 +17,10 @@ std::string EncodeDeadline(UnixMs at);
 UnixMs DeadlineOf(const Item& item, UnixMs now);
 // Whether it is one, and over.
 bool IsDeadlineOver(std::string_view name, const Item& item, UnixMs now);
-// All items that end with it, itself included.
-std::vector<std::string> NamesUnderDeadline(const Table& table, std::string_view key);
+// Whether the item ends with that deadline, or is it. Both are names.
+bool IsUnderDeadline(std::string_view name, std::string_view deadline);
+// The first of those items.
+std::vector<const Table::Named*> MembersOf(const Table& table, std::string_view deadline,
+                                           size_t count_max);
 
 }  // namespace torc::available

@@ -125,6 +125,12 @@ bool Item::Merge(const Item& other) {
   return changed;
 }
 
+bool Item::Admits(WriterId writer) const {
+  if (WriterCount() < kWritersGoal) return true;
+  return std::ranges::count(seen_.dots(), writer, &Dot::writer) > 0 ||
+         std::ranges::any_of(tallies_, [&](const Tally& of) { return of.begin.writer == writer; });
+}
+
 bool Item::live(UnixMs now) const {
   if (Winner(now) != nullptr) return true;
   // What was added to a value is over with it.

@@ -19,6 +19,7 @@
 // or overwritten: increments that a deletion has not seen survive it. A writer goes on with its last
 // tally; an item that was dropped and begins again gets another one, whatever other nodes still have.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -56,6 +57,8 @@ class Item {
  public:
   // More values than this are not kept side by side: the latest are.
   static constexpr size_t kVersionsMax = 15;
+  // With so many writers it takes no new one. Merges may add as many again (item_codec.h).
+  static constexpr size_t kWritersGoal = 512;
 
   // A value in place of all that is here or, with `context`, of all that its reader had seen.
   void Write(Version version, const VersionVector* context = nullptr);
@@ -81,6 +84,8 @@ class Item {
   std::string Text(UnixMs now) const;
   // How many values there are side by side.
   size_t SiblingCount() const { return versions_.size(); }
+  size_t WriterCount() const { return std::max(seen_.dots().size(), tallies_.size()); }
+  bool Admits(WriterId writer) const;
 
   const VersionVector& seen() const { return seen_; }
   const std::vector<Version>& versions() const { return versions_; }  // in the order of their dots

@@ -4,34 +4,49 @@
 #include "base/check.h"
 
 namespace torc::available {
+namespace {
 
-std::string NamePrefix(std::string_view key) {
+constexpr int kKeyBytesBits = 17;
+
+uint32_t HeadOf(KeyName key) {
+  return key.db << kKeyBytesBits | static_cast<uint32_t>(key.text.size());
+}
+
+}  // namespace
+
+std::string NamePrefix(KeyName key) {
   std::string name;
-  name.reserve(key.size() + 24);
+  name.reserve(key.text.size() + 24);
   ByteWriter writer(&name);
-  writer.U32(__builtin_bswap32(static_cast<uint32_t>(key.size())));
-  writer.Bytes(key);
+  writer.U32(__builtin_bswap32(HeadOf(key)));
+  writer.Bytes(key.text);
   return name;
 }
 
-std::string NamePrefix(std::string_view key, Kind kind) {
+std::string NamePrefix(KeyName key, Kind kind) {
   std::string name = NamePrefix(key);
   name.push_back(static_cast<char>(kind));
   return name;
 }
 
-std::string MakeName(std::string_view key, Kind kind, std::string_view field) {
+std::string MakeName(KeyName key, Kind kind, std::string_view field) {
   return NamePrefix(key, kind).append(field);
+}
+
+bool IsOfKey(std::string_view name, KeyName key) {
+  return LoadBe32(name.data()) == HeadOf(key) && name.substr(4).starts_with(key.text);
 }
 
 std::optional<NameParts> ParseName(std::string_view name) {
   constexpr size_t kFixedBytes = 5;
   if (name.size() < kFixedBytes || name.size() > kNameBytesMax + kFixedBytes) return std::nullopt;
-  const size_t key_bytes = LoadBe32(name.data());
+  const uint32_t head = LoadBe32(name.data());
+  const size_t key_bytes = head % (1U << kKeyBytesBits);
   if (key_bytes > name.size() - kFixedBytes) return std::nullopt;
   const auto kind = static_cast<uint8_t>(name[4 + key_bytes]);
   if (kind >= kKinds) return std::nullopt;
-  return NameParts{name.substr(4, key_bytes), static_cast<Kind>(kind),
+  return NameParts{{name.substr(4, key_bytes), head >> kKeyBytesBits},
+                   static_cast<Kind>(kind),
                    name.substr(kFixedBytes + key_bytes)};
 }
 

@@ -3,8 +3,8 @@
 // ItemName: key, type and field in one string, so that a table sorted by it has a key's items side by
 // side. It is what logs and frames carry, too.
 //
-//   | key bytes, big-endian | key … | kind | field … |
-//               4                        1
+//   | database × 2^17 + key bytes, big-endian | key … | kind | field … |
+//                        4                                1
 
 #include <cstdint>
 #include <optional>
@@ -24,13 +24,23 @@ inline constexpr size_t kKinds = 5;
 
 inline constexpr size_t kNameBytesMax = size_t{64} << 10;  // of key and field together
 
+inline constexpr uint32_t kDatabaseCount = uint32_t{1} << 15;
+
+struct KeyName {
+  std::string_view text;
+  uint32_t db = 0;
+};
+
 // What all names of the key begin with.
-std::string NamePrefix(std::string_view key);
-std::string NamePrefix(std::string_view key, Kind kind);
-std::string MakeName(std::string_view key, Kind kind, std::string_view field);
+std::string NamePrefix(KeyName key);
+std::string NamePrefix(KeyName key, Kind kind);
+std::string MakeName(KeyName key, Kind kind, std::string_view field);
+
+// Of a name that was checked.
+bool IsOfKey(std::string_view name, KeyName key);
 
 struct NameParts {
-  std::string_view key;
+  KeyName key;
   Kind kind;
   std::string_view field;
 };

@@ -25,14 +25,16 @@ enum class Fault : uint8_t {
   kOverflow,
   kTooLarge,
   kBadContext,
-  kTooManySiblings
+  kTooManySiblings,
+  kTooManyWriters,
 };
 
 class Keys {
  public:
-  // Works at the instant `now`. The coordinator must outlive it. Contexts name `cluster`.
-  Keys(Coordinator* coordinator, Now now, uint64_t cluster = 0)
-      : at_(*coordinator), now_(now), cluster_(cluster) {}
+  // Works at the instant `now`, on one database. The coordinator must outlive it. Contexts name
+  // `cluster`.
+  Keys(Coordinator* coordinator, Now now, uint64_t cluster = 0, uint32_t db = 0)
+      : at_(*coordinator), now_(now), cluster_(cluster), db_(db) {}
 
   // Nothing: there is no such key.
   std::optional<Kind> TypeOf(std::string_view key) const;
@@ -40,8 +42,8 @@ class Keys {
   bool Delete(std::string_view key);
   // 0: it does not expire, or is not there.
   UnixMs ExpiryOf(std::string_view key) const;
-  // 0: it shall not expire. A time that is over deletes it. False if there is no such key.
-  bool SetExpiry(std::string_view key, UnixMs at);
+  // Of a key that is there. 0: it shall not expire. A time that is over deletes it.
+  Fault SetExpiry(std::string_view key, UnixMs at);
 
   // --- Strings
   // Nothing if there is none.
@@ -69,14 +71,29 @@ class Keys {
   Fault IncrementField(std::string_view key, std::string_view field, int64_t by, int64_t* result);
   // False if it was not there.
   bool RemoveField(std::string_view key, Kind kind, std::string_view field);
+  // Of a hash's field. Nothing: it is not there; 0: it does not expire.
+  std::optional<UnixMs> FieldExpiry(std::string_view key, std::string_view field) const;
+  // Of one that is there, as SetExpiry.
+  Fault SetFieldExpiry(std::string_view key, std::string_view field, UnixMs at);
   // In the order of the fields' bytes.
   void ForEachField(
       std::string_view key, Kind kind,
       const std::function<void(std::string_view field, const Item& item)>& visit) const;
 
+  // Appends the keys of a slot.
+  void List(Slot slot, std::vector<std::string>* keys) const;
+
   UnixMs now() const { return now_.wall; }
 
  private:
+  std::string Name(std::string_view key, Kind kind, std::string_view field = {}) const {
+    return MakeName({key, db_}, kind, field);
+  }
+  // Null: there is no such item, or cannot be.
+  const Item* Find(std::string_view key, Kind kind, std::string_view field = {}) const;
+  // Lets `edit` change the item in this node's name.
+  template <typename Edit>
+  Fault Write(std::string_view name, const Edit& edit);
   bool IsOver(std::string_view key) const;
   Fault Check(std::string_view key, Kind kind, std::string_view field,
               std::string_view value) const;
@@ -89,6 +106,7 @@ class Keys {
   Coordinator& at_;
   Now now_;
   uint64_t cluster_;
+  uint32_t db_;
 };
 
 }  // namespace torc::available

@@ -18,6 +18,10 @@ struct Layout {
   std::vector<std::vector<NodeId>> owners{{}};
   // All that the cluster knows, this one included.
   std::vector<NodeId> nodes{};
+  // Of these, who is known to be out of reach.
+  std::vector<NodeId> failed{};
+  // How many owners a slot has while none moves.
+  size_t copies = 1;
   // All of them can be reached. Else deletions are not forgotten: whoever is away may have what was
   // deleted.
   bool is_whole = false;

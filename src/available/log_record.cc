@@ -27,6 +27,15 @@ void PutItemRecord(std::string_view name, const Item& item, std::string* out) {
   EncodeItem(item, &writer);
 }
 
+std::string_view PutItemRecord(std::string_view name, std::string_view item, std::string* out) {
+  ByteWriter writer(out);
+  writer.U8(static_cast<uint8_t>(Record::kItem));
+  const size_t from = out->size();
+  writer.Blob(name);
+  writer.Bytes(item);
+  return std::string_view(*out).substr(from);
+}
+
 void PutDropRecord(std::string_view name, std::string* out) {
   ByteWriter writer(out);
   writer.U8(static_cast<uint8_t>(Record::kDrop));

@@ -5,7 +5,6 @@
 // the table changes, as long as the log that begins before it is read after it.
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +14,8 @@ namespace torc::available {
 
 void PutWriterRecord(const Dot& last, std::string* out);
 void PutItemRecord(std::string_view name, const Item& item, std::string* out);
+// Of an item that is encoded already. Returns name and item, as a message has them: a view into `out`.
+std::string_view PutItemRecord(std::string_view name, std::string_view item, std::string* out);
 void PutDropRecord(std::string_view name, std::string* out);
 
 class LogReader {

@@ -54,6 +54,14 @@ void ReadItems(ByteReader* in, Message* out) {
   }
 }
 
+void ReadScopes(ByteReader* in, Message* out) {
+  for (uint64_t count = in->Varint(); count > 0 && in->ok(); --count) {
+    const std::string_view name = in->Blob(kNameBytesMax + 5);
+    if (!ParseName(name)) in->Invalidate();
+    out->scopes.push_back({std::string(name), in->U64()});
+  }
+}
+
 bool HasGoodShape(const Message& message) {
   switch (message.kind) {
     case What::kTop:
@@ -71,8 +79,11 @@ bool HasGoodShape(const Message& message) {
 
 }  // namespace
 
-void BeginItems(std::string* out) {
-  out->push_back(static_cast<char>(What::kItems));
+std::vector<uint64_t> NameHashesOf(const std::vector<Summary>& summaries) {
+  std::vector<uint64_t> hashes;
+  hashes.reserve(summaries.size());
+  for (const Summary& summary : summaries) hashes.push_back(summary.name_hash);
+  return hashes;
 }
 
 void AddItem(std::string_view name, const Item& item, std::string* out) {
@@ -85,7 +96,15 @@ std::string EncodeMessage(const Message& message) {
   std::string bytes;
   ByteWriter out(&bytes);
   out.U8(static_cast<uint8_t>(message.kind));
-  if (message.kind == What::kItems) {
+  if (message.kind >= What::kStore) {
+    out.U64(message.number);
+    out.Varint(message.scopes.size());
+    for (const Scope& scope : message.scopes) {
+      out.Blob(scope.name);
+      out.U64(scope.digest);
+    }
+  }
+  if (message.kind == What::kItems || message.kind >= What::kStore) {
     for (const NamedItem& named : message.items) AddItem(named.name, named.item, &bytes);
     return bytes;
   }
@@ -111,9 +130,13 @@ std::optional<Message> DecodeMessage(std::string_view bytes) {
   ByteReader in(bytes);
   Message message;
   const uint8_t kind = in.U8();
-  if (!in.ok() || kind > static_cast<uint8_t>(What::kForget)) return std::nullopt;
+  if (!in.ok() || kind > static_cast<uint8_t>(What::kFetched)) return std::nullopt;
   message.kind = static_cast<What>(kind);
-  if (message.kind == What::kItems) {
+  if (message.kind >= What::kStore) {
+    message.number = in.U64();
+    ReadScopes(&in, &message);
+  }
+  if (message.kind == What::kItems || message.kind >= What::kStore) {
     ReadItems(&in, &message);
     return in.ok() ? std::optional(std::move(message)) : std::nullopt;
   }

@@ -3,6 +3,8 @@
 // What nodes tell one another about available keys (FORMAT.md has the bytes).
 //
 //   kItems                                       new states of items, as they were written
+//   kStore → kStored, kFull                      the same, where a client waits for it
+//   kFetch → kFetched → kItems                   a read of several copies, and its repair
 //   kTop → kGroups → kSlots → kLeaves → kSummaries → kItems, kWant → kItems      repair
 //   kConfirm → kConfirmed, kItems, kWant; kForget                                release
 //
@@ -16,13 +18,14 @@
 #include <vector>
 
 #include "available/item.h"
+#include "available/table.h"
 #include "base/ids.h"
 
 namespace torc::available {
 
 inline constexpr size_t kGroupCount = 128;  // of slots
 inline constexpr size_t kGroupSlots = kSlotCount / kGroupCount;
-inline constexpr size_t kLeavesMax = 1024;
+inline constexpr size_t kLeavesMax = Table::kLeavesMax;
 // A message is ended when it has become so long.
 inline constexpr size_t kMessageBytesGoal = size_t{256} << 10;
 
@@ -38,6 +41,14 @@ struct Summary {
   uint64_t digest = 0;
   auto operator<=>(const Summary&) const = default;
 };
+std::vector<uint64_t> NameHashesOf(const std::vector<Summary>& summaries);
+
+// What a read is about (read_repair.h), and the digest of the sender's items there.
+struct Scope {
+  std::string name;
+  uint64_t digest = 0;
+  bool operator==(const Scope&) const = default;
+};
 
 struct Message {
   enum class Kind : uint8_t {
@@ -51,6 +62,11 @@ struct Message {
     kConfirm,  // place: the slot; summaries: have you had them like that for `number` microseconds?
     kConfirmed,  // place: the slot; summaries: those that it has
     kForget,     // place: the slot; summaries: items without a value that every owner has
+    kStore,      // number; items, also of slots that others own
+    kStored,     // number: the question's
+    kFull,       // number: the same, but there is no room for them
+    kFetch,      // number; scopes
+    kFetched,    // number: the question's, or 0 if more follows; scopes: those that differ; items
   };
   Kind kind{};
   uint16_t place = 0;
@@ -59,6 +75,7 @@ struct Message {
   std::vector<uint16_t> leaves{};
   std::vector<uint64_t> digests{};
   std::vector<Summary> summaries{};
+  std::vector<Scope> scopes{};
   std::vector<NamedItem> items{};
   bool operator==(const Message&) const = default;
 };
@@ -67,8 +84,7 @@ std::string EncodeMessage(const Message& message);
 // Nothing if the bytes are no message.
 std::optional<Message> DecodeMessage(std::string_view bytes);
 
-// Begins and continues a message of kind kItems that is not made as a whole.
-void BeginItems(std::string* out);
+// Adds to an encoded message of a kind that has items: they are its end.
 void AddItem(std::string_view name, const Item& item, std::string* out);
 
 }  // namespace torc::available

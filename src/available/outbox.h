@@ -15,12 +15,16 @@ namespace torc::available {
 struct Frame {
   NodeId to;
   std::string payload;
+  bool is_receipt = false;  // it says that this node has something: as safely as a reply would
 };
 
 class Outbox {
  public:
   void Send(NodeId to, const Message& message) { Send(to, EncodeMessage(message)); }
   void Send(NodeId to, std::string payload) { frames_.push_back({to, std::move(payload)}); }
+  void SendReceipt(NodeId to, const Message& message) {
+    frames_.push_back({to, EncodeMessage(message), true});
+  }
   std::vector<Frame> Take() { return std::exchange(frames_, {}); }
 
  private:

@@ -24,6 +24,10 @@ enum class PlantedBug : uint8_t {
   kRepairOneWay,            // who compares sends what is missing, and asks for nothing
   kRepairSkipsDeleted,      // deletions are not compared
   kForgottenUnconfirmed,    // a deletion is forgotten when one owner has it
+  kNoStandIn,               // nobody is asked in the place of an owner that is away
+  kAnswerCountedTwice,      // an answer that comes twice counts for two nodes
+  kStoredBeforeLogged,      // a node says that it has a write before its log does
+  kReadRepairsNot,          // a read leaves a copy that is behind as it is
   kCount,
 };
 

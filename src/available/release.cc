@@ -28,17 +28,24 @@ bool Release::MayGo(Slot slot, const Table::Entry& entry, Now now) const {
   if (layout_.OwnersOf(slot).empty()) return false;
   if (!layout_.Owns(layout_.self, slot)) return true;
   return layout_.is_whole && IsKeeper(slot) && !entry.item.live(now.wall) &&
-         entry.changed + deleted_us_ <= now.mono;
+         entry.changed + retention_.deleted_us <= now.mono;
 }
 
-std::vector<std::string> Release::Ask(Slot slot, Now now) {
+std::vector<std::string> Release::Ask(Slot slot, const std::vector<const Table::Named*>& items,
+                                      Now now) {
+  // Of what has changed or gone meanwhile no answer is awaited.
+  if (asked_.size() >= kAskedMax && now.mono >= tidy_at_) {
+    tidy_at_ = now.mono + kAnswerUs;
+    std::erase_if(asked_, [&](const auto& asked) { return asked.second.until <= now.mono; });
+  }
   std::vector<std::string> free;
   const std::vector<NodeId> others = Witnesses(slot);
   const bool is_own = layout_.Owns(layout_.self, slot);
   Message message = {.kind = Message::Kind::kConfirm,
                      .place = slot.value(),
-                     .number = is_own ? static_cast<uint64_t>(deleted_us_) : 0};
-  for (const auto& [name, entry] : table_.items(slot)) {
+                     .number = is_own ? static_cast<uint64_t>(retention_.deleted_us) : 0};
+  for (const Table::Named* named : items) {
+    const auto& [name, entry] = *named;
     if (!MayGo(slot, entry, now)) continue;
     if (others.empty() || (!is_own && HasBug(PlantedBug::kHandedBackUnasked))) {
       free.push_back(name);
@@ -48,7 +55,8 @@ std::vector<std::string> Release::Ask(Slot slot, Now now) {
     const bool is_open = asked != asked_.end() && asked->second.until > now.mono &&
                          asked->second.digest == entry.digest;
     if (is_open || (asked == asked_.end() && asked_.size() >= kAskedMax)) continue;
-    asked_[entry.name_hash] = {name, entry.digest, others, now.mono + kAnswerUs};
+    const bool is_old_guest = !is_own && entry.changed + retention_.hint_us <= now.mono;
+    asked_[entry.name_hash] = {name, entry.digest, others, now.mono + kAnswerUs, is_old_guest};
     message.summaries.push_back({entry.name_hash, entry.digest});
   }
   if (message.summaries.empty()) return free;
@@ -66,6 +74,7 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     std::erase(at->second.missing, from);
     const bool is_own = layout_.Owns(layout_.self, slot);
     const bool is_enough =
+        (at->second.is_old_guest && !is_own) ||
         HasBug(is_own ? PlantedBug::kForgottenUnconfirmed : PlantedBug::kHandedBackToOne);
     if (!at->second.missing.empty() && !is_enough) continue;
     const Asked asked = std::move(at->second);
@@ -88,7 +97,8 @@ std::vector<std::string> Release::OnForget(const Message& message, Now now) cons
   std::vector<Summary> theirs = message.summaries;
   std::ranges::sort(theirs);
   std::vector<std::string> free;
-  for (const auto& [name, entry] : table_.items(Slot(message.place))) {
+  for (const Table::Named* named : table_.FindAll(Slot(message.place), NameHashesOf(theirs))) {
+    const auto& [name, entry] = *named;
     const bool is_meant =
         std::ranges::binary_search(theirs, Summary{entry.name_hash, entry.digest});
     if (is_meant && !entry.item.live(now.wall)) free.push_back(name);

@@ -26,15 +26,24 @@
 
 namespace torc::available {
 
+struct Retention {
+  // Longer than any frame can be on its way: what was deleted must not come back with it.
+  int64_t deleted_us = 60'000'000;
+  // A guest that is older goes as soon as one owner has it: repair brings it to the others.
+  int64_t hint_us = 3'600'000'000;
+  // Beyond it no further guests are taken.
+  size_t hint_bytes_max = size_t{256} << 20;
+};
+
 class Release {
  public:
-  // All must outlive it. Deletions stay for `deleted_us` at least.
-  Release(const Table* table, const Layout* layout, Outbox* out, int64_t deleted_us)
-      : table_(*table), layout_(*layout), out_(*out), deleted_us_(deleted_us) {}
+  // All must outlive it.
+  Release(const Table* table, const Layout* layout, Outbox* out, const Retention* retention)
+      : table_(*table), layout_(*layout), out_(*out), retention_(*retention) {}
 
-  // Asks the slot's owners about the items that may go. Returns the names of those that nobody has to
+  // Asks the slot's owners about those of its items that may go. Returns the names of those that nobody has to
   // be asked about.
-  std::vector<std::string> Ask(Slot slot, Now now);
+  std::vector<std::string> Ask(Slot slot, const std::vector<const Table::Named*>& items, Now now);
   // Both: the names of the items that may go now.
   std::vector<std::string> OnConfirmed(NodeId from, const Message& message, Now now);
   std::vector<std::string> OnForget(const Message& message, Now now) const;
@@ -45,6 +54,7 @@ class Release {
     uint64_t digest = 0;
     std::vector<NodeId> missing{};  // have not confirmed it yet
     MonoUs until{};                 // then the owners are asked anew
+    bool is_old_guest = false;
   };
   bool MayGo(Slot slot, const Table::Entry& entry, Now now) const;
   bool IsKeeper(Slot slot) const;
@@ -54,8 +64,9 @@ class Release {
   const Table& table_;
   const Layout& layout_;
   Outbox& out_;
-  const int64_t deleted_us_;
+  const Retention& retention_;
   std::map<uint64_t, Asked> asked_;  // by the name's hash
+  MonoUs tidy_at_{INT64_MIN};
 };
 
 }  // namespace torc::available

@@ -16,11 +16,8 @@ constexpr int64_t kSoonUs = 100'000;
 constexpr size_t kItemsPerLeaf = 64;
 // Between two ticks, to each node: 40 MB/s at ten ticks a second.
 constexpr size_t kTickBytesMax = size_t{4} << 20;
-
-uint16_t LeafOf(uint64_t name_hash, size_t leaf_count) {
-  if (leaf_count == 1) return 0;
-  return static_cast<uint16_t>(name_hash >> (64 - std::countr_zero(leaf_count)));
-}
+// The items of one slot that an answer is about: the node has other things to do, heartbeats too.
+constexpr size_t kItemsAtOnce = 8192;
 
 bool IsCompared(const Table::Entry& entry) {
   return !HasBug(PlantedBug::kRepairSkipsDeleted) || entry.item.SiblingCount() > 0 ||
@@ -31,7 +28,7 @@ bool IsCompared(const Table::Entry& entry) {
 
 uint64_t Repair::DigestWith(NodeId peer, size_t slot) const {
   const Slot at(static_cast<uint16_t>(slot));
-  if (!layout_.Share(peer, at)) return 0;
+  if (table_.DigestOf(at) == 0 || !layout_.Share(peer, at)) return 0;
   if (!HasBug(PlantedBug::kRepairSkipsDeleted)) return table_.DigestOf(at);
   uint64_t digest = 0;
   for (const auto& [name, entry] : table_.items(at)) digest ^= IsCompared(entry) ? entry.digest : 0;
@@ -60,11 +57,16 @@ uint64_t Repair::TopDigest(NodeId peer) const {
   return top;
 }
 
+void Repair::CompareWithAll() {
+  for (const NodeId peer : layout_.Peers()) asked_.insert(peer);
+}
+
 void Repair::Tick(MonoUs now) {
   sent_bytes_.clear();
   std::erase_if(backlogs_, [now](const auto& of) { return of.second.seen + 2 * kPeriodUs < now; });
+  const std::set<NodeId> asked = std::exchange(asked_, {});
   for (const NodeId peer : layout_.Peers()) {
-    if (peer < layout_.self || next_[peer] > now) continue;
+    if (!asked.contains(peer) && (peer < layout_.self || next_[peer] > now)) continue;
     next_[peer] = now + kPeriodUs;
     ++figures_.comparisons;
     out_.Send(peer, {.kind = Message::Kind::kTop, .digests = {TopDigest(peer)}});
@@ -138,10 +140,7 @@ void Repair::OnSlots(NodeId from, const Message& message) {
       continue;
     }
     const size_t leaf_count = std::min(std::bit_ceil(count / kItemsPerLeaf + 1), kLeavesMax);
-    std::vector<uint64_t> leaves(leaf_count);
-    for (const auto& [name, entry] : table_.items(slot)) {
-      if (IsCompared(entry)) leaves[LeafOf(entry.name_hash, leaf_count)] ^= entry.digest;
-    }
+    std::vector<uint64_t> leaves = table_.LeafDigests(slot, leaf_count);
     if (!MaySend(from, leaves.size() * sizeof(uint64_t))) return;
     out_.Send(
         from,
@@ -153,14 +152,23 @@ void Repair::OnLeaves(NodeId from, const Message& message) {
   const Slot slot(message.place);
   if (!layout_.Share(from, slot)) return;
   const size_t leaf_count = message.digests.size();
-  std::vector<uint64_t> own(leaf_count);
-  for (const auto& [name, entry] : table_.items(slot)) {
-    if (IsCompared(entry)) own[LeafOf(entry.name_hash, leaf_count)] ^= entry.digest;
-  }
+  const std::vector<uint64_t> own = table_.LeafDigests(slot, leaf_count);
+  const size_t count_max =
+      std::max<size_t>(kItemsAtOnce * leaf_count / (table_.items(slot).size() + 1), 1);
   std::vector<uint16_t> differing;
-  for (size_t leaf = 0; leaf < leaf_count; ++leaf) {
-    if (own[leaf] != message.digests[leaf]) differing.push_back(static_cast<uint16_t>(leaf));
+  // Leaves that are being written to always differ, and must not keep the others waiting.
+  const size_t first = first_leaf_;
+  for (size_t i = 0; i < leaf_count; ++i) {
+    const size_t leaf = (first + i) % leaf_count;
+    if (own[leaf] == message.digests[leaf]) continue;
+    if (differing.size() == count_max) {
+      first_leaf_ = leaf;
+      asked_.insert(from);
+      break;
+    }
+    differing.push_back(static_cast<uint16_t>(leaf));
   }
+  std::ranges::sort(differing);
   if (!differing.empty()) {
     SendSummaries(from, slot, static_cast<uint16_t>(leaf_count), std::move(differing));
   }
@@ -172,11 +180,12 @@ void Repair::SendSummaries(NodeId to, Slot slot, uint16_t leaf_count,
                      .place = slot.value(),
                      .leaf_count = leaf_count,
                      .leaves = std::move(leaves)};
-  for (const auto& [name, entry] : table_.items(slot)) {
-    const bool is_meant =
-        std::ranges::binary_search(message.leaves, LeafOf(entry.name_hash, leaf_count));
-    if (is_meant && IsCompared(entry)) message.summaries.push_back({entry.name_hash, entry.digest});
-  }
+  if (!MaySend(to, 0)) return;
+  table_.ForEachInLeaves(slot, leaf_count, message.leaves, [&](const Table::Named& named) {
+    const Table::Entry& entry = named.second;
+    if (IsCompared(entry)) message.summaries.push_back({entry.name_hash, entry.digest});
+    return true;
+  });
   if (!MaySend(to, message.summaries.size() * sizeof(Summary))) return;
   out_.Send(to, message);
 }
@@ -186,37 +195,34 @@ void Repair::OnSummaries(NodeId from, const Message& message) {
   if (!layout_.Share(from, slot)) return;
   Reconcile(from, slot, message.summaries);
   // What the other one does not have at all.
-  std::vector<uint64_t> theirs;
-  for (const Summary& summary : message.summaries) theirs.push_back(summary.name_hash);
+  std::vector<uint64_t> theirs = NameHashesOf(message.summaries);
   std::ranges::sort(theirs);
-  std::vector<const Table::Items::value_type*> missing;
-  for (const auto& named : table_.items(slot)) {
-    const uint64_t hash = named.second.name_hash;
-    const bool is_meant =
-        std::ranges::binary_search(message.leaves, LeafOf(hash, message.leaf_count));
-    if (is_meant && IsCompared(named.second) && !std::ranges::binary_search(theirs, hash)) {
+  std::vector<const Table::Named*> missing;
+  table_.ForEachInLeaves(slot, message.leaf_count, message.leaves, [&](const Table::Named& named) {
+    if (IsCompared(named.second) && !std::ranges::binary_search(theirs, named.second.name_hash)) {
       missing.push_back(&named);
     }
-  }
+    return missing.size() < kItemsAtOnce;
+  });
+  if (missing.size() == kItemsAtOnce) asked_.insert(from);
   SendItems(from, missing);
 }
 
 std::vector<Summary> Repair::Reconcile(NodeId from, Slot slot, std::vector<Summary> theirs,
                                        MonoUs before) {
   std::ranges::sort(theirs);
-  std::vector<const Table::Items::value_type*> differing;
+  std::vector<const Table::Named*> differing;
   std::vector<Summary> right;
   std::vector<uint64_t> wanted;
   std::vector<bool> found(theirs.size());
-  for (const auto& named : table_.items(slot)) {
-    const Table::Entry& entry = named.second;
+  for (const Table::Named* named : table_.FindAll(slot, NameHashesOf(theirs))) {
+    const Table::Entry& entry = named->second;
     const auto at = std::ranges::lower_bound(theirs, entry.name_hash, {}, &Summary::name_hash);
-    if (at == theirs.end() || at->name_hash != entry.name_hash) continue;
     found[static_cast<size_t>(at - theirs.begin())] = true;
     if (at->digest == entry.digest) {
       if (entry.changed <= before) right.push_back(*at);
     } else {
-      differing.push_back(&named);
+      differing.push_back(named);
       wanted.push_back(entry.name_hash);
     }
   }
@@ -239,19 +245,13 @@ std::vector<Summary> Repair::Reconcile(NodeId from, Slot slot, std::vector<Summa
 }
 
 void Repair::OnWant(NodeId from, const Message& message) {
-  std::vector<uint64_t> wanted = message.digests;
-  std::ranges::sort(wanted);
-  std::vector<const Table::Items::value_type*> items;
-  for (const auto& named : table_.items(Slot(message.place))) {
-    if (std::ranges::binary_search(wanted, named.second.name_hash)) items.push_back(&named);
-  }
-  SendItems(from, items);
+  SendItems(from, table_.FindAll(Slot(message.place), message.digests));
 }
 
-void Repair::SendItems(NodeId to, const std::vector<const Table::Items::value_type*>& items) {
+void Repair::SendItems(NodeId to, const std::vector<const Table::Named*>& items) {
   std::string payload;
   for (const auto* named : items) {
-    if (payload.empty()) BeginItems(&payload);
+    if (payload.empty()) payload = EncodeMessage({.kind = Message::Kind::kItems});
     AddItem(named->first, named->second.item, &payload);
     ++figures_.items_sent;
     const bool is_last = named == items.back();

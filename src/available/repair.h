@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "available/layout.h"
@@ -36,8 +37,9 @@ class Repair {
       : table_(*table), layout_(*layout), out_(*out) {}
 
   void Tick(MonoUs now);
-  // Begins a comparison with every other node at the next Tick.
+  // At the next Tick it begins the comparisons that are this node's to begin; or one with each node.
   void Hurry() { next_.clear(); }
+  void CompareWithAll();
 
   void OnTop(NodeId from, const Message& message);
   void OnGroups(NodeId from, const Message& message, MonoUs now);
@@ -71,7 +73,7 @@ class Repair {
   std::vector<uint64_t> SlotDigests(NodeId peer, size_t group) const;
   uint64_t DigestWith(NodeId peer, size_t slot) const;
   void SendSummaries(NodeId to, Slot slot, uint16_t leaf_count, std::vector<uint16_t> leaves);
-  void SendItems(NodeId to, const std::vector<const Table::Items::value_type*>& items);
+  void SendItems(NodeId to, const std::vector<const Table::Named*>& items);
   // Whether the peer may be sent so many bytes now.
   bool MaySend(NodeId to, size_t bytes);
 
@@ -81,6 +83,8 @@ class Repair {
   std::map<NodeId, MonoUs> next_;        // comparison
   std::map<NodeId, size_t> sent_bytes_;  // since the last Tick
   size_t first_group_ = 0;               // of the next comparison that finds many groups
+  size_t first_leaf_ = 0;                // likewise
+  std::set<NodeId> asked_;  // are compared with at the next Tick, whoever begins otherwise
   std::map<NodeId, Backlog> backlogs_;
   RepairFigures figures_;
 };

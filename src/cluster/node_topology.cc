@@ -157,8 +157,12 @@ std::vector<TopologyCommand> Node::Decide(const Replica& replica) {
   std::vector<TopologyCommand> commands =
       keeper_.Decide(topology(), unreachable, owners, now_.mono);
   std::ranges::move(ForgetWordsOfGone(topology()), std::back_inserter(commands));
+  // Of two wishes for the next version of a text only one is granted.
+  std::set<std::string> named;
   for (TopologyCommand& wish : wishes_) {
-    if (IsNews(topology(), wish)) commands.push_back(std::move(wish));
+    if (!IsNews(topology(), wish) || (!wish.name.empty() && !named.insert(wish.name).second))
+      continue;
+    commands.push_back(std::move(wish));
   }
   // Copies move once nobody comes or goes: a node that joins is active a moment later.
   if (!commands.empty() || placed_ == epoch()) return commands;

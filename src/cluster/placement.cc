@@ -310,25 +310,4 @@ StatusOr<PlacementTable> PlanPlacement(const PlacementPolicy& policy,
   return Planner(policy, nodes, previous).Plan();
 }
 
-std::vector<NodeId> ExtendedPreference(const PlacementPolicy& policy,
-                                       std::span<const PlacementNode> nodes,
-                                       const PlacementTable& table, PartitionId partition,
-                                       int limit) {
-  const Participants participants(nodes);
-  std::vector<RingMember> members;
-  for (int i = 0; i < participants.count(); ++i) {
-    members.push_back({participants.id(i), participants.member(i).weight});
-  }
-  const auto owners = table.owners(partition);
-  std::vector<NodeId> order(owners.begin(), owners.end());
-  const Ring ring(members, TokenBudget(members.size()), policy.salt);
-  ring.Clockwise(Ring::PositionOf(partition.value(), policy.partition_count), [&](int node) {
-    const NodeId id = participants.id(node);
-    if (std::find(order.begin(), order.end(), id) == order.end()) order.push_back(id);
-    return static_cast<int>(order.size()) < limit;
-  });
-  if (static_cast<int>(order.size()) > limit) order.resize(static_cast<size_t>(limit));
-  return order;
-}
-
 }  // namespace torc::cluster

@@ -104,11 +104,4 @@ StatusOr<PlacementTable> PlanPlacement(const PlacementPolicy& policy,
                                        std::span<const PlacementNode> nodes,
                                        const PlacementTable* previous);
 
-// The first `limit` nodes that would hold `partition` if owners failed: its owners, then the ring's
-// further proposals. Available mode sends writes to the first healthy ones.
-std::vector<NodeId> ExtendedPreference(const PlacementPolicy& policy,
-                                       std::span<const PlacementNode> nodes,
-                                       const PlacementTable& table, PartitionId partition,
-                                       int limit);
-
 }  // namespace torc::cluster

@@ -1,5 +1,7 @@
 #include "cluster/shared_text.h"
 
+#include <utility>
+
 #include "base/bytes.h"
 #include "base/text.h"
 
@@ -25,6 +27,12 @@ std::optional<SharedText> DecodeSharedText(std::string_view bytes) {
   return shared;
 }
 
+TopologyCommand WishForText(std::string name, const SharedText& shared) {
+  return {.kind = TopologyCommand::Kind::kSetPolicy,
+          .name = std::move(name),
+          .bytes = EncodeSharedText(shared)};
+}
+
 std::optional<SharedText> FindSharedText(const TopologyState& topology, const std::string& name) {
   const auto found = topology.policies().find(name);
   return found == topology.policies().end() ? std::nullopt : DecodeSharedText(found->second);
@@ -32,7 +40,8 @@ std::optional<SharedText> FindSharedText(const TopologyState& topology, const st
 
 bool IsNews(const TopologyState& topology, const TopologyCommand& command) {
   const bool is_text = command.kind == TopologyCommand::Kind::kSetPolicy &&
-                       StartsWith(command.name, SharedText::kPrefix);
+                       (StartsWith(command.name, SharedText::kPrefix) ||
+                        StartsWith(command.name, SharedText::kRecordPrefix));
   if (!is_text) return TopologyState(topology).Apply(command) == TopologyResult::kOk;
   const std::optional<SharedText> wanted = DecodeSharedText(command.bytes);
   const std::optional<SharedText> present = FindSharedText(topology, command.name);

@@ -20,6 +20,8 @@ struct SharedText {
   static constexpr size_t kBytesMax = size_t{1} << 20;
   // Their policies' names begin with it.
   static constexpr std::string_view kPrefix = "text/";
+  // And those of the same form that the nodes keep for themselves.
+  static constexpr std::string_view kRecordPrefix = "record/";
 
   uint64_t version = 0;
   std::optional<std::string> text{};  // nothing: it was removed
@@ -29,6 +31,7 @@ struct SharedText {
 std::string EncodeSharedText(const SharedText& shared);
 // Nothing if the bytes are not exactly one.
 std::optional<SharedText> DecodeSharedText(std::string_view bytes);
+TopologyCommand WishForText(std::string name, const SharedText& shared);
 // As the topology has it; nothing if it has none of that name.
 std::optional<SharedText> FindSharedText(const TopologyState& topology, const std::string& name);
 

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 
 #include "base/ids.h"
 #include "command/arg_cursor.h"
+#include "command/available_policy.h"
 #include "command/cluster_session.h"
 #include "command/quorum.h"
 #include "store/database.h"
@@ -77,6 +79,7 @@ struct ClusterPicture {
   // By partition, places in `nodes`: who leads it, and who else should have a copy.
   std::vector<uint16_t> primaries;
   std::vector<std::vector<uint16_t>> replicas;
+  std::shared_ptr<const AvailablePolicy> policy;  // null: all keys are strong
 
   // Slots whose partition nobody is known to lead.
   size_t SlotsWithoutPrimary() const;
@@ -114,6 +117,7 @@ struct ClusterFigures {
   uint64_t elections_won = 0;
   uint64_t writes_given_up = 0;  // when another primary took over
   uint64_t log_memory_bytes = 0;
+  uint64_t changes_memory_bytes = 0;
   ClusterMoveView move{};
 };
 
@@ -136,7 +140,9 @@ struct ClusterWish {
     kForget,  // node: it will not come back
     kClaim,   // first, last: these slots are this node's, if it is to found a cluster
     kUnclaim,
-    kCount,  // count: of a client, not an operator
+    kCount,   // count: of a client, not an operator
+    kPolicy,  // policy: with the next rules, and the next version
+    kRepair,  // of available keys, now
   };
   Kind kind{};
   std::string node{};  // its name
@@ -146,7 +152,12 @@ struct ClusterWish {
   int first = 0;
   int last = 0;
   std::shared_ptr<CopyCount> count{};
+  AvailablePolicy policy{};
 };
+
+// Gets one change; false if it has enough. The rest of a transaction or script comes all the same.
+using ChangeVisitor = std::function<bool(DbIndex db, Argv words)>;
+enum class ChangesRead : uint8_t { kOk, kNotKept, kNoCluster, kNoPlace, kGap };
 
 // What all nodes of a cluster have in common beside their keys.
 enum class ClusterText : uint8_t { kUser, kLibrary };
@@ -164,12 +175,19 @@ class ClusterFace {
   virtual std::string_view Refusal(Session& session, const Command& command, Argv argv,
                                    const KeyRef& hint) = 0;
   virtual const Command& AvailableForm(const Command& command) const { return command; }
+  // Appends the available keys of whole slots from `slot` on, until it has looked at about so many.
+  // Returns the next slot, kSlotCount at the end.
+  virtual int ListAvailable(DbIndex db, int slot, size_t count_goal,
+                            std::vector<std::string>* keys) = 0;
+  // Visits changes behind `*place`, "$" for now, of the partitions of which this node has a copy, and
+  // moves the place on.
+  virtual ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const = 0;
   // Reads a copy of what another node leads, where Refusal has set Session::reads_copy; false if the copy is not here.
   virtual bool ReadCopy(Session& session, Argv argv) = 0;
   // A client that had waited got its reply, from what the last command changed.
   virtual void HoldServed(Session& session) = 0;
   // Why a call of the script that runs may not run: scripts stay within one slot.
-  virtual std::string_view RefusalInScript(const Command& command, Argv argv) = 0;
+  virtual std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) = 0;
   // Other nodes' subscribers hear the message, too.
   virtual void Publish(std::string_view channel, std::string_view message) = 0;
   // Why such a text cannot be made or changed now; empty if it can. `bytes`: about its size.

@@ -64,9 +64,11 @@ struct Session {
   bool no_evict = false;
   bool no_touch = false;
   bool follows_redirects = false;  // CLIENT CAPA redirect
+  bool takes_attributes = false;   // CLIENT CAPA attributes
   bool asking = false;
   ReadLevel reads;
-  bool reads_copy = false;  // the command in hand may read a copy of what another node leads
+  bool reads_copy = false;   // the command in hand may read a copy of what another node leads
+  uint64_t fetch_batch = 0;  // in which other nodes are asked for the available keys that it reads
   WriteCopies write_copies = WriteCopies::kConfigured;
   bool encrypted = false;  // its client speaks TLS
   bool ipv6 = false;       // in a cluster: it has come that way

@@ -127,6 +127,9 @@ constexpr MetricName kGauges[] = {
     {"loading_loaded_perc", "torc_loading_percent"},
     {"loading_eta_seconds", "torc_loading_remaining_seconds"},
     {"available_items", "torc_available_items"},
+    {"available_hint_bytes", "torc_available_hint_bytes"},
+    {"available_siblings_max", "torc_available_siblings_max"},
+    {"available_writers_max", "torc_available_writers_max"},
     {"available_bytes", "torc_available_bytes"},
     {"available_all_nodes_reached", "torc_available_all_nodes_reached"},
 };
@@ -183,6 +186,9 @@ constexpr MetricName kCounters[] = {
     {"cluster_stats_bytes_moved", "torc_cluster_moved_bytes_total"},
     {"available_items_received", "torc_available_items_received_total"},
     {"available_items_repaired", "torc_available_items_repaired_total"},
+    {"available_read_repairs", "torc_available_read_repairs_total"},
+    {"available_quorums_missed", "torc_available_quorums_missed_total"},
+    {"available_hints_refused", "torc_available_hints_refused_total"},
     {"available_siblings_made", "torc_available_siblings_total"},
     {"available_clocks_refused", "torc_available_clocks_refused_total"},
 };

@@ -88,7 +88,7 @@ Forwarder::Placement NodeForwarder::PlaceHere(Connection& connection, const Comm
   if (calls.awaited == 0 || command.Has(kOwnSession)) return Placement::kUsual;
   // Its keys are others than those of the commands before it.
   const bool is_independent = command.reach == Reach::kKeys &&
-                              parts_.groups->called_slot() != cluster::ShardGroups::kNoSlot &&
+                              parts_.groups->called_slot() != cluster::kNoSlot &&
                               !MustAwait(connection, NodeLink::Use::kShares);
   return is_independent ? Placement::kUsual : AwaitReplies(connection);
 }
@@ -116,8 +116,7 @@ Forwarder::Placement NodeForwarder::PlaceTransaction(Connection& connection, boo
     *refusal = {};
     return Placement::kUsual;
   }
-  const bool is_here =
-      refusal->empty() && parts_.groups->called_slot() != cluster::ShardGroups::kNoSlot;
+  const bool is_here = refusal->empty() && parts_.groups->called_slot() != cluster::kNoSlot;
   if ((calls.watches && is_here) || (is_elsewhere && !session.watches.empty())) {
     // What was watched and what is changed are in two places.
     Release(connection, Reuse::kNo);

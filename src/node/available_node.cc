@@ -1,41 +1,71 @@
 #include "node/available_node.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
+#include "available/keys.h"
+#include "available/read_repair.h"
 #include "base/hash.h"
-#include "base/log.h"
-#include "base/text.h"
-#include "command/info.h"
+#include "base/key_slot.h"
+#include "command/key_extraction.h"
 #include "net/clock.h"
 #include "node/boot_clock.h"
 #include "node/cluster_picture.h"
+#include "node/mode_survey.h"
 #include "node/shard_groups.h"
 
 namespace torc::cluster {
 namespace {
 
 using available::Coordinator;
+using available::Copies;
 
-constexpr int64_t kSyncUs = 1'000'000;
-// A log is written anew when it has so much more than the keys take.
-constexpr uint64_t kRewriteBytesMin = uint64_t{64} << 20;
-// What a tick adds to a snapshot: 40 MB/s.
-constexpr size_t kSnapshotBytes = size_t{4} << 20;
+constexpr std::chrono::milliseconds kLockPatience(2);
+// For how long a turn takes frames in, and how many may wait.
+constexpr int64_t kInboxUs = 2000;
+constexpr size_t kInboxBytesMax = size_t{64} << 20;
+constexpr std::string_view kNoRoomForHints =
+    "OOM this node stands in for the owners of the key, and has reached cluster-hint-memory";
 
 // The handler of all forms.
 void RunForm(CommandContext& context, ArgCursor args) {
-  static_cast<ShardGroups*>(context.services.cluster)->RunAvailable(context, args);
+  static_cast<ShardGroups*>(context.services.cluster)->available().Run(context, args);
+}
+
+bool Raise(std::atomic<uint64_t>* mark, uint64_t to) {
+  if (to <= mark->load(std::memory_order_relaxed)) return false;
+  mark->store(to, std::memory_order_release);
+  return true;
+}
+
+void ShowPolicy(const AvailablePolicy& policy, InfoWriter& out) {
+  std::string prefixes;
+  std::string databases;
+  for (const AvailableRule& rule : policy.rules) {
+    const std::string db = std::to_string(rule.db.value());
+    std::string& list = rule.prefix.empty() ? databases : prefixes;
+    if (!list.empty()) list += ' ';
+    if (rule.prefix.empty()) list += db;
+    if (!rule.prefix.empty() && rule.db != DbIndex()) list += "db" + db + "/";
+    for (const char c : rule.prefix) list += static_cast<unsigned char>(c) < ' ' ? '?' : c;
+  }
+  out.Field("available_prefixes", prefixes);
+  out.Field("available_databases", databases);
+  out.Field("available_policy_version", policy.version);
+  out.Field("available_policy_changing", policy.next ? 1 : 0);
 }
 
 }  // namespace
 
-AvailableNode::AvailableNode(std::vector<std::string> prefixes, std::string_view cluster_name,
-                             const CommandRegistry& commands)
-    : prefixes_(std::move(prefixes)),
-      cluster_(HashBytes(cluster_name, 0)),
-      forms_(commands.size()),
-      handlers_(commands.size()) {
+AvailableNode::AvailableNode(const std::vector<std::string>& prefixes,
+                             std::string_view cluster_name, const CommandRegistry& commands)
+    : cluster_(HashBytes(cluster_name, 0)), forms_(commands.size()), handlers_(commands.size()) {
+  AvailablePolicy policy;
+  for (const std::string& prefix : prefixes) {
+    if (!prefix.empty()) policy.rules.push_back({.prefix = prefix});
+  }
+  if (!policy.rules.empty()) policy_ = std::make_shared<const AvailablePolicy>(std::move(policy));
   for (const Command& command : commands.all()) {
     handlers_[command.index] = FindAvailableHandler(command.full_name);
     if (handlers_[command.index] == nullptr) continue;
@@ -49,35 +79,66 @@ AvailableNode::AvailableNode(std::vector<std::string> prefixes, std::string_view
   }
 }
 
-bool AvailableNode::Takes(std::string_view key) const {
-  return std::ranges::any_of(prefixes_,
-                             [key](const std::string& prefix) { return StartsWith(key, prefix); });
-}
-
 const Command* AvailableNode::FormOf(const Command& command) const {
   return forms_[command.index].get();
 }
 
-uint64_t AvailableNode::Run(CommandContext& context, ArgCursor args, bool* wakes) {
+AvailableNode::Ran AvailableNode::Run(CommandContext& context, ArgCursor args, Copies copies) {
   const std::lock_guard lock(mutex_);
-  available::Keys keys(coordinator_.get(), {BootNow(), context.now}, cluster_);
+  if (context.command.Has(kDenyOom) && !coordinator_->HasRoomFor(args.Peek())) {
+    context.reply.Error(kNoRoomForHints);
+    return {};
+  }
+  coordinator_->Want(copies);
+  available::Keys keys(coordinator_.get(), {BootNow(), context.now}, cluster_,
+                       context.session.db.value());
   handlers_[context.command.index](keys, context, args);
-  *wakes = coordinator_->has_output() && !std::exchange(is_woken_, true);
   // What was changed before may be on its way yet.
-  return coordinator_->has_output() ? batch_ : batch_ - 1;
+  return {coordinator_->batch(), coordinator_->has_output() && !std::exchange(is_woken_, true)};
+}
+
+uint64_t AvailableNode::Fetch(DbIndex db, const Command& command, Argv argv) {
+  const std::string_view field = argv.size() == 3 ? command.PartOf(argv) : "";
+  const auto keys = KeysOf(command, argv);
+  const std::lock_guard lock(mutex_);
+  for (const KeyArgument& key : *keys) {
+    const available::KeyName name = {argv[key.position], db.value()};
+    if (name.text.size() + field.size() > available::kNameBytesMax) continue;
+    coordinator_->Fetch(field.empty() ? ScopeOfKey(name) : ScopeOfField(name, field));
+  }
+  return coordinator_->batch();
+}
+
+int AvailableNode::List(DbIndex db, int slot, size_t count_goal, UnixMs now,
+                        std::vector<std::string>* keys) {
+  constexpr size_t kItemsMax = 10'000;  // others wait for the lock
+  const std::lock_guard lock(mutex_);
+  const available::Keys all(coordinator_.get(), {BootNow(), now}, cluster_, db.value());
+  for (size_t items = 0; slot < kSlotCount && items < std::min(count_goal, kItemsMax); ++slot) {
+    const Slot at(static_cast<uint16_t>(slot));
+    items += coordinator_->table().items(at).size();
+    all.List(at, keys);
+  }
+  return slot;
 }
 
 void AvailableNode::Show(InfoWriter& out) const {
   const std::lock_guard lock(mutex_);
+  if (policy_ == nullptr) return ShowPolicy({}, out);
+  ShowPolicy(*policy_, out);
   const available::CoordinatorFigures& figures = coordinator_->figures();
-  std::string prefixes;
-  for (const std::string& prefix : prefixes_) prefixes += (prefixes.empty() ? "" : " ") + prefix;
-  out.Field("available_prefixes", prefixes);
   out.Field("available_items", uint64_t{coordinator_->table().item_count()});
   out.Field("available_bytes", uint64_t{coordinator_->table().size_bytes()});
   out.Field("available_items_received", figures.items_received);
   out.Field("available_items_repaired", coordinator_->repair_figures().items_sent);
+  out.Field("available_comparisons", coordinator_->repair_figures().comparisons);
+  out.Field("available_read_repairs", figures.read_repairs);
+  out.Field("available_quorums_missed", coordinator_->quorums_missed());
+  out.Field("available_hint_bytes", uint64_t{coordinator_->hint_bytes()});
+  out.Field("available_hints_refused", figures.hints_refused);
   out.Field("available_siblings_made", figures.siblings_made);
+  out.Field("available_siblings_max", figures.siblings_max);
+  out.Field("available_writers_max", figures.writers_max);
   out.Field("available_clocks_refused", figures.clocks_refused);
   out.Field("available_all_nodes_reached", coordinator_->layout().is_whole ? 1 : 0);
   if (const auto repair = coordinator_->RepairProgress(BootNow())) {
@@ -87,49 +148,37 @@ void AvailableNode::Show(InfoWriter& out) const {
 
 // --- The consensus thread
 
-available::Now AvailableNode::Now() const {
-  return {BootNow(), WallClockNow()};
-}
-
-Status AvailableNode::CheckPrefixes() const {
-  for (int i = 0; i < kSlotCount; ++i) {
-    for (const auto& [name, entry] : coordinator_->table().items(Slot(static_cast<uint16_t>(i)))) {
-      const std::string_view key = available::PartsOf(name).key;
-      if (Takes(key) || !entry.item.live(WallClockNow())) continue;
-      return Status::InvalidArgument(
-          Format("%s has the available key '%s', which no cluster-available-prefix begins: set the "
-                 "prefixes as they were, delete such keys, and then take the prefix away",
-                 disks_.directory.c_str(), std::string(key).c_str()));
+std::optional<std::string> AvailableNode::Survey() {
+  constexpr size_t kItemsPerStep = 20'000;
+  if (!survey_) return std::nullopt;
+  const UnixMs now = WallClockNow();
+  const std::unique_lock lock(mutex_, kLockPatience);
+  for (size_t count = 0; survey_->slot < kSlotCount;) {
+    if (!lock || count > kItemsPerStep) return std::nullopt;
+    for (const available::Table::Named* named :
+         coordinator_->table().Walk(&*survey_, kItemsPerStep)) {
+      ++count;
+      const available::KeyName key = available::PartsOf(named->first).key;
+      if (policy_->ModeOf(DbIndex(key.db), key.text) != KeyMode::kChanging) continue;
+      const available::Keys keys(coordinator_.get(), {BootNow(), now}, cluster_, key.db);
+      if (!named->second.item.live(now) || !keys.TypeOf(key.text)) continue;
+      survey_.reset();
+      return ObjectionTo("available", DbIndex(key.db), key.text);
     }
   }
-  return Status::Ok();
+  survey_.reset();
+  return "";
 }
 
-Status AvailableNode::Recover(const Disks& disks, NodeId self, uint64_t seed) {
-  disks_ = disks;
-  coordinator_ = std::make_unique<Coordinator>(self);
-  log_ = std::make_unique<AvailableLog>(disks.disk, disks.directory, disks.boot);
-  const auto found = log_->Recover(
-      [&](std::string_view records) { return coordinator_->Recover(records, Now()); });
-  if (!found.ok()) return found.status();
-  TORC_RETURN_IF_ERROR(CheckPrefixes());
-  if (!found->damage.empty()) {
-    Log(LogLevel::kNotice,
-        "Cluster: %s. What is missing was not acknowledged, or comes back from the other nodes",
-        found->damage.c_str());
-  }
-  coordinator_->BeginWriting(available::WriterId(seed | 1),
-                             found->is_whole && found->damage.empty());
-  return log_->Begin(coordinator_->WriterRecord());
-}
-
-void AvailableNode::Learn(const ClusterPicture& picture) {
+void AvailableNode::Learn(const ClusterPicture& picture, bool keeps_deletions) {
   available::Layout layout;
   layout.owners.assign(std::max<size_t>(picture.primaries.size(), 1), {});
-  layout.is_whole = true;
+  layout.copies = static_cast<size_t>(picture.copies);
+  layout.is_whole = !keeps_deletions;
   std::vector<NodeId>& nodes = layout.nodes;
   for (const ClusterNodeView& node : picture.nodes) {
     nodes.push_back(*IdOf(node.name));
+    if (node.failed) layout.failed.push_back(nodes.back());
     layout.is_whole &= node.member && !node.suspect && !node.failed;
   }
   for (size_t i = 0; i < picture.primaries.size(); ++i) {
@@ -138,46 +187,89 @@ void AvailableNode::Learn(const ClusterPicture& picture) {
     }
     for (const uint16_t place : picture.replicas[i]) layout.owners[i].push_back(nodes[place]);
   }
+  layout_ = std::move(layout);
+}
+
+void AvailableNode::Configure(const available::Retention& retention, std::set<NodeId> ignored) {
+  ignored_ = std::move(ignored);
+  retention_ = retention;
+}
+
+void AvailableNode::RepairNow() {
+  next_tick_ = MonoUs();
+  repairs_now_ = true;
+}
+
+size_t AvailableNode::DropBefore(UnixMs time) {
   const std::lock_guard lock(mutex_);
-  coordinator_->SetLayout(std::move(layout));
+  return coordinator_->DropBefore(time);
+}
+
+bool AvailableNode::has_items() const {
+  const std::lock_guard lock(mutex_);
+  return coordinator_ != nullptr && coordinator_->table().item_count() > 0;
 }
 
 void AvailableNode::Receive(NodeId from, std::string_view payload) {
-  if (is_broken()) return;
-  const std::lock_guard lock(mutex_);
-  coordinator_->Receive(from, payload, Now());
+  // What is dropped is asked for again, or found by repair.
+  if (is_broken() || ignored_.contains(from) || inbox_bytes_ > kInboxBytesMax) return;
+  inbox_bytes_ += payload.size();
+  inbox_.emplace_back(from, payload);
 }
 
-bool AvailableNode::Turn(const std::function<void(const available::Frame&)>& send) {
-  const available::Now now = Now();
+void AvailableNode::TakeWhatWaits(available::Now now) {
+  if (layout_) coordinator_->SetLayout(*std::exchange(layout_, std::nullopt));
+  coordinator_->SetRetention(retention_);
+  if (std::exchange(repairs_now_, false)) coordinator_->RepairNow();
+  for (; !inbox_.empty() && BootNow() < now.mono + kInboxUs; inbox_.pop_front()) {
+    inbox_bytes_ -= inbox_.front().second.size();
+    coordinator_->Receive(inbox_.front().first, inbox_.front().second, now);
+  }
+  is_behind_ = !inbox_.empty();
+}
+
+bool AvailableNode::Turn(UnixMs wall, const std::function<void(const available::Frame&)>& send) {
+  std::unique_lock lock(mutex_, kLockPatience);
+  is_behind_ = !lock;
+  if (!lock) return false;
+  const available::Now now = {BootNow(), wall};
+  TakeWhatWaits(now);
   const bool is_tick = now.mono >= next_tick_;
   if (is_tick) {
     next_tick_ = now.mono + Coordinator::kTickUs;
     Snapshot();
     LogRepair(now.mono);
+    coordinator_->Tick(now);
   }
-  Coordinator::Output output;
-  uint64_t batch = 0;
-  {
-    const std::lock_guard lock(mutex_);
-    if (is_tick) coordinator_->Tick(now);
-    batch = coordinator_->has_output() ? batch_++ : batch_ - 1;
-    output = coordinator_->TakeOutput();
-    is_woken_ = false;
-  }
+  Coordinator::Output output = coordinator_->TakeOutput();
+  const uint64_t stored[] = {output.batch, coordinator_->stored(Copies::kMost),
+                             coordinator_->stored(Copies::kAll)};
+  bool has_grown = Raise(&fetched_, coordinator_->fetched());
+  is_woken_ = false;
+  lock.unlock();
   std::ranges::move(output.frames, std::back_inserter(unsent_));
-  unwritten_ += output.log;
+  unwritten_ = unwritten_.empty() ? std::move(output.log) : std::move(unwritten_) + output.log;
   const bool may_try = !is_broken() || is_tick;
-  if (!may_try || !WriteDown(batch)) return false;
-  for (const available::Frame& frame : std::exchange(unsent_, {})) send(frame);
+  if (!may_try || !WriteDown(output.batch)) return has_grown;
+  for (available::Frame& frame : std::exchange(unsent_, {})) {
+    if (frame.is_receipt) {
+      receipts_.emplace_back(written_, std::move(frame));
+    } else {
+      send(frame);
+    }
+  }
   Sync();
-  return std::exchange(grown_, false);
+  const uint64_t safe = disks_.syncs_first ? synced_ : written_;
+  for (; !receipts_.empty() && receipts_.front().first <= safe; receipts_.pop_front()) {
+    send(receipts_.front().second);
+  }
+  for (size_t i = 0; i < kept_.size(); ++i)
+    has_grown |= Raise(&kept_[i], std::min(safe, stored[i]));
+  return has_grown;
 }
 
 void AvailableNode::LogRepair(MonoUs now) {
-  std::unique_lock lock(mutex_);
   const std::optional<Progress> repair = coordinator_->RepairProgress(now);
-  lock.unlock();
   if (!repair) {
     repair_log_ = {};
     repaired_slots_max_ = 0;
@@ -189,95 +281,9 @@ void AvailableNode::LogRepair(MonoUs now) {
   repair_log_.Note("Cluster: repairing available keys", *repair);
 }
 
-// A disk that is full may have room later: then all goes on, and until then nobody gets an answer.
-bool AvailableNode::WriteDown(uint64_t batch) {
-  if (is_broken() || !unwritten_.empty()) {
-    const Status status = is_broken() ? log_->Begin(unwritten_) : log_->Append(unwritten_);
-    if (!status.ok()) {
-      if (!is_broken()) {
-        Log(LogLevel::kWarning,
-            "Cluster: available keys cannot be written down: %s. Check space and permissions in "
-            "dir",
-            status.message().c_str());
-      }
-      broken_ = true;
-      snapshot_slot_ = -1;
-      unsent_.clear();  // repair will find what they had
-      return false;
-    }
-    unwritten_.clear();
-    broken_ = false;
-  }
-  written_ = batch;
-  if (!disks_.syncs_first && written_ > kept()) {
-    kept_.store(written_, std::memory_order_release);
-    grown_ = true;
-  }
-  return true;
-}
-
-void AvailableNode::Sync() {
-  const MonoUs now = BootNow();
-  const bool is_due =
-      disks_.syncs_first ? written_ > kept() : written_ > synced_ && now >= next_sync_;
-  if (syncs_ > 0 || !is_due) return;
-  ++syncs_;
-  next_sync_ = now + kSyncUs;
-  log_->Sync(disks_.queue, [this, batch = written_](const Status& status) {
-    --syncs_;
-    if (!status.ok()) {
-      Log(LogLevel::kWarning,
-          "Cluster: the log of available keys cannot be synced: %s. Repair the disk and restart "
-          "this node",
-          status.message().c_str());
-      return;
-    }
-    synced_ = batch;
-    if (batch <= kept()) return;
-    kept_.store(batch, std::memory_order_release);
-    grown_ = true;
-  });
-}
-
-void AvailableNode::Snapshot() {
-  if (snapshot_slot_ < 0) {
-    const uint64_t log_bytes = log_->older_bytes() + log_->segment_bytes();
-    size_t item_bytes = 0;
-    std::string writer;
-    {
-      const std::lock_guard lock(mutex_);
-      item_bytes = coordinator_->table().size_bytes();
-      writer = coordinator_->WriterRecord();
-    }
-    const bool is_long = log_bytes > kRewriteBytesMin + 2 * uint64_t{item_bytes};
-    if (!is_long || is_broken()) return;
-    broken_ = !log_->Begin(writer).ok();  // then the next turn begins another one
-    if (is_broken()) return;
-    snapshot_slot_ = 0;
-  }
-  std::string records;
-  {
-    const std::lock_guard lock(mutex_);
-    snapshot_slot_ = coordinator_->AppendSnapshot(snapshot_slot_, kSnapshotBytes, &records);
-  }
-  broken_ = !log_->Append(records).ok();
-  if (!is_broken() && snapshot_slot_ < kSlotCount) return;
-  snapshot_slot_ = -1;
-  if (is_broken()) return;
-  ++syncs_;
-  log_->Sync(disks_.queue, [this, number = log_->number()](const Status& status) {
-    --syncs_;
-    const Status dropped = status.ok() ? log_->DropBefore(number) : status;
-    if (dropped.ok()) return;
-    Log(LogLevel::kWarning,
-        "Cluster: old logs of available keys stay: %s. Check space and permissions in dir",
-        dropped.message().c_str());
-  });
-}
-
-void AvailableNode::Close() {
-  if (log_ == nullptr) return;
-  Turn([](const available::Frame&) {});
+void AvailableNode::Close(UnixMs wall) {
+  if (coordinator_ == nullptr) return;
+  Turn(wall, [](const available::Frame&) {});
   while (syncs_ > 0) disks_.queue->Wait();
 }
 

@@ -8,19 +8,26 @@
 // frames leave, and then replies, which have waited for the number of their batch. So nothing is
 // acknowledged, or told to another node, that this one may forget.
 //
-// Where no prefix is configured there is no such object, and other keys pay one test of a pointer.
+// The consensus thread has heartbeats to send, so it does not wait for a long command: what it has for
+// the keys is put by until a turn gets the lock.
+//
+// Until there is a policy it has no table and no file, and other keys pay one test of a pointer.
 
+#include <array>
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "available/coordinator.h"
-#include "available/keys.h"
 #include "command/cluster_face.h"
 #include "command/command_registry.h"
 #include "command/info.h"
@@ -34,25 +41,37 @@ namespace torc::cluster {
 
 class AvailableNode {
  public:
-  // `prefixes` are as configured; what they say holds as long as the process lives.
-  AvailableNode(std::vector<std::string> prefixes, std::string_view cluster_name,
+  // `prefixes` are as configured; they hold until CLUSTER POLICY changes something.
+  AvailableNode(const std::vector<std::string>& prefixes, std::string_view cluster_name,
                 const CommandRegistry& commands);
   AvailableNode(const AvailableNode&) = delete;
   AvailableNode& operator=(const AvailableNode&) = delete;
 
   // --- Any thread
-  bool Takes(std::string_view key) const;
   // The command as it runs on available keys; null: it needs agreement.
   const Command* FormOf(const Command& command) const;
-  // Runs a command that FormOf has returned. Returns the batch that its reply waits for. `wakes`: the
-  // consensus thread has to hear of it.
-  uint64_t Run(CommandContext& context, ArgCursor args, bool* wakes);
-  // All batches up to this one are safe.
-  uint64_t kept() const { return kept_.load(std::memory_order_acquire); }
   // Nothing can be written down just now.
   bool is_broken() const { return broken_.load(std::memory_order_relaxed); }
+  // All batches up to this one are safe here, and at so many nodes as far as they wanted that.
+  uint64_t kept(available::Copies copies) const {
+    return kept_[static_cast<size_t>(copies)].load(std::memory_order_acquire);
+  }
+  // Other nodes have answered all Fetches up to this batch.
+  uint64_t fetched() const { return fetched_.load(std::memory_order_acquire); }
   // INFO's section.
   void Show(InfoWriter& out) const;
+
+  // --- Any thread that has been told of a policy
+  struct Ran {
+    uint64_t batch = 0;  // that the reply waits for
+    bool wakes = false;  // the consensus thread has to hear of it
+  };
+  // Runs a command that FormOf has returned.
+  Ran Run(CommandContext& context, ArgCursor args, available::Copies copies);
+  // Asks the other copies for what the call will read. Returns the batch.
+  uint64_t Fetch(DbIndex db, const Command& command, Argv argv);
+  // As ClusterFace::ListAvailable.
+  int List(DbIndex db, int slot, size_t count_goal, UnixMs now, std::vector<std::string>* keys);
 
   // --- The consensus thread's
   struct Disks {
@@ -64,47 +83,78 @@ class AvailableNode {
   };
   // Before clients and frames. The message of an error is for the operator.
   Status Recover(const Disks& disks, NodeId self, uint64_t seed);
-  void Learn(const ClusterPicture& picture);
+  // Null: there has never been one, and nothing below but Adopt and Close may be called.
+  const std::shared_ptr<const AvailablePolicy>& policy() const { return policy_; }
+  // It is on the disk before it holds.
+  Status Adopt(const AvailablePolicy& policy);
+  // A slice of the look for keys that the policy's next rules would make strong, as ModeSurvey::Step.
+  // After its result it returns nothing until the next change.
+  std::optional<std::string> Survey();
+  // `keeps_deletions`: somebody whom the picture does not show may come back.
+  void Learn(const ClusterPicture& picture, bool keeps_deletions);
+  // For `retention`'s hints. Frames of the nodes `ignored` are dropped.
+  void Configure(const available::Retention& retention, std::set<NodeId> ignored);
+  void RepairNow();
+  // As Coordinator::DropBefore.
+  size_t DropBefore(UnixMs time);
+  bool has_items() const;
   void Receive(NodeId from, std::string_view payload);
-  // Once a turn. True if kept() has grown.
-  bool Turn(const std::function<void(const available::Frame&)>& send);
+  // Once a turn. True if kept() or fetched() has grown.
+  bool Turn(UnixMs wall, const std::function<void(const available::Frame&)>& send);
   // When the next turn is due.
-  MonoUs next_tick() const { return next_tick_; }
+  MonoUs next_tick() const { return is_behind_ ? MonoUs() : next_tick_; }
   // Behind the last turn.
-  void Close();
+  void Close(UnixMs wall);
 
  private:
-  available::Now Now() const;
+  // --- available_node_files.cc
+  Status ReadPolicy();
+  Status Open();
   Status CheckPrefixes() const;
   // All that came before the batch, and itself. False: later.
   bool WriteDown(uint64_t batch);
   void Sync();
+  // With the lock.
   void Snapshot();
+
+  // These two as well.
+  void TakeWhatWaits(available::Now now);
   void LogRepair(MonoUs now);
 
-  const std::vector<std::string> prefixes_;
   const uint64_t cluster_;
   std::vector<std::unique_ptr<Command>> forms_;  // by the commands' index
   std::vector<AvailableHandler> handlers_;       // likewise
 
-  mutable std::mutex mutex_;
-  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next one
-  uint64_t batch_ = 1;                                   // gets what changes now
-  std::atomic<uint64_t> kept_ = 0;
+  mutable std::timed_mutex mutex_;
+  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next two
+  std::shared_ptr<const AvailablePolicy> policy_;        // which only the consensus thread changes
+  bool is_woken_ = false;                                // that thread, for what has changed
+  std::array<std::atomic<uint64_t>, available::kCopiesKinds> kept_{};
+  std::atomic<uint64_t> fetched_ = 0;
   std::atomic<bool> broken_ = false;
-  bool is_woken_ = false;  // the consensus thread, for what has changed
 
   // The consensus thread's own.
   Disks disks_;
+  NodeId self_;
+  uint64_t seed_ = 0;
+  std::set<NodeId> ignored_;
+  // For the next turn that gets the lock.
+  std::deque<std::pair<NodeId, std::string>> inbox_;
+  size_t inbox_bytes_ = 0;
+  std::optional<available::Layout> layout_;
+  available::Retention retention_;
+  bool repairs_now_ = false;
+  bool is_behind_ = false;  // the last turn has left some of it
   std::unique_ptr<AvailableLog> log_;
   std::string unwritten_;  // after a failure
   std::vector<available::Frame> unsent_;
+  std::deque<std::pair<uint64_t, available::Frame>> receipts_;  // until their batch is safe
   uint64_t written_ = 0;  // the last batch that the log has …
   uint64_t synced_ = 0;   // … and the disk
-  bool grown_ = false;    // kept_, since the last turn
   size_t syncs_ = 0;      // under way
   MonoUs next_sync_{};
-  int snapshot_slot_ = -1;  // the next one of a snapshot under way
+  std::optional<available::Table::Cursor> snapshot_;  // while one is under way
+  std::optional<available::Table::Cursor> survey_;    // likewise
   MonoUs next_tick_{};
   ProgressLog repair_log_;
   uint64_t repaired_slots_max_ = 0;  // of the repair under way

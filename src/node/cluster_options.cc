@@ -103,6 +103,12 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Integer({.name = "cluster-move-slice-us", .min = 1, .max = 100'000},
                  &options->move_slice_us);
   config.Memory({.name = "cluster-log-memory", .min = 1 << 20}, &options->log_memory_bytes);
+  config.Memory({.name = "cluster-changes-memory"}, &options->changes_memory_bytes);
+  config.Memory({.name = "cluster-hint-memory"}, &options->hint_memory_bytes);
+  config.Integer({.name = "cluster-hint-max-age", .min = 1, .max = INT32_MAX},
+                 &options->hint_age_s);
+  config.Integer({.name = "cluster-tombstone-grace", .min = 0, .max = INT32_MAX},
+                 &options->tombstone_grace_s);
 }
 
 }  // namespace

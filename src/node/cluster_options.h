@@ -33,6 +33,11 @@ struct LiveOptions {
   int64_t move_bytes_per_s = 0;  // 0: no limit
   int64_t move_slice_us = 200;
   int64_t log_memory_bytes = int64_t{256} << 20;
+  int64_t changes_memory_bytes = 0;  // 0: there is no CHANGES
+  // Of available keys.
+  int64_t hint_memory_bytes = int64_t{256} << 20;
+  int64_t hint_age_s = 3600;
+  int64_t tombstone_grace_s = 86'400;
 };
 inline const LiveOptions kUsualLiveOptions;
 

@@ -85,7 +85,7 @@ void Consensus::Turn() {
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
   if (std::exchange(routes_changed_, false)) PublishPicture();
-  if (parts_.available != nullptr) LookAtAvailable();
+  LookAtAvailable();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
   PumpTransfers(now.mono);
   ArmTimer();
@@ -207,6 +207,9 @@ void Consensus::TakeMade(ToConsensus& letter, size_t shard) {
   if (letter.kind == ToConsensus::Kind::kCheckpointBegan) CheckpointBegan(letter, shard);
   if (letter.kind == ToConsensus::Kind::kCheckpointMade) CheckpointMade(letter);
   if (letter.kind == ToConsensus::Kind::kCheckCopy) checks_->Check(letter.partition, BootNow());
+  if (letter.kind == ToConsensus::Kind::kSurveyed) {
+    policy_change_.OnSurveyed(letter.number, std::move(letter.payload));
+  }
   if (letter.kind == ToConsensus::Kind::kWish) Do(*letter.wish);
   if (letter.kind == ToConsensus::Kind::kText) {
     texts_.Change(std::move(*letter.change), {shard, letter.number}, BootNow());
@@ -272,10 +275,7 @@ void Consensus::DoOutput() {
   parts_.board->elections_won += groups.elected.size();
   routes_changed_ |= output_.routes_changed;
   tick_at_ = std::min(tick_at_, output_.next_tick);
-  if (output_.left && !leave_asked_ && !std::exchange(said_left_, true)) {
-    Log(LogLevel::kNotice,
-        "Cluster: this node was drained and has left the cluster: it may be stopped");
-  }
+  has_left_ |= output_.left && !leave_asked_;
   if (output_.identity_conflict) {
     Log(LogLevel::kWarning,
         "Another process lives under this node's identity: was its folder copied? Exiting. To make "
@@ -298,6 +298,9 @@ void Consensus::DoStoreSteps(const Output& output) {
   // Before anybody yields: whoever waits for what is agreed on has an answer.
   for (const CommitAdvance& advance : output.commits) {
     Desk(advance.group).Committed(advance.committed, Letters(PartitionOfGroup(advance.group)));
+    if (!parts_.board->changes.is_on()) continue;
+    parts_.board->changes.Follow(PartitionOfGroup(advance.group),
+                                 node_->groups().Find(advance.group));
   }
   for (const StoreStep& step : output.store_steps) {
     const PartitionId partition = PartitionOfGroup(step.group);
@@ -441,6 +444,7 @@ void Consensus::PublishLeases(MonoUs now) {
 void Consensus::PublishPicture() {
   ClusterPicture picture = DrawPicture(*node_);
   picture.endpoint_type = settings_.cluster.endpoint_type;
+  picture.policy = parts_.available->policy();
   if (!picture.founded) picture.claims = claims_;
   for (const std::string& news : NewsOf(picture_, picture)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
@@ -457,7 +461,7 @@ void Consensus::PublishPicture() {
         {.kind = ToShard::Kind::kPicture, .picture = std::make_unique<ClusterPicture>(picture)});
   }
   picture_ = std::move(picture);
-  if (parts_.available != nullptr) parts_.available->Learn(picture_);
+  if (picture_.policy != nullptr) parts_.available->Learn(picture_, keeps_deletions_);
 }
 
 // --- BusHandler
@@ -496,8 +500,8 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
     return DealEviction(*bytes, desks_, *parts_.board, letters_);
   }
   if (const auto keys = DecodeAvailable(payload)) {
-    if (parts_.available != nullptr) parts_.available->Receive(from, *keys);
-    return;
+    if (parts_.available->policy() == nullptr) return;
+    return parts_.available->Receive(from, *keys);
   }
   const auto message = DecodeMessage(payload);
   if (!message.has_value()) return;

@@ -13,6 +13,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <thread>
@@ -36,6 +37,7 @@
 #include "node/lost_and_found.h"
 #include "node/move_progress.h"
 #include "node/node_board.h"
+#include "node/policy_change.h"
 #include "node/shard_link.h"
 #include "node/shared_texts.h"
 #include "node/state_receiver.h"
@@ -69,8 +71,8 @@ class Consensus final : private BusHandler, private RecoverySink {
     std::vector<ShardPort*> shards{};  // by index
     NodeBoard* board = nullptr;
     const LinkProof* link_proof = nullptr;
-    std::function<void()> fail = {};     // ends the process with an error; any thread
-    AvailableNode* available = nullptr;  // null: no keys are
+    std::function<void()> fail = {};  // ends the process with an error; any thread
+    AvailableNode* available = nullptr;
   };
   // All parts must outlive it.
   explicit Consensus(Parts parts);
@@ -161,6 +163,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   // Tells the node what the settings and the peers say of it by now.
   void DescribeSelf(GossipNow now);
   void PublishLinks();
+  // All that the history of changes lacks of the replicas.
+  void KeepChanges();
 
   // --- consensus_clock.cc: by what time keys expire
   std::optional<int64_t> KeptClock() const;
@@ -191,6 +195,10 @@ class Consensus final : private BusHandler, private RecoverySink {
   // --- consensus_available.cc
   Status RecoverAvailable();
   void LookAtAvailable();
+  // Whether the node was asked for something.
+  bool LookAtPolicy(GossipNow now);
+  void AdoptPolicy();
+  std::vector<TopologyCommand> LookAtAbsentNodes();
 
   GossipNow Now() const;
   GroupDesk& Desk(GroupId group) { return desks_[group.value()]; }
@@ -241,9 +249,15 @@ class Consensus final : private BusHandler, private RecoverySink {
   bool clock_is_wrong_ = false;
   SharedTexts texts_;
   Epoch texts_epoch_;  // of the topology that was looked at
+  PolicyChange policy_change_{parts_.shards.size() + 1};
+  uint64_t policy_said_ = 0;              // the version that the log has told of
+  std::map<std::string, MonoUs> wished_;  // records, and until when they are not wished for again
+  bool keeps_deletions_ = false;          // for a node that was declared dead
+  UnixMs dropped_for_;                    // the absence of its own that it has seen to
   MonoUs operators_at_{INT64_MIN};
   std::vector<std::pair<int, int>> claims_;  // slots, by CLUSTER ADDSLOTS; first and last
   bool has_met_ = false;                     // by CLUSTER MEET: it joins others
+  bool has_left_ = false;                    // it was drained of all strong keys
   bool said_left_ = false;
   bool rests_ = false;                // by CLUSTER DRAIN FOR restart
   std::optional<MonoUs> started_at_;  // until the shards have caught up

@@ -26,7 +26,9 @@ constexpr int64_t kCatchUpUs = 30'000'000;
 bool Consensus::LookAtOperators(GossipNow now) {
   parts_.board->partitions_moving = node_->MovingCount();
   bool asked = false;
-  if (texts_.busy() || texts_epoch_ != node_->epoch()) asked = LookAtTexts(now.mono);
+  const bool is_new = texts_epoch_ != node_->epoch();
+  if (texts_.busy() || is_new) asked = LookAtTexts(now.mono);
+  if (is_new || now.mono >= operators_at_) asked |= LookAtPolicy(now);
   if (now.mono < operators_at_) return asked;
   operators_at_ = now.mono + kLookUs;
   DescribeSelf(now);
@@ -39,7 +41,14 @@ bool Consensus::LookAtOperators(GossipNow now) {
   }
   PublishLinks();
   PublishMoves(now.mono);
+  KeepChanges();
   LimitLogs();
+  // Its available keys go to their new owners by themselves.
+  if (has_left_ && !said_left_ && !parts_.available->has_items()) {
+    said_left_ = true;
+    Log(LogLevel::kNotice,
+        "Cluster: this node was drained and has left the cluster: it may be stopped");
+  }
   for (const auto& [primary, bytes] : WantedEvictions(node_->groups(), *parts_.board, settings_)) {
     ForwardTo(primary, EncodeEviction(bytes));
   }
@@ -104,6 +113,11 @@ void Consensus::Do(const ClusterWish& wish) {
       return PublishPicture();
     case ClusterWish::Kind::kCount:
       return checks_->Count(wish.count, BootNow());
+    case ClusterWish::Kind::kPolicy:
+      return node_->Request(WishFor(wish.policy), Now());
+    case ClusterWish::Kind::kRepair:
+      if (parts_.available->policy() != nullptr) parts_.available->RepairNow();
+      return;
     case ClusterWish::Kind::kUnclaim:
       claims_.clear();
       return PublishPicture();
@@ -147,6 +161,16 @@ void Consensus::PublishLinks() {
                      .send_buffer_used_bytes = link.send_buffer_used_bytes});
   }
   parts_.board->links.Set(std::move(links));
+}
+
+void Consensus::KeepChanges() {
+  ChangeHistory& changes = parts_.board->changes;
+  changes.Configure(node_->topology().cluster_id(),
+                    static_cast<size_t>(settings_.cluster.changes_memory_bytes));
+  for (size_t i = 0; changes.is_on() && i < desks_.size(); ++i) {
+    const PartitionId partition = desks_[i].partition();
+    changes.Follow(partition, node_->groups().Find(GroupId(partition.value())));
+  }
 }
 
 void Consensus::SetTls(const TlsContext* tls) {

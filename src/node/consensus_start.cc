@@ -102,7 +102,10 @@ Status Consensus::OnInstall(GroupId group, const Checkpoint& /*checkpoint*/) {
 }
 
 Status Consensus::OnEntry(GroupId group, LogIndex index, const Entry& entry) {
-  if (group != kTopologyGroup) Desk(group).Followed(index, entry);
+  if (group != kTopologyGroup) {
+    Desk(group).Followed(index, entry);
+    parts_.board->changes.Recover(PartitionOfGroup(group), index, entry);
+  }
   if (entry.kind != Entry::Kind::kEffects) return Status::Ok();
   if (group == kTopologyGroup) {
     const auto command = DecodeTopologyCommand(entry.payload);
@@ -138,6 +141,7 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   folder_ = std::move(opened).value();
   lost_ = std::make_unique<LostAndFound>(parts_.disk, log_queue_.get(), folder + "/lost-and-found");
   settings_ = parts_.board->settings.Get();
+  parts_.board->changes.Configure(0, static_cast<size_t>(settings_.cluster.changes_memory_bytes));
   boot_id_ = BootId();
   time_ = CommonTime(KeptClock());
   clock_is_set_ = time_.known();
@@ -187,24 +191,6 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   TORC_RETURN_IF_ERROR(Identify(recovered->is_new));
   TORC_RETURN_IF_ERROR(RecoverAvailable());
   return parts_.options->recovers_unsafely ? RecoverAlone() : Status::Ok();
-}
-
-Status Consensus::RecoverAvailable() {
-  const std::string folder = folder_->directory() + "/available";
-  if (parts_.available == nullptr) {
-    const auto files = parts_.disk->List(folder);
-    if (!files.ok() || files->empty()) return Status::Ok();
-    return Status::InvalidArgument(folder +
-                                   " has available keys, but there is no cluster-available-prefix: "
-                                   "set it as it was, or remove that folder on all nodes");
-  }
-  const std::string boot = BootId();
-  return parts_.available->Recover({.disk = parts_.disk,
-                                    .directory = folder,
-                                    .boot = boot.empty() ? 0 : HashBytes(boot, 0),
-                                    .queue = log_queue_.get(),
-                                    .syncs_first = parts_.options->durability == Durability::kDisk},
-                                   recovered_.id, parts_.entropy->Seed());
 }
 
 Status Consensus::RecoverAlone() {
@@ -356,7 +342,7 @@ void Consensus::Stop() {
   if (!thread_.joinable()) return;
   loop_->RequestStop();
   thread_.join();
-  if (parts_.available != nullptr) parts_.available->Close();
+  parts_.available->Close(UnixMs(parts_.clock->WallMs()));
   const Status closed = log_->Close();
   if (!closed.ok()) {
     Log(LogLevel::kWarning,

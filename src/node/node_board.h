@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "command/cluster_face.h"
+#include "node/change_history.h"
 #include "node/cluster_options.h"
 #include "node/partition_state.h"
 
@@ -47,6 +48,7 @@ class NodeBoard {
  public:
   explicit NodeBoard(size_t partition_count)
       : partition_bytes(partition_count),
+        changes(partition_count),
         until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
   }
@@ -74,6 +76,7 @@ class NodeBoard {
   std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
   std::atomic<int64_t> behind_at_us = 0;  // by the shards: when one last had a long backlog
   Posted<LiveSettings> settings;          // by the first shard
+  ChangeHistory changes;
 
  private:
   std::unique_ptr<std::atomic<int64_t>[]> until_us_;

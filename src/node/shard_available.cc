@@ -1,4 +1,4 @@
-// ShardGroups: commands on available keys, which any owner runs for its clients.
+#include "node/shard_available.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "command/key_extraction.h"
 #include "node/available_node.h"
-#include "node/shard_groups.h"
+#include "node/call_slot.h"
 #include "resp/errors.h"
 
 namespace torc::cluster {
@@ -19,87 +19,184 @@ constexpr std::string_view kInTransaction =
     "(cluster-available-prefix)";
 constexpr std::string_view kNotWritten =
     "MISCONF Available keys cannot be written down just now: see the log of the server";
+constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
+
+// Where MOVE and COPY put their last key; for all others `db`.
+DbIndex TargetDb(DbIndex db, const Command& command, Argv argv) {
+  std::string_view text;
+  if (command.full_name == "move") text = argv[2];
+  for (size_t i = 3; command.full_name == "copy" && i + 1 < argv.size(); ++i) {
+    if (EqualsIgnoreCase(argv[i], "DB")) text = argv[i + 1];
+  }
+  const std::optional<int64_t> index = ParseInt64(text);
+  return index && *index >= 0 && *index <= INT32_MAX ? DbIndex(static_cast<uint32_t>(*index)) : db;
+}
+
+// What read-copies says is for strong keys: here only a client asks for more than one copy.
+bool ReadsSeveral(const Session& session, const Command& command) {
+  const ReadLevel& level = session.reads;
+  const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
+  return command.Has(kReadonly) && level.copies != ReadCopies::kConfigured && !takes_any;
+}
+
+available::Copies CopiesFor(WriteCopies wanted) {
+  if (wanted == WriteCopies::kOne) return available::Copies::kOne;
+  return wanted == WriteCopies::kAll ? available::Copies::kAll : available::Copies::kMost;
+}
 
 }  // namespace
 
-ShardGroups::KeyMode ShardGroups::ModeOf(const Command& command, Argv argv,
-                                         const KeyRef& hint) const {
-  const AvailableNode& available = *parts_.available;
-  if (command.has_one_key && hint.text.data() != nullptr) {
-    return available.Takes(hint.text) ? KeyMode::kAvailable : KeyMode::kStrong;
+// --- Whether a call runs here
+
+std::optional<KeyMode> ShardAvailable::ModeOf(DbIndex db, const Command& command, Argv argv,
+                                              const KeyRef& hint) const {
+  const AvailablePolicy& policy = *parts_.picture->policy;
+  const DbIndex target = command.Has(kWrite) ? TargetDb(db, command, argv) : db;
+  if (command.has_one_key && hint.text.data() != nullptr && target == db) {
+    return policy.ModeOf(db, hint.text);
   }
   const auto keys = KeysOf(command, argv);
   if (!keys || keys->empty()) return KeyMode::kStrong;
-  const auto count = std::ranges::count_if(
-      *keys, [&](const KeyArgument& key) { return available.Takes(argv[key.position]); });
-  if (count == 0) return KeyMode::kStrong;
-  return static_cast<size_t>(count) == keys->size() ? KeyMode::kAvailable : KeyMode::kBoth;
+  const KeyMode mode = policy.ModeOf(target, argv[keys->back().position]);
+  for (const KeyArgument& key : *keys) {
+    const KeyMode own = policy.ModeOf(db, argv[key.position]);
+    if (own == mode) continue;
+    return std::max(own, mode) == KeyMode::kChanging ? std::optional(KeyMode::kChanging)
+                                                     : std::nullopt;
+  }
+  return mode;
 }
 
-std::string_view ShardGroups::JudgeAvailable(const Session& session, const Command& command,
-                                             Argv argv, const KeyRef& hint) {
-  // Other databases have strong keys only.
-  if (session.db != DbIndex()) return {};
-  const KeyMode mode = ModeOf(command, argv, hint);
-  if (mode == KeyMode::kStrong) return {};
-  if (mode == KeyMode::kBoth) return kMixed;
+bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv) const {
+  return ModeOf(db, command, argv, {}) == KeyMode::kStrong;
+}
+
+std::string_view ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
+                                       const KeyRef& hint, int* slot) {
+  const std::optional<KeyMode> mode = ModeOf(session.db, command, argv, hint);
+  if (mode == KeyMode::kStrong) return JudgeStrong(session, command);
+  if (!mode) return kMixed;
+  // A visitor's shard has taken the key for a strong one.
+  if (mode == KeyMode::kChanging || session.visiting) return kModeChanges;
+  *slot = kNoSlot;
   if (session.transaction != nullptr) return kInTransaction;
-  if (parts_.available->FormOf(command) == nullptr) {
-    std::string name = command.full_name;
-    std::ranges::transform(name, name.begin(), [](char c) { return c == '|' ? ' ' : ToUpper(c); });
-    redirect_ = "ERR " + name +
-                " does not work on available keys, which nodes change without agreement "
-                "(cluster-available-prefix)";
-    return redirect_;
+  if (parts_.node->FormOf(command) == nullptr) {
+    return Refuse(command,
+                  " does not work on available keys, which nodes change without agreement "
+                  "(cluster-available-prefix)");
   }
-  int slot = kNoSlot;
-  const bool fits = SlotOf(command, argv, hint, &slot);
-  slot_ = slot;
-  if (!fits) return errors::kCrossSlot;
-  if (picture_.primaries.empty()) return errors::kClusterDown;
-  if (command.Has(kWrite) && parts_.available->is_broken()) return kNotWritten;
-  return RedirectToOwner(slot, session);
+  if (!SlotOfCall(command, argv, hint, slot)) return errors::kCrossSlot;
+  const std::string_view verdict = JudgeAvailable(session, command, argv, *slot);
+  if (verdict != ClusterFace::kLater && verdict != ClusterFace::kAvailable) session.fetch_batch = 0;
+  return verdict;
 }
 
-// To one that can be reached. If there is none this node takes the owners' place, until they are
-// back.
-std::string_view ShardGroups::RedirectToOwner(int slot, const Session& session) {
-  const size_t partition = PartitionOfSlot(slot).value();
-  std::vector<uint16_t> owners = picture_.replicas[partition];
-  const uint16_t primary = picture_.primaries[partition];
-  if (primary != ClusterPicture::kNobody) owners.insert(owners.begin(), primary);
+std::string_view ShardAvailable::JudgeStrong(const Session& session, const Command& command) {
+  if (command.Has(kRunsQueue) && session.transaction != nullptr) {
+    // The policy may have changed since they were queued.
+    std::vector<std::string_view> views;
+    for (size_t i = 0; i < session.transaction->size(); ++i) {
+      const Argv queued = session.transaction->Args(i, &views);
+      if (!AreAllStrong(session.db, session.transaction->command(i), queued)) return kInTransaction;
+    }
+  }
+  constexpr std::string_view kOfAllKeys[] = {"scan", "keys", "dbsize", "randomkey", "flushdb"};
+  const bool would_see_nothing = command.Has(kAllPartitions) &&
+                                 std::ranges::count(kOfAllKeys, command.full_name) > 0 &&
+                                 RuleOf(parts_.picture->policy->rules, session.db, "") != nullptr;
+  if (!would_see_nothing) return {};
+  return Refuse(command, " does not see available keys: CLUSTER SCANAVAILABLE lists them");
+}
+
+std::string_view ShardAvailable::Refuse(const Command& command, std::string_view why) {
+  refusal_ = "ERR ";
+  for (const char c : command.full_name) refusal_ += c == '|' ? ' ' : ToUpper(c);
+  return refusal_ += why;
+}
+
+std::string_view ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
+                                                int slot) {
+  if (parts_.picture->primaries.empty()) return errors::kClusterDown;
+  if (command.Has(kWrite) && parts_.node->is_broken()) return kNotWritten;
+  const bool reads_several = ReadsSeveral(session, command);
+  // The node that a command is forwarded to would not know how many copies are wanted.
+  const ClusterNodeView* const owner =
+      reads_several && parts_.forwards ? nullptr : OwnerElsewhere(slot);
+  if (owner == nullptr) {
+    return reads_several ? AwaitCopies(session, command, argv) : ClusterFace::kAvailable;
+  }
+  WriteMoved(slot, *owner, session, parts_.picture->endpoint_type, &refusal_);
+  return refusal_;
+}
+
+// One that can be reached. If there is none this node takes the owners' place, until they are back.
+const ClusterNodeView* ShardAvailable::OwnerElsewhere(int slot) const {
+  const ClusterPicture& picture = *parts_.picture;
+  const size_t partition =
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count).value();
   const ClusterNodeView* target = nullptr;
-  for (const uint16_t place : owners) {
-    const ClusterNodeView& node = picture_.nodes[place];
-    if (node.myself) return kAvailable;
+  const auto is_here = [&](uint16_t place) {
+    if (place == ClusterPicture::kNobody) return false;
+    const ClusterNodeView& node = picture.nodes[place];
     if (target == nullptr && !node.failed && !node.suspect) target = &node;
+    return node.myself;
+  };
+  const bool is_own = is_here(picture.primaries[partition]) ||
+                      std::ranges::any_of(picture.replicas[partition], is_here);
+  return is_own ? nullptr : target;
+}
+
+std::string_view ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv argv) {
+  if (session.fetch_batch == 0) {
+    session.fetch_batch = parts_.node->Fetch(session.db, command, argv);
+    parts_.wake_consensus();
   }
-  if (target == nullptr) return kAvailable;
-  WriteMoved(slot, *target, session, picture_.endpoint_type, &redirect_);
-  return redirect_;
+  if (session.fetch_batch <= parts_.node->fetched()) return ClusterFace::kAvailable;
+  asked_ = std::max(asked_, session.fetch_batch);
+  return ClusterFace::kLater;
 }
 
-const Command& ShardGroups::AvailableForm(const Command& command) const {
-  return *parts_.available->FormOf(command);
+// --- Running it
+
+const Command& ShardAvailable::FormOf(const Command& command) const {
+  return *parts_.node->FormOf(command);
 }
 
-void ShardGroups::RunAvailable(CommandContext& context, ArgCursor args) {
-  bool wakes = false;
-  const uint64_t batch = parts_.available->Run(context, args, &wakes);
-  awaited_batch_ = std::max(awaited_batch_, batch);
-  if (wakes) parts_.wake_consensus();
+void ShardAvailable::Run(CommandContext& context, ArgCursor args) {
+  Session& session = context.session;
+  session.fetch_batch = 0;
+  const bool is_configured = session.write_copies == WriteCopies::kConfigured;
+  const available::Copies copies =
+      !context.command.Has(kWrite)
+          ? available::Copies::kOne
+          : CopiesFor(is_configured ? *parts_.write_copies : session.write_copies);
+  const AvailableNode::Ran ran = parts_.node->Run(context, args, copies);
+  awaited_ = {std::max(awaited_.batch, ran.batch), std::max(awaited_.copies, copies)};
+  if (ran.wakes) parts_.wake_consensus();
 }
 
-bool ShardGroups::AwaitsBatch() const {
-  return awaited_batch_ != 0 && awaited_batch_ > parts_.available->kept();
+ShardAvailable::Awaited ShardAvailable::TakeAwaited() {
+  const Awaited awaited = Exchange({});
+  return awaited.batch != 0 && awaited.batch > parts_.node->kept(awaited.copies) ? awaited
+                                                                                 : Awaited();
 }
 
-void ShardGroups::EndBatchWaits(uint64_t kept) {
-  std::erase_if(batch_waits_, [&](const auto& awaited) {
-    if (awaited.first > kept) return false;
-    Met(awaited.second);
+void ShardAvailable::Release(const std::function<void(GroupWait)>& met) {
+  std::erase_if(waits_, [&](const auto& wait) {
+    if (wait.first.batch > parts_.node->kept(wait.first.copies)) return false;
+    met(wait.second);
     return true;
   });
+  const uint64_t before = std::exchange(fetched_, parts_.node->fetched());
+  has_fetched_ |= before < asked_ && before < fetched_;
+}
+
+void ShardAvailable::NotePolicy(size_t index, size_t count) {
+  const auto& policy = parts_.picture->policy;
+  if (policy == nullptr || policy->version == policy_version()) return;
+  policy_version_.store(policy->version, std::memory_order_release);
+  survey_.reset();
+  if (policy->next) survey_.emplace(policy, index, count);
 }
 
 }  // namespace torc::cluster

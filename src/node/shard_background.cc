@@ -30,6 +30,7 @@ bool ShardGroups::WorkBetweenTurns() {
   if (eviction.limited() && eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
   // A unit in the middle of a hand-over would end the reign before its time.
   if (shared_eviction_.owes() && !pausing()) shared_eviction_.Step();
+  if (available_.survey() && Survey()) return true;
   if (!saver_.busy() && !copies().has_garbage()) return shared_eviction_.owes();
   const MonoUs end = now + parts_.live->move_slice_us;
   // A command that has yielded may have changed keys whose images are yet to come.
@@ -42,6 +43,20 @@ bool ShardGroups::WorkBetweenTurns() {
     goes_on = true;
   } while (goes_on && parts_.now() < end);
   return copies().has_garbage();
+}
+
+bool ShardGroups::Survey() {
+  std::optional<ModeSurvey>& survey = available_.survey();
+  // Whoever does not know of the change may still write such keys, into a shard that it has borrowed.
+  const bool is_known = std::ranges::all_of(shards_, [&](const ShardGroups* shard) {
+    return shard->available_.policy_version() >= survey->version();
+  });
+  const auto objection = is_known ? survey->Step(parts_.shard->keyspace(), copies()) : std::nullopt;
+  if (!objection) return true;
+  outgoing_.push_back(
+      {.kind = ToConsensus::Kind::kSurveyed, .number = survey->version(), .payload = *objection});
+  survey.reset();
+  return false;
 }
 
 bool ShardGroups::Step() {
@@ -93,6 +108,7 @@ ClusterFigures ShardGroups::figures() const {
           .elections_won = board.elections_won,
           .writes_given_up = board.writes_given_up,
           .log_memory_bytes = board.log_memory_bytes,
+          .changes_memory_bytes = board.changes.size_bytes(),
           .move = board.move.Get()};
 }
 

@@ -214,11 +214,12 @@ void ShardGroups::Handle(ToShard& letter) {
     case ToShard::Kind::kTextFailed:
       return EndTexts(letter.number, false);
     case ToShard::Kind::kKeysKept:
-      return EndBatchWaits(letter.number);
+      return available_.Release([this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kCheckpoint:
       return;  // HandleLetters has seen to it
     case ToShard::Kind::kPicture:
       picture_ = std::move(*letter.picture);
+      available_.NotePolicy(parts_.shard->index(), shards_.size());
       ++role_changes_;
       paused_.ResumeIf(
           [this](PartitionId of) { return !GroupOf(of).leading && PrimaryElsewhere(of); });
@@ -432,7 +433,7 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   // Of commands that changed nothing; what they looked at may be elsewhere soon.
   if (!undo_.empty()) parts_.shard->keyspace().Forget(undo_.TakeAll());
   if (is_told) TouchUnsettled();
-  if (touched_.list().empty() && shared_.empty() && awaited_batch_ == 0) return 0;
+  if (touched_.list().empty() && shared_.empty() && !available_.awaits()) return 0;
   const MonoUs now = parts_.now();
   // Without a lease the group is asked whether this node leads. That it agrees on a unit is no proof:
   // the others may have done so long before this run, and have chosen another primary since.
@@ -445,14 +446,14 @@ uint64_t ShardGroups::EndRun(bool is_told) {
                                          IsPlanted(DriverBug::kReplyBeforeCommit));
     return !group.leading || group.proposed <= group.agreed || is_enough;
   });
-  const bool awaits_batch = AwaitsBatch();
-  const uint64_t batch = std::exchange(awaited_batch_, 0);
+  const ShardAvailable::Awaited awaited = available_.TakeAwaited();
+  const bool awaits_batch = awaited.batch != 0;
   const size_t missing =
       touched_.list().size() + unproven.size() + shared_.size() + (awaits_batch ? 1 : 0);
   if (missing == 0) return 0;
   const uint64_t ticket = waits_.Open(static_cast<uint32_t>(missing));
   const GroupWait wait{parts_.shard->index(), ticket};
-  if (awaits_batch) batch_waits_.emplace_back(batch, wait);
+  if (awaits_batch) available_.Hold(awaited, wait);
   for (const PartitionId partition : touched_.list()) {
     AwaitGroup(partition, touched_.awaited(partition), wait);
   }

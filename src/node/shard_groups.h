@@ -29,6 +29,7 @@
 #include "command/tracking.h"
 #include "engine/background_work.h"
 #include "engine/shard.h"
+#include "node/call_slot.h"
 #include "node/capacity_watch.h"
 #include "node/copy_reads.h"
 #include "node/group_tail.h"
@@ -36,6 +37,7 @@
 #include "node/node_board.h"
 #include "node/partition_saver.h"
 #include "node/paused_partitions.h"
+#include "node/shard_available.h"
 #include "node/shard_checkpoint.h"
 #include "node/shard_link.h"
 #include "node/shared_eviction.h"
@@ -45,8 +47,6 @@
 #include "store/undo_log.h"
 
 namespace torc::cluster {
-
-class AvailableNode;
 
 class ShardGroups final : public EffectSink, public ClusterFace, public BackgroundWork {
  public:
@@ -66,8 +66,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     std::function<void()> wake_consensus = {};
     NodeBoard* board = nullptr;
     const LinkProof* link_proof = nullptr;
-    AvailableNode* available = nullptr;  // null: no keys are
-    std::function<MonoUs()> now = {};    // the clock of the leases
+    AvailableNode* available = nullptr;
+    std::function<MonoUs()> now = {};  // the clock of the leases
     Snapshots* snapshots = nullptr;
     Disk* disk = nullptr;
     WorkQueue* queue = nullptr;
@@ -93,7 +93,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     if (!paused_.empty()) paused_.ResumeLate(parts_.now());
     if (copy_reads_.waiting()) copy_reads_.NoteTime(parts_.now().value());
     const bool has_news = copy_reads_.TakeNews();
-    return paused_.TakeResumed() || has_news;
+    const bool has_fetched = available_.TakeFetched();
+    return paused_.TakeResumed() || has_news || has_fetched;
   }
   const CopyReads& copy_reads() const { return copy_reads_; }
   bool pausing() const { return !paused_.empty(); }
@@ -127,19 +128,15 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     int slot_ = kNoSlot;
     WriteCopies write_copies_ = WriteCopies::kMost;
     PartitionId last_changed_;
-    uint64_t awaited_batch_ = 0;
+    ShardAvailable::Awaited awaited_;
   };
   void DropTouches();
   CommitWaits& waits() { return waits_; }
   // Partitions that others lead.
   Keyspace& copies() { return copies_->keyspace(); }
-
-  // --- Available keys: shard_available.cc
-  // The handler of all commands in their available form.
-  void RunAvailable(CommandContext& context, ArgCursor args);
+  ShardAvailable& available() { return available_; }
 
   // --- For commands that other nodes have to run (loop/node_forwarder.h)
-  static constexpr int kNoSlot = -1;
   // Where the call that was judged last belongs; kNoSlot: anywhere.
   int called_slot() const { return slot_; }
   // Who leads a slot, as a place in the picture's nodes; kNobody: that is not known.
@@ -156,10 +153,17 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // --- ClusterFace
   std::string_view Refusal(Session& session, const Command& command, Argv argv,
                            const KeyRef& hint) override;
-  const Command& AvailableForm(const Command& command) const override;
+  const Command& AvailableForm(const Command& command) const override {
+    return available_.FormOf(command);
+  }
+  int ListAvailable(DbIndex db, int slot, size_t count_goal,
+                    std::vector<std::string>* keys) override;
+  ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const override {
+    return parts_.board->changes.Read(place, visit);
+  }
   bool ReadCopy(Session& session, Argv argv) override;
   void HoldServed(Session& session) override;
-  std::string_view RefusalInScript(const Command& command, Argv argv) override;
+  std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
   void Publish(std::string_view channel, std::string_view message) override;
   const ClusterPicture& picture() const override { return picture_; }
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const override;
@@ -239,20 +243,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void Propose(PartitionId partition, std::string_view unit, std::vector<UndoImage> images);
   UnitEncoder& PartOf(PartitionId partition);
   PartitionId PartitionOfEffect(const Effect& effect) const;
-  // Where a call must go: nothing for a call without keys; false if keys are in several slots.
-  bool SlotOf(const Command& command, Argv argv, const KeyRef& hint, int* slot) const;
   bool SlotOfQueue(const Session& session, int* slot) const;
   PartitionId PartitionOfSlot(int slot) const;
-  // Whether some, or all, of the call's keys are available ones.
-  enum class KeyMode : uint8_t { kStrong, kAvailable, kBoth };
-  KeyMode ModeOf(const Command& command, Argv argv, const KeyRef& hint) const;
-  // Why a call for available keys may not run here, or kAvailable.
-  std::string_view JudgeAvailable(const Session& session, const Command& command, Argv argv,
-                                  const KeyRef& hint);
-  std::string_view RedirectToOwner(int slot, const Session& session);
-  // Whether a reply has to wait for what it has seen of available keys.
-  bool AwaitsBatch() const;
-  void EndBatchWaits(uint64_t kept);
   std::string_view Redirect(int slot, const Session& session);
   // Another node's clients sent a command over `session` whose slot is not served here.
   bool HasRefused(const Session& session) const;
@@ -272,6 +264,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // The copy is another all at once: clients that have keys of it in a cache are told.
   void InvalidateCopy(PartitionId partition);
   void TouchUnsettled();
+  // A slice of the look that a change of the policy takes. True if there is more.
+  bool Survey();
   // --- shard_texts.cc
   // Does what a client of another node did.
   void FollowText(const SharedChange& change);
@@ -309,12 +303,12 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   std::vector<PartitionId> unsettled_;             // may have units that are not agreed on
   std::vector<UnitNumber> shared_;                 // texts, since the last EndRun
   std::vector<std::pair<UnitNumber, GroupWait>> text_waits_;  // until the cluster has them
-  uint64_t awaited_batch_ = 0;  // of available keys, since the last EndRun
-  std::vector<std::pair<uint64_t, GroupWait>> batch_waits_;
   bool follows_text_ = false;
   std::map<std::string, MonoUs, std::less<>> followed_texts_;  // the first shard's, for all
   PausedPartitions paused_;
   ClusterPicture picture_;
+  ShardAvailable available_{
+      {parts_.available, &picture_, parts_.write_copies, parts_.forwards, parts_.wake_consensus}};
   CapacityWatch capacity_;  // the first shard's, for all
   MonoUs capacity_at_{INT64_MIN};
   std::string redirect_;

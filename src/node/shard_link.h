@@ -63,7 +63,7 @@ struct ToShard {
     kTextKept,    // number: of a change here, which the cluster has now
     kTextFailed,  // number: the same, but nobody knows whether it ever will
     kPicture,     // picture
-    kKeysKept,    // number: batches of available keys up to it are safe
+    kKeysKept,    // more batches of available keys are safe, or answered
     kEvict,       // number: bytes of keys that are to go, because some node with copies is full
     kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
   };
@@ -93,6 +93,7 @@ struct ToConsensus {
     kText,             // number, change: a client of this shard made it
     kWish,             // wish
     kCheckCopy,        // a kCurrent of now is wanted
+    kSurveyed,  // number: the version of a policy that is to change; payload: an objection, or none
   };
   Kind kind{};
   PartitionId partition{};

@@ -6,11 +6,11 @@
 #include "base/text.h"
 #include "command/blocking.h"
 #include "command/dispatcher.h"
-#include "command/key_extraction.h"
 #include "command/pubsub.h"
 #include "command/session.h"
 #include "command/tracking.h"
 #include "command/transaction.h"
+#include "node/available_node.h"
 #include "node/driver_bug.h"
 #include "node/shard_groups.h"
 #include "resp/errors.h"
@@ -53,32 +53,11 @@ ClusterSession& ShardGroups::SessionOf(Session& session) {
   return ClusterPartOf(session, parts_);
 }
 
-bool ShardGroups::SlotOf(const Command& command, Argv argv, const KeyRef& hint, int* slot) const {
-  const KeySpec* const specs = command.spec.keys.data();
-  const bool has_one_key =
-      hint.text.data() != nullptr && specs[0].last == 0 && specs[1].begin == KeySpec::Begin::kNone;
-  if (has_one_key) {
-    const int own = KeySlot(hint.text).value();
-    if (*slot != kNoSlot && *slot != own) return false;
-    *slot = own;
-    return true;
-  }
-  // What does not fit the specs is refused by the command itself.
-  const auto keys = KeysOf(command, argv);
-  if (!keys) return true;
-  for (const KeyArgument& key : *keys) {
-    const int own = KeySlot(argv[key.position]).value();
-    if (*slot != kNoSlot && *slot != own) return false;
-    *slot = own;
-  }
-  return true;
-}
-
 bool ShardGroups::SlotOfQueue(const Session& session, int* slot) const {
   std::vector<std::string_view> views;
   for (size_t i = 0; i < session.transaction->size(); ++i) {
     const Argv argv = session.transaction->Args(i, &views);
-    if (!SlotOf(session.transaction->command(i), argv, {}, slot)) return false;
+    if (!SlotOfCall(session.transaction->command(i), argv, {}, slot)) return false;
   }
   return true;
 }
@@ -91,7 +70,7 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
                                       const KeyRef& hint) {
   // Most calls read one key of this shard's: for them the slot is not worked out a second time.
   const bool is_plain_read = command.has_one_key && command.Has(kReadonly) &&
-                             hint.text.data() != nullptr && parts_.available == nullptr &&
+                             hint.text.data() != nullptr && !available_.in_use() &&
                              session.forward_round == 0 && !IsPlanted(DriverBug::kReadNotHeld);
   const Group& group = groups_[hint.partition.value()];
   if (!is_plain_read || !group.leading || !paused_.empty())
@@ -109,16 +88,17 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;
   if (session.cluster != nullptr) came_us = std::exchange(session.cluster->read_waits_since_us, {});
-  if (parts_.available != nullptr) [[unlikely]] {
-    const std::string_view verdict = JudgeAvailable(session, command, argv, hint);
-    if (!verdict.empty() && command.Has(kWrite)) {
+  if (available_.in_use()) [[unlikely]] {
+    const std::string_view verdict = available_.Judge(session, command, argv, hint, &slot_);
+    if (!verdict.empty() && command.Has(kWrite) && !session.visiting) {
       for (auto& writes : ClusterPartOf(session, parts_).writes) writes.has_available = true;
     }
     if (!verdict.empty()) return verdict;
   }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
-  const bool fits = runs_queue ? SlotOfQueue(session, &slot) : SlotOf(command, argv, hint, &slot);
+  const bool fits =
+      runs_queue ? SlotOfQueue(session, &slot) : SlotOfCall(command, argv, hint, &slot);
   slot_ = slot;
   write_copies_ = session.write_copies == WriteCopies::kConfigured ? *parts_.write_copies
                                                                    : session.write_copies;
@@ -178,11 +158,11 @@ std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& co
   return session.reads_copy && !Holds(partition) ? "" : Redirect(slot_, session);
 }
 
-std::string_view ShardGroups::RefusalInScript(const Command& command, Argv argv) {
-  if (parts_.available != nullptr && ModeOf(command, argv, {}) != KeyMode::kStrong) {
+std::string_view ShardGroups::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
+  if (available_.in_use() && !available_.AreAllStrong(db, command, argv)) {
     return "ERR Script attempted to access an available key (cluster-available-prefix)";
   }
-  if (!SlotOf(command, argv, {}, &slot_)) {
+  if (!SlotOfCall(command, argv, {}, &slot_)) {
     return "ERR Script attempted to access keys that do not hash to the same slot";
   }
   if (slot_ == kNoSlot) return {};
@@ -192,6 +172,12 @@ std::string_view ShardGroups::RefusalInScript(const Command& command, Argv argv)
   }
   touched_.Add(partition);
   return {};
+}
+
+int ShardGroups::ListAvailable(DbIndex db, int slot, size_t count_goal,
+                               std::vector<std::string>* keys) {
+  if (!available_.in_use()) return kSlotCount;
+  return parts_.available->List(db, slot, count_goal, parts_.shard->now(), keys);
 }
 
 bool ShardGroups::ReadCopy(Session& session, Argv argv) {

@@ -11,7 +11,7 @@ ShardGroups::PutAside::PutAside(ShardGroups* groups) : groups_(groups) {
   slot_ = groups->slot_;
   write_copies_ = groups->write_copies_;
   last_changed_ = groups->last_changed_;
-  awaited_batch_ = std::exchange(groups->awaited_batch_, 0);
+  awaited_ = groups->available_.Exchange({});
   groups->ForEachHeld([this](ShardGroups& shard) {
     if (!shard.undo_.empty()) images_.emplace_back(&shard, std::exchange(shard.undo_, {}));
   });
@@ -26,7 +26,7 @@ ShardGroups::PutAside::~PutAside() {
   groups_->slot_ = slot_;
   groups_->write_copies_ = write_copies_;
   groups_->last_changed_ = last_changed_;
-  groups_->awaited_batch_ = awaited_batch_;
+  groups_->available_.Exchange(awaited_);
   // Its own reply has to wait for what it reads.
   if (slot_ == kNoSlot) return;
   const PartitionId partition = groups_->PartitionOfSlot(slot_);
@@ -35,7 +35,7 @@ ShardGroups::PutAside::~PutAside() {
 
 void ShardGroups::DropTouches() {
   touched_.Clear();
-  awaited_batch_ = 0;
+  available_.Exchange({});
 }
 
 bool ShardGroups::MustWait(const ToShard& letter) const {

@@ -40,9 +40,7 @@ void SharedTexts::Look(const TopologyState& topology, MonoUs now, Output* output
     } else if (topology.founded() && (pending.version == 0 || version >= pending.version)) {
       // At first, and when another node's change came in between: the last one counts.
       pending.version = version + 1;
-      output->wishes.push_back({.kind = TopologyCommand::Kind::kSetPolicy,
-                                .name = name,
-                                .bytes = EncodeSharedText({pending.version, pending.text})});
+      output->wishes.push_back(WishForText(name, {pending.version, pending.text}));
     }
   }
   for (const auto& [name, bytes] : topology.policies()) {

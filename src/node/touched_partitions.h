@@ -19,7 +19,7 @@ class TouchedPartitions {
   // `awaited` is not kConfigured. The most that was asked for counts.
   void Add(PartitionId partition, WriteCopies awaited = WriteCopies::kMost) {
     WriteCopies& most = awaited_[partition.value()];
-    if (most == kUntouched) list_.push_back(partition);
+    if (most == kUntouched) List(partition);
     most = std::max(most, awaited);
   }
   const std::vector<PartitionId>& list() const { return list_; }
@@ -38,6 +38,8 @@ class TouchedPartitions {
   }
 
  private:
+  [[gnu::noinline]] void List(PartitionId partition) { list_.push_back(partition); }
+
   static constexpr WriteCopies kUntouched = WriteCopies::kConfigured;
   static_assert(kUntouched < WriteCopies::kOne);
 

@@ -66,9 +66,13 @@ bool HasMoreParts(std::string_view payload) {
   return !payload.empty() && (payload[0] == kFirstPart || payload[0] == kNextPart);
 }
 
+bool IsLaterPart(std::string_view payload) {
+  return !payload.empty() && (payload[0] == kNextPart || payload[0] == kLastPart);
+}
+
 std::optional<std::string_view> UnitAssembly::Add(std::string_view payload) {
   if (std::exchange(done_, false)) Clear();
-  const bool goes_on = !payload.empty() && (payload[0] == kNextPart || payload[0] == kLastPart);
+  const bool goes_on = IsLaterPart(payload);
   if (!goes_on) Clear();
   if (!goes_on && !HasMoreParts(payload)) return payload;
   parts_.append(payload.substr(1));

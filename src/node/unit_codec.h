@@ -33,6 +33,8 @@ inline constexpr size_t kUnitPartBytes = size_t{256} << 10;
 std::vector<SharedBytes> CutUnit(std::string_view unit);
 // Whether the payload is a part with others behind it.
 bool HasMoreParts(std::string_view payload);
+// The same with others before it.
+bool IsLaterPart(std::string_view payload);
 
 // Puts parts together again. A unit whose end never comes, because its primary was deposed, is
 // forgotten when the next one begins.

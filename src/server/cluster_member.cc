@@ -6,23 +6,13 @@
 #include "node/boot_clock.h"
 
 namespace torc {
-namespace {
-
-std::unique_ptr<cluster::AvailableNode> MakeAvailable(const ClusterMember::Parts& parts) {
-  std::vector<std::string> prefixes = parts.options->available_prefixes;
-  std::erase(prefixes, "");
-  if (prefixes.empty()) return nullptr;
-  return std::make_unique<cluster::AvailableNode>(std::move(prefixes), parts.options->name,
-                                                  *parts.shards[0].groups.commands);
-}
-
-}  // namespace
 
 ClusterMember::ClusterMember(Parts parts)
     : parts_(std::move(parts)),
       board_(static_cast<size_t>(parts_.options->partitions)),
       link_proof_(parts_.options->secret, parts_.options->name, parts_.entropy),
-      available_(MakeAvailable(parts_)),
+      available_(parts_.options->available_prefixes, parts_.options->name,
+                 *parts_.shards[0].groups.commands),
       ports_(parts_.shards.size()),
       consensus_(ConsensusParts()) {
   std::vector<cluster::ShardGroups*> all;
@@ -33,7 +23,7 @@ ClusterMember::ClusterMember(Parts parts)
     groups.wake_consensus = [this] { consensus_.Wake(); };
     groups.board = &board_;
     groups.link_proof = &link_proof_;
-    groups.available = available_.get();
+    groups.available = &available_;
     groups.now = cluster::BootNow;
     groups_.push_back(std::make_unique<cluster::ShardGroups>(std::move(groups)));
     all.push_back(groups_.back().get());
@@ -61,7 +51,7 @@ cluster::Consensus::Parts ClusterMember::ConsensusParts() {
   }
   parts.board = &board_;
   parts.link_proof = &link_proof_;
-  parts.available = available_.get();
+  parts.available = &available_;
   return parts;
 }
 

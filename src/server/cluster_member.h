@@ -53,8 +53,7 @@ class ClusterMember {
   cluster::ShardGroups& groups(size_t shard) { return *groups_[shard]; }
   const cluster::LinkProof& link_proof() const { return link_proof_; }
   std::atomic<uint64_t>* commands_forwarded() { return &board_.commands_forwarded; }
-  // Null: no keys are.
-  const cluster::AvailableNode* available() const { return available_.get(); }
+  const cluster::AvailableNode& available() const { return available_; }
 
  private:
   cluster::Consensus::Parts ConsensusParts();
@@ -62,7 +61,7 @@ class ClusterMember {
   Parts parts_;
   cluster::NodeBoard board_;
   cluster::LinkProof link_proof_;
-  std::unique_ptr<cluster::AvailableNode> available_;
+  cluster::AvailableNode available_;
   std::vector<std::unique_ptr<cluster::ShardPort>> ports_;
   std::vector<std::unique_ptr<cluster::ShardGroups>> groups_;
   cluster::Consensus consensus_;

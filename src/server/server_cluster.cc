@@ -112,10 +112,8 @@ Status Server::StartCluster() {
   const bool encrypts = parts.tls != nullptr;
   cluster_ = std::make_unique<ClusterMember>(std::move(parts));
   TORC_RETURN_IF_ERROR(cluster_->Start());
-  if (const cluster::AvailableNode* const available = cluster_->available()) {
-    shard_->info().Add("available", InfoSections::Shown::kByDefault,
-                       [available](InfoWriter& out) { available->Show(out); });
-  }
+  shard_->info().Add("available", InfoSections::Shown::kByDefault,
+                     [this](InfoWriter& out) { cluster_->available().Show(out); });
   for (size_t i = 0; i < shard_loops_.size(); ++i) {
     shard_loops_[i]->JoinCluster(&cluster_->groups(i), AccessToNodes(encrypts));
   }

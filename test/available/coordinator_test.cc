@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
+#include <utility>
 
-#include "available/two_owners.h"
+#include "available/few_nodes.h"
 
 namespace torc::available {
 namespace {
@@ -16,7 +18,7 @@ std::string Key(int i) {
 }  // namespace
 
 TEST_CASE("what one owner writes the other one has after one frame") {
-  TwoOwners pair;
+  FewNodes pair;
   pair.keys(0).Set("cart:1", "apple");
   pair.Deliver();
   CHECK(pair.keys(1).Get("cart:1") == "apple");
@@ -28,7 +30,7 @@ TEST_CASE("what one owner writes the other one has after one frame") {
 
 TEST_CASE("repair costs as much as there is difference") {
   constexpr int kKeys = 50'000;
-  TwoOwners pair;
+  FewNodes pair;
   for (int i = 0; i < kKeys; ++i) pair.keys(0).Set(Key(i), "a value of some length");
   pair.Deliver();
   REQUIRE(pair.Equal());
@@ -49,7 +51,7 @@ TEST_CASE("repair costs as much as there is difference") {
 }
 
 TEST_CASE("a large repair shows its progress until it ends") {
-  TwoOwners pair;
+  FewNodes pair;
   const auto progress = [&pair] { return pair.node(0).RepairProgress(pair.now().mono); };
   for (int i = 0; i < 2000; ++i) pair.keys(1).Set(Key(i), "v");
   pair.LoseFrames();
@@ -63,7 +65,7 @@ TEST_CASE("a large repair shows its progress until it ends") {
 
 TEST_CASE("an owner that has lost everything gets it back, also of one large slot") {
   constexpr int kItems = 20'000;
-  TwoOwners pair;
+  FewNodes pair;
   bool created = false;
   for (int i = 0; i < kItems; ++i) {
     pair.keys(0).SetField("{one}", Kind::kSet, std::to_string(i), {}, &created);
@@ -74,8 +76,38 @@ TEST_CASE("an owner that has lost everything gets it back, also of one large slo
   CHECK(pair.node(1).table().item_count() == kItems);
 }
 
+TEST_CASE("a large slot is compared, swept and ended a part at a time") {
+  constexpr size_t kItems = 40'000;
+  FewNodes pair;
+  bool created = false;
+  for (size_t i = 0; i < kItems; ++i) {
+    pair.keys(0).SetField("large", Kind::kSet, std::to_string(i), {}, &created);
+  }
+  pair.Deliver();
+  for (size_t i = 0; i < kItems; i += 10)
+    pair.keys(1).RemoveField("large", Kind::kSet, std::to_string(i));
+  pair.LoseFrames();
+  size_t ticks = 0;
+  for (; !pair.Equal() && ticks < 50; ++ticks) CHECK(pair.Tick() < kItems * sizeof(Summary));
+  CHECK(pair.Equal());
+  REQUIRE(pair.keys(0).SetExpiry("large", pair.now().wall + 1) == Fault::kNone);
+  pair.Deliver();
+  const auto live_count = [&] {
+    return std::ranges::count_if(
+        pair.node(0).table().items(KeySlot("large")),
+        [&](const auto& named) { return named.second.item.live(pair.now().wall); });
+  };
+  for (auto before = live_count(); before > 0 && ticks < 200; ++ticks) {
+    pair.Pass(Coordinator::kTickUs);
+    pair.node(0).Tick(pair.now());
+    const auto now = live_count();
+    CHECK(std::exchange(before, now) - now <= 4000);
+  }
+  CHECK(live_count() == 0);
+}
+
 TEST_CASE("a deletion is forgotten when all nodes know of it for a minute, and not before") {
-  TwoOwners pair;
+  FewNodes pair;
   pair.keys(0).Set("cart:1", "apple");
   pair.Deliver();
   pair.keys(0).Delete("cart:1");
@@ -83,7 +115,7 @@ TEST_CASE("a deletion is forgotten when all nodes know of it for a minute, and n
   const auto wait = [&](int64_t us) {
     for (int64_t passed = 0; passed < us; passed += Coordinator::kTickUs) pair.Tick();
   };
-  wait(Coordinator::kDeletedUs / 2);
+  wait(Retention().deleted_us / 2);
   CHECK(pair.node(0).table().item_count() == 1);
   CHECK(pair.node(1).table().item_count() == 1);
   // Somebody is away, and may not know it.
@@ -91,58 +123,57 @@ TEST_CASE("a deletion is forgotten when all nodes know of it for a minute, and n
                           .owners = {{NodeId(1), NodeId(2)}},
                           .nodes = {NodeId(1), NodeId(2), NodeId(3)},
                           .is_whole = false});
-  wait(Coordinator::kDeletedUs);
+  wait(Retention().deleted_us);
   CHECK(pair.node(0).table().item_count() == 1);
-  pair.Join(0, NodeId(2));
+  pair.node(0).SetLayout(pair.layout());
   wait(5'000'000);
   CHECK(pair.node(0).table().item_count() == 0);
   CHECK(pair.node(1).table().item_count() == 0);
   CHECK(pair.Equal());
 }
 
-TEST_CASE("what is kept for others is handed back, and stays if it changes meanwhile") {
-  TwoOwners pair;
-  const Layout layout = {
-      .self = {}, .owners = {{NodeId(2)}}, .nodes = {NodeId(1), NodeId(2)}, .is_whole = true};
-  for (size_t i = 0; i < TwoOwners::kNodes; ++i) pair.node(i).SetLayout(layout);
-  Coordinator& guest_holder = pair.node(0);
-  pair.keys(0).Set("cart:1", "first");
-  pair.Deliver();
-  const auto is_confirmation = [](const Frame& frame) {
-    return DecodeMessage(frame.payload)->kind == Message::Kind::kConfirmed;
-  };
-  bool was_confirmed = false;
-  for (int tick = 0; tick < 50 && !was_confirmed; ++tick) {
-    pair.Pass(Coordinator::kTickUs);
-    guest_holder.Tick(pair.now());
-    for (const Frame& asked : guest_holder.TakeOutput().frames) {
-      pair.node(1).Receive(NodeId(1), asked.payload, pair.now());
-    }
-    for (const Frame& answer : pair.node(1).TakeOutput().frames) {
-      was_confirmed |= is_confirmation(answer);
-      if (is_confirmation(answer)) pair.keys(0).Set("cart:1", "second");
-      guest_holder.Receive(NodeId(2), answer.payload, pair.now());
-    }
-    pair.LoseFrames();
-  }
-  REQUIRE(was_confirmed);
-  CHECK(pair.keys(0).Get("cart:1") == "second");
-  for (int tick = 0; tick < 50; ++tick) pair.Tick();
-  CHECK(guest_holder.table().item_count() == 0);
-  CHECK(pair.keys(1).Get("cart:1") == "second");
+TEST_CASE("a node that has missed forgotten deletions keeps only what was written since") {
+  FewNodes pair;
+  int64_t count = 0;
+  pair.keys(0).Set("cart:old", "deleted elsewhere");
+  pair.keys(0).Increment("count", 1, &count);
+  pair.Pass(1'000'000);
+  const UnixMs since = pair.now().wall;
+  pair.keys(0).Set("cart:new", "apple");
+  const WriterId before = pair.node(0).writer();
+  CHECK(pair.node(0).DropBefore(since) == 2);
+  CHECK(pair.node(0).writer() != before);
+  Coordinator again(NodeId(1));
+  REQUIRE(again.Recover(pair.node(0).TakeOutput().log, pair.now()));
+  CHECK(again.table().item_count() == 1);
+  CHECK(Keys(&again, pair.now()).Get("cart:new") == "apple");
+}
+
+TEST_CASE("a repair on demand begins at the node that otherwise only answers") {
+  FewNodes pair;
+  pair.keys(1).Set("cart:1", "apple");
+  pair.Tick();
+  pair.keys(1).Set("cart:1", "pear");
+  pair.LoseFrames();
+  pair.Tick();
+  REQUIRE_FALSE(pair.Equal());
+  pair.node(1).RepairNow();
+  pair.Tick();
+  CHECK(pair.Equal());
 }
 
 TEST_CASE("a node goes on from its log, and from a snapshot written while things changed") {
-  TwoOwners pair;
+  FewNodes pair;
   Coordinator& node = pair.node(0);
   std::string log = node.WriterRecord();
   for (int i = 0; i < 500; ++i) pair.keys(0).Set(Key(i), "old");
   std::string later;
   std::string snapshot = node.WriterRecord();
   log += node.TakeOutput().log;
-  for (int slot = 0, i = 0; slot < kSlotCount; ++i) {
+  Table::Cursor cursor;
+  for (int i = 0; cursor.slot < kSlotCount; ++i) {
     pair.keys(0).Set(Key(i % 500), "new");
-    slot = node.AppendSnapshot(slot, 1000, &snapshot);
+    node.AppendSnapshot(&cursor, 1000, &snapshot);
     later += node.TakeOutput().log;
   }
   for (const std::string& records : {log + later, snapshot + later}) {
@@ -164,7 +195,7 @@ TEST_CASE("a node goes on from its log, and from a snapshot written while things
 }
 
 TEST_CASE("a frame that is none changes nothing") {
-  TwoOwners pair;
+  FewNodes pair;
   pair.node(0).Receive(NodeId(2), "\x63nonsense", pair.now());
   pair.node(0).Receive(NodeId(2), "", pair.now());
   CHECK(pair.node(0).figures().frames_refused == 2);
@@ -172,7 +203,7 @@ TEST_CASE("a frame that is none changes nothing") {
 }
 
 TEST_CASE("values of clocks years apart are merged all the same") {
-  TwoOwners pair;
+  FewNodes pair;
   const Now future = {pair.now().mono, pair.now().wall + int64_t{365} * 86'400'000};
   Keys(&pair.node(0), future).Set("a", "from the future");
   pair.Deliver();

@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "available/few_nodes.h"
 #include "available/item_codec.h"
-#include "available/two_owners.h"
 
 namespace torc::available {
 namespace {
@@ -25,7 +25,7 @@ size_t Count(const Keys& keys, std::string_view key, Kind kind) {
 }  // namespace
 
 TEST_CASE("a hundred clients that each read before the last one writes leave two values") {
-  TwoOwners pair;
+  FewNodes pair;
   std::string context = pair.keys(0).GetVersions("k").context;
   for (size_t client = 0; client < 100; ++client) {
     const std::string next = pair.keys((client + 1) % 2).GetVersions("k").context;
@@ -38,7 +38,7 @@ TEST_CASE("a hundred clients that each read before the last one writes leave two
 }
 
 TEST_CASE("a versioned write is refused before it would push out a value that was never read") {
-  TwoOwners pair;
+  FewNodes pair;
   Keys keys = pair.keys(0);
   const std::string old = keys.GetVersions("k").context;
   for (size_t i = 0; i < Item::kVersionsMax; ++i)
@@ -49,7 +49,7 @@ TEST_CASE("a versioned write is refused before it would push out a value that wa
 }
 
 TEST_CASE("keys have one type, until they are deleted or set") {
-  TwoOwners pair;
+  FewNodes pair;
   Keys keys = pair.keys(0);
   int64_t number = 0;
   bool created = false;
@@ -68,7 +68,7 @@ TEST_CASE("keys have one type, until they are deleted or set") {
 }
 
 TEST_CASE("two types given at once end as one, the same everywhere") {
-  TwoOwners pair;
+  FewNodes pair;
   Add(pair.keys(0), "k", Kind::kZset, "a");
   pair.keys(1).Set("k", "text");
   pair.Deliver();
@@ -80,7 +80,7 @@ TEST_CASE("two types given at once end as one, the same everywhere") {
 }
 
 TEST_CASE("an addition wins over a removal that has not seen it, also of a member that was there") {
-  TwoOwners pair;
+  FewNodes pair;
   Add(pair.keys(0), "cart", Kind::kSet, "apple");
   pair.Deliver();
   CHECK_FALSE(Add(pair.keys(0), "cart", Kind::kSet, "apple"));
@@ -92,7 +92,7 @@ TEST_CASE("an addition wins over a removal that has not seen it, also of a membe
 
 TEST_CASE("keys of each type expire, and what comes after them does not") {
   for (const Kind kind : {Kind::kString, Kind::kHash, Kind::kSet, Kind::kZset}) {
-    TwoOwners pair;
+    FewNodes pair;
     const auto create = [&](size_t node) {
       if (kind == Kind::kString) {
         pair.keys(node).Set("k", "v");
@@ -102,27 +102,70 @@ TEST_CASE("keys of each type expire, and what comes after them does not") {
     };
     create(0);
     const UnixMs end = pair.now().wall + 1000;
-    CHECK(pair.keys(0).SetExpiry("k", end));
+    CHECK(pair.keys(0).SetExpiry("k", end) == Fault::kNone);
     pair.Deliver();
     CHECK(pair.keys(1).ExpiryOf("k") == end);
     pair.Pass(999'000);
     CHECK(pair.keys(1).TypeOf("k") == kind);
     pair.Pass(1'000);
     CHECK_FALSE(pair.keys(1).TypeOf("k").has_value());
-    CHECK_FALSE(pair.keys(1).SetExpiry("k", end + 1000));
     CHECK_FALSE(pair.keys(1).Delete("k"));
     create(1);
     CHECK(pair.keys(1).ExpiryOf("k") == UnixMs());
     for (int i = 0; i < 20; ++i) pair.Tick();
     CHECK(pair.Equal());
     CHECK(pair.keys(0).TypeOf("k") == kind);
-    CHECK(pair.keys(0).SetExpiry("k", pair.now().wall));
+    CHECK(pair.keys(0).SetExpiry("k", pair.now().wall) == Fault::kNone);
     CHECK_FALSE(pair.keys(0).TypeOf("k").has_value());
   }
 }
 
+TEST_CASE("a field expires by itself, at both owners alike") {
+  FewNodes pair;
+  Add(pair.keys(0), "h", Kind::kHash, "short");
+  Add(pair.keys(0), "h", Kind::kHash, "long");
+  const UnixMs end = pair.now().wall + 1000;
+  CHECK(pair.keys(0).SetFieldExpiry("h", "short", end) == Fault::kNone);
+  pair.Deliver();
+  CHECK(pair.keys(1).FieldExpiry("h", "short") == end);
+  CHECK(pair.keys(1).FieldExpiry("h", "long") == UnixMs());
+  pair.Tick(40);
+  CHECK(pair.Equal());
+  CHECK_FALSE(pair.keys(1).FieldExpiry("h", "short").has_value());
+  CHECK(pair.node(1).table().Find(MakeName({"h"}, Kind::kHash, "short"))->versions().empty());
+  CHECK(pair.keys(1).GetField("h", Kind::kHash, "long").has_value());
+}
+
+TEST_CASE("databases keep their keys apart") {
+  FewNodes pair;
+  Keys(&pair.node(0), pair.now(), 0, 9999).Set("k", "far");
+  Add(pair.keys(0), "k", Kind::kSet, "a");
+  Add(pair.keys(0), "k", Kind::kSet, "b");
+  pair.Deliver();
+  CHECK(pair.keys(1).TypeOf("k") == Kind::kSet);
+  CHECK(Keys(&pair.node(1), pair.now(), 0, 9999).Get("k") == "far");
+  std::vector<std::string> listed;
+  pair.keys(1).List(KeySlot("k"), &listed);
+  CHECK(listed == std::vector<std::string>{"k"});
+  // Its length must not be taken for a database.
+  CHECK_FALSE(pair.keys(1).TypeOf(std::string(size_t{1} << 17, 'k')).has_value());
+}
+
+TEST_CASE("an item takes no new writer before it has more than can be read back") {
+  FewNodes pair;
+  int64_t count = 0;
+  for (size_t i = 0; i < Item::kWritersGoal; ++i) {
+    pair.node(0).BeginWriting(WriterId(100 + i), false);
+    REQUIRE(pair.keys(0).Increment("hits", 1, &count) == Fault::kNone);
+  }
+  pair.Deliver();
+  CHECK(pair.keys(0).Increment("hits", 1, &count) == Fault::kNone);
+  CHECK(pair.keys(1).Increment("hits", 1, &count) == Fault::kTooManyWriters);
+  CHECK(pair.node(1).figures().writers_max == Item::kWritersGoal);
+}
+
 TEST_CASE("a set's end goes with its last member") {
-  TwoOwners pair;
+  FewNodes pair;
   Add(pair.keys(0), "k", Kind::kSet, "a");
   pair.keys(0).SetExpiry("k", pair.now().wall + 1000);
   CHECK(pair.keys(0).RemoveField("k", Kind::kSet, "a"));
@@ -131,7 +174,7 @@ TEST_CASE("a set's end goes with its last member") {
 }
 
 TEST_CASE("counters of a rate limiter count on under their end") {
-  TwoOwners pair;
+  FewNodes pair;
   int64_t number = 0;
   pair.keys(0).Increment("hits", 1, &number);
   pair.keys(1).Increment("hits", 1, &number);
@@ -148,7 +191,7 @@ TEST_CASE("counters of a rate limiter count on under their end") {
 }
 
 TEST_CASE("what does not fit a frame is refused") {
-  TwoOwners pair;
+  FewNodes pair;
   CHECK(pair.keys(0).Set("k", std::string(kValueBytesMax, 'x')) == Fault::kNone);
   CHECK(pair.keys(0).Set("k", std::string(kValueBytesMax + 1, 'x')) == Fault::kTooLarge);
   CHECK(pair.keys(0).Set(std::string(kNameBytesMax + 1, 'x'), "") == Fault::kTooLarge);

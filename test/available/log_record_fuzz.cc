@@ -15,7 +15,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   Coordinator node{NodeId(1)};
   node.Recover(bytes, {});
   std::string snapshot;
-  TORC_CHECK(node.AppendSnapshot(0, SIZE_MAX / 2, &snapshot) == kSlotCount, "all of it");
+  Table::Cursor cursor;
+  node.AppendSnapshot(&cursor, SIZE_MAX / 2, &snapshot);
+  TORC_CHECK(cursor.slot == kSlotCount, "all of it");
   Coordinator twin{NodeId(1)};
   TORC_CHECK(twin.Recover(snapshot, {}), "a snapshot can be read");
   TORC_CHECK(twin.table().item_count() == node.table().item_count(), "and has every item");

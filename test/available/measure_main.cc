@@ -4,11 +4,11 @@
 #include <cstdlib>
 #include <string>
 
-#include "available/two_owners.h"
+#include "available/few_nodes.h"
 
 int main(int argc, char** argv) {
   const int keys = argc > 1 ? std::atoi(argv[1]) : 1'000'000;
-  torc::available::TwoOwners pair;
+  torc::available::FewNodes pair;
   for (int i = 0; i < keys; ++i) {
     pair.keys(0).Set("cart:" + std::to_string(i), std::string(100, 'v'));
     if (i % 10'000 == 0) pair.Deliver();

@@ -1,5 +1,5 @@
 // available_planted_bugs [--seeds N] [--at-least N]: plants each bug of available/planted_bug.h, checks
-// the rules of merging, plays shops until one goes wrong, and prints what was found.
+// the rules of merging, plays shops and scenes until one goes wrong, and prints what was found.
 
 #include <cstdio>
 #include <cstdlib>
@@ -9,6 +9,7 @@
 
 #include "available/merge_rules.h"
 #include "available/planted_bug.h"
+#include "available/scenes.h"
 #include "available/shop_sim.h"
 
 namespace torc::available {
@@ -30,6 +31,10 @@ constexpr const char* kNames[] = {
     "repair one way: who compares sends, and asks for nothing",
     "repair skips deleted: deletions are not compared",
     "forgotten unconfirmed: a deletion is forgotten when one node has it",
+    "no stand-in: nobody is asked in the place of an owner that is away",
+    "answer counted twice: an answer that comes twice counts for two nodes",
+    "stored before logged: a node says that it has a write before its log does",
+    "read repairs not: a read leaves a copy that is behind as it is",
 };
 static_assert(std::size(kNames) == static_cast<size_t>(PlantedBug::kCount));
 
@@ -43,6 +48,10 @@ std::string Find(uint64_t seeds) {
     sim::ShopSim sim({.seed = seed, .nodes = 3 + static_cast<int>(seed % 3)});
     const std::string wrong = sim.Play();
     if (!wrong.empty()) return "seed " + std::to_string(seed) + ": " + wrong;
+  }
+  for (const Scene& scene : Scenes()) {
+    const std::string wrong = scene.play();
+    if (!wrong.empty()) return "scene: " + wrong;
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "available/planted_bug.h"
+#include "available/read_repair.h"
 #include "base/hash.h"
 #include "base/key_slot.h"
 
@@ -22,6 +23,17 @@ std::string CartKey(uint64_t n) {
 std::string CounterKey(uint64_t n) {
   return "count:" + std::to_string(n);
 }
+
+class NameReader final : public LogReader {
+ public:
+  explicit NameReader(std::set<std::string>* names) : names_(names) {}
+  void OnWriter(const Dot& /*last*/) override {}
+  void OnItem(std::string_view name, const Item& /*item*/) override { names_->emplace(name); }
+  void OnDrop(std::string_view /*name*/) override {}
+
+ private:
+  std::set<std::string>* names_;
+};
 
 }  // namespace
 
@@ -52,7 +64,8 @@ Now ShopSim::NowAt(const Node& node) const {
 }
 
 Layout ShopSim::LayoutOf(size_t node) const {
-  Layout layout = {.self = NodeId(node + 1), .owners = {}, .nodes = {}, .is_whole = true};
+  Layout layout = {
+      .self = NodeId(node + 1), .owners = {}, .copies = static_cast<size_t>(options_.copies)};
   for (size_t partition = 0; partition < kPartitions; ++partition) {
     std::vector<NodeId>& owners = layout.owners.emplace_back();
     for (size_t copy = 0; copy < static_cast<size_t>(options_.copies); ++copy) {
@@ -61,21 +74,23 @@ Layout ShopSim::LayoutOf(size_t node) const {
   }
   for (size_t other = 0; other < nodes_.size(); ++other) {
     layout.nodes.emplace_back(other + 1);
-    layout.is_whole &=
+    const bool is_there =
         nodes_[other].coordinator != nullptr && cut_[node][other] == 0 && cut_[other][node] == 0;
+    if (!is_there) layout.failed.emplace_back(other + 1);
   }
+  layout.is_whole = layout.failed.empty();
   return layout;
 }
 
 // --- What clients do
 
-void ShopSim::Visit(Keys* keys, const std::string& cart, std::string* ack) {
+void ShopSim::Visit(Keys* keys, const std::string& cart, Ack* ack) {
   if (rng_.Chance(0.3)) {
     const std::string counter = CounterKey(rng_.Below(kCarts));
     int64_t result = 0;
     keys->Increment(counter, 1, &result);
     ++tried_[counter];
-    *ack = "+" + counter;
+    ack->what = "+" + counter;
     return;
   }
   std::vector<std::string> items;
@@ -85,13 +100,14 @@ void ShopSim::Visit(Keys* keys, const std::string& cart, std::string* ack) {
     const std::string item = items[rng_.Below(items.size())];
     keys->RemoveField(cart, Kind::kSet, item);
     touched_.insert(cart + " " + item);
-    *ack = "-" + cart + " " + item;
+    ack->what = "-" + cart + " " + item;
     return;
   }
   const std::string item = std::to_string(next_item_++);
   bool created = false;
   keys->SetField(cart, Kind::kSet, item, {}, &created);
-  *ack = "a" + cart + " " + item;
+  ack->what = "a" + cart + " " + item;
+  ack->name = MakeName({cart}, Kind::kSet, item);
 }
 
 void ShopSim::Shop(size_t node) {
@@ -104,39 +120,61 @@ void ShopSim::Shop(size_t node) {
   // Most clients ask an owner.
   if (!coordinator->layout().Owns(NodeId(node + 1), KeySlot(cart)) && rng_.Chance(0.6)) return;
   Keys keys(coordinator, NowAt(nodes_[node]));
-  std::string ack;
+  if (rng_.Chance(0.1)) coordinator->Fetch(ScopeOfKey({cart}));
+  Ack ack = {.copies = static_cast<Copies>(rng_.Below(kCopiesKinds)),
+             .missed = coordinator->quorums_missed()};
+  coordinator->Want(ack.copies);
   Visit(&keys, cart, &ack);
-  EndTurn(node, ack);
+  ack.batch = coordinator->batch();
+  if (HasBug(PlantedBug::kSentBeforeLogged)) {
+    Acknowledge(nodes_[node], ack);
+  } else {
+    nodes_[node].waiting.push_back(std::move(ack));
+  }
+  EndTurn(node);
 }
 
-void ShopSim::Acknowledge(const std::string& ack) {
-  if (ack.empty()) return;
+void ShopSim::Acknowledge(const Node& node, const Ack& ack) {
   ++acknowledged_;
-  const std::string what = ack.substr(1);
-  if (ack[0] == 'a') added_.insert(what);
-  if (ack[0] == '-') removed_.insert(what);
-  if (ack[0] == '+') ++counted_[what];
+  const std::string what = ack.what.substr(1);
+  if (ack.what[0] == 'a') added_.insert(what);
+  if (ack.what[0] == '-') removed_.insert(what);
+  if (ack.what[0] == '+') ++counted_[what];
+  if (ack.name.empty() || node.coordinator->quorums_missed() != ack.missed) return;
+  const int wanted[] = {1, options_.copies / 2 + 1, options_.copies};
+  const auto logs =
+      std::ranges::count_if(nodes_, [&](const Node& of) { return of.logged.contains(ack.name); });
+  if (logs < wanted[static_cast<size_t>(ack.copies)]) wrong_ = "too few have " + what;
 }
 
 // --- What nodes do
 
-void ShopSim::EndTurn(size_t node, const std::string& ack) {
+void ShopSim::EndTurn(size_t node) {
   Coordinator::Output output = nodes_[node].coordinator->TakeOutput();
   Event event = {.kind = Event::Kind::kLogged,
                  .node = node,
                  .life = nodes_[node].life,
                  .bytes = std::move(output.log),
                  .frames = std::move(output.frames),
-                 .acks = {ack}};
-  if (HasBug(PlantedBug::kSentBeforeLogged)) Acknowledge(std::exchange(event.acks[0], {}));
+                 .batch = output.batch};
+  for (const Frame& frame : event.frames) {
+    if (frame.is_receipt && HasBug(PlantedBug::kStoredBeforeLogged)) Send(node, frame);
+  }
   // One after the other, as a file is written.
   At(200, std::move(event));
 }
 
 void ShopSim::Logged(const Event& event) {
-  nodes_[event.node].log += event.bytes;
+  Node& node = nodes_[event.node];
+  node.log += event.bytes;
+  NameReader names(&node.logged);
+  ReadRecords(event.bytes, &names);
   for (const Frame& frame : event.frames) Send(event.node, frame);
-  for (const std::string& ack : event.acks) Acknowledge(ack);
+  std::erase_if(node.waiting, [&](const Ack& ack) {
+    if (ack.batch > std::min(event.batch, node.coordinator->stored(ack.copies))) return false;
+    Acknowledge(node, ack);
+    return true;
+  });
 }
 
 void ShopSim::Send(size_t from, const Frame& frame) {
@@ -158,13 +196,15 @@ void ShopSim::Send(size_t from, const Frame& frame) {
 void ShopSim::Kill(size_t node) {
   if (nodes_[node].coordinator == nullptr) return;
   nodes_[node].coordinator.reset();
+  nodes_[node].waiting.clear();
   ++nodes_[node].life;
   At(rng_.Between(10'000, 3'000'000), {.kind = Event::Kind::kRestart, .node = node});
 }
 
 void ShopSim::Restart(size_t index) {
   Node& node = nodes_[index];
-  node.coordinator = std::make_unique<Coordinator>(NodeId(index + 1), kDeletedUs);
+  node.coordinator =
+      std::make_unique<Coordinator>(NodeId(index + 1), Retention{.deleted_us = kDeletedUs});
   node.coordinator->Recover(node.log, NowAt(node));
   // Now and then it cannot be sure of its memory.
   node.coordinator->BeginWriting(WriterId(rng_.Next() | 1), !rng_.Chance(0.1));
@@ -216,12 +256,12 @@ void ShopSim::Handle(Event event) {
       // Who is there and who owns what is found out with some delay, by each for itself.
       if (rng_.Chance(0.3)) node.coordinator->SetLayout(LayoutOf(event.node));
       node.coordinator->Tick(NowAt(node));
-      return EndTurn(event.node, {});
+      return EndTurn(event.node);
     case Event::Kind::kDeliver:
       if (!is_of_life) return;
       trace_ = HashBytes(event.bytes, trace_ ^ static_cast<uint64_t>(now_us_));
       node.coordinator->Receive(NodeId(event.from + 1), event.bytes, NowAt(node));
-      return EndTurn(event.node, {});
+      return EndTurn(event.node);
     case Event::Kind::kLogged:
       if (is_of_life) Logged(event);
       return;
@@ -276,6 +316,10 @@ std::string ShopSim::JudgeCopies() const {
 }
 
 std::string ShopSim::Judge() const {
+  if (!wrong_.empty()) return wrong_;
+  if (std::ranges::any_of(nodes_, [](const Node& node) { return !node.waiting.empty(); })) {
+    return "a client waits for ever";
+  }
   std::string copies = JudgeCopies();
   if (!copies.empty()) return copies;
   std::map<std::string, std::set<std::string>> carts;

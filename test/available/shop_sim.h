@@ -6,6 +6,7 @@
 //
 // What must hold in the end: an item that was put into a cart and acknowledged is there, unless
 // somebody has removed it; what was removed stays away; counters have counted each increment once;
+// a write is in as many logs as its client asked for, unless its node says that a quorum was missed;
 // and 5 s after the last fault all owners of a slot show the same, and nobody else has anything.
 
 #include <cstdint>
@@ -40,9 +41,19 @@ class ShopSim {
   size_t acknowledged() const { return acknowledged_; }
 
  private:
+  // What a client will be told.
+  struct Ack {
+    std::string what{};
+    std::string name{};  // of the item that it has added
+    Copies copies = Copies::kOne;
+    uint64_t batch = 0;
+    uint64_t missed = 0;  // quorums, before
+  };
   struct Node {
     std::unique_ptr<Coordinator> coordinator{};  // null: it is down
     std::string log{};
+    std::set<std::string> logged{};  // names
+    std::vector<Ack> waiting{};
     uint64_t life = 0;
     int64_t skew_ms = 0;
   };
@@ -54,7 +65,7 @@ class ShopSim {
     size_t from = 0;
     std::string bytes{};  // a frame, or what the log gets
     std::vector<Frame> frames{};
-    std::vector<std::string> acks{};
+    uint64_t batch = 0;
   };
 
   void At(int64_t delay_us, Event event);
@@ -62,11 +73,11 @@ class ShopSim {
   Layout LayoutOf(size_t node) const;
   void Handle(Event event);
   void Shop(size_t node);
-  void Visit(Keys* keys, const std::string& cart, std::string* ack);
-  void EndTurn(size_t node, const std::string& ack);
+  void Visit(Keys* keys, const std::string& cart, Ack* ack);
+  void EndTurn(size_t node);
   void Send(size_t from, const Frame& frame);
   void Logged(const Event& event);
-  void Acknowledge(const std::string& ack);
+  void Acknowledge(const Node& node, const Ack& ack);
   void Strike();
   void Kill(size_t node);
   void Restart(size_t node);
@@ -83,6 +94,7 @@ class ShopSim {
   std::vector<std::vector<int>> cut_;  // [from][to]: faults that cut it
   size_t shift_ = 0;                   // of the layout
   uint64_t trace_ = 0;
+  std::string wrong_;
 
   // What clients know.
   uint64_t next_item_ = 0;

@@ -2,11 +2,15 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdlib>
+
 namespace torc::available::sim {
 
 TEST_CASE("carts survive kills, cuts and moves, and all owners end up with the same") {
   size_t acknowledged = 0;
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  const char* const more = std::getenv("TORC_SEEDS");
+  const uint64_t count = more == nullptr ? 40 : std::strtoull(more, nullptr, 10);
+  for (uint64_t seed = 1; seed <= count; ++seed) {
     CAPTURE(seed);
     ShopSim sim({.seed = seed, .nodes = 3 + static_cast<int>(seed % 3)});
     CHECK(sim.Play() == "");

@@ -297,19 +297,6 @@ TEST_CASE("impossible inputs are refused with the reason") {
   CHECK_FALSE(PlanPlacement({}, MakeNodes(kPlacementNodesMax + 1, 0, 1, 1), nullptr).ok());
 }
 
-TEST_CASE("stand-ins follow the owners in the ring's order, each node once") {
-  const PlacementPolicy policy{.partition_count = 256};
-  const Nodes nodes = MakeNodes(9, 3, 1, 8);
-  const PlacementTable table = Plan(policy, nodes);
-  const PartitionId partition(17);
-  const std::vector<NodeId> all = ExtendedPreference(policy, nodes, table, partition, 100);
-  CHECK(all.size() == 9);
-  CHECK(std::set<NodeId>(all.begin(), all.end()).size() == 9);
-  const auto owners = table.owners(partition);
-  CHECK(std::equal(owners.begin(), owners.end(), all.begin()));
-  CHECK(ExtendedPreference(policy, nodes, table, partition, 2).size() == 2);
-}
-
 TEST_CASE("cells make all but few pairs of failures harmless") {
   const PlacementPolicy ring{.partition_count = 4096};
   PlacementPolicy cells = ring;

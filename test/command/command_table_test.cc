@@ -199,7 +199,8 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
     if (table.find(command.full_name) == table.end()) beyond.insert(command.full_name);
   }
   CHECK(beyond == std::set<std::string>{
-                      "delifeq", "msetex", "quorum", "getversions", "setversion",
+                      "delifeq", "msetex", "quorum", "getversions", "setversion", "cluster|policy",
+                      "cluster|repair", "cluster|scanavailable",
                       // Redis 7.4: deadlines of fields
                       "hexpire", "hexpireat", "hexpiretime", "hpersist", "hpexpire", "hpexpireat",
                       "hpexpiretime", "hpttl", "httl",

@@ -27,7 +27,7 @@ struct Lone {
     picture.nodes.push_back({.name = NameOf(kLone), .host = {}, .myself = true});
     picture.primaries = {0};
     picture.replicas = {{}};
-    node->Learn(picture);
+    if (status.ok()) node->Learn(picture, false);
     return node;
   }
   Status status{};
@@ -39,7 +39,7 @@ std::string News(const std::string& key) {
   item.Write(
       {{available::WriterId(9), available::WriteCount(1)}, available::Stamp(1), {}, "value"});
   available::Message message = {.kind = available::Message::Kind::kItems};
-  message.items.push_back({available::MakeName(key, available::Kind::kString, {}), item});
+  message.items.push_back({available::MakeName({key}, available::Kind::kString, {}), item});
   return available::EncodeMessage(message);
 }
 
@@ -51,7 +51,7 @@ std::string Shown(const AvailableNode& node) {
 }
 
 bool Turn(AvailableNode* node) {
-  return node->Turn([](const available::Frame&) {});
+  return node->Turn(UnixMs(1), [](const available::Frame&) {});
 }
 
 }  // namespace
@@ -62,19 +62,35 @@ TEST_CASE("a full disk holds answers back, and nothing is lost when it has room 
   REQUIRE(lone.status.ok());
   node->Receive(NodeId(2), News("cart:1"));
   lone.disk.room_bytes = 3;
-  CHECK_FALSE(Turn(node.get()));
+  Turn(node.get());
   CHECK(node->is_broken());
-  CHECK(node->kept() == 0);
+  CHECK(node->kept(available::Copies::kOne) == 0);
   lone.disk.room_bytes = 1 << 20;
-  while (!Turn(node.get())) {
-  }  // it tries again ten times a second
+  while (node->kept(available::Copies::kOne) == 0) Turn(node.get());  // it tries ten times a second
   CHECK_FALSE(node->is_broken());
-  CHECK(node->kept() == 1);
-  node->Close();
+  CHECK(node->kept(available::Copies::kOne) == 1);
+  node->Close(UnixMs(1));
   node = lone.Start("cart:");
   REQUIRE(lone.status.ok());
   CHECK(Shown(*node).find("available_items:1\r\n") != std::string::npos);
-  node->Close();
+  node->Close(UnixMs(1));
+}
+
+TEST_CASE("a policy that was adopted holds after a restart, whatever the configuration says") {
+  Lone lone;
+  auto node = lone.Start("cart:");
+  const AvailablePolicy policy = {.version = 2, .rules = {{.prefix = "count:"}}};
+  REQUIRE(node->Adopt(policy).ok());
+  node->Receive(NodeId(2), News("count:1"));
+  CHECK(Turn(node.get()));
+  node->Close(UnixMs(1));
+  node = lone.Start("");
+  REQUIRE(lone.status.ok());
+  CHECK(*node->policy() == policy);
+  CHECK_FALSE(node->Survey().has_value());
+  REQUIRE(node->Adopt({.version = 3, .rules = policy.rules, .next = AvailableRules()}).ok());
+  CHECK(node->Survey().value_or("").starts_with("has the available key 'count:1' in database 0"));
+  node->Close(UnixMs(1));
 }
 
 TEST_CASE("a node does not start without the prefix of a key that it has") {
@@ -82,7 +98,7 @@ TEST_CASE("a node does not start without the prefix of a key that it has") {
   auto node = lone.Start("cart:");
   node->Receive(NodeId(2), News("cart:1"));
   CHECK(Turn(node.get()));
-  node->Close();
+  node->Close(UnixMs(1));
   node = lone.Start("count:");
   CHECK(lone.status.message().find("available key 'cart:1'") != std::string::npos);
 }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "cluster/node_card.h"
+#include "command/available_policy.h"
 #include "node/messages.h"
 #include "node/state_transfer.h"
 
@@ -23,6 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
     TORC_CHECK(EncodeTime(*word) == bytes, "a time comes back");
   if (const auto card = DecodeCard(bytes)) {
     TORC_CHECK(DecodeCard(ShowCard({}, *card).bytes) == card, "a card comes back");
+  }
+  if (const auto policy = torc::DecodePolicy(bytes, 1)) {
+    TORC_CHECK(torc::DecodePolicy(EncodePolicy(*policy), 1) == policy, "a policy comes back");
   }
   if (const auto piece = DecodeTransferPiece(bytes)) {
     std::string again;

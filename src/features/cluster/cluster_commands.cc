@@ -5,6 +5,7 @@
 #include "features/cluster/cluster_commands.h"
 
 #include "command/context.h"
+#include "features/cluster/available_key_commands.h"
 #include "features/cluster/cluster_forward_command.h"
 #include "features/cluster/cluster_operator_commands.h"
 #include "features/cluster/cluster_slot_commands.h"
@@ -214,6 +215,7 @@ void RegisterClusterCommands(CommandRegistry& registry) {
   registry.Add(kClusterSpec, nullptr);
   for (const CommandSpec& spec : kClusterSubSpecs) registry.Add(spec, RunClusterCommand);
   RegisterClusterScan(registry);
+  RegisterAvailableKeyCommands(registry);
   RegisterVersionCommands(registry);
   registry.Add(kQuorumSpec, SetQuorum);
   registry.Add(kQuorumPrefixSpec, RefusePrefix);

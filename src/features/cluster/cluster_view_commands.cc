@@ -217,6 +217,7 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_stats_elections_won", figures.elections_won);
   line("cluster_stats_writes_given_up", figures.writes_given_up);
   line("cluster_log_memory_bytes", figures.log_memory_bytes);
+  line("cluster_changes_memory_bytes", figures.changes_memory_bytes);
   context.reply.Verbatim("txt", text);
 }
 

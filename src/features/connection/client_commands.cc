@@ -129,6 +129,7 @@ constexpr CommandSpec kClientNoTouch =
 void ClientCapa(CommandContext& context, ArgCursor args) {
   for (const std::string_view name : args.Rest()) {
     if (EqualsIgnoreCase(name, "redirect")) context.session.follows_redirects = true;
+    if (EqualsIgnoreCase(name, "attributes")) context.session.takes_attributes = true;
   }
   context.reply.Ok();
 }

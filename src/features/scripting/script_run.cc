@@ -117,7 +117,8 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }
   ClusterFace* const cluster = context_->services.cluster;
-  return cluster == nullptr ? std::string_view() : cluster->RefusalInScript(command, argv_);
+  return cluster == nullptr ? std::string_view()
+                            : cluster->RefusalInScript(session_->db, command, argv_);
 }
 
 std::string_view ScriptRun::Execute() {

@@ -37,7 +37,11 @@ class FakeCluster final : public ClusterFace {
     return argv.size() > 1 && argv[1] == "elsewhere" ? "MOVED 1 10.0.0.2:6379" : "";
   }
   bool ReadCopy(Session&, Argv) override { return false; }
-  std::string_view RefusalInScript(const Command&, Argv) override { return {}; }
+  std::string_view RefusalInScript(DbIndex, const Command&, Argv) override { return {}; }
+  int ListAvailable(DbIndex, int, size_t, std::vector<std::string>*) override { return kSlotCount; }
+  ChangesRead ReadChanges(std::string*, const ChangeVisitor&) const override {
+    return ChangesRead::kNotKept;
+  }
   void Publish(std::string_view channel, std::string_view message) override {
     published = std::string(channel) + ": " + std::string(message);
   }

@@ -1,0 +1,76 @@
+#include "available/read_repair.h"
+
+#include <utility>
+
+namespace torc::available {
+namespace {
+
+// Calls `visit(name, entry)`.
+template <typename Visit>
+void ForEachInScope(const Table& table, std::string_view scope, const Visit& visit) {
+  const NameParts parts = PartsOf(scope);
+  if (parts.kind == Kind::kString) {
+    return table.ForEachOf(parts.key, [&](std::string_view name, const Table::Entry& entry) {
+      visit(name, entry);
+      return true;
+    });
+  }
+  const Table::Items& items = table.items(Table::SlotOf(scope));
+  for (size_t i = 0; i < kKinds; ++i) {
+    const auto kind = static_cast<Kind>(i);
+    const bool has_fields = kind != Kind::kString && kind != Kind::kDeadline;
+    const auto at = items.find(MakeName(parts.key, kind, has_fields ? parts.field : ""));
+    if (at != items.end()) visit(at->first, at->second);
+  }
+}
+
+// Each begins with `head`.
+std::vector<std::string> MessagesOfDiffering(const Table& table, const std::vector<Scope>& theirs,
+                                             const Message& head) {
+  std::vector<std::string> messages;
+  for (const Scope& scope : theirs) {
+    if (DigestOfScope(table, scope.name) == scope.digest) continue;
+    ForEachInScope(table, scope.name, [&](std::string_view name, const Table::Entry& entry) {
+      if (messages.empty() || messages.back().size() > kMessageBytesGoal) {
+        messages.push_back(EncodeMessage(head));
+      }
+      AddItem(name, entry.item, &messages.back());
+    });
+  }
+  return messages;
+}
+
+}  // namespace
+
+std::string ScopeOfKey(KeyName key) {
+  return MakeName(key, Kind::kString, {});
+}
+
+std::string ScopeOfField(KeyName key, std::string_view field) {
+  return MakeName(key, Kind::kHash, field);
+}
+
+uint64_t DigestOfScope(const Table& table, std::string_view scope) {
+  uint64_t digest = 0;
+  ForEachInScope(table, scope,
+                 [&](std::string_view, const Table::Entry& entry) { digest ^= entry.digest; });
+  return digest;
+}
+
+std::vector<std::string> AnswerFetch(const Table& table, const Message& fetch) {
+  std::vector<std::string> messages =
+      MessagesOfDiffering(table, fetch.scopes, {.kind = Message::Kind::kFetched});
+  Message last = {.kind = Message::Kind::kFetched, .number = fetch.number};
+  for (const Scope& scope : fetch.scopes) {
+    const uint64_t digest = DigestOfScope(table, scope.name);
+    if (digest != scope.digest) last.scopes.push_back({scope.name, digest});
+  }
+  messages.push_back(EncodeMessage(last));
+  return messages;
+}
+
+std::vector<std::string> RepairScopes(const Table& table, const std::vector<Scope>& theirs) {
+  return MessagesOfDiffering(table, theirs, {.kind = Message::Kind::kItems});
+}
+
+}  // namespace torc::available
