@@ -3,14 +3,14 @@
 nothing stale is read. What is written, and what must hold, is in load.py.
 
 faults.py --server PATH [--seconds 10] [--nodes 3] [--partitions 1024] [--copies 3] [--seed N] [--all]
-          [--cuts] [--jumps] [--forward] [--members] [--pause SECONDS]
+          [--cuts] [--jumps] [--forward] [--members] [--available] [--pause SECONDS]
 
 Faults: a node is killed, told to stop, loses its disk, or is suspended for up to three seconds; with --all sometimes all nodes
 are killed at once; with --cuts the network between nodes fails as well, in one direction or both, while clients reach them all;
 with --jumps the wall clock of one node at a time is a minute or an hour ahead or behind; with --members nodes join, are
 drained, get another weight, are lost for good, and are all restarted in turn. With --forward any
 node answers for all keys; then what a client has given up on may still be on its way between two nodes, and be done later, but
-once at most. A seed chooses the faults and their times; what the processes make of it differs from run to run.
+once at most. With --available the keys are available ones (shop_load.py), and no disk is lost. A seed chooses the faults and their times; what the processes make of it differs from run to run.
 
 The last line is the run's figures, as JSON, for long_proof.py.
 """
@@ -27,6 +27,7 @@ import shifted_clock  # noqa: E402
 from cluster_under_test import ADDRESSES, Cluster  # noqa: E402
 from load import Load  # noqa: E402
 from network_hosts import Hosts, run_in_own_network  # noqa: E402
+from shop_load import PREFIX, ShopLoad  # noqa: E402
 from strikes import PATIENCE_S, Strikes  # noqa: E402
 
 NOT_PERMITTED = 77
@@ -47,14 +48,19 @@ def arguments():
     parser.add_argument("--jumps", action="store_true", help="wall clocks that jump")
     parser.add_argument("--forward", action="store_true", help="with cluster-forward yes")
     parser.add_argument("--members", action="store_true", help="nodes that come and go")
+    parser.add_argument("--available", action="store_true", help="shops on both sides of each cut")
     parser.add_argument("--pause", type=float, default=0, help="seconds between a client's requests, but around each fault")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.available and options.members:
+        parser.error("--members loses disks, which a write with W 1 need not survive")
+    return options
 
 
 def start_cluster(options):
     cluster = Cluster(os.path.abspath(options.server), options.nodes,
                       [f"cluster-partitions {options.partitions}", f"cluster-copies {options.copies}",
-                       f"cluster-forward {'yes' if options.forward else 'no'}"],
+                       f"cluster-forward {'yes' if options.forward else 'no'}",
+                       *([f"cluster-available-prefix {PREFIX}"] if options.available else [])],
                       options.threads,
                       hosts=Hosts(options.nodes + SPARES) if options.cuts else None)
     if options.members:
@@ -87,7 +93,7 @@ def play(cluster, strikes, load, options):
             cluster.wait_ok(PATIENCE_S)
             load.anomalies += [f"{node.port} has ended by itself" for node in cluster.nodes if node not in cluster.running()]
         seconds = time.monotonic() - began
-        if not load.has_found:
+        if not load.has_found and not options.available:
             strikes.settle()
     finally:
         load.end()
@@ -103,10 +109,12 @@ def main():
     print(f"seed {options.seed}", flush=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # its nodes end with it
     cluster, clocks = start_cluster(options)
-    load = Load([node.port for node in cluster.nodes], options.forward, options.pause)
+    ports = [node.port for node in cluster.nodes]
+    load = ShopLoad(ports, options.pause) if options.available else Load(ports, options.forward, options.pause)
     cluster.nodes, spares = cluster.nodes[:options.nodes], cluster.nodes[options.nodes:]
     strikes = Strikes(cluster, random.Random(options.seed), clocks, options.all, spares)
     strikes.before = load.hurry
+    strikes.wipes = not options.available
     failed = True
     try:
         seconds = play(cluster, strikes, load, options)

@@ -3,6 +3,7 @@
 
 former_data_test.py --server PATH                  with every folder below former/
 former_data_test.py --server PATH --write NAME     makes such a folder with this server
+former_data_test.py --server PATH --write NAME --available      the same of available keys, below former_available/
 
 Whoever changes how a node's files are written adds a folder in the same commit, made by the server of before it.
 """
@@ -21,6 +22,11 @@ from link import Link  # noqa: E402
 from released_test import COMMANDS, LIBRARY, data_of, differences, words_of  # noqa: E402
 
 FORMER = os.path.join(HERE, "former")
+FORMER_AVAILABLE = os.path.join(HERE, "former_available")
+AVAILABLE_WRITES = ("SET cart:s text EXAT 4000000000", "INCRBY cart:n 7", "HSET cart:h a 1 b 2", "HDEL cart:h a", "SADD cart:m x y",
+                    "PEXPIREAT cart:m 4000000000000", "ZADD cart:z 1.5 one")
+AVAILABLE_READS = ("GET cart:s", "EXPIRETIME cart:s", "GET cart:n", "HGETALL cart:h", "SMEMBERS cart:m", "PEXPIRETIME cart:m",
+                   "ZRANGE cart:z 0 -1 WITHSCORES")
 # More than the log may have before it begins anew behind a base.
 FILLER_BYTES = 1 << 16
 FILLERS = 1040
@@ -28,8 +34,44 @@ FILLERS = 1040
 OWN = ("lock", "place", "clock")
 
 
-def cluster_of_one(binary):
-    return Cluster(binary, 1, ["cluster-partitions 16", "cluster-databases 8"], threads=[1])
+def cluster_of_one(binary, *lines):
+    return Cluster(binary, 1, ["cluster-partitions 16", "cluster-databases 8", *lines], threads=[1])
+
+
+def shown_available(link, dbs):
+    shown = {}
+    for db in dbs:
+        link.ask("SELECT", db)
+        shown[db] = [repr(link.ask(*line.split())) for line in AVAILABLE_READS]
+    return shown
+
+
+def write_available(binary, folder):
+    """In database 0, and in another one if the server has CLUSTER POLICY."""
+    cluster = cluster_of_one(binary, "cluster-available-prefix cart:")
+    try:
+        cluster.start()
+        cluster.wait_ok()
+        link = Link(cluster.nodes[0].port)
+        dbs = ["0", "5"] if link.ask("COMMAND", "DOCS", "cluster|policy") else ["0"]
+        for db in dbs:
+            if db != "0":
+                link.ask("CLUSTER", "POLICY", "DB", db, "AVAILABLE", "LWW")
+            link.ask("SELECT", db)
+            for line in AVAILABLE_WRITES:
+                link.ask(*line.split())
+        keep(cluster.nodes[0], shown_available(link, dbs), folder)
+    finally:
+        cluster.stop()
+
+
+def keep(node, held, folder):
+    node.kill(signal.SIGTERM)
+    shutil.copytree(os.path.join(node.folder, "clusterdir"), os.path.join(folder, "clusterdir"),
+                    ignore=shutil.ignore_patterns(*OWN))
+    with open(os.path.join(folder, "holds.json"), "w", encoding="utf-8") as file:
+        json.dump(held, file, indent=1, sort_keys=True)
+        file.write("\n")
 
 
 def fill(link):
@@ -59,13 +101,7 @@ def write(binary, folder):
             link.ask("SET", "filler", "short")
             time.sleep(0.01)  # one step of a bounded poll
         fill(link)  # behind the base
-        held = data_of(link)
-        node.kill(signal.SIGTERM)
-        shutil.copytree(os.path.join(node.folder, "clusterdir"), os.path.join(folder, "clusterdir"),
-                        ignore=shutil.ignore_patterns(*OWN))
-        with open(os.path.join(folder, "holds.json"), "w", encoding="utf-8") as file:
-            json.dump(held, file, indent=1, sort_keys=True)
-            file.write("\n")
+        keep(node, data_of(link), folder)
     finally:
         cluster.stop()
 
@@ -73,12 +109,16 @@ def write(binary, folder):
 def compare(binary, folder):
     with open(os.path.join(folder, "holds.json"), encoding="utf-8") as file:
         held = json.load(file)
-    cluster = cluster_of_one(binary)
+    is_available = os.path.dirname(folder) == FORMER_AVAILABLE
+    cluster = cluster_of_one(binary, *(["cluster-available-prefix cart:"] if is_available else []))
     node = cluster.nodes[0]
     try:
         shutil.copytree(os.path.join(folder, "clusterdir"), os.path.join(node.folder, "clusterdir"))
         cluster.start()
         cluster.wait_ok()
+        if is_available:
+            shown = shown_available(Link(node.port), held)
+            return [] if shown == held else [f"{folder}: {shown} instead of {held}"]
         return differences(os.path.basename(folder), held, data_of(Link(node.port)))
     finally:
         cluster.stop()
@@ -88,15 +128,16 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--server", required=True)
     parser.add_argument("--write", metavar="NAME")
+    parser.add_argument("--available", action="store_true")
     options = parser.parse_args()
     binary = os.path.abspath(options.server)
     if options.write:
-        folder = os.path.join(FORMER, options.write)
+        folder = os.path.join(FORMER_AVAILABLE if options.available else FORMER, options.write)
         os.makedirs(folder)
-        write(binary, folder)
+        (write_available if options.available else write)(binary, folder)
         return
-    folders = sorted(os.listdir(FORMER))
-    wrong = [line for name in folders for line in compare(binary, os.path.join(FORMER, name))]
+    folders = [os.path.join(parent, name) for parent in (FORMER, FORMER_AVAILABLE) for name in sorted(os.listdir(parent))]
+    wrong = [line for folder in folders for line in compare(binary, folder)]
     if wrong or not folders:
         sys.exit("\n".join(wrong) or "there is nothing to compare with")
     print(f"the data of {len(folders)} earlier nodes is there")

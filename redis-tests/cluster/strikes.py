@@ -16,6 +16,7 @@ class Strikes:
         self.machines = [*cluster.nodes, *spares]
         self.nodes_min = len(cluster.nodes)
         self.draining = None
+        self.wipes = True
         self.before = lambda: None  # is called right before a process or a link fails
         self.cluster, self.chance, self.clocks, self.kills_all = cluster, chance, clocks, kills_all
         self.told = {"kills": 0, "stops": 0, "wipes": 0, "pauses": 0, "cuts": 0, "jumps": 0,
@@ -36,7 +37,7 @@ class Strikes:
         node = self.chance.choice(self.cluster.nodes)
         if kind < 0.3:
             return self.end(node)
-        if kind < 0.4 and self.cluster.is_placed():
+        if kind < 0.4 and self.wipes and self.cluster.is_placed():
             return self.wipe(node)
         return self.kill(node) if kind < 0.7 else self.suspend(node)
 

@@ -15,6 +15,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Cluster  # noqa: E402
 from load import Load  # noqa: E402
+from shop_load import PREFIX, ShopLoad  # noqa: E402
 
 
 def wait_settled(cluster, timeout_s=120):
@@ -47,10 +48,12 @@ def main():
     parser.add_argument("--former", required=True)
     parser.add_argument("--copies", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=2)
+    parser.add_argument("--available", action="store_true", help="with available keys")
     options = parser.parse_args()
     server, former = os.path.abspath(options.server), os.path.abspath(options.former)
-    cluster = Cluster(former, 3, ["cluster-partitions 64", f"cluster-copies {options.copies}"])
-    load = Load([node.port for node in cluster.nodes])
+    cluster = Cluster(former, 3, ["cluster-partitions 64", f"cluster-copies {options.copies}",
+                                  *([f"cluster-available-prefix {PREFIX}"] if options.available else [])])
+    load = (ShopLoad if options.available else Load)([node.port for node in cluster.nodes])
     failed = True
     try:
         cluster.start()
