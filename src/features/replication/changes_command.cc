@@ -4,6 +4,7 @@
 // Whoever comes too late is told so.
 //
 // A place is "history:position:database". The reply ends where the last transaction or script does.
+// In a cluster, node/change_history.h has the changes and says what a place is.
 
 #include <algorithm>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "base/text.h"
+#include "command/cluster_face.h"
 #include "command/context.h"
 #include "command/key_extraction.h"
 #include "command/replication.h"
@@ -50,12 +52,26 @@ std::optional<StreamPlace> ParsePlace(std::string_view text) {
   return StreamPlace{std::string(words[0]), *position, static_cast<uint32_t>(*db)};
 }
 
+bool IsWanted(const CommandRegistry& commands, const ChangesQuery& query, Argv words) {
+  const Command* const command = commands.FindOwn(words[0]);
+  // PING, REPLCONF and messages change nothing.
+  if (command == nullptr || !command->Has(kWrite)) return false;
+  if (query.prefixes.empty()) return true;
+  const auto keys = KeysOf(*command, words);
+  if (!keys || keys->empty()) return true;  // FLUSHALL and its kin
+  return std::any_of(keys->begin(), keys->end(), [&](const KeyArgument& key) {
+    return std::any_of(query.prefixes.begin(), query.prefixes.end(),
+                       [&](auto prefix) { return words[key.position].starts_with(prefix); });
+  });
+}
+
+struct Change {
+  uint32_t db;
+  std::vector<std::string> words;
+};
+
 // What a call has found so far.
 struct ChangesFound {
-  struct Change {
-    uint32_t db;
-    std::vector<std::string> words;
-  };
   StreamPlace next;  // behind the last whole unit
   std::vector<Change> changes;
 };
@@ -113,7 +129,7 @@ class ChangesReader {
       in_unit_ = true;
     } else if (words[0] == "EXEC") {
       in_unit_ = false;
-    } else if (IsWanted(words)) {
+    } else if (IsWanted(commands_, query_, words)) {
       unit_.push_back({at_.db, {words.begin(), words.end()}});
     }
     if (in_unit_) return;
@@ -122,26 +138,13 @@ class ChangesReader {
     found_.next = at_;
   }
 
-  bool IsWanted(Argv words) const {
-    const Command* const command = commands_.FindOwn(words[0]);
-    // PING, REPLCONF and messages change nothing.
-    if (command == nullptr || !command->Has(kWrite)) return false;
-    if (query_.prefixes.empty()) return true;
-    const auto keys = KeysOf(*command, words);
-    if (!keys || keys->empty()) return true;  // FLUSHALL and its kin
-    return std::any_of(keys->begin(), keys->end(), [&](const KeyArgument& key) {
-      return std::any_of(query_.prefixes.begin(), query_.prefixes.end(),
-                         [&](auto prefix) { return words[key.position].starts_with(prefix); });
-    });
-  }
-
   const CommandRegistry& commands_;
   const ChangesQuery& query_;
   const std::string history_;
   StreamPlace at_;
   ChangesFound found_;
   bool in_unit_ = false;
-  std::vector<ChangesFound::Change> unit_;
+  std::vector<Change> unit_;
 };
 
 ChangesQuery ParseQuery(CommandContext& context, ArgCursor& args) {
@@ -161,17 +164,53 @@ ChangesQuery ParseQuery(CommandContext& context, ArgCursor& args) {
   return query;
 }
 
-void Wait(CommandContext& context, const StreamPlace& place, int64_t deadline_ns) {
+void Wait(CommandContext& context, const std::string& place, int64_t deadline_ns) {
   const int64_t look_ns = context.services.process->clock->MonoNs() + kLookEveryNs;
   const int64_t next_ns = deadline_ns == 0 ? look_ns : std::min(deadline_ns, look_ns);
-  const std::string notes[] = {PlaceText(place), std::to_string(deadline_ns)};
+  const std::string notes[] = {place, std::to_string(deadline_ns)};
   RunAgainAt(context, next_ns, notes);
 }
 
+// Both move `*place` on.
+ChangesRead ReadOfServer(CommandContext& context, const ChangesQuery& query, std::string* place,
+                         std::vector<Change>* changes) {
+  ReplicationControl& stream = *context.services.process->replication;
+  const bool begins = *place == "$";
+  const StreamPlace end = begins ? stream.BeginReading() : stream.Place();
+  const auto from = begins ? std::optional(end) : ParsePlace(*place);
+  if (!from) return ChangesRead::kNoPlace;
+  ChangesReader reader(*context.services.process->commands, query, *from, end.id);
+  if (!reader.Read(stream)) return ChangesRead::kGap;
+  *place = PlaceText(reader.found().next);
+  *changes = std::move(reader.found().changes);
+  return ChangesRead::kOk;
+}
+
+ChangesRead ReadOfCluster(CommandContext& context, const ChangesQuery& query, std::string* place,
+                          std::vector<Change>* changes) {
+  return context.services.cluster->ReadChanges(place, [&](DbIndex db, Argv words) {
+    if (IsWanted(*context.services.process->commands, query, words)) {
+      changes->push_back({db.value(), {words.begin(), words.end()}});
+    }
+    return static_cast<int64_t>(changes->size()) < query.count;
+  });
+}
+
+std::string_view ChangesError(ChangesRead result) {
+  if (result == ChangesRead::kNotKept) {
+    return "ERR This node keeps no changes: set cluster-changes-memory on all nodes";
+  }
+  if (result == ChangesRead::kNoCluster) return errors::kClusterDown;
+  if (result == ChangesRead::kNoPlace)
+    return "ERR A place is $, or what an earlier CHANGES returned";
+  return "GAP What changed behind this place is not kept any more: read the keys anew, and go on "
+         "from $";
+}
+
 void Changes(CommandContext& context, ArgCursor args) {
-  ReplicationControl* const stream = context.services.process->replication;
-  if (stream == nullptr || context.services.cluster != nullptr) {
-    return context.reply.Error("ERR CHANGES is not possible in cluster mode");
+  const bool is_node = context.services.cluster != nullptr;
+  if (!is_node && context.services.process->replication == nullptr) {
+    return context.reply.Error("ERR CHANGES needs a server");
   }
   const bool again = context.session.blocked != nullptr;
   std::string_view text = args.Next();
@@ -187,26 +226,20 @@ void Changes(CommandContext& context, ArgCursor args) {
   if (!options.Done(context.reply)) return;
   if (again) query.deadline_ns = deadline_ns;
 
-  const bool begins = text == "$";
-  const StreamPlace end = begins ? stream->BeginReading() : stream->Place();
-  const auto from = begins ? std::optional(end) : ParsePlace(text);
-  if (!from) return context.reply.Error("ERR A place is $, or what an earlier CHANGES returned");
-  ChangesReader reader(*context.services.process->commands, query, *from, end.id);
-  if (!reader.Read(*stream)) {
-    return context.reply.Error(
-        "GAP What changed behind this place is not kept any more: read the keys anew, and go on "
-        "from $");
-  }
-  const ChangesFound& found = reader.found();
+  std::string place(text);
+  std::vector<Change> changes;
+  const ChangesRead result =
+      (is_node ? ReadOfCluster : ReadOfServer)(context, query, &place, &changes);
+  if (result != ChangesRead::kOk) return context.reply.Error(ChangesError(result));
   const bool is_over =
       query.deadline_ns > 0 && context.services.process->clock->MonoNs() >= query.deadline_ns;
-  if (found.changes.empty() && query.deadline_ns >= 0 && !is_over && context.may_block()) {
-    return Wait(context, found.next, query.deadline_ns);
+  if (changes.empty() && query.deadline_ns >= 0 && !is_over && context.may_block()) {
+    return Wait(context, place, query.deadline_ns);
   }
   context.reply.Array(2);
-  context.reply.Bulk(PlaceText(found.next));
-  context.reply.Array(found.changes.size());
-  for (const ChangesFound::Change& change : found.changes) {
+  context.reply.Bulk(place);
+  context.reply.Array(changes.size());
+  for (const Change& change : changes) {
     context.reply.Array(2);
     context.reply.Integer(change.db);
     context.reply.Array(change.words.size());
