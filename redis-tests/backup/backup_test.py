@@ -180,6 +180,22 @@ class ClusterBackupTest(Backups):
         values = target.ask("MGET", *[f"key:{number}" for number in range(1000)])
         self.assertEqual(values, [b"%d" % number for number in range(1000)])
 
+    def test_all_nodes_are_of_one_moment(self):
+        cluster, target = self.cluster(), self.node()
+        cluster.wait_placed()
+        client = ClusterClient([node.port for node in cluster.nodes])
+        self.addCleanup(client.close)
+        tool = subprocess.Popen([BACKUP, "save", place(cluster.nodes[0]), self.file])
+        written = 0
+        while tool.poll() is None:
+            client.call("SET", f"key:{written}", 1)
+            written += 1
+        self.assertEqual(tool.returncode, 0)
+        self.run_tool("restore", self.file, place(target))
+        kept = sorted(int(key[4:]) for key in target.ask("KEYS", "*"))
+        self.assertTrue(0 < len(kept) <= written)
+        self.assertEqual(kept, list(range(len(kept))))
+
     def test_keys_that_move_meanwhile_are_noticed(self):
         cluster = RedisCluster(replicas.PEER)
         self.addCleanup(cluster.stop)

@@ -15,15 +15,30 @@ class BadBackup(Exception):
 
 
 def read_rdb(address: Address, login: Login) -> Iterator[bytes]:
-    with closing(Link(address, login)) as link:
-        # Nothing behind the file, and no file on the server's disk. Both are wishes.
-        link.ask_all([pack("REPLCONF", "rdb-only", 1), pack("REPLCONF", "capa", "eof")])
+    with closing(open_for_copy(address, login)) as link:
         link.send(pack("SYNC"))
-        line = link.read_line().lstrip(b"\n")  # each says that the file is being made
-        if not line.startswith(b"$"):
-            raise BadBackup(f"{address} does not give a copy of its data: {line.lstrip(b'-').decode(errors='replace')}")
-        parts = _until_mark(link, line[5:]) if line.startswith(b"$EOF:") else _of_length(link, int(line[1:]))
-        yield from _checked(parts, address)
+        yield from read_copy(link, address)
+
+
+def open_for_copy(address: Address, login: Login) -> Link:
+    link = Link(address, login)
+    # Nothing behind the file, and no file on the server's disk. Both are wishes.
+    link.ask_all([pack("REPLCONF", "rdb-only", 1), pack("REPLCONF", "capa", "eof")])
+    return link
+
+
+def expect_line(link: Link, beginning: bytes, address: Address) -> bytes:
+    line = link.read_line().lstrip(b"\n")  # each says that the file is being made
+    if not line.startswith(beginning):
+        raise BadBackup(f"{address} does not give a copy of its data: {line.lstrip(b'-').decode(errors='replace')}")
+    return line
+
+
+def read_copy(link: Link, address: Address) -> Iterator[bytes]:
+    """Of a link that has asked for it."""
+    line = expect_line(link, b"$", address)
+    parts = _until_mark(link, line[5:]) if line.startswith(b"$EOF:") else _of_length(link, int(line[1:]))
+    yield from _checked(parts, address)
 
 
 def _of_length(link: Link, left: int) -> Iterator[bytes]:
