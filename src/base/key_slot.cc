@@ -39,7 +39,7 @@ std::string_view HashedPart(std::string_view key) {
   return HasBrace(key) ? TagOf(key) : key;
 }
 
-Slot KeySlot(std::string_view key) {
+[[gnu::noinline]] Slot KeySlot(std::string_view key) {
   const std::string_view hashed = HasBrace(key) ? TagOf(key) : key;
   return Slot(static_cast<uint16_t>(Crc16(hashed) & (kSlotCount - 1)));
 }

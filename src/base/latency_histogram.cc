@@ -1,19 +1,9 @@
 #include "base/latency_histogram.h"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 
 namespace torc {
-
-size_t LatencyHistogram::BucketOf(uint64_t ns) {
-  constexpr uint64_t kLinear = 1U << kStepBits;
-  if (ns < kLinear) return ns;
-  const auto magnitude = static_cast<int>(std::bit_width(ns)) - 1;  // at least kStepBits
-  const uint64_t step = (ns >> (magnitude - kStepBits)) & (kLinear - 1);
-  const size_t bucket = static_cast<size_t>(magnitude - kStepBits + 1) * kLinear + step;
-  return std::min(bucket, kBuckets - 1);
-}
 
 uint64_t LatencyHistogram::UpperBound(size_t bucket) {
   constexpr uint64_t kLinear = 1U << kStepBits;
@@ -22,10 +12,8 @@ uint64_t LatencyHistogram::UpperBound(size_t bucket) {
   return ((kLinear + bucket % kLinear + 1) << shift) - 1;
 }
 
-void LatencyHistogram::Add(uint64_t ns) {
-  if (buckets_ == nullptr) buckets_ = std::make_unique<uint32_t[]>(kBuckets);
-  ++buckets_[BucketOf(ns)];
-  ++count_;
+[[gnu::noinline]] void LatencyHistogram::Allocate() {
+  buckets_ = std::make_unique<uint32_t[]>(kBuckets);
 }
 
 uint64_t LatencyHistogram::PercentileNs(double percent) const {
@@ -49,7 +37,7 @@ uint64_t LatencyHistogram::CountUpTo(uint64_t ns) const {
 
 void LatencyHistogram::Merge(const LatencyHistogram& other) {
   if (other.buckets_ == nullptr) return;
-  if (buckets_ == nullptr) buckets_ = std::make_unique<uint32_t[]>(kBuckets);
+  if (buckets_ == nullptr) Allocate();
   for (size_t i = 0; i < kBuckets; ++i) buckets_[i] += other.buckets_[i];
   count_ += other.count_;
 }

@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -229,8 +230,19 @@ void AdvanceEpoch() {
 
 }  // namespace
 
-size_t AllocationSize(size_t size_bytes) {
-  return nallocx(size_bytes, 0);
+[[gnu::noinline]] size_t AllocationSize(size_t size_bytes) {
+  // Writes to small values ask several times each, and nallocx takes 70 instructions.
+  constexpr size_t kStepBytes = 8;
+  constexpr size_t kSmallBytesMax = 8192;
+  static const auto kSmall = [] {
+    std::array<uint16_t, kSmallBytesMax / kStepBytes> sizes{};
+    for (size_t i = 0; i < sizes.size(); ++i) {
+      sizes[i] = static_cast<uint16_t>(nallocx((i + 1) * kStepBytes, 0));
+    }
+    return sizes;
+  }();
+  return size_bytes - 1 < kSmallBytesMax ? kSmall[(size_bytes - 1) / kStepBytes]
+                                         : nallocx(size_bytes, 0);
 }
 
 AllocatorStats ReadAllocatorStats() {

@@ -77,7 +77,7 @@ class ArgCursor {
     return value.value_or(0);
   }
   // Latches an error text (with its code word); the first one stays. The text is copied.
-  void Fail(std::string_view error) {
+  [[gnu::noinline]] void Fail(std::string_view error) {
     if (error_.empty()) error_ = error;
   }
   void FailSyntax() { Fail(errors::kSyntax); }

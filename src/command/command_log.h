@@ -36,7 +36,7 @@ class CommandLog {
   explicit CommandLog(const CommandLogOptions* options) : options_(options) {}
 
   bool Wants(int64_t amount) const {
-    return options_->threshold >= 0 && amount >= options_->threshold;
+    return amount >= options_->threshold && options_->threshold >= 0;
   }
   // `redacted_args`: a bit for each argument that must not be kept (see CommandContext::RedactArg).
   void Add(Argv argv, uint64_t redacted_args, int64_t unix_time_s, int64_t amount,

@@ -118,7 +118,7 @@ std::string_view GroupName(Group group) {
 
 CommandRegistry::CommandRegistry() : index_(kIndexSize) {}
 
-bool CommandRegistry::Same(const Command& command, std::string_view name) {
+[[gnu::noinline]] bool CommandRegistry::Same(const Command& command, std::string_view name) {
   return EqualsIgnoreCase(command.called, name);
 }
 
@@ -182,6 +182,7 @@ void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall 
   command.index = commands_.size() - 1;
   command.acl_categories = AclCategories(spec);
   command.reach = ReachOf(spec);
+  command.is_plain = command.reach == Reach::kKeys && handler != nullptr && spec.parent.empty();
   command.has_one_key = HasOneKey(spec);
   command.reads_collection = command.has_one_key && IsOfCollections(spec.group);
   if (spec.parent.empty()) {
@@ -223,14 +224,14 @@ Status CommandRegistry::Rename(std::string_view name, std::string_view new_name)
   return Status::Ok();
 }
 
-const Command* CommandRegistry::FindOwn(std::string_view name) const {
+[[gnu::noinline]] const Command* CommandRegistry::FindOwn(std::string_view name) const {
   for (const Command& command : commands_) {
     if (command.container == nullptr && EqualsIgnoreCase(command.spec.name, name)) return &command;
   }
   return nullptr;
 }
 
-const Command* CommandRegistry::FindSlowly(std::string_view name) const {
+[[gnu::noinline]] const Command* CommandRegistry::FindSlowly(std::string_view name) const {
   if (name.size() <= kFoldedBytesMax) return nullptr;  // the empty name
   for (const Command& command : commands_) {
     if (command.container == nullptr && Same(command, name)) return &command;

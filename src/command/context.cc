@@ -22,7 +22,7 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   return told;
 }
 
-Entry* CommandContext::Read(const KeyRef& key, Touch touch) {
+[[gnu::flatten]] Entry* CommandContext::Read(const KeyRef& key, Touch touch) {
   Keyspace& owner = Owner(key);
   const Keyspace::Found found = owner.Find(session.db, key, now);
   if (!found) {
@@ -38,7 +38,7 @@ Entry* CommandContext::Read(const KeyRef& key, Touch touch) {
   return found.entry;
 }
 
-Keyspace::Found CommandContext::Write(const KeyRef& key) {
+[[gnu::flatten]] Keyspace::Found CommandContext::Write(const KeyRef& key) {
   Keyspace& owner = Owner(key);
   const Keyspace::Found found = owner.Find(session.db, key, now);
   if (!found) return found;
@@ -47,15 +47,14 @@ Keyspace::Found CommandContext::Write(const KeyRef& key) {
   return found;
 }
 
-void CommandContext::ChangedIn(DbIndex db, EventClass event_class, std::string_view event,
-                               std::string_view key, uint64_t count) {
-  changes_->changes += count;
-  if (services.feed->wants_events())
-    changes_->events.push_back({event_class, event, std::string(key), db});
+[[gnu::noinline]] void CommandContext::AddEvent(DbIndex db, EventClass event_class,
+                                                std::string_view event, std::string_view key) {
+  changes_->events.push_back({event_class, event, std::string(key), db});
 }
 
-void CommandContext::NotifyOverwrite(DbIndex db, std::string_view key,
-                                     std::optional<ValueType> before, ValueType after) {
+[[gnu::noinline]] void CommandContext::NotifyOverwrite(DbIndex db, std::string_view key,
+                                                       std::optional<ValueType> before,
+                                                       ValueType after) {
   if (!before || !services.feed->wants_overwrites()) return;
   Notify(db, EventClass::kOverwritten, "overwritten", key);
   if (*before != after) Notify(db, EventClass::kTypeChanged, "type_changed", key);

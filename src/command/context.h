@@ -90,10 +90,14 @@ class CommandContext {
   // --- Keys of the session's database
   // The key's reference, computed once per argument; the first key's came with the batch.
   [[gnu::always_inline]] KeyRef Key(std::string_view key) const {
-    if (key.data() == hint_.text.data() && key.size() == hint_.text.size()) return hint_;
+    const bool is_hinted = hint_ != nullptr && key.data() == hint_->text.data() &&
+                           key.size() == hint_->text.size() && key.data() != nullptr;
+    if (is_hinted) [[likely]]
+      return *hint_;
     return services.process->dataset->shards()[0]->Ref(key);
   }
-  void set_key_hint(const KeyRef& hint) { hint_ = hint; }
+  // It must outlive the context.
+  void set_key_hint(const KeyRef& hint) { hint_ = &hint; }
   // Whoever asks for data has seen some.
   Keyspace& Owner(const KeyRef& key) const {
     TellsData();
@@ -118,7 +122,10 @@ class CommandContext {
     ChangedIn(session.db, event_class, event, key, count);
   }
   void ChangedIn(DbIndex db, EventClass event_class, std::string_view event, std::string_view key,
-                 uint64_t count = 1);
+                 uint64_t count = 1) {
+    changes_->changes += count;
+    if (services.feed->wants_events()) AddEvent(db, event_class, event, key);
+  }
   // The same for parts of the key's value, its fields: one change for each.
   void ChangedParts(EventClass event_class, std::string_view event, std::string_view key,
                     std::span<const std::string_view> parts) {
@@ -186,10 +193,12 @@ class CommandContext {
   uint64_t redacted_args() const { return redacted_; }
 
  private:
+  void AddEvent(DbIndex db, EventClass event_class, std::string_view event, std::string_view key);
+
   ChangeRecord* changes_;
   uint64_t redacted_ = 0;  // a bit per argument
   int64_t yielded_ns_ = 0;
-  KeyRef hint_;
+  const KeyRef* hint_ = nullptr;
 };
 
 }  // namespace torc

@@ -20,6 +20,9 @@ struct PreparedCommand {
   const Command* command = nullptr;  // null: unknown, or a subcommand that must be looked up again
   KeyRef key;                        // text is null if there is none
   std::string_view part = {};        // of its value that will be looked for; null if there is none
+  // Where the key will be looked for first; null if that is another shard's. Until a table changes.
+  const TableBucket* home = nullptr;
+  bool is_plain = false;  // the command is, and has as many arguments as it should
 };
 
 enum class Outcome : uint8_t {
@@ -49,6 +52,11 @@ class Dispatcher final : public NewKeyListener {
     BeginBatch();
     return Execute(session, argv, Prepare(session, argv), now);
   }
+  // Whether nothing about the session or the process could refuse, delay or observe a command. It
+  // stays so as long as only plain commands run, and none lets others run in its middle.
+  bool IsCalm(const Session& session) const;
+  // Execute, for a plain command while it is calm: in half of the instructions.
+  Outcome ExecuteCalmly(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
   // Runs a command that a client of another shard sent, as `visitor`: it was admitted there.
   void Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint, UnixMs now);
   // Runs a command inside another one, which has changed nothing itself: one of EXEC's queue, a
@@ -91,6 +99,7 @@ class Dispatcher final : public NewKeyListener {
 
  private:
   const Command* Find(const Session& session, std::string_view name) const;
+  // --- dispatcher_admission.cc
   // The flags of a call: a script's are what it says of itself, EXEC's those of its queue as well.
   uint32_t FlagsOf(const Session& session, const Command& command, Argv argv) const;
   std::string_view RefusalOfGate(const Session& session, const Command& command, Argv argv) const;
@@ -103,6 +112,8 @@ class Dispatcher final : public NewKeyListener {
   // Makes room before a command where memory is limited; false, having refused the command, if
   // there is none and it would take more.
   bool RoomFor(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
+  bool AdmitToMemory(Session& session, const Command& command, Argv argv, const KeyRef& key,
+                     ReplyWriter& reply);
   bool Admit(Session& session, const Command& command, Argv argv, const KeyRef& key,
              ReplyWriter& reply);
   // Which node of the cluster has the call's keys. If another has, the client was told where to go,
@@ -111,6 +122,9 @@ class Dispatcher final : public NewKeyListener {
   enum class Place : uint8_t { kHere, kElsewhere, kUndecided, kAway, kBehindReplies, kAvailable };
   Place PlaceInCluster(Session& session, const Command& command, Argv argv, const KeyRef& key,
                        ReplyWriter& reply);
+  // The rest of that; the refusal may be empty for a session that has forwarded commands.
+  Place PlaceRefused(Session& session, const Command& command, Argv argv, std::string_view refusal,
+                     ReplyWriter& reply);
   Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.
   bool Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
@@ -127,6 +141,10 @@ class Dispatcher final : public NewKeyListener {
   bool MayServe(const Session& waiting) const;
   void MakeUnservedReady();
   void Run(CommandContext& context, const KeyRef& hint);
+  template <bool kCalm>
+  void RunAs(CommandContext& context, const KeyRef& hint, size_t reply_from);
+  template <bool kCalm>
+  Outcome ExecuteAs(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
   void EmitEffects(const Session& session, const Command& command, Argv argv);
   static void EndCaching(Session& session, const Command& command);
   // Runs the commands again that wait for keys which have become ready.
@@ -134,14 +152,15 @@ class Dispatcher final : public NewKeyListener {
   void ServeWaiting(const std::pair<DbIndex, std::string>& key, UnixMs now);
   // Whether the session waits no longer.
   bool RunAgain(Session& session, UnixMs now);
-  void Account(const CommandContext& context, int64_t duration_ns);
-  // Of a command whose reply begins there.
-  void NoteSizes(const CommandContext& context, size_t reply_from);
+  void Account(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
+  // Of a command whose wait has ended.
+  void AccountWaited(const CommandContext& context, int64_t duration_ns);
   void FeedMonitors(const CommandContext& context);
   void CountReplyError(Session& session, size_t reply_from, const Command* command);
   // What is left to do once the reply is there. Nothing, nearly always. `mode`: the session's reply
   // mode when the command began.
-  void Finish(Session& session, size_t reply_from, const Command* command, ReplyMode mode) {
+  [[gnu::always_inline]] void Finish(Session& session, size_t reply_from, const Command* command,
+                                     ReplyMode mode) {
     Buffer& out = session.replies.bytes();
     if (out.size() > reply_from && out.data()[reply_from] == '-') [[unlikely]]
       CountReplyError(session, reply_from, command);

@@ -76,7 +76,7 @@ bool Dispatcher::RunAgain(Session& session, UnixMs now) {
   const bool served = !session.blocked->found_nothing;
   if (served) {
     services_->process->blocking->Remove(session);
-    Account(context, last_ns_ - begin_ns);
+    AccountWaited(context, last_ns_ - begin_ns);
     Finish(session, reply_from, &command, mode);
   }
   outbox.EndExecuting(before);
@@ -106,7 +106,8 @@ void Dispatcher::EndWait(Session& session, std::string_view error, Ending ending
     // Only now is the command over; what it took while it waited was nobody's time.
     const std::vector<std::string_view> argv(blocked->args.begin(), blocked->args.end());
     const UnixMs now(services_->process->clock->WallMs());
-    Account(CommandContext(*blocked->command, argv, session, reply, now, *services_, &changes_), 0);
+    AccountWaited(
+        CommandContext(*blocked->command, argv, session, reply, now, *services_, &changes_), 0);
     Finish(session, reply_from, blocked->command, blocked->reply_mode);
   } else {
     ++services_->stats->by_command[blocked->command->index].rejected_calls;

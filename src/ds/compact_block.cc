@@ -125,8 +125,8 @@ CompactElement CompactView::Get(Place at) const {
   return {.text = {reinterpret_cast<const char*>(element) + head, size - head}};
 }
 
-CompactView::Place CompactView::Find(const CompactNeedle& needle, Place from,
-                                     uint32_t stride) const {
+[[gnu::flatten]] CompactView::Place CompactView::Find(const CompactNeedle& needle, Place from,
+                                                      uint32_t stride) const {
   const Place end = End();
   const uint8_t* const bytes = data();
   for (Place at = from; at < end;) {

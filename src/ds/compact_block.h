@@ -96,7 +96,10 @@ class CompactNeedle {
   uint64_t Hash(uint64_t seed) const;
   // Whether the element that begins at `encoded` is this one; it has at least one byte.
   bool Is(const uint8_t* encoded, uint32_t encoded_bytes) const {
-    return encoded[0] == head_[0] && encoded_bytes == size_bytes() &&
+    if (encoded[0] != head_[0] || encoded_bytes != size_bytes()) return false;
+    // Members of one value tend to begin alike.
+    const auto last = tail_.empty() ? head_[head_bytes_ - 1] : static_cast<uint8_t>(tail_.back());
+    return encoded[encoded_bytes - 1] == last &&
            std::memcmp(encoded, head_.data(), head_bytes_) == 0 &&
            std::memcmp(encoded + head_bytes_, tail_.data(), tail_.size()) == 0;
   }

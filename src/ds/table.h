@@ -116,7 +116,11 @@ class Table : private TableCore {
 
   // Brings the lines that Find will read into the cache: first the bucket; when that has come, the
   // entry.
-  void Prefetch(uint64_t hash) const { PrefetchLine(HomeBucket(TableCore::Find(hash), hash)); }
+  const TableBucket* Prefetch(uint64_t hash) const {
+    const TableBucket* const home = HomeBucket(TableCore::Find(hash), hash);
+    PrefetchLine(home);
+    return home;
+  }
   // The same for what Insert will write.
   void PrefetchInsert(uint64_t hash) const {
     const DirectoryWord word = TableCore::Find(hash);
@@ -124,11 +128,18 @@ class Table : private TableCore {
     PrefetchLine(HomeBucket(word, hash));
   }
   void PrefetchEntry(uint64_t hash) const {
-    const TableBucket* bucket = HomeBucket(TableCore::Find(hash), hash);
-    const uint32_t match = bucket->Match(TableBucket::Fingerprint(hash));
-    if (match == 0) return;
+    PrefetchEntry(*HomeBucket(TableCore::Find(hash), hash), hash);
+  }
+  // The same by the bucket that Prefetch has returned, if the table has not changed since.
+  static void PrefetchEntry(const TableBucket& home, uint64_t hash) {
     // Entries are rarely smaller than a line and rarely begin with one: two lines are wanted.
-    PrefetchBytes(bucket->entry(static_cast<uint32_t>(std::countr_zero(match))), 128);
+    if (const Entry* const entry = Likely(home, hash)) PrefetchBytes(entry, 128);
+  }
+  // An entry of that bucket which is probably the hash's; null if there is none.
+  static const Entry* Likely(const TableBucket& home, uint64_t hash) {
+    const uint32_t match = home.Match(TableBucket::Fingerprint(hash));
+    if (match == 0) return nullptr;
+    return static_cast<const Entry*>(home.entry(static_cast<uint32_t>(std::countr_zero(match))));
   }
 
   // The entry of this hash for which eq(const Entry*) is true.

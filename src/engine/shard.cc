@@ -167,8 +167,9 @@ void Shard::BeginTurn() {
   stats_.track_latency = options_->command.latency_tracking;
 }
 
-void Shard::Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
-                    std::vector<PreparedCommand>* prepared) const {
+[[gnu::flatten]] void Shard::Prepare(const Session& session, const RequestBatch& batch,
+                                     size_t first, size_t count,
+                                     std::vector<PreparedCommand>* prepared) const {
   for (size_t i = first; i < first + count; ++i) {
     const RequestBatch::Command& command = batch.commands[i];
     prepared->push_back(dispatcher_.Prepare(
@@ -176,38 +177,21 @@ void Shard::Prepare(const Session& session, const RequestBatch& batch, size_t fi
   }
 }
 
-bool Shard::PrefetchEntries(const Session& session,
-                            std::span<const PreparedCommand> prepared) const {
+bool Shard::PrefetchEntries(std::span<const PreparedCommand> prepared) {
   bool parts = false;
   for (const PreparedCommand& command : prepared) {
-    if (command.key.text.data() != nullptr) keyspace_.PrefetchEntry(session.db, command.key);
+    if (command.home == nullptr) continue;
+    EntryTable::PrefetchEntry(*command.home, command.key.hash);
     parts |= command.part.data() != nullptr;
   }
   return parts;
 }
 
-bool Shard::PrefetchOwnEntries(const Session& session,
-                               std::span<const PreparedCommand> prepared) const {
-  bool parts = false;
+void Shard::PrefetchParts(std::span<const PreparedCommand> prepared) const {
   for (const PreparedCommand& command : prepared) {
-    if (command.key.text.data() == nullptr) continue;
-    if (&services_.process->dataset->Owner(command.key.partition) != &keyspace_) continue;
-    keyspace_.PrefetchEntry(session.db, command.key);
-    parts |= command.part.data() != nullptr;
-  }
-  return parts;
-}
-
-void Shard::PrefetchParts(const Session& session, std::span<const PreparedCommand> prepared) const {
-  // Those who work on one large value name it again and again.
-  const PreparedCommand* found = nullptr;
-  const Entry* entry = nullptr;
-  for (const PreparedCommand& command : prepared) {
-    if (command.part.data() == nullptr) continue;
-    if (found == nullptr || found->key.hash != command.key.hash) {
-      entry = keyspace_.Peek(session.db, command.key).entry;
-      found = &command;
-    }
+    if (command.home == nullptr || command.part.data() == nullptr) continue;
+    // Were it another key's, the wrong lines would be fetched, and no more.
+    const Entry* const entry = EntryTable::Likely(*command.home, command.key.hash);
     if (entry != nullptr) keyspace_.PrefetchPart(*entry, command.part);
   }
 }

@@ -90,12 +90,11 @@ class Shard {
   // command.
   void Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
                std::vector<PreparedCommand>* prepared) const;
-  // Second round of prefetching, over everything prepared this turn. Whether a third is wanted.
-  bool PrefetchEntries(const Session& session, std::span<const PreparedCommand> prepared) const;
-  // The same where some may be other shards'.
-  bool PrefetchOwnEntries(const Session& session, std::span<const PreparedCommand> prepared) const;
+  // Second round of prefetching, over everything prepared this turn, before any of it runs. Whether a
+  // third is wanted.
+  static bool PrefetchEntries(std::span<const PreparedCommand> prepared);
   // Third round: fields and members of values.
-  void PrefetchParts(const Session& session, std::span<const PreparedCommand> prepared) const;
+  void PrefetchParts(std::span<const PreparedCommand> prepared) const;
   // Before the first Execute of commands that follow each other closely.
   void BeginBatch() { dispatcher_.BeginBatch(); }
   // On the monotonic clock, when the last command ended, or the batch began: no look at the clock.
@@ -103,6 +102,10 @@ class Shard {
   // Runs one prepared command.
   Outcome Execute(Session& session, Argv argv, const PreparedCommand& prepared) {
     return dispatcher_.Execute(session, argv, prepared, now_);
+  }
+  bool IsCalm(const Session& session) const { return dispatcher_.IsCalm(session); }
+  Outcome ExecuteCalmly(Session& session, Argv argv, const PreparedCommand& prepared) {
+    return dispatcher_.ExecuteCalmly(session, argv, prepared, now_);
   }
   // Runs a command of a log. Nothing expires meanwhile: that a key did is in the log, where it did.
   void Replay(Session& session, Argv argv, const PreparedCommand& prepared) {

@@ -1,7 +1,5 @@
 #include "loop/command_batch.h"
 
-#include <span>
-
 #include "engine/shard.h"
 
 namespace torc {
@@ -46,20 +44,7 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard) {
 }
 
 void CommandBatch::Prefetch(Shard& shard) const {
-  const auto prepared = [this](const Work& work) {
-    return std::span(prepared_).subspan(work.first_command, work.command_count);
-  };
-  const bool alone = shard.services().router == nullptr;
-  bool parts = false;
-  for (const Work& work : works_) {
-    const Session& session = work.connection->session();
-    parts |= alone ? shard.PrefetchEntries(session, prepared(work))
-                   : shard.PrefetchOwnEntries(session, prepared(work));
-  }
-  if (!parts) return;
-  for (const Work& work : works_) {
-    shard.PrefetchParts(work.connection->session(), prepared(work));
-  }
+  if (Shard::PrefetchEntries(prepared_)) shard.PrefetchParts(prepared_);
 }
 
 Buffer* CommandBatch::BlockOf(const Work& work) {

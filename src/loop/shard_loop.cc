@@ -236,11 +236,16 @@ size_t ShardLoop::RunCommands(const Work& work) {
   const size_t replies_bytes_max = session.replies.bytes().size() + kTurnRepliesBytesMax;
   shard_->BeginBatch();
   const int64_t end_ns = shard_->last_command_ns() + kConnectionTurnNsMax;
+  bool is_calm = false;
   for (size_t i = 0; i < work.command_count; ++i) {
     const Argv argv = batch_.args(work, i);
+    const PreparedCommand& prepared = batch_.prepared(work, i);
     NoteExecuting({argv.data(), argv.size()});
-    const Outcome outcome = shard_->Execute(session, argv, batch_.prepared(work, i));
+    is_calm = prepared.is_plain && (is_calm || shard_->IsCalm(session));
+    const Outcome outcome = is_calm ? shard_->ExecuteCalmly(session, argv, prepared)
+                                    : shard_->Execute(session, argv, prepared);
     if (long_command_.client() == work.connection) [[unlikely]] {
+      is_calm = false;
       EndBusy();
       // Who stood back comes first.
       if (outcome == Outcome::kDone && i + 1 < work.command_count) {

@@ -19,7 +19,7 @@ constexpr std::array<char, 200> kPairs = MakePairs();
 
 }  // namespace
 
-char* WriteLongDecimal(char* to, uint64_t value) {
+[[gnu::noinline]] char* WriteLongDecimal(char* to, uint64_t value) {
   char digits[kDecimalBytesMax];
   char* const end = digits + kDecimalBytesMax;
   char* at = end;

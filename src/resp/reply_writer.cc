@@ -15,7 +15,7 @@ void ReplyWriter::Line(char type, std::string_view text) {
   out_->Commit(text.size() + 3);
 }
 
-void ReplyWriter::Error(std::string_view text) {
+[[gnu::noinline]] void ReplyWriter::Error(std::string_view text) {
   // As Redis does with a message that ends with what a client sent.
   while (!text.empty() && (text.back() == '\r' || text.back() == '\n')) text.remove_suffix(1);
   const size_t begin = out_->size() + 1;

@@ -44,7 +44,8 @@ Number PlainNumber(const char* p, const char* end) {
 constexpr ptrdiff_t kHeaderRoomBytes = 5;
 inline Number ShortNumber(const char* p, const char* end) {
   const auto first = static_cast<unsigned>(p[0] - '0');
-  if (p[1] == '\r' && first <= 9) return {p + 3, first};
+  if (p[1] == '\r' && first <= 9) [[likely]]
+    return {p + 3, first};
   const auto second = static_cast<unsigned>(p[1] - '0');
   if (p[2] == '\r' && first - 1 < 9 && second <= 9) return {p + 4, first * 10 + second};
   return PlainNumber(p, end);
@@ -57,8 +58,8 @@ constexpr uint64_t kWholeArgsMax = 64;
 // Takes requests as nearly all of them are: an array of few bulks, all of it there, nothing odd.
 // Appends up to `commands_max` of them and returns the byte behind the last; stops in front of
 // anything else, which the careful path decides.
-const char* TakePlain(const char* p, const char* end, size_t commands_max,
-                      const ParseLimits& limits, RequestBatch* batch) {
+[[gnu::noinline]] const char* TakePlain(const char* p, const char* end, size_t commands_max,
+                                        const ParseLimits& limits, RequestBatch* batch) {
   auto& args = batch->args;
   const uint64_t length_max = limits.bulk_bytes_max;
   const auto count_max = std::min<uint64_t>(kWholeArgsMax, static_cast<uint64_t>(limits.args_max));
@@ -73,8 +74,10 @@ const char* TakePlain(const char* p, const char* end, size_t commands_max,
     do {
       if (end - at <= kHeaderRoomBytes || *at != '$') break;
       const Number length = ShortNumber(at + 1, end);
-      if (length.next == nullptr || length.value > length_max) break;
-      if (static_cast<size_t>(end - length.next) < length.value + kBulkTailBytes) break;
+      if (length.next == nullptr || length.value > length_max) [[unlikely]]
+        break;
+      if (static_cast<size_t>(end - length.next) < length.value + kBulkTailBytes) [[unlikely]]
+        break;
       at = length.next + length.value + kBulkTailBytes;
       args.emplace_back(length.next, length.value);
     } while (--left > 0);

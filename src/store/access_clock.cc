@@ -31,7 +31,7 @@ uint32_t AccessClock::Increment(uint32_t parts) {
   return std::min(parts + whole + chance, kPartsMax);
 }
 
-void AccessClock::TouchCounted(Entry* entry) {
+[[gnu::noinline]] void AccessClock::TouchCounted(Entry* entry) {
   if (kind_ == ClockKind::kS3Fifo) {
     const uint32_t used = S3Fifo::Used(entry->clock());
     if (used != entry->clock()) entry->set_clock(used);

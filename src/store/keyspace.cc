@@ -102,8 +102,9 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   return *ops;
 }
 
-void Keyspace::Prefetch(DbIndex db, const KeyRef& key) const {
-  if (const EntryTable* table = TableOf(db, key.partition)) table->Prefetch(key.hash);
+const TableBucket* Keyspace::Prefetch(DbIndex db, const KeyRef& key) const {
+  const EntryTable* const table = TableOf(db, key.partition);
+  return table == nullptr ? nullptr : table->Prefetch(key.hash);
 }
 
 void Keyspace::PrefetchEntry(DbIndex db, const KeyRef& key) const {
@@ -130,9 +131,15 @@ void Keyspace::PrefetchPart(const Entry& entry, std::string_view part) const {
   return {slot, slot.entry()};
 }
 
-Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
+[[gnu::flatten]] Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
   const Found found = Peek(db, key);
-  if (!found) return found;
+  if (found && (found.entry->ExpiredAt(now) || found.entry->PartsDueAt(now))) [[unlikely]]
+    return FindDue(db, key, found, now);
+  return found;
+}
+
+[[gnu::noinline]] Keyspace::Found Keyspace::FindDue(DbIndex db, const KeyRef& key, Found found,
+                                                    UnixMs now) {
   if (found.entry->ExpiredAt(now)) {
     if (!expiry_suspended_ && !IsLocked(key.hash)) {
       BeforeWrite(db, key.partition, found.entry);
@@ -141,8 +148,7 @@ Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
     }
     return {};
   }
-  if (!found.entry->PartsDueAt(now) || expiry_suspended_) return found;
-  if (IsLocked(key.hash)) return found;
+  if (expiry_suspended_ || IsLocked(key.hash)) return found;
   ExpireParts(db, key.partition, found.entry, now, SIZE_MAX);
   if (ops(*found.entry).length(*found.entry) > 0) return found;
   Remove(db, key, found);
@@ -180,7 +186,8 @@ void Keyspace::FreeValue(Entry* entry) {
   type.free_value(entry);
 }
 
-Entry* Keyspace::Put(DbIndex db, const KeyRef& key, Found found, const Entry::Shape& shape) {
+[[gnu::noinline]] Entry* Keyspace::Put(DbIndex db, const KeyRef& key, Found found,
+                                       const Entry::Shape& shape) {
   if (found) BeforeWrite(db, key.partition, found.entry);
   if (found && found.entry->boxed()) FreeValue(found.entry);
   return Reshape(db, key, found, shape);
@@ -294,7 +301,8 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
   Entry::Delete(table.Erase(found.slot, key.hash));
 }
 
-Entry* Keyspace::SetExpiry(DbIndex db, const KeyRef& key, Found found, int64_t expiry_ms) {
+[[gnu::noinline]] Entry* Keyspace::SetExpiry(DbIndex db, const KeyRef& key, Found found,
+                                             int64_t expiry_ms) {
   Entry* entry = found.entry;
   if (entry->has_expiry() && expiry_ms != Entry::kNoExpiry) {
     BeforeWrite(db, key.partition, entry);

@@ -50,8 +50,8 @@ class Keyspace {
 
   // --- Keys
   KeyRef Ref(std::string_view key) const;
-  // Brings the key's bucket, and in a second round its entry, towards the cache. For batches.
-  void Prefetch(DbIndex db, const KeyRef& key) const;
+  // For batches: brings the key's bucket (returned; null: no table), then its entry, towards the cache.
+  const TableBucket* Prefetch(DbIndex db, const KeyRef& key) const;
   void PrefetchEntry(DbIndex db, const KeyRef& key) const;
   // And, when the entry is there, a field or member of its value (TypeOps::prefetch_part), or the
   // value's beginning if `part` is empty.
@@ -273,6 +273,7 @@ class Keyspace {
  private:
   Database* Get(DbIndex db) const;
   Database& GetOrMake(DbIndex db);
+  Found FindDue(DbIndex db, const KeyRef& key, Found found, UnixMs now);
   void FreeEntry(Entry* entry);
   size_t FreeFlushed(size_t entries_max);
   // Lets go of what the entry's value holds: at once, or by slices if it is large.

@@ -80,7 +80,8 @@ void Keyspace::AddValueBytes(PartitionTable& table, const Entry& entry, size_t b
   data_bytes_ += bytes;
 }
 
-void Keyspace::NoteWriting(DbIndex db, PartitionId partition, const Entry& entry) {
+[[gnu::noinline]] void Keyspace::NoteWriting(DbIndex db, PartitionId partition,
+                                             const Entry& entry) {
   if (FindWriting(writing_, entry) != writing_.end()) return;
   PartitionTable& table = databases_[db.value()]->tables[partition.value()];
   AddValueBytes(table, entry, size_t{0} - ops(entry).outside_bytes(entry));

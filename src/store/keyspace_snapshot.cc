@@ -64,7 +64,7 @@ void Keyspace::Show(const PartitionTable& table, Entry* entry) {
   entry->set_mark(table.mark);
 }
 
-void Keyspace::ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
+[[gnu::noinline]] void Keyspace::ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
   const PartitionTable& table = *TableOf(db, partition);
   if (table.owed_to != nullptr && entry->mark() != table.mark) Show(table, entry);
   if (undo_ != nullptr && !undo_->Covers(entry)) ImageOf(db, partition, *entry);

@@ -40,7 +40,7 @@ size_t TextPacker::PackBody(PackingKind kind, std::string_view text, char* to, s
   return ZSTD_isError(bytes) != 0 ? 0 : bytes;
 }
 
-std::string_view TextPacker::Pack(PackingKind kind, std::string_view text) {
+[[gnu::noinline]] std::string_view TextPacker::Pack(PackingKind kind, std::string_view text) {
   constexpr size_t kScratchKeptBytes = size_t{64} << 10;
   const size_t worth_bytes = text.size() - text.size() / 8;
   if (worth_bytes <= kHeadBytes || text.size() > UINT32_MAX) return {};
@@ -60,7 +60,7 @@ size_t TextPacker::TextBytes(std::string_view packed) {
   return text_bytes;
 }
 
-void TextPacker::Unpack(std::string_view packed, char* to) {
+[[gnu::noinline]] void TextPacker::Unpack(std::string_view packed, char* to) {
   const size_t text_bytes = TextBytes(packed);
   const auto kind = static_cast<PackingKind>(packed[kHeadBytes - 1]);
   packed.remove_prefix(kHeadBytes);

@@ -61,7 +61,7 @@ void Unref(Blob* blob) {
 
 // The text in the block that its request came in, if that may be kept: then the request has a
 // reference, too, until it is done. Null otherwise.
-Blob* KeepRequest(const StringPlace& place, std::string_view text) {
+[[gnu::noinline]] Blob* KeepRequest(const StringPlace& place, std::string_view text) {
   RequestBlock* const request = place.keyspace->request();
   if (request == nullptr) return nullptr;
   static_assert(sizeof(Blob) <= RequestBlock::kHeadBytes);
@@ -140,7 +140,8 @@ Entry* PutInline(const StringPlace& place, std::string_view bytes, StringEncodin
   return entry;
 }
 
-Entry* PutBlob(const StringPlace& place, Blob* blob, StringEncoding encoding, int64_t expiry_ms) {
+[[gnu::noinline]] Entry* PutBlob(const StringPlace& place, Blob* blob, StringEncoding encoding,
+                                 int64_t expiry_ms) {
   Entry* entry = place.keyspace->Put(place.db, place.key, place.found,
                                      {.encoding = static_cast<uint8_t>(encoding),
                                       .boxed = true,
@@ -217,8 +218,8 @@ size_t StringBytes(const Entry& entry) {
   return EncodingOf(entry) == StringEncoding::kPacked ? TextPacker::TextBytes(bytes) : bytes.size();
 }
 
-Entry* SetString(const StringPlace& place, std::string_view text, int64_t expiry_ms,
-                 StringForm form) {
+[[gnu::flatten]] Entry* SetString(const StringPlace& place, std::string_view text,
+                                  int64_t expiry_ms, StringForm form) {
   if (form != StringForm::kRaw) {
     constexpr size_t kDigitsMax = 20;
     if (form == StringForm::kAsSet && text.size() <= kDigitsMax) {
@@ -243,7 +244,7 @@ Entry* SetString(const StringPlace& place, std::string_view text, int64_t expiry
   return PutBlob(place, blob, encoding, expiry_ms);
 }
 
-void* NewStringBox(std::string_view bytes) {
+[[gnu::noinline]] void* NewStringBox(std::string_view bytes) {
   Blob* blob = NewBlob(bytes.size(), bytes.size());
   std::memcpy(blob->data(), bytes.data(), bytes.size());
   return blob;

@@ -14,7 +14,7 @@
 namespace torc {
 namespace {
 
-void Get(CommandContext& context, ArgCursor args) {
+[[gnu::flatten]] void Get(CommandContext& context, ArgCursor args) {
   const StringKey string = ReadString(context, context.Key(args.Key()));
   if (string.wrong_type) return;
   if (string.entry == nullptr) {

@@ -19,8 +19,8 @@ bool AnyExists(CommandContext& context, Argv pairs) {
   return false;
 }
 
-void StoreOne(CommandContext& context, std::string_view key_text, std::string_view value,
-              int64_t expiry_ms, bool expiry_is_new) {
+[[gnu::flatten]] void StoreOne(CommandContext& context, std::string_view key_text,
+                               std::string_view value, int64_t expiry_ms, bool expiry_is_new) {
   const KeyRef key = context.Key(key_text);
   const StringPlace place{&context.Owner(key), context.session.db, key, context.Find(key)};
   const std::optional<ValueType> before = TypeFound(place.found);

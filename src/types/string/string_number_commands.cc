@@ -12,7 +12,7 @@
 namespace torc {
 namespace {
 
-void IncrementBy(CommandContext& context, const KeyRef& key, int64_t increment) {
+[[gnu::flatten]] void IncrementBy(CommandContext& context, const KeyRef& key, int64_t increment) {
   const WritableString string = WriteString(context, key);
   if (string.wrong_type) return;
   int64_t value = 0;

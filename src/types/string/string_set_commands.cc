@@ -121,7 +121,7 @@ bool OldValueFits(CommandContext& context, const SetOptions& options, const Entr
   return !looks || !RefuseOtherType(context, entry, ValueType::kString);
 }
 
-void Set(CommandContext& context, ArgCursor args) {
+[[gnu::noinline]] void SetInGeneral(CommandContext& context, ArgCursor& args) {
   const KeyRef key = context.Key(args.Key());
   const std::string_view value = args.Next();
   int64_t expiry_ms = Entry::kNoExpiry;
@@ -144,6 +144,17 @@ void Set(CommandContext& context, ArgCursor args) {
   if (options.keep_ttl && found) expiry_ms = found.entry->expiry_ms();
   Store(context, key, found, value, expiry_ms, options.expiry.has_value());
   if (!options.get) context.reply.Ok();
+}
+
+// Most SETs have no option, and nobody who listens for their events.
+[[gnu::flatten]] void Set(CommandContext& context, ArgCursor args) {
+  if (context.argv.size() > 3 || context.services.feed->wants_events())
+    return SetInGeneral(context, args);
+  const KeyRef key = context.Key(context.argv[1]);
+  SetString({&context.Owner(key), context.session.db, key, context.Find(key)}, context.argv[2],
+            Entry::kNoExpiry);
+  context.ChangedSilently();
+  context.reply.Ok();
 }
 
 // A SET that looks at the old value needs more than the right to overwrite it.

@@ -1,0 +1,252 @@
+// Dispatcher: whether a call may run, now and here, and what its client is told if not. What Admit asks
+// of a session or the process, IsCalm (dispatcher.cc) has to ask too.
+
+#include <string>
+
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "command/access.h"
+#include "command/cluster_face.h"
+#include "command/dispatcher.h"
+#include "command/forwarder.h"
+#include "command/process_totals.h"
+#include "resp/errors.h"
+
+namespace torc {
+namespace {
+
+// Redis's text for a command that does not exist, with the beginning of its arguments.
+void ReplyUnknown(ReplyWriter& reply, Argv argv) {
+  errors::UnknownCommand error(argv[0]);
+  for (const std::string_view argument : argv.subspan(1)) error.AddArgument(argument);
+  reply.Error(error.text());
+}
+
+// Of a large command's arguments a second copy matters to the memory limit.
+bool IsSmall(Argv argv) {
+  constexpr size_t kSmallBytes = size_t{32} << 10;
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += arg.size();
+  return bytes <= kSmallBytes;
+}
+
+// Words that a web browser sends, made to by a page that wants to reach this server through it.
+bool IsHttp(std::string_view name) {
+  return EqualsIgnoreCase(name, "POST") || EqualsIgnoreCase(name, "Host:");
+}
+
+// Whether the command would run a queued one that shows what may be old.
+bool RunsFreshOnly(const Session& session, const Command& command) {
+  if (!command.Has(kRunsQueue) || session.transaction == nullptr) return false;
+  for (size_t i = 0; i < session.transaction->size(); ++i) {
+    if (!session.transaction->command(i).Has(kStale)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+void Dispatcher::RefuseHttp(Session& session) {
+  constexpr int64_t kLogPauseNs = 60'000'000'000;
+  session.close_after_reply = true;
+  const int64_t now_ns = services_->process->clock->MonoNs();
+  if (http_logged_ns_ && now_ns - *http_logged_ns_ < kLogPauseNs) return;
+  http_logged_ns_ = now_ns;
+  std::string address;
+  if (services_->clients != nullptr) {
+    address = services_->clients->TransportOf(session).peer_address;
+  }
+  Log(LogLevel::kWarning,
+      "Possible SECURITY ATTACK: a client sent POST or Host:, which is HTTP, perhaps from a web "
+      "page that abuses its reader's browser. The connection from %s is closed.",
+      address.c_str());
+}
+
+const Command* Dispatcher::Resolve(Session& session, Argv argv, const Command* command,
+                                   ReplyWriter& reply) {
+  if (command == nullptr) command = Find(session, argv[0]);
+  if (command == nullptr) {
+    if (session.transaction != nullptr) session.transaction->aborted = true;
+    if (IsHttp(argv[0])) {
+      RefuseHttp(session);
+    } else {
+      ReplyUnknown(reply, argv);
+    }
+    return nullptr;
+  }
+  if (!command->subcommands.empty() && argv.size() > 1) {
+    const Command* sub = CommandRegistry::FindSub(*command, argv[1]);
+    if (sub == nullptr) {
+      Refuse(session, nullptr, reply, errors::UnknownSubcommand(argv[0], argv[1]));
+      return nullptr;
+    }
+    command = sub;
+  }
+  if (!command->ArityFits(argv.size()) || command->handler == nullptr) {
+    Refuse(session, command, reply, errors::WrongArgumentCount(command->full_name));
+    return nullptr;
+  }
+  return command;
+}
+
+uint32_t Dispatcher::FlagsOf(const Session& session, const Command& command, Argv argv) const {
+  uint32_t flags = command.spec.flags;
+  if (command.flags_of_call != nullptr) flags = command.flags_of_call(*services_, flags, argv);
+  if (command.Has(kRunsQueue) && session.transaction != nullptr) {
+    flags |= session.transaction->flags();
+  }
+  return flags;
+}
+
+// Why the disk keeps this command away; empty if it does not.
+std::string_view Dispatcher::RefusalOfGate(const Session& session, const Command& command,
+                                           Argv argv) const {
+  const CommandGate& gate = services_->process->gate;
+  if (!gate.busy.empty() && !command.Has(kAllowBusy)) return gate.busy;
+  const uint32_t flags = FlagsOf(session, command, argv);
+  const bool writes = (flags & kWrite) != 0;
+  if (writes || command.full_name == "ping") {
+    if (!gate.snapshot_failure.empty()) return gate.snapshot_failure;
+    if (!gate.log_failure.empty()) return gate.log_failure;
+  }
+  if (writes && !gate.replication_refusal.empty()) return gate.replication_refusal;
+  if (gate.is_stale && ((flags & kStale) == 0 || RunsFreshOnly(session, command))) {
+    return errors::kMasterDown;
+  }
+  if (gate.loading && !command.Has(kLoading)) return errors::kLoading;
+  return {};
+}
+
+void Dispatcher::Refuse(Session& session, const Command* command, ReplyWriter& reply,
+                        std::string_view error) {
+  if (command != nullptr && services_->stats != nullptr) {
+    ++services_->stats->by_command[command->index].rejected_calls;
+  }
+  if (command != nullptr && command->Has(kRunsQueue)) {
+    session.transaction.reset();
+    services_->router == nullptr ? Unwatch(session) : DropWatches(session);
+    if (StartsWith(error, "ERR ")) error.remove_prefix(4);
+    return reply.Error("EXECABORT Transaction discarded because of: " + std::string(error));
+  }
+  if (session.transaction != nullptr) session.transaction->aborted = true;
+  reply.Error(error);
+}
+
+bool Dispatcher::RunsElsewhere(const Session& session, const KeyRef& key) const {
+  return services_->router != nullptr && key.text.data() != nullptr &&
+         session.transaction == nullptr && services_->borrowed_keyspaces.empty() &&
+         &services_->process->dataset->Owner(key.partition) != services_->keyspace;
+}
+
+bool Dispatcher::AdmitToMemory(Session& session, const Command& command, Argv argv,
+                               const KeyRef& key, ReplyWriter& reply) {
+  // The shard that runs it makes room; it hears of what the arguments take here. A large one finds
+  // room, or is refused, before it is sent as well: the parcel may hold it a second time.
+  if (!RunsElsewhere(session, key) || !services_->eviction->may_evict() || !IsSmall(argv)) {
+    return RoomFor(session, command, argv, reply);
+  }
+  services_->eviction->EndCommand();
+  return true;
+}
+
+bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, ReplyWriter& reply) {
+  const Eviction::Outcome outcome = services_->eviction->MakeRoom(0);
+  if (outcome < Eviction::Outcome::kLater) [[likely]]
+    return true;
+  // Until another shard has made room only small commands may go on.
+  if (outcome == Eviction::Outcome::kLater && IsSmall(argv)) return true;
+  // How much a client may queue is limited by client-query-buffer-limit.
+  if ((FlagsOf(session, command, argv) & kDenyOom) == 0) return true;
+  Refuse(session, &command, reply, errors::kOom);
+  return false;
+}
+
+bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, const KeyRef& key,
+                       ReplyWriter& reply) {
+  if (session.internal) return true;
+  if (!session.authenticated && !command.Has(kNoAuth) &&
+      !services_->process->access->users.open()) {
+    Refuse(session, &command, reply, errors::kNoAuth);
+    return false;
+  }
+  if (session.transaction != nullptr && command.Has(kNoMulti)) {
+    Refuse(session, &command, reply, errors::kNotInTransaction);
+    return false;
+  }
+  if (!MayDoEverything(session)) [[unlikely]] {
+    if (!Permit(session, command, argv, reply)) return false;
+  }
+  if (services_->eviction->limited() && !AdmitToMemory(session, command, argv, key, reply)) {
+    return false;
+  }
+  if (services_->process->gate.closed()) [[unlikely]] {
+    const std::string_view refusal = RefusalOfGate(session, command, argv);
+    if (!refusal.empty()) {
+      Refuse(session, &command, reply, refusal);
+      return false;
+    }
+  }
+  if (session.subscriptions != nullptr && session.protocol == 2 && !command.SpeaksByPushes() &&
+      !command.Has(kWhileSubscribed)) {
+    Refuse(session, &command, reply, errors::OnlyInSubscribeContext(command.full_name));
+    return false;
+  }
+  if (session.monitor && (command.spec.flags & (kWrite | kReadonly | kMayReplicate)) != 0) {
+    Refuse(session, &command, reply, "ERR Replica can't interact with the keyspace");
+    return false;
+  }
+  return true;
+}
+
+Dispatcher::Place Dispatcher::PlaceRefused(Session& session, const Command& command, Argv argv,
+                                           std::string_view refusal, ReplyWriter& reply) {
+  if (refusal == ClusterFace::kAvailable) return Place::kAvailable;
+  if (!refusal.empty() && session.reads_copy && services_->cluster->ReadCopy(session, argv)) {
+    return Place::kElsewhere;
+  }
+  if (refusal == ClusterFace::kLater) return Place::kUndecided;
+  // Another node would know nothing of the session.
+  const bool stays = command.Has(kOwnSession) && command.Has(kWrite);
+  if (services_->forwarder != nullptr && !session.visiting && !stays) {
+    switch (services_->forwarder->Place(session, command, argv, &refusal)) {
+      case Forwarder::Placement::kUsual:
+        if (refusal.empty()) return Place::kHere;
+        break;
+      case Forwarder::Placement::kQueued:
+        return Place::kHere;
+      case Forwarder::Placement::kAway:
+        return Place::kAway;
+      case Forwarder::Placement::kWait:
+        return Place::kBehindReplies;
+    }
+  }
+  if (services_->stats != nullptr) ++services_->stats->by_command[command.index].rejected_calls;
+  if (command.Has(kRunsQueue)) {
+    // Unlike other refusals of EXEC this one says where to go: clients look for its first word.
+    session.transaction.reset();
+    services_->router == nullptr ? Unwatch(session) : DropWatches(session);
+  } else if (session.transaction != nullptr) {
+    session.transaction->aborted = true;
+  }
+  if (session.forward_round == 0) {
+    reply.Error(refusal);
+  } else {
+    reply.Error(std::string(errors::kNotRun).append(refusal));
+  }
+  return Place::kElsewhere;
+}
+
+// Whether a pause, or a slow disk, holds the command back.
+bool Dispatcher::MustWait(const Session& session, const Command& command, Argv argv,
+                          UnixMs now) const {
+  const PauseState& pause = services_->process->pause;
+  const bool paused = pause.mode != PauseMode::kNone && pause.ActiveAt(now);
+  if (session.internal || (!paused && !services_->process->gate.writes_wait)) return false;
+  if (command.full_name == "client|unpause") return false;  // or nobody could end it
+  const uint32_t flags = FlagsOf(session, command, argv);
+  if (services_->process->gate.writes_wait && (flags & kWrite) != 0) return true;
+  return paused && (pause.mode == PauseMode::kAll || (flags & (kWrite | kMayReplicate)) != 0);
+}
+
+}  // namespace torc
