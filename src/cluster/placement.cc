@@ -124,6 +124,7 @@ class Planner {
       Cell everyone;
       for (int node = 0; node < participants_.count(); ++node) everyone.push_back(node);
       std::vector<int> all;
+      all.reserve(static_cast<size_t>(policy_.partition_count));
       for (int p = 0; p < policy_.partition_count; ++p) all.push_back(p);
       PlaceGroup(everyone, all);
     }
@@ -178,6 +179,7 @@ class Planner {
     }
     PlacementDraft draft(std::move(draft_nodes), policy_.partition_count, 1, 1);
     std::vector<Ring::Position> places;
+    places.reserve(static_cast<size_t>(policy_.partition_count));
     for (int p = 0; p < policy_.partition_count; ++p) places.push_back(PlaceOf(p));
     if (previous_ != nullptr) {
       for (int p = 0; p < policy_.partition_count; ++p) {
@@ -231,6 +233,7 @@ class Planner {
     for (size_t i = 0; i < members.size(); ++i) nodes.push_back({members[i].zone, shares[i]});
     PlacementDraft draft(std::move(nodes), size, copies_, zone_copies_max);
     std::vector<Ring::Position> places;
+    places.reserve(partitions.size());
     for (const int p : partitions) places.push_back(PlaceOf(p));
     std::vector<int> primary(partitions.size(), kVacant);
     if (previous_ != nullptr) Keep(group, partitions, &draft, &primary);

@@ -243,7 +243,7 @@ void ShopSim::Strike() {
   }
 }
 
-void ShopSim::Handle(Event event) {
+void ShopSim::Handle(const Event& event) {
   Node& node = nodes_[event.node];
   const bool is_of_life = event.life == node.life && node.coordinator != nullptr;
   switch (event.kind) {
@@ -281,7 +281,7 @@ std::string ShopSim::Play() {
   while (!events_.empty() && events_.begin()->first.first < end_us) {
     auto first = events_.extract(events_.begin());
     now_us_ = first.key().first;
-    Handle(std::move(first.mapped()));
+    Handle(first.mapped());
   }
   return Judge();
 }

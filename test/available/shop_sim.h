@@ -71,7 +71,7 @@ class ShopSim {
   void At(int64_t delay_us, Event event);
   Now NowAt(const Node& node) const;
   Layout LayoutOf(size_t node) const;
-  void Handle(Event event);
+  void Handle(const Event& event);
   void Shop(size_t node);
   void Visit(Keys* keys, const std::string& cart, Ack* ack);
   void EndTurn(size_t node);

@@ -36,7 +36,7 @@ TEST_CASE("a node that is almost full says so once, unless it evicts") {
   const auto warning = watch.Look(figures);
   REQUIRE(warning.has_value());
   CHECK(warning->is_warning);
-  CHECK(warning->text.find("9") == 0);
+  CHECK(warning->text.find('9') == 0);
   figures.node_bytes = kGib / 100 * 85;
   CHECK_FALSE(watch.Look(figures).has_value());
   figures.node_bytes = kGib / 100 * 95;
