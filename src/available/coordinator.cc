@@ -184,11 +184,15 @@ void Coordinator::OnConfirm(NodeId from, const Message& message, Now now) {
   const Slot slot(message.place);
   // Of a node that takes this one for an owner, and would drop what nobody has then.
   if (!layout_.Owns(from, slot) && !Owns(slot)) return;
-  // Of deletions: this node may miss somebody whom the asker does not.
-  if (message.number != 0 && !layout_.is_whole) return;
-  Message answer = {.kind = Message::Kind::kConfirmed, .place = message.place};
   const auto age_us = static_cast<int64_t>(std::min<uint64_t>(message.number, UINT32_MAX));
+  const bool is_of_deletions = age_us != 0;
+  // This node may miss somebody whom the asker does not, or not remember what it had lately.
+  if (is_of_deletions && (!layout_.is_whole || recovered_at_ > now.mono - age_us)) return;
+  Message answer = {.kind = Message::Kind::kConfirmed, .place = message.place};
   answer.summaries = repair_.Reconcile(from, slot, message.summaries, now.mono - age_us);
+  std::erase_if(answer.summaries, [&](const Summary& summary) {
+    return is_of_deletions && release_.HadLately(summary.name_hash);
+  });
   if (!answer.summaries.empty()) outbox_.SendReceipt(from, answer);
 }
 
@@ -201,6 +205,7 @@ void Coordinator::Tick(Now now) {
     outbox_.Send(node, {.kind = Message::Kind::kStore});
   }
   repair_.Tick(now.mono);
+  release_.Tick(now);
   Sweep(now);
   CountHints();
 }

@@ -87,6 +87,7 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     if (!is_same || !MayGo(slot, entry->second, now)) continue;
     free.push_back(asked.name);
     if (is_own) forget.summaries.push_back(summary);
+    if (!is_own && !entry->second.item.live(now.wall)) had_now_.insert(summary.name_hash);
   }
   if (forget.summaries.empty()) return free;
   for (const NodeId other : Witnesses(slot)) out_.Send(other, forget);
@@ -104,6 +105,16 @@ std::vector<std::string> Release::OnForget(const Message& message, Now now) cons
     if (is_meant && !entry.item.live(now.wall)) free.push_back(name);
   }
   return free;
+}
+
+bool Release::HadLately(uint64_t name_hash) const {
+  return had_now_.contains(name_hash) || had_before_.contains(name_hash);
+}
+
+void Release::Tick(Now now) {
+  if (now.mono < period_end_) return;
+  period_end_ = now.mono + retention_.deleted_us;
+  had_before_ = std::exchange(had_now_, {});
 }
 
 }  // namespace torc::available

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,10 @@ class Release {
   // Both: the names of the items that may go now.
   std::vector<std::string> OnConfirmed(NodeId from, const Message& message, Now now);
   std::vector<std::string> OnForget(const Message& message, Now now) const;
+  // Whether it has handed that item back as a deletion, and frames from when it still had a value may
+  // be on their way. Then its absence here confirms nothing.
+  bool HadLately(uint64_t name_hash) const;
+  void Tick(Now now);
 
  private:
   struct Asked {
@@ -67,6 +72,10 @@ class Release {
   const Retention& retention_;
   std::map<uint64_t, Asked> asked_;  // by the name's hash
   MonoUs tidy_at_{INT64_MIN};
+  // Names' hashes for HadLately: of this period of Retention::deleted_us, and of the one before.
+  std::set<uint64_t> had_now_;
+  std::set<uint64_t> had_before_;
+  MonoUs period_end_{INT64_MIN};
 };
 
 }  // namespace torc::available

@@ -42,6 +42,33 @@ std::string OwnerAway() {
   return nodes.keys(1).Get("cart:1") == "apple" ? "" : "the owner that was away lacks it";
 }
 
+std::string LateFrame() {
+  constexpr int64_t kDeletedUs = Retention().deleted_us;
+  FewNodes nodes(3, 2);
+  nodes.keys(2).Set("cart:1", "apple");
+  const std::vector<Frame> frames = nodes.node(2).TakeOutput().frames;
+  const auto deliver = [&] {
+    for (const Frame& frame : frames) {
+      nodes.node(frame.to.value() - 1).Receive(NodeId(3), frame.payload, nodes.now());
+    }
+  };
+  deliver();
+  nodes.cut_off = {2};
+  nodes.keys(0).Delete("cart:1");
+  nodes.Deliver();
+  nodes.Pass(2 * kDeletedUs);
+  nodes.cut_off = {};
+  nodes.Tick(100);
+  if (nodes.node(2).table().item_count() != 0) return "the guest stays";
+  deliver();  // as if they had been sent while it still had the value
+  if (nodes.keys(0).Get("cart:1")) return "what was deleted is back";
+  for (int i = 0; i < 2; ++i) {
+    nodes.Pass(kDeletedUs);
+    nodes.Tick(50);
+  }
+  return nodes.node(0).table().item_count() == 0 ? "" : "the deletion is never forgotten";
+}
+
 std::string StandIn() {
   FewNodes nodes(4, 3);
   nodes.cut_off = {1, 2};
@@ -88,6 +115,7 @@ std::string ReadRepair() {
 constexpr Scene kScenes[] = {
     {"what is kept for others is handed back, and stays if it changes meanwhile", GuestChanges},
     {"a hint stays until the last owner has it", OwnerAway},
+    {"a deletion is kept while frames of a node that had the value may be on their way", LateFrame},
     {"another node stands in for owners that are silent, and hands the write back", StandIn},
     {"an answer that comes twice counts once", DoubledAnswer},
     {"a read of all copies sees what any has, and leaves them equal", ReadRepair},
