@@ -16,8 +16,10 @@ SECONDS_MAX = 3600
 SHARE = float(os.environ.get("TORC_LOAD_SHARE", 1))  # of each rate: for a machine that the whole would saturate
 
 
-def start(cluster: Cluster, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
-    slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in cluster.running()[0].call("CLUSTER", "SLOTS")]
+def start(cluster: Cluster | None, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
+    """Without a cluster, the probed server has all keys."""
+    ranges = cluster.running()[0].call("CLUSTER", "SLOTS") if cluster else [(0, 16383, ("", probed[0].port))]
+    slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in ranges]
     probes = [f"probe:{node.port}:{node.process.pid}" for node in probed]
     return subprocess.Popen([PROGRAM, *map(str, (keys, math.ceil(sets * SHARE), math.ceil(gets * SHARE), SECONDS_MAX)), *slots, *probes],
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -31,7 +33,7 @@ def fill(cluster: Cluster, keys: int) -> None:
 
 
 @contextlib.contextmanager
-def load(cluster: Cluster, keys: int, sets: int, gets: int, probed: Sequence[Node] = ()) -> Iterator[dict[str, float]]:
+def load(cluster: Cluster | None, keys: int, sets: int, gets: int, probed: Sequence[Node] = ()) -> Iterator[dict[str, float]]:
     """So many requests a second while the block runs; behind it the dictionary has their figures."""
     figures: dict[str, float] = {}
     with start(cluster, keys, sets, gets, probed) as process:

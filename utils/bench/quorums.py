@@ -4,7 +4,7 @@
 utils/bench/quorums.py SERVER [--rounds 7] [--requests 4000]
 
 Three nodes of SERVER on this machine with three copies. One client sends one request after the other to the node that leads
-the key, or, for reads from a copy, to another one. The levels take turns, and the medians of the rounds count.
+the key, or, for reads from a copy, to another one; then the same with an available key. The levels take turns, and the medians of the rounds count.
 """
 import argparse
 import os
@@ -48,7 +48,7 @@ def level(port: int, writes: str, reads: str, words: tuple[object, ...]) -> Leve
     link = Client(port, 30)
     link.call("CLIENT", "QUORUM", "W", writes, "R", *reads.split())
     name = f"SET, W {writes}" if words[0] == "SET" else f"GET, R {reads}"
-    return Level(name, link, words)
+    return Level(name if words[1] == KEY else "available " + name, link, words)
 
 
 def main() -> None:
@@ -57,7 +57,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=7)
     parser.add_argument("--requests", type=int, default=4000)
     options = parser.parse_args()
-    cluster = Cluster(os.path.abspath(options.server), threads=(1,))
+    cluster = Cluster(os.path.abspath(options.server), lines=("cluster-available-prefix cart:",), threads=(1,))
     try:
         cluster.start()
         cluster.wait_ok()
@@ -68,6 +68,8 @@ def main() -> None:
         levels = [level(leader, writes, "majority", ("SET", KEY, VALUE)) for writes in ("1", "majority", "all")]
         levels += [level(leader, "majority", "majority", ("GET", KEY))]
         levels += [level(other, "majority", reads, ("GET", KEY)) for reads in ("session", "1 MAXAGE 100", "1")]
+        levels += [level(leader, writes, "1", ("SET", "cart:1", VALUE)) for writes in ("1", "majority", "all")]
+        levels += [level(other, "majority", reads, ("GET", "cart:1")) for reads in ("1", "majority")]
         pids = [node.process.pid for node in cluster.nodes]
         for _ in range(options.rounds):
             for each in levels:

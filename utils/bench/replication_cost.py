@@ -5,7 +5,7 @@ utils/bench/replication_cost.py SERVER [--redis redis-server] [--keys 1000000] [
 
 Both servers hold the same keys with values of 100 bytes, and get a replica of their own kind: `copy` is the time until that
 follows, `memory` the primary's peak meanwhile, its children's included, against before, and `stall` the most CPU time that its
-first thread spent while a PING waited. With --load so many writes a second go on. Then redis-benchmark writes from 50
+serving thread spent while a PING waited (probe.h). With --load so many writes a second go on. Then redis-benchmark writes from 50
 clients, pipeline 16, with and without the replica: the primary's CPU time per SET. Rounds alternate, and the medians count.
 """
 import argparse
@@ -18,9 +18,11 @@ import threading
 import time
 from dataclasses import dataclass, field
 
+from cluster_loads import load
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from link import Link  # noqa: E402
-from replicas import Node  # noqa: E402
+from replicas import Node, await_that  # noqa: E402
 
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 
@@ -57,28 +59,6 @@ class Peak(threading.Thread):
     def run(self) -> None:
         while not self.done.wait(0.02):
             self.highest_mb = max(self.highest_mb, memory_mb(self.pid))
-
-
-class Stall(threading.Thread):
-    """Pings the server; what its first thread did instead of answering the slowest."""
-
-    def __init__(self, node: Node) -> None:
-        super().__init__(daemon=True)
-        self.node = node
-        self.longest_ms = 0.0
-        self.done = threading.Event()
-
-    def cpu_ms(self) -> float:
-        pid = self.node.process.pid
-        with open(f"/proc/{pid}/task/{pid}/schedstat", encoding="ascii") as file:
-            return int(file.read().split()[0]) / 1e6
-
-    def run(self) -> None:
-        link = Link(self.node.port)
-        while not self.done.wait(0.001):
-            before_ms = self.cpu_ms()
-            link.ask("PING")
-            self.longest_ms = max(self.longest_ms, self.cpu_ms() - before_ms)
 
 
 class Load(threading.Thread):
@@ -137,25 +117,22 @@ class Contestant:
         try:
             replica.start()
             before_mb = memory_mb(self.primary.process.pid)
-            peak, stall = Peak(self.primary.process.pid), Stall(self.primary)
-            watchers: list[Peak | Stall | Load] = [peak, stall]
+            peak = Peak(self.primary.process.pid)
+            watchers: list[Peak | Load] = [peak]
             if load_per_s > 0:
                 watchers.append(Load(self.primary, self.keys, load_per_s))
             for watcher in watchers:
                 watcher.start()
-            begun = time.monotonic()
-            replica.ask("REPLICAOF", "127.0.0.1", self.primary.port)
-            deadline = begun + 600
-            while replica.info()["master_link_status"] != "up":
-                if time.monotonic() > deadline:
-                    raise TimeoutError("the replica does not come up")
-                time.sleep(0.02)  # one step of a bounded poll
-            self.figures.copy_s.append(time.monotonic() - begun)
+            with load(None, 1, 0, 1, [self.primary]) as probe:
+                begun = time.monotonic()
+                replica.ask("REPLICAOF", "127.0.0.1", self.primary.port)
+                await_that(lambda: replica.info()["master_link_status"] == "up", replica.told, 600)
+                self.figures.copy_s.append(time.monotonic() - begun)
             for watcher in watchers:
                 watcher.done.set()
                 watcher.join()
             self.figures.memory.append(peak.highest_mb / before_mb)
-            self.figures.stall_ms.append(stall.longest_ms)
+            self.figures.stall_ms.append(probe["stall_ms"])
             self.figures.followed_us.append(self.set_us(requests))
         finally:
             replica.end()
