@@ -236,7 +236,7 @@ class Tidy:
     def check_unnamed(self, path, text):
         if not path.endswith(".cc") or path.endswith(("_main.cc", "_fuzz.cc")):
             return
-        for line, name in cxx_text.unnamed_functions(text):
+        for line, name in cxx_text.unnamed_names(text):
             other = self.unnamed.setdefault((os.path.dirname(path), name), path)
             if other != path:
                 self.report(path, line, "shared-name", f"{name} is in {other} too, and they are compiled together")

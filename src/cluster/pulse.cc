@@ -12,7 +12,7 @@ namespace {
 // A replica of each partition and one of the topology.
 constexpr uint64_t kGroupsMax = kSlotCount + 1;
 // Numbers that leave room to count on.
-constexpr uint64_t kNumberMax = uint64_t{1} << 62;
+constexpr uint64_t kPulseNumberMax = uint64_t{1} << 62;
 
 }  // namespace
 
@@ -60,7 +60,7 @@ std::optional<Pulse> DecodePulse(std::string_view bytes) {
     if ((step & 1) != 0) {
       led.term = Term(reader.Varint());
       led.birth = reader.Varint();
-      if (led.term.value() > kNumberMax || led.birth > kNumberMax) return std::nullopt;
+      if (led.term.value() > kPulseNumberMax || led.birth > kPulseNumberMax) return std::nullopt;
     }
     pulse.groups.push_back(led);
     next = group + 1;

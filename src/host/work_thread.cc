@@ -9,7 +9,7 @@ namespace {
 
 // Where it shares a core with a shard, the shard's clients come first: at equal priority it held
 // the core for up to 6 ms at a time. At the lowest it would starve beside a loop that polls.
-constexpr int kNiceness = 5;
+constexpr int kWorkNiceness = 5;
 
 }  // namespace
 
@@ -34,7 +34,7 @@ void WorkThread::Run(std::function<void()> work, std::function<void()> then) {
 }
 
 void WorkThread::Serve() {
-  WorkInBackground("torc-work", kNiceness);
+  WorkInBackground("torc-work", kWorkNiceness);
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kPieceBytes = 128 << 10;
 // Room for pieces is used again: memory that is new to the process costs more than to fill it.
 constexpr size_t kPieceRoom = kPieceBytes + 2 * SnapshotJob::kStepBytes;
-constexpr size_t kSparesMax = SnapshotJob::kUnwrittenBytesMax / kPieceBytes;
+constexpr size_t kSparePiecesMax = SnapshotJob::kUnwrittenBytesMax / kPieceBytes;
 
 }  // namespace
 
@@ -75,7 +75,7 @@ void SnapshotJob::Submit(Buffer bytes) {
                 if (!piece->status.ok()) Fail(std::move(piece->status));
                 piece->bytes.Clear();
                 const bool is_usual = piece->bytes.capacity() <= 2 * kPieceRoom;
-                if (is_usual && spares_.size() < kSparesMax) {
+                if (is_usual && spares_.size() < kSparePiecesMax) {
                   spares_.push_back(std::move(piece->bytes));
                 }
                 delete piece;

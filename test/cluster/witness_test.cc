@@ -251,7 +251,7 @@ TEST_CASE("a witness is told where to begin by one membership, and nothing else"
 
 // --- Placement
 
-std::vector<PlacementNode> Nodes(uint64_t count, uint32_t zones) {
+std::vector<PlacementNode> NodesInZones(uint64_t count, uint32_t zones) {
   std::vector<PlacementNode> nodes;
   for (uint64_t id = 1; id <= count; ++id) {
     nodes.push_back({NodeId(id), ZoneId(static_cast<uint32_t>(id % zones)), 1});
@@ -272,7 +272,7 @@ TEST_CASE("witnesses are spread evenly, in a third zone where there is one") {
     CAPTURE(count);
     // Zones of unequal size are not for an even spread.
     const uint32_t zones = count % 3 == 0 ? 3 : 4;
-    const std::vector<PlacementNode> nodes = Nodes(count, zones);
+    const std::vector<PlacementNode> nodes = NodesInZones(count, zones);
     const PlacementTable table = PlanWithWitnesses(nodes, nullptr);
     std::map<NodeId, int> load;
     for (uint16_t i = 0; i < 1024; ++i) {
@@ -287,11 +287,11 @@ TEST_CASE("witnesses are spread evenly, in a third zone where there is one") {
     }
     CHECK(DecodePlacement(EncodePlacement(table)) == table);
   }
-  CHECK(PlanWithWitnesses(Nodes(2, 2), nullptr).witnesses().empty());
+  CHECK(PlanWithWitnesses(NodesInZones(2, 2), nullptr).witnesses().empty());
 }
 
 TEST_CASE("witnesses stay where they are unless their node goes or a copy comes") {
-  const std::vector<PlacementNode> before = Nodes(5, 5);
+  const std::vector<PlacementNode> before = NodesInZones(5, 5);
   const PlacementTable first = PlanWithWitnesses(before, nullptr);
   CHECK(PlanWithWitnesses(before, &first) == first);
   std::vector<PlacementNode> after = before;

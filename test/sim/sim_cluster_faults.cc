@@ -6,21 +6,19 @@
 
 namespace torc::cluster::sim {
 
-using FaultKind = Fault::Kind;
-
 void SimCluster::BeginFault(const Fault& fault) {
   switch (fault.kind) {
-    case FaultKind::kIsolate:
+    case Fault::Kind::kIsolate:
       // Some cables are pulled with a reset: the others are fast to elect, the one left alone is
       // slow to see.
       if (fault.b % 2 == 0) ResetAll(fault.a);
       return CutFault(fault, true);
-    case FaultKind::kCut:
-    case FaultKind::kCutBoth:
-    case FaultKind::kSplit:
-    case FaultKind::kRing:
+    case Fault::Kind::kCut:
+    case Fault::Kind::kCutBoth:
+    case Fault::Kind::kSplit:
+    case Fault::Kind::kRing:
       return CutFault(fault, true);
-    case FaultKind::kStorm: {
+    case Fault::Kind::kStorm: {
       Weather weather = world_.options.weather;
       weather.loss = 0.05 + 0.01 * fault.a;
       weather.duplicate = 0.1;
@@ -28,29 +26,30 @@ void SimCluster::BeginFault(const Fault& fault) {
       weather.straggle_us_max = world_.options.weather.straggle_us_max;
       return world_.network.set_weather(weather);
     }
-    case FaultKind::kMove:
+    case Fault::Kind::kMove:
       return Move(fault.a, fault.b);
-    case FaultKind::kHandOver: {
+    case Fault::Kind::kHandOver: {
       const int primary = PrimaryOf(fault.a);
       if (primary < 0) return;
       SimNode& node = *nodes_[static_cast<size_t>(primary)];
       if (!node.paused()) node.HandOver(fault.a);
       return;
     }
-    case FaultKind::kChase:
+    case Fault::Kind::kChase:
       return BeginChase(fault);
-    case FaultKind::kEstrange:
+    case Fault::Kind::kEstrange:
       return Estrange(fault);
-    case FaultKind::kMoveAcross:
+    case Fault::Kind::kMoveAcross:
       return MoveAcross(fault);
-    case FaultKind::kTugOfWar:
+    case Fault::Kind::kTugOfWar:
       return BeginTugOfWar(fault);
-    case FaultKind::kReset:
+    case Fault::Kind::kReset:
       world_.After(100, EventKind::kPeerReset, fault.a, fault.b, 0);
       return world_.After(100, EventKind::kPeerReset, fault.b, fault.a, 0);
-    case FaultKind::kKillAll:
-    case FaultKind::kPowerLossAll: {
-      const Demise demise = fault.kind == FaultKind::kKillAll ? Demise::kProcess : Demise::kMachine;
+    case Fault::Kind::kKillAll:
+    case Fault::Kind::kPowerLossAll: {
+      const Demise demise =
+          fault.kind == Fault::Kind::kKillAll ? Demise::kProcess : Demise::kMachine;
       if (!IsSafeToForgetAll(demise)) return;
       for (auto& node : nodes_) Crash(node->index(), demise, false);
       return;
@@ -63,24 +62,24 @@ void SimCluster::BeginFault(const Fault& fault) {
 void SimCluster::BeginNodeFault(const Fault& fault) {
   SimNode& node = *nodes_[fault.a];
   switch (fault.kind) {
-    case FaultKind::kKill:
+    case Fault::Kind::kKill:
       if (IsSafeToForget(fault.a, Demise::kProcess)) Crash(fault.a, Demise::kProcess, false);
       return;
-    case FaultKind::kPowerLoss:
+    case Fault::Kind::kPowerLoss:
       if (IsSafeToForget(fault.a, Demise::kMachine)) Crash(fault.a, Demise::kMachine, false);
       return;
-    case FaultKind::kWipe:
+    case Fault::Kind::kWipe:
       Crash(fault.a, Demise::kMachine, true);
       return;
-    case FaultKind::kStall:
+    case Fault::Kind::kStall:
       if (node.alive() && !node.paused()) node.Stall();
       [[fallthrough]];
-    case FaultKind::kPause:
+    case Fault::Kind::kPause:
       if (node.alive()) node.Pause();
       return Suspect(fault.a);
-    case FaultKind::kSlowDisk:
+    case Fault::Kind::kSlowDisk:
       return node.SlowDisk(fault.b);
-    case FaultKind::kClockJump:
+    case Fault::Kind::kClockJump:
       return node.clock().JumpWall(fault.b % 2 == 0 ? 60'000 : -60'000);
     default:
       return;
@@ -89,30 +88,30 @@ void SimCluster::BeginNodeFault(const Fault& fault) {
 
 void SimCluster::EndFault(const Fault& fault) {
   switch (fault.kind) {
-    case FaultKind::kCut:
-    case FaultKind::kCutBoth:
-    case FaultKind::kIsolate:
-    case FaultKind::kSplit:
-    case FaultKind::kRing:
+    case Fault::Kind::kCut:
+    case Fault::Kind::kCutBoth:
+    case Fault::Kind::kIsolate:
+    case Fault::Kind::kSplit:
+    case Fault::Kind::kRing:
       return CutFault(fault, false);
-    case FaultKind::kStorm:
+    case Fault::Kind::kStorm:
       return world_.network.set_weather(world_.options.weather);
-    case FaultKind::kChase:
+    case Fault::Kind::kChase:
       --chased_[fault.a];
       return;
-    case FaultKind::kTugOfWar:
+    case Fault::Kind::kTugOfWar:
       return EndTugOfWar(fault.a);
-    case FaultKind::kSlowDisk:
+    case Fault::Kind::kSlowDisk:
       return nodes_[fault.a]->SlowDisk(world_.options.sync_us);
-    case FaultKind::kStall:
-    case FaultKind::kPause: {
+    case Fault::Kind::kStall:
+    case Fault::Kind::kPause: {
       SimNode& node = *nodes_[fault.a];
       if (!node.alive() || !node.paused()) return;
       node.Resume();
       std::vector<std::pair<EventKind, Event>> waiting;
       waiting.swap(deferred_[fault.a]);
       // A stalled turn had read its sockets; the rest comes after it.
-      const bool is_stall = fault.kind == FaultKind::kStall;
+      const bool is_stall = fault.kind == Fault::Kind::kStall;
       for (const auto& [kind, event] : waiting) {
         if (is_stall && kind == EventKind::kRequest) HandleNode(event, &node);
       }
@@ -122,13 +121,13 @@ void SimCluster::EndFault(const Fault& fault) {
       }
       return;
     }
-    case FaultKind::kKill:
-    case FaultKind::kPowerLoss:
-    case FaultKind::kWipe:
+    case Fault::Kind::kKill:
+    case Fault::Kind::kPowerLoss:
+    case Fault::Kind::kWipe:
       if (!nodes_[fault.a]->alive()) Restart(fault.a);
       return;
-    case FaultKind::kKillAll:
-    case FaultKind::kPowerLossAll:
+    case Fault::Kind::kKillAll:
+    case Fault::Kind::kPowerLossAll:
       for (auto& node : nodes_) {
         if (!node->alive()) Restart(node->index());
       }
@@ -158,13 +157,13 @@ void SimCluster::CutFault(const Fault& fault, bool begins) {
   const uint32_t count = world_.options.nodes;
   const auto is_cut = [&](uint32_t from, uint32_t to) {
     switch (fault.kind) {
-      case FaultKind::kCut:
+      case Fault::Kind::kCut:
         return from == fault.a && to == fault.b;
-      case FaultKind::kCutBoth:
+      case Fault::Kind::kCutBoth:
         return (from == fault.a && to == fault.b) || (from == fault.b && to == fault.a);
-      case FaultKind::kIsolate:
+      case Fault::Kind::kIsolate:
         return (from == fault.a) != (to == fault.a);
-      case FaultKind::kSplit:
+      case Fault::Kind::kSplit:
         return ((fault.a >> from) & 1) != ((fault.a >> to) & 1);
       default: {
         const uint32_t distance = (from + count - to) % count;

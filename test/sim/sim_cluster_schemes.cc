@@ -6,8 +6,6 @@
 
 namespace torc::cluster::sim {
 
-using FaultKind = Fault::Kind;
-
 // Elections are when most can go wrong: right after one, the winner is killed or cut off, or
 // another voter is killed and comes back within moments.
 void SimCluster::Chase() {
@@ -24,7 +22,7 @@ void SimCluster::Chase() {
     fault.a = node;
     fault.duration_us = rng.Between(1'000, rng.Chance(0.5) ? 50'000 : 1'500'000);
     const uint64_t kind = rng.Below(4);
-    fault.kind = kind < 2 ? FaultKind::kIsolate : FaultKind::kKill;
+    fault.kind = kind < 2 ? Fault::Kind::kIsolate : Fault::Kind::kKill;
     fault.b = static_cast<uint32_t>(rng.Below(2));
     if (kind == 3) fault.a = wanted_[group][rng.Below(wanted_[group].size())];
     Inject(fault);
@@ -48,7 +46,7 @@ void SimCluster::Seesaw(uint32_t group, uint32_t node) {
   const int64_t turn_us =
       2 * (options.weather.delay_us_min + options.weather.delay_us_mean) + options.sync_us;
   Fault fault;
-  fault.kind = FaultKind::kIsolate;
+  fault.kind = Fault::Kind::kIsolate;
   fault.at = world_.now;
   const uint64_t pace = rng.Below(4);
   if (pace > 0) fault.at = fault.at + rng.Between(0, pace == 3 ? 400'000 : 2 * turn_us);
@@ -71,7 +69,7 @@ void SimCluster::Estrange(const Fault& fault) {
   Rng& rng = world_.rng;
   const std::vector<uint32_t>& owners = wanted_[fault.a];
   Fault cut = fault;
-  cut.kind = FaultKind::kCutBoth;
+  cut.kind = Fault::Kind::kCutBoth;
   cut.at = world_.now;
   cut.a = static_cast<uint32_t>(primary);
   cut.b = owners[rng.Below(owners.size())];
@@ -81,7 +79,7 @@ void SimCluster::Estrange(const Fault& fault) {
     if (owner == cut.a || owner == cut.b) continue;
     for (int i = 0; i < 3; ++i) {
       Fault kill;
-      kill.kind = FaultKind::kKill;
+      kill.kind = Fault::Kind::kKill;
       kill.at = world_.now + rng.Between(900'000, fault.duration_us);
       kill.duration_us = rng.Between(1'000, 100'000);
       kill.a = owner;
@@ -105,7 +103,7 @@ void SimCluster::MoveAcross(const Fault& fault) {
   owners = next;
   ++epochs_[fault.a];
   Fault split = fault;
-  split.kind = FaultKind::kSplit;
+  split.kind = Fault::Kind::kSplit;
   split.at = world_.now + world_.rng.Between(0, 400'000);
   split.a = 0;
   for (const uint32_t node : next) split.a |= 1U << node;
@@ -173,7 +171,7 @@ void SimCluster::AdvanceTugOfWar(uint32_t group) {
     if (!(teaches ? HasTaught(*replica) : HasGrown(group, *replica))) return;
     if (!teaches) EndTugOfWar(group);
     Fault isolate;
-    isolate.kind = FaultKind::kIsolate;
+    isolate.kind = Fault::Kind::kIsolate;
     isolate.at = world_.now;
     isolate.duration_us = 4'000'000;
     isolate.a = tug.primary;
@@ -201,7 +199,7 @@ void SimCluster::DivideTugOfWar(uint32_t group, uint32_t node) {
   if (tug.stage != Tug::Stage::kTurned) return;
   tug.stage = Tug::Stage::kNone;
   Fault split;
-  split.kind = FaultKind::kSplit;
+  split.kind = Fault::Kind::kSplit;
   split.at = world_.now;
   split.duration_us = 5'000'000;
   split.a = 1U << tug.primary;
@@ -221,7 +219,7 @@ void SimCluster::Orphan(uint32_t group, uint32_t node) {
   Tug& tug = tugs_[group];
   const std::vector<uint32_t>& owners = wanted_[group];
   Fault cut;
-  cut.kind = FaultKind::kCut;
+  cut.kind = Fault::Kind::kCut;
   cut.at = world_.now;
   cut.duration_us = 1'000'000;
   cut.a = node;
@@ -230,7 +228,7 @@ void SimCluster::Orphan(uint32_t group, uint32_t node) {
   }
   Strike(cut);
   Fault wipe;
-  wipe.kind = FaultKind::kWipe;
+  wipe.kind = Fault::Kind::kWipe;
   wipe.at = world_.now + world_.rng.Between(20'000, 200'000);
   wipe.duration_us = 100'000;
   wipe.a = node;

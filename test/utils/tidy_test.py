@@ -154,6 +154,12 @@ class OneBrokenRule(unittest.TestCase):
         self.assertEqual(findings_of({"src/ds/a.cc": text, "src/store/b.cc": text}), [])
         self.assertEqual(findings_of({"src/ds/a.cc": text, "src/ds/b.cc": text.replace("namespace {", "namespace x {")}), [])
 
+    def test_files_of_a_folder_share_no_unnamed_constant(self):
+        text = "namespace torc {\nnamespace {\n\nconstexpr int kMost = 5;\n\n}  // namespace\n}  // namespace torc\n"
+        found = findings_of({"src/ds/a.cc": text, "src/ds/b.cc": text})
+        self.assertEqual(len(found), 1, found)
+        self.assertTrue(found[0].startswith("src/ds/b.cc:4: shared-name: kMost "), found[0])
+
     def test_calls_that_belong_to_the_edge(self):
         for call in ["time(nullptr)", "::time(&t)", "std::time(nullptr)", "rand()", "std::rand()",
                      "srand(7)", "open(path, 0)", "::open(path, 0)", "fopen(path, mode)", "socket(1, 2, 3)",

@@ -136,8 +136,8 @@ def classes(code):
     return found
 
 
-def unnamed_functions(text):
-    """(line, name) of each function at the left margin of an unnamed namespace, which ends in a comment that says so."""
+def unnamed_names(text):
+    """(line, name) of each function or constant at the left margin of an unnamed namespace, which ends in a comment that says so."""
     found = []
     inside = False
     for number, line in enumerate(text.split("\n"), 1):
@@ -146,7 +146,7 @@ def unnamed_functions(text):
         elif line.startswith("}  // namespace"):
             inside = False
         elif inside:
-            match = re.match(r"(?!using|template|static_assert|//)[A-Za-z_][^=(]*?[\s&*](\w+)\(", line)
+            match = re.match(r"(?!using|template|static_assert|//)[A-Za-z_][^=(]*?[\s&*](\w+(?=\()|k[A-Z]\w*(?=[ \[{]))", line)
             if match:
                 found.append((number, match.group(1)))
     return found
