@@ -21,11 +21,12 @@ option(TORC_WERROR "Take warnings for errors" ${PROJECT_IS_TOP_LEVEL})
 option(TORC_BENCH "Build micro-benchmarks" OFF)
 set(TORC_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 
-# The files of a room are compiled together, a dozen at a time: reading headers is nine tenths of the work. So no
+# The files of a room are compiled together: reading headers is nine tenths of the work. So no
 # two of them may give different things the same name, even in their unnamed namespaces (utils/tidy.py looks).
 option(TORC_TOGETHER "Compile the files of a target together" ON)
 set(CMAKE_UNITY_BUILD ${TORC_TOGETHER})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+set(TORC_TOGETHER_MAX 12 CACHE STRING "So many at a time, 0 for all: more for a first build, fewer for the next")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${TORC_TOGETHER_MAX})
 
 include(CheckIPOSupported)
 if(TORC_LTO)
@@ -36,7 +37,8 @@ endif()
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # Without this it keeps nothing that uses precompiled headers.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${TORC_WERROR}>:-Werror> -fno-omit-frame-pointer)
@@ -77,6 +79,7 @@ if(NOT TORC_SANITIZE)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
 endif()
 
+include(utils/lib/precompiled.cmake)
 add_subdirectory(src)
 if(TORC_ENGINE)
   include(utils/package/engine.cmake)

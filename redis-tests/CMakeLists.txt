@@ -12,12 +12,15 @@ add_library(torc_differential STATIC ${differential_sources})
 target_link_libraries(torc_differential PUBLIC torc_black_box)
 add_executable(differential differential/main.cc)
 target_link_libraries(differential PRIVATE torc_differential)
+foreach(target torc_black_box torc_differential differential)
+  torc_use_precompiled(${target} torc_standard_headers)
+endforeach()
 
 # Clients of several kinds.
 pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET hiredis)
 file(GLOB client_sources CONFIGURE_DEPENDS clients/*.cc)
 # It defines what doctest is made of before it includes it.
-set_source_files_properties(clients/main.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(clients/main.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 add_executable(client_tests ${client_sources})
 target_link_libraries(client_tests PRIVATE torc_black_box PkgConfig::HIREDIS)
 
@@ -32,7 +35,7 @@ add_executable(test_differential differential/differential_test.cc differential/
 target_link_libraries(test_differential PRIVATE torc_differential)
 set_target_properties(test_black_box_support test_differential PROPERTIES UNITY_BUILD OFF)
 foreach(target client_tests test_black_box_support test_differential)
-  torc_compile_quickly(${target})
+  torc_compile_test(${target} torc_test_headers)
 endforeach()
 add_test(NAME differential_parts COMMAND test_differential)
 set_tests_properties(support differential_parts PROPERTIES TIMEOUT 120)

@@ -1,15 +1,13 @@
 // torc-server: reads the command line and the configuration, then serves until it is told to stop.
 
 #include <cstdio>
-#include <cstdlib>
 #include <string>
 #include <vector>
 
 #include "base/memory.h"
-#include "base/sanitizers.h"
 #include "config/config_file.h"
 #include "server/file_tools.h"
-#include "server/server.h"
+#include "server/run_server.h"
 #include "torc/version.h"
 
 namespace {
@@ -52,26 +50,5 @@ int main(int argc, char** argv) {
     std::fputs(kHelp, stdout);
     return 0;
   }
-  torc::Server server;
-  const torc::Status configured = server.Configure(*command_line);
-  if (!configured.ok()) {
-    std::fprintf(stderr, "%s\n", configured.message().c_str());
-    return 1;
-  }
-  if (command_line->only_checks_config) {
-    if (const torc::Status startable = server.Check(); !startable.ok()) {
-      std::fprintf(stderr, "%s\n", startable.message().c_str());
-      return 1;
-    }
-    std::puts("The configuration is fine.");
-    return 0;
-  }
-  const int result = server.Run();
-#if !defined(TORC_ASAN) && !defined(TORC_TSAN)
-  // All that outlives the process is closed by now. Memory goes back as a whole: to free 100
-  // million keys one by one would take half a minute.
-  std::fflush(nullptr);
-  std::_Exit(result);
-#endif
-  return result;
+  return torc::RunServer(*command_line);
 }

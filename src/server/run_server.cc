@@ -1,0 +1,36 @@
+#include "server/run_server.h"
+
+#include <cstdio>
+#include <cstdlib>
+
+#include "base/sanitizers.h"
+#include "server/server.h"
+
+namespace torc {
+
+int RunServer(const CommandLine& command_line) {
+  Server server;
+  const Status configured = server.Configure(command_line);
+  if (!configured.ok()) {
+    std::fprintf(stderr, "%s\n", configured.message().c_str());
+    return 1;
+  }
+  if (command_line.only_checks_config) {
+    if (const Status startable = server.Check(); !startable.ok()) {
+      std::fprintf(stderr, "%s\n", startable.message().c_str());
+      return 1;
+    }
+    std::puts("The configuration is fine.");
+    return 0;
+  }
+  const int result = server.Run();
+#if !defined(TORC_ASAN) && !defined(TORC_TSAN)
+  // All that outlives the process is closed by now. Memory goes back as a whole: to free 100
+  // million keys one by one would take half a minute.
+  std::fflush(nullptr);
+  std::_Exit(result);
+#endif
+  return result;
+}
+
+}  // namespace torc

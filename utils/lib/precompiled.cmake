@@ -1,0 +1,25 @@
+# The standard library's headers are read once for many targets, not once for each group of files.
+set(TORC_STANDARD_HEADERS <algorithm> <array> <atomic> <bit> <charconv> <chrono> <cmath> <cstdint> <cstring> <deque>
+  <filesystem> <functional> <limits> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <thread>
+  <unordered_map> <utility> <vector>)
+
+# torc_precompile(<name> <header>…): a target that has these headers compiled, for targets with the same options.
+function(torc_precompile name)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  file(CONFIGURE OUTPUT ${source} CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
+  set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)
+  target_link_libraries(${name} PRIVATE Threads::Threads)
+  target_precompile_headers(${name} PRIVATE ${ARGN})
+  # Else the file differs each time that it is made, and ccache knows nothing that uses it.
+  target_compile_options(${name} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+endfunction()
+
+# torc_use_precompiled(<target> <name>). Not where files are compiled one by one: there a missing include shows.
+function(torc_use_precompiled target name)
+  if(TORC_TOGETHER AND PROJECT_IS_TOP_LEVEL)
+    target_precompile_headers(${target} REUSE_FROM ${name})
+  endif()
+endfunction()
+
+torc_precompile(torc_standard_headers ${TORC_STANDARD_HEADERS})
