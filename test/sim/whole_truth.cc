@@ -41,11 +41,19 @@ const SimNode* WholeTruth::PrimaryOf(uint32_t group) const {
   return primary;
 }
 
+const PlacementTable& WholeTruth::Decoded(std::string_view placement) const {
+  if (!table_.has_value() || placement != table_bytes_) {
+    table_ = DecodePlacement(placement);
+    table_bytes_ = placement;
+  }
+  return table_.value();
+}
+
 std::vector<WantedOwner> WholeTruth::Wanted(uint32_t group) const {
   const TopologyState* truth = Topology();
   if (truth == nullptr) return {};
   if (world_->IdOf(group) != kTopologyGroup) {
-    return WantedOwners(*DecodePlacement(truth->placement()), PartitionOf(group), *truth);
+    return WantedOwners(Decoded(truth->placement()), PartitionOf(group), *truth);
   }
   const SimNode* primary = PrimaryOf(group);
   if (primary == nullptr) return {};

@@ -4,9 +4,12 @@
 // simulation, and for its operators. Nodes know nothing of it.
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "cluster/placement_codec.h"
 #include "sim/sim_node.h"
 
 namespace torc::cluster::sim {
@@ -34,11 +37,15 @@ class WholeTruth {
  private:
   const SimNode& node(uint32_t index) const { return *(*nodes_)[index]; }
   const SimNode* PrimaryOf(uint32_t group) const;
+  const PlacementTable& Decoded(std::string_view placement) const;
   std::string UnsettledGroup(uint32_t group) const;
   std::string UnsettledNode(uint32_t node, const std::vector<uint32_t>& members) const;
 
   World* world_;
   const SimNodes* nodes_;
+  // The placement that was decoded last: it is asked for once for each group.
+  mutable std::string table_bytes_;
+  mutable std::optional<PlacementTable> table_;
 };
 
 }  // namespace torc::cluster::sim

@@ -133,6 +133,10 @@ class Steps(Sandbox):
         self.assertIn("failed: bad", lines)
         self.assertIn("failed: tests (asan): store", lines)
 
+    def test_work_in_idle_time_is_waited_for_shown_and_counted(self):
+        done = self.steps('in_idle_time "$root/idle.log" sh -c "echo made; exit 3"; step rest finish_idle_work; finish')
+        self.assertEqual(done.stdout.splitlines()[-4:], ["made", "", "failed: rest", "0 passed, 1 failed"])
+
     def test_a_ctest_that_dies_without_a_summary_is_a_failure(self):
         self.ctest("Segmentation fault\\n", 139)
         done = self.steps("run_tests asan; finish")

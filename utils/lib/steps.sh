@@ -57,9 +57,25 @@ build() {
   cmake --build --preset "$preset" -j "$jobs" "$@"
 }
 
-# run_tests PRESET CTEST_ARGUMENT...: each test of ctest counts as one; its own summary stays visible.
+# in_idle_time LOG COMMAND...: starts it, to run whenever a core has nothing else to do.
+in_idle_time() {
+  idle_log=$1
+  shift
+  chrt --idle 0 "$@" >"$idle_log" 2>&1 &
+  idle_pid=$!
+}
+
+# finish_idle_work: waits for that command, shows its output and returns its status.
+finish_idle_work() {
+  local result=0
+  wait "$idle_pid" || result=$?
+  cat "$idle_log"
+  return "$result"
+}
+
+# run_tests PRESET[/FOLDER] CTEST_ARGUMENT...: each test of ctest counts as one; its own summary stays visible.
 run_tests() {
-  local preset=$1 log=build/$1.ctest.log bad total
+  local preset=$1 log=build/${1//\//.}.ctest.log bad total
   shift
   heading "tests ($preset)"
   ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$jobs" "$@" 2>&1 | tee "$log"
