@@ -118,7 +118,10 @@ Coordinator::Output Coordinator::TakeOutput() {
   const uint64_t number = batch();
   SendQuestions();
   taken_ = number;
-  return {number, std::exchange(log_, {}), outbox_.Take()};
+  Output output = {number, std::exchange(log_, {}), outbox_.Take()};
+  // The next turn is much like this one.
+  log_.reserve(std::min(output.log.size(), kMessageBytesGoal));
+  return output;
 }
 
 // --- Other nodes

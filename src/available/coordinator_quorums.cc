@@ -84,12 +84,11 @@ void Coordinator::SendQuestions() {
 
 bool Coordinator::TakeItems(const Message& message, Now now) {
   bool has_all = true;
-  constexpr size_t kPrefetchedItems = 32;
   std::vector<std::string_view> names;
   for (size_t i = 0; i < message.items.size(); ++i) {
-    if (i % kPrefetchedItems == 0) {
+    if (i % Table::kPrefetchedMax == 0) {
       names.clear();
-      for (size_t j = i; j < std::min(i + kPrefetchedItems, message.items.size()); ++j)
+      for (size_t j = i; j < std::min(i + Table::kPrefetchedMax, message.items.size()); ++j)
         names.push_back(message.items[j].name);
       table_.Prefetch(names);
     }

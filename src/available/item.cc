@@ -16,12 +16,19 @@ bool IsEarlier(const Version& a, const Version& b) {
   return a.stamp != b.stamp ? a.stamp < b.stamp : a.dot < b.dot;
 }
 
-const Version* Find(const std::vector<Version>& versions, const Dot& dot) {
+const Version* Find(const Versions& versions, const Dot& dot) {
   const auto at = std::ranges::lower_bound(versions, dot, {}, &Version::dot);
   return at != versions.end() && at->dot == dot ? &*at : nullptr;
 }
 
-void KeepLatest(std::vector<Version>* versions, size_t count) {
+template <typename Predicate>
+size_t EraseIf(Versions* versions, const Predicate& goes) {
+  const auto gone = std::ranges::remove_if(*versions, goes);
+  versions->erase(gone.begin(), gone.end());
+  return gone.size();
+}
+
+void KeepLatest(Versions* versions, size_t count) {
   while (versions->size() > count) {
     versions->erase(std::ranges::min_element(*versions, IsEarlier));
   }
@@ -37,8 +44,8 @@ void Item::ClearTallies() {
 }
 
 void Item::Write(Version version, const VersionVector* context) {
-  std::erase_if(versions_,
-                [&](const Version& old) { return context == nullptr || context->Covers(old.dot); });
+  EraseIf(&versions_,
+          [&](const Version& old) { return context == nullptr || context->Covers(old.dot); });
   ClearTallies();
   seen_.Add(version.dot);
   KeepLatest(&versions_, kVersionsMax - 1);
@@ -72,7 +79,7 @@ void Item::SetExpiry(const Dot& dot, Stamp stamp, UnixMs expires, UnixMs now) {
 
 bool Item::Expire(UnixMs now) {
   const size_t count =
-      std::erase_if(versions_, [now](const Version& version) { return version.ExpiredAt(now); });
+      EraseIf(&versions_, [now](const Version& version) { return version.ExpiredAt(now); });
   if (count == 0) return false;
   // Increments of a value that goes on under another version stay.
   if (versions_.empty()) ClearTallies();
@@ -102,7 +109,7 @@ bool Item::MergeTally(const Tally& other) {
 
 bool Item::Merge(const Item& other) {
   // Removed there, if that copy has seen it.
-  const size_t removed = std::erase_if(versions_, [&](const Version& version) {
+  const size_t removed = EraseIf(&versions_, [&](const Version& version) {
     return other.seen_.Covers(version.dot) && Find(other.versions_, version.dot) == nullptr;
   });
   bool changed = removed > 0;
@@ -172,8 +179,7 @@ std::string Item::Text(UnixMs now) const {
   return winner == nullptr ? std::string() : winner->bytes;
 }
 
-std::optional<Item> Item::Of(VersionVector seen, std::vector<Version> versions,
-                             std::vector<Tally> tallies) {
+std::optional<Item> Item::Of(VersionVector seen, Versions versions, std::vector<Tally> tallies) {
   const auto is_known = [&](const Version& version) { return seen.Covers(version.dot); };
   if (versions.size() > kVersionsMax || !std::ranges::all_of(versions, is_known)) {
     return std::nullopt;

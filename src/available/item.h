@@ -19,6 +19,8 @@
 // or overwritten: increments that a deletion has not seen survive it. A writer goes on with its last
 // tally; an item that was dropped and begins again gets another one, whatever other nodes still have.
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -40,6 +42,9 @@ struct Version {
   bool ExpiredAt(UnixMs now) const { return expires != UnixMs() && expires <= now; }
   bool operator==(const Version&) const = default;
 };
+
+// One is the rule, and it takes no block of its own.
+using Versions = absl::InlinedVector<Version, 1>;
 
 struct Tally {
   Dot begin;                 // the first increment: names the tally
@@ -88,11 +93,10 @@ class Item {
   bool Admits(WriterId writer) const;
 
   const VersionVector& seen() const { return seen_; }
-  const std::vector<Version>& versions() const { return versions_; }  // in the order of their dots
-  const std::vector<Tally>& tallies() const { return tallies_; }      // likewise
+  const Versions& versions() const { return versions_; }          // in the order of their dots
+  const std::vector<Tally>& tallies() const { return tallies_; }  // likewise
   // Parts as a codec has read them, ordered; false if no item has them together.
-  static std::optional<Item> Of(VersionVector seen, std::vector<Version> versions,
-                                std::vector<Tally> tallies);
+  static std::optional<Item> Of(VersionVector seen, Versions versions, std::vector<Tally> tallies);
   bool operator==(const Item&) const = default;
 
  private:
@@ -100,7 +104,7 @@ class Item {
   bool MergeTally(const Tally& other);
 
   VersionVector seen_;
-  std::vector<Version> versions_;
+  Versions versions_;
   std::vector<Tally> tallies_;
 };
 

@@ -93,7 +93,7 @@ void EncodeItem(const Item& item, ByteWriter* out) {
 
 std::optional<Item> DecodeItem(ByteReader* in) {
   VersionVector seen = GetVector(in);
-  std::vector<Version> versions(GetCount(in, Item::kVersionsMax, 19));
+  Versions versions(GetCount(in, Item::kVersionsMax, 19));
   for (size_t i = 0; i < versions.size(); ++i) {
     versions[i] = GetVersion(in);
     if (i > 0 && versions[i].dot <= versions[i - 1].dot) in->Invalidate();

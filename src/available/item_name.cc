@@ -14,18 +14,23 @@ uint32_t HeadOf(KeyName key) {
 
 }  // namespace
 
-std::string NamePrefix(KeyName key) {
-  std::string name;
-  name.reserve(key.text.size() + 24);
-  ByteWriter writer(&name);
+void AppendName(KeyName key, Kind kind, std::string* out) {
+  ByteWriter writer(out);
   writer.U32(__builtin_bswap32(HeadOf(key)));
   writer.Bytes(key.text);
-  return name;
+  writer.U8(static_cast<uint8_t>(kind));
 }
 
 std::string NamePrefix(KeyName key, Kind kind) {
-  std::string name = NamePrefix(key);
-  name.push_back(static_cast<char>(kind));
+  std::string name;
+  name.reserve(key.text.size() + 24);
+  AppendName(key, kind, &name);
+  return name;
+}
+
+std::string NamePrefix(KeyName key) {
+  std::string name = NamePrefix(key, Kind::kString);
+  name.pop_back();
   return name;
 }
 
@@ -38,16 +43,16 @@ bool IsOfKey(std::string_view name, KeyName key) {
 }
 
 std::optional<NameParts> ParseName(std::string_view name) {
-  constexpr size_t kFixedBytes = 5;
-  if (name.size() < kFixedBytes || name.size() > kNameBytesMax + kFixedBytes) return std::nullopt;
+  if (name.size() < kNameFixedBytes || name.size() > kNameBytesMax + kNameFixedBytes)
+    return std::nullopt;
   const uint32_t head = LoadBe32(name.data());
   const size_t key_bytes = head % (1U << kKeyBytesBits);
-  if (key_bytes > name.size() - kFixedBytes) return std::nullopt;
+  if (key_bytes > name.size() - kNameFixedBytes) return std::nullopt;
   const auto kind = static_cast<uint8_t>(name[4 + key_bytes]);
   if (kind >= kKinds) return std::nullopt;
   return NameParts{{name.substr(4, key_bytes), head >> kKeyBytesBits},
                    static_cast<Kind>(kind),
-                   name.substr(kFixedBytes + key_bytes)};
+                   name.substr(kNameFixedBytes + key_bytes)};
 }
 
 NameParts PartsOf(std::string_view name) {

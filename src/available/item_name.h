@@ -22,6 +22,7 @@ enum class Kind : uint8_t {
 };
 inline constexpr size_t kKinds = 5;
 
+inline constexpr size_t kNameFixedBytes = 5;
 inline constexpr size_t kNameBytesMax = size_t{64} << 10;  // of key and field together
 
 inline constexpr uint32_t kDatabaseCount = uint32_t{1} << 15;
@@ -34,6 +35,7 @@ struct KeyName {
 // What all names of the key begin with.
 std::string NamePrefix(KeyName key);
 std::string NamePrefix(KeyName key, Kind kind);
+void AppendName(KeyName key, Kind kind, std::string* out);
 std::string MakeName(KeyName key, Kind kind, std::string_view field);
 
 // Of a name that was checked.

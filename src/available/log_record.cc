@@ -53,7 +53,7 @@ bool ReadRecords(std::string_view bytes, LogReader* reader) {
       reader->OnWriter({writer, count});
       continue;
     }
-    const std::string_view name = in.Blob(kNameBytesMax + 5);
+    const std::string_view name = in.Blob(kNameBytesMax + kNameFixedBytes);
     if (!in.ok() || !ParseName(name)) return false;
     if (record == Record::kDrop) {
       reader->OnDrop(name);

@@ -46,7 +46,7 @@ void ReadLeaves(ByteReader* in, Message* out) {
 
 void ReadItems(ByteReader* in, Message* out) {
   while (in->remaining() > 0) {
-    const std::string_view name = in->Blob(kNameBytesMax + 5);
+    const std::string_view name = in->Blob(kNameBytesMax + kNameFixedBytes);
     if (!ParseName(name)) in->Invalidate();
     auto item = DecodeItem(in);
     if (!item) return;
@@ -56,7 +56,7 @@ void ReadItems(ByteReader* in, Message* out) {
 
 void ReadScopes(ByteReader* in, Message* out) {
   for (uint64_t count = in->Varint(); count > 0 && in->ok(); --count) {
-    const std::string_view name = in->Blob(kNameBytesMax + 5);
+    const std::string_view name = in->Blob(kNameBytesMax + kNameFixedBytes);
     if (!ParseName(name)) in->Invalidate();
     out->scopes.push_back({std::string(name), in->U64()});
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <iterator>
 #include <utility>
 
 #include "available/item_codec.h"
@@ -47,15 +48,13 @@ const Table::Items::iterator* Table::Indexed(Slot slot, std::string_view name) c
 }
 
 void Table::Prefetch(std::span<const std::string_view> names) const {
-  std::vector<std::pair<const SlotItems*, uint64_t>> places;
-  places.reserve(names.size());
+  absl::InlinedVector<std::pair<const SlotItems*, uint64_t>, kPrefetchedMax> places;
   for (const std::string_view name : names) {
     const auto& [of_slot, hash] =
         places.emplace_back(&slots_[SlotOf(name).value()], HashOfName(name));
     of_slot->index.prefetch(hash);
   }
-  std::vector<const Named*> found;
-  found.reserve(names.size());
+  absl::InlinedVector<const Named*, kPrefetchedMax> found;
   for (const auto& [of_slot, hash] : places) {
     const auto at = of_slot->index.find(hash);
     if (at != of_slot->index.end())
@@ -65,10 +64,12 @@ void Table::Prefetch(std::span<const std::string_view> names) const {
     if (!range.empty()) PrefetchLine(range.data());
   };
   for (const Named* named : found) {
-    prefetch(named->first);
-    prefetch(named->second.item.seen().dots());
-    prefetch(named->second.item.versions());
-    prefetch(named->second.item.tallies());
+    const auto& [name, entry] = *named;
+    prefetch(name);
+    prefetch(entry.item.seen().dots());
+    prefetch(entry.item.tallies());
+    // A value that is replaced leaves its block to the next.
+    if (entry.item.SiblingCount() == 1) PrefetchBytes(entry.item.versions()[0].bytes.data(), 128);
   }
 }
 
@@ -95,39 +96,50 @@ Table::Items::iterator Table::Open(Slot slot, std::string_view name) {
   return at != items->end() && at->first == name ? at : items->emplace_hint(at, name, Entry());
 }
 
+void Table::Enter(SlotItems* of_slot, Items::iterator at) {
+  auto& [name, entry] = *at;
+  entry.name_hash = HashOfName(name);
+  of_slot->index.try_emplace(entry.name_hash, at);
+  ++item_count_;
+  Items& all = *of_slot->items;
+  const KeyName key = PartsOf(name).key;
+  const auto next = std::next(at);
+  entry.may_be_followed = next != all.end() && IsOfKey(next->first, key);
+  if (at != all.begin()) {
+    auto& [name_before, before] = *std::prev(at);
+    before.may_be_followed = IsOfKey(name_before, key);
+  }
+  const auto add_to_leaf = [&](const Named& named) {
+    Leaf& leaf = (*of_slot->leaves)[LeafOf(named.second.name_hash, kLeavesMax)];
+    leaf.items.push_back(&named);
+    leaf.digest ^= named.second.digest;
+  };
+  if (of_slot->leaves != nullptr) {
+    add_to_leaf(*at);
+  } else if (all.size() > kSmallSlotItems) {
+    of_slot->leaves = std::make_unique<std::array<Leaf, kLeavesMax>>();
+    std::ranges::for_each(all, add_to_leaf);
+  }
+}
+
 const Item* Table::NoteChanged(Slot slot, Items::iterator at, MonoUs now) {
   SlotItems& of_slot = slots_[slot.value()];
   auto& [name, entry] = *at;
-  const auto leaf_of = [&](const Entry& of) -> Leaf& {
-    return (*of_slot.leaves)[LeafOf(of.name_hash, kLeavesMax)];
-  };
-  const auto enter = [&](const Named& named) {
-    leaf_of(named.second).items.push_back(&named);
-    leaf_of(named.second).digest ^= named.second.digest;
-  };
-  if (entry.size_bytes == 0) {
-    entry.name_hash = HashOfName(name);
-    of_slot.index.try_emplace(entry.name_hash, at);
-    ++item_count_;
-    if (of_slot.leaves != nullptr) {
-      enter(*at);
-    } else if (of_slot.items->size() > kSmallSlotItems) {
-      of_slot.leaves = std::make_unique<std::array<Leaf, kLeavesMax>>();
-      std::ranges::for_each(*of_slot.items, enter);
-    }
-  }
+  if (entry.size_bytes == 0) Enter(&of_slot, at);
   encoded_.clear();
   ByteWriter writer(&encoded_);
   EncodeItem(entry.item, &writer);
   const uint64_t digest = HashBytes(encoded_, entry.name_hash);
   of_slot.digest ^= entry.digest ^ digest;
-  if (of_slot.leaves != nullptr) leaf_of(entry).digest ^= entry.digest ^ digest;
+  if (of_slot.leaves != nullptr) {
+    (*of_slot.leaves)[LeafOf(entry.name_hash, kLeavesMax)].digest ^= entry.digest ^ digest;
+  }
   entry.digest = digest;
   entry.changed = now;
   const size_t bytes = MemoryOf(name, entry.item);
   of_slot.size_bytes += bytes - entry.size_bytes;
   size_bytes_ += bytes - entry.size_bytes;
-  entry.size_bytes = bytes;
+  entry.size_bytes = static_cast<uint32_t>(bytes);
   return &entry.item;
 }
 

@@ -32,9 +32,11 @@ class Table {
   struct Entry {
     Item item{};
     uint64_t name_hash = 0;
-    uint64_t digest = 0;    // of name and item
-    MonoUs changed{};       // here; not part of the item
-    size_t size_bytes = 0;  // about what it takes in memory
+    uint64_t digest = 0;      // of name and item
+    MonoUs changed{};         // here; not part of the item
+    uint32_t size_bytes = 0;  // about what it takes in memory
+    // False: no item of its key comes behind it, so that a look at the next, two misses away, is saved.
+    bool may_be_followed = false;
   };
   using Items = std::map<std::string, Entry, std::less<>>;
   using Named = Items::value_type;
@@ -44,11 +46,12 @@ class Table {
     std::string name{};
   };
   static constexpr size_t kLeavesMax = 1024;
+  static constexpr size_t kPrefetchedMax = 32;
 
   Table() : slots_(kSlotCount) {}
 
-  // Brings the items of some dozen names towards the cache. Each is six misses away, one behind the
-  // other; here those of all names overlap.
+  // Brings the items of up to kPrefetchedMax names towards the cache. Each is several misses away, one
+  // behind the other; here those of all names overlap.
   void Prefetch(std::span<const std::string_view> names) const;
   // Null: there is no such item.
   const Item* Find(std::string_view name) const;
@@ -74,7 +77,7 @@ class Table {
     const Slot slot = KeySlot(key.text);
     const auto end = items(slot).end();
     for (auto at = First(slot, key); at != end && IsOfKey(at->first, key); ++at) {
-      if (!visit(at->first, at->second)) return;
+      if (!visit(at->first, at->second) || !at->second.may_be_followed) return;
     }
   }
   // The next items, up to `count_max` and of one slot. Moves the cursor behind them; at the end its
@@ -117,6 +120,7 @@ class Table {
   const Items::iterator* Indexed(Slot slot, std::string_view name) const;
   // A new entry has no bytes.
   Items::iterator Open(Slot slot, std::string_view name);
+  void Enter(SlotItems* of_slot, Items::iterator at);
   const Item* NoteChanged(Slot slot, Items::iterator at, MonoUs now);
 
   std::vector<SlotItems> slots_;

@@ -3,7 +3,9 @@
 // VersionVector: how much of each writer's work on one item is known. Since an item always travels
 // whole, to know a writer's write means to know its earlier ones as well.
 
-#include <vector>
+#include <absl/container/inlined_vector.h>
+
+#include <span>
 
 #include "available/ids.h"
 
@@ -17,12 +19,12 @@ class VersionVector {
   void Merge(const VersionVector& other);
 
   // One for each writer, in their order.
-  const std::vector<Dot>& dots() const { return dots_; }
+  std::span<const Dot> dots() const { return dots_; }
   bool empty() const { return dots_.empty(); }
   bool operator==(const VersionVector&) const = default;
 
  private:
-  std::vector<Dot> dots_;
+  absl::InlinedVector<Dot, 1> dots_;  // most items have one writer
 };
 
 }  // namespace torc::available

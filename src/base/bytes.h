@@ -92,7 +92,7 @@ class ByteWriter {
     static_assert(std::is_trivially_copyable_v<T>);
     out_->append(reinterpret_cast<const char*>(&value), sizeof(T));
   }
-  void U8(uint8_t v) { Fixed(v); }
+  void U8(uint8_t v) { out_->push_back(static_cast<char>(v)); }
   void U16(uint16_t v) { Fixed(v); }
   void U32(uint32_t v) { Fixed(v); }
   void U64(uint64_t v) { Fixed(v); }

@@ -1,6 +1,9 @@
 #include "loop/command_batch.h"
 
+#include <span>
+
 #include "engine/shard.h"
+#include "node/shard_available.h"
 
 namespace torc {
 namespace {
@@ -45,6 +48,15 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard) {
 
 void CommandBatch::Prefetch(Shard& shard) const {
   if (Shard::PrefetchEntries(prepared_)) shard.PrefetchParts(prepared_);
+}
+
+void CommandBatch::Prefetch(cluster::ShardAvailable& available) const {
+  if (!available.in_use()) return;
+  for (const Work& work : works_) {
+    if (work.command_count < 2) continue;
+    available.Prefetch(work.connection->session().db,
+                       std::span(prepared_).subspan(work.first_command, work.command_count));
+  }
 }
 
 Buffer* CommandBatch::BlockOf(const Work& work) {

@@ -19,6 +19,9 @@
 namespace torc {
 
 class Shard;
+namespace cluster {
+class ShardAvailable;
+}  // namespace cluster
 
 class CommandBatch {
  public:
@@ -61,6 +64,7 @@ class CommandBatch {
   void ParseNext(Shard& shard);
   // Has the keys that the commands name fetched into the cache.
   void Prefetch(Shard& shard) const;
+  void Prefetch(cluster::ShardAvailable& available) const;
   // Calls `run` for each work; it is the current one meanwhile.
   template <typename Run>
   void ForEachWork(Run&& run) {

@@ -206,7 +206,10 @@ void ShardLoop::ExecuteReady() {
   while (batch_.has_unserved()) {
     batch_.ParseNext(*shard_);
     limits_.LimitLarge(batch_.works());
-    if (batch_.command_count() > 1) batch_.Prefetch(*shard_);
+    if (batch_.command_count() > 1) {
+      batch_.Prefetch(*shard_);
+      if (groups_ != nullptr) batch_.Prefetch(groups_->available());
+    }
     batch_.ForEachWork([this] { Execute(); });
     // Within a command that takes long nobody is told of any data.
     if (!serves_busy()) {

@@ -97,6 +97,11 @@ AvailableNode::Ran AvailableNode::Run(CommandContext& context, ArgCursor args, C
   return {coordinator_->batch(), coordinator_->has_output() && !std::exchange(is_woken_, true)};
 }
 
+void AvailableNode::Prefetch(std::span<const std::string_view> names) const {
+  const std::lock_guard lock(mutex_);
+  coordinator_->table().Prefetch(names);
+}
+
 uint64_t AvailableNode::Fetch(DbIndex db, const Command& command, Argv argv) {
   const std::string_view field = argv.size() == 3 ? command.PartOf(argv) : "";
   const auto keys = KeysOf(command, argv);

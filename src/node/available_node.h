@@ -22,6 +22,7 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -68,6 +69,8 @@ class AvailableNode {
   };
   // Runs a command that FormOf has returned.
   Ran Run(CommandContext& context, ArgCursor args, available::Copies copies);
+  // As Table::Prefetch.
+  void Prefetch(std::span<const std::string_view> names) const;
   // Asks the other copies for what the call will read. Returns the batch.
   uint64_t Fetch(DbIndex db, const Command& command, Argv argv);
   // As ClusterFace::ListAvailable.

@@ -1,5 +1,7 @@
 #include "node/shard_available.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 
 #include "base/key_slot.h"
@@ -157,6 +159,27 @@ std::string_view ShardAvailable::AwaitCopies(Session& session, const Command& co
 }
 
 // --- Running it
+
+void ShardAvailable::Prefetch(DbIndex db, std::span<const PreparedCommand> commands) {
+  constexpr size_t kCountMax = available::Table::kPrefetchedMax;
+  constexpr size_t kKeyBytesMax = 200;
+  // The views below stay where they are.
+  prefetched_names_.reserve(kCountMax * (kKeyBytesMax + available::kNameFixedBytes));
+  absl::InlinedVector<std::string_view, kCountMax> names;
+  for (size_t i = 0; i < commands.size(); ++i) {
+    const std::string_view key = commands[i].key.text;
+    if (!key.empty() && key.size() <= kKeyBytesMax &&
+        parts_.picture->policy->ModeOf(db, key) == KeyMode::kAvailable) {
+      const size_t from = prefetched_names_.size();
+      AppendName({key, db.value()}, available::Kind::kString, &prefetched_names_);
+      names.push_back(std::string_view(prefetched_names_).substr(from));
+    }
+    if (names.empty() || (names.size() < kCountMax && i + 1 < commands.size())) continue;
+    parts_.node->Prefetch(names);
+    names.clear();
+    prefetched_names_.clear();
+  }
+}
 
 const Command& ShardAvailable::FormOf(const Command& command) const {
   return *parts_.node->FormOf(command);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "available/copies.h"
 #include "command/cluster_face.h"
 #include "command/context.h"
+#include "command/dispatcher.h"
 #include "node/group_tail.h"
 #include "node/mode_survey.h"
 
@@ -45,6 +47,8 @@ class ShardAvailable {
   std::string_view Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint,
                          int* slot);
   bool AreAllStrong(DbIndex db, const Command& command, Argv argv) const;
+  // Brings the available strings that these commands name towards the cache.
+  void Prefetch(DbIndex db, std::span<const PreparedCommand> commands);
   const Command& FormOf(const Command& command) const;
   // The handler of all commands in their available form.
   void Run(CommandContext& context, ArgCursor args);
@@ -87,6 +91,7 @@ class ShardAvailable {
   uint64_t fetched_ = 0;  // … and the last that is known to be answered
   bool has_fetched_ = false;
   std::string refusal_;
+  std::string prefetched_names_;  // used again
   std::atomic<uint64_t> policy_version_ = 0;
   std::optional<ModeSurvey> survey_;
 };
