@@ -14,8 +14,11 @@ namespace {
 using Phase = ReplicaState::Phase;
 
 // What a turn gives one replica, and what it may leave unread before it gets more.
-constexpr size_t kTurnBytesMax = size_t{256} << 10;
+constexpr size_t kTurnBytesMax = size_t{64} << 10;
 constexpr size_t kUnreadBytesMax = size_t{1} << 20;
+// One that follows also gets what the stream has grown by, or busy turns would leave it behind
+// however fast it reads. No socket takes more than this at once.
+constexpr size_t kGrownBytesMax = size_t{8} << 20;
 
 void Drop(Session& session, const char* why) {
   Log(LogLevel::kWarning, "A replica is disconnected: %s", why);
@@ -25,23 +28,27 @@ void Drop(Session& session, const char* why) {
 }  // namespace
 
 bool ReplicaFeeder::Feed(const UnreadBytes& unread_bytes) {
+  if (sessions_.empty()) return false;
+  const uint64_t end = stream_->end();
+  const auto grown_bytes = static_cast<size_t>(
+      std::min<uint64_t>(end - std::min(end, std::exchange(seen_end_, end)), kGrownBytesMax));
   bool more = false;
   for (Session* session : sessions_) {
     if (session->close_after_reply || unread_bytes(*session) > kUnreadBytesMax) continue;
     Buffer& out = session->replies.bytes();
     const size_t before = out.size();
-    more |= FeedOne(*session);
+    more |= FeedOne(*session, grown_bytes);
     if (out.size() > before || session->close_after_reply) outbox_->NoteOutput(*session);
   }
   return more;
 }
 
-bool ReplicaFeeder::FeedOne(Session& session) {
+bool ReplicaFeeder::FeedOne(Session& session, size_t grown_bytes) {
   ReplicaState& replica = *session.replica;
   session.reply_mode = ReplyMode::kOff;  // a reply would stand in the middle of the stream
   if (replica.phase == Phase::kGetsCopy) return SendCopy(session, replica);
   if (replica.phase != Phase::kFollows || replica.position == stream_->end()) return false;
-  stream_->Read(&replica.position, kTurnBytesMax, &session.replies.bytes());
+  stream_->Read(&replica.position, kTurnBytesMax + grown_bytes, &session.replies.bytes());
   return replica.position < stream_->end();
 }
 

@@ -5,6 +5,7 @@
 // the stream keeps.
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <vector>
 
@@ -27,7 +28,10 @@ class ReplicaFeeder {
   }
 
   // --- The thread that has all shards to itself
-  void Add(Session* session) { sessions_.push_back(session); }
+  void Add(Session* session) {
+    sessions_.push_back(session);
+    seen_end_ = UINT64_MAX;
+  }
   void Remove(Session* session) { std::erase(sessions_, session); }
 
   // --- The shard's thread
@@ -42,7 +46,7 @@ class ReplicaFeeder {
   bool BeginSleep(const UnreadBytes& unread_bytes);
 
  private:
-  bool FeedOne(Session& session);
+  bool FeedOne(Session& session, size_t grown_bytes);
   bool HasMore(const ReplicaState& replica) const;
   bool SendCopy(Session& session, ReplicaState& replica);
   bool BeginCopy(Session& session, ReplicaState& replica, bool is_whole);
@@ -53,6 +57,7 @@ class ReplicaFeeder {
   ChangeStream* stream_ = nullptr;
   Disk* disk_ = nullptr;
   std::vector<Session*> sessions_;
+  uint64_t seen_end_ = UINT64_MAX;  // of the stream at the last Feed, if nobody has come since
 };
 
 }  // namespace torc
