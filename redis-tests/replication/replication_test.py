@@ -561,6 +561,18 @@ class BadReplicaTest(NodesTest):
         await_that(lambda: primary.info()["connected_slaves"] == "0", primary.told)
         self.assertIn("client-output-buffer-limit", primary.told())
 
+    def test_one_within_the_backlog_is_not_dropped_for_a_small_limit(self):
+        primary = self.node(None, "--client-output-buffer-limit", "replica 64kb 0 0", "--repl-backlog-size", "64mb")
+        replica = self.node()
+        replica.follow(primary)
+        replica.process.send_signal(signal.SIGSTOP)
+        for _ in range(30):
+            primary.ask("SET", "k", bytes(1_000_000))
+        replica.process.send_signal(signal.SIGCONT)
+        replica.await_all_of(primary)
+        stats = primary.info("stats")
+        self.assertEqual((stats["sync_full"], stats["sync_partial_ok"]), ("1", "0"), primary.told())
+
     def test_one_that_sends_commands_gets_no_replies_in_its_stream(self):
         primary = self.node(None, "--repl-ping-replica-period", "3600")
         link = Link(primary.port)

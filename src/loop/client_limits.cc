@@ -37,9 +37,12 @@ bool ClientLimits::IsOverInput(const Connection& connection) {
 bool ClientLimits::IsOverOutput(Connection& connection) {
   const size_t pending_bytes = connection.pending_output_bytes();
   if (pending_bytes == 0) return false;
+  // It gets no more than it reads. How far it is behind, ReplicaService looks at.
+  const Session& session = connection.session();
+  if (IsReplica(session) && session.subscriptions == nullptr && !session.monitor) return false;
   const OutputLimit& limit = options_->output_limits.Of(connection.client_class());
   bool over = limit.hard_bytes > 0 && pending_bytes > limit.hard_bytes;
-  over |= !connection.session().authenticated && pending_bytes > kUnauthenticatedOutputBytesMax;
+  over |= !session.authenticated && pending_bytes > kUnauthenticatedOutputBytesMax;
   if (limit.soft_bytes > 0 && pending_bytes > limit.soft_bytes) {
     const int64_t now_ms = shard_->now().value();
     if (connection.soft_limit_since_ms == 0) connection.soft_limit_since_ms = now_ms;
