@@ -79,6 +79,22 @@ class Slots(unittest.TestCase):
                  "SLOTSRANGE 1 2 3", "ORDERBY cpu-usec", "ORDERBY other", "ORDERBY", "other 1"]
         self.compare(reply, (f"CLUSTER SLOT-STATS {line}" for line in lines))
 
+    def test_hot_keys_of_some_slots(self):
+        self.need("hotkeys")
+
+        def track(link, *options):
+            answer = reply(link, "HOTKEYS", "START", "METRICS", 1, "NET", *options)
+            for _ in range(200):
+                link.call("GET", "key:1")
+                link.call("SCARD", "{a}:0")
+            link.call("HOTKEYS", "STOP")
+            report = link.call("HOTKEYS", "GET")
+            link.call("HOTKEYS", "RESET")
+            fields = dict(zip(report[0][::2], report[0][1::2])) if report else {}
+            return answer, list(fields), fields.get(b"selected-slots"), sorted(fields.get(b"by-net-bytes", [])[::2])
+        self.compare(track, ("", f"SLOTS 1 {SLOT}", f"SAMPLE 2 SLOTS 4 {SLOT} 3 1 2", "SLOTS 1 5", "SLOTS 0", "SLOTS 2 1", "SLOTS 1 x",
+                             "SLOTS 1 16384", "SLOTS 2 1 1", "SLOTS 1 1 SLOTS 1 2", "SLOTS", "SLOTS 1 5 6"))
+
     def test_clusterscan(self):
         self.need("clusterscan")
         self.compare(walk, ("", "COUNT 1", "MATCH key:1*", "MATCH {a}*", "TYPE set", f"SLOT {SLOT}", "SLOT 0",

@@ -38,6 +38,13 @@ void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, En
   out->append(DecimalText(PortFor(node, client.encrypted)).view());
 }
 
+bool ClusterPicture::IsLedHere(int slot) const {
+  if (primaries.empty()) return false;
+  const PartitionId partition = PartitionOf(Slot(static_cast<uint16_t>(slot)), partition_count);
+  const uint16_t primary = primaries[partition.value()];
+  return primary != kNobody && nodes[primary].myself;
+}
+
 size_t ClusterPicture::SlotsWithoutPrimary() const {
   if (primaries.empty()) return kSlotCount;
   size_t count = 0;

@@ -81,6 +81,7 @@ struct ClusterPicture {
   std::vector<std::vector<uint16_t>> replicas;
   std::shared_ptr<const AvailablePolicy> policy;  // null: all keys are strong
 
+  bool IsLedHere(int slot) const;
   // Slots whose partition nobody is known to lead.
   size_t SlotsWithoutPrimary() const;
 };

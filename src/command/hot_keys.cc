@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/key_slot.h"
 #include "command/context.h"
 #include "command/key_extraction.h"
 
@@ -29,16 +30,26 @@ HotKeys::HotKeys(const HotKeysSettings& settings, UnixMs now, const CpuTimes& be
       by_cpu_(settings.cpu ? kSetCount : 0),
       by_net_(settings.net ? kSetCount : 0) {}
 
+bool HotKeys::IsSelected(const CommandContext& context) const {
+  if (settings_.slots.empty()) return true;
+  const auto keys = KeysOf(context.command, context.argv);
+  if (!keys || keys->empty()) return false;
+  const int slot = KeySlot(context.argv[keys->front().position]).value();
+  return std::ranges::binary_search(settings_.slots, slot);
+}
+
 void HotKeys::Note(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) {
   const Command& command = context.command;
   if (!ActiveAt(context.now)) return;
   // What a script or a transaction did was noted command by command.
   if (command.spec.group == Group::kScripting || command.Has(kRunsQueue)) return;
-  const auto cpu_ns = static_cast<uint64_t>(std::max<int64_t>(duration_ns, 0));
-  const size_t net_bytes = WireBytes(context.argv) + reply_bytes;
-  cpu_ns_ += cpu_ns;
-  net_bytes_ += net_bytes;
+  const Cost cost = {static_cast<uint64_t>(std::max<int64_t>(duration_ns, 0)),
+                     WireBytes(context.argv) + reply_bytes};
+  totals_.all += cost;
+  if (!IsSelected(context)) return;
+  totals_.selected += cost;
   if (--until_sample_ > 0) return;
+  totals_.sampled += cost;
   // At random: what comes round in the same order would else always, or never, be looked at.
   until_sample_ = rng_.Between(1, 2 * settings_.sample_ratio - 1);
   const auto keys = KeysOf(command, context.argv);
@@ -49,7 +60,8 @@ void HotKeys::Note(const CommandContext& context, int64_t duration_ns, size_t re
     const size_t shard = context.Owner(ref).shard_index();
     HotKeys* const there = (context.services.process->shards)[shard]->stats->hot_keys.get();
     if (there == nullptr) continue;
-    there->NoteKey(context, ref, {cpu_ns / keys->size() + 1, net_bytes / keys->size() + 1});
+    there->NoteKey(context, ref,
+                   {cost.cpu_ns / keys->size() + 1, cost.net_bytes / keys->size() + 1});
   }
 }
 

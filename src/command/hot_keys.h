@@ -30,13 +30,25 @@ struct HotKeysSettings {
   size_t count = 10;         // of keys to show
   int64_t sample_ratio = 1;  // one in so many commands is looked at
   int64_t duration_ms = 0;   // 0: until it is stopped
+  std::vector<int> slots{};  // sorted; empty: all
 };
 
 class HotKeys {
  public:
+  struct Cost {
+    uint64_t cpu_ns = 0;
+    uint64_t net_bytes = 0;
+
+    Cost& operator+=(const Cost& other) {
+      cpu_ns += other.cpu_ns;
+      net_bytes += other.net_bytes;
+      return *this;
+    }
+  };
   struct Totals {
-    uint64_t cpu_us = 0;     // of all commands, sampled or not
-    uint64_t net_bytes = 0;  // likewise
+    Cost all;
+    Cost selected;  // of the commands for the settings' slots, if they name any
+    Cost sampled;   // of those among them that were looked at
   };
 
   // CPU time of the process so far.
@@ -56,7 +68,7 @@ class HotKeys {
   UnixMs started() const { return started_; }
   const CpuTimes& cpu_before() const { return cpu_before_; }
   int64_t DurationMs(UnixMs now) const;
-  Totals totals() const { return {cpu_ns_ / 1000, net_bytes_}; }
+  const Totals& totals() const { return totals_; }
   // Estimates for all commands: what was sampled times the ratio. Microseconds and bytes.
   std::vector<HeavyHitters::Item> TopByCpu() const;
   std::vector<HeavyHitters::Item> TopByNet() const;
@@ -69,11 +81,7 @@ class HotKeys {
     HeavyHitters::Item item;
   };
 
-  struct Cost {
-    uint64_t cpu_ns;
-    uint64_t net_bytes;
-  };
-
+  bool IsSelected(const CommandContext& context) const;
   void NoteKey(const CommandContext& context, const KeyRef& key, const Cost& cost);
   void NoteSize(const CommandContext& context, uint64_t hash, const KeyRef& key);
   bool Over(UnixMs now) const {
@@ -86,8 +94,7 @@ class HotKeys {
   CpuTimes cpu_before_;
   Rng rng_;
   int64_t until_sample_ = 1;
-  uint64_t cpu_ns_ = 0;
-  uint64_t net_bytes_ = 0;
+  Totals totals_;
   HeavyHitters by_cpu_;  // nanoseconds
   HeavyHitters by_net_;
   std::vector<SizedKey> by_size_;  // the largest so far, in no order

@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "base/key_slot.h"
 #include "base/text.h"
+#include "command/cluster_face.h"
 #include "command/context.h"
 #include "command/hot_keys.h"
 #include "features/admin/admin_commands.h"
@@ -48,8 +50,9 @@ std::optional<HotKeysReport> Report(const Services& services) {
     if (*state == nullptr) continue;
     const HotKeys& shard = **state;
     if (report.first == nullptr) report.first = &shard;
-    report.totals.cpu_us += shard.totals().cpu_us;
-    report.totals.net_bytes += shard.totals().net_bytes;
+    report.totals.all += shard.totals().all;
+    report.totals.selected += shard.totals().selected;
+    report.totals.sampled += shard.totals().sampled;
     Merge(&report.by_cpu, shard.TopByCpu(), shard.settings().count);
     Merge(&report.by_net, shard.TopByNet(), shard.settings().count);
     Merge(&report.by_size, shard.TopBySize(), shard.settings().count);
@@ -94,6 +97,28 @@ void TakeMetrics(ArgCursor& args, HotKeysSettings* settings) {
   }
 }
 
+void TakeSlots(const ClusterFace* cluster, ArgCursor& args, std::vector<int>* slots) {
+  if (cluster == nullptr)
+    return args.Fail("ERR SLOTS parameter cannot be used in non-cluster mode");
+  if (!slots->empty()) return args.Fail("ERR SLOTS parameter already specified");
+  const auto count = static_cast<size_t>(
+      args.IntegerIn(1, kSlotCount, "ERR SLOTS count must be between 1 and 16384"));
+  if (args.ok() && args.remaining() < count) args.Fail("ERR not enough slot numbers provided");
+  std::vector<bool> is_named(kSlotCount);
+  while (args.ok() && slots->size() < count) {
+    const auto slot =
+        static_cast<int>(args.IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot"));
+    if (!args.ok()) return;
+    if (!cluster->picture().IsLedHere(slot)) {
+      return args.Fail(Format("ERR slot %d not handled by this node", slot));
+    }
+    if (is_named[static_cast<size_t>(slot)]) return args.Fail("ERR duplicate slot number");
+    is_named[static_cast<size_t>(slot)] = true;
+    slots->push_back(slot);
+  }
+  std::ranges::sort(*slots);
+}
+
 void HotkeysStart(CommandContext& context, ArgCursor args) {
   constexpr int64_t kCountMax = 64;
   constexpr int64_t kSecondsMax = 1'000'000;
@@ -113,7 +138,7 @@ void HotkeysStart(CommandContext& context, ArgCursor args) {
     } else if (args.TakeWith("SAMPLE", 1)) {
       settings.sample_ratio = args.IntegerIn(1, INT32_MAX, "ERR SAMPLE ratio must be positive");
     } else if (args.TakeWith("SLOTS", 1)) {
-      args.Fail("ERR SLOTS parameter cannot be used in non-cluster mode");
+      TakeSlots(context.services.cluster, args, &settings.slots);
     } else {
       args.FailSyntax();
     }
@@ -132,7 +157,9 @@ constexpr CommandSpec kHotkeysStart = {
     .group = Group::kServer,
     .since = "8.6.0",
     .flags = kAdmin | kNoScript,
-    .syntax = "METRICS count [CPU] [NET] [SIZE] [COUNT k] [DURATION seconds] [SAMPLE ratio]",
+    .syntax =
+        "METRICS count [CPU] [NET] [SIZE] [COUNT k] [DURATION seconds] [SAMPLE ratio] "
+        "[SLOTS count slot...]",
     .complexity = "O(1)",
     .summary = "Begins to note which keys take the most time, network and memory.",
     .tips = "REQUEST_POLICY:SPECIAL"};
@@ -191,22 +218,53 @@ void ReplyItems(ReplyWriter& reply, std::string_view name, const Items& items) {
   }
 }
 
+// As ranges. If none were named: those that this server has.
+void ReplySlots(CommandContext& context, const std::vector<int>& named) {
+  const ClusterFace* const cluster = context.services.cluster;
+  std::vector<std::pair<int, int>> ranges;
+  for (int slot = 0; slot < kSlotCount; ++slot) {
+    const bool is_selected = named.empty()
+                                 ? cluster == nullptr || cluster->picture().IsLedHere(slot)
+                                 : std::ranges::binary_search(named, slot);
+    if (!is_selected) continue;
+    if (ranges.empty() || ranges.back().second != slot - 1) ranges.emplace_back(slot, slot);
+    ranges.back().second = slot;
+  }
+  context.reply.Array(ranges.size());
+  for (const auto& [first, last] : ranges) {
+    context.reply.Array(first == last ? 1 : 2);
+    context.reply.Integer(first);
+    if (first != last) context.reply.Integer(last);
+  }
+}
+
 void HotkeysGet(CommandContext& context, ArgCursor /*args*/) {
   ReplyWriter& reply = context.reply;
   const auto report = Report(context.services);
   if (!report) return reply.Null();
   const HotKeysSettings& settings = report->first->settings();
   reply.Array(1);  // one report for each node that was asked
-  reply.Map(7 + (settings.cpu ? 3 : 0) + (settings.net ? 2 : 0) + (settings.size ? 1 : 0));
+  const bool selects = !settings.slots.empty();
+  const bool samples = selects && settings.sample_ratio > 1;
+  reply.Map(7 + (selects ? 2 : 0) + (samples ? 2 : 0) + (settings.cpu ? 3 : 0) +
+            (settings.net ? 2 : 0) + (settings.size ? 1 : 0));
   Figure(reply, "tracking-active", report->first->ActiveAt(context.now) ? 1 : 0);
   Figure(reply, "sample-ratio", settings.sample_ratio);
   reply.Bulk("selected-slots");
-  reply.Array(1);
-  reply.Array(2);
-  reply.Integer(0);
-  reply.Integer(kSlotCount - 1);
-  Figure(reply, "all-commands-all-slots-us", static_cast<int64_t>(report->totals.cpu_us));
-  Figure(reply, "net-bytes-all-commands-all-slots", static_cast<int64_t>(report->totals.net_bytes));
+  ReplySlots(context, settings.slots);
+  const auto& [all, selected, sampled] = report->totals;
+  const auto micros = [&](std::string_view name, const HotKeys::Cost& cost) {
+    Figure(reply, name, static_cast<int64_t>(cost.cpu_ns / 1000));
+  };
+  const auto bytes = [&](std::string_view name, const HotKeys::Cost& cost) {
+    Figure(reply, name, static_cast<int64_t>(cost.net_bytes));
+  };
+  if (samples) micros("sampled-commands-selected-slots-us", sampled);
+  if (selects) micros("all-commands-selected-slots-us", selected);
+  micros("all-commands-all-slots-us", all);
+  if (samples) bytes("net-bytes-sampled-commands-selected-slots", sampled);
+  if (selects) bytes("net-bytes-all-commands-selected-slots", selected);
+  bytes("net-bytes-all-commands-all-slots", all);
   Figure(reply, "collection-start-time-unix-ms", report->first->started().value());
   Figure(reply, "collection-duration-ms", report->first->DurationMs(context.now));
   if (settings.cpu) {
@@ -215,9 +273,7 @@ void HotkeysGet(CommandContext& context, ArgCursor /*args*/) {
     Figure(reply, "total-cpu-time-user-ms", used.user_ms - before.user_ms);
     Figure(reply, "total-cpu-time-sys-ms", used.system_ms - before.system_ms);
   }
-  if (settings.net) {
-    Figure(reply, "total-net-bytes", static_cast<int64_t>(report->totals.net_bytes));
-  }
+  if (settings.net) bytes("total-net-bytes", selected);
   if (settings.cpu) ReplyItems(reply, "by-cpu-time-us", report->by_cpu);
   if (settings.net) ReplyItems(reply, "by-net-bytes", report->by_net);
   if (settings.size) ReplyItems(reply, "by-size-bytes", report->by_size);

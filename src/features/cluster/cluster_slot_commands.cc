@@ -88,14 +88,6 @@ struct SlotRow {
   std::array<uint64_t, kMetrics.size()> values;
 };
 
-bool IsLedHere(const ClusterPicture& picture, int slot) {
-  if (picture.primaries.empty()) return false;
-  const PartitionId partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count);
-  const uint16_t primary = picture.primaries[partition.value()];
-  return primary != ClusterPicture::kNobody && picture.nodes[primary].myself;
-}
-
 struct SlotContent {
   uint64_t keys = 0;
   uint64_t bytes = 0;  // of the keys with their values
@@ -135,7 +127,7 @@ std::vector<SlotRow> RowsOf(CommandContext& context, int first, int last) {
         PartitionOf(Slot(static_cast<uint16_t>(slot)), dataset.partition_count());
     const int end = std::min(SlotsOf(partition, dataset.partition_count()).end, last + 1);
     const int begin = std::exchange(slot, end);
-    if (!IsLedHere(PictureOf(context), begin)) continue;
+    if (!PictureOf(context).IsLedHere(begin)) continue;
     const std::vector<SlotContent> content = ContentOf(context, yielder, begin, end);
     for (int of = begin; of < end; ++of) {
       SlotRow& row = rows.emplace_back(SlotRow{of, {}});
