@@ -144,12 +144,16 @@ class Members(ClusterTest):
             self.until(lambda link=link: logs_in(link, "secret"))
             self.assertEqual(link.call("FCALL", "f", 0), 42)
         self.assertEqual(links[2].call("ACL", "SETUSER", "ann", "resetpass", ">other"), "OK")
+        dump = links[1].call("FUNCTION", "DUMP")
         self.assertEqual(links[1].call("FUNCTION", "DELETE", "lib"), "OK")
         for node in self.cluster.nodes:
             link = self.link(node.port)
             self.until(lambda link=link: logs_in(link, "other"))
             self.assertFalse(logs_in(link, "secret"))
             self.until(lambda link=link: link.call("FUNCTION", "LIST") == [])
+        self.assertEqual(links[0].call("FUNCTION", "RESTORE", dump), "OK")
+        self.until(lambda: links[2].call("FUNCTION", "LIST") != [])
+        self.assertEqual(links[2].call("FUNCTION", "RESTORE", dump), "OK")
 
     def test_a_survivor_goes_on_alone_if_told_to_and_others_join_it(self):
         self.wait_for_copies()

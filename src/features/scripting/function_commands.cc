@@ -1,5 +1,6 @@
 // FUNCTION's subcommands, FCALL and FCALL_RO.
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -87,6 +88,16 @@ std::string JustLoaded(const CommandContext& context, std::string_view code) {
     return context.services.cluster->HasJustFollowed(ClusterText::kLibrary, name) ? name : "";
   }
   return {};
+}
+
+// Whether those libraries of a dump that are here have just come from another node's client.
+bool AreAllNewOrJustLoaded(const CommandContext& context, std::string_view payload) {
+  std::vector<std::string> codes;
+  const std::string error = FunctionLibraries::ReadPayload(payload, ChecksumIf(false), &codes);
+  return error.empty() && std::ranges::all_of(codes, [&](const std::string& code) {
+           return !Libraries(context).libraries().contains(ParseLibraryHeader(code).name) ||
+                  !JustLoaded(context, code).empty();
+         });
 }
 
 void ReplyWrongSubcommand(CommandContext& context) {
@@ -183,9 +194,13 @@ void Restore(CommandContext& context, ArgCursor args) {
     return context.reply.Error(
         "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
   }
-  // What is replayed was accepted once, whatever its checksum.
   if (!MayShare(context, payload.size())) return;
+  if (policy == FunctionLibraries::Policy::kAppend && context.services.cluster != nullptr &&
+      AreAllNewOrJustLoaded(context, payload)) {
+    policy = FunctionLibraries::Policy::kReplace;
+  }
   const Codes before = CodesOf(context);
+  // What is replayed was accepted once, whatever its checksum.
   const bool verified =
       context.services.process->options->verify_payloads && !context.session.internal;
   const std::string error = Libraries(context).Restore(payload, policy, ChecksumIf(verified));

@@ -84,6 +84,9 @@ class FunctionLibraries {
   // All of a dump or none of it. Empty, or why not.
   std::string Restore(std::string_view payload, Policy policy,
                       PayloadChecksum checksum = PayloadChecksum::kVerified);
+  // Empty, or why the payload is none.
+  static std::string ReadPayload(std::string_view payload, PayloadChecksum checksum,
+                                 std::vector<std::string>* codes);
 
   // By name in any case; null if there is none.
   const ScriptFunction* Find(std::string_view name) const;
@@ -107,9 +110,6 @@ class FunctionLibraries {
   void Adopt(FunctionLibrary library);
   void Drop(Libraries::iterator library);
   void Release(const FunctionLibrary& library);
-  // Empty, or why the payload is none.
-  static std::string ReadPayload(std::string_view payload, PayloadChecksum checksum,
-                                 std::vector<std::string>* codes);
   std::string LoadAll(const std::vector<std::string>& codes, Libraries* loaded);
   std::string RefusalOf(const Libraries& loaded, Policy policy) const;
 
