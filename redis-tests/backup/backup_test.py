@@ -39,8 +39,8 @@ class Backups(NodesTest):
 
     def run_tool(self, command, *args, status=0, **options):
         """What it says."""
-        server = () if command == "save" else ("--server", replicas.SERVER)
-        done = subprocess.run([BACKUP, command, *args, *server], stderr=subprocess.PIPE, timeout=60, check=False, **options)
+        done = subprocess.run([BACKUP, command, *args, "--server", replicas.SERVER], stderr=subprocess.PIPE, timeout=60, check=False,
+                              **options)
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stderr.decode()
 
@@ -159,8 +159,8 @@ class SingleBackupTest(Backups):
 
 
 class ClusterBackupTest(Backups):
-    def cluster(self):
-        cluster = Cluster(replicas.SERVER, threads=(1,))
+    def cluster(self, *lines):
+        cluster = Cluster(replicas.SERVER, lines=lines, threads=(1,))
         self.addCleanup(cluster.stop)
         cluster.start()
         cluster.wait_ok()
@@ -179,6 +179,38 @@ class ClusterBackupTest(Backups):
         self.run_tool("restore", self.file, place(target), "--key-file", self.key)
         values = target.ask("MGET", *[f"key:{number}" for number in range(1000)])
         self.assertEqual(values, [b"%d" % number for number in range(1000)])
+
+    def test_available_keys_come_back_into_a_cluster_and_a_server(self):
+        cluster, single = self.cluster("cluster-available-prefix cart:", "cluster-partitions 16"), self.node()
+        cluster.wait_placed()
+        client = ClusterClient([node.port for node in cluster.nodes])
+        self.addCleanup(client.close)
+        far_ms = 4102444800000
+        for command in (("SET", "cart:empty", ""), ("SET", "cart:text", "a", "PXAT", far_ms), ("INCRBY", "cart:count", 7),
+                        ("SADD", "cart:set", *range(1200)), ("PEXPIREAT", "cart:set", far_ms), ("HSET", "cart:hash", "a", 1, "b", 2),
+                        ("HPEXPIREAT", "cart:hash", far_ms, "FIELDS", 1, "b"), ("ZADD", "cart:zset", 0.1, "x", "-inf", "y"),
+                        ("SET", "cart:gone", 1), ("DEL", "cart:gone")):
+            client.call(*command)
+
+        def seen(ask):
+            return [ask("GET", "cart:empty"), ask("GET", "cart:text"), ask("PEXPIRETIME", "cart:text"), ask("GET", "cart:count"),
+                    sorted(ask("SMEMBERS", "cart:set")), ask("PEXPIRETIME", "cart:set"), ask("HMGET", "cart:hash", "a", "b"),
+                    ask("HPEXPIRETIME", "cart:hash", "FIELDS", 2, "a", "b"), ask("ZRANGE", "cart:zset", 0, -1, "WITHSCORES"),
+                    ask("EXISTS", "cart:gone"), ask("GET", "strong")]
+
+        def of_cluster(*words):
+            return client.call("QUORUM", words[1], "R", "strong", *words)
+        client.call("SET", "strong", "s")
+        before = seen(of_cluster)
+        self.run_tool("save", place(cluster.nodes[0]), self.file)
+        self.assertIn("7 keys in database 0", self.run_tool("check", self.file))
+        self.run_tool("restore", self.file, place(single))
+        self.assertEqual(seen(single.ask), before)
+        for command in (("DEL", "strong"), ("SADD", "cart:set", "later"), ("INCR", "cart:count"), ("SET", "cart:gone", 2)):
+            client.call(*command)
+        self.assertIn("available keys already", self.run_tool("restore", self.file, place(cluster.nodes[1]), status=1))
+        self.assertIn("7 keys are restored", self.run_tool("restore", self.file, place(cluster.nodes[1]), "--replace"))
+        self.assertEqual(seen(of_cluster), before)
 
     def test_all_nodes_are_of_one_moment(self):
         cluster, target = self.cluster(), self.node()

@@ -5,6 +5,7 @@ import time
 from contextlib import closing
 from typing import Callable
 
+from backup import available_keys
 from copying.follower import Follower
 from copying.link import Address, Link, Login
 from copying.migration import copy_functions, count_all, count_keys
@@ -20,6 +21,11 @@ def make_room(target: Place, replace: bool) -> None:
     held = sum(keys for keys, _ in count_all(target).values())
     if held and not replace:
         raise Refusal(f"the target has {held:,} keys already; --replace deletes them first")
+    rules = available_keys.rules_of(target)
+    if replace:
+        available_keys.delete_all(target, rules)
+    elif next(available_keys.scan_available(target, rules), None):
+        raise Refusal("the target has available keys already; --replace deletes them first")
     for address in target.find().addresses:
         if held:
             with closing(Link(address, target.login)) as link:
@@ -28,6 +34,8 @@ def make_room(target: Place, replace: bool) -> None:
 
 def copy_into(source: Address, target: Place, say: Callable[[str], None]) -> int:
     """How many keys were copied; every one is compared. `say` is told from time to time how far it is."""
+    rules = available_keys.rules_of(target)
+    moved = available_keys.move_into(source, target, rules) if rules else 0
     follower = Follower(source, Login(), find_primaries([source], Login()), Target(target.known, target.login))
     copy_functions(follower, target)
     total = sum(keys for keys, _ in count_keys(follower.link).values())
@@ -54,4 +62,4 @@ def copy_into(source: Address, target: Place, say: Callable[[str], None]) -> int
     if wrong := follower.find_wrong():
         raise Refusal(f"{len(wrong):,} keys are not what they were, {min(wrong)!r} for one")
     follower.close()
-    return follower.keys_scanned
+    return moved + follower.keys_scanned

@@ -20,7 +20,7 @@ def find_server(wanted: str | None) -> str:
     for candidate in [wanted] if wanted else [built, "torc-server", "redis-server"]:
         if candidate is not None and (path := shutil.which(candidate)):
             return os.path.abspath(path)
-    raise BadBackup("a backup is loaded by a torc-server, and there is none here; --server tells where")
+    raise BadBackup("this takes a torc-server of its own, and there is none here; --server tells where")
 
 
 class ScratchServer:

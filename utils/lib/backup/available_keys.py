@@ -1,0 +1,135 @@
+"""A Torc cluster's available keys (conf/AVAILABLE.md). They are in no snapshot and take no RESTORE, so they travel as clients see them."""
+from __future__ import annotations
+
+from contextlib import closing
+from typing import Any, Iterator, NamedTuple, Sequence
+
+from copying.compare import pairs
+from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
+from copying.primaries import Place
+from copying.target import Refusal, Target
+
+MEMBERS_AT_ONCE = 500
+READ_TRIES = 3
+# By type: how a value is read, behind its key, and how it is written.
+READS = {"string": ("GET",), "set": ("SMEMBERS",), "hash": ("HGETALL",), "zset": ("ZRANGE", 0, -1, "WITHSCORES")}
+WRITES = {"string": "SET", "set": "SADD", "hash": "HSET", "zset": "ZADD"}
+
+Words = tuple[Any, ...]  # a command whose second word is its key
+Rules = dict[int, tuple[bytes, ...]]  # prefixes, by database
+
+
+class Value(NamedTuple):
+    kind: str
+    members: list[tuple[bytes | float, ...]]  # the words that write each; a string is one
+    deadline_ms: int = -1
+    field_deadlines_ms: tuple[tuple[bytes, int], ...] = ()
+
+
+def rules_of(place: Place) -> Rules:
+    with closing(Link(place.find().told_by, place.login)) as link:
+        if b"\navailable_items:" not in link.ask("INFO"):
+            return {}
+        rules: Rules = {}
+        for _, db, _, prefix, *_ in link.ask("CLUSTER", "POLICY"):
+            rules[db] = (*rules.get(db, ()), prefix)
+        return rules
+
+
+def scan_available(place: Place, rules: Rules) -> Iterator[tuple[int, list[bytes]]]:
+    """Keys with their database, some at a time; each as often as it has copies."""
+    for address in place.find().addresses:
+        with closing(Link(address, place.login)) as link:
+            for db in rules:
+                link.ask("SELECT", db)
+                cursor = b""
+                while cursor != b"0":
+                    cursor, keys = link.ask("CLUSTER", "SCANAVAILABLE", cursor or 0, "COUNT", SCAN_KEYS)
+                    yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
+
+
+def ask(server: Target, db: int, commands: Sequence[Words]) -> list[Reply]:
+    """The only error among the replies is WRONGTYPE."""
+    replies = server.read(db, [(words[1], pack(*words)) for words in commands])
+    for words, reply in zip(commands, replies):
+        if isinstance(reply, ReplyError) and not str(reply).startswith("WRONGTYPE"):
+            raise Refusal(f"{words[0]} of the available key {words[1]!r} is refused: {reply}")
+    return replies
+
+
+def members_of(kind: str, reply: Reply) -> list[tuple[bytes | float, ...]]:
+    if kind == "string":
+        return [(reply,)]
+    if kind == "set":
+        return sorted((member,) for member in reply)
+    return sorted(pairs(reply)) if kind == "hash" else [(float(score), name) for name, score in pairs(reply)]
+
+
+def read_values(server: Target, db: int, keys: Sequence[bytes], tries: int = READ_TRIES) -> dict[bytes, Value]:
+    """Those that are there, and of a type that can be available."""
+    kinds = [(key, kind) for key, kind in zip(keys, ask(server, db, [("TYPE", key) for key in keys])) if kind in READS]
+    replies = ask(server, db, [words for key, kind in kinds for words in ((READS[kind][0], key, *READS[kind][1:]), ("PEXPIRETIME", key))])
+    values, changed = {}, []
+    for (key, kind), reply, deadline_ms in zip(kinds, replies[::2], replies[1::2]):
+        if isinstance(reply, ReplyError):
+            changed.append(key)
+        elif reply not in (None, []) and deadline_ms != -2:
+            values[key] = Value(kind, members_of(kind, reply), deadline_ms)
+    fields = {key: [field for field, _ in value.members] for key, value in values.items() if value.kind == "hash"}
+    deadlines = ask(server, db, [("HPEXPIRETIME", key, "FIELDS", len(names), *names) for key, names in fields.items()])
+    for (key, names), reply in zip(fields.items(), deadlines):
+        if isinstance(reply, ReplyError) or -2 in reply:
+            del values[key]
+            changed.append(key)
+        else:
+            values[key] = values[key]._replace(field_deadlines_ms=tuple((name, at) for name, at in zip(names, reply) if at > 0))
+    if changed and tries == 1:
+        raise Refusal(f"the available key {changed[0]!r} loses fields, or changes its type, each time that it is read: try again")
+    return values | (read_values(server, db, changed, tries - 1) if changed else {})
+
+
+def write_values(server: Target, db: int, values: dict[bytes, Value]) -> None:
+    commands: list[Words] = []
+    for key, value in values.items():
+        for at in range(0, len(value.members), MEMBERS_AT_ONCE):
+            commands.append((WRITES[value.kind], key, *(word for words in value.members[at:at + MEMBERS_AT_ONCE] for word in words)))
+        commands += [("HPEXPIREAT", key, at_ms, "FIELDS", 1, field) for field, at_ms in value.field_deadlines_ms]
+        if value.deadline_ms > 0:
+            commands.append(("PEXPIREAT", key, value.deadline_ms))
+    ask(server, db, commands)
+
+
+def gather(source: Place, rules: Rules, scratch: Address) -> None:
+    """All of them into an empty server."""
+    with closing(Target(source.known, source.login)) as cluster, closing(Target([scratch], Login())) as into:
+        for db, keys in scan_available(source, rules):
+            keys = [key for key, has in zip(keys, ask(into, db, [("EXISTS", key) for key in keys])) if not has]
+            # The node that is read gets what the others have.
+            ask(cluster, db, [("QUORUM", key, "R", "strong", "EXISTS", key) for key in keys])
+            write_values(into, db, read_values(cluster, db, keys))
+
+
+def delete_all(place: Place, rules: Rules) -> None:
+    with closing(Target(place.known, place.login)) as cluster:
+        for db, keys in scan_available(place, rules):
+            ask(cluster, db, [words for key in keys for words in (("QUORUM", key, "R", "strong", "EXISTS", key), ("DEL", key))])
+
+
+def move_into(scratch: Address, target: Place, rules: Rules) -> int:
+    """Takes out of a server what is available at the target, writes it there and compares it. Returns how many keys."""
+    count = 0
+    with closing(Link(scratch)) as link, closing(Target([scratch], Login())) as source, \
+            closing(Target(target.known, target.login)) as cluster:
+        for db in sorted(databases_of(link) & set(rules)):
+            for keys in scan(link, db):
+                values = read_values(source, db, [key for key in keys if key.startswith(rules[db])])
+                write_values(cluster, db, values)
+                wrong = list(values)
+                for _ in range(READ_TRIES):  # something may expire between two looks
+                    ours, theirs = read_values(source, db, wrong), read_values(cluster, db, wrong)
+                    wrong = [key for key in wrong if ours.get(key) != theirs.get(key)]
+                if wrong:
+                    raise Refusal(f"the available key {wrong[0]!r} is not what it was")
+                ask(source, db, [("DEL", key) for key in values])
+                count += len(values)
+    return count
