@@ -144,10 +144,7 @@ void Conversation::Write(FrameBlock block, SpareBlocks* spares) {
 Buffer Conversation::Send(Buffer bytes) {
   // A connection that turns out to be broken says so to its reader: OnEnd comes.
   if (stream_.encrypted()) {
-    if (!stream_.Seal(bytes.view())) return bytes;
-    const auto result = stream_.TryWrite(stream_.sealed());
-    if (result.outcome == Stream::WriteOutcome::kBroken) return bytes;
-    stream_.SealedSent(result.written_bytes);
+    stream_.Send(bytes.view());
     blocked_ = stream_.pending_bytes() > 0;
     return bytes;
   }

@@ -119,6 +119,7 @@ void CopyBalancer::Rebalance() {
   for (const int node : hungry) Feed(node);
   for (int node = 0; node < draft_.node_count(); ++node) Relieve(node);
   std::vector<DetourRemover::Bounds> bounds;
+  bounds.reserve(static_cast<size_t>(draft_.node_count()));
   for (int node = 0; node < draft_.node_count(); ++node) {
     bounds.push_back({HungryBelow(draft_.share(node)), LoadMax(node)});
   }

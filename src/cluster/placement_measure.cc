@@ -24,6 +24,7 @@ std::vector<ShareNode> ShareNodes(const std::vector<PlacementNode>& nodes) {
   std::set<ZoneId> zones;
   for (const PlacementNode& node : nodes) zones.insert(node.zone);
   std::vector<ShareNode> out;
+  out.reserve(nodes.size());
   for (const PlacementNode& node : nodes) {
     out.push_back(
         {node.weight, static_cast<int>(std::distance(zones.begin(), zones.find(node.zone)))});

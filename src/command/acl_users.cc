@@ -54,8 +54,8 @@ class FileReader {
       if (fault == AclFault::kNone) continue;
       const std::string reason(AclFaultText(fault));
       const bool about_names = fault == AclFault::kUnknown;
-      return Fail((about_names ? ": Error in applying operation '" + rule + "': " : ": ") + reason +
-                  ". ");
+      std::string text = about_names ? ": Error in applying operation '" + rule + "': " : ": ";
+      return Fail(text.append(reason).append(". "));
     }
   }
   void Fail(const std::string& what) { faults += path_ + ":" + std::to_string(number_) + what; }

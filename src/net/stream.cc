@@ -177,13 +177,11 @@ void Stream::WriteLater(Buffer bytes) {
 
 void Stream::Send(std::string_view bytes) {
   if (encrypted()) {
-    if (!Seal(bytes)) return;
-    bytes = sealed();
+    if (Seal(bytes)) WriteSealed();
+    return;
   }
   const WriteResult result = TryWrite(bytes);
-  if (result.outcome == WriteOutcome::kBroken) return;
-  if (encrypted()) return SealedSent(result.written_bytes);
-  if (result.written_bytes == bytes.size()) return;
+  if (result.outcome != WriteOutcome::kBlocked) return;
   Buffer rest;
   rest.Append(bytes.substr(result.written_bytes));
   WriteLater(std::move(rest));

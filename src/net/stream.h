@@ -145,6 +145,7 @@ class Stream {
     void operator()(State* state) const;
   };
   explicit Stream(State* state) : state_(state) {}
+  void WriteSealed();
 
   std::unique_ptr<State, Closer> state_;  // freed by the loop once the handle is closed
 };

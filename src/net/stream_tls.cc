@@ -84,7 +84,11 @@ void Stream::ConnectTls(const TlsContext& context) {
   TORC_CHECK(!reading(), "TLS begins with the first byte");
   state_->tls = std::make_unique<TlsSession>(context, TlsSide::kClient);
   state_->tls->Read({});
-  // That the connection is lost reading says: the owner is not ready for OnEnd yet.
+  WriteSealed();
+}
+
+void Stream::WriteSealed() {
+  // That the connection is lost reading says: the owner may not be ready for OnEnd.
   const WriteResult result = TryWrite(sealed());
   if (result.outcome != WriteOutcome::kBroken) SealedSent(result.written_bytes);
 }

@@ -79,9 +79,8 @@ std::vector<Write> GoOnAlone(const TopologyState& topology, NodeRecovered* recov
     entries.entries.push_back(
         {state.term, Entry::Kind::kMembership, alone.epoch, {}, EncodeMembership(alone)});
     if (group == kTopologyGroup) {
-      for (std::string& command : BuryOthers(topology, state, state.self.node)) {
-        entries.entries.push_back(
-            {state.term, Entry::Kind::kEffects, alone.epoch, {}, std::move(command)});
+      for (const std::string& command : BuryOthers(topology, state, state.self.node)) {
+        entries.entries.push_back({state.term, Entry::Kind::kEffects, alone.epoch, {}, command});
       }
     }
     Write vote = entries;
