@@ -15,6 +15,8 @@ import sys
 import tempfile
 import time
 
+from suite.cpu_time import threads_cpu_ns
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cluster_under_test import Client, Cluster  # noqa: E402
 from free_ports import BUS_OFFSET, free_port  # noqa: E402
@@ -32,14 +34,6 @@ SETTLE_S = 20
 def resident_mb(pid: int) -> float:
     with open(f"/proc/{pid}/status", encoding="ascii") as file:
         return int(re.findall(r"VmRSS:\s+(\d+)", file.read())[0]) / 1024
-
-
-def cpu_s(pid: int) -> float:
-    total = 0
-    for thread in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{thread}/schedstat", encoding="ascii") as file:
-            total += int(file.read().split()[0])
-    return total / 1e9
 
 
 def bus_bytes(ports: list[int]) -> int:
@@ -129,7 +123,7 @@ def main() -> None:
 
         def observe(name: str, sets: int, gets: int) -> None:
             """Prints figures of `seconds`, with so many requests a second at an even pace."""
-            sent, cpu, begun = bus_bytes(bus), sum(map(cpu_s, pids)), time.monotonic()
+            sent, cpu, begun = bus_bytes(bus), sum(map(threads_cpu_ns, pids)), time.monotonic()
             turns = options.seconds * TURNS_PER_S
             for turn in range(turns):
                 if sets + gets > 0:
@@ -138,7 +132,7 @@ def main() -> None:
             passed = time.monotonic() - begun
             data = sets * options.seconds * SET_BYTES * 2  # each SET goes to two other nodes
             print(f"{name}: {(bus_bytes(bus) - sent - data) / passed / 3 / 1000:.1f} KB/s beside the data and "
-                  f"{(sum(map(cpu_s, pids)) - cpu) / passed / 3 * 100:.2f} % of a core for each node")
+                  f"{(sum(map(threads_cpu_ns, pids)) - cpu) / 1e9 / passed / 3 * 100:.2f} % of a core for each node")
 
         time.sleep(SETTLE_S)
         idle_mb = sum(map(resident_mb, pids)) / 3

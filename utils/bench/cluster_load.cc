@@ -4,12 +4,14 @@
 //   cluster_load KEYS SETS GETS SECONDS [slots:FIRST:LAST:PORT ...] [probe:PORT:PID ...]
 //
 // SETS and GETS are per second, of random keys; with both 0 each key is written once, as fast as it
-// goes. It ends after SECONDS or when its standard input does, and prints one line of JSON. What is
-// due in a millisecond goes to each node in one batch, on a connection that awaits nothing.
+// goes. It ends after SECONDS or when its standard input does, and prints one line of JSON; an empty
+// one when it begins. What is due in a millisecond goes to each node in one batch, on a connection
+// that awaits nothing.
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,6 +20,7 @@
 #include <list>
 #include <map>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -61,6 +64,21 @@ uint64_t NumberOf(std::string_view text) {
   return *number;
 }
 
+// On a thread of its own that goes before all others, where that is permitted: a probe that waits for
+// the server's core sends its PING when the stall is over.
+void RunProbe(const std::stop_token& stop, Probe* probe) {
+  const sched_param lowest = {.sched_priority = 1};
+  sched_setscheduler(0, SCHED_FIFO, &lowest);
+  while (!stop.stop_requested()) {
+    const uint64_t now_ns = ClockNs(CLOCK_MONOTONIC);
+    probe->SendIfDue(now_ns);
+    const uint64_t wait_ns = std::min(probe->DueNs() - now_ns, 100 * kMillisecondNs);
+    const timespec wait{0, static_cast<long>(wait_ns)};
+    pollfd watched = {probe->fd(), POLLIN, 0};
+    if (ppoll(&watched, 1, &wait, nullptr) > 0) probe->ReadAnswer(ClockNs(CLOCK_MONOTONIC), 0);
+  }
+}
+
 class ClusterLoad {
  public:
   void Configure(std::string_view argument);
@@ -71,7 +89,8 @@ class ClusterLoad {
   // Sends what is due, and takes what comes within so long. False if the input has ended.
   bool Turn(uint64_t wait_ns);
   uint64_t open() const { return open_; }
-  void Print() const;
+  // Ends the probes.
+  void Print();
 
  private:
   NodeConnection* ConnectionTo(uint16_t port);
@@ -86,6 +105,7 @@ class ClusterLoad {
   std::vector<Request> due_;
   std::list<NodeConnection> connections_;
   std::list<Probe> probes_;
+  std::vector<std::jthread> probe_threads_;
   uint64_t open_ = 0;
   uint64_t errors_ = 0;
   uint64_t missing_ = 0;
@@ -100,6 +120,7 @@ void ClusterLoad::Configure(std::string_view argument) {
     Address address;
     address.port = static_cast<uint16_t>(NumberOf(words[1]));
     probes_.emplace_back(address, static_cast<int>(NumberOf(words[2])), kMillisecondNs);
+    probe_threads_.emplace_back(RunProbe, &probes_.back());
     return;
   }
   if (words.size() != 4 || NumberOf(words[2]) >= kSlotCount) Die("an unknown argument");
@@ -195,25 +216,19 @@ bool ClusterLoad::Receive(NodeConnection* connection) {
 bool ClusterLoad::Turn(uint64_t wait_ns) {
   SendDue();
   std::vector<pollfd> watched = {{STDIN_FILENO, POLLIN, 0}};
-  for (Probe& probe : probes_) {
-    probe.SendIfDue(ClockNs(CLOCK_MONOTONIC));
-    watched.push_back({probe.fd(), POLLIN, 0});
-  }
   for (const NodeConnection& connection : connections_)
     watched.push_back({connection.fd, POLLIN, 0});
   const timespec wait{0, static_cast<long>(wait_ns)};
   ppoll(watched.data(), watched.size(), &wait, nullptr);
   size_t at = 1;
-  for (Probe& probe : probes_) {
-    if (watched[at++].revents != 0) probe.ReadAnswer(ClockNs(CLOCK_MONOTONIC), 0);
-  }
   connections_.remove_if([&](NodeConnection& connection) {
     return watched[at++].revents != 0 && !Receive(&connection);
   });
   return watched[0].revents == 0;
 }
 
-void ClusterLoad::Print() const {
+void ClusterLoad::Print() {
+  probe_threads_.clear();
   Histogram pauses;
   for (const auto& [partition, pause_ns] : pauses_) pauses.Record(pause_ns);
   uint64_t stall_ns = 0;
@@ -247,6 +262,8 @@ int RunClusterLoad(const std::vector<std::string_view>& arguments) {
   const uint64_t rate = sets + NumberOf(arguments[2]);
   ClusterLoad load;
   for (size_t i = 4; i < arguments.size(); ++i) load.Configure(arguments[i]);
+  std::puts("");
+  std::fflush(stdout);
   const uint64_t began_ns = ClockNs(CLOCK_MONOTONIC);
   const uint64_t end_ns = began_ns + NumberOf(arguments[3]) * 1000 * kMillisecondNs;
   Rng rng(began_ns);

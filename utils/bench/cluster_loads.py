@@ -38,6 +38,8 @@ def load(cluster: Cluster | None, keys: int, sets: int, gets: int, probed: Seque
     figures: dict[str, float] = {}
     with start(cluster, keys, sets, gets, probed) as process:
         try:
+            assert process.stdout is not None
+            os.read(process.stdout.fileno(), 1)  # its probes are in place
             yield figures
             figures.update(json.loads(process.communicate(timeout=60)[0]))
         finally:

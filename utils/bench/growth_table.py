@@ -22,6 +22,8 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
+from suite.cpu_time import threads_cpu_ns
+
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 sys.path.insert(0, os.path.join(ROOT, "redis-tests", "support"))
 from link import Link  # noqa: E402
@@ -73,11 +75,7 @@ class Contestant:
         self.dump = b""
 
     def cpu_ms(self) -> float:
-        total_ns = 0
-        for task in os.listdir(f"/proc/{self.pid}/task"):
-            with open(f"/proc/{self.pid}/task/{task}/schedstat", encoding="ascii") as file:
-                total_ns += int(file.read().split()[0])
-        return total_ns / 1e6
+        return threads_cpu_ns(self.pid) / 1e6
 
     def memory_mb(self, name: str) -> float:
         with open(f"/proc/{self.pid}/status", encoding="ascii") as file:

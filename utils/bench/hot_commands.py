@@ -15,6 +15,7 @@ import sys
 
 import instructions_guard
 from instructions_guard import NUMBER
+from suite.cpu_time import threads_cpu_ns
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from replicas import Node  # noqa: E402
@@ -39,22 +40,13 @@ def fill(node: Node) -> None:
         node.ask("SET", key, "".join(chance.choices("abcdefghijklmnopqrstuvwxyz ", k=1000)))
 
 
-def cpu_ns(node: Node) -> int:
-    tasks = f"/proc/{node.process.pid}/task"
-    total = 0
-    for task in os.listdir(tasks):
-        with open(f"{tasks}/{task}/schedstat", encoding="ascii") as file:
-            total += int(file.read().split()[0])
-    return total
-
-
 def cost_ns(node: Node, words: list[str], requests: int) -> float:
     def calls() -> int:
         return int(node.info("commandstats").get(f"cmdstat_{words[0].lower()}", "calls=0").split(",")[0].split("=")[1])
-    before_calls, before_ns = calls(), cpu_ns(node)
+    before_calls, before_ns = calls(), threads_cpu_ns(node.process.pid)
     subprocess.run(["taskset", "-c", "0", "redis-benchmark", "-p", str(node.port), "-P", "16", "-c", str(min(50, requests // 64)), "-n",
                     str(requests), "-r", str(KEYS), "-q", *words], check=True, stdout=subprocess.DEVNULL)
-    return (cpu_ns(node) - before_ns) / (calls() - before_calls)
+    return (threads_cpu_ns(node.process.pid) - before_ns) / (calls() - before_calls)
 
 
 def main() -> None:

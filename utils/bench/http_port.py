@@ -8,11 +8,11 @@ no pipelining, values of 64 bytes. `scrape` counts the CPU time of all shards to
 """
 import argparse
 import http.client
-import pathlib
 import re
 import statistics
 import sys
 
+from suite.cpu_time import threads_cpu_ns
 from suite.process import REDIS_STYLE, Bench, Failure, Server, free_port, in_turn
 
 GET_KEYS = 100_000
@@ -35,21 +35,15 @@ def measure_gets(bench: Bench, server: Server, http_port: int, rounds: int) -> N
     print(f"HTTP / RESP: median {statistics.median(ratios):.2f}, {min(ratios):.2f} to {max(ratios):.2f}")
 
 
-def shards_cpu_ns(server: Server) -> int:
-    tasks = pathlib.Path(f"/proc/{server.pid}/task").iterdir()
-    return sum(int((task / "schedstat").read_text().split()[0])
-               for task in tasks if (task / "comm").read_text().strip() not in NOT_SHARDS)
-
-
 def measure_scrapes(bench: Bench, server: Server, http_port: int, keys: int) -> None:
     bench.fill(server, keys, command="SET __key__ __value__ EX 100000")
     client = http.client.HTTPConnection("127.0.0.1", http_port, timeout=30)
     costs_ms = []
     for _ in range(SCRAPES):
-        before_ns = shards_cpu_ns(server)
+        before_ns = threads_cpu_ns(server.pid, NOT_SHARDS)
         client.request("GET", "/metrics")
         text = client.getresponse().read().decode()
-        costs_ms.append((shards_cpu_ns(server) - before_ns) / 1e6)
+        costs_ms.append((threads_cpu_ns(server.pid, NOT_SHARDS) - before_ns) / 1e6)
         if f'redis_db_keys{{db="db0"}} {keys}\n' not in text:
             raise Failure(f"/metrics does not show {keys} keys: {re.findall('.*db0.*', text) or text}")
     client.close()

@@ -13,7 +13,9 @@
 #include <fstream>
 #include <numeric>
 #include <string>
+#include <utility>
 
+#include "base/bytes.h"
 #include "clock_ns.h"
 
 namespace torc::bench {
@@ -21,7 +23,20 @@ namespace {
 
 constexpr int kSilenceMaxMs = 30'000;
 constexpr size_t kPageBytes = 4096;
-constexpr size_t kTickLogBytes = 16 * kPageBytes;
+constexpr size_t kTickLogBytes = 32 * kPageBytes;
+
+// The times of the ticks that the log has between two of its places.
+void ReadTicks(const perf_event_mmap_page& log, uint64_t from, uint64_t to,
+               std::vector<uint64_t>* times_ns) {
+  const char* const ring = reinterpret_cast<const char*>(&log) + kPageBytes;
+  while (from < to) {
+    const auto header = LoadLe<perf_event_header>(ring + from % kTickLogBytes);
+    if (header.type == PERF_RECORD_SAMPLE) {
+      times_ns->push_back(LoadLe<uint64_t>(ring + (from + sizeof(header)) % kTickLogBytes));
+    }
+    from += header.size;
+  }
+}
 
 }  // namespace
 
@@ -58,11 +73,14 @@ CpuMeter::Counter CpuMeter::Open(int tid) {
   };
   const int clock = open();
   attributes.sample_period = kTickNs;
+  attributes.sample_type = PERF_SAMPLE_TIME;
+  attributes.use_clockid = 1;
+  attributes.clockid = CLOCK_REALTIME;
   const int ticks = open();
   void* const log =
       mmap(nullptr, kTickLogBytes + kPageBytes, PROT_READ | PROT_WRITE, MAP_SHARED, ticks, 0);
   if (log == MAP_FAILED) Die("mapping a counter's ticks");
-  Counter counter{clock, ticks, static_cast<perf_event_mmap_page*>(log), 0, 0};
+  Counter counter{clock, ticks, static_cast<perf_event_mmap_page*>(log)};
   SpentNs(&counter);
   return counter;
 }
@@ -73,13 +91,20 @@ uint64_t CpuMeter::SpentNs(Counter* counter) {
     Die("reading a CPU counter");
   }
   const uint64_t log_bytes = __atomic_load_n(&counter->tick_log->data_head, __ATOMIC_ACQUIRE);
+  const uint64_t log_bytes_before = std::exchange(counter->tick_log_bytes, log_bytes);
+  counter->last_ticks_ns.clear();
+  ReadTicks(*counter->tick_log, log_bytes_before, log_bytes, &counter->last_ticks_ns);
   __atomic_store_n(&counter->tick_log->data_tail, log_bytes, __ATOMIC_RELEASE);
-  const uint64_t spent_ns = clock_ns - counter->clock_ns;
-  const uint64_t logged_bytes = log_bytes - counter->tick_log_bytes;
-  counter->clock_ns = clock_ns;
-  counter->tick_log_bytes = log_bytes;
-  if (logged_bytes > kTickLogBytes / 2) return spent_ns;  // some may have found no room
-  return std::min(spent_ns, (logged_bytes / sizeof(perf_event_header) + 1) * kTickNs);
+  counter->has_all_ticks = log_bytes - log_bytes_before <= kTickLogBytes / 2;
+  const uint64_t spent_ns = clock_ns - std::exchange(counter->clock_ns, clock_ns);
+  return std::min(spent_ns, BoundNs(*counter, 0, UINT64_MAX));
+}
+
+uint64_t CpuMeter::BoundNs(const Counter& counter, uint64_t from_ns, uint64_t to_ns) {
+  if (!counter.has_all_ticks) return to_ns - from_ns;
+  const auto count = std::ranges::count_if(
+      counter.last_ticks_ns, [=](uint64_t at_ns) { return at_ns >= from_ns && at_ns <= to_ns; });
+  return std::min(to_ns - from_ns, (static_cast<uint64_t>(count) + 1) * kTickNs);
 }
 
 const std::vector<uint64_t>& CpuMeter::ReadNs() {
@@ -148,11 +173,11 @@ void Probe::ReadAnswer(uint64_t now_ns, double progress) {
 
 namespace {
 
-// No thread can have had more than `each_max`.
-std::vector<uint64_t> Growth(const std::vector<uint64_t>& now, const std::vector<uint64_t>& before,
-                             uint64_t each_max = UINT64_MAX) {
+std::vector<uint64_t> Growth(const std::vector<uint64_t>& now,
+                             const std::vector<uint64_t>& before) {
   std::vector<uint64_t> growth;
-  for (size_t i = 0; i < now.size(); ++i) growth.push_back(std::min(now[i] - before[i], each_max));
+  growth.reserve(now.size());
+  for (size_t i = 0; i < now.size(); ++i) growth.push_back(now[i] - before[i]);
   return growth;
 }
 
@@ -164,8 +189,11 @@ uint64_t Sum(const std::vector<uint64_t>& values) {
 
 void Probe::NoteInside(const std::vector<uint64_t>& cpu_ns, size_t slice) {
   // What the server did between the answer's arrival and our taking it kept nobody waiting.
-  const std::vector<uint64_t> spent_ns =
-      Growth(cpu_ns, sent_cpu_ns_, arrived_ns_ - std::min(arrived_ns_, sent_ns_));
+  std::vector<uint64_t> spent_ns = Growth(cpu_ns, sent_cpu_ns_);
+  for (size_t i = 0; i < spent_ns.size(); ++i) {
+    spent_ns[i] =
+        std::min(spent_ns[i], meter_.BoundNs(i, sent_ns_, std::max(sent_ns_, arrived_ns_)));
+  }
   const uint64_t inside_ns = Sum(spent_ns);
   inside_cpu_ns_.Record(inside_ns);
   home_cpu_ns_.Record(spent_ns[home_]);

@@ -12,7 +12,8 @@
 //
 // A virtual machine's core may be taken away for milliseconds, above all while all cores are busy,
 // and the counter goes on. So a second one lets a timer tick on each thread's CPU time: what is
-// taken away has no ticks, and counts for nothing.
+// taken away has no ticks, and counts for nothing. Each tick has its time, so that it does not matter
+// how late the probe itself comes.
 
 #include <linux/perf_event.h>
 
@@ -39,17 +40,25 @@ class CpuMeter {
   // One figure per thread, in the order of names(): at least what it has had of a core, with at
   // most kTickNs too much per call where a core was taken away.
   const std::vector<uint64_t>& ReadNs();
+  // The most that a thread can have had between two times of CLOCK_REALTIME, which lie between the
+  // last two calls of ReadNs.
+  uint64_t BoundNs(size_t thread, uint64_t from_ns, uint64_t to_ns) const {
+    return BoundNs(counters_[thread], from_ns, to_ns);
+  }
   const std::vector<std::string>& names() const { return names_; }
 
  private:
   static constexpr uint64_t kTickNs = 250'000;
   struct Counter {
-    int clock;                       // file descriptors
-    int ticks;                       //
-    perf_event_mmap_page* tick_log;  // one record per tick
-    uint64_t clock_ns;               // as last read
-    uint64_t tick_log_bytes;         //
+    int clock;                              // file descriptors
+    int ticks;                              //
+    perf_event_mmap_page* tick_log;         // one record per tick
+    uint64_t clock_ns = 0;                  // as last read
+    uint64_t tick_log_bytes = 0;            //
+    std::vector<uint64_t> last_ticks_ns{};  // that it brought
+    bool has_all_ticks = true;              // else some may have found no room
   };
+  static uint64_t BoundNs(const Counter& counter, uint64_t from_ns, uint64_t to_ns);
   static Counter Open(int tid);
   // Since it was read last.
   static uint64_t SpentNs(Counter* counter);

@@ -5,7 +5,8 @@ utils/bench/replication_cost.py SERVER [--redis redis-server] [--keys 1000000] [
 
 Both servers hold the same keys with values of 100 bytes, and get a replica of their own kind: `copy` is the time until that
 follows, `memory` the primary's peak meanwhile, its children's included, against before, and `stall` the most CPU time that its
-serving thread spent while a PING waited (probe.h). With --load so many writes a second go on. Then redis-benchmark writes from 50
+serving thread spent while a PING waited (probe.h); `control` is the same for as long again (10 s at most), once the replica follows.
+With --load so many writes a second go on. Then redis-benchmark writes from 50
 clients, pipeline 16, with and without the replica: the primary's CPU time per SET. Rounds alternate, and the medians count.
 """
 import argparse
@@ -24,6 +25,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from link import Link  # noqa: E402
 from replicas import Node, await_that  # noqa: E402
 
+CONTROL_S_MAX = 10
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 
 
@@ -86,6 +88,7 @@ class Figures:
     copy_s: list[float] = field(default_factory=list)
     memory: list[float] = field(default_factory=list)
     stall_ms: list[float] = field(default_factory=list)
+    control_ms: list[float] = field(default_factory=list)
     alone_us: list[float] = field(default_factory=list)
     followed_us: list[float] = field(default_factory=list)
 
@@ -128,10 +131,14 @@ class Contestant:
                 replica.ask("REPLICAOF", "127.0.0.1", self.primary.port)
                 await_that(lambda: replica.info()["master_link_status"] == "up", replica.told, 600)
                 self.figures.copy_s.append(time.monotonic() - begun)
+            highest_mb = peak.highest_mb
+            with load(None, 1, 0, 1, [self.primary]) as control:
+                time.sleep(min(self.figures.copy_s[-1], CONTROL_S_MAX))  # the length of the run
+            self.figures.control_ms.append(control["stall_ms"])
             for watcher in watchers:
                 watcher.done.set()
                 watcher.join()
-            self.figures.memory.append(peak.highest_mb / before_mb)
+            self.figures.memory.append(highest_mb / before_mb)
             self.figures.stall_ms.append(probe["stall_ms"])
             self.figures.followed_us.append(self.set_us(requests))
         finally:
@@ -155,12 +162,12 @@ def main() -> None:
     finally:
         for contestant in contestants:
             contestant.primary.end()
-    print(f"{'':12}{'copy s':>10}{'memory':>10}{'stall ms':>10}{'µs/SET':>10}{'followed':>10}{'ratio':>10}")
+    print(f"{'':12}{'copy s':>10}{'memory':>10}{'stall ms':>10}{'control':>10}{'µs/SET':>10}{'followed':>10}{'ratio':>10}")
     for name, contestant in zip(("Torc", "redis-server"), contestants):
         figures = contestant.figures
         ratio = statistics.median(b / a for a, b in zip(figures.alone_us, figures.followed_us))
-        medians = [statistics.median(values) for values in (figures.copy_s, figures.memory, figures.stall_ms, figures.alone_us,
-                                                            figures.followed_us)]
+        medians = [statistics.median(values) for values in (figures.copy_s, figures.memory, figures.stall_ms, figures.control_ms,
+                                                            figures.alone_us, figures.followed_us)]
         print(f"{name:12}" + "".join(f"{value:10.2f}" for value in (*medians, ratio)))
 
 

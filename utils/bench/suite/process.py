@@ -11,6 +11,8 @@ import sys
 import tempfile
 import time
 
+from .cpu_time import threads_cpu_ns
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../redis-tests/support"))
 from free_ports import free_port  # noqa: E402
 
@@ -112,12 +114,7 @@ class Server:
             self._directory.cleanup()
 
     def cpu_ns(self):
-        """CPU time of all its threads. Exact while the server rests (see probe.h)."""
-        total = 0
-        for task in os.listdir(f"/proc/{self.pid}/task"):
-            with open(f"/proc/{self.pid}/task/{task}/schedstat", encoding="ascii") as file:
-                total += int(file.read().split()[0])
-        return total
+        return threads_cpu_ns(self.pid)
 
     def rss_bytes(self):
         with open(f"/proc/{self.pid}/status", encoding="ascii") as file:
