@@ -23,9 +23,9 @@ const Version* Find(const Versions& versions, const Dot& dot) {
 
 template <typename Predicate>
 size_t EraseIf(Versions* versions, const Predicate& goes) {
-  const auto gone = std::ranges::remove_if(*versions, goes);
-  versions->erase(gone.begin(), gone.end());
-  return gone.size();
+  const size_t before = versions->size();
+  versions->erase(std::remove_if(versions->begin(), versions->end(), goes), versions->end());
+  return before - versions->size();
 }
 
 void KeepLatest(Versions* versions, size_t count) {
