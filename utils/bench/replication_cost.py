@@ -169,6 +169,7 @@ def main() -> None:
         medians = [statistics.median(values) for values in (figures.copy_s, figures.memory, figures.stall_ms, figures.control_ms,
                                                             figures.alone_us, figures.followed_us)]
         print(f"{name:12}" + "".join(f"{value:10.2f}" for value in (*medians, ratio)))
+        print(f"{'  worst':32}{max(figures.stall_ms):10.2f}{max(figures.control_ms):10.2f}")
 
 
 if __name__ == "__main__":
