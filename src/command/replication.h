@@ -2,6 +2,7 @@
 
 // Replication as sessions and commands see it: who follows whom, and how far it has come.
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -17,6 +18,9 @@ struct FirstCopy;
 class ReplyWriter;
 struct Services;
 struct Session;
+
+// The most of its copy or stream that waits in a replica's output. The rest waits in the stream.
+inline constexpr size_t kReplicaFedBytesMax = size_t{10} << 20;
 
 // What a session is whose client is another server: it has told of itself (REPLCONF), or gets the
 // data set and what changes in it.

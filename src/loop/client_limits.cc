@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/log.h"
+#include "command/replication.h"
 #include "engine/shard.h"
 
 namespace torc {
@@ -35,11 +36,11 @@ bool ClientLimits::IsOverInput(const Connection& connection) {
 }
 
 bool ClientLimits::IsOverOutput(Connection& connection) {
-  const size_t pending_bytes = connection.pending_output_bytes();
+  size_t pending_bytes = connection.pending_output_bytes();
   if (pending_bytes == 0) return false;
-  // It gets no more than it reads. How far it is behind, ReplicaService looks at.
   const Session& session = connection.session();
-  if (IsReplica(session) && session.subscriptions == nullptr && !session.monitor) return false;
+  // How far it is behind in the stream, ReplicaService looks at.
+  if (IsReplica(session)) pending_bytes -= std::min(pending_bytes, kReplicaFedBytesMax);
   const OutputLimit& limit = options_->output_limits.Of(connection.client_class());
   bool over = limit.hard_bytes > 0 && pending_bytes > limit.hard_bytes;
   over |= !session.authenticated && pending_bytes > kUnauthenticatedOutputBytesMax;

@@ -19,6 +19,7 @@ constexpr size_t kUnreadBytesMax = size_t{1} << 20;
 // One that follows also gets what the stream has grown by, or busy turns would leave it behind
 // however fast it reads. No socket takes more than this at once.
 constexpr size_t kGrownBytesMax = size_t{8} << 20;
+static_assert(kUnreadBytesMax + kTurnBytesMax + kGrownBytesMax < kReplicaFedBytesMax);
 
 void Drop(Session& session, const char* why) {
   Log(LogLevel::kWarning, "A replica is disconnected: %s", why);
