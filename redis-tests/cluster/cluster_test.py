@@ -418,6 +418,25 @@ class Three(ClusterTest):
         self.assertEqual(slot, self.link(client.where["key:1"]).call("CLUSTER", "KEYSLOT", "key:1"))
         self.assertGreater(figures[figures.index(b"network-bytes-in") + 1], 0)
 
+    def test_hot_keys_are_those_of_the_named_slots(self):
+        client = self.client()
+        client.call("SET", "{a}hot", 1)
+        port = client.where["{a}hot"]
+        link = self.link(port)
+        slot = link.call("CLUSTER", "KEYSLOT", "{a}hot")
+        self.fill(client)
+        beside = next(key for key, at in client.where.items() if at == port and link.call("CLUSTER", "KEYSLOT", key) != slot)
+        elsewhere = next(link.call("CLUSTER", "KEYSLOT", key) for key, at in client.where.items() if at != port)
+        for slots, error in (((1, elsewhere), "not handled by this node"), ((2, slot, slot), "duplicate"), ((1, 16384), "out of range")):
+            with self.assertRaisesRegex(ReplyError, error):
+                link.call("HOTKEYS", "START", "METRICS", 1, "NET", "SLOTS", *slots)
+        link.call("HOTKEYS", "START", "METRICS", 1, "NET", "SLOTS", 1, slot)
+        for key in (beside, "{a}hot") * 10:
+            link.call("GET", key)
+        [report] = link.call("HOTKEYS", "GET")
+        told = dict(zip(report[::2], report[1::2]))
+        self.assertEqual((told[b"selected-slots"], told[b"by-net-bytes"][::2]), ([[slot]], [b"{a}hot"]))
+
     def test_copies_of_what_each_node_leads_are_the_whole(self):
         self.fill(self.client())
         found = 0

@@ -26,6 +26,11 @@ namespace torc {
 struct Command;
 struct Session;
 
+// A slot's number, if `args` is still ok then.
+inline int TakeSlot(ArgCursor& args) {
+  return static_cast<int>(args.IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot"));
+}
+
 // A node as CLUSTER NODES shows it.
 struct ClusterNodeView {
   std::string name;  // 40 hexadecimal digits

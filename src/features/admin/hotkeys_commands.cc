@@ -106,8 +106,7 @@ void TakeSlots(const ClusterFace* cluster, ArgCursor& args, std::vector<int>* sl
   if (args.ok() && args.remaining() < count) args.Fail("ERR not enough slot numbers provided");
   std::vector<bool> is_named(kSlotCount);
   while (args.ok() && slots->size() < count) {
-    const auto slot =
-        static_cast<int>(args.IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot"));
+    const int slot = TakeSlot(args);
     if (!args.ok()) return;
     if (!cluster->picture().IsLedHere(slot)) {
       return args.Fail(Format("ERR slot %d not handled by this node", slot));

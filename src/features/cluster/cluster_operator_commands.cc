@@ -103,8 +103,7 @@ void Claim(CommandContext& context, const std::vector<std::pair<int, int>>& slot
 void AddSlots(CommandContext& context, ArgCursor args) {
   std::vector<std::pair<int, int>> slots;
   while (!args.AtEnd() && args.ok()) {
-    const auto slot =
-        static_cast<int>(args.IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot"));
+    const int slot = TakeSlot(args);
     if (!slots.empty() && slots.back().second + 1 == slot) {
       slots.back().second = slot;
     } else {
@@ -117,13 +116,13 @@ void AddSlots(CommandContext& context, ArgCursor args) {
 void AddSlotsRange(CommandContext& context, ArgCursor args) {
   std::vector<std::pair<int, int>> slots;
   while (!args.AtEnd() && args.ok()) {
-    const int64_t first = args.IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot");
-    const int64_t last = args.IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot");
+    const int first = TakeSlot(args);
+    const int last = TakeSlot(args);
     if (args.ok() && first > last) {
       return context.reply.Error("ERR start slot number " + std::to_string(first) +
                                  " is greater than end slot number " + std::to_string(last));
     }
-    slots.emplace_back(static_cast<int>(first), static_cast<int>(last));
+    slots.emplace_back(first, last);
   }
   if (args.Done(context.reply)) Claim(context, slots);
 }

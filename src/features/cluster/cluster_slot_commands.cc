@@ -19,15 +19,6 @@
 namespace torc {
 namespace {
 
-std::optional<int> TakeSlot(CommandContext& context, ArgCursor* args) {
-  const int64_t slot = args->IntegerIn(0, kSlotCount - 1, "ERR Invalid or out of range slot");
-  if (!args->ok()) {
-    context.reply.Error(args->error());
-    return std::nullopt;
-  }
-  return static_cast<int>(slot);
-}
-
 // Visits keys of the slot that this node leads, until the visitor has had enough.
 template <typename Visit>
 void VisitSlot(CommandContext& context, int slot, const Visit& visit) {
@@ -163,15 +154,13 @@ void ReplyRows(CommandContext& context, const std::vector<SlotRow>& rows, size_t
 void SlotStats(CommandContext& context, ArgCursor args) {
   const size_t metric_count = context.services.stats->slots == nullptr ? 1 : kMetrics.size();
   if (args.remaining() == 3 && args.Take("SLOTSRANGE")) {
-    const auto first = TakeSlot(context, &args);
-    if (!first) return;
-    const auto last = TakeSlot(context, &args);
-    if (!last) return;
-    if (*first > *last) {
-      args.Fail(
-          Format("ERR Start slot number %d is greater than end slot number %d", *first, *last));
+    const int first = TakeSlot(args);
+    const int last = TakeSlot(args);
+    if (!args.ok()) return context.reply.Error(args.error());
+    if (first > last) {
+      args.Fail(Format("ERR Start slot number %d is greater than end slot number %d", first, last));
     }
-    if (args.Done(context.reply)) ReplyRows(context, RowsOf(context, *first, *last), metric_count);
+    if (args.Done(context.reply)) ReplyRows(context, RowsOf(context, first, last), metric_count);
     return;
   }
   if (!args.TakeWith("ORDERBY", 1)) {
@@ -273,8 +262,8 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
       continue;
     }
     if (only_slot) return context.reply.Error("ERR SLOT option can only be specified once");
-    only_slot = TakeSlot(context, &args);
-    if (!only_slot) return;
+    only_slot = TakeSlot(args);
+    if (!args.ok()) return context.reply.Error(args.error());
   }
   ArgCursor scan_args(others, 0);
   const ScanOptions options = ParseScanOptions(scan_args, ScanKind::kKeys);
