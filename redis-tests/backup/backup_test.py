@@ -185,6 +185,7 @@ class ClusterBackupTest(Backups):
         cluster.wait_placed()
         client = ClusterClient([node.port for node in cluster.nodes])
         self.addCleanup(client.close)
+        subprocess.run([BACKUP, "save", place(cluster.nodes[0]), self.file, "--server", "none-is-needed-yet"], timeout=60, check=True)
         far_ms = 4102444800000
         for command in (("SET", "cart:empty", ""), ("SET", "cart:text", "a", "PXAT", far_ms), ("INCRBY", "cart:count", 7),
                         ("SADD", "cart:set", *range(1200)), ("PEXPIREAT", "cart:set", far_ms), ("HSET", "cart:hash", "a", 1, "b", 2),

@@ -4,15 +4,14 @@ from __future__ import annotations
 from contextlib import closing
 from typing import Any, Iterator, NamedTuple, Sequence
 
-from copying.compare import pairs
+from copying.compare import DEADLINE, QUESTIONS, pairs
 from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
 from copying.primaries import Place
 from copying.target import Refusal, Target
 
 MEMBERS_AT_ONCE = 500
 READ_TRIES = 3
-# By type: how a value is read, behind its key, and how it is written.
-READS = {"string": ("GET",), "set": ("SMEMBERS",), "hash": ("HGETALL",), "zset": ("ZRANGE", 0, -1, "WITHSCORES")}
+# By type: how a value is written.
 WRITES = {"string": "SET", "set": "SADD", "hash": "HSET", "zset": "ZADD"}
 
 Words = tuple[Any, ...]  # a command whose second word is its key
@@ -41,10 +40,7 @@ def scan_available(place: Place, rules: Rules) -> Iterator[tuple[int, list[bytes
     for address in place.find().addresses:
         with closing(Link(address, place.login)) as link:
             for db in rules:
-                link.ask("SELECT", db)
-                cursor = b""
-                while cursor != b"0":
-                    cursor, keys = link.ask("CLUSTER", "SCANAVAILABLE", cursor or 0, "COUNT", SCAN_KEYS)
+                for keys in scan(link, db, ("CLUSTER", "SCANAVAILABLE")):
                     yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
 
 
@@ -67,8 +63,9 @@ def members_of(kind: str, reply: Reply) -> list[tuple[bytes | float, ...]]:
 
 def read_values(server: Target, db: int, keys: Sequence[bytes], tries: int = READ_TRIES) -> dict[bytes, Value]:
     """Those that are there, and of a type that can be available."""
-    kinds = [(key, kind) for key, kind in zip(keys, ask(server, db, [("TYPE", key) for key in keys])) if kind in READS]
-    replies = ask(server, db, [words for key, kind in kinds for words in ((READS[kind][0], key, *READS[kind][1:]), ("PEXPIRETIME", key))])
+    kinds = [(key, kind) for key, kind in zip(keys, ask(server, db, [("TYPE", key) for key in keys])) if kind in WRITES]
+    replies = ask(server, db, [(*question.command, key, *question.arguments)
+                               for key, kind in kinds for question in (*QUESTIONS[kind], DEADLINE)])
     values, changed = {}, []
     for (key, kind), reply, deadline_ms in zip(kinds, replies[::2], replies[1::2]):
         if isinstance(reply, ReplyError):
