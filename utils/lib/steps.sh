@@ -61,7 +61,9 @@ build() {
 in_idle_time() {
   idle_log=$1
   shift
-  chrt --idle 0 "$@" >"$idle_log" 2>&1 &
+  local lowly=(chrt --idle 0)
+  "${lowly[@]}" true 2>/dev/null || lowly=(nice -n 19) # some containers refuse it
+  "${lowly[@]}" "$@" >"$idle_log" 2>&1 &
   idle_pid=$!
 }
 
