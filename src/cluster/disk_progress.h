@@ -3,8 +3,8 @@
 // DiskProgress: how far a replica's term, vote and entries are on their way to the disk.
 
 #include <algorithm>
-#include <deque>
 
+#include "base/lean_deque.h"
 #include "cluster/ids.h"
 #include "cluster/replica_storage.h"
 
@@ -84,7 +84,7 @@ class DiskProgress {
   // durable_ <= written_ <= the log's last
   LogIndex written_;  // entries handed to the disk
   LogIndex durable_;  // entries kept at the group's level; those after it must not be acknowledged
-  std::deque<UnderWay> under_way_;  // ascending by seq and by last
+  LeanDeque<UnderWay> under_way_;  // ascending by seq and by last
 };
 
 }  // namespace torc::cluster

@@ -209,9 +209,7 @@ void Replica::ForgetShared(LogIndex applied, uint64_t count) {
 void Replica::Forget(LogIndex applied) {
   if (state_.IsWitness()) return;
   const LogIndex last = std::min({applied, state_.committed, state_.disk.written()});
-  if (last > state_.checkpoint.index) {
-    state_.checkpoint = {last, state_.log.TermAt(last), state_.log.MembershipAt(last)};
-  }
+  if (last > state_.checkpoint.index) state_.MoveCheckpoint(last);
   state_.log.TrimTo(last);
 }
 

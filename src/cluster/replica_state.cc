@@ -124,10 +124,17 @@ void ReplicaState::Commit(LogIndex index, Output* out) {
   out->commits.push_back({group, index});
 }
 
+// Field by field, so that the membership keeps its memory.
+void ReplicaState::MoveCheckpoint(LogIndex index) {
+  checkpoint.index = index;
+  checkpoint.term = log.TermAt(index);
+  checkpoint.membership = log.MembershipAt(index);
+}
+
 void ReplicaState::TakeCheckpoint(LogIndex index, Output* out) {
   FlushVote(out);
   FlushEntries(out);
-  checkpoint = {index, log.TermAt(index), log.MembershipAt(index)};
+  MoveCheckpoint(index);
   recorded = index;
   AddWrite(Write::Kind::kCheckpoint, out).checkpoint = checkpoint;
 }

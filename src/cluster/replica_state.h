@@ -97,6 +97,8 @@ struct ReplicaState {
   void FlushEntries(Output* out);
   void EmitApplies(Output* out);
   void Commit(LogIndex index, Output* out);
+  // In memory alone.
+  void MoveCheckpoint(LogIndex index);
   // The log before `index`, which is committed, may go.
   void TakeCheckpoint(LogIndex index, Output* out);
   // A witness forgets what nobody needs.

@@ -10,11 +10,11 @@
 // already.
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <unordered_map>
 #include <vector>
 
+#include "base/lean_deque.h"
 #include "base/shared_bytes.h"
 #include "cluster/ids.h"
 #include "cluster/membership.h"
@@ -96,7 +96,7 @@ class ReplicatedLog {
 
   LogIndex base_;
   Term base_term_;
-  std::deque<Entry> entries_;
+  LeanDeque<Entry> entries_;
   size_t size_bytes_ = 0;            // payloads of entries_
   std::vector<Placed> memberships_;  // ascending by index; the first is in force at the base
   std::unordered_map<UnitId, LogIndex, UnitHash> units_;

@@ -4,8 +4,8 @@
 // what they show is committed and the primary has made sure that it still is one.
 
 #include <algorithm>
-#include <deque>
 
+#include "base/lean_deque.h"
 #include "cluster/ids.h"
 #include "cluster/replica_output.h"
 
@@ -32,7 +32,7 @@ class WaitingRequests {
 
   // Acks::kOne waits for nothing.
   void Add(Acks acks, const Write& write) {
-    std::deque<Write>& writes = acks == Acks::kAll ? all_ : majority_;
+    LeanDeque<Write>& writes = acks == Acks::kAll ? all_ : majority_;
     const auto place =
         std::upper_bound(writes.begin(), writes.end(), write.index,
                          [](LogIndex index, const Write& other) { return index < other.index; });
@@ -53,16 +53,19 @@ class WaitingRequests {
   // for.
   template <typename Answer>
   void ReleaseReads(Answer&& answer) {
+    auto place = reads_.begin();
     size_t left = 0;
     for (Read& read : reads_) {
-      if (!answer(&read)) reads_[left++] = read;
+      if (answer(&read)) continue;
+      *place++ = read;
+      ++left;
     }
-    reads_.resize(left);
+    while (reads_.size() > left) reads_.pop_back();
   }
   // The reign ends: all are shown, and forgotten.
   template <typename Answer, typename AnswerRead>
   void Drop(Answer&& answer, AnswerRead&& answer_read) {
-    for (const std::deque<Write>* writes : {&majority_, &all_}) {
+    for (const LeanDeque<Write>* writes : {&majority_, &all_}) {
       for (const Write& write : *writes) answer(write);
     }
     for (const Read& read : reads_) answer_read(read);
@@ -73,7 +76,7 @@ class WaitingRequests {
 
  private:
   template <typename Answer>
-  static void Release(std::deque<Write>* writes, LogIndex up_to, Answer&& answer) {
+  static void Release(LeanDeque<Write>* writes, LogIndex up_to, Answer&& answer) {
     while (!writes->empty() && writes->front().index <= up_to) {
       answer(writes->front());
       writes->pop_front();
@@ -81,9 +84,9 @@ class WaitingRequests {
   }
 
   // Both ascending by index.
-  std::deque<Write> majority_;
-  std::deque<Write> all_;
-  std::deque<Read> reads_;  // as they came
+  LeanDeque<Write> majority_;
+  LeanDeque<Write> all_;
+  LeanDeque<Read> reads_;  // as they came
 };
 
 }  // namespace torc::cluster

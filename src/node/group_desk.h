@@ -8,10 +8,10 @@
 //
 // Pure: letters in, letters out. One for each data group, on the consensus thread.
 
-#include <deque>
 #include <memory>
 #include <vector>
 
+#include "base/lean_deque.h"
 #include "cluster/replica.h"
 #include "node/shard_link.h"
 
@@ -79,8 +79,8 @@ class GroupDesk {
   bool is_whole_ = false;
   bool stopping_ = false;  // the shard has not said yet that it has stopped
   Term term_;
-  std::deque<Unit> units_;  // appended by us, not known to be agreed on
-  std::deque<Unit> awaited_by_all_;
+  LeanDeque<Unit> units_;  // appended by us, not known to be agreed on
+  LeanDeque<Unit> awaited_by_all_;
   UnitNumber appended_ = 0;
   LogIndex store_index_;
   LogIndex whole_index_;    // while has_parts_: the last entry before the unit's first part
