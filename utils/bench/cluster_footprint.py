@@ -4,7 +4,7 @@
 utils/bench/cluster_footprint.py SERVER [--keys 1000000] [--seconds 20]
 
 Each node has a copy of every key. A standalone server with the same keys is what their memory is compared with. Values
-have 64 bytes, keys 16.
+have 64 bytes, keys 16, and they are spread over all slots.
 """
 import argparse
 import binascii
@@ -12,16 +12,15 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 import time
 
+from cluster_loads import fill
 from suite.cpu_time import threads_cpu_ns
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cluster_under_test import Client, Cluster  # noqa: E402
-from free_ports import BUS_OFFSET, free_port  # noqa: E402
+from free_ports import BUS_OFFSET  # noqa: E402
 
-# The tag that redis-benchmark puts into keys for a cluster, six bytes, takes no more memory then: entries come in sizes.
 VALUE_BYTES = 64
 # What a SET is between nodes without any frame around it: its name, key and value.
 SET_BYTES = 3 + 16 + VALUE_BYTES
@@ -45,11 +44,6 @@ def bus_bytes(ports: list[int]) -> int:
         if ends & set(ports):
             total += sum(int(sent) for sent in re.findall(r"bytes_sent:(\d+)", details))
     return total
-
-
-def write(port: int, count: int, *more: str) -> None:
-    subprocess.run(["redis-benchmark", "-p", str(port), "-t", "set", "-n", str(count), "-r", "1000000000",
-                    "-d", str(VALUE_BYTES), "-q", *more], check=True, stdout=subprocess.DEVNULL)
 
 
 class EvenLoad:
@@ -77,30 +71,19 @@ class EvenLoad:
                 self.clients[port].read()
 
 
-def key_count(ports: list[int]) -> int:
-    total = 0
-    for port in ports:
-        client = Client(port)
-        total += int(client.call("DBSIZE"))
-        client.close()
-    return total
-
-
 def standalone(server: str, keys: int) -> tuple[float, float]:
     """Memory of an empty server in MB, and bytes for each key."""
-    port = free_port()
-    with tempfile.TemporaryDirectory(prefix="footprint-") as folder:
-        process = subprocess.Popen([server, "--port", str(port), "--dir", folder, "--save", ""], stdout=subprocess.DEVNULL)
-        try:
-            while subprocess.run(["redis-cli", "-p", str(port), "PING"], check=False, capture_output=True).returncode != 0:
-                time.sleep(0.05)  # one step of a poll that the server's start ends
-            empty = resident_mb(process.pid)
-            write(port, keys, "-P", "64")
-            time.sleep(SETTLE_S)
-            return empty, (resident_mb(process.pid) - empty) * 2**20 / key_count([port])
-        finally:
-            process.terminate()
-            process.wait()
+    alone = Cluster(server, 1, ["cluster-enabled no", "save ''"], (1,))
+    try:
+        node = alone.nodes[0]
+        node.start()
+        alone.wait_up()
+        empty = resident_mb(node.process.pid)
+        fill(node, keys)
+        time.sleep(SETTLE_S)
+        return empty, (resident_mb(node.process.pid) - empty) * 2**20 / node.call("DBSIZE")
+    finally:
+        alone.stop()
 
 
 def main() -> None:
@@ -140,9 +123,9 @@ def main() -> None:
         observe("nobody asks", 0, 0)
         observe("2000 requests/s over all partitions, 200 of them SETs", 200, 1800)
         observe("2000 SET/s", 2000, 0)
-        write(ports[0], options.keys, "--cluster", "-P", "64")
+        fill(cluster, options.keys)
         time.sleep(SETTLE_S)
-        keys = key_count(ports)
+        keys = sum(node.call("DBSIZE") for node in cluster.nodes)
         full = sum(map(resident_mb, pids)) / 3 - idle_mb
         print(f"memory for each of {keys} keys: {full * 2**20 / keys:.1f} bytes, standalone {alone_bytes:.1f}")
     finally:

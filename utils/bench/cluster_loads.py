@@ -1,4 +1,4 @@
-"""Runs cluster_load (cluster_load.cc) on a cluster of redis-tests/support/cluster_under_test.py."""
+"""Runs cluster_load (cluster_load.cc) on a cluster, or a single server, of redis-tests/support/cluster_under_test.py."""
 import contextlib
 import json
 import math
@@ -16,27 +16,26 @@ SECONDS_MAX = 3600
 SHARE = float(os.environ.get("TORC_LOAD_SHARE", 1))  # of each rate: for a machine that the whole would saturate
 
 
-def start(cluster: Cluster | None, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
-    """Without a cluster, the probed server has all keys."""
-    ranges = cluster.running()[0].call("CLUSTER", "SLOTS") if cluster else [(0, 16383, ("", probed[0].port))]
+def start(target: Cluster | Node, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
+    ranges = target.running()[0].call("CLUSTER", "SLOTS") if isinstance(target, Cluster) else [(0, 16383, ("", target.port))]
     slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in ranges]
     probes = [f"probe:{node.port}:{node.process.pid}" for node in probed]
     return subprocess.Popen([PROGRAM, *map(str, (keys, math.ceil(sets * SHARE), math.ceil(gets * SHARE), SECONDS_MAX)), *slots, *probes],
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 
-def fill(cluster: Cluster, keys: int) -> None:
+def fill(target: Cluster | Node, keys: int) -> None:
     """Keys of 16 bytes with values of 64."""
-    with start(cluster, keys, 0, 0, ()) as process:
+    with start(target, keys, 0, 0, ()) as process:
         if process.wait() != 0 or json.loads(process.communicate()[0])["errors"] > 0:
-            raise RuntimeError("the cluster did not take all keys")
+            raise RuntimeError("not all keys were taken")
 
 
 @contextlib.contextmanager
-def load(cluster: Cluster | None, keys: int, sets: int, gets: int, probed: Sequence[Node] = ()) -> Iterator[dict[str, float]]:
+def load(target: Cluster | Node, keys: int, sets: int, gets: int, probed: Sequence[Node] = ()) -> Iterator[dict[str, float]]:
     """So many requests a second while the block runs; behind it the dictionary has their figures."""
     figures: dict[str, float] = {}
-    with start(cluster, keys, sets, gets, probed) as process:
+    with start(target, keys, sets, gets, probed) as process:
         try:
             assert process.stdout is not None
             os.read(process.stdout.fileno(), 1)  # its probes are in place

@@ -126,13 +126,13 @@ class Contestant:
                 watchers.append(Load(self.primary, self.keys, load_per_s))
             for watcher in watchers:
                 watcher.start()
-            with load(None, 1, 0, 1, [self.primary]) as probe:
+            with load(self.primary, 1, 0, 1, [self.primary]) as probe:
                 begun = time.monotonic()
                 replica.ask("REPLICAOF", "127.0.0.1", self.primary.port)
                 await_that(lambda: replica.info()["master_link_status"] == "up", replica.told, 600)
                 self.figures.copy_s.append(time.monotonic() - begun)
             highest_mb = peak.highest_mb
-            with load(None, 1, 0, 1, [self.primary]) as control:
+            with load(self.primary, 1, 0, 1, [self.primary]) as control:
                 time.sleep(min(self.figures.copy_s[-1], CONTROL_S_MAX))  # the length of the run
             self.figures.control_ms.append(control["stall_ms"])
             for watcher in watchers:
