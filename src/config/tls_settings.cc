@@ -79,8 +79,8 @@ StatusOr<const TlsContext*> TlsSettings::StartBus(std::function<void(const TlsCo
 
 StatusOr<const TlsContext*> TlsSettings::StartPeers(
     std::function<void(const TlsContext*)> changed) {
-  peers_changed_ = std::move(changed);
-  TORC_RETURN_IF_ERROR(StartPeersAgain());
+  if (peer_context_ == nullptr) TORC_RETURN_IF_ERROR(StartPeersAgain());
+  peers_changed_.push_back(std::move(changed));
   return peer_context_.get();
 }
 
@@ -104,11 +104,11 @@ void TlsSettings::Use(std::unique_ptr<TlsContext> context) {
 
 Status TlsSettings::Apply() {
   Status started = Start();
-  if (started.ok() && peers_changed_) {
-    started = StartPeersAgain();
-    if (started.ok()) peers_changed_(peer_context_.get());
+  if (started.ok() && peer_context_ != nullptr) started = StartPeersAgain();
+  if (started.ok()) {
+    for (const auto& changed : peers_changed_) changed(peer_context_.get());
+    return started;
   }
-  if (started.ok()) return started;
   Log(LogLevel::kWarning, "%s", started.message().c_str());
   return Status::InvalidArgument("Unable to update TLS configuration. Check server logs.");
 }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/config.h"
 #include "net/tls_context.h"
@@ -33,7 +34,7 @@ class TlsSettings {
   // certificates whatever clients do; null if it is not set. To be called once, by a node. `changed`
   // hears of each later one.
   StatusOr<const TlsContext*> StartBus(std::function<void(const TlsContext*)> changed);
-  // The same for connections to other servers of any kind, which show one another their certificates.
+  // The same for connections to other servers of any kind. All who ask share one context.
   StatusOr<const TlsContext*> StartPeers(std::function<void(const TlsContext*)> changed);
   // Null where neither a port nor tls-http asks for it. It stays for a while after it was replaced: a connection may be on its way
   // to another thread with it.
@@ -53,7 +54,7 @@ class TlsSettings {
   int64_t reload_interval_s_ = 0;  // 0: never
   int64_t seconds_since_look_ = 0;
   std::string files_state_;  // when they were read last
-  std::function<void(const TlsContext*)> peers_changed_;
+  std::vector<std::function<void(const TlsContext*)>> peers_changed_;
   std::unique_ptr<TlsContext> peer_context_;
   TlsOptions options_;
   std::unique_ptr<TlsContext> context_;

@@ -56,5 +56,19 @@ TEST_CASE("files that have changed are read again, if they are any good") {
   CHECK(f.tls.context() == second);
 }
 
+TEST_CASE("all who connect to other servers hear of a new certificate") {
+  Fixture f;
+  f.Set("tls-ca-cert-file", f.used.certificate_file());
+  const TlsContext* of_bus = nullptr;
+  const TlsContext* of_links = nullptr;
+  const auto first = f.tls.StartPeers([&](const TlsContext* changed) { of_bus = changed; });
+  REQUIRE(first.ok());
+  REQUIRE(f.tls.StartPeers([&](const TlsContext* changed) { of_links = changed; }).ok());
+  f.Set("tls-session-cache-size", "7");
+  CHECK(of_links != nullptr);
+  CHECK(of_links != *first);
+  CHECK(of_bus == of_links);
+}
+
 }  // namespace
 }  // namespace torc
