@@ -476,6 +476,31 @@ class ReplicationTest(NodesTest):
                 self.assertEqual(primary.ask("MIGRATE", "127.0.0.1", port, "a", 0, 5000), b"OK")
                 self.assertEqual(other.ask("STRLEN", "a"), 1_000_000)
 
+    def test_a_certificate_of_its_own_for_connecting(self):
+        made = Certificates()
+        self.addCleanup(shutil.rmtree, made.folder, ignore_errors=True)
+        port = free_port()
+        common = ("--tls-ca-cert-file", made["ca.crt"], "--tls-replication", "yes")
+        primary = self.node(replicas.PEER, *common, "--tls-port", str(port), "--tls-cert-file", made["server.crt"],
+                            "--tls-key-file", made["server.key"])
+        replica = self.node(None, *common, "--tls-cert-file", made["stranger.crt"], "--tls-key-file", made["stranger.key"],
+                            "--tls-client-cert-file", made["client.crt"], "--tls-client-key-file", made["client.key"])
+        replica.ask("SET", "a", "moved")
+        self.assertEqual(replica.ask("MIGRATE", "127.0.0.1", port, "a", 0, 5000), b"OK")
+        replica.ask("REPLICAOF", "127.0.0.1", port)
+        replica.await_link()
+        replica.await_all_of(primary)
+        self.assertEqual(replica.ask("GET", "a"), b"moved")
+        with self.assertRaisesRegex(RuntimeError, "Unable to update TLS"):
+            replica.ask("CONFIG", "SET", "tls-client-key-file", "")
+        await_that(lambda: "No tls-client-key-file configured" in replica.told(), replica.told)
+
+    def test_the_address_to_connect_from(self):
+        for wanted, seen in (("127.0.0.7", "127.0.0.7"), ("::1", "127.0.0.1"), ("no address", "127.0.0.1")):
+            primary, replica = self.node(None, "--protected-mode", "no"), self.node(None, "--bind-source-addr", wanted)
+            replica.follow(primary)
+            self.assertIn(f"ip={seen},", primary.info()["slave0"])
+
     def test_a_password(self):
         primary, replica = self.node(None, "--requirepass", "secret"), self.node()
         primary.ask("AUTH", "secret")

@@ -25,7 +25,7 @@ constexpr std::array<const char*, kAcceptedReasonCount> kReasonTexts = {
     "scripts run in Redis 7.2's sandbox",
     "a signal ends the server as SHUTDOWN does",
     "this version does not set it on its sockets",
-    "there is one certificate for all connections, and none names a user",
+    "the names in other servers' certificates are not checked",
     "this version has no such value type, or one form of it only",
 };
 

@@ -62,10 +62,6 @@ constexpr AcceptedRow Immutable(AcceptedRow row) {
   row.spec.immutable = true;
   return row;
 }
-constexpr AcceptedRow Secret(AcceptedRow row) {
-  row.spec.sensitive = true;
-  return row;
-}
 constexpr AcceptedRow Hidden(AcceptedRow row) {
   row.spec.hidden = true;
   return row;
@@ -154,12 +150,7 @@ constexpr AcceptedRow kRows[] = {
     YesNo(kReplication, "replica-ignore-maxmemory", "yes", "slave-ignore-maxmemory"),
     YesNo(kReplication, "replica-lazy-flush", "no", "slave-lazy-flush"),
 
-    Text(kSockets, "bind-source-addr", ""),
     Immutable(Integer(kSockets, "socket-mark-id", 0, 0, 4294967295)),
-
-    Text(kTls, "tls-client-cert-file", ""),
-    Text(kTls, "tls-client-key-file", ""),
-    Secret(Text(kTls, "tls-client-key-file-pass", "")),
 
     Integer(kTypes, "list-compress-depth", 0, 0, kMaxInt),
 };

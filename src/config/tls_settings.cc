@@ -28,6 +28,10 @@ TlsSettings::TlsSettings(ConfigRegistry& config, ConfigApply listen_again) {
   config.Text({.name = "tls-cert-file"}, &options_.certificate_file, apply);
   config.Text({.name = "tls-key-file"}, &options_.key_file, apply);
   config.Text({.name = "tls-key-file-pass", .sensitive = true}, &options_.key_password, apply);
+  config.Text({.name = "tls-client-cert-file"}, &options_.client_certificate_file, apply);
+  config.Text({.name = "tls-client-key-file"}, &options_.client_key_file, apply);
+  config.Text({.name = "tls-client-key-file-pass", .sensitive = true},
+              &options_.client_key_password, apply);
   config.Text({.name = "tls-ca-cert-file"}, &options_.trusted_file, apply);
   config.Text({.name = "tls-ca-cert-dir"}, &options_.trusted_directory, apply);
   config.Text({.name = "tls-dh-params-file"}, &options_.dh_params_file, apply);

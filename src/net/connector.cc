@@ -19,6 +19,7 @@ struct Connector::State {
 
   EventLoop* loop = nullptr;
   Reach reach = Reach::kAnywhere;
+  std::string from;
   std::string what;  // for messages
   OnDone on_done;    // null: cancelled
   Phase phase = Phase::kLookingUp;
@@ -43,6 +44,14 @@ struct Connector::State {
                                         ? ": the name has no address"
                                         : ": only addresses of this machine are allowed"));
   }
+  // A socket that cannot be bound still connects.
+  void BindFor(const sockaddr_storage& to) {
+    sockaddr_storage own{};
+    const int parsed = to.ss_family == AF_INET
+                           ? uv_ip4_addr(from.c_str(), 0, reinterpret_cast<sockaddr_in*>(&own))
+                           : uv_ip6_addr(from.c_str(), 0, reinterpret_cast<sockaddr_in6*>(&own));
+    if (parsed == 0) uv_tcp_bind(&stream.state_->handle.tcp, reinterpret_cast<sockaddr*>(&own), 0);
+  }
   // Begins with the next address that takes it; the error of the last one if none does.
   Status TryNext(Status why) {
     while (!addresses.empty()) {
@@ -52,6 +61,7 @@ struct Connector::State {
       int result = opened->Init(/*is_unix=*/false);
       if (result != 0) return UvError(StatusCode::kIoError, what, result);
       stream = Stream(opened.release());
+      BindFor(to);
       connect.data = this;
       result = uv_tcp_connect(&connect, &stream.state_->handle.tcp,
                               reinterpret_cast<const sockaddr*>(&to), OnConnected);
@@ -111,10 +121,11 @@ void Connector::Closer::operator()(State* state) const {
 }
 
 StatusOr<Connector> Connector::Dial(EventLoop* loop, const std::string& host, uint16_t port,
-                                    Reach reach, OnDone on_done) {
+                                    Reach reach, OnDone on_done, const std::string& from) {
   auto state = std::make_unique<State>();
   state->loop = loop;
   state->reach = reach;
+  state->from = from;
   state->what = "connecting to " + host + " port " + std::to_string(port);
   state->on_done = std::move(on_done);
   sockaddr_in v4{};

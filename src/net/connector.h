@@ -30,9 +30,9 @@ class Connector {
   // Begins to connect. There is no time limit but the system's: cancel it when it takes too long.
   // Fails, without a call, when it cannot even begin. `loop` must outlive the connector; its
   // destructor waits for look-ups that are under way, cancelled or not, as the system cannot end
-  // them.
+  // them. `from`: the address of this machine to connect from, where that can be done.
   static StatusOr<Connector> Dial(EventLoop* loop, const std::string& host, uint16_t port,
-                                  Reach reach, OnDone on_done);
+                                  Reach reach, OnDone on_done, const std::string& from = {});
 
   bool active() const;
   // Still asks for the addresses of a name, which takes the system up to half a minute.

@@ -67,26 +67,34 @@ Status SetProtocols(SSL_CTX* context, const std::string& protocols) {
   return Status::Ok();
 }
 
-Status LoadOwnCertificate(SSL_CTX* context, const TlsOptions& options) {
-  if (options.certificate_file.empty()) {
-    return Status::InvalidArgument("No tls-cert-file configured!");
+struct OwnCertificate {
+  std::string settings;  // how their names begin
+  std::string certificate_file;
+  std::string key_file;
+  std::string key_password;
+};
+
+Status LoadOwnCertificate(SSL_CTX* context, const OwnCertificate& own) {
+  if (own.certificate_file.empty()) {
+    return Status::InvalidArgument("No " + own.settings + "cert-file configured!");
   }
-  if (options.key_file.empty()) return Status::InvalidArgument("No tls-key-file configured!");
-  const char* certificate = options.certificate_file.c_str();
+  if (own.key_file.empty())
+    return Status::InvalidArgument("No " + own.settings + "key-file configured!");
+  const char* certificate = own.certificate_file.c_str();
   if (SSL_CTX_use_certificate_chain_file(context, certificate) != 1) {
-    return TlsError("Failed to load certificate: " + options.certificate_file);
+    return TlsError("Failed to load certificate: " + own.certificate_file);
   }
   SSL_CTX_set_default_passwd_cb(context, GivePassword);
-  SSL_CTX_set_default_passwd_cb_userdata(context, const_cast<std::string*>(&options.key_password));
+  SSL_CTX_set_default_passwd_cb_userdata(context, const_cast<std::string*>(&own.key_password));
   const bool loaded =
-      SSL_CTX_use_PrivateKey_file(context, options.key_file.c_str(), SSL_FILETYPE_PEM) == 1;
+      SSL_CTX_use_PrivateKey_file(context, own.key_file.c_str(), SSL_FILETYPE_PEM) == 1;
   // The options end before the context does.
   SSL_CTX_set_default_passwd_cb(context, nullptr);
   SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
   if (!loaded) {
-    const char* const hint =
-        options.key_password.empty() ? "" : " (with the password of tls-key-file-pass)";
-    return TlsError("Failed to load private key: " + options.key_file + hint);
+    const std::string hint =
+        own.key_password.empty() ? "" : " (with the password of " + own.settings + "key-file-pass)";
+    return TlsError("Failed to load private key: " + own.key_file + hint);
   }
   if (SSL_CTX_check_private_key(context) != 1) {
     return TlsError("The private key does not belong to the certificate");
@@ -160,13 +168,32 @@ void SetSessions(SSL_CTX* context, const TlsOptions& options) {
   SSL_CTX_set_timeout(context, options.session_cache_timeout_s);
 }
 
+// `*made` is the caller's to free, after an error too.
+Status MakeContext(const TlsOptions& options, const OwnCertificate& own, SSL_CTX** made) {
+  ERR_clear_error();
+  SSL_CTX* const context = *made = SSL_CTX_new(TLS_method());
+  if (context == nullptr) return TlsError("OpenSSL has no context to give");
+  SSL_CTX_set_options(
+      context, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+  // An idle connection gives its buffers back.
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  TORC_RETURN_IF_ERROR(SetProtocols(context, options.protocols));
+  TORC_RETURN_IF_ERROR(LoadOwnCertificate(context, own));
+  TORC_RETURN_IF_ERROR(SetTrust(context, options));
+  TORC_RETURN_IF_ERROR(SetDhParams(context, options.dh_params_file));
+  TORC_RETURN_IF_ERROR(SetCiphers(context, options));
+  SetSessions(context, options);
+  return Status::Ok();
+}
+
 }  // namespace
 
 std::string TlsFilesState(const TlsOptions& options) {
   std::string state;
   for (const std::string* path :
-       {&options.certificate_file, &options.key_file, &options.trusted_file,
-        &options.trusted_directory, &options.dh_params_file}) {
+       {&options.certificate_file, &options.key_file, &options.client_certificate_file,
+        &options.client_key_file, &options.trusted_file, &options.trusted_directory,
+        &options.dh_params_file}) {
     struct stat file = {};
     if (path->empty() || ::stat(path->c_str(), &file) != 0) file = {};
     state +=
@@ -178,25 +205,21 @@ std::string TlsFilesState(const TlsOptions& options) {
 }
 
 StatusOr<std::unique_ptr<TlsContext>> TlsContext::Create(const TlsOptions& options) {
-  ERR_clear_error();
-  SSL_CTX* context = SSL_CTX_new(TLS_method());
-  if (context == nullptr) return TlsError("OpenSSL has no context to give");
-  std::unique_ptr<TlsContext> made(new TlsContext(context));
-  SSL_CTX_set_options(
-      context, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-  // An idle connection gives its buffers back.
-  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  TORC_RETURN_IF_ERROR(SetProtocols(context, options.protocols));
-  TORC_RETURN_IF_ERROR(LoadOwnCertificate(context, options));
-  TORC_RETURN_IF_ERROR(SetTrust(context, options));
-  TORC_RETURN_IF_ERROR(SetDhParams(context, options.dh_params_file));
-  TORC_RETURN_IF_ERROR(SetCiphers(context, options));
-  SetSessions(context, options);
+  std::unique_ptr<TlsContext> made(new TlsContext());
+  TORC_RETURN_IF_ERROR(MakeContext(
+      options, {"tls-", options.certificate_file, options.key_file, options.key_password},
+      &made->accepting_));
+  if (options.client_certificate_file.empty()) return made;
+  TORC_RETURN_IF_ERROR(MakeContext(options,
+                                   {"tls-client-", options.client_certificate_file,
+                                    options.client_key_file, options.client_key_password},
+                                   &made->connecting_));
   return made;
 }
 
 TlsContext::~TlsContext() {
-  SSL_CTX_free(context_);
+  SSL_CTX_free(accepting_);
+  SSL_CTX_free(connecting_);
 }
 
 }  // namespace torc

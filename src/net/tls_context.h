@@ -24,6 +24,10 @@ struct TlsOptions {
   std::string certificate_file;
   std::string key_file;
   std::string key_password;
+  // What is presented where a connection is begun; empty: the same.
+  std::string client_certificate_file;
+  std::string client_key_file;
+  std::string client_key_password;
   std::string trusted_file;       // certificates of authorities
   std::string trusted_directory;  // the same, by the names that c_rehash makes
   std::string dh_params_file;
@@ -52,11 +56,13 @@ class TlsContext {
   TlsContext& operator=(const TlsContext&) = delete;
 
   // For tls_session.cc.
-  ssl_ctx_st* get() const { return context_; }
+  ssl_ctx_st* accepting() const { return accepting_; }
+  ssl_ctx_st* connecting() const { return connecting_ != nullptr ? connecting_ : accepting_; }
 
  private:
-  explicit TlsContext(ssl_ctx_st* context) : context_(context) {}
-  ssl_ctx_st* context_;
+  TlsContext() = default;
+  ssl_ctx_st* accepting_ = nullptr;
+  ssl_ctx_st* connecting_ = nullptr;  // null without a certificate of its own
 };
 
 }  // namespace torc

@@ -60,7 +60,8 @@ struct TlsSession::Transport {
 };
 
 TlsSession::TlsSession(const TlsContext& context, TlsSide side)
-    : ssl_(SSL_new(context.get())), side_(side) {
+    : ssl_(SSL_new(side == TlsSide::kClient ? context.connecting() : context.accepting())),
+      side_(side) {
   TORC_CHECK(ssl_ != nullptr, "OpenSSL has memory for a session");
   BIO* bio = BIO_new(Transport::Method());
   TORC_CHECK(bio != nullptr, "OpenSSL has memory for a transport");

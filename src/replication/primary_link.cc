@@ -55,9 +55,10 @@ void PrimaryLink::Connect() {
     Log(LogLevel::kNotice, "Connecting to MASTER %s:%lld", host_.c_str(),
         static_cast<long long>(port_));
   }
-  auto dialled =
-      Connector::Dial(parts_.loop, host_, static_cast<uint16_t>(port_), Connector::Reach::kAnywhere,
-                      [this](StatusOr<Stream> stream) { OnConnected(std::move(stream)); });
+  auto dialled = Connector::Dial(
+      parts_.loop, host_, static_cast<uint16_t>(port_), Connector::Reach::kAnywhere,
+      [this](StatusOr<Stream> stream) { OnConnected(std::move(stream)); },
+      parts_.options->source_address);
   if (!dialled.ok()) return OnConnected(dialled.status());
   connector_ = std::move(dialled).value();
 }

@@ -42,6 +42,7 @@ void DeclareLink(ConfigRegistry& config, ReplicationOptions* options) {
               &options->password);
   config.Text({.name = "masteruser", .later_name = "primaryuser"}, &options->user);
   config.YesNo({.name = "tls-replication"}, &options->encrypted);
+  config.Text({.name = "bind-source-addr"}, &options->source_address);
   config.Text({.name = "replica-announce-ip", .alias = "slave-announce-ip"},
               &options->announced_host);
   config.Integer({.name = "replica-announce-port", .alias = "slave-announce-port", .max = kPortMax},

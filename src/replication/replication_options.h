@@ -15,9 +15,10 @@ inline constexpr int64_t kMsPerS = 1000;
 struct ReplicationOptions {
   std::string primary_host;  // replicaof; empty: none is followed
   int64_t primary_port = 0;
-  std::string password;    // masterauth
-  std::string user;        // masteruser; empty: the default one
-  bool encrypted = false;  // tls-replication
+  std::string password;        // masterauth
+  std::string user;            // masteruser; empty: the default one
+  bool encrypted = false;      // tls-replication
+  std::string source_address;  // bind-source-addr; empty: any
   std::string announced_host;
   int64_t announced_port = 0;  // 0: where it listens
   bool announced = true;       // INFO of the primary names it to Sentinel

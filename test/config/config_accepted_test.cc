@@ -251,6 +251,7 @@ constexpr std::pair<std::string_view, const char*> kHigherSettings[] = {
     {"auto-aof-rewrite-min-size", "67108864"},
     {"aof-load-truncated", "yes"},
     {"aof-timestamp-enabled", "no"},
+    {"bind-source-addr", ""},
     {"masterauth", ""},
     {"masteruser", ""},
     {"min-replicas-max-lag", "10"},
