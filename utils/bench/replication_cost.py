@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What a replica costs its primary: the first copy, and each write from then on.
 
-utils/bench/replication_cost.py SERVER [--redis redis-server] [--keys 1000000] [--rounds 5] [--requests 300000] [--load 0]
+utils/bench/replication_cost.py SERVER [--redis redis-server] [--keys 1000000] [--rounds 5] [--requests 2000000] [--load 0]
 
 Both servers hold the same keys with values of 100 bytes, and get a replica of their own kind: `copy` is the time until that
 follows, `memory` the primary's peak meanwhile, its children's included, against before, and `stall` the most CPU time that its
@@ -151,7 +151,7 @@ def main() -> None:
     parser.add_argument("--redis", default="redis-server")
     parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--requests", type=int, default=300_000)
+    parser.add_argument("--requests", type=int, default=2_000_000)
     parser.add_argument("--load", type=int, default=0)
     options = parser.parse_args()
     contestants = [Contestant(os.path.abspath(options.server), options.keys), Contestant(options.redis, options.keys)]
