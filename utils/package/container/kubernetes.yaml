@@ -69,6 +69,7 @@ spec:
   template:
     metadata:
       labels: {app: torc}
+      # /metrics takes the password as basic_auth.
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "8080"
