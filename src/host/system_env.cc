@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "host/tick_rate.h"
 
 #if defined(__x86_64__)
 #include <cpuid.h>
@@ -53,14 +54,10 @@ uint64_t ReadTicks() {
 
 SystemClock::SystemClock() {
   if (!HasInvariantCounter()) return;
-  constexpr int64_t kCalibrationNs = 5000000;
-  first_ns_ = ReadNs(CLOCK_MONOTONIC);
-  first_tick_ = ReadTicks();
-  int64_t now_ns = first_ns_;
-  while (now_ns - first_ns_ < kCalibrationNs) now_ns = ReadNs(CLOCK_MONOTONIC);
-  const uint64_t ticks = ReadTicks() - first_tick_;
-  if (ticks > 0)
-    ns_per_tick_ = static_cast<double>(now_ns - first_ns_) / static_cast<double>(ticks);
+  const TickRate rate = MeasureTickRate(ReadTicks, [] { return ReadNs(CLOCK_MONOTONIC); });
+  ns_per_tick_ = rate.ns_per_tick;
+  first_tick_ = rate.first_tick;
+  first_ns_ = rate.first_ns;
 }
 
 int64_t SystemClock::WallMs() {
