@@ -330,6 +330,10 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --gate $<TARGET_FILE:gated_sync> --threads ${threads})
     set_tests_properties(redis_held_replies_${threads} PROPERTIES TIMEOUT 120)
   endforeach()
+  add_test(NAME redis_rewrite_beside_sync COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/durability/rewrite_beside_sync.py --server $<TARGET_FILE:torc-server>
+    --gate $<TARGET_FILE:gated_sync>)
+  set_tests_properties(redis_rewrite_beside_sync PROPERTIES TIMEOUT 120)
   add_test(NAME redis_field_deadlines COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/durability/field_deadlines.py --server $<TARGET_FILE:torc-server>
     --peer ${TORC_REDIS_SERVER})

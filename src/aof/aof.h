@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -131,10 +132,16 @@ class Aof final : public AofControl, public BackgroundWork {
   void CancelRewrite();
   void DeleteHistory(std::vector<std::string> paths);
   bool RewriteIsDue() const;
+  // Whether a rewrite that is to begin has to wait for a sync; it is scheduled then.
+  bool SyncsFirst();
+  bool rewrites() const { return rewriting_ != nullptr || first_sync_.has_value(); }
   Progress RewriteProgress() const;
   // Runs `work` where the directory is worked on, and `then` on this thread with what it returns.
-  void OnLogThread(std::function<Status(AofDirectory&, AofWriter*)> work,
-                   std::function<void(const Status&)> then);
+  // The log is written meanwhile.
+  using Then = std::function<void(const Status&)>;
+  void OnLogThread(std::function<Status(AofDirectory&)> work, Then then);
+  // From the log's thread.
+  void Answer(const Then& then, const Status& status);
   uint64_t CurrentBytes() const;
   void WriteLoadInfo(InfoWriter& out) const;
 
@@ -150,7 +157,8 @@ class Aof final : public AofControl, public BackgroundWork {
   std::shared_ptr<const EarlySync> early_sync_;  // of this load; null if there was none
   std::unique_ptr<AofThread> thread_;
   std::unique_ptr<Rewriting> rewriting_;
-  std::string trouble_;  // the error that writes get; the gate views it
+  std::optional<uint64_t> first_sync_;  // so many batches are to be durable before a rewrite
+  std::string trouble_;                 // the error that writes get; the gate views it
   AofState told_state_ = AofState::kWriting;
   bool load_failed_ = false;  // the last one
   bool needs_base_ = false;   // switched on: what is logged stands on nothing yet

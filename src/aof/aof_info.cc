@@ -9,8 +9,9 @@ void Aof::WriteInfo(InfoWriter& out) const {
   const int64_t rewriting_s =
       rewriting_ == nullptr ? -1 : (parts_.clock->WallMs() - rewriting_->began_ms) / 1000;
   out.Field("aof_enabled", thread_ != nullptr ? 1 : 0);
-  out.Field("aof_rewrite_in_progress", rewriting_ != nullptr ? 1 : 0);
-  out.Field("aof_rewrite_scheduled", scheduled_ || (lacks_base() && rewriting_ == nullptr) ? 1 : 0);
+  out.Field("aof_rewrite_in_progress", rewrites() ? 1 : 0);
+  out.Field("aof_rewrite_scheduled",
+            (scheduled_ && !first_sync_) || (lacks_base() && !rewrites()) ? 1 : 0);
   out.Field("aof_last_rewrite_time_sec", last_rewrite_s_);
   out.Field("aof_current_rewrite_time_sec", rewriting_s);
   out.Field("aof_last_bgrewrite_status", last_rewrite_ok_ ? "ok" : "err");

@@ -17,31 +17,48 @@ constexpr int64_t kRetryMs = 10000;
 
 }  // namespace
 
-void Aof::OnLogThread(std::function<Status(AofDirectory&, AofWriter*)> work,
-                      std::function<void(const Status&)> then) {
-  if (thread_ == nullptr) return then(work(*directory_, nullptr));
-  thread_->RunInOrder([this, work = std::move(work), then = std::move(then)](AofWriter& writer) {
-    Status status = work(*directory_, &writer);
-    parts_.loop->Post([this, then, status = std::move(status)] {
-      parts_.run_alone([then, status] { then(status); });
-    });
-  });
+void Aof::OnLogThread(std::function<Status(AofDirectory&)> work, Then then) {
+  if (thread_ == nullptr) return then(work(*directory_));
+  thread_->RunBeside(
+      [this, work = std::move(work), then = std::move(then)] { Answer(then, work(*directory_)); });
+}
+
+void Aof::Answer(const Then& then, const Status& status) {
+  parts_.loop->Post([this, then, status] { parts_.run_alone([then, status] { then(status); }); });
 }
 
 StatusOr<std::string> Aof::Rewrite(BackgroundStart start) {
-  if (rewriting_ != nullptr) {
+  if (rewrites()) {
     return Status::Unavailable("Background append only file rewriting already in progress");
   }
   if (parts_.snapshots->job_under_way() || start == BackgroundStart::kLater) {
     scheduled_ = true;
     return std::string("Background append only file rewriting scheduled");
   }
-  TORC_RETURN_IF_ERROR(BeginRewrite());
+  if (!SyncsFirst()) TORC_RETURN_IF_ERROR(BeginRewrite());
   return std::string("Background append only file rewriting started");
+}
+
+// While the log changes its file all writes wait, and the old one is synced then. So what is much,
+// with `appendfsync no` gigabytes, is synced before, beside them.
+bool Aof::SyncsFirst() {
+  constexpr uint64_t kUnsyncedBytesMax = 256 << 10;
+  if (thread_ == nullptr || thread_->state() != AofState::kWriting) return false;
+  if (!first_sync_.has_value()) {
+    const uint64_t durable_position = thread_->figures().durable_position;
+    if (thread_->figures().position < durable_position + kUnsyncedBytesMax) return false;
+    first_sync_ = thread_->handed();
+  } else if (thread_->durable() >= *first_sync_) {
+    return false;
+  }
+  scheduled_ = true;
+  thread_->RequestSync();
+  return true;
 }
 
 Status Aof::BeginRewrite() {
   scheduled_ = false;
+  first_sync_.reset();
   last_try_ms_ = parts_.clock->WallMs();
   if (thread_ == nullptr) {
     TORC_RETURN_IF_ERROR(OpenDirectory());
@@ -74,27 +91,26 @@ void Aof::RotateIncrement() {
       needs_base_ ? AofDirectory::Listing::kUnlisted : AofDirectory::Listing::kListed;
   const uint64_t id = parts_.entropy->Seed();
   const uint64_t old_file_bytes = thread_->figures().file_bytes;
-  OnLogThread(
-      [listing, id](AofDirectory& directory, AofWriter* writer) {
-        auto file = directory.AddIncrement(listing);
-        if (!file.ok()) return file.status();
-        Status rotated = writer->Rotate(std::move(file).value(), id);
-        if (!rotated.ok() && !directory.DropIncrement().ok()) {
-          writer->GiveUp();  // the manifest names a file that the log does not go on in
-        }
-        return rotated;
-      },
-      [this, old_file_bytes, number = rewriting_->number](const Status& status) {
-        if (rewriting_ == nullptr || rewriting_->number != number) return;
-        rewriting_->rotated = true;
-        rewriting_->failure = status;
-        if (!status.ok()) {
-          rewriting_->job->Cancel();
-          return;
-        }
-        earlier_bytes_ += old_file_bytes;
-        rewriting_->first_kept = directory_->last_increment();
-      });
+  const Then then = [this, old_file_bytes, number = rewriting_->number](const Status& status) {
+    if (rewriting_ == nullptr || rewriting_->number != number) return;
+    rewriting_->rotated = true;
+    rewriting_->failure = status;
+    if (!status.ok()) {
+      rewriting_->job->Cancel();
+      return;
+    }
+    earlier_bytes_ += old_file_bytes;
+    rewriting_->first_kept = directory_->last_increment();
+  };
+  thread_->RunInOrder([this, listing, id, then](AofWriter& writer) {
+    auto file = directory_->AddIncrement(listing);
+    if (!file.ok()) return Answer(then, file.status());
+    const Status rotated = writer.Rotate(std::move(file).value(), id);
+    if (!rotated.ok() && !directory_->DropIncrement().ok()) {
+      writer.GiveUp();  // the manifest names a file that the log does not go on in
+    }
+    Answer(then, rotated);
+  });
 }
 
 bool Aof::StepRewrite() {
@@ -116,7 +132,7 @@ void Aof::AdoptBase() {
   rewriting_->adopting = true;
   const uint64_t first_kept = rewriting_->first_kept;
   OnLogThread(
-      [first_kept](AofDirectory& directory, AofWriter*) {
+      [first_kept](AofDirectory& directory) {
         return directory.AdoptBase(BaseForm::kSnapshot, first_kept);
       },
       [this, number = rewriting_->number](const Status& status) {
@@ -146,7 +162,7 @@ void Aof::FinishRewrite(const Status& status) {
         "Background AOF rewrite finished successfully: %llu keys, %s, %.3f seconds",
         static_cast<unsigned long long>(rewriting->job->key_count()),
         HumanBytes(base_bytes_).c_str(), static_cast<double>(elapsed_ms) / 1000);
-    OnLogThread([](AofDirectory&, AofWriter*) { return Status::Ok(); },
+    OnLogThread([](AofDirectory&) { return Status::Ok(); },
                 [this](const Status&) {
                   if (directory_ != nullptr) DeleteHistory(directory_->History());
                 });
@@ -166,7 +182,7 @@ void Aof::DeleteHistory(std::vector<std::string> paths) {
       },
       [this] {
         if (directory_ == nullptr) return;
-        OnLogThread([](AofDirectory& directory, AofWriter*) { return directory.ForgetHistory(); },
+        OnLogThread([](AofDirectory& directory) { return directory.ForgetHistory(); },
                     [this](const Status& status) {
                       if (!status.ok()) {
                         Log(LogLevel::kWarning,
@@ -181,6 +197,7 @@ void Aof::DeleteHistory(std::vector<std::string> paths) {
 
 // A rewrite that is being adopted is past stopping; its outcome is not waited for.
 void Aof::CancelRewrite() {
+  if (std::exchange(first_sync_, std::nullopt)) scheduled_ = false;
   if (rewriting_ == nullptr) return;
   SnapshotJob& job = *rewriting_->job;
   if (!job.done()) job.Cancel();
@@ -220,7 +237,7 @@ void Aof::EveryTick() {
   NoteLatency();
   if (rewriting_ != nullptr) rewriting_->log.Note("Rewriting the AOF", RewriteProgress());
   if (loading() || rewriting_ != nullptr || parts_.snapshots->job_under_way()) return;
-  if (!RewriteIsDue()) return;
+  if (!RewriteIsDue() || SyncsFirst()) return;
   const Status begun = BeginRewrite();
   if (begun.ok()) return;
   last_rewrite_ok_ = false;

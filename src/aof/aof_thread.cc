@@ -42,6 +42,7 @@ AofThread::AofThread(std::unique_ptr<AofWriter> writer, FsyncPolicy policy, Cloc
   last_sync_ns_ = clock_->MonoNs();
   figures_.file_bytes = writer_->file_bytes();
   figures_.position = writer_->position();
+  figures_.durable_position = writer_->durable_position();
   thread_ = std::thread([this] { Main(); });
 }
 
@@ -97,10 +98,18 @@ void AofThread::Notify() {
 }
 
 void AofThread::RunInOrder(std::function<void(AofWriter&)> task) {
+  AddTask({numbers_.load(), std::move(task)});
+}
+
+void AofThread::RunBeside(std::function<void()> task) {
+  AddTask({std::nullopt, [task = std::move(task)](AofWriter& /*writer*/) { task(); }});
+}
+
+void AofThread::AddTask(Task task) {
   {
     const std::lock_guard lock(mutex_);
-    tasks_.push_back({numbers_.load(), std::move(task)});
-    has_tasks_.store(true);
+    if (task.behind.has_value()) has_tasks_.store(true);
+    tasks_.push_back(std::move(task));
     notified_ = true;
   }
   changed_.notify_one();
@@ -160,19 +169,19 @@ void AofThread::Main() {
 bool AofThread::Turn() {
   std::unique_lock writing(writing_);
   if (state_.load() == AofState::kFailed) {
-    while (RunNextTask()) {
+    while (RunNextTask(writing, true)) {
     }
     return false;
   }
   const auto vouch =
       policy() == FsyncPolicy::kAlways ? AofWriter::Vouch::kNow : AofWriter::Vouch::kForMuch;
   if (state_.load() == AofState::kFull && !Write(vouch)) return false;
-  const auto behind = NextTaskBehind();
-  bool worked = TakeBatches(behind.value_or(numbers_.load()));
-  const bool task_is_next = behind && taken_ >= *behind;
+  // In this order: a task that comes between the two is behind all that was counted.
+  const uint64_t handed = numbers_.load();
+  bool worked = TakeBatches(NextTaskBehind().value_or(handed));
   if (!Write(vouch)) return false;
-  if (task_is_next) worked |= RunNextTask();
-  if (state_.load() == AofState::kFailed) return false;
+  worked |= RunNextTask(writing, false);
+  if (state_.load() != AofState::kWriting) return false;
   if (SyncIsDue() && !Sync(writing)) return false;
   return worked;
 }
@@ -180,28 +189,34 @@ bool AofThread::Turn() {
 std::optional<uint64_t> AofThread::NextTaskBehind() const {
   if (!has_tasks_.load()) return std::nullopt;
   const std::lock_guard lock(mutex_);
-  if (tasks_.empty()) return std::nullopt;
-  return tasks_.front().behind;
+  for (const Task& task : tasks_) {
+    if (task.behind.has_value()) return task.behind;
+  }
+  return std::nullopt;
 }
 
-bool AofThread::RunNextTask() {
+bool AofThread::RunNextTask(std::unique_lock<std::mutex>& writing, bool at_once) {
   Task task;
   {
     const std::lock_guard lock(mutex_);
-    if (tasks_.empty()) return false;
+    if (tasks_.empty() || (!at_once && taken_ < tasks_.front().behind.value_or(0))) return false;
     task = std::move(tasks_.front());
     tasks_.pop_front();
   }
+  if (!task.behind.has_value()) writing.unlock();
   task.run(*writer_);
+  if (!writing.owns_lock()) writing.lock();
   {
     const std::lock_guard lock(mutex_);
-    has_tasks_.store(!tasks_.empty());
+    has_tasks_.store(
+        std::ranges::any_of(tasks_, [](const Task& next) { return next.behind.has_value(); }));
   }
   if (writer_->failed()) {
     Enter(AofState::kFailed, Status::IoError("the log's file could not be changed or synced"));
   }
   figures_.file_bytes = writer_->file_bytes();
   figures_.position = writer_->position();
+  figures_.durable_position = writer_->durable_position();
   return true;
 }
 
@@ -299,6 +314,7 @@ bool AofThread::Sync(std::unique_lock<std::mutex>& writing) {
     Enter(AofState::kFailed, synced);
     return false;
   }
+  figures_.durable_position = writer_->durable_position();
   durable_.store(batches);
   if (writer_->unwritten_bytes() == 0) writer_->MarkDurable();
   Wake();
@@ -332,7 +348,7 @@ void AofThread::Rest() {
   std::unique_lock lock(mutex_);
   const auto notified = [this] { return notified_ || stopping_; };
   sleeping_.store(true);
-  if (taken_.load() == numbers_.load() || state_.load() != AofState::kWriting) {
+  if ((taken_.load() == numbers_.load() && tasks_.empty()) || state_.load() != AofState::kWriting) {
     if (rest_ns < 0) {
       changed_.wait(lock, notified);
     } else {

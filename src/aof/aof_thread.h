@@ -63,7 +63,11 @@ class AofThread {
   // Writes and syncs what is left and ends the thread; false if something could not be.
   bool Stop();
   // Runs `task` on the log's thread behind everything handed over so far, all of it written.
+  // What is handed over later waits for its end.
   void RunInOrder(std::function<void(AofWriter&)> task);
+  // The same for one that has no use for the writer: it keeps its order among tasks, and shards write
+  // meanwhile.
+  void RunBeside(std::function<void()> task);
   void SetPolicy(FsyncPolicy policy);
   FsyncPolicy policy() const { return policy_.load(std::memory_order_relaxed); }
   // While set, `everysec` and `no` do not sync (no-appendfsync-on-rewrite).
@@ -98,6 +102,7 @@ class AofThread {
     std::atomic<uint64_t> file_bytes{0};
     std::atomic<uint64_t> unwritten_bytes{0};
     std::atomic<uint64_t> position{0};
+    std::atomic<uint64_t> durable_position{0};
     std::atomic<int64_t> slowest_sync_us{0};
     // Since TakeLongest.
     std::atomic<int64_t> longest_write_us{0};
@@ -115,7 +120,7 @@ class AofThread {
 
  private:
   struct Task {
-    uint64_t behind;  // runs once so many batches have been taken
+    std::optional<uint64_t> behind;  // runs once so many batches have been taken; none: beside them
     std::function<void(AofWriter&)> run;
   };
 
@@ -133,7 +138,9 @@ class AofThread {
   // Others may write meanwhile.
   bool Sync(std::unique_lock<std::mutex>& writing);
   void NoteSync(int64_t begin_ns, int64_t end_ns);
-  bool RunNextTask();
+  void AddTask(Task task);
+  // False if there is none, or its batches have not been taken and `at_once` is not set.
+  bool RunNextTask(std::unique_lock<std::mutex>& writing, bool at_once);
   void Rest();
   void Enter(AofState state, const Status& why);
   void Wake();
@@ -155,7 +162,7 @@ class AofThread {
   std::atomic<bool> sync_requested_{false};
   std::atomic<bool> room_awaited_{false};
   std::atomic<bool> sleeping_{false};
-  std::atomic<bool> has_tasks_{false};
+  std::atomic<bool> has_tasks_{false};  // that batches wait for
   std::atomic<uint64_t> durable_{0};
   std::atomic<AofState> state_{AofState::kWriting};
   Figures figures_;

@@ -148,6 +148,27 @@ TEST_CASE("writes go on, and are reached, while the disk is busy with a sync") {
   log.file().SetGate(true);
 }
 
+TEST_CASE("writes go on beside a task that has no use for the writer, and wait for one that has") {
+  Log log(FsyncPolicy::kEverySecond, 1);
+  GatedFile directory;
+  directory.SetGate(false);
+  std::string order;
+  log.thread().RunBeside([&] { order += directory.Sync().ok() ? "beside," : ""; });
+  directory.AwaitSync(1);
+  const uint64_t first = log.HandOver(0, "first");
+  CHECK(log.thread().reached() == first);
+  log.thread().RunInOrder([&](AofWriter& /*writer*/) {
+    order += log.file().text().find("second") == std::string::npos ? "in order," : "too late,";
+  });
+  log.thread().RunBeside([&] { order += "last"; });
+  const uint64_t second = log.HandOver(0, "second");
+  CHECK(log.thread().reached() == first);
+  directory.SetGate(true);
+  log.AwaitReached(0, second);
+  CHECK(log.thread().Stop());
+  CHECK(order == "beside,in order,last");
+}
+
 TEST_CASE("with a sync for each write nothing is reached before it") {
   Log log(FsyncPolicy::kAlways, 1);
   const int syncs = log.file().syncs();
