@@ -95,9 +95,9 @@ void HttpConnection::Finish(const HttpReply& reply) {
   output_ = HttpReplyBytes(reply, body_, end_);
 }
 
-bool HttpConnection::AddOutputTo(SendRing& ring) const {
+bool HttpConnection::AddOutputTo(SocketRing& ring) const {
   if (stream_.encrypted()) return false;
-  ring.Add(stream_.descriptor(), output_);
+  ring.AddSend(stream_.descriptor(), output_);
   return true;
 }
 

@@ -10,7 +10,7 @@
 #include "http/http_reply.h"
 #include "http/http_request.h"
 #include "http/http_session.h"
-#include "net/send_ring.h"
+#include "net/socket_ring.h"
 #include "net/stream.h"
 
 namespace torc {
@@ -34,7 +34,7 @@ class HttpConnection final : private StreamHandler {
   // A reply waits until the end of the turn, when the port sends those of all connections.
   bool has_output() const { return state_ == State::kSending && !output_.empty(); }
   // False if it has to be encrypted first.
-  bool AddOutputTo(SendRing& ring) const;
+  bool AddOutputTo(SocketRing& ring) const;
   // Sends the reply, less its first so many bytes, which a ring has sent.
   void SendOutput(size_t sent_bytes);
 

@@ -40,7 +40,7 @@ HttpPort::~HttpPort() {
 }
 
 void HttpPort::Run(Sending sending) {
-  const auto ring = sending == Sending::kByRing ? SendRing::Create() : nullptr;
+  const auto ring = sending == Sending::kByRing ? SocketRing::Create() : nullptr;
   while (!loop_->stop_requested()) {
     const bool has_output = std::ranges::any_of(connections_, &HttpConnection::has_output);
     loop_->RunOnce(has_output ? EventLoop::Wait::kDontWait : EventLoop::Wait::kForEvent);
@@ -52,8 +52,8 @@ void HttpPort::Run(Sending sending) {
   connections_.clear();
 }
 
-void HttpPort::SendReplies(SendRing* ring) {
-  static_assert(kConnectionsMax <= SendRing::kSendsMax);
+void HttpPort::SendReplies(SocketRing* ring) {
+  static_assert(kConnectionsMax <= SocketRing::kOperationsMax);
   std::vector<HttpConnection*> added;
   for (const auto& connection : connections_) {
     if (!connection->has_output()) continue;

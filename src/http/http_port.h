@@ -37,7 +37,7 @@ class HttpPort {
   HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts, Sending sending);
   void Run(Sending sending);
   // `ring` may be null.
-  void SendReplies(SendRing* ring);
+  void SendReplies(SocketRing* ring);
   void Take(int descriptor, const TlsContext* tls, HttpOpenness openness);
 
   std::unique_ptr<EventLoop> loop_;

@@ -21,10 +21,10 @@ void ReplySender::Send(std::span<const CommandBatch::Work> works, const ReplyGat
     const size_t first = at;
     std::vector<size_t>& sizes = sendable_bytes_;
     sizes.clear();
-    for (; at < works.size() && ring_->size() < SendRing::kSendsMax; ++at) {
+    for (; at < works.size() && ring_->size() < SocketRing::kOperationsMax; ++at) {
       const std::string_view sendable = works[at].connection->Sendable(gate);
       sizes.push_back(sendable.size());
-      if (!sendable.empty()) ring_->Add(works[at].connection->stream().descriptor(), sendable);
+      if (!sendable.empty()) ring_->AddSend(works[at].connection->stream().descriptor(), sendable);
     }
     const std::vector<int>& results = ring_->Submit();
     size_t result = 0;

@@ -1,8 +1,7 @@
 #pragma once
 
 // ReplySender: how a turn's replies leave. With io_uring all clients' go with one system call per
-// turn, by write(2) where the kernel forbids that: 5 to 21 % less CPU time per request at pipeline
-// 1 (utils/bench/IO_URING.md). Receiving stays with libuv: batching it gains little.
+// turn, by write(2) where the kernel forbids that.
 //
 // Replies are written to buffers that sessions borrow while they execute, so idle ones hold none.
 
@@ -14,14 +13,14 @@
 #include "base/buffer.h"
 #include "command/reply_queue.h"
 #include "loop/command_batch.h"
-#include "net/send_ring.h"
+#include "net/socket_ring.h"
 
 namespace torc {
 
 class ReplySender {
  public:
   // From now on by io_uring, if it can be had. A ring belongs to the thread that makes it.
-  void OpenRing() { ring_ = SendRing::Create(); }
+  void OpenRing() { ring_ = SocketRing::Create(); }
   bool uses_ring() const { return ring_ != nullptr; }
 
   // Sends what the gate lets through to the connections of `works`.
@@ -35,7 +34,7 @@ class ReplySender {
   void TakeBuffer(Session& session);
 
  private:
-  std::unique_ptr<SendRing> ring_;      // null: there is none
+  std::unique_ptr<SocketRing> ring_;    // null: there is none
   std::vector<size_t> sendable_bytes_;  // of each work, while replies are sent
   std::vector<Buffer> spares_;
 };

@@ -71,13 +71,18 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
     NameByCertificate(options_->certificate_user, shard_->services(), connection);
   };
   // A ring belongs to the thread that makes it: the others make theirs in Run.
-  if (options->io_uring && shard->index() == 0) sender_.OpenRing();
+  if (options->io_uring && shard->index() == 0) OpenRings();
 }
 
 ShardLoop::~ShardLoop() {
   clients_.VisitSome(clients_.size(),
                      [this](Connection& connection) { shard_->Farewell(connection.session()); });
   shard_->services().busy_host = nullptr;
+}
+
+void ShardLoop::OpenRings() {
+  sender_.OpenRing();
+  loop_->ReadJointly();
 }
 
 void ShardLoop::Serve(Stream stream, ClientId id) {
@@ -93,6 +98,7 @@ void ShardLoop::Serve(Stream stream, ClientId id) {
   connection->session().encrypted = connection->stream().encrypted();
   connection->session().ipv6 =
       groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
+  connection->stream().ShareReads();
   connection->stream().StartReading();
 }
 
@@ -106,7 +112,7 @@ void ShardLoop::Ready(Connection* connection) {
 void ShardLoop::Run() {
   PreferPromptWakeUps();
   PurgeThisThreadsInPieces();
-  if (options_->io_uring && shard_->index() > 0) sender_.OpenRing();
+  if (options_->io_uring && shard_->index() > 0) OpenRings();
   while (!loop_->stop_requested()) {
     loop_->RunOnce(NextWait());
     BeginTurn();

@@ -111,6 +111,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
  private:
   using Work = CommandBatch::Work;
 
+  void OpenRings();
   // Whether the next turn should wait for something to happen.
   EventLoop::Wait NextWait();
   // What a turn does between the event loop and the execute phase, and behind that.

@@ -76,7 +76,13 @@ EventLoop::~EventLoop() {
 
 void EventLoop::RunOnce(Wait wait) {
   ++state_->turn;
+  state_->reader.BeginTurn();
   uv_run(&state_->loop, wait == Wait::kForEvent ? UV_RUN_ONCE : UV_RUN_NOWAIT);
+  state_->reader.Read();
+}
+
+void EventLoop::ReadJointly() {
+  state_->reader.Open();
 }
 
 void EventLoop::EndTurn() {

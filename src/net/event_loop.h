@@ -6,7 +6,7 @@
 // a callback; RunOnce may be called again within the execute phase, not within a callback.
 //
 // A quiet connection's request costs three system calls at most: epoll_wait, shared by all that
-// became ready together, read and write.
+// became ready together, read and write; with io_uring these two are shared as well.
 
 #include <functional>
 #include <memory>
@@ -30,6 +30,9 @@ class EventLoop {
 
   // Waits until something happens (or not), and runs the callbacks of all that has happened.
   void RunOnce(Wait wait);
+  // From now on streams that share reads (Stream::ShareReads) do, in turns that this thread makes, if
+  // io_uring can be had.
+  void ReadJointly();
   // What streams read into the loop's arena since the last EndTurn is no longer looked at.
   void EndTurn();
   // A turn within a turn: RunOnce may be called, and what it brings is done with before

@@ -31,14 +31,20 @@ bool IsUnixSocket(int descriptor) {
 
 }  // namespace
 
-int Stream::State::Init(bool is_unix) {
+int StreamState::Init(bool is_unix) {
   const int result =
       is_unix ? uv_pipe_init(&loop->loop, &handle.pipe, 0) : uv_tcp_init(&loop->loop, &handle.tcp);
   handle.tcp.data = this;  // the same place in all kinds of handles
   return result;
 }
 
-void Stream::State::End(StreamEnd end) {
+int StreamState::descriptor() const {
+  uv_os_fd_t descriptor = -1;
+  uv_fileno(reinterpret_cast<const uv_handle_t*>(stream()), &descriptor);
+  return descriptor;
+}
+
+void StreamState::End(StreamEnd end) {
   if (ended || handler == nullptr) return;
   ended = true;
   reading = false;
@@ -46,9 +52,10 @@ void Stream::State::End(StreamEnd end) {
   handler->OnEnd(end);
 }
 
-void Stream::State::OnAlloc(uv_handle_t* handle, size_t /*suggested*/, uv_buf_t* out) {
-  auto* const state = static_cast<State*>(handle->data);
+void StreamState::OnAlloc(uv_handle_t* handle, size_t /*suggested*/, uv_buf_t* out) {
+  auto* const state = static_cast<StreamState*>(handle->data);
   *out = uv_buf_init(nullptr, 0);  // libuv takes it for "not now" and asks again in the next turn
+  if (state->is_gathered) return;
   if (state->turn != state->loop->turn) {
     state->turn = state->loop->turn;
     state->turn_bytes = 0;
@@ -64,29 +71,38 @@ void Stream::State::OnAlloc(uv_handle_t* handle, size_t /*suggested*/, uv_buf_t*
   state->into_arena = room.empty();
   if (state->into_arena) {
     if (state->turn_bytes > 0) return;
+    state->is_gathered = state->shares_reads && state->loop->reader.gathers() &&
+                         state->last_read_bytes <= JointReader::kReadBytesMax &&
+                         turn_bytes_max >= ReadArena::kOfferBytesMax;
+    if (state->is_gathered) return state->loop->reader.Add(state);
     room = state->loop->arena.Offer();
   }
   const size_t room_bytes = std::min(room.size(), turn_bytes_max - state->turn_bytes);
   *out = uv_buf_init(room.data(), static_cast<unsigned>(room_bytes));
 }
 
-void Stream::State::OnRead(uv_stream_t* stream, ssize_t size_bytes, const uv_buf_t* buf) {
-  auto* const state = static_cast<State*>(stream->data);
-  if (size_bytes == 0 || size_bytes == UV_ENOBUFS) return;
+void StreamState::OnRead(uv_stream_t* stream, ssize_t size_bytes, const uv_buf_t* buf) {
+  auto* const state = static_cast<StreamState*>(stream->data);
+  if (size_bytes == 0 || size_bytes == UV_ENOBUFS) {
+    // libuv asks the kernel again and again while a thousand are readable.
+    if (state->loop->reader.full()) state->loop->reader.Read();
+    return;
+  }
   if (size_bytes < 0) {
     if (size_bytes == UV_EOF) return state->End({});
     return state->EndWith(static_cast<int>(size_bytes));
   }
   const auto count = static_cast<size_t>(size_bytes);
   state->turn_bytes += count;
+  state->last_read_bytes = count;
   if (state->tls != nullptr) return state->OnCiphertext({buf->base, count});
   if (state->into_arena) state->loop->arena.Take(count);
   state->handler->OnRead({buf->base, count});
 }
 
-void Stream::State::OnWritten(uv_write_t* request, int result) {
+void StreamState::OnWritten(uv_write_t* request, int result) {
   const std::unique_ptr<Pending> pending(static_cast<Pending*>(request->data));
-  auto* const state = static_cast<State*>(request->handle->data);
+  auto* const state = static_cast<StreamState*>(request->handle->data);
   if (state->handler == nullptr) return;
   if (result < 0) return state->EndWith(result);
   if (state->tls != nullptr) state->SendSealed();
@@ -95,6 +111,7 @@ void Stream::State::OnWritten(uv_write_t* request, int result) {
 
 void Stream::Closer::operator()(State* state) const {
   state->handler = nullptr;
+  if (state->is_gathered) state->loop->reader.Forget(state);
   if (state->tls != nullptr) {
     state->tls->SayClosed();
     state->SendSealed();
@@ -132,6 +149,10 @@ void Stream::StartReading() {
   state_->reading = true;
 }
 
+void Stream::ShareReads() {
+  state_->shares_reads = true;
+}
+
 void Stream::PauseReading() {
   state_->reading = false;
   uv_read_stop(state_->stream());
@@ -162,7 +183,7 @@ Stream::WriteResult Stream::TryWrite(std::span<const std::string_view> pieces) {
   return {written, WriteOutcome::kDone};
 }
 
-void Stream::State::WriteLater(Buffer bytes) {
+void StreamState::WriteLater(Buffer bytes) {
   auto* const pending = new Pending{.request = {}, .bytes = std::move(bytes)};
   pending->request.data = pending;
   const uv_buf_t buf = {.base = pending->bytes.data(), .len = pending->bytes.size()};
@@ -221,10 +242,7 @@ bool Stream::is_unix() const {
 }
 
 int Stream::descriptor() const {
-  if (state_ == nullptr) return -1;
-  uv_os_fd_t descriptor = -1;
-  uv_fileno(reinterpret_cast<const uv_handle_t*>(state_->stream()), &descriptor);
-  return descriptor;
+  return state_ == nullptr ? -1 : state_->descriptor();
 }
 
 std::string Stream::PeerAddress() const {

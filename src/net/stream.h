@@ -23,6 +23,7 @@ class Connector;
 class EventLoop;
 class Listener;
 class TlsContext;
+struct StreamState;
 
 // How a stream came to its end. The view is static.
 struct StreamEnd {
@@ -66,6 +67,9 @@ class Stream {
   // Who is told; must outlive the stream or its Close(). To be called once, before StartReading.
   void Attach(StreamHandler* handler);
   void StartReading();
+  // Small reads may share a system call with those of other streams (EventLoop::ReadJointly), at the
+  // end of RunOnce. Its owner's callbacks must not pause, or change the ReadTarget of, others.
+  void ShareReads();
   // Stops reading until StartReading; what the peer sends waits in the kernel, and then in the
   // peer.
   void PauseReading();
@@ -140,7 +144,7 @@ class Stream {
  private:
   friend class Connector;
   friend class Listener;
-  struct State;
+  using State = StreamState;
   struct Closer {
     void operator()(State* state) const;
   };

@@ -1,6 +1,6 @@
 #pragma once
 
-// For stream.cc and listener.cc only: what an open stream is made of. About 300 bytes, which with
+// For the .cc files of this room only: what an open stream is made of. About 300 bytes, which with
 // the connection's own must stay below 2 KB for an idle client.
 
 #include <memory>
@@ -13,7 +13,7 @@
 
 namespace torc {
 
-struct Stream::State {
+struct StreamState {
   // What a WriteLater holds until the kernel has taken it. Freed by its callback, which comes in
   // any case.
   struct Pending {
@@ -21,10 +21,11 @@ struct Stream::State {
     Buffer bytes;
   };
 
-  explicit State(EventLoop* owner) : loop(owner->state()) {}
+  explicit StreamState(EventLoop* owner) : loop(owner->state()) {}
 
   uv_stream_t* stream() { return reinterpret_cast<uv_stream_t*>(&handle); }
   const uv_stream_t* stream() const { return reinterpret_cast<const uv_stream_t*>(&handle); }
+  int descriptor() const;
   // Prepares the handle for a connection of the kind; 0 or a libuv error, after which the state was
   // never open.
   int Init(bool is_unix);
@@ -57,7 +58,10 @@ struct Stream::State {
   StreamHandler* handler = nullptr;  // null before Attach and after Close
   uint64_t turn = 0;                 // the RunOnce that turn_bytes belongs to
   size_t turn_bytes = 0;             // read within it
-  bool into_arena = false;           // where the read under way goes
+  size_t last_read_bytes = 0;
+  bool shares_reads = false;
+  bool is_gathered = false;  // the loop's JointReader has it
+  bool into_arena = false;   // where the read under way goes
   bool reading = false;
   bool ended = false;  // OnEnd was said
 };

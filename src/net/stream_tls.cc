@@ -20,7 +20,7 @@ constexpr size_t kUnsentBytesMax = size_t{64} << 10;
 
 }  // namespace
 
-std::span<char> Stream::State::CiphertextRoom() {
+std::span<char> StreamState::CiphertextRoom() {
   if (turn_bytes == 0) into_arena = false;
   // The arena takes bytes of a stream once in a turn.
   if (into_arena || loop->arena.Offer(kPlaintextBytesMax).empty()) return {};
@@ -28,7 +28,7 @@ std::span<char> Stream::State::CiphertextRoom() {
   return loop->ciphertext;
 }
 
-void Stream::State::OnCiphertext(std::string_view ciphertext) {
+void StreamState::OnCiphertext(std::string_view ciphertext) {
   bool secured = !tls->handshaking();
   tls->Feed(ciphertext);
   // The handler may close the stream, and is null then.
@@ -54,7 +54,7 @@ void Stream::State::OnCiphertext(std::string_view ciphertext) {
   End({.error = tls->error()});
 }
 
-void Stream::State::SendSealed() {
+void StreamState::SendSealed() {
   Buffer& sealed = tls->sealed();
   if (sealed.empty()) return;
   if (uv_stream_get_write_queue_size(stream()) > 0) {

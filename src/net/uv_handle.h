@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "net/event_loop.h"
+#include "net/joint_reader.h"
 #include "net/read_arena.h"
 #include "torc/status.h"
 
@@ -30,6 +31,7 @@ struct EventLoop::State {
   std::mutex posted_mutex;
   std::vector<std::function<void()>> posted;  // guarded by posted_mutex
   ReadArena arena;
+  JointReader reader{&arena};
   std::vector<char> ciphertext;  // where TLS streams read into; empty until there is one
   uint64_t turn = 0;             // counts RunOnce
   int lookups = 0;               // of host names, under way

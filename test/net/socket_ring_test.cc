@@ -1,4 +1,4 @@
-#include "net/send_ring.h"
+#include "net/socket_ring.h"
 
 #include <doctest/doctest.h>
 #include <sys/socket.h>
@@ -58,16 +58,16 @@ class SocketPair {
 };
 
 TEST_CASE("a ring sends to many sockets at once and says what each took") {
-  const auto ring = SendRing::Create();
+  const auto ring = SocketRing::Create();
   if (ring == nullptr) {
     MESSAGE("io_uring is not to be had here");
     return;
   }
-  std::vector<SocketPair> pairs(SendRing::kSendsMax);
+  std::vector<SocketPair> pairs(SocketRing::kOperationsMax);
   std::vector<std::string> texts;
   for (size_t i = 0; i < pairs.size(); ++i) texts.push_back("reply " + std::to_string(i));
   for (int round = 0; round < 3; ++round) {
-    for (size_t i = 0; i < pairs.size(); ++i) ring->Add(pairs[i].near(), texts[i]);
+    for (size_t i = 0; i < pairs.size(); ++i) ring->AddSend(pairs[i].near(), texts[i]);
     const std::vector<int> results = ring->Submit();
     REQUIRE(results.size() == pairs.size());
     for (size_t i = 0; i < pairs.size(); ++i) {
@@ -79,26 +79,26 @@ TEST_CASE("a ring sends to many sockets at once and says what each took") {
 
 TEST_CASE("a kernel that has io_uring but not its send is not relied upon") {
   sends_are_known = false;
-  CHECK(SendRing::Create() == nullptr);
+  CHECK(SocketRing::Create() == nullptr);
   sends_are_known = true;
 }
 
 TEST_CASE("a full socket takes a part, then nothing, and a closed one is an error") {
-  const auto ring = SendRing::Create();
+  const auto ring = SocketRing::Create();
   if (ring == nullptr) return;
   SocketPair pair;
   const std::string much(8 << 20, 'x');
-  ring->Add(pair.near(), much);
+  ring->AddSend(pair.near(), much);
   const int taken = ring->Submit()[0];
   CHECK(taken > 0);
   CHECK(taken < static_cast<int>(much.size()));
-  ring->Add(pair.near(), much);
+  ring->AddSend(pair.near(), much);
   CHECK(ring->Submit()[0] == -EAGAIN);
   CHECK(pair.ReadAll().size() == static_cast<size_t>(taken));
   int ends[2];
   REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
   close(ends[1]);
-  ring->Add(ends[0], "x");
+  ring->AddSend(ends[0], "x");
   CHECK(ring->Submit()[0] == -EPIPE);
   close(ends[0]);
 }

@@ -1,4 +1,4 @@
-#include "net/send_ring.h"
+#include "net/socket_ring.h"
 
 #include <utility>
 
@@ -16,7 +16,7 @@ namespace torc {
 
 #ifdef TORC_IO_URING
 
-struct SendRing::Ring {
+struct SocketRing::Ring {
   io_uring uring{};
   ~Ring() { io_uring_queue_exit(&uring); }
 };
@@ -24,10 +24,10 @@ struct SendRing::Ring {
 namespace {
 
 // Kernels before 5.6 have io_uring but not its send, and say so only when it is tried.
-bool Sends(SendRing& ring) {
+bool Sends(SocketRing& ring) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return false;
-  ring.Add(ends[0], "x");
+  ring.AddSend(ends[0], "x");
   const bool sends = ring.Submit()[0] == 1;
   close(ends[0]);
   close(ends[1]);
@@ -36,27 +36,34 @@ bool Sends(SendRing& ring) {
 
 }  // namespace
 
-std::unique_ptr<SendRing> SendRing::Create() {
+std::unique_ptr<SocketRing> SocketRing::Create() {
   // Older kernels know fewer flags: try without them.
   for (const unsigned flags : {IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_COOP_TASKRUN, 0U}) {
     io_uring uring{};
-    if (io_uring_queue_init(kSendsMax, &uring, flags) != 0) continue;
+    if (io_uring_queue_init(kOperationsMax, &uring, flags) != 0) continue;
     auto ring = std::make_unique<Ring>();
     ring->uring = uring;
-    std::unique_ptr<SendRing> made(new SendRing(std::move(ring)));
+    std::unique_ptr<SocketRing> made(new SocketRing(std::move(ring)));
     return Sends(*made) ? std::move(made) : nullptr;
   }
   return nullptr;
 }
 
-void SendRing::Add(int descriptor, std::string_view bytes) {
+void SocketRing::AddSend(int descriptor, std::string_view bytes) {
   io_uring_sqe* sqe = io_uring_get_sqe(&ring_->uring);
   TORC_CHECK(sqe != nullptr, "no more sends are added than the ring has room for");
   io_uring_prep_send(sqe, descriptor, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   sqe->user_data = size_++;
 }
 
-const std::vector<int>& SendRing::Submit() {
+void SocketRing::AddReceive(int descriptor, std::span<char> room) {
+  io_uring_sqe* sqe = io_uring_get_sqe(&ring_->uring);
+  TORC_CHECK(sqe != nullptr, "no more receives are added than the ring has room for");
+  io_uring_prep_recv(sqe, descriptor, room.data(), room.size(), MSG_DONTWAIT);
+  sqe->user_data = size_++;
+}
+
+const std::vector<int>& SocketRing::Submit() {
   results_.assign(size_, -EAGAIN);
   size_t submitted = 0;
   while (submitted < size_) {
@@ -79,23 +86,26 @@ const std::vector<int>& SendRing::Submit() {
 
 #else
 
-struct SendRing::Ring {};
+struct SocketRing::Ring {};
 
-std::unique_ptr<SendRing> SendRing::Create() {
+std::unique_ptr<SocketRing> SocketRing::Create() {
   return nullptr;
 }
-void SendRing::Add(int descriptor, std::string_view bytes) {
+void SocketRing::AddSend(int descriptor, std::string_view bytes) {
   (void)descriptor;
   (void)bytes;
   TORC_CHECK(false, "there is no ring without io_uring");
 }
-const std::vector<int>& SendRing::Submit() {
+void SocketRing::AddReceive(int descriptor, std::span<char> room) {
+  AddSend(descriptor, {room.data(), room.size()});
+}
+const std::vector<int>& SocketRing::Submit() {
   return results_;
 }
 
 #endif
 
-SendRing::SendRing(std::unique_ptr<Ring> ring) : ring_(std::move(ring)) {}
-SendRing::~SendRing() = default;
+SocketRing::SocketRing(std::unique_ptr<Ring> ring) : ring_(std::move(ring)) {}
+SocketRing::~SocketRing() = default;
 
 }  // namespace torc
