@@ -172,7 +172,7 @@ Status AofLoader::Replay() {
   prepared_.clear();
   shard_->Prepare(session_, batch_, 0, batch_.commands.size(), &prepared_);
   PrefetchInserts();
-  Shard::PrefetchEntries(prepared_);
+  shard_->Prefetch(prepared_);
   shard_->BeginBatch();
   Buffer& replies = session_.replies.bytes();
   for (size_t i = 0; i < batch_.commands.size(); ++i) {

@@ -83,7 +83,7 @@ template <size_t... i>
 }
 
 // Of up to 16 bytes, as long as most keys are.
-uint16_t Crc16OfFew(const char* end, size_t count) {
+[[gnu::always_inline]] inline uint16_t Crc16OfFew(const char* end, size_t count) {
   const Crc16Table::value_type* tables = kCrc16.data();
   uint16_t crc = 0;
   if (count == 16) return Crc16OfLast(tables, end, std::make_index_sequence<16>());

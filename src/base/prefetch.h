@@ -7,6 +7,7 @@
 // dropped.
 
 #include <cstddef>
+#include <span>
 
 namespace torc {
 
@@ -21,7 +22,23 @@ inline void PrefetchLine(const void* address) {
 #endif
 }
 
-// The same for so many bytes from there on.
+// Reads the line, which must be there to read. A processor drops prefetches when many are under way,
+// and never a load.
+inline void TouchLine(const void* address) {
+  [[maybe_unused]] const char byte = *static_cast<const volatile char*>(address);
+}
+
+// Of each of these small blocks the first two lines, which is all of most: for a walk that takes a
+// few dozen at a time.
+template <typename Block>
+void FetchBlocks(std::span<Block* const> blocks) {
+  for (const void* block : blocks) {
+    TouchLine(block);
+    PrefetchLine(static_cast<const char*>(block) + 64);
+  }
+}
+
+// PrefetchLine for so many bytes from there on.
 inline void PrefetchBytes(const void* address, size_t size_bytes) {
   constexpr size_t kLineBytes = 64;
   for (size_t at = 0; at < size_bytes; at += kLineBytes) {

@@ -35,8 +35,9 @@ class CommandLog {
 
   explicit CommandLog(const CommandLogOptions* options) : options_(options) {}
 
+  // `amount` is not negative. A threshold that is lies beyond all.
   bool Wants(int64_t amount) const {
-    return amount >= options_->threshold && options_->threshold >= 0;
+    return static_cast<uint64_t>(amount) >= static_cast<uint64_t>(options_->threshold);
   }
   // `redacted_args`: a bit for each argument that must not be kept (see CommandContext::RedactArg).
   void Add(Argv argv, uint64_t redacted_args, int64_t unix_time_s, int64_t amount,

@@ -12,18 +12,9 @@
 #include <vector>
 
 #include "command/context.h"
+#include "command/prepared_command.h"
 
 namespace torc {
-
-// A command of a batch, looked up before it runs, with its first key's reference.
-struct PreparedCommand {
-  const Command* command = nullptr;  // null: unknown, or a subcommand that must be looked up again
-  KeyRef key;                        // text is null if there is none
-  std::string_view part = {};        // of its value that will be looked for; null if there is none
-  // Where the key will be looked for first; null if that is another shard's. Until a table changes.
-  const TableBucket* home = nullptr;
-  bool is_plain = false;  // the command is, and has as many arguments as it should
-};
 
 enum class Outcome : uint8_t {
   kDone,
@@ -41,8 +32,6 @@ class Dispatcher final : public NewKeyListener {
   // A command's new key is one of its events.
   void OnNewKey(DbIndex db, std::string_view key) override;
 
-  // Looks up, and prefetches the key's bucket.
-  PreparedCommand Prepare(const Session& session, Argv argv) const;
   // Time is read once per command: where one ends the next begins. To be called before the first of
   // several Execute calls that follow each other closely.
   void BeginBatch() { last_ns_ = services_->process->clock->MonoNs(); }
@@ -50,13 +39,15 @@ class Dispatcher final : public NewKeyListener {
   Outcome Execute(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
   Outcome Execute(Session& session, Argv argv, UnixMs now) {
     BeginBatch();
-    return Execute(session, argv, Prepare(session, argv), now);
+    return Execute(session, argv, Prepare(*services_, session, argv), now);
   }
   // Whether nothing about the session or the process could refuse, delay or observe a command. It
   // stays so as long as only plain commands run, and none lets others run in its middle.
   bool IsCalm(const Session& session) const;
-  // Execute, for a plain command while it is calm: in half of the instructions.
-  Outcome ExecuteCalmly(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
+  // Execute (dispatcher_run.h). With kCalm for a plain command while it is calm: in half of the
+  // instructions.
+  template <bool kCalm>
+  Outcome ExecuteAs(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
   // Runs a command that a client of another shard sent, as `visitor`: it was admitted there.
   void Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint, UnixMs now);
   // Runs a command inside another one, which has changed nothing itself: one of EXEC's queue, a
@@ -98,7 +89,6 @@ class Dispatcher final : public NewKeyListener {
   void ServeGone();
 
  private:
-  const Command* Find(const Session& session, std::string_view name) const;
   // --- dispatcher_admission.cc
   // The flags of a call: a script's are what it says of itself, EXEC's those of its queue as well.
   uint32_t FlagsOf(const Session& session, const Command& command, Argv argv) const;
@@ -143,8 +133,7 @@ class Dispatcher final : public NewKeyListener {
   void Run(CommandContext& context, const KeyRef& hint);
   template <bool kCalm>
   void RunAs(CommandContext& context, const KeyRef& hint, size_t reply_from);
-  template <bool kCalm>
-  Outcome ExecuteAs(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
+  static ReplyMode BeginReply(Session& session);
   void EmitEffects(const Session& session, const Command& command, Argv argv);
   static void EndCaching(Session& session, const Command& command);
   // Runs the commands again that wait for keys which have become ready.
@@ -153,6 +142,9 @@ class Dispatcher final : public NewKeyListener {
   // Whether the session waits no longer.
   bool RunAgain(Session& session, UnixMs now);
   void Account(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
+  static void CountCall(CommandStats& stats, const CommandContext& context, int64_t duration_ns);
+  static int64_t BytesOf(Argv argv);
+  void NoteNotable(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) const;
   // Of a command whose wait has ended.
   void AccountWaited(const CommandContext& context, int64_t duration_ns);
   void FeedMonitors(const CommandContext& context);

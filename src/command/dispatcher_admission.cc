@@ -65,7 +65,7 @@ void Dispatcher::RefuseHttp(Session& session) {
 
 const Command* Dispatcher::Resolve(Session& session, Argv argv, const Command* command,
                                    ReplyWriter& reply) {
-  if (command == nullptr) command = Find(session, argv[0]);
+  if (command == nullptr) command = FindCalled(*services_, session, argv[0]);
   if (command == nullptr) {
     if (session.transaction != nullptr) session.transaction->aborted = true;
     if (IsHttp(argv[0])) {

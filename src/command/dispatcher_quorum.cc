@@ -14,7 +14,8 @@ Outcome Dispatcher::ExecutePrefixed(Session& session, const Command& prefix, Arg
   ArgCursor args(argv, 2);
   TakeQuorum(args, services_->cluster->picture().copies, &writes, &reads);
   const Argv inner = args.Rest();
-  const PreparedCommand prepared = inner.empty() ? PreparedCommand() : Prepare(session, inner);
+  const PreparedCommand prepared =
+      inner.empty() ? PreparedCommand() : Prepare(*services_, session, inner);
   const bool is_of_connection =
       prepared.command != nullptr && (prepared.command->spec.group == Group::kConnection ||
                                       prepared.command->spec.group == Group::kCluster);

@@ -15,7 +15,7 @@ char* Copy(std::string_view bytes, char* to) {
 
 }  // namespace
 
-void ReplyQueue::OpenFirst(Spares* spares) {
+[[gnu::noinline]] void ReplyQueue::OpenFirst(Spares* spares) {
   if (spares->empty()) {
     slots_ = std::make_unique<Slots>();
   } else {
@@ -27,7 +27,7 @@ void ReplyQueue::OpenFirst(Spares* spares) {
 }
 
 // The first run leaves if it is whole; what has come of its front does if that is large.
-bool ReplyQueue::EndRun(Spares* spares) {
+[[gnu::noinline]] bool ReplyQueue::EndRun(Spares* spares) {
   Slots& slots = *slots_;
   if (slots.awaited == 0) {
     Gather(slots.queue.size());

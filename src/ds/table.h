@@ -114,32 +114,24 @@ class Table : private TableCore {
   using TableCore::size_bytes;
   const Traits& traits() const { return traits_; }
 
-  // Brings the lines that Find will read into the cache: first the bucket; when that has come, the
-  // entry.
-  const TableBucket* Prefetch(uint64_t hash) const {
-    const TableBucket* const home = HomeBucket(TableCore::Find(hash), hash);
-    PrefetchLine(home);
-    return home;
-  }
+  // A search that is about to be made. Without a table it is passed over.
+  struct Sought {
+    const Table* table = nullptr;
+    uint64_t hash = 0;
+  };
+  // Brings the lines that Find will read into the cache, for sought(0) to sought(count - 1).
+  template <class Fn>
+  static void Prefetch(size_t count, Fn&& sought);
   // The same for what Insert will write.
   void PrefetchInsert(uint64_t hash) const {
     const DirectoryWord word = TableCore::Find(hash);
     PrefetchLine(word.segment());
     PrefetchLine(HomeBucket(word, hash));
   }
-  void PrefetchEntry(uint64_t hash) const {
-    PrefetchEntry(*HomeBucket(TableCore::Find(hash), hash), hash);
-  }
-  // The same by the bucket that Prefetch has returned, if the table has not changed since.
-  static void PrefetchEntry(const TableBucket& home, uint64_t hash) {
-    // Entries are rarely smaller than a line and rarely begin with one: two lines are wanted.
-    if (const Entry* const entry = Likely(home, hash)) PrefetchBytes(entry, 128);
-  }
-  // An entry of that bucket which is probably the hash's; null if there is none.
-  static const Entry* Likely(const TableBucket& home, uint64_t hash) {
-    const uint32_t match = home.Match(TableBucket::Fingerprint(hash));
-    if (match == 0) return nullptr;
-    return static_cast<const Entry*>(home.entry(static_cast<uint32_t>(std::countr_zero(match))));
+  // An entry that is probably the hash's, without a look at it; null if there is none.
+  const Entry* Likely(uint64_t hash) const {
+    const Slot slot = Find(hash, [](const Entry* /*entry*/) { return true; });
+    return slot ? slot.entry() : nullptr;
   }
 
   // The entry of this hash for which eq(const Entry*) is true.
@@ -276,4 +268,5 @@ class Table : private TableCore {
 
 }  // namespace torc
 
+#include "ds/table_prefetch.h"
 #include "ds/table_walks.h"

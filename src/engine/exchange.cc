@@ -32,7 +32,7 @@ size_t Exchange::Room(size_t shard) const {
          (open_has_room ? Parcel::kRequestsMax - std::min(open_count, Parcel::kRequestsMax) : 0);
 }
 
-bool Exchange::OpenNext(Lane& lane, size_t shard) {
+[[gnu::noinline]] bool Exchange::OpenNext(Lane& lane, size_t shard) {
   if (lane.open != nullptr) {
     if (lane.under_way >= kUnderWayMax || !SendNotices()) return false;
     ++lane.under_way;
@@ -49,7 +49,7 @@ bool Exchange::OpenNext(Lane& lane, size_t shard) {
   return true;
 }
 
-Parcel::Request* Exchange::AddWhole(size_t shard, Argv argv, Buffer* block) {
+[[gnu::noinline]] Parcel::Request* Exchange::AddWhole(size_t shard, Argv argv, Buffer* block) {
   Lane& lane = *lanes_[shard];
   if ((lane.open == nullptr || lane.open->full()) && !OpenNext(lane, shard)) return nullptr;
   ++figures_.requests_sent;
@@ -159,6 +159,7 @@ bool Exchange::ServeNext(Lane& lane, Handler& handler) {
     return false;
   }
   lane.to_serve.pop_front();
+  figures_.bytes_served += parcel->size_bytes();
   SendBack(parcel);
   return true;
 }

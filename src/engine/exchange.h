@@ -51,6 +51,7 @@ class Exchange {
     uint64_t requests_sent = 0;
     uint64_t requests_served = 0;
     uint64_t parcels_sent = 0;
+    uint64_t bytes_served = 0;  // of requests that came in parcels, and of their replies
     uint64_t notices_sent = 0;
     size_t waiting_max = 0;  // parcels that were found waiting at once
   };

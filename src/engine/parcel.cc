@@ -9,7 +9,7 @@ namespace torc {
 static_assert(alignof(std::string_view) <= alignof(Parcel::Request));
 
 // Wherever the arguments lie, and however large they are.
-Parcel::Request& Parcel::AddSlowly(Argv argv) {
+[[gnu::noinline]] Parcel::Request& Parcel::AddSlowly(Argv argv) {
   size_t text_bytes = 0;
   for (const std::string_view arg : argv) text_bytes += arg.size();
   const size_t size_bytes = SizeBytes(argv.size(), text_bytes);

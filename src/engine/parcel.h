@@ -105,6 +105,10 @@ class Parcel {
   uint64_t stamp = 0;  // of notices: greater than that of any that were sent before, by whomever
 
   size_t size() const { return count_; }
+  // What its two shards write for each other, beside this object.
+  size_t size_bytes() const {
+    return bytes_.size() + replies.size() + reply_ends.size() * sizeof(size_t);
+  }
   Iterator begin() { return Iterator(bytes_.data()); }
   Iterator end() { return Iterator(bytes_.data() + bytes_.size()); }
   bool full() const {

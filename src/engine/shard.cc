@@ -167,33 +167,10 @@ void Shard::BeginTurn() {
   stats_.track_latency = options_->command.latency_tracking;
 }
 
-[[gnu::flatten]] void Shard::Prepare(const Session& session, const RequestBatch& batch,
-                                     size_t first, size_t count,
-                                     std::vector<PreparedCommand>* prepared) const {
-  for (size_t i = first; i < first + count; ++i) {
-    const RequestBatch::Command& command = batch.commands[i];
-    prepared->push_back(dispatcher_.Prepare(
-        session, Argv(batch.args.data() + command.first_arg, command.arg_count)));
-  }
-}
-
-bool Shard::PrefetchEntries(std::span<const PreparedCommand> prepared) {
-  bool parts = false;
-  for (const PreparedCommand& command : prepared) {
-    if (command.home == nullptr) continue;
-    EntryTable::PrefetchEntry(*command.home, command.key.hash);
-    parts |= command.part.data() != nullptr;
-  }
-  return parts;
-}
-
-void Shard::PrefetchParts(std::span<const PreparedCommand> prepared) const {
-  for (const PreparedCommand& command : prepared) {
-    if (command.home == nullptr || command.part.data() == nullptr) continue;
-    // Were it another key's, the wrong lines would be fetched, and no more.
-    const Entry* const entry = EntryTable::Likely(*command.home, command.key.hash);
-    if (entry != nullptr) keyspace_.PrefetchPart(*entry, command.part);
-  }
+void Shard::Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
+                    std::vector<PreparedCommand>* prepared) const {
+  if (prepared->size() < first + count) prepared->resize(first + count);
+  torc::Prepare(services_, session, batch, first, std::span(*prepared).subspan(first, count));
 }
 
 bool Shard::Tick() {

@@ -86,27 +86,21 @@ class Shard {
   // Time as this turn sees it; once per turn, before Prepare.
   void BeginTurn();
   UnixMs now() const { return now_; }
-  // Looks up and prefetches the commands of a session's batch. `prepared` gets one element per
-  // command.
+  // Looks up these commands of a session's batch. Each has its own place in `prepared`, which grows
+  // if need be.
   void Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
                std::vector<PreparedCommand>* prepared) const;
-  // Second round of prefetching, over everything prepared this turn, before any of it runs. Whether a
-  // third is wanted.
-  static bool PrefetchEntries(std::span<const PreparedCommand> prepared);
-  // Third round: fields and members of values.
-  void PrefetchParts(std::span<const PreparedCommand> prepared) const;
+  // Over everything prepared together, before any of it runs.
+  void Prefetch(std::span<const PreparedCommand> prepared) const {
+    torc::Prefetch(keyspace_, prepared);
+  }
   // Before the first Execute of commands that follow each other closely.
   void BeginBatch() { dispatcher_.BeginBatch(); }
-  // On the monotonic clock, when the last command ended, or the batch began: no look at the clock.
-  int64_t last_command_ns() const { return dispatcher_.command_began_ns(); }
   // Runs one prepared command.
   Outcome Execute(Session& session, Argv argv, const PreparedCommand& prepared) {
     return dispatcher_.Execute(session, argv, prepared, now_);
   }
-  bool IsCalm(const Session& session) const { return dispatcher_.IsCalm(session); }
-  Outcome ExecuteCalmly(Session& session, Argv argv, const PreparedCommand& prepared) {
-    return dispatcher_.ExecuteCalmly(session, argv, prepared, now_);
-  }
+  Dispatcher& dispatcher() { return dispatcher_; }
   // Runs a command of a log. Nothing expires meanwhile: that a key did is in the log, where it did.
   void Replay(Session& session, Argv argv, const PreparedCommand& prepared) {
     dispatcher_.Execute(session, argv, prepared, UnixMs(1));

@@ -1,25 +1,18 @@
 #include "loop/command_batch.h"
 
+#include <algorithm>
 #include <span>
 
 #include "engine/shard.h"
 #include "node/shard_available.h"
 
 namespace torc {
-namespace {
 
-// Commands looked up and prefetched together, and of one connection before others get their turn.
-constexpr size_t kBatchCommandsMax = 256;
-constexpr size_t kConnectionCommandsMax = 128;
-
-}  // namespace
-
-void CommandBatch::ParseNext(Shard& shard) {
+void CommandBatch::ParseNext(Shard& shard, Sizes sizes) {
   requests_.Clear();
-  prepared_.clear();
   works_.clear();
-  while (served_ < serving_.size() && requests_.commands.size() < kBatchCommandsMax) {
-    works_.push_back(Parse(serving_[served_++], shard));
+  while (has_unserved() && std::max(command_count(), works_.size()) < sizes.count_goal) {
+    works_.push_back(Parse(serving_[served_++], shard, sizes.commands_max));
   }
   for (const Work& work : works_) {
     shard.Prepare(work.connection->session(), requests_, work.first_command, work.command_count,
@@ -27,7 +20,7 @@ void CommandBatch::ParseNext(Shard& shard) {
   }
 }
 
-CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard) {
+CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, size_t commands_max) {
   Work work{connection, requests_.commands.size(), 0, 0, false, false};
   const Session& session = connection->session();
   if (connection->deferred || connection->waiting != Waiting::kNothing) return work;
@@ -36,7 +29,7 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard) {
   const ParseLimits limits{.bulk_bytes_max = static_cast<uint64_t>(
                                shard.services().process->options->proto_max_bulk_bytes),
                            .authenticated = session.authenticated};
-  const size_t commands_max = session.authenticated ? kConnectionCommandsMax : 1;
+  if (!session.authenticated) commands_max = 1;
   const std::string_view bytes = connection->Requests();
   if (bytes.empty()) return work;
   const auto result = connection->Parse(bytes, commands_max, limits, &requests_, &work.wire_bytes);
@@ -47,7 +40,7 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard) {
 }
 
 void CommandBatch::Prefetch(Shard& shard) const {
-  if (Shard::PrefetchEntries(prepared_)) shard.PrefetchParts(prepared_);
+  shard.Prefetch(std::span(prepared_).first(command_count()));
 }
 
 void CommandBatch::Prefetch(cluster::ShardAvailable& available) const {

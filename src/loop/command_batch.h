@@ -8,6 +8,7 @@
 // a batch of their own. What lies behind that command is put back where it came from.
 
 #include <cstddef>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,7 @@ class CommandBatch {
   }
   // Some have not been parsed yet.
   bool has_unserved() const { return served_ < serving_.size(); }
+  size_t unserved_count() const { return serving_.size() - served_; }
   // They are told to `take`, and are not this batch's any more. They may be served in a later turn,
   // when the arena holds what other clients have sent: so their input is copied out of it.
   template <typename Take>
@@ -60,8 +62,13 @@ class CommandBatch {
   }
 
   // --- Their commands
+  struct Sizes {
+    size_t count_goal;    // of commands, or of connections
+    size_t commands_max;  // of one connection, before others get their turn
+  };
+  static constexpr Sizes kUsualSizes = {256, 128};
   // Forgets those before, and parses and looks up the next, until the batch is full.
-  void ParseNext(Shard& shard);
+  void ParseNext(Shard& shard, Sizes sizes = kUsualSizes);
   // Has the keys that the commands name fetched into the cache.
   void Prefetch(Shard& shard) const;
   void Prefetch(cluster::ShardAvailable& available) const;
@@ -77,10 +84,16 @@ class CommandBatch {
   Argv args(const Work& work, size_t index) const {
     return requests_.Args(requests_.commands[work.first_command + index]);
   }
-  const PreparedCommand& prepared(const Work& work, size_t index) const {
-    return prepared_[work.first_command + index];
+  // The work's commands, and the words that they count in. They stay where they are while a batch
+  // runs within this one.
+  std::span<const RequestBatch::Command> commands(const Work& work) const {
+    return std::span(requests_.commands).subspan(work.first_command, work.command_count);
   }
-  size_t command_count() const { return prepared_.size(); }
+  const PreparedCommand* prepared(const Work& work) const {
+    return prepared_.data() + work.first_command;
+  }
+  const std::string_view* words() const { return requests_.args.data(); }
+  size_t command_count() const { return requests_.commands.size(); }
 
   // --- A current command that takes long
   // Only what ran before the current work is left; `take` is told of the connections behind it,
@@ -106,13 +119,13 @@ class CommandBatch {
   static Buffer* BlockOf(const Work& work);
 
  private:
-  Work Parse(Connection* connection, Shard& shard);
+  Work Parse(Connection* connection, Shard& shard, size_t commands_max);
 
   std::vector<Connection*> serving_;
   size_t served_ = 0;     // so many of them are in works_, or done
   size_t executing_ = 0;  // of works_
   RequestBatch requests_;
-  std::vector<PreparedCommand> prepared_;  // of each of them
+  std::vector<PreparedCommand> prepared_;  // of each of them; behind these, of earlier ones
   std::vector<Work> works_;
 };
 

@@ -5,8 +5,9 @@
 
 namespace torc {
 
-Router::Placement CommandRouter::Place(Session& /*session*/, const Command& command, Argv argv,
-                                       const KeyRef& hint) {
+[[gnu::flatten]] Router::Placement CommandRouter::Place(Session& /*session*/,
+                                                        const Command& command, Argv argv,
+                                                        const KeyRef& hint) {
   Connection& connection = *batch_->current().connection;
   const Services& services = shard_->services();
   const bool one_key =
@@ -22,8 +23,9 @@ Router::Placement CommandRouter::Place(Session& /*session*/, const Command& comm
   return PlaceAny(connection, command, argv, hint);
 }
 
-Router::Placement CommandRouter::PlaceAny(Connection& connection, const Command& command, Argv argv,
-                                          const KeyRef& hint) {
+[[gnu::noinline]] Router::Placement CommandRouter::PlaceAny(Connection& connection,
+                                                            const Command& command, Argv argv,
+                                                            const KeyRef& hint) {
   Session& session = connection.session();
   const bool awaits = session.replies.awaited() > 0;
   if (shard_->exclusive() && !awaits) return Placement::kHere;

@@ -1,6 +1,8 @@
 #include "loop/remote_requests.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 
 #include "command/key_extraction.h"
 #include "command/routing.h"
@@ -11,6 +13,7 @@ namespace {
 
 // Beyond so many the shards that send them are not served any more.
 constexpr size_t kLateMax = 4096;
+constexpr size_t kPrefetchedMax = 128;
 
 }  // namespace
 
@@ -59,7 +62,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   return true;
 }
 
-void RemoteRequests::AwaitRoom(Connection& connection, size_t shard) {
+[[gnu::noinline]] void RemoteRequests::AwaitRoom(Connection& connection, size_t shard) {
   connection.waiting = Waiting::kRoom;
   connection.wanted_shards = ShardSet::One(shard);
   stalled_.push_back(&connection);
@@ -95,31 +98,28 @@ bool RemoteRequests::IsObservedHere(const Parcel::Request& request) {
 }
 
 // As CommandBatch::Prefetch does for the commands of the shard's own clients.
-void RemoteRequests::Prefetch(Parcel::Iterator first, size_t count) const {
+[[gnu::flatten]] void RemoteRequests::Prefetch(Parcel::Iterator first, size_t count) const {
   const Keyspace& keyspace = shard_->keyspace();
-  const auto for_each = [first, count](auto&& visit) {
-    Parcel::Iterator at = first;
-    for (size_t i = 0; i < count; ++i, ++at) {
-      if (at->key.text.data() != nullptr) visit(*at);
-    }
-  };
-  for_each([&](const Parcel::Request& request) { keyspace.Prefetch(request.db, request.key); });
-  bool parts = false;
-  for_each([&](const Parcel::Request& request) {
-    keyspace.PrefetchEntry(request.db, request.key);
-    parts |= request.command->PartOf(request.args).data() != nullptr;
-  });
-  if (!parts) return;
-  for_each([&](const Parcel::Request& request) {
-    const std::string_view part = request.command->PartOf(request.args);
-    if (part.data() == nullptr) return;
-    const Entry* const entry = keyspace.Peek(request.db, request.key).entry;
+  std::array<const Parcel::Request*, kPrefetchedMax> requests;
+  size_t key_count = 0;
+  bool has_parts = false;
+  for (size_t i = 0; i < count; ++i, ++first) {
+    if (first->key.text.data() == nullptr) continue;
+    requests[key_count++] = &*first;
+    has_parts |= first->command->PartOf(first->args).data() != nullptr;
+  }
+  EntryTable::Prefetch(key_count,
+                       [&](size_t i) { return keyspace.Seek(requests[i]->db, requests[i]->key); });
+  if (!has_parts) return;
+  for (const Parcel::Request* request : std::span(requests).first(key_count)) {
+    const std::string_view part = request->command->PartOf(request->args);
+    if (part.data() == nullptr) continue;
+    const Entry* const entry = keyspace.Peek(request->db, request->key).entry;
     if (entry != nullptr) keyspace.PrefetchPart(*entry, part);
-  });
+  }
 }
 
 bool RemoteRequests::Serve(Parcel& parcel) {
-  constexpr size_t kPrefetchedMax = 128;
   shard_->BeginBatch();
   const LongCommand::MustFinish must_finish(long_command_);
   const bool observed = AnybodyObserves(shard_->services());
@@ -161,7 +161,7 @@ void RemoteRequests::HoldServed(Parcel& parcel) {
   groups_->HandOver();
 }
 
-void RemoteRequests::Deliver(Parcel& parcel) {
+[[gnu::flatten]] void RemoteRequests::Deliver(Parcel& parcel) {
   const char* const replies = parcel.replies.data();
   size_t from = 0;
   Parcel::Iterator next = parcel.whole == nullptr ? parcel.begin() : parcel.whole->begin();

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/ids.h"
 #include "base/log.h"
+#include "command/dispatcher_run.h"
 #include "features/connection/authentication.h"
 #include "host/crash_report.h"
 #include "host/scheduling.h"
@@ -244,15 +245,20 @@ size_t ShardLoop::RunCommands(const Work& work) {
   Session& session = work.connection->session();
   const size_t replies_bytes_max = session.replies.bytes().size() + kTurnRepliesBytesMax;
   shard_->BeginBatch();
-  const int64_t end_ns = shard_->last_command_ns() + kConnectionTurnNsMax;
+  const int64_t end_ns = shard_->dispatcher().command_began_ns() + kConnectionTurnNsMax;
+  Dispatcher& dispatcher = shard_->dispatcher();
   bool is_calm = false;
-  for (size_t i = 0; i < work.command_count; ++i) {
-    const Argv argv = batch_.args(work, i);
-    const PreparedCommand& prepared = batch_.prepared(work, i);
+  const std::span<const RequestBatch::Command> commands = batch_.commands(work);
+  const std::string_view* const words = batch_.words();
+  const PreparedCommand* next = batch_.prepared(work);
+  for (size_t i = 0; i < commands.size(); ++i) {
+    const Argv argv(words + commands[i].first_arg, commands[i].arg_count);
+    const PreparedCommand& prepared = *next++;
     NoteExecuting({argv.data(), argv.size()});
-    is_calm = prepared.is_plain && (is_calm || shard_->IsCalm(session));
-    const Outcome outcome = is_calm ? shard_->ExecuteCalmly(session, argv, prepared)
-                                    : shard_->Execute(session, argv, prepared);
+    is_calm = prepared.is_plain && (is_calm || dispatcher.IsCalm(session));
+    const Outcome outcome = is_calm
+                                ? dispatcher.ExecuteAs<true>(session, argv, prepared, shard_->now())
+                                : shard_->Execute(session, argv, prepared);
     if (long_command_.client() == work.connection) [[unlikely]] {
       is_calm = false;
       EndBusy();
@@ -271,8 +277,8 @@ size_t ShardLoop::RunCommands(const Work& work) {
       if (outcome == Outcome::kBlocked) return i + 1;
     }
     if (session.close_after_reply) return i + 1;
-    const bool is_enough =
-        session.replies.bytes().size() > replies_bytes_max || shard_->last_command_ns() > end_ns;
+    const bool is_enough = session.replies.bytes().size() > replies_bytes_max ||
+                           dispatcher.command_began_ns() > end_ns;
     if (is_enough && i + 1 < work.command_count) {
       batch_.current().has_more = true;
       return i + 1;

@@ -1,5 +1,6 @@
 #include "node/partition_saver.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -94,8 +95,7 @@ void PartitionSaver::GiveUp(PartitionId partition) {
 
 // One segment of the table, or as much of it as makes a step.
 void PartitionSaver::Walk(Save* save) {
-  constexpr size_t kAhead = 12;
-  constexpr size_t kEntryBytes = 128;  // as much as most have
+  constexpr size_t kTogether = 32;
   auto& [db, done] = *save->left.begin();
   uint64_t next = 0;
   segment_.clear();
@@ -109,7 +109,9 @@ void PartitionSaver::Walk(Save* save) {
     next = segment.last_hash() + 1;
   }
   for (size_t i = 0; i < segment_.size(); ++i) {
-    if (i + kAhead < segment_.size()) PrefetchBytes(segment_[i + kAhead], kEntryBytes);
+    if (i % kTogether == 0) {
+      FetchBlocks<const torc::Entry>({&segment_[i], std::min(segment_.size() - i, kTogether)});
+    }
     if (done.contains(segment_[i]->key())) continue;
     save->records.Visit(db, *segment_[i]);
     if (save->records.pending_bytes() < kSavedStepBytesMax) continue;

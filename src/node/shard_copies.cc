@@ -63,7 +63,7 @@ void ShardGroups::Replay() {
   if (batch_.empty()) return;
   prepared_.clear();
   copies_->Prepare(replay_session_, batch_, 0, batch_.commands.size(), &prepared_);
-  Shard::PrefetchEntries(prepared_);
+  copies_->Prefetch(prepared_);
   copies_->BeginBatch();
   Buffer& replies = replay_session_.replies.bytes();
   for (size_t i = 0; i < batch_.commands.size(); ++i) {

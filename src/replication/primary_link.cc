@@ -351,7 +351,7 @@ bool PrimaryLink::Apply() {
     const auto result = parser_.Take(bytes, kBatchCommands, limits, &batch_, &consumed);
     prepared_.clear();
     parts_.shard->Prepare(session_, batch_, 0, batch_.commands.size(), &prepared_);
-    Shard::PrefetchEntries(prepared_);
+    parts_.shard->Prefetch(prepared_);
     // Behind the last command that is no part of a transaction yet to end.
     size_t done = 0;
     size_t counted = 0;

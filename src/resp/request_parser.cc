@@ -63,6 +63,7 @@ constexpr uint64_t kWholeArgsMax = 64;
   auto& args = batch->args;
   const uint64_t length_max = limits.bulk_bytes_max;
   const auto count_max = std::min<uint64_t>(kWholeArgsMax, static_cast<uint64_t>(limits.args_max));
+  auto first_arg = static_cast<uint32_t>(args.size());
   for (; commands_max > 0; --commands_max) {
     // A bulk, the empty one too, leaves room for a header's digits: fewer bytes are no whole
     // request.
@@ -82,11 +83,12 @@ constexpr uint64_t kWholeArgsMax = 64;
       args.emplace_back(length.next, length.value);
     } while (--left > 0);
     if (left > 0) {
-      args.resize(args.size() - (count.value - left));
+      args.resize(first_arg);
       break;
     }
-    batch->commands.push_back({static_cast<uint32_t>(args.size() - count.value),
-                               static_cast<uint32_t>(count.value), static_cast<size_t>(at - p)});
+    const auto arg_count = static_cast<uint32_t>(count.value);
+    batch->commands.push_back({first_arg, arg_count, static_cast<size_t>(at - p)});
+    first_arg += arg_count;
     p = at;
   }
   return p;

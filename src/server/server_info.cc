@@ -183,11 +183,12 @@ void Server::InfoShards(InfoWriter& out) {
     total += calls;
     out.Field(Format("shard%zu", i),
               Format("commands=%" PRIu64 ",clients=%zu,hops_out=%" PRIu64 ",hops_in=%" PRIu64
-                     ",parcels=%" PRIu64 ",queue=%zu,queue_max=%zu,slow_turns=%" PRIu64,
+                     ",parcels=%" PRIu64 ",queue=%zu,queue_max=%zu,slow_turns=%" PRIu64
+                     ",hop_bytes=%" PRIu64,
                      calls, shard_loops_[i]->clients().size(), figures.requests_sent,
                      figures.requests_served, figures.parcels_sent,
                      shard_loops_[i]->exchange()->waiting(), figures.waiting_max,
-                     shard_loops_[i]->figures().slow_turns));
+                     shard_loops_[i]->figures().slow_turns, figures.bytes_served));
   }
   // The busiest shard's commands over the mean: 1 is an even load.
   const double mean = static_cast<double>(total) / static_cast<double>(shard_loops_.size());

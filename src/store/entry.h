@@ -29,6 +29,7 @@
 // A string is inline up to kInlineBytesMax, so that overwriting it stays one allocation; beyond, it
 // is a Blob of its own with room to grow, and the entry stays where it is.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -147,7 +148,11 @@ class Entry {
   }
 
   bool long_key() const { return (raw()[1] & kLongKey) != 0; }
-  size_t key_offset() const { return kHeaderBytes + (has_expiry() ? 8 : 0) + (long_key() ? 4 : 0); }
+  size_t key_offset() const {
+    static constexpr std::array<uint8_t, 4> kOffsets = {kHeaderBytes, kHeaderBytes + 8,
+                                                        kHeaderBytes + 4, kHeaderBytes + 12};
+    return kOffsets[raw()[1] & (kHasExpiry | kLongKey)];
+  }
   size_t key_bytes() const {
     if (!long_key()) return raw()[5];
     uint32_t size;

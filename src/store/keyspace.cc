@@ -102,15 +102,6 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   return *ops;
 }
 
-const TableBucket* Keyspace::Prefetch(DbIndex db, const KeyRef& key) const {
-  const EntryTable* const table = TableOf(db, key.partition);
-  return table == nullptr ? nullptr : table->Prefetch(key.hash);
-}
-
-void Keyspace::PrefetchEntry(DbIndex db, const KeyRef& key) const {
-  if (const EntryTable* table = TableOf(db, key.partition)) table->PrefetchEntry(key.hash);
-}
-
 void Keyspace::PrefetchPart(const Entry& entry, std::string_view part) const {
   if (!entry.boxed()) return;
   const auto prefetch_part = ops(entry).prefetch_part;

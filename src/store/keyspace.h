@@ -50,11 +50,12 @@ class Keyspace {
 
   // --- Keys
   KeyRef Ref(std::string_view key) const;
-  // For batches: brings the key's bucket (returned; null: no table), then its entry, towards the cache.
-  const TableBucket* Prefetch(DbIndex db, const KeyRef& key) const;
-  void PrefetchEntry(DbIndex db, const KeyRef& key) const;
-  // And, when the entry is there, a field or member of its value (TypeOps::prefetch_part), or the
-  // value's beginning if `part` is empty.
+  // For batches (EntryTable::Prefetch): where the key will be looked for.
+  EntryTable::Sought Seek(DbIndex db, const KeyRef& key) const {
+    return {TableOf(db, key.partition), key.hash};
+  }
+  // And, when the entry is in the cache, a field or member of its value (TypeOps::prefetch_part), or
+  // the value's beginning if `part` is empty.
   void PrefetchPart(const Entry& entry, std::string_view part) const;
 
   // The key's entry, unless it is absent or expired at `now`. An expired one is removed on the way

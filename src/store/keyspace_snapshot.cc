@@ -88,18 +88,13 @@ PartitionTable* Keyspace::OwedTable() const {
 size_t Keyspace::VisitSegment(const PartitionTable& table, const EntryTable::SegmentView& segment) {
   // A segment that can be split has no more entries than this.
   constexpr size_t kEntriesMax = 576;
-  constexpr size_t kAhead = 8;
-  constexpr size_t kEntryBytes = 128;  // as much as most have
+  constexpr size_t kTogether = 32;
   std::array<Entry*, kEntriesMax> entries;
   size_t count = 0;
   size_t looked_at = 0;
-  const auto prefetch = [&](size_t i) {
-    if (i < count) PrefetchBytes(entries[i], kEntryBytes);
-  };
   const auto show = [&] {
-    for (size_t i = 0; i < kAhead; ++i) prefetch(i);
     for (size_t i = 0; i < count; ++i) {
-      prefetch(i + kAhead);
+      if (i % kTogether == 0) FetchBlocks<Entry>({&entries[i], std::min(count - i, kTogether)});
       if (entries[i]->mark() == table.mark) continue;
       if (snapshot_.visitor != nullptr && snapshot_.visitor->full()) break;
       Show(table, entries[i]);

@@ -111,10 +111,11 @@ TEST_CASE("prefetching changes nothing, in a table of any size") {
   for (const uint64_t keys : {0, 1, 100, 5'000}) {
     ItemModel model(HashKind::kGood);
     for (uint64_t key = 0; key < keys; ++key) model.Insert(key);
-    for (uint64_t key = 0; key < 2 * keys + 2; ++key) {
-      model.table.Prefetch(model.HashKey(key));
-      model.table.PrefetchEntry(model.HashKey(key));
-    }
+    using Items = decltype(model.table);
+    Items::Prefetch(2 * keys + 2, [&](size_t key) {
+      return Items::Sought{key % 7 == 3 ? nullptr : &model.table, model.HashKey(key)};
+    });
+    for (uint64_t key = 0; key < keys; ++key) REQUIRE(model.table.Likely(model.HashKey(key)));
     CheckAgainstModel(model, keys);
   }
 }

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -71,6 +72,23 @@ TEST_CASE("a long pipeline leaves room for others, and a full batch for the next
   CHECK(bench.batch.has_unserved());
   bench.batch.ParseNext(bench.shard.shard());
   CHECK(bench.batch.command_count() == 1);
+}
+
+TEST_CASE("a command is taken for the one before it only with the same name and as many words") {
+  BatchBench bench;
+  const std::string input =
+      "GET a\r\nGET b\r\nGET\r\nSET c d\r\nGET c d\r\nGEX e\r\nget f\r\nLPUSH g h\r\nRPUSH g h\r\n"
+      "HGET i j\r\nHGET k l\r\nPING\r\n";
+  std::vector<Connection*> ready = {bench.Add(1, input)};
+  bench.batch.Serve(&ready);
+  bench.batch.ParseNext(bench.shard.shard());
+  std::string seen;
+  for (const PreparedCommand& command :
+       std::span(bench.batch.prepared(bench.batch.works()[0]), bench.batch.command_count())) {
+    seen += command.command == nullptr ? "?" : command.command->full_name;
+    seen.append(command.is_plain ? "+" : "-").append(command.key.text).append(command.part) += " ";
+  }
+  CHECK(seen == "get+a get+b get- set+c get-c ?- get+f lpush+g rpush+g hget+ij hget+kl ping- ");
 }
 
 TEST_CASE("a connection that is given up keeps its input when the arena is used again") {

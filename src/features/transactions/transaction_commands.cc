@@ -52,27 +52,28 @@ bool AnyWatchedKeyChanged(const Session& session, UnixMs now) {
   });
 }
 
-// The references of the first keys of all queued commands, their buckets prefetched.
-std::vector<KeyRef> PrefetchQueue(const CommandContext& context, const Transaction& transaction) {
-  std::vector<KeyRef> keys;
-  keys.reserve(transaction.size());
+// All queued commands, with their first keys prefetched.
+std::vector<PreparedCommand> PrefetchQueue(const CommandContext& context,
+                                           const Transaction& transaction) {
+  std::vector<PreparedCommand> prepared;
+  prepared.reserve(transaction.size());
   std::vector<std::string_view> argv;
   for (size_t i = 0; i < transaction.size(); ++i) {
-    transaction.Args(i, &argv);
-    keys.push_back(context.services.dispatcher->Prepare(context.session, argv).key);
+    prepared.push_back(Prepare(context.services, context.session, transaction.Args(i, &argv)));
   }
-  return keys;
+  Prefetch(*context.services.keyspace, prepared);
+  return prepared;
 }
 
 void RunQueue(CommandContext& context, Transaction& transaction) {
   transaction.executing = true;
   context.services.feed->BeginUnit();
   context.reply.Array(transaction.size());
-  const std::vector<KeyRef> keys = PrefetchQueue(context, transaction);
+  const std::vector<PreparedCommand> prepared = PrefetchQueue(context, transaction);
   std::vector<std::string_view> argv;
   for (size_t i = 0; i < transaction.size(); ++i) {
     context.services.dispatcher->RunInside(context, transaction.command(i),
-                                           transaction.Args(i, &argv), keys[i]);
+                                           transaction.Args(i, &argv), prepared[i].key);
   }
   context.services.feed->EndUnit();
 }

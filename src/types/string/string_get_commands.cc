@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "command/context.h"
+#include "command/key_walk.h"
 #include "command/yielder.h"
 #include "resp/errors.h"
 #include "types/string/lcs.h"
@@ -117,18 +118,15 @@ void Mget(CommandContext& context, ArgCursor args) {
   constexpr size_t kLargeBytes = size_t{64} << 10;
   const Argv keys = args.Rest();
   context.reply.Array(keys.size());
-  for (size_t i = 0; i < keys.size(); ++i) {
-    const Entry* entry = context.Read(context.Key(keys[i]));
-    if (entry == nullptr || entry->type() != ValueType::kString) {
-      context.reply.Null();
-      continue;
-    }
+  ForEachKey(context, keys, 1, [&](size_t i, const KeyRef& key) {
+    const Entry* entry = context.Read(key);
+    if (entry == nullptr || entry->type() != ValueType::kString) return context.reply.Null();
     const StringView string(*entry);
     const size_t bytes = string.text().size();
     if (bytes >= kLargeBytes && context.reply.out()->free_bytes() < bytes) [[unlikely]]
       MakeReplyRoom(context, keys.subspan(i));
     context.reply.Bulk(string.text());
-  }
+  });
 }
 
 constexpr CommandSpec kMget = {.name = "mget",

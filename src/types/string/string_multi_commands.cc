@@ -5,6 +5,7 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/key_walk.h"
 #include "resp/errors.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"
@@ -19,9 +20,8 @@ bool AnyExists(CommandContext& context, Argv pairs) {
   return false;
 }
 
-[[gnu::flatten]] void StoreOne(CommandContext& context, std::string_view key_text,
-                               std::string_view value, int64_t expiry_ms, bool expiry_is_new) {
-  const KeyRef key = context.Key(key_text);
+[[gnu::flatten]] void StoreOne(CommandContext& context, const KeyRef& key, std::string_view value,
+                               int64_t expiry_ms, bool expiry_is_new) {
   const StringPlace place{&context.Owner(key), context.session.db, key, context.Find(key)};
   const std::optional<ValueType> before = TypeFound(place.found);
   SetString(place, value, expiry_ms);
@@ -33,9 +33,9 @@ bool AnyExists(CommandContext& context, Argv pairs) {
 }
 
 void StorePairs(CommandContext& context, Argv pairs) {
-  for (size_t i = 0; i < pairs.size(); i += 2) {
-    StoreOne(context, pairs[i], pairs[i + 1], Entry::kNoExpiry, false);
-  }
+  ForEachKey(context, pairs, 2, [&](size_t i, const KeyRef& key) {
+    StoreOne(context, key, pairs[i + 1], Entry::kNoExpiry, false);
+  });
 }
 
 void Mset(CommandContext& context, ArgCursor args) {
@@ -143,7 +143,8 @@ void Msetex(CommandContext& context, ArgCursor args) {
       const Keyspace::Found found = context.Find(context.Key(pairs[i]));
       if (found) key_expiry_ms = found.entry->expiry_ms();
     }
-    StoreOne(context, pairs[i], pairs[i + 1], key_expiry_ms, options.expiry.has_value());
+    StoreOne(context, context.Key(pairs[i]), pairs[i + 1], key_expiry_ms,
+             options.expiry.has_value());
     if (!context.recording()) continue;
     ReplayForm form{"SET", std::string(pairs[i]), std::string(pairs[i + 1])};
     if (key_expiry_ms != Entry::kNoExpiry) {

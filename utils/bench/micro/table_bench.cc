@@ -145,9 +145,9 @@ void BM_FindHitBatch(benchmark::State& state) {
     for (size_t i = 0; i < kBatch; ++i) {
       keys[i] = KeyOf(rng.Below(count));
       hashes[i] = keys[i].Hash();
-      set.table.Prefetch(hashes[i]);
     }
-    for (const uint64_t hash : hashes) set.table.PrefetchEntry(hash);
+    using Items = decltype(set.table);
+    Items::Prefetch(kBatch, [&](size_t i) { return Items::Sought{&set.table, hashes[i]}; });
     for (size_t i = 0; i < kBatch; ++i)
       benchmark::DoNotOptimize(set.Slot(keys[i], hashes[i]).entry());
   }

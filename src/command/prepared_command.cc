@@ -1,0 +1,108 @@
+#include "command/prepared_command.h"
+
+#include "base/bytes.h"
+#include "command/key_extraction.h"
+#include "store/keyspace.h"
+
+namespace torc {
+namespace {
+
+// What all calls with the same first word and as many words have in common.
+struct CallShape {
+  const Command* command = nullptr;
+  uint32_t key_position = 0;  // 0: there is no key
+  bool is_plain = false;
+  bool has_part = false;
+};
+
+[[gnu::noinline, gnu::flatten]] CallShape ShapeOf(const Services& services, const Session& session,
+                                                  Argv argv) {
+  const Command* const command = FindCalled(services, session, argv[0]);
+  if (command == nullptr) return {};
+  return {.command = command,
+          .key_position = FirstKeyPosition(*command, argv.size()),
+          .is_plain = command->is_plain && command->ArityFits(argv.size()),
+          .has_part = command->PartOf(argv).data() != nullptr};
+}
+
+// Of names of 2 to 8 bytes, as the frequent ones are; of others it says no.
+bool IsSameName(std::string_view one, std::string_view other) {
+  const size_t size = one.size();
+  const auto is_same = [&]<typename Word>(Word /*kind*/) {
+    const size_t last = size - sizeof(Word);
+    return LoadLe<Word>(one.data()) == LoadLe<Word>(other.data()) &&
+           LoadLe<Word>(one.data() + last) == LoadLe<Word>(other.data() + last);
+  };
+  if (size != other.size()) return false;
+  if (size >= 2 && size <= 4) return is_same(uint16_t{});
+  return size > 4 && size <= 8 && is_same(uint32_t{});
+}
+
+// `others`: null if all keys are `own`'s.
+void Fill(const Keyspace& own, const Dataset* others, DbIndex db, const CallShape& shape, Argv argv,
+          PreparedCommand* prepared) {
+  if (shape.key_position == 0) {
+    *prepared = {.command = shape.command, .key = {}, .is_plain = shape.is_plain};
+    return;
+  }
+  prepared->command = shape.command;
+  prepared->is_plain = shape.is_plain;
+  prepared->part = shape.has_part ? shape.command->PartOf(argv) : std::string_view();
+  const KeyRef& key = prepared->key = own.Ref(argv[shape.key_position]);
+  const bool is_own = others == nullptr || &others->Owner(key.partition) == &own;
+  prepared->table = is_own ? own.TableOf(db, key.partition) : nullptr;
+}
+
+}  // namespace
+
+const Command* FindCalled(const Services& services, const Session& session, std::string_view name) {
+  const CommandRegistry& commands = *services.process->commands;
+  if (!session.internal || !commands.has_renamed()) return commands.Find(name);
+  // What is replayed was recorded under the commands' own names; but a Redis logs what its clients
+  // said.
+  const Command* const own = commands.FindOwn(name);
+  return own != nullptr ? own : commands.Find(name);
+}
+
+PreparedCommand Prepare(const Services& services, const Session& session, Argv argv) {
+  PreparedCommand prepared;
+  Fill(*services.keyspace, services.process->dataset, session.db, ShapeOf(services, session, argv),
+       argv, &prepared);
+  return prepared;
+}
+
+// Pipelines are mostly runs of the same command.
+[[gnu::flatten]] void Prepare(const Services& services, const Session& session,
+                              const RequestBatch& batch, size_t first,
+                              std::span<PreparedCommand> prepared) {
+  const RequestBatch::Command* request = batch.commands.data() + first;
+  const std::string_view* const args = batch.args.data();
+  const Keyspace& own = *services.keyspace;
+  const Dataset* const dataset = services.process->dataset;
+  const Dataset* const others = dataset->shards().size() > 1 ? dataset : nullptr;
+  Argv before;
+  CallShape shape;
+  for (PreparedCommand& command : prepared) {
+    const Argv argv(args + request->first_arg, request->arg_count);
+    ++request;
+    if (argv.size() != before.size() || !IsSameName(argv[0], before[0])) {
+      shape = ShapeOf(services, session, argv);
+      before = argv;
+    }
+    Fill(own, others, session.db, shape, argv, &command);
+  }
+}
+
+void Prefetch(const Keyspace& keyspace, std::span<const PreparedCommand> prepared) {
+  EntryTable::Prefetch(prepared.size(), [prepared](size_t i) {
+    return EntryTable::Sought{prepared[i].table, prepared[i].key.hash};
+  });
+  for (const PreparedCommand& command : prepared) {
+    if (command.part.data() == nullptr || command.table == nullptr) continue;
+    // Were it another key's, the wrong lines would be fetched, and no more.
+    const Entry* const entry = command.table->Likely(command.key.hash);
+    if (entry != nullptr) keyspace.PrefetchPart(*entry, command.part);
+  }
+}
+
+}  // namespace torc
