@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/prefetch.h"
+
 namespace torc {
 
 class SharedBytes {
@@ -34,6 +36,10 @@ class SharedBytes {
   }
   size_t size() const { return block_ == nullptr ? 0 : block_->size; }
   bool empty() const { return block_ == nullptr; }
+  // Brings the first of them towards the cache.
+  void Prefetch() const {
+    if (block_ != nullptr) PrefetchBytes(block_, 128);
+  }
 
   template <std::convertible_to<std::string_view> Text>
   friend bool operator==(const SharedBytes& bytes, const Text& other) {

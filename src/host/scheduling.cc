@@ -46,6 +46,12 @@ void GiveWay() {
   sched_yield();
 }
 
+int64_t ThreadCpuUs() {
+  timespec spent{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &spent);
+  return int64_t{spent.tv_sec} * 1'000'000 + spent.tv_nsec / 1000;
+}
+
 void LowerPriority(id_t thread, int niceness) {
   setpriority(PRIO_PROCESS, thread,
               getpriority(PRIO_PROCESS, static_cast<id_t>(getpid())) + niceness);

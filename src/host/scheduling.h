@@ -5,6 +5,8 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
+
 namespace torc {
 
 // The calling thread runs a shard's loop: when something arrives for it, it takes the core from the
@@ -22,6 +24,9 @@ void RestForAMoment();
 
 // A thread that waits for the caller's core gets it now, not at the next tick of the kernel's clock.
 void GiveWay();
+
+// How long the calling thread has had a core. A system call.
+int64_t ThreadCpuUs();
 
 // The thread is so much nicer than the process's first one. A fixed niceness would starve it in a
 // server that was started with a high priority, and with it whoever waits for its sync or its lock.

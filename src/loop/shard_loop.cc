@@ -135,9 +135,10 @@ void ShardLoop::Run() {
       stats_.AddWork(end_ns - begin_ns, calls > calls_before ? calls - calls_before : 0);
     }
     stats_.EndTurn();
+    const bool clients_wait = slices_.is_full();
     EndTurn();
     loop_->EndTurn();
-    if (background_work_) RestForAMoment();
+    if (background_work_ && !clients_wait) RestForAMoment();
   }
   if (group_ == nullptr) return;
   group_->world.Leave(shard_->index());
@@ -160,12 +161,13 @@ void ShardLoop::BeginTurn() {
 
 void ShardLoop::EndTurn() {
   if (background_work_) background_work_ = shard_->Tick();
-  if (groups_ != nullptr) background_work_ |= groups_->WorkBetweenTurns();
+  const TurnSlices::Background background = slices_.EndTurn();
+  if (groups_ != nullptr && background.moves) background_work_ |= groups_->WorkBetweenTurns();
   if (limits_.anybody_waits_for_room()) [[unlikely]]
     limits_.ContinueMakingRoom();
   if (group_ == nullptr) {
     shard_->SendBroadcasts();
-    background_steps_ = shard_->StepBackground();
+    background_steps_ = !background.snapshots || shard_->StepBackground();
   } else {
     WatchProcess();
     RunBorrowed();
@@ -209,9 +211,11 @@ void ShardLoop::CollectOutput() {
 
 void ShardLoop::ExecuteReady() {
   for (Connection* connection : ready_) connection->queued = false;
+  const bool is_sliced = groups_ != nullptr && !serves_busy();
+  if (is_sliced) slices_.Begin(&ready_, shard_->clock().MonoNs());
   batch_.Serve(&ready_);
   while (batch_.has_unserved()) {
-    batch_.ParseNext(*shard_);
+    batch_.ParseNext(*shard_, is_sliced ? TurnSlices::kSizes : CommandBatch::kUsualSizes);
     limits_.LimitLarge(batch_.works());
     if (batch_.command_count() > 1) {
       batch_.Prefetch(*shard_);
@@ -222,9 +226,10 @@ void ShardLoop::ExecuteReady() {
     if (!serves_busy()) {
       if (group_ == nullptr) shard_->SendBroadcasts();
       log_.HandOver();
-      if (groups_ != nullptr) groups_->HandOver();
+      if (is_sliced && !batch_.has_unserved()) groups_->HandOver();
     }
     FinishBatch();
+    if (is_sliced) CutIfOver();
     if (group_ != nullptr && !serves_busy()) LendIfAsked();
   }
   limits_.LimitAll();

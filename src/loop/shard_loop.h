@@ -36,6 +36,7 @@
 #include "loop/shard_borrower.h"
 #include "loop/shard_replication.h"
 #include "loop/tick_timer.h"
+#include "loop/turn_slices.h"
 #include "net/event_loop.h"
 #include "node/shard_groups.h"
 
@@ -118,6 +119,9 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void BeginTurn();
   void EndTurn();
   void ExecuteReady();
+  // Of a node, behind a batch: at the end of a slice its units go to the groups together, and the turn
+  // may end. Who is left has the next one first.
+  void CutIfOver();
   // What follows once the commands of the batch have run.
   void FinishBatch();
 
@@ -197,6 +201,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   std::vector<Connection*> deferred_;
   std::vector<Connection*> held_;  // have replies that wait for the disk
   IdleSpin idle_spin_;
+  TurnSlices slices_;             // of a cluster's node
   bool background_work_ = false;  // Tick has more to do
   bool background_steps_ = true;  // StepBackground has, or was not asked yet
 

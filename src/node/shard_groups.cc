@@ -5,8 +5,10 @@
 
 #include "base/check.h"
 #include "base/key_slot.h"
+#include "base/prefetch.h"
 #include "command/key_extraction.h"
 #include "command/process_totals.h"
+#include "host/scheduling.h"
 #include "node/driver_bug.h"
 #include "node/messages.h"
 
@@ -18,9 +20,12 @@ namespace {
 constexpr int64_t kPauseUs = 1'000'000;
 constexpr int64_t kHeirUs = 500'000;
 // A slice of letters, and one while more and more of them wait.
-constexpr int64_t kLettersUs = 400;
+constexpr int64_t kLettersUs = 200;
 constexpr int64_t kLettersBehindUs = 1'000'000;
-constexpr size_t kLettersPerLook = 64;
+// Of a turn's other work, unless a client's command is slow.
+constexpr int64_t kUsualTurnUs = 1'500;
+constexpr size_t kLettersPerLook = 16;
+constexpr size_t kLettersAhead = 8;
 constexpr size_t kBacklogLetters = 5'000;
 constexpr size_t kManyLetters = 50'000;
 
@@ -98,25 +103,39 @@ void ShardGroups::RefillLetters() {
   parts_.in->Take(&letters_);
 }
 
+// Clients are served between slices. If they take long, so does the next slice: copies must keep up.
+// Time in which other threads had the core is no reason for that.
+int64_t ShardGroups::LettersSliceUs() const {
+  if (letters_cut_at_cpu_us_ == 0) return kLettersUs;
+  const int64_t others_us = ThreadCpuUs() - letters_cut_at_cpu_us_;
+  return others_us <= kUsualTurnUs ? 2 * kLettersUs : std::min(4 * others_us, kLettersBehindUs);
+}
+
+void ShardGroups::Prefetch(const ToShard& letter) const {
+  PrefetchBytes(&groups_[letter.partition.value()], sizeof(Group));
+  letter.unit.Prefetch();
+}
+
 void ShardGroups::HandleLetters() {
   if (at_checkpoint_) return;
   RefillLetters();
   if (letters_.empty()) return;
   copies_->BeginTurn();
   copies_->keyspace().SuspendExpiry(true);
-  // Clients are served between slices. If they take long, so does the next slice: copies must keep up.
   const MonoUs began = parts_.now();
-  const MonoUs end =
-      began + (handled_ > 0 && letters_.size() > kManyLetters
-                   ? std::clamp(4 * (began - letters_cut_at_), kLettersUs, kLettersBehindUs)
-                   : kLettersUs);
+  const MonoUs end = began + LettersSliceUs();
   while (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) {
-    at_checkpoint_ = letters_[handled_].kind == ToShard::Kind::kCheckpoint;
+    if (handled_ + kLettersAhead < letters_.size()) Prefetch(letters_[handled_ + kLettersAhead]);
+    const ToShard::Kind kind = letters_[handled_].kind;
+    at_checkpoint_ = kind == ToShard::Kind::kCheckpoint;
     if (!at_checkpoint_) Handle(letters_[handled_++]);
-    if (handled_ % kLettersPerLook == 0 && (letters_cut_at_ = parts_.now()) > end) break;
+    const bool is_quick = kind == ToShard::Kind::kApply || kind == ToShard::Kind::kCommitted;
+    if ((!is_quick || handled_ % kLettersPerLook == 0) && parts_.now() > end) break;
   }
   Replay();
   if (letters_.size() > handled_ + kBacklogLetters) parts_.board->behind_at_us = began.value();
+  const bool is_far_behind = handled_ < letters_.size() && letters_.size() > kManyLetters;
+  letters_cut_at_cpu_us_ = is_far_behind ? ThreadCpuUs() : 0;
   // The mailbox wakes the shard for its first letter only, which may have come meanwhile.
   RefillLetters();
   HandOver();
