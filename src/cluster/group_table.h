@@ -4,9 +4,12 @@
 // heartbeats fall due together, and gathers what they answer in one Output per turn, so that a turn
 // costs one append to the disk and one frame per peer however many groups were touched.
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "base/rng.h"
@@ -49,6 +52,23 @@ class GroupTable {
   void PeerLost(NodeId node, MonoUs now);
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
+
+  // Brings the replicas of the first items, by group_of(item), towards the cache: among a thousand
+  // none is there any more when its next message comes. Returns of how many.
+  template <typename Item, typename GroupOf>
+  size_t Prefetch(std::span<Item> items, const GroupOf& group_of) const {
+    constexpr size_t kTogether = 16;
+    std::array<const Replica*, kTogether> replicas{};
+    const size_t count = std::min(items.size(), kTogether);
+    for (size_t i = 0; i < count; ++i) replicas[i] = Find(group_of(items[i]));
+    for (int depth = 0; depth < Replica::kPrefetchDepths; ++depth) {
+      for (size_t i = 0; i < count; ++i) {
+        const bool is_new = replicas[i] != nullptr && (i == 0 || replicas[i] != replicas[i - 1]);
+        if (is_new) replicas[i]->Prefetch(depth);
+      }
+    }
+    return count;
+  }
 
   // Null if there is none. Valid until the group is retired or born again.
   Replica* Find(GroupId group) const {

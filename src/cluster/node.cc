@@ -151,12 +151,17 @@ void Node::Feed(const GossipEvent& event) {
     frame.kind = FrameKind::kGossip;
     EncodeGossip(send.message, &frame.payload);
   }
-  if (!output.announcements.empty() || !output.changes.empty()) output_.routes_changed = true;
+  output_.routes_changed |= !output.changes.empty();
+  Reroute(output.announcements);
   if (output.epoch.has_value()) {
     follower_.Heard(output.epoch->holder, output.epoch->epoch);
     Hurry();
   }
   for (const MemberChange& change : output.changes) OnMember(change);
+}
+
+void Node::Reroute(const std::vector<Announcement>& news) {
+  for (const Announcement& one : news) output_.rerouted.emplace_back(one.partition.value());
 }
 
 void Node::OnMember(const MemberChange& change) {
@@ -221,7 +226,13 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
 
 void Node::OnParcel(const Parcel& parcel, const NodeAddress& source) {
   std::vector<GroupMember> strays;
-  for (const Message& message : parcel.messages) {
+  size_t fetched = 0;
+  for (size_t i = 0; i < parcel.messages.size(); ++i) {
+    if (i == fetched) {
+      fetched += groups_.Prefetch(std::span(parcel.messages).subspan(i),
+                                  [](const Message& next) { return next.group; });
+    }
+    const Message& message = parcel.messages[i];
     groups_.Receive(message, now_.mono);
     // Who was removed and does not know doubts its primary for good.
     if (message.kind != Message::Kind::kPreVoteRequest) continue;
@@ -293,7 +304,9 @@ void Node::KeepOwnSteps() {
   std::erase_if(taken_.lost, is_own);
   std::erase(taken_.elected, kTopologyGroup);
   std::erase(taken_.yielded, kTopologyGroup);
-  if (!taken_.elected.empty() || !taken_.yielded.empty()) output_.routes_changed = true;
+  for (const std::vector<GroupId>* groups : {&taken_.elected, &taken_.yielded}) {
+    output_.rerouted.insert(output_.rerouted.end(), groups->begin(), groups->end());
+  }
 }
 
 // A group that this node leads since, or with members since, that were not announced yet.
@@ -327,7 +340,7 @@ void Node::Look() {
   std::vector<Announcement> news = leader_.Lead(leaving_, now_.mono);
   if (leader_.count() > 0) LookAgain(kStepUs);
   if (!news.empty()) {
-    output_.routes_changed = true;
+    Reroute(news);
     Feed(GossipAnnounce{std::move(news)});
   }
   Doubt();

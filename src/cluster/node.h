@@ -135,6 +135,7 @@ class Node {
   // node.cc: events and turns
   void Feed(const GossipEvent& event);
   void LosePeer(NodeId peer);
+  void Reroute(const std::vector<Announcement>& news);
   void OnMember(const MemberChange& change);
   void OnPayload(NodeId from, const NodeAddress& source, std::string_view payload);
   void OnParcel(const Parcel& parcel, const NodeAddress& source);

@@ -66,6 +66,8 @@ struct NodeOutput {
   std::vector<std::string> complaints{};
   // PrimaryOf, Nodes or the placement may say something else than before.
   bool routes_changed = false;
+  // PrimaryOf may, of these groups, whether or not that is set.
+  std::vector<GroupId> rerouted{};
   // Another process lives a newer life under our id: this one must end.
   bool identity_conflict = false;
   // After Leave: everybody was told, as far as we can tell. After a drain: the topology has let us
@@ -76,6 +78,7 @@ struct NodeOutput {
 
   // Keeps what memory it has.
   void Clear() {
+    rerouted.clear();
     save_bootstrap = routes_changed = identity_conflict = left = false;
     groups.Clear();
     frames.clear();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 namespace torc::cluster {
 namespace {
@@ -67,6 +68,16 @@ void Reign::Flush(MonoUs now, Output* out) {
 
 void Reign::CheckInvariants() const {
   for (const PeerProgress& peer : peers_) TORC_CHECK(peer.match < peer.next, "match < next");
+}
+
+void Reign::Prefetch(int depth) const {
+  if (depth > 0) {
+    for (const PeerProgress& peer : peers_) PrefetchBytes(&peer, sizeof(peer));
+    return;
+  }
+  PrefetchBytes(this, static_cast<size_t>(reinterpret_cast<const char*>(&lease_) -
+                                          reinterpret_cast<const char*>(this)));
+  PrefetchLine(&lease_);
 }
 
 // --- What is known of the members
@@ -318,11 +329,14 @@ void Reign::OnHeartbeatDue(MonoUs now, Output* out) {
 // Whether members lack anything that a pulse does not tell. Who cannot be reached is told less often.
 bool Reign::HasNews(MonoUs now) const {
   if (MayQuiesce(now)) return true;
+  // With every second heartbeat, the same for all groups: each frame that is saved has a head that is
+  // longer than two messages.
+  const int64_t heartbeat_us = state_->options.heartbeat_us;
+  const MonoUs told_before = now - (now.value() % (2 * heartbeat_us) + heartbeat_us / 4);
   const bool has_waited = now >= beat_at_ + state_->options.election_us / 2;
   return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
     // While entries go there, each tells what those before it have come to.
-    const bool is_behind =
-        peer.told < state_->committed && now >= peer.told_at + state_->options.heartbeat_us;
+    const bool is_behind = peer.told < state_->committed && peer.told_at < told_before;
     const bool lacks = peer.match < state_->log.last_index() || peer.round < lease_.round();
     return (is_behind || lacks) && (has_waited || Reachable(peer.member, now));
   });

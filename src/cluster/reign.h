@@ -66,6 +66,8 @@ class Reign {
   // Up to here all members have what is agreed on, whether or not they can be reached now.
   LogIndex KnownToAll() const;
   void CheckInvariants() const;
+  // See Replica::Prefetch.
+  void Prefetch(int depth) const;
 
  private:
   // Who answered within so many heartbeats is there.
@@ -104,13 +106,14 @@ class Reign {
   PeerList peers_;  // empty while there is no reign
   LogIndex start_;
   MonoUs began_at_;
-  Lease lease_;
-  InFlightKeys in_flight_;
   WaitingRequests waiting_;
   bool round_wanted_ = false;  // by a read, or because a member does not follow
   MonoUs busy_at_;             // last request
   MonoUs beat_at_;             // last round
   HandingOver transfer_;
+  // Last: most of their bytes are seldom looked at.
+  Lease lease_;
+  InFlightKeys in_flight_;
 };
 
 }  // namespace torc::cluster

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 namespace torc::cluster {
 namespace {
@@ -222,6 +223,17 @@ bool Replica::Removed() const {
 void Replica::CheckInvariants() const {
   state_.CheckInvariants();
   reign_.CheckInvariants();
+}
+
+void Replica::Prefetch(int depth) const {
+  if (depth == 0) {
+    TouchLine(this);
+    PrefetchBytes(this, static_cast<size_t>(reinterpret_cast<const char*>(&reign_) -
+                                            reinterpret_cast<const char*>(this)));
+    return;
+  }
+  state_.log.Prefetch(depth - 1);
+  if (IsPrimary()) reign_.Prefetch(depth - 1);
 }
 
 void Replica::SnapshotFailed(const Member& to, MonoUs now, Output* out) {

@@ -121,6 +121,9 @@ class Replica {
   // A member of a committed membership no more: its data may go.
   bool Removed() const;
   void CheckInvariants() const;
+  // Towards the cache: the object, then what it points to, then what that does.
+  static constexpr int kPrefetchDepths = 3;
+  void Prefetch(int depth) const;
 
  private:
   bool IsPrimary() const { return state_.role == Role::kPrimary; }
@@ -148,7 +151,6 @@ class Replica {
   void Acknowledge(const Message& message, Output* out);
 
   ReplicaState state_;
-  Reign reign_{&state_};  // Role::kPrimary
   Rng rng_;
 
   bool primary_lost_ = false;           // its connection was reset or it was declared dead
@@ -161,6 +163,8 @@ class Replica {
   // Since there was a primary:
   int candidacies_ = 0;
   int pre_votes_ = 0;
+
+  Reign reign_{&state_};  // Role::kPrimary. Last: a follower looks at nothing in it
 };
 
 // It has no data, and gives no StoreStep but kClear. Its checkpoints are its own affair.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 namespace torc::cluster {
 
@@ -77,6 +78,17 @@ LogIndex ReplicatedLog::AdmissionOf(const Member& member) const {
     if (placed.membership.version == member.birth) return std::max(placed.index, base_);
   }
   return base_;
+}
+
+void ReplicatedLog::Prefetch(int depth) const {
+  if (depth == 0) {
+    PrefetchBytes(&memberships_.back(), sizeof(Placed));
+    if (!entries_.empty()) PrefetchBytes(&entries_.back(), 2 * sizeof(Entry));
+    return;
+  }
+  const std::vector<Member>& voters = membership().voters;
+  PrefetchBytes(voters.data(), voters.size() * sizeof(Member));
+  if (!entries_.empty()) entries_.back().payload.Prefetch();
 }
 
 std::optional<LogIndex> ReplicatedLog::FindUnit(const UnitId& unit) const {

@@ -80,6 +80,8 @@ class ReplicatedLog {
   LogIndex AdmissionOf(const Member& member) const;
 
   std::optional<LogIndex> FindUnit(const UnitId& unit) const;
+  // See Replica::Prefetch.
+  void Prefetch(int depth) const;
 
  private:
   struct Placed {

@@ -34,6 +34,28 @@ bool HasVotedForHeir(const Node& node, PartitionId partition) {
          replica->reign().start() != LogIndex(0);
 }
 
+using Places = std::unordered_map<NodeId, uint16_t>;  // in a picture's nodes
+
+void DrawPartition(const Node& node, const Places& places, PartitionId partition,
+                   ClusterPicture* picture) {
+  const auto place_of = [&](NodeId id) {
+    const auto found = places.find(id);
+    return found == places.end() ? ClusterPicture::kNobody : found->second;
+  };
+  auto primary = node.PrimaryOf(partition);
+  // Libraries give up on a map with a hole. Requests wait here until the heir is known.
+  if (!primary.has_value() && HasVotedForHeir(node, partition)) primary = node.id();
+  const uint16_t leader = primary.has_value() ? place_of(*primary) : ClusterPicture::kNobody;
+  picture->primaries[partition.value()] = leader;
+  std::vector<uint16_t>& replicas = picture->replicas[partition.value()];
+  replicas.clear();
+  for (const NodeId owner : node.placement()->owners(partition)) {
+    const uint16_t place = place_of(owner);
+    if (place != ClusterPicture::kNobody && place != leader) replicas.push_back(place);
+  }
+  std::sort(replicas.begin(), replicas.end());
+}
+
 }  // namespace
 
 std::optional<NodeId> IdOf(std::string_view name) {
@@ -53,11 +75,22 @@ std::string NameOf(NodeId id) {
                 static_cast<unsigned long long>(more), last);
 }
 
+void RedrawGroups(const Node& node, std::span<const GroupId> groups, ClusterPicture* picture) {
+  Places places;
+  for (size_t i = 0; i < picture->nodes.size(); ++i) {
+    places[IdOf(picture->nodes[i].name).value_or(NodeId())] = static_cast<uint16_t>(i);
+  }
+  for (const GroupId group : groups) {
+    if (group.value() >= picture->primaries.size()) continue;
+    DrawPartition(node, places, PartitionOfGroup(group), picture);
+  }
+}
+
 ClusterPicture DrawPicture(const Node& node) {
   ClusterPicture picture;
   picture.founded = node.founded();
   picture.epoch = node.epoch().value();
-  std::unordered_map<NodeId, uint16_t> places;
+  Places places;
   for (const NodeView& view : node.Nodes()) {
     // One that was drained goes on talking until it is stopped.
     const bool is_stranger = node.founded() && !view.status.has_value() && view.id != node.id();
@@ -86,24 +119,10 @@ ClusterPicture DrawPicture(const Node& node) {
   if (placement == nullptr) return picture;
   picture.partition_count = placement->partition_count();
   picture.copies = placement->copies();
-  const auto place_of = [&](NodeId id) {
-    const auto found = places.find(id);
-    return found == places.end() ? ClusterPicture::kNobody : found->second;
-  };
-  for (int i = 0; i < placement->partition_count(); ++i) {
-    const PartitionId partition(static_cast<uint16_t>(i));
-    auto primary = node.PrimaryOf(partition);
-    // Libraries give up on a map with a hole. Requests wait here until the heir is known.
-    if (!primary.has_value() && HasVotedForHeir(node, partition)) primary = node.id();
-    picture.primaries.push_back(primary.has_value() ? place_of(*primary) : ClusterPicture::kNobody);
-    std::vector<uint16_t>& replicas = picture.replicas.emplace_back();
-    for (const NodeId owner : placement->owners(partition)) {
-      const uint16_t place = place_of(owner);
-      if (place != ClusterPicture::kNobody && place != picture.primaries.back()) {
-        replicas.push_back(place);
-      }
-    }
-    std::sort(replicas.begin(), replicas.end());
+  picture.primaries.resize(static_cast<size_t>(picture.partition_count));
+  picture.replicas.resize(picture.primaries.size());
+  for (int i = 0; i < picture.partition_count; ++i) {
+    DrawPartition(node, places, PartitionId(static_cast<uint16_t>(i)), &picture);
   }
   return picture;
 }

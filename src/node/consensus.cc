@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/prefetch.h"
 #include "cluster/topology_codec.h"
 #include "net/clock.h"
 #include "node/boot_clock.h"
@@ -25,6 +26,9 @@ constexpr size_t kSharedBytes = 2048;
 // What a turn takes of each shard's units: heartbeats wait for its end.
 constexpr size_t kTurnBytesMax = size_t{2} << 20;
 constexpr size_t kCheckpointBytes = size_t{8} << 20;
+constexpr size_t kWaitingLettersMax = 128;
+constexpr int64_t kLettersWaitUs = 3'000;
+constexpr int64_t kRedrawUs = 100'000;
 constexpr int64_t kLogTickUs = 100'000;
 // How often shards hear of longer leases; of shorter ones they hear at once.
 constexpr int64_t kLeasesUs = 10'000;
@@ -84,16 +88,12 @@ void Consensus::Turn() {
   while (has_all_units && checks_->busy() && checks_->Look(BootNow())) Drain();
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
-  if (std::exchange(routes_changed_, false)) PublishPicture();
+  PublishRoutes(now.mono);
   LookAtAvailable();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
   PumpTransfers(now.mono);
+  PostLetters(now.mono);
   ArmTimer();
-  // The first shard last: when it reads that a checkpoint is wanted the others have their letters.
-  for (size_t shard = letters_.size(); shard-- > 0;) {
-    if (letters_[shard].empty()) continue;
-    if (parts_.shards[shard]->to_shard.Put(&letters_[shard])) parts_.shards[shard]->wake();
-  }
   // Behind the letters: when others hear who leads now, and send clients here, the shards know it.
   bus_->Flush();
   if (now.mono < release_room_at_) return;
@@ -102,6 +102,29 @@ void Consensus::Turn() {
   for (Incoming& incoming : incoming_) ReleaseRoom(&incoming.letters);
   ReleaseRoom(&touched_);
   output_ = {};
+}
+
+// Nobody waits for a unit to be applied to a copy, and to wake a shard costs as much as ten of them:
+// they go with the next letter that somebody does wait for.
+void Consensus::PostLetters(MonoUs now) {
+  const auto may_wait = [](const std::vector<ToShard>& letters) {
+    return letters.size() < kWaitingLettersMax &&
+           std::ranges::all_of(letters, [](const ToShard& letter) {
+             return letter.kind == ToShard::Kind::kApply && letter.unit.size() < kSharedBytes;
+           });
+  };
+  bool any_waits = false;
+  // The first shard last: when it reads that a checkpoint is wanted the others have their letters.
+  for (size_t shard = letters_.size(); shard-- > 0;) {
+    if (letters_[shard].empty()) continue;
+    if (now < post_at_ && may_wait(letters_[shard])) {
+      any_waits = true;
+    } else if (parts_.shards[shard]->to_shard.Put(&letters_[shard])) {
+      parts_.shards[shard]->wake();
+    }
+  }
+  post_at_ = any_waits ? std::min(post_at_, now + kLettersWaitUs) : MonoUs(INT64_MAX);
+  tick_at_ = std::min(tick_at_, post_at_);
 }
 
 void Consensus::Leave(std::function<void()> left) {
@@ -156,7 +179,16 @@ bool Consensus::TakeLetters() {
       has_all = false;  // more may have come behind these
     }
     size_t bytes = 0;
-    while (incoming.taken < incoming.letters.size() && bytes < kTurnBytesMax) {
+    for (size_t fetched = incoming.taken;
+         incoming.taken < incoming.letters.size() && bytes < kTurnBytesMax;) {
+      if (incoming.taken == fetched) {
+        fetched += node_->groups().Prefetch(
+            std::span(incoming.letters).subspan(fetched), [this](const ToConsensus& next) {
+              PrefetchBytes(&desks_[next.partition.value()], sizeof(GroupDesk));
+              next.unit.Prefetch();
+              return GroupId(next.partition.value());
+            });
+      }
       ToConsensus& letter = incoming.letters[incoming.taken++];
       bytes += letter.payload.size() + letter.unit.size();
       GroupDesk& desk = desks_[letter.partition.value()];
@@ -274,6 +306,7 @@ void Consensus::DoOutput() {
   for (const SnapshotSend& send : groups.snapshot_sends) sender_->Want(send);
   parts_.board->elections_won += groups.elected.size();
   routes_changed_ |= output_.routes_changed;
+  rerouted_.insert(rerouted_.end(), output_.rerouted.begin(), output_.rerouted.end());
   tick_at_ = std::min(tick_at_, output_.next_tick);
   has_left_ |= output_.left && !leave_asked_;
   if (output_.identity_conflict) {
@@ -373,8 +406,8 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
   if (writes->empty()) return;
   for (const Write& write : *writes) {
     // Shards hear who has taken over as soon as a replica here does: clients wait for it.
-    routes_changed_ |= std::ranges::any_of(
-        write.entries, [](const Entry& entry) { return entry.kind == Entry::Kind::kReign; });
+    const auto is_reign = [](const Entry& entry) { return entry.kind == Entry::Kind::kReign; };
+    if (std::ranges::any_of(write.entries, is_reign)) rerouted_.push_back(write.group);
     if (write.group == kTopologyGroup) {
       if (write.kind != Write::Kind::kInstall) continue;
       log_->AppendState(write.group, node_->topology_checkpoint());
@@ -441,8 +474,26 @@ void Consensus::PublishLeases(MonoUs now) {
   parts_.board->frames_received = bus_->counters().frames_in;
 }
 
+void Consensus::PublishRoutes(MonoUs now) {
+  if (std::exchange(routes_changed_, false) || now >= redraw_at_) {
+    PublishPicture();
+  } else if (!rerouted_.empty()) {
+    ClusterPicture picture = picture_;
+    RedrawGroups(*node_, rerouted_, &picture);
+    Publish(std::move(picture));
+    // A replica may have come to follow another primary without a word.
+    redraw_at_ = std::min(redraw_at_, now + kRedrawUs);
+  }
+  rerouted_.clear();
+  tick_at_ = std::min(tick_at_, redraw_at_);
+}
+
 void Consensus::PublishPicture() {
-  ClusterPicture picture = DrawPicture(*node_);
+  redraw_at_ = MonoUs(INT64_MAX);
+  Publish(DrawPicture(*node_));
+}
+
+void Consensus::Publish(ClusterPicture picture) {
   picture.endpoint_type = settings_.cluster.endpoint_type;
   picture.policy = parts_.available->policy();
   if (!picture.founded) picture.claims = claims_;

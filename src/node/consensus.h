@@ -131,6 +131,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   Status RecoverAlone();
   void Main();
   void Turn();
+  void PostLetters(MonoUs now);
   void ArmTimer();
   void GoOnLeaving(GossipNow now);
   // False if some are left for the next turn.
@@ -153,7 +154,9 @@ class Consensus final : private BusHandler, private RecoverySink {
   // Tells the shards who has to wait for all copies no more.
   void LookAtCopies(MonoUs now);
   void PublishLeases(MonoUs now);
+  void PublishRoutes(MonoUs now);
   void PublishPicture();
+  void Publish(ClusterPicture picture);
   // --- consensus_operator.cc: what operators want, and what all nodes have in common
   // Both: whether the node was asked for something.
   bool LookAtOperators(GossipNow now);
@@ -225,10 +228,13 @@ class Consensus final : private BusHandler, private RecoverySink {
   MonoUs log_tick_at_{INT64_MIN};
   MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};
+  MonoUs post_at_{INT64_MAX};                  // of letters that wait for others
   std::vector<GroupDesk> desks_;               // by partition
   std::vector<std::vector<ToShard>> letters_;  // by shard
   std::vector<PartitionId> awaiting_all_;      // their shards wait for all copies
   bool routes_changed_ = false;                // since the last picture
+  std::vector<GroupId> rerouted_;              // likewise
+  MonoUs redraw_at_{INT64_MAX};                // of the whole picture, after parts of it
   struct Incoming {
     std::vector<ToConsensus> letters;
     size_t taken = 0;
