@@ -1,13 +1,15 @@
-// A cluster client on loopback that offers SETs and GETs at a fixed rate, follows MOVED, and goes on
+// A cluster client that offers SETs and GETs at a fixed rate, follows MOVED, and goes on
 // when a node is gone. cluster_loads.py drives it.
 //
 //   cluster_load KEYS SETS GETS SECONDS [slots:FIRST:LAST:PORT ...] [probe:PORT:PID ...]
+//                [host:PORT:ADDRESS ...]
 //
 // SETS and GETS are per second, of random keys; with both 0 each key is written once, as fast as it
 // goes. It ends after SECONDS or when its standard input does, and prints one line of JSON; an empty
 // one when it begins. What is due in a millisecond goes to each node in one batch, on a connection
-// that awaits nothing.
+// that awaits nothing. Nodes are on loopback, unless `host` says where.
 
+#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -101,6 +103,7 @@ class ClusterLoad {
   // By partition, of 1024: a library reads the whole map again after one MOVED.
   std::vector<uint16_t> ports_ = std::vector<uint16_t>(kSlotCount / kSlotsInPartition);
   std::vector<uint16_t> known_;
+  std::map<uint16_t, in_addr> hosts_;  // by port
   Rng rng_{1};
   std::vector<Request> due_;
   std::list<NodeConnection> connections_;
@@ -120,7 +123,13 @@ void ClusterLoad::Configure(std::string_view argument) {
     Address address;
     address.port = static_cast<uint16_t>(NumberOf(words[1]));
     probes_.emplace_back(address, static_cast<int>(NumberOf(words[2])), kMillisecondNs);
+    probes_.back().CountOnlyHome();
     probe_threads_.emplace_back(RunProbe, &probes_.back());
+    return;
+  }
+  if (words.size() == 3 && words[0] == "host") {
+    in_addr* const host = &hosts_[static_cast<uint16_t>(NumberOf(words[1]))];
+    if (inet_pton(AF_INET, std::string(words[2]).c_str(), host) != 1) Die("a host is no address");
     return;
   }
   if (words.size() != 4 || NumberOf(words[2]) >= kSlotCount) Die("an unknown argument");
@@ -140,7 +149,8 @@ NodeConnection* ClusterLoad::ConnectionTo(uint16_t port) {
   }
   if (busy.size() >= kConnectionsMax) return busy[rng_.Below(busy.size())];
   const int fd = socket(AF_INET, SOCK_STREAM, 0);
-  const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+  const in_addr host = hosts_.try_emplace(port, in_addr{htonl(INADDR_LOOPBACK)}).first->second;
+  const sockaddr_in address{AF_INET, htons(port), host, {}};
   if (connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
     close(fd);
     return nullptr;

@@ -9,10 +9,10 @@ from collections.abc import Iterator, Sequence
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 sys.path.insert(0, os.path.join(ROOT, "redis-tests", "support"))
-from cluster_under_test import Cluster, Node  # noqa: E402
+from cluster_under_test import ADDRESSES, Cluster, Node  # noqa: E402
 
 PROGRAM = os.environ.get("TORC_CLUSTER_LOAD", os.path.join(ROOT, "build", "bench", "utils", "bench", "cluster_load"))
-SECONDS_MAX = 3600
+SECONDS_MAX = 7200
 SHARE = float(os.environ.get("TORC_LOAD_SHARE", 1))  # of each rate: for a machine that the whole would saturate
 
 
@@ -20,8 +20,9 @@ def start(target: Cluster | Node, keys: int, sets: int, gets: int, probed: Seque
     ranges = target.running()[0].call("CLUSTER", "SLOTS") if isinstance(target, Cluster) else [(0, 16383, ("", target.port))]
     slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in ranges]
     probes = [f"probe:{node.port}:{node.process.pid}" for node in probed]
-    return subprocess.Popen([PROGRAM, *map(str, (keys, math.ceil(sets * SHARE), math.ceil(gets * SHARE), SECONDS_MAX)), *slots, *probes],
-                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    hosts = [f"host:{port}:{address}" for port, address in ADDRESSES.items()]
+    numbers = (keys, math.ceil(sets * SHARE), math.ceil(gets * SHARE), SECONDS_MAX)
+    return subprocess.Popen([PROGRAM, *map(str, numbers), *slots, *probes, *hosts], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 
 def fill(target: Cluster | Node, keys: int) -> None:

@@ -10,7 +10,7 @@ import signal
 import sys
 
 from suite import (append_log, bgsave, containers, expiry, freeing, growth, hitratio, hot_key, idle, instructions, latency,
-                   memory, sessions, stalls, startup, syscalls, threads, throughput, tls)
+                   memory, sessions, small_container, stalls, startup, syscalls, threads, throughput, tls)
 from suite.process import REDIS_STYLE, Bench, Failure
 from suite.report import write_json
 
@@ -23,6 +23,7 @@ MEASUREMENTS = {
     "growth": growth,
     "hitratio": hitratio,
     "bgsave": bgsave,
+    "small_container": small_container,
     "expiry": expiry,
     "freeing": freeing,
     "stalls": stalls,

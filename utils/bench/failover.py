@@ -2,14 +2,18 @@
 """How long a cluster of three does without a node: the time from kill -9 of a node to each client's next write.
 
 utils/bench/failover.py SERVER [--kills 20] [--suspend | --stop] [--load 2000]
+utils/bench/failover.py SERVER --calm 3600 [--niceness 0]
 
 One client for each node writes to a key that the node leads, a command at a time. A node is killed (or suspended, which
 nobody is told of, or stopped in order, by SIGTERM), and what counts is the longest pause between two acknowledged writes of the clients concerned.
 Meanwhile --load writes a second go to all partitions (cluster_load.cc), and the slowest of these is told as well.
+
+With --calm nobody is struck: for so many seconds a loop spins on every core beside the load, and elections are counted.
 """
 import argparse
 import os
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -85,6 +89,26 @@ def strike(cluster: Cluster, node: Node, suspend: bool, how: signal.Signals) -> 
     return writer.longest_pause_s(struck)
 
 
+def idle_and_all_ticks() -> tuple[int, int]:
+    with open("/proc/stat", encoding="ascii") as file:
+        ticks = [int(word) for word in file.readline().split()[1:9]]
+    return ticks[3] + ticks[4], sum(ticks)
+
+
+def calm(cluster: Cluster, seconds: int, writes: int, niceness: int) -> None:
+    def elections() -> int:
+        return sum(int(node.figures()["cluster_stats_elections_won"]) for node in cluster.nodes)
+    spin = f"import time\nend = time.monotonic() + {seconds}\nwhile time.monotonic() < end: pass"
+    before, (idle_before, all_before) = elections(), idle_and_all_ticks()
+    with load(cluster, 100_000, writes, 0) as figures:
+        spinners = [subprocess.Popen(["nice", "-n", str(niceness), sys.executable, "-c", spin]) for _ in os.sched_getaffinity(0)]
+        for spinner in spinners:
+            spinner.wait()
+    idle, ticks = idle_and_all_ticks()
+    print(f"{seconds} s, cores {1 - (idle - idle_before) / (ticks - all_before):.1%} busy: {elections() - before} elections, "
+          f"{figures['errors']:.0f} error replies to {figures['answered']:.0f} writes, the slowest took {figures['worst_ms']:.0f} ms")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
@@ -92,6 +116,8 @@ def main() -> None:
     parser.add_argument("--suspend", action="store_true")
     parser.add_argument("--stop", action="store_true")
     parser.add_argument("--load", type=int, default=2000)
+    parser.add_argument("--calm", type=int, metavar="SECONDS")
+    parser.add_argument("--niceness", type=int, default=0, help="of the spinning loops")
     options = parser.parse_args()
     how = signal.SIGTERM if options.stop else signal.SIGKILL
     cluster = Cluster(os.path.abspath(options.server), threads=(1,))
@@ -99,6 +125,9 @@ def main() -> None:
         cluster.start()
         print(f"up after {cluster.wait_ok():.2f} s")
         cluster.wait_placed()
+        if options.calm:
+            calm(cluster, options.calm, options.load, options.niceness)
+            return
         one, slowest, errors = [], [], 0.0
         for i in range(options.kills):
             with load(cluster, 100_000, options.load, 0) as figures:

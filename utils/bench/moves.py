@@ -161,9 +161,7 @@ def large(cluster: Cluster, keys: int) -> None:
     print(f"  members: {client.call('ZCARD', 'large')}")
 
 
-def link(cluster: Cluster, keys: int) -> None:
-    subprocess.run(["redis-benchmark", "--cluster", "-h", Hosts.address(0), "-p", str(cluster.nodes[0].port), "-t", "set", "-q",
-                    "-n", str(keys), "-r", "2000000000", "-d", "64", "-P", "128"], check=True, stdout=subprocess.DEVNULL)
+def link(cluster: Cluster, _keys: int) -> None:
     subprocess.run("tc qdisc add dev host3 root tbf rate 1gbit burst 1mb latency 20ms".split(), check=True)
     cluster.add().start()
     seconds = placed_after_s(cluster)
@@ -186,7 +184,7 @@ def main() -> None:
     try:
         cluster.start()
         cluster.wait_placed()
-        if set(options.plays) - {"large", "link"}:
+        if set(options.plays) - {"large"}:
             fill(cluster, options.keys)
         for name in options.plays:
             print(name, flush=True)

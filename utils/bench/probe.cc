@@ -1,6 +1,7 @@
 #include "probe.h"
 
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -58,6 +59,15 @@ CpuMeter::~CpuMeter() {
     munmap(counter.tick_log, kTickLogBytes + kPageBytes);
     close(counter.ticks);
     close(counter.clock);
+  }
+}
+
+void CpuMeter::CountOnly(size_t thread) {
+  for (size_t i = 0; i < counters_.size(); ++i) {
+    if (i == thread) continue;
+    for (const int fd : {counters_[i].clock, counters_[i].ticks}) {
+      if (ioctl(fd, PERF_EVENT_IOC_DISABLE, 0) != 0) Die("stopping a counter");
+    }
   }
 }
 

@@ -45,6 +45,9 @@ class CpuMeter {
   uint64_t BoundNs(size_t thread, uint64_t from_ns, uint64_t to_ns) const {
     return BoundNs(counters_[thread], from_ns, to_ns);
   }
+  // The others stand still from now on: a counter costs its thread some microseconds each time it
+  // gets a core.
+  void CountOnly(size_t thread);
   const std::vector<std::string>& names() const { return names_; }
 
  private:
@@ -74,6 +77,9 @@ class Probe {
   ~Probe();
   Probe(const Probe&) = delete;
   Probe& operator=(const Probe&) = delete;
+
+  // For who wants home_cpu_ns alone.
+  void CountOnlyHome() { meter_.CountOnly(home_); }
 
   int fd() const { return fd_; }
   // When SendIfDue wants to be called next; UINT64_MAX while an answer is awaited.
