@@ -61,10 +61,10 @@ class GroupTable {
     std::array<const Replica*, kTogether> replicas{};
     const size_t count = std::min(items.size(), kTogether);
     for (size_t i = 0; i < count; ++i) replicas[i] = Find(group_of(items[i]));
-    for (int depth = 0; depth < Replica::kPrefetchDepths; ++depth) {
+    for (int depth = 0; depth < kReplicaPrefetchDepths; ++depth) {
       for (size_t i = 0; i < count; ++i) {
         const bool is_new = replicas[i] != nullptr && (i == 0 || replicas[i] != replicas[i - 1]);
-        if (is_new) replicas[i]->Prefetch(depth);
+        if (is_new) PrefetchReplica(*replicas[i], depth);
       }
     }
     return count;

@@ -66,7 +66,7 @@ class Reign {
   // Up to here all members have what is agreed on, whether or not they can be reached now.
   LogIndex KnownToAll() const;
   void CheckInvariants() const;
-  // See Replica::Prefetch.
+  // See PrefetchReplica.
   void Prefetch(int depth) const;
 
  private:

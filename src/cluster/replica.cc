@@ -225,15 +225,14 @@ void Replica::CheckInvariants() const {
   reign_.CheckInvariants();
 }
 
-void Replica::Prefetch(int depth) const {
+void PrefetchReplica(const Replica& replica, int depth) {
   if (depth == 0) {
-    TouchLine(this);
-    PrefetchBytes(this, static_cast<size_t>(reinterpret_cast<const char*>(&reign_) -
-                                            reinterpret_cast<const char*>(this)));
+    TouchLine(&replica);
+    PrefetchBytes(&replica, sizeof(Replica) - sizeof(Reign));
     return;
   }
-  state_.log.Prefetch(depth - 1);
-  if (IsPrimary()) reign_.Prefetch(depth - 1);
+  replica.log().Prefetch(depth - 1);
+  if (replica.role() == Role::kPrimary) replica.reign().Prefetch(depth - 1);
 }
 
 void Replica::SnapshotFailed(const Member& to, MonoUs now, Output* out) {

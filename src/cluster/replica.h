@@ -121,9 +121,6 @@ class Replica {
   // A member of a committed membership no more: its data may go.
   bool Removed() const;
   void CheckInvariants() const;
-  // Towards the cache: the object, then what it points to, then what that does.
-  static constexpr int kPrefetchDepths = 3;
-  void Prefetch(int depth) const;
 
  private:
   bool IsPrimary() const { return state_.role == Role::kPrimary; }
@@ -166,6 +163,10 @@ class Replica {
 
   Reign reign_{&state_};  // Role::kPrimary. Last: a follower looks at nothing in it
 };
+
+// Towards the cache: the object, then what it points to, then what that does.
+inline constexpr int kReplicaPrefetchDepths = 3;
+void PrefetchReplica(const Replica& replica, int depth);
 
 // It has no data, and gives no StoreStep but kClear. Its checkpoints are its own affair.
 inline bool IsWitness(const Replica& replica) {

@@ -80,7 +80,7 @@ class ReplicatedLog {
   LogIndex AdmissionOf(const Member& member) const;
 
   std::optional<LogIndex> FindUnit(const UnitId& unit) const;
-  // See Replica::Prefetch.
+  // See PrefetchReplica.
   void Prefetch(int depth) const;
 
  private:

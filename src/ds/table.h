@@ -120,6 +120,7 @@ class Table : private TableCore {
     uint64_t hash = 0;
   };
   // Brings the lines that Find will read into the cache, for sought(0) to sought(count - 1).
+  // Unlike all else here it reads a byte of the entries itself.
   template <class Fn>
   static void Prefetch(size_t count, Fn&& sought);
   // The same for what Insert will write.

@@ -14,9 +14,11 @@ namespace torc {
 template <class Traits>
 void Table<Traits>::Describe(const void* traits, void* const* entries, size_t count,
                              uint64_t* hashes, uint64_t* ranks) {
+  constexpr size_t kAhead = 12;
   const auto& of = *static_cast<const Traits*>(traits);
-  for (size_t i = 0; i < count; ++i) TouchLine(entries[i]);
+  for (size_t i = 0; i < std::min(count, kAhead); ++i) PrefetchLine(entries[i]);
   for (size_t i = 0; i < count; ++i) {
+    if (i + kAhead < count) PrefetchLine(entries[i + kAhead]);
     const auto* entry = static_cast<const Entry*>(entries[i]);
     hashes[i] = of.Hash(entry);
     if (ranks != nullptr) ranks[i] = of.Rank(entry);
@@ -153,7 +155,7 @@ size_t Table<Traits>::FreeSome(size_t budget, Fn&& fn) {
       if (bucket.Occupied() != 0 && b + 1 < segment->bucket_count) {
         EachIn(segment->buckets()[b + 1], PrefetchLine);
       }
-      EachIn(bucket, TouchLine);
+      EachIn(bucket, PrefetchLine);
       for (uint32_t rest = bucket.Occupied(); rest != 0; rest &= rest - 1) {
         if (budget-- == 0) return size_;
         const auto slot = static_cast<uint32_t>(std::countr_zero(rest));

@@ -25,6 +25,21 @@ constexpr size_t kTurnRepliesBytesMax = size_t{256} << 10;
 // The same when it has taken so long: others wait.
 constexpr int64_t kConnectionTurnNsMax = kNsPerMs;
 
+void OpenRings(EventLoop* loop, ReplySender* sender) {
+  sender->OpenRing();
+  loop->ReadJointly();
+}
+
+// Who has not been served in this turn has the next one first, and is not read from until then.
+void PutBack(CommandBatch* batch, ConnectionOwner* owner, std::vector<Connection*>* ready) {
+  const auto served_count = static_cast<ptrdiff_t>(ready->size());
+  batch->GiveUpUnserved([owner](Connection& connection) {
+    connection.backlog = true;
+    owner->Ready(&connection);
+  });
+  std::rotate(ready->begin(), ready->begin() + served_count, ready->end());
+}
+
 void LogSlowTurn(size_t shard, int64_t duration_ns, uint64_t count) {
   Log(LogLevel::kNotice, "Shard %zu was busy for %lld ms at a stretch (%llu times so far)", shard,
       static_cast<long long>(duration_ns / kNsPerMs), static_cast<unsigned long long>(count));
@@ -72,18 +87,13 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
     NameByCertificate(options_->certificate_user, shard_->services(), connection);
   };
   // A ring belongs to the thread that makes it: the others make theirs in Run.
-  if (options->io_uring && shard->index() == 0) OpenRings();
+  if (options->io_uring && shard->index() == 0) OpenRings(loop_, &sender_);
 }
 
 ShardLoop::~ShardLoop() {
   clients_.VisitSome(clients_.size(),
                      [this](Connection& connection) { shard_->Farewell(connection.session()); });
   shard_->services().busy_host = nullptr;
-}
-
-void ShardLoop::OpenRings() {
-  sender_.OpenRing();
-  loop_->ReadJointly();
 }
 
 void ShardLoop::Serve(Stream stream, ClientId id) {
@@ -113,7 +123,7 @@ void ShardLoop::Ready(Connection* connection) {
 void ShardLoop::Run() {
   PreferPromptWakeUps();
   PurgeThisThreadsInPieces();
-  if (options_->io_uring && shard_->index() > 0) OpenRings();
+  if (options_->io_uring && shard_->index() > 0) OpenRings(loop_, &sender_);
   while (!loop_->stop_requested()) {
     loop_->RunOnce(NextWait());
     BeginTurn();
@@ -229,7 +239,12 @@ void ShardLoop::ExecuteReady() {
       if (is_sliced && !batch_.has_unserved()) groups_->HandOver();
     }
     FinishBatch();
-    if (is_sliced) CutIfOver();
+    if (is_sliced) {
+      // The units of a slice go to the groups together.
+      const int64_t now_ns = shard_->clock().MonoNs();
+      if (slices_.IsOver(now_ns)) groups_->HandOver();
+      if (slices_.Cuts(batch_.unserved_count(), now_ns)) PutBack(&batch_, this, &ready_);
+    }
     if (group_ != nullptr && !serves_busy()) LendIfAsked();
   }
   limits_.LimitAll();

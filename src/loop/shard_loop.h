@@ -112,16 +112,12 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
  private:
   using Work = CommandBatch::Work;
 
-  void OpenRings();
   // Whether the next turn should wait for something to happen.
   EventLoop::Wait NextWait();
   // What a turn does between the event loop and the execute phase, and behind that.
   void BeginTurn();
   void EndTurn();
   void ExecuteReady();
-  // Of a node, behind a batch: at the end of a slice its units go to the groups together, and the turn
-  // may end. Who is left has the next one first.
-  void CutIfOver();
   // What follows once the commands of the batch have run.
   void FinishBatch();
 

@@ -1,6 +1,5 @@
 // ShardLoop: replies that wait, for the log's disk or until the groups of a cluster have agreed.
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -40,18 +39,6 @@ void ShardLoop::BeginGroups() {
   for (ShardLoop* loop : group_->loops) {
     if (loop != this) router_.Notify(loop->shard_->index(), [loop] { loop->RetryDeferred(); });
   }
-}
-
-void ShardLoop::CutIfOver() {
-  const int64_t now_ns = shard_->clock().MonoNs();
-  if (slices_.IsOver(now_ns)) groups_->HandOver();
-  if (!slices_.Cuts(batch_.unserved_count(), now_ns)) return;
-  const auto served_count = static_cast<ptrdiff_t>(ready_.size());
-  batch_.GiveUpUnserved([this](Connection& connection) {
-    connection.backlog = true;
-    Ready(&connection);
-  });
-  std::rotate(ready_.begin(), ready_.begin() + served_count, ready_.end());
 }
 
 void ShardLoop::HoldForGroups(const Work& work) {

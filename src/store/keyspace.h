@@ -54,8 +54,7 @@ class Keyspace {
   EntryTable::Sought Seek(DbIndex db, const KeyRef& key) const {
     return {TableOf(db, key.partition), key.hash};
   }
-  // And, when the entry is in the cache, a field or member of its value (TypeOps::prefetch_part), or
-  // the value's beginning if `part` is empty.
+  // Then, when the entry is there, a field or member of its value; its beginning if `part` is empty.
   void PrefetchPart(const Entry& entry, std::string_view part) const;
 
   // The key's entry, unless it is absent or expired at `now`. An expired one is removed on the way
