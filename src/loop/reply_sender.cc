@@ -8,6 +8,7 @@ namespace {
 // A buffer larger than this is not kept for reuse.
 constexpr size_t kSpareBytesMax = size_t{16} << 10;
 constexpr size_t kSparesMax = 64;
+constexpr size_t kSubscribersBytesMax = size_t{256} << 10;
 
 }  // namespace
 
@@ -46,9 +47,15 @@ void ReplySender::TakeBuffer(Session& session) {
   if (!bytes.empty() || bytes.capacity() == 0 || session.replies.awaited() > 0) return;
   if (bytes.capacity() <= kSpareBytesMax && spares_.size() < kSparesMax) {
     spares_.push_back(std::move(bytes));
-  } else {
+  } else if (session.subscriptions == nullptr || bytes.capacity() <= kSpareBytesMax ||
+             bytes.capacity() > kSubscribersBytesMax) {
     bytes.Release();
   }
+}
+
+void ReplySender::ReleaseKept(Session& session) {
+  if (session.subscriptions != nullptr && session.replies.empty())
+    session.replies.bytes().Release();
 }
 
 }  // namespace torc

@@ -421,6 +421,7 @@ void ShardLoop::OnTick() {
   const size_t ticks_per_s = tick_.resting() ? 1 : static_cast<size_t>(options_->hz);
   clients_.VisitSome(clients_.size() / ticks_per_s + 5, [&](Connection& connection) {
     const bool waits = connection.deferred || &connection == long_command_.client();
+    if (!waits) ReplySender::ReleaseKept(connection.session());
     clients_.Count(&connection);
     if (!limits_.IsOverTime(connection, waits) && !limits_.IsOverOutput(connection)) return;
     connection.Kill();
