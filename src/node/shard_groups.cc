@@ -1,6 +1,7 @@
 #include "node/shard_groups.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/check.h"
@@ -19,6 +20,8 @@ namespace {
 // over. A replica gives up sooner.
 constexpr int64_t kPauseUs = 1'000'000;
 constexpr int64_t kHeirUs = 500'000;
+// The same when it is known who takes over: that takes seconds on a machine that is overloaded.
+constexpr int64_t kKnownHeirUs = 5'000'000;
 // A slice of letters, and one while more and more of them wait.
 constexpr int64_t kLettersUs = 200;
 constexpr int64_t kLettersBehindUs = 1'000'000;
@@ -27,7 +30,6 @@ constexpr int64_t kUsualTurnUs = 1'500;
 constexpr size_t kLettersPerLook = 16;
 constexpr size_t kLettersAhead = 8;
 constexpr size_t kBacklogLetters = 5'000;
-constexpr size_t kManyLetters = 50'000;
 
 // What an eviction holds until its group has agreed: the key's image, and the unit on its way.
 int64_t LeavingBytes(const Keyspace& keyspace, std::string_view unit,
@@ -104,11 +106,15 @@ void ShardGroups::RefillLetters() {
 }
 
 // Clients are served between slices. If they take long, so does the next slice: copies must keep up.
-// Time in which other threads had the core is no reason for that.
-int64_t ShardGroups::LettersSliceUs() const {
+// Time in which other threads had the core is no reason for that, nor is one slow turn among many.
+int64_t ShardGroups::LettersSliceUs() {
+  constexpr int kSlowTurnsMin = 4;
   if (letters_cut_at_cpu_us_ == 0) return kLettersUs;
   const int64_t others_us = ThreadCpuUs() - letters_cut_at_cpu_us_;
-  return others_us <= kUsualTurnUs ? 2 * kLettersUs : std::min(4 * others_us, kLettersBehindUs);
+  const bool was_slow = others_us > kUsualTurnUs;
+  slow_turns_ = static_cast<uint16_t>(slow_turns_ << 1 | (was_slow ? 1 : 0));
+  if (!was_slow || std::popcount(slow_turns_) < kSlowTurnsMin) return 3 * kLettersUs;
+  return std::min(4 * others_us, kLettersBehindUs);
 }
 
 void ShardGroups::Prefetch(const ToShard& letter) const {
@@ -134,8 +140,8 @@ void ShardGroups::HandleLetters() {
   }
   Replay();
   if (letters_.size() > handled_ + kBacklogLetters) parts_.board->behind_at_us = began.value();
-  const bool is_far_behind = handled_ < letters_.size() && letters_.size() > kManyLetters;
-  letters_cut_at_cpu_us_ = is_far_behind ? ThreadCpuUs() : 0;
+  const bool is_behind = handled_ < letters_.size() && letters_.size() > kBacklogLetters;
+  letters_cut_at_cpu_us_ = is_behind ? ThreadCpuUs() : 0;
   // The mailbox wakes the shard for its first letter only, which may have come meanwhile.
   RefillLetters();
   HandOver();
@@ -273,7 +279,7 @@ void ShardGroups::Follow(PartitionId partition) {
     group.leading = false;
     ++role_changes_;
     // After a hand-over there will be one, however slowly its vote comes to the disk.
-    paused_.Pause(partition, parts_.now() + (paused_.Has(partition) ? 2 * kPauseUs : kHeirUs));
+    paused_.Pause(partition, parts_.now() + (paused_.Has(partition) ? kKnownHeirUs : kHeirUs));
     parts_.run_alone([this, partition] { EndListening(partition); });
     group.tail.FailAll([this](GroupWait wait) { Failed(wait); });
   }
@@ -287,7 +293,8 @@ void ShardGroups::AwaitPrimaries() {
     const bool is_served = groups_[i].leading || PrimaryElsewhere(partition);
     const bool was_served = std::exchange(groups_[i].served, is_served);
     if (is_served || !was_served || paused_.Has(partition)) continue;
-    paused_.Pause(partition, parts_.now() + kPauseUs);
+    const bool is_heir = PrimaryOf(partition) != ClusterPicture::kNobody;
+    paused_.Pause(partition, parts_.now() + (is_heir ? kKnownHeirUs : kPauseUs));
   }
 }
 

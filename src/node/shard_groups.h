@@ -227,7 +227,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Handles letters up to the next that asks for a checkpoint, or has to wait.
   void HandleLetters();
   void RefillLetters();
-  int64_t LettersSliceUs() const;
+  int64_t LettersSliceUs();
   void Prefetch(const ToShard& letter) const;
   // A partition stays here while a command uses its keys that lets others run in its middle.
   bool MustWait(const ToShard& letter) const;
@@ -288,6 +288,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   std::vector<ToShard> letters_;
   size_t handled_ = 0;                 // of letters_
   int64_t letters_cut_at_cpu_us_ = 0;  // 0: not many of them wait
+  uint16_t slow_turns_ = 0;            // a bit for each of the last such turns
   MonoUs release_room_at_{INT64_MIN};
   bool at_checkpoint_ = false;     // the next letter asks for one: all shards wait for the instant
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
