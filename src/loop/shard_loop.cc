@@ -221,11 +221,13 @@ void ShardLoop::CollectOutput() {
 
 void ShardLoop::ExecuteReady() {
   for (Connection* connection : ready_) connection->queued = false;
-  const bool is_sliced = groups_ != nullptr && !serves_busy();
+  const bool is_sliced =
+      groups_ != nullptr && !serves_busy() &&
+      slices_.Apply(shard_->keyspace().stats().changes, shard_->clock().MonoNs());
   if (is_sliced) slices_.Begin(&ready_, shard_->clock().MonoNs());
   batch_.Serve(&ready_);
   while (batch_.has_unserved()) {
-    batch_.ParseNext(*shard_, is_sliced ? TurnSlices::kSizes : CommandBatch::kUsualSizes);
+    batch_.ParseNext(*shard_, is_sliced ? slices_.sizes() : CommandBatch::kUsualSizes);
     limits_.LimitLarge(batch_.works());
     if (batch_.command_count() > 1) {
       batch_.Prefetch(*shard_);
@@ -236,12 +238,13 @@ void ShardLoop::ExecuteReady() {
     if (!serves_busy()) {
       if (group_ == nullptr) shard_->SendBroadcasts();
       log_.HandOver();
-      if (is_sliced && !batch_.has_unserved()) groups_->HandOver();
+      if (groups_ != nullptr && (!is_sliced || !batch_.has_unserved())) groups_->HandOver();
     }
     FinishBatch();
     if (is_sliced) {
       // The units of a slice go to the groups together.
       const int64_t now_ns = shard_->clock().MonoNs();
+      slices_.EndBatch(batch_.has_unserved(), now_ns);
       if (slices_.IsOver(now_ns)) groups_->HandOver();
       if (slices_.Cuts(batch_.unserved_count(), now_ns)) PutBack(&batch_, this, &ready_);
     }

@@ -19,14 +19,31 @@ namespace torc {
 
 class TurnSlices {
  public:
-  // The time is looked at between batches.
-  static constexpr CommandBatch::Sizes kSizes = {16, 64};
+  // Whether turns are to be sliced, by the shard's count of changes. Where nothing is written they
+  // are as short as a single server's, and slices would only cost.
+  bool Apply(uint64_t changes, int64_t now_ns) {
+    constexpr int64_t kAfterWritesNs = 1'000'000'000;
+    if (std::exchange(changes_, changes) != changes) until_ns_ = now_ns + kAfterWritesNs;
+    return now_ns < until_ns_;
+  }
+  // The time is looked at between batches, so each is to take less than a slice.
+  CommandBatch::Sizes sizes() const { return {batch_count_, 64}; }
+  void EndBatch(bool was_full, int64_t now_ns) {
+    constexpr size_t kBatchCountMax = 128;
+    const int64_t taken_ns = now_ns - std::exchange(batch_began_ns_, now_ns);
+    if (taken_ns > kSliceNs) {
+      batch_count_ = kBatchCountMin;
+    } else if (was_full && taken_ns < kSliceNs / 3) {
+      batch_count_ = std::min(2 * batch_count_, kBatchCountMax);
+    }
+  }
 
   // A turn begins to serve these.
   void Begin(std::vector<Connection*>* ready, int64_t now_ns) {
     constexpr ptrdiff_t kAheadMax = 4;  // the others come on, however many of these there are
     constexpr size_t kSingleBytesMax = 128;
     end_ns_ = now_ns + kSliceNs;
+    batch_began_ns_ = now_ns;
     auto ahead = ready->begin();
     for (auto at = ahead; at != ready->end() && ahead - ready->begin() < kAheadMax; ++at) {
       const size_t input_bytes = (*at)->input().size();
@@ -61,7 +78,12 @@ class TurnSlices {
 
  private:
   static constexpr int64_t kSliceNs = 200'000;
+  static constexpr size_t kBatchCountMin = 16;
 
+  uint64_t changes_ = 0;
+  int64_t until_ns_ = INT64_MIN;
+  size_t batch_count_ = kBatchCountMin;
+  int64_t batch_began_ns_ = 0;
   int64_t end_ns_ = 0;
   bool is_full_ = false;
   int full_turns_ = 0;

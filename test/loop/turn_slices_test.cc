@@ -40,6 +40,21 @@ TEST_CASE("a turn ends with its slice, unless nobody is left or thousands are") 
   CHECK(slices.is_full());
 }
 
+TEST_CASE(
+    "turns are sliced for a second after a write, in batches that grow while they are quick") {
+  TurnSlices slices;
+  CHECK_FALSE(slices.Apply(0, kNsPerMs));
+  CHECK(slices.Apply(1, 2 * kNsPerMs));
+  CHECK(slices.Apply(1, 900 * kNsPerMs));
+  CHECK_FALSE(slices.Apply(1, 1100 * kNsPerMs));
+  slices.EndBatch(false, 10'000);
+  CHECK(slices.sizes().count_goal == 16);
+  for (int64_t now_ns = 20'000; now_ns < 100'000; now_ns += 10'000) slices.EndBatch(true, now_ns);
+  CHECK(slices.sizes().count_goal == 128);
+  slices.EndBatch(true, kNsPerMs);
+  CHECK(slices.sizes().count_goal == 16);
+}
+
 TEST_CASE("while clients fill their slices background work goes on, seldom and one at a time") {
   TurnSlices slices;
   int moves = 0;
