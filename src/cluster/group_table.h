@@ -53,8 +53,8 @@ class GroupTable {
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
 
-  // Brings the replicas of the first items, by group_of(item), towards the cache: among a thousand
-  // none is there any more when its next message comes. Returns of how many.
+  // Brings the replicas of the first items, by group_of(item), towards the cache: a thousand do not
+  // fit into it. Returns how many items it has looked at.
   template <typename Item, typename GroupOf>
   size_t Prefetch(std::span<Item> items, const GroupOf& group_of) const {
     constexpr size_t kTogether = 16;

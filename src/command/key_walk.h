@@ -1,6 +1,6 @@
 #pragma once
 
-// The keys of a command that names many, fetched into the cache some dozens at a time.
+// The keys of a command that names many, fetched into the cache several at a time.
 
 #include <algorithm>
 #include <array>

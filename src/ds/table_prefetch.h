@@ -4,7 +4,7 @@
 //
 // Each round is a short loop of its own, so that the processor has a dozen misses under way at once:
 // a prefetch that stands between other work waits for its page walk alone. One entry in eleven lies
-// behind its home bucket; left to Find, these took a third of a pipelined GET's time.
+// behind its home bucket; left to Find, these take a third of a pipelined GET's time.
 
 #include <algorithm>
 #include <array>

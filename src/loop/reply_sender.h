@@ -32,7 +32,7 @@ class ReplySender {
   void LendBuffer(Session& session);
   // It is taken back once it is empty, and nothing more will come into it.
   // A subscriber that was sent much keeps it: to grow a new one for each of a hundred in every turn
-  // took three times as long as the messages themselves, in page faults.
+  // takes three times as long as the messages themselves, in page faults.
   void TakeBuffer(Session& session);
   // Now and then, while it does not execute: what a subscriber has kept.
   static void ReleaseKept(Session& session);

@@ -1,8 +1,8 @@
 #pragma once
 
 // TurnSlices: keeps the turns of a cluster's node short. A write takes three times as long there as
-// on a single server, and the shard has its copies to look after, too: a turn that served all who are
-// ready took tens of milliseconds on a saturated machine. So it ends after a slice of time; who is
+// on a single server, and the shard has its copies to look after, too: a turn that serves all who are
+// ready takes tens of milliseconds on a saturated machine. So it ends after a slice of time; who is
 // left is the first in the next one, behind a few clients that have sent a single request.
 //
 // Pure: the time comes in.
