@@ -23,6 +23,7 @@ def rewrite(server, gate):
     assert client.ask("BGREWRITEAOF") == b"Background append only file rewriting started"
     for count in range(1, 101):
         assert client.ask("INCR", "count") == count
+    assert client.ask("SET", "large", "y" * 1_000_000) == b"OK"  # more than a shard writes itself
     info = client.ask("INFO", "persistence")
     assert b"aof_rewrite_in_progress:1" in info and b"aof_rewrite_scheduled:0" in info, info
     assert "already in progress" in str(client.ask("BGREWRITEAOF"))

@@ -24,7 +24,7 @@ constexpr size_t kGatheredBytesMax = size_t{4} << 20;
 constexpr uint64_t kWrittenHereBytesMax = uint64_t{128} << 10;
 constexpr int kLooksMax = 300;
 
-// Only the log's thread raises; others may read, and begin anew at 0.
+// Only who holds the writer raises; others may read, and begin anew at 0.
 void RaiseTo(std::atomic<int64_t>& longest, int64_t value) {
   if (value > longest.load()) longest.store(value);
 }
@@ -43,6 +43,7 @@ AofThread::AofThread(std::unique_ptr<AofWriter> writer, FsyncPolicy policy, Cloc
   figures_.file_bytes = writer_->file_bytes();
   figures_.position = writer_->position();
   figures_.durable_position = writer_->durable_position();
+  stand_in_ = std::thread([this] { StandIn(); });
   thread_ = std::thread([this] { Main(); });
 }
 
@@ -58,17 +59,24 @@ bool AofThread::Stop() {
   }
   changed_.notify_one();
   thread_.join();
+  {
+    const std::lock_guard lock(mutex_);
+    call_ = Call::kEnd;
+  }
+  stand_in_called_.notify_one();
+  stand_in_.join();
   return state_.load() == AofState::kWriting;
 }
 
-// A thread that is about to sleep says so before it looks for work a last time; we draw a number
-// for the work before we look whether it sleeps. So one of both sees the other.
+// A thread that is about to sleep, or to go away, says so before it looks for work a last time; we
+// draw a number for the work before we look whether it is there. So one of both sees the other.
 uint64_t AofThread::HandOver(size_t shard) {
   AofChannel& channel = *channels_[shard];
   handed_bytes_.fetch_add(channel.open()->bytes.size());
   const uint64_t number = channel.Publish(&numbers_);
   const bool written = policy() != FsyncPolicy::kAlways && WriteHere(number);
   if (!written && sleeping_.load()) Notify();
+  if (!written && away_.load()) CallStandIn();
   return number + 1;
 }
 
@@ -87,6 +95,38 @@ bool AofThread::WriteHere(uint64_t number) {
     Notify();
   }
   return false;
+}
+
+void AofThread::GoAway(std::unique_lock<std::mutex>& writing, const std::function<void()>& work) {
+  away_.store(true);
+  writing.unlock();
+  if (taken_.load() != numbers_.load()) CallStandIn();
+  work();
+  away_.store(false);
+  writing.lock();
+}
+
+void AofThread::CallStandIn() {
+  if (policy() == FsyncPolicy::kAlways) return;  // its replies wait for the next sync anyway
+  {
+    const std::lock_guard lock(mutex_);
+    call_ = Call::kWrite;
+  }
+  stand_in_called_.notify_one();
+}
+
+void AofThread::StandIn() {
+  while (true) {
+    {
+      std::unique_lock lock(mutex_);
+      stand_in_called_.wait(lock, [this] { return call_ != Call::kNone; });
+      if (std::exchange(call_, Call::kNone) == Call::kEnd) return;
+    }
+    const std::lock_guard writing(writing_);
+    while (away_.load() && !has_tasks_.load() && state_.load() == AofState::kWriting &&
+           TakeBatches(numbers_.load()) && Write(AofWriter::Vouch::kForMuch)) {
+    }
+  }
 }
 
 void AofThread::Notify() {
@@ -203,9 +243,11 @@ bool AofThread::RunNextTask(std::unique_lock<std::mutex>& writing, bool at_once)
     task = std::move(tasks_.front());
     tasks_.pop_front();
   }
-  if (!task.behind.has_value()) writing.unlock();
-  task.run(*writer_);
-  if (!writing.owns_lock()) writing.lock();
+  if (task.behind.has_value()) {
+    task.run(*writer_);
+  } else {
+    GoAway(writing, [&] { task.run(*writer_); });
+  }
   {
     const std::lock_guard lock(mutex_);
     has_tasks_.store(
@@ -298,9 +340,7 @@ bool AofThread::Sync(std::unique_lock<std::mutex>& writing) {
   last_sync_ns_ = begin_ns;
   if (writer_->dirty()) {
     figures_.pending_syncs = 1;
-    writing.unlock();
-    synced = writer_->file().Sync();
-    writing.lock();
+    GoAway(writing, [&] { synced = writer_->file().Sync(); });
     figures_.pending_syncs = 0;
     synced = writer_->EndSync(flushed, synced);
   }

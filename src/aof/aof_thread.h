@@ -11,7 +11,7 @@
 // So a crash of the process loses nothing that was answered. A shard writes for itself because to
 // wake another thread for it, and to be woken, costs several times as much as the write. What is
 // much, or comes while another shard writes for long, is left to the log's thread all the same: the
-// replies wait, the shard goes on.
+// replies wait, the shard goes on. While that thread waits for the disk a second one stands in.
 //
 // A full disk is tried again until there is room. A failed fsync ends the log for good.
 
@@ -130,12 +130,15 @@ class AofThread {
   // Writes, on a shard's thread, all that was handed over up to this batch; false if that is left
   // to the log's thread.
   bool WriteHere(uint64_t number);
+  // Does what waits for the disk. Others write meanwhile.
+  void GoAway(std::unique_lock<std::mutex>& writing, const std::function<void()>& work);
+  void CallStandIn();
+  void StandIn();
   bool TakeBatches(uint64_t until);
   // The channel whose front is the next in order; null if it is not there yet.
   AofChannel* NextChannel();
   bool Write(AofWriter::Vouch vouch);
   bool SyncIsDue() const;
-  // Others may write meanwhile.
   bool Sync(std::unique_lock<std::mutex>& writing);
   void NoteSync(int64_t begin_ns, int64_t end_ns);
   void AddTask(Task task);
@@ -162,6 +165,7 @@ class AofThread {
   std::atomic<bool> sync_requested_{false};
   std::atomic<bool> room_awaited_{false};
   std::atomic<bool> sleeping_{false};
+  std::atomic<bool> away_{false};
   std::atomic<bool> has_tasks_{false};  // that batches wait for
   std::atomic<uint64_t> durable_{0};
   std::atomic<AofState> state_{AofState::kWriting};
@@ -181,6 +185,10 @@ class AofThread {
   std::string trouble_;     // guarded by mutex_
   bool stopping_ = false;   // guarded by mutex_
   bool notified_ = false;   // guarded by mutex_
+  std::condition_variable stand_in_called_;
+  enum class Call : uint8_t { kNone, kWrite, kEnd };
+  Call call_ = Call::kNone;  // for the stand-in; guarded by mutex_
+  std::thread stand_in_;
   std::thread thread_;
 };
 

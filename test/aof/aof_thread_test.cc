@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <chrono>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -146,6 +147,34 @@ TEST_CASE("writes go on, and are reached, while the disk is busy with a sync") {
   CHECK(log.thread().durable() < position);
   CHECK(log.file().text().find("second") != std::string::npos);
   log.file().SetGate(true);
+}
+
+TEST_CASE("what a shard leaves to another thread does not wait for the disk either") {
+  Log log(FsyncPolicy::kNo, 1);
+  log.AwaitReached(0, log.HandOver(0, "first"));
+  GatedFile directory;
+  GatedFile* busy = &log.file();
+  SUBCASE("during a sync") {
+    const int syncs = busy->syncs();
+    busy->SetGate(false);
+    log.thread().RequestSync();
+    busy->AwaitSync(syncs + 1);
+  }
+  SUBCASE("during a task") {
+    busy = &directory;
+    busy->SetGate(false);
+    log.thread().RunBeside([&] { (void)directory.Sync(); });
+    busy->AwaitSync(1);
+  }
+  const uint64_t position = log.HandOver(0, std::string(200'000, 'x'));
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (log.thread().reached() < position && std::chrono::steady_clock::now() < end) {
+    std::this_thread::yield();
+  }
+  CHECK(log.thread().reached() == position);
+  CHECK(log.thread().durable() < position);
+  busy->SetGate(true);
+  CHECK(log.thread().Stop());
 }
 
 TEST_CASE("writes go on beside a task that has no use for the writer, and wait for one that has") {
