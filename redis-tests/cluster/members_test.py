@@ -178,9 +178,11 @@ class Members(ClusterTest):
         self.check(self.client())
 
     def test_links_to_the_others_are_shown(self):
-        links = self.link(self.cluster.nodes[0].port).call("CLUSTER", "LINKS")
-        names = {rows(self.cluster.nodes[0].port)[node.port][0].encode() for node in self.cluster.nodes[1:]}
-        self.assertEqual({link[link.index(b"node") + 1] for link in links}, names)
+        first, *others = self.cluster.nodes
+        names = {rows(first.port)[node.port][0].encode() for node in others}
+        # They are looked at ten times a second, and a cluster may be founded between two looks.
+        self.until(lambda: {link[link.index(b"node") + 1] for link in first.call("CLUSTER", "LINKS")} == names,
+                   shown=lambda: str(first.call("CLUSTER", "LINKS")))
 
 
 class Announced(ClusterTest):

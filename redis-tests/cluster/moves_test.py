@@ -103,7 +103,7 @@ class Moves(Filled):
         self.until(lambda: all(map(self.cluster.is_ok, others)), 30)
         self.assertEqual(self.client(others).call("GET", "k"), b"agreed")
         lonely.process.send_signal(signal.SIGCONT)
-        self.until(lambda: "lost-and-found" in lonely.log())
+        self.until(lambda: "lost-and-found" in lonely.log() and lonely.figures()["cluster_stats_writes_given_up"] != "0")
         self.assertEqual(lonely.figures()["cluster_stats_writes_given_up"], "1")
         with open(os.path.join(lonely.folder, "clusterdir", "lost-and-found"), "rb") as file:
             self.assertEqual(file.read().split(), b"*2 $6 SELECT $1 0 *3 $3 SET $1 k $5 alone".split())
