@@ -72,6 +72,15 @@ std::optional<uint64_t> ParseUint64(std::string_view text) {
 }
 
 std::optional<double> ParseDouble(std::string_view text) {
+  // Most scores are whole, and a double has 15 digits.
+  if (!text.empty() && text.size() <= 15) {
+    uint64_t whole = 0;
+    const auto adds = [&whole](char c) {
+      whole = whole * 10 + static_cast<uint64_t>(c - '0');
+      return c >= '0' && c <= '9';
+    };
+    if (std::ranges::all_of(text, adds)) return static_cast<double>(whole);
+  }
   // Plain numbers come out the same, in a fifth of the time.
   double value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);

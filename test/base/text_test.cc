@@ -35,6 +35,10 @@ TEST_CASE("decimal text round-trips the extremes") {
 TEST_CASE("doubles are read as strtod does, but whole and finite unless said") {
   CHECK(ParseDouble("3.5") == 3.5);
   CHECK(ParseDouble("1e3") == 1000);
+  CHECK(ParseDouble("007") == 7);
+  CHECK(ParseDouble("999999999999999") == 999999999999999.0);
+  CHECK(ParseDouble("9007199254740993") == 9007199254740992.0);
+  CHECK_FALSE(ParseDouble("12x").has_value());
   CHECK(ParseDouble("-inf") == -std::numeric_limits<double>::infinity());
   for (const char* bad : {"", " 1", "1 ", "nan", "1e999", "abc", "1.2.3"}) {
     CAPTURE(bad);

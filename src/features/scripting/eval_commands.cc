@@ -13,10 +13,8 @@ namespace {
 
 constexpr size_t kShaBytes = 40;
 
-void RunCached(CommandContext& context, ArgCursor& args, const CachedScript& script,
+void RunCached(CommandContext& context, Scripting::Call& call, const CachedScript& script,
                ScriptAccess access) {
-  Scripting::Call call;
-  if (!Scripting::TakeKeys(context, args, errors::kNotInteger, &call.keys, &call.args)) return;
   call.identity.kind = ScriptIdentity::Kind::kEval;
   call.identity.name = script.sha;
   call.identity.flags = script.flags;
@@ -28,16 +26,15 @@ void RunCached(CommandContext& context, ArgCursor& args, const CachedScript& scr
 }
 
 // The arguments are judged before the script is looked at.
-bool KeysFit(CommandContext& context, ArgCursor args) {
-  Argv keys;
-  Argv rest;
-  return Scripting::TakeKeys(context, args, errors::kNotInteger, &keys, &rest);
+bool TakeKeys(CommandContext& context, ArgCursor& args, Scripting::Call* call) {
+  return Scripting::TakeKeys(context, args, errors::kNotInteger, &call->keys, &call->args);
 }
 
 void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view body = args.Next();
-  if (!KeysFit(context, args)) return;
+  Scripting::Call call;
+  if (!TakeKeys(context, args, &call)) return;
   ScriptCache& scripts = context.services.process->scripting->scripts();
   // Other shards may be asking for scripts, unless they stand still; and a log that is replayed may
   // name by its digest what it brought long before.
@@ -45,17 +42,18 @@ void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
   std::string error;
   const CachedScript* script = scripts.Get(body, ScriptCache::Source::kEval, &error);
   if (script == nullptr) return context.reply.Error(error);
-  RunCached(context, args, *script, access);
+  RunCached(context, call, *script, access);
 }
 
 void EvalShaWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view sha = args.Next();
   if (sha.size() != kShaBytes) return context.reply.Error(errors::kNoScript);
-  if (!KeysFit(context, args)) return;
+  Scripting::Call call;
+  if (!TakeKeys(context, args, &call)) return;
   const CachedScript* script = context.services.process->scripting->scripts().Find(sha);
   if (script == nullptr) return context.reply.Error(errors::kNoScript);
-  RunCached(context, args, *script, access);
+  RunCached(context, call, *script, access);
 }
 
 void Eval(CommandContext& context, ArgCursor args) {

@@ -34,7 +34,7 @@ std::string NumberText(lua_Number number) {
 
 // The arguments of a call into the run's argv; false if one is neither text nor number.
 bool GatherArguments(lua_State* lua, ScriptRun& run) {
-  std::vector<std::string_view>& argv = run.argv();
+  ScriptRun::Arguments& argv = run.argv();
   run.ForgetArguments();
   const int count = lua_gettop(lua);
   for (int i = 1; i <= count; ++i) {
@@ -217,7 +217,7 @@ int AclCheckCommand(lua_State* lua) {
     return PushErrorTable(lua, "ERR Please specify at least one argument for this redis lib call");
   }
   const bool texts = GatherArguments(lua, *run);
-  const std::vector<std::string_view> argv = run->argv();
+  const ScriptRun::Arguments argv = run->argv();
   const Command* command =
       texts ? run->context().services.process->commands->Find(argv[0]) : nullptr;
   if (command != nullptr && !command->subcommands.empty() && argv.size() > 1) {

@@ -3,11 +3,12 @@
 // ScriptRun: one run of a script or a function: what its calls of Redis's commands may do, what
 // they did, and when it has taken so long that others are served meanwhile.
 
+#include <absl/container/inlined_vector.h>
+
 #include <cstdint>
-#include <deque>
+#include <forward_list>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "command/context.h"
 #include "features/scripting/script_flags.h"
@@ -42,10 +43,11 @@ class ScriptRun {
   ScriptRun& operator=(const ScriptRun&) = delete;
 
   // --- redis.call
+  using Arguments = absl::InlinedVector<std::string_view, 16>;
   // The arguments of the next call, cleared by Execute. Numbers and other texts that Lua does not
   // hold are kept by Keep until then.
-  std::vector<std::string_view>& argv() { return argv_; }
-  std::string_view Keep(std::string text) { return kept_.emplace_back(std::move(text)); }
+  Arguments& argv() { return argv_; }
+  std::string_view Keep(std::string text) { return kept_.emplace_front(std::move(text)); }
   void ForgetArguments() {
     argv_.clear();
     kept_.clear();
@@ -76,8 +78,8 @@ class ScriptRun {
   Session* session_;
   ScriptIdentity identity_;
   Argv keys_;
-  std::vector<std::string_view> argv_;
-  std::deque<std::string> kept_;
+  Arguments argv_;
+  std::forward_list<std::string> kept_;
   int64_t began_ns_;
   bool memory_full_;
   bool wrote_ = false;

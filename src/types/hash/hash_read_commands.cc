@@ -65,7 +65,7 @@ constexpr CommandSpec kHmget = {.name = "hmget",
                                 .complexity = "O(1) for each field",
                                 .summary = "Returns the values of several fields."};
 
-void Hgetall(CommandContext& context, ArgCursor args) {
+[[gnu::flatten]] void Hgetall(CommandContext& context, ArgCursor args) {
   const FoundHash hash = ReadHash(context, context.Key(args.Key()));
   if (hash.wrong_type) return;
   context.reply.Map(hash.exists ? hash.view.size() : 0);

@@ -13,7 +13,7 @@ namespace torc {
 namespace {
 
 // Sets all pairs; returns how many fields are new, or nothing after an error.
-std::optional<uint64_t> SetPairs(CommandContext& context, ArgCursor& args) {
+[[gnu::flatten]] std::optional<uint64_t> SetPairs(CommandContext& context, ArgCursor& args) {
   const KeyRef key = context.Key(args.Key());
   const Argv pairs = args.Rest();
   if (pairs.size() % 2 != 0) {

@@ -8,7 +8,8 @@ namespace {
 
 enum class Absent : uint8_t { kMake, kLeave };
 
-void PushElements(CommandContext& context, ArgCursor args, ListEnd end, Absent absent) {
+[[gnu::flatten]] void PushElements(CommandContext& context, ArgCursor args, ListEnd end,
+                                   Absent absent) {
   const KeyRef key = context.Key(args.Key());
   const Argv elements = args.Rest();
   if (!CheckElementSizes(context, elements)) return;

@@ -60,7 +60,7 @@ constexpr CommandSpec kLindex = {.name = "lindex",
                                  .complexity = "O(log N) and the elements of one block",
                                  .summary = "Returns an element by its index."};
 
-void Lrange(CommandContext& context, ArgCursor args) {
+[[gnu::flatten]] void Lrange(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   int64_t start = args.Integer();
   int64_t stop = args.Integer();

@@ -1,9 +1,10 @@
 // ZADD, ZINCRBY, ZREM.
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <cmath>
 #include <optional>
-#include <vector>
 
 #include "resp/errors.h"
 #include "types/zset/zset_access.h"
@@ -101,7 +102,9 @@ void ReplyAdded(CommandContext& context, const AddOptions& options, const AddTot
   context.reply.Null();
 }
 
-bool TakePairs(CommandContext& context, ArgCursor& args, std::vector<Pair>* pairs) {
+using ScoredPairs = absl::InlinedVector<Pair, 4>;
+
+bool TakePairs(CommandContext& context, ArgCursor& args, ScoredPairs* pairs) {
   pairs->reserve(args.remaining() / 2);
   while (!args.AtEnd() && args.ok()) {
     const double score = args.Double();
@@ -117,7 +120,7 @@ void AddPairs(CommandContext& context, ArgCursor args, AddOptions options) {
   TakeAddOptions(args, &options);
   const std::string_view objection = Objection(options, args.remaining());
   if (!objection.empty()) return context.reply.Error(objection);
-  std::vector<Pair> pairs;
+  ScoredPairs pairs;
   if (!TakePairs(context, args, &pairs)) return;
   WritableZset place = WriteZset(context, key);
   if (place.wrong_type) return;

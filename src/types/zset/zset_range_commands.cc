@@ -104,6 +104,16 @@ RangeQuery ParseRange(ArgCursor& args, RangeForm form) {
   return query;
 }
 
+[[gnu::flatten]] void ReplyMembers(ReplyWriter& reply, const ZsetView& view, RankSpan span,
+                                   ZsetOrder order) {
+  ReplyRoom room(reply.out(), span.count);
+  reply.Array(span.count);
+  ForSpan(view, span, order, [&](const ZsetElement& e) {
+    ReplyMember(reply, e.member);
+    room.Wrote();
+  });
+}
+
 void ReplyRange(CommandContext& context, ArgCursor args, RangeForm form) {
   const KeyRef key = context.Key(args.Key());
   const RangeQuery query = ParseRange(args, form);
@@ -114,15 +124,8 @@ void ReplyRange(CommandContext& context, ArgCursor args, RangeForm form) {
   const ZsetView view(*zset.entry);
   const RankSpan span = query.SpanIn(view);
   ReplyWriter& reply = context.reply;
+  if (!query.with_scores) return ReplyMembers(reply, view, span, query.order);
   ReplyRoom room(reply.out(), span.count);
-  if (!query.with_scores) {
-    reply.Array(span.count);
-    ForSpan(view, span, query.order, [&](const ZsetElement& e) {
-      ReplyMember(reply, e.member);
-      room.Wrote();
-    });
-    return;
-  }
   const Pairs pairs = PairsFor(reply);
   BeginScored(reply, span.count, pairs);
   ForSpan(view, span, query.order, [&](const ZsetElement& e) {
