@@ -180,6 +180,9 @@ class ClusterFace {
   // may, kLater if that is not decided. The view lives until the next call. `hint`: its first key, if that is known.
   virtual std::string_view Refusal(Session& session, const Command& command, Argv argv,
                                    const KeyRef& hint) = 0;
+  // The quick way for most calls, which read one key of this partition: true if Refusal would have
+  // nothing against it, and need not be asked.
+  virtual bool AdmitsRead(Session& /*session*/, PartitionId /*partition*/) { return false; }
   virtual const Command& AvailableForm(const Command& command) const { return command; }
   // Appends the available keys of whole slots from `slot` on, until it has looked at about so many.
   // Returns the next slot, kSlotCount at the end.

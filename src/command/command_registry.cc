@@ -184,6 +184,7 @@ void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall 
   command.reach = ReachOf(spec);
   command.is_plain = command.reach == Reach::kKeys && handler != nullptr && spec.parent.empty();
   command.has_one_key = HasOneKey(spec);
+  command.reads_one_key = command.has_one_key && command.Has(kReadonly);
   command.reads_collection = command.has_one_key && IsOfCollections(spec.group);
   if (spec.parent.empty()) {
     command.full_name = std::string(spec.name);

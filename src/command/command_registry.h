@@ -48,6 +48,7 @@ struct Command {
   Reach reach = Reach::kProcess;
   bool has_one_key = false;       // always exactly one, its first
   bool reads_collection = false;  // that key's value is one, if it has the type it should have
+  bool reads_one_key = false;     // and changes nothing
   bool is_plain = false;          // it touches its keys and nothing else, and never waits
   const Command* container = nullptr;
   std::vector<const Command*> subcommands;

@@ -144,6 +144,7 @@ class Dispatcher final : public NewKeyListener {
   void Account(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
   static void CountCall(CommandStats& stats, const CommandContext& context, int64_t duration_ns);
   static int64_t BytesOf(Argv argv);
+  bool IsUsualRead(Session& session, const PreparedCommand& prepared);
   void NoteNotable(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) const;
   // Of a command whose wait has ended.
   void AccountWaited(const CommandContext& context, int64_t duration_ns);

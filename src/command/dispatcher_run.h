@@ -98,6 +98,13 @@ template <bool kCalm>
   return PlaceRefused(session, command, argv, refusal, reply);
 }
 
+// Of a plain command, on a cluster's node.
+[[gnu::always_inline]] inline bool Dispatcher::IsUsualRead(Session& session,
+                                                           const PreparedCommand& prepared) {
+  return prepared.command->reads_one_key &&
+         services_->cluster->AdmitsRead(session, prepared.key.partition);
+}
+
 // How the command that begins now is answered.
 inline ReplyMode Dispatcher::BeginReply(Session& session) {
   if (session.reply_mode == ReplyMode::kSkipNext) session.reply_mode = ReplyMode::kSkipThis;
@@ -131,7 +138,7 @@ template <bool kCalm>
     Finish(session, reply_from, nullptr, mode);
     return Outcome::kDone;
   }
-  if (services_->cluster != nullptr) [[unlikely]] {
+  if (services_->cluster != nullptr && !(kCalm && IsUsualRead(session, prepared))) [[unlikely]] {
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Place place = PlaceInCluster(session, *command, argv, prepared.key, reply);
     if (place == Place::kElsewhere) Finish(session, reply_from, nullptr, mode);

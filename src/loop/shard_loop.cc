@@ -274,9 +274,10 @@ size_t ShardLoop::RunCommands(const Work& work) {
   const std::span<const RequestBatch::Command> commands = batch_.commands(work);
   const std::string_view* const words = batch_.words();
   const PreparedCommand* next = batch_.prepared(work);
-  for (size_t i = 0; i < commands.size(); ++i) {
-    const Argv argv(words + commands[i].first_arg, commands[i].arg_count);
+  for (const RequestBatch::Command& command : commands) {
+    const Argv argv(words + command.first_arg, command.arg_count);
     const PreparedCommand& prepared = *next++;
+    const auto run_count = [&] { return static_cast<size_t>(&command - commands.data()) + 1; };
     NoteExecuting({argv.data(), argv.size()});
     is_calm = prepared.is_plain && (is_calm || dispatcher.IsCalm(session));
     const Outcome outcome = is_calm
@@ -286,9 +287,9 @@ size_t ShardLoop::RunCommands(const Work& work) {
       is_calm = false;
       EndBusy();
       // Who stood back comes first.
-      if (outcome == Outcome::kDone && i + 1 < work.command_count) {
+      if (outcome == Outcome::kDone && run_count() < work.command_count) {
         batch_.current().has_more = true;
-        return i + 1;
+        return run_count();
       }
     }
     if (outcome > Outcome::kAway) [[unlikely]] {
@@ -296,15 +297,15 @@ size_t ShardLoop::RunCommands(const Work& work) {
         work.connection->deferred = true;
         deferred_.push_back(work.connection);
       }
-      if (outcome == Outcome::kDeferred || outcome == Outcome::kMustBorrow) return i;
-      if (outcome == Outcome::kBlocked) return i + 1;
+      if (outcome == Outcome::kDeferred || outcome == Outcome::kMustBorrow) return run_count() - 1;
+      if (outcome == Outcome::kBlocked) return run_count();
     }
-    if (session.close_after_reply) return i + 1;
+    if (session.close_after_reply) return run_count();
     const bool is_enough = session.replies.bytes().size() > replies_bytes_max ||
                            dispatcher.command_began_ns() > end_ns;
-    if (is_enough && i + 1 < work.command_count) {
+    if (is_enough && run_count() < work.command_count) {
       batch_.current().has_more = true;
-      return i + 1;
+      return run_count();
     }
   }
   return work.command_count;

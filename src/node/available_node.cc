@@ -73,7 +73,7 @@ AvailableNode::AvailableNode(const std::vector<std::string>& prefixes,
     form->handler = RunForm;
     // It runs on its client's shard, and nobody is told when what it has read changes.
     form->reach = Reach::kSession;
-    form->has_one_key = false;
+    form->has_one_key = form->reads_one_key = false;
     form->spec.flags &= ~uint32_t{kReadonly};
     forms_[command.index] = std::move(form);
   }

@@ -153,6 +153,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // --- ClusterFace
   std::string_view Refusal(Session& session, const Command& command, Argv argv,
                            const KeyRef& hint) override;
+  bool AdmitsRead(Session& session, PartitionId partition) override;
   const Command& AvailableForm(const Command& command) const override {
     return available_.FormOf(command);
   }
@@ -251,10 +252,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Another node's clients sent a command over `session` whose slot is not served here.
   bool HasRefused(const Session& session) const;
   void NoteRefused(const Session& session);
-  // Refusal, of any call.
-  std::string_view JudgeAny(Session& session, const Command& command, Argv argv,
-                            const KeyRef& hint);
-  // The same, of a partition that is not led here. `came_us`: of a read that has waited.
+  // Refusal, of a partition that is not led here. `came_us`: of a read that has waited.
   std::string_view JudgeElsewhere(Session& session, const Command& command,
                                   std::optional<int64_t> came_us);
   uint16_t PrimaryOf(PartitionId partition) const;

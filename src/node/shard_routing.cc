@@ -66,24 +66,21 @@ PartitionId ShardGroups::PartitionOfSlot(int slot) const {
   return PartitionOf(Slot(static_cast<uint16_t>(slot)), static_cast<int>(groups_.size()));
 }
 
-std::string_view ShardGroups::Refusal(Session& session, const Command& command, Argv argv,
-                                      const KeyRef& hint) {
-  // Most calls read one key of this shard's: for them the slot is not worked out a second time.
-  const bool is_plain_read = command.has_one_key && command.Has(kReadonly) &&
-                             hint.text.data() != nullptr && !available_.in_use() &&
-                             session.forward_round == 0 && !IsPlanted(DriverBug::kReadNotHeld);
-  const Group& group = groups_[hint.partition.value()];
-  if (!is_plain_read || !group.leading || !paused_.empty())
-    return JudgeAny(session, command, argv, hint);
+bool ShardGroups::AdmitsRead(Session& session, PartitionId partition) {
+  const Group& group = groups_[partition.value()];
+  const bool is_usual = group.leading && paused_.empty() && picture_.policy == nullptr &&
+                        session.forward_round == 0 && !session.forwards &&
+                        !IsPlanted(DriverBug::kReadNotHeld);
+  if (!is_usual) return false;
   session.reads_copy = false;
   if (session.cluster != nullptr) session.cluster->read_waits_since_us.reset();
   slot_ = group.first_slot;
-  touched_.Add(hint.partition);
-  return {};
+  touched_.Add(partition);
+  return true;
 }
 
-[[gnu::noinline]] std::string_view ShardGroups::JudgeAny(Session& session, const Command& command,
-                                                         Argv argv, const KeyRef& hint) {
+std::string_view ShardGroups::Refusal(Session& session, const Command& command, Argv argv,
+                                      const KeyRef& hint) {
   // A visitor's was decided where its client is.
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;

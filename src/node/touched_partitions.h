@@ -4,7 +4,7 @@
 // shard that executes the commands, also for partitions that it has borrowed: their owner may have
 // the same ones in its own list, after an expiry or an eviction.
 
-#include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -18,9 +18,7 @@ class TouchedPartitions {
 
   // `awaited` is not kConfigured. The most that was asked for counts.
   void Add(PartitionId partition, WriteCopies awaited = WriteCopies::kMost) {
-    WriteCopies& most = awaited_[partition.value()];
-    if (most == kUntouched) List(partition);
-    most = std::max(most, awaited);
+    if (awaited_[partition.value()] < awaited) Raise(partition, awaited);
   }
   const std::vector<PartitionId>& list() const { return list_; }
   WriteCopies awaited(PartitionId partition) const { return awaited_[partition.value()]; }
@@ -38,7 +36,11 @@ class TouchedPartitions {
   }
 
  private:
-  [[gnu::noinline]] void List(PartitionId partition) { list_.push_back(partition); }
+  [[gnu::noinline]] void Raise(PartitionId partition, WriteCopies awaited) {
+    if (std::exchange(awaited_[partition.value()], awaited) == kUntouched) {
+      list_.push_back(partition);
+    }
+  }
 
   static constexpr WriteCopies kUntouched = WriteCopies::kConfigured;
   static_assert(kUntouched < WriteCopies::kOne);

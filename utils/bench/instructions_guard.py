@@ -25,6 +25,8 @@ TOLERANCE = 1.02
 REQUESTS = 20_000
 KEYS = 5_000
 TRIES = 3
+# So long after a write a node cuts its turns by the clock, which under callgrind is after each batch.
+SLICED_S = 1
 # callgrind writes down what it has counted whenever this runs.
 MARK = "LOLWUT"
 MARK_FUNCTION = "*Lolwut*"
@@ -86,6 +88,8 @@ def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[
                 time.sleep(0.1)  # one step of a bounded poll
             for command in (COMMANDS[name] for name in names):
                 load(port, REQUESTS, command)  # then nearly all keys are there
+                if more:
+                    time.sleep(SLICED_S)
                 mark(port)
                 load(port, REQUESTS, command)
                 mark(port)
@@ -109,7 +113,8 @@ def main() -> None:
     if options.cluster:
         node = ["--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-nodes", "127.0.0.1:{port}", "--cluster-partitions", "1"]
         for name, more in (("single server", []), ("node", node)):
-            print(f"{name:16}{measure(os.path.abspath(options.server), ('SET', 'GET'), more)['GET']:7}", flush=True)
+            counts = [measure(os.path.abspath(options.server), ("SET", "GET"), more)["GET"] for _ in range(TRIES)]
+            print(f"{name:16}{min(counts):7}, at most {max(counts)}", flush=True)
         return
     before: dict[str, int] = {}
     if not options.update:
