@@ -27,10 +27,11 @@ class TurnSlices {
     return now_ns < until_ns_;
   }
   // The time is looked at between batches, so each is to take less than a slice.
-  CommandBatch::Sizes sizes() const { return {batch_count_, 64}; }
+  CommandBatch::Sizes sizes() const { return {ahead_count_ > 0 ? ahead_count_ : batch_count_, 64}; }
   void EndBatch(bool was_full, int64_t now_ns) {
-    constexpr size_t kBatchCountMax = 128;
+    constexpr size_t kBatchCountMax = 64;
     const int64_t taken_ns = now_ns - std::exchange(batch_began_ns_, now_ns);
+    if (std::exchange(ahead_count_, 0) > 0) return;
     if (taken_ns > kSliceNs) {
       batch_count_ = kBatchCountMin;
     } else if (was_full && taken_ns < kSliceNs / 3) {
@@ -45,10 +46,14 @@ class TurnSlices {
     end_ns_ = now_ns + kSliceNs;
     batch_began_ns_ = now_ns;
     auto ahead = ready->begin();
+    bool has_pipelines = false;
     for (auto at = ahead; at != ready->end() && ahead - ready->begin() < kAheadMax; ++at) {
       const size_t input_bytes = (*at)->input().size();
+      has_pipelines |= input_bytes > kSingleBytesMax;
       if (input_bytes > 0 && input_bytes <= kSingleBytesMax) std::rotate(ahead++, at, at + 1);
     }
+    // Replies leave at the end of a batch: theirs do not wait for a pipeline's.
+    ahead_count_ = has_pipelines ? static_cast<size_t>(ahead - ready->begin()) : 0;
   }
   bool IsOver(int64_t now_ns) const { return now_ns >= end_ns_; }
   // Whether the turn ends here, with so many left. Of thousands, to put them back and to hear of their
@@ -83,6 +88,7 @@ class TurnSlices {
   uint64_t changes_ = 0;
   int64_t until_ns_ = INT64_MIN;
   size_t batch_count_ = kBatchCountMin;
+  size_t ahead_count_ = 0;  // of the next batch, if it is for single requests alone
   int64_t batch_began_ns_ = 0;
   int64_t end_ns_ = 0;
   bool is_full_ = false;

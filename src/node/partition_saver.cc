@@ -15,6 +15,8 @@ namespace torc::cluster {
 namespace {
 
 constexpr size_t kSavedPieceBytes = size_t{64} << 10;
+// Into memory that may be new to the process: a virtual machine can take 50 µs for a page.
+constexpr size_t kCopiedStepBytes = size_t{16} << 10;
 constexpr size_t kSavedStepBytesMax = size_t{512} << 10;
 // Of a large value: its members are small, and each takes its time.
 constexpr size_t kClonedStepBytes = size_t{32} << 10;
@@ -31,7 +33,9 @@ struct PartitionSaver::Save {
   std::unique_ptr<PartitionState> state = std::make_unique<PartitionState>();  // null: given up
   // The databases that are left, each with its keys that the walk has to pass over.
   std::map<DbIndex, std::set<std::string, std::less<>>> left;
-  uint64_t hash = 0;  // in the first of them, all keys below it are saved
+  uint64_t hash = 0;     // in the first of them, all keys below it are saved
+  Buffer made;           // on its way into the state's last piece
+  bool is_made = false;  // all of it
 };
 
 PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
@@ -90,6 +94,7 @@ void PartitionSaver::GiveUp(PartitionId partition) {
     save->records.Abandon();
     save->state.reset();
     save->left.clear();
+    save->made.Clear();
   }
 }
 
@@ -122,18 +127,30 @@ void PartitionSaver::Walk(Save* save) {
   if (next == 0) save->left.erase(save->left.begin());
 }
 
+void PartitionSaver::Make(Save* save) {
+  if (room_.capacity() > 0) save->records.GiveRoom(std::exchange(room_, {}));
+  const bool had_clones = save->records.Step(kClonedStepBytes);
+  save->is_made = !had_clones && save->left.empty();
+  if (!save->is_made && !had_clones) Walk(save);
+  if (save->state == nullptr) return;
+  if (!save->is_made && save->records.pending_bytes() < kSavedPieceBytes) return;
+  save->made = save->records.TakeBytes();
+  if (save->is_made) WriteRdbFooter(nullptr, &save->made);
+  if (!save->made.empty()) save->state->pieces.emplace_back().ReserveLast(save->made.size());
+}
+
+void PartitionSaver::Copy(Save* save) {
+  const std::string_view bytes = save->made.view().substr(0, kCopiedStepBytes);
+  save->state->pieces.back().Append(bytes);
+  save->state->size_bytes += bytes.size();
+  save->made.Consume(bytes.size());
+  if (save->made.empty()) room_ = std::exchange(save->made, {});
+}
+
 void PartitionSaver::Step() {
   Save& save = *saves_.front();
-  const bool had_clones = save.records.Step(kClonedStepBytes);
-  const bool goes_on = had_clones || !save.left.empty();
-  if (goes_on && !had_clones) Walk(&save);
-  if (save.state != nullptr && (!goes_on || save.records.pending_bytes() >= kSavedPieceBytes)) {
-    Buffer made = save.records.TakeBytes();
-    if (!goes_on) WriteRdbFooter(nullptr, &made);
-    save.state->Add(made.view());
-    save.records.GiveRoom(std::move(made));
-  }
-  if (goes_on) return;
+  save.made.empty() ? Make(&save) : Copy(&save);
+  if (!save.is_made || !save.made.empty()) return;
   out_->push_back({.kind = ToConsensus::Kind::kSaved,
                    .partition = save.partition,
                    .number = save.number,

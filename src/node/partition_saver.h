@@ -34,6 +34,8 @@ class PartitionSaver {
   // It changes in some other way: its saves end without a state.
   void GiveUp(PartitionId partition);
 
+  void ReleaseRoom() { room_.Release(); }
+
   bool busy() const { return !saves_.empty(); }
   // About 0.1 ms of the oldest save; only while no command is in the middle of its changes.
   void Step();
@@ -42,12 +44,17 @@ class PartitionSaver {
   struct Save;
   const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
   void Walk(Save* save);
+  // Records, until there are enough for a piece of the state; and a part of these into the piece.
+  void Make(Save* save);
+  void Copy(Save* save);
 
   Keyspace* served_;
   Keyspace* copies_;
   std::vector<ToConsensus>* out_;
   std::deque<std::unique_ptr<Save>> saves_;
-  std::vector<const torc::Entry*> segment_;  // used again
+  // Used again.
+  std::vector<const torc::Entry*> segment_;
+  Buffer room_;  // for records
 };
 
 }  // namespace torc::cluster

@@ -22,6 +22,7 @@ bool ShardGroups::WorkBetweenTurns() {
     release_room_at_ = now + kReleaseRoomUs;
     ReleaseRoom(&letters_);
     ReleaseRoom(&outgoing_);
+    if (!saver_.busy()) saver_.ReleaseRoom();
     parts_.in->ReleaseRoom();
     parts_.out->ReleaseRoom();
     for (Group& group : groups_) group.tail.ReleaseRoom();

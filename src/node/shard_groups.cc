@@ -113,7 +113,7 @@ int64_t ShardGroups::LettersSliceUs() {
   const int64_t others_us = ThreadCpuUs() - letters_cut_at_cpu_us_;
   const bool was_slow = others_us > kUsualTurnUs;
   slow_turns_ = static_cast<uint16_t>(slow_turns_ << 1 | (was_slow ? 1 : 0));
-  if (!was_slow || std::popcount(slow_turns_) < kSlowTurnsMin) return 3 * kLettersUs;
+  if (!was_slow || std::popcount(slow_turns_) < kSlowTurnsMin) return 2 * kLettersUs;
   return std::min(4 * others_us, kLettersBehindUs);
 }
 

@@ -21,7 +21,11 @@ TEST_CASE("a few single requests go before pipelines, and all others keep their 
     ready.push_back(sockets.AddTo(clients, id));
     if (id != 2) ready.back()->input().Add(id == 1 || id == 4 ? pipeline : single);
   }
-  TurnSlices().Begin(&ready, 0);
+  TurnSlices slices;
+  slices.Begin(&ready, 0);
+  CHECK(slices.sizes().count_goal == 4);
+  slices.EndBatch(true, 1000);
+  CHECK(slices.sizes().count_goal == 16);
   std::vector<uint64_t> order(ready.size());
   for (size_t i = 0; i < ready.size(); ++i) order[i] = ready[i]->session().id.value();
   CHECK(order == std::vector<uint64_t>{3, 5, 6, 7, 1, 2, 4, 8, 9});
@@ -50,7 +54,7 @@ TEST_CASE(
   slices.EndBatch(false, 10'000);
   CHECK(slices.sizes().count_goal == 16);
   for (int64_t now_ns = 20'000; now_ns < 100'000; now_ns += 10'000) slices.EndBatch(true, now_ns);
-  CHECK(slices.sizes().count_goal == 128);
+  CHECK(slices.sizes().count_goal == 64);
   slices.EndBatch(true, kNsPerMs);
   CHECK(slices.sizes().count_goal == 16);
 }
