@@ -19,19 +19,27 @@ std::vector<Announcement> GroupLeader::Lead(bool leaving, MonoUs now) {
     const Replica* replica = groups_->Find(group);
     return replica != nullptr && replica->role() == Role::kPrimary && Teaches(*replica);
   });
+  noticed_.assign(restless_.begin(), restless_.end());
+  return LeadNoticed(leaving, now);
+}
+
+std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
   leaving |= CardOf(view_->topology(), view_->self()).rests;
+  std::ranges::sort(noticed_);
+  noticed_.erase(std::unique(noticed_.begin(), noticed_.end()), noticed_.end());
   std::vector<Announcement> news;
-  std::erase_if(restless_, [&](GroupId group) {
-    Replica* replica = groups_->Find(group);
-    return replica == nullptr || !replica->Established() || IsWitness(*replica) ||
-           !LeadGroup(replica, leaving, now, &news);
-  });
+  for (const GroupId group : noticed_) {
+    if (!LeadGroup(group, leaving, now, &news)) restless_.erase(group);
+  }
+  noticed_.clear();
   return news;
 }
 
-// False if the group is as it should be.
-bool GroupLeader::LeadGroup(Replica* replica, bool leaving, MonoUs now,
+// False if the group is as it should be, or not led here.
+bool GroupLeader::LeadGroup(GroupId group, bool leaving, MonoUs now,
                             std::vector<Announcement>* news) {
+  Replica* const replica = groups_->Find(group);
+  if (replica == nullptr || !replica->Established() || IsWitness(*replica)) return false;
   const PartitionId partition = PartitionOfGroup(replica->group());
   const bool goes_on = LeadToPlacement(replica, leaving, now);
   const Announcement present{partition, replica->term(),

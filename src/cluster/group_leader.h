@@ -19,19 +19,26 @@ class GroupLeader {
   GroupLeader(const ClusterView* view, const Gossip* gossip, GroupTable* groups)
       : view_(view), gossip_(gossip), groups_(groups) {}
 
-  // The group is led here, and perhaps neither announced nor as it is wanted. False if that was
-  // known.
-  bool Add(GroupId group) { return restless_.insert(group).second; }
+  // The group is led here, and perhaps neither announced nor as it is wanted.
+  void Add(GroupId group) { restless_.insert(group); }
+  // The same, and its next step may be possible now.
+  void Notice(GroupId group) {
+    Add(group);
+    noticed_.push_back(group);
+  }
+  bool has_noticed() const { return !noticed_.empty(); }
   size_t count() const { return restless_.size(); }
   // The next step of each; returns who leads what, as far as others do not know it. `leaving`: this
   // node hands all of them on.
   std::vector<Announcement> Lead(bool leaving, MonoUs now);
+  // The same for those alone that were noticed: each commit of one on its way is a reason.
+  std::vector<Announcement> LeadNoticed(bool leaving, MonoUs now);
   // Takes the next step from the members there are to those that are wanted. False if there is
   // none.
   bool Approach(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
 
  private:
-  bool LeadGroup(Replica* replica, bool leaving, MonoUs now, std::vector<Announcement>* news);
+  bool LeadGroup(GroupId group, bool leaving, MonoUs now, std::vector<Announcement>* news);
   bool LeadToPlacement(Replica* replica, bool leaving, MonoUs now);
   void HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
   bool MayLead(NodeId node) const;
@@ -42,6 +49,7 @@ class GroupLeader {
   const Gossip* gossip_;
   GroupTable* groups_;
   std::set<GroupId> restless_;
+  std::vector<GroupId> noticed_;
   int64_t taught_ = 0;  // groups led here that have learners
 };
 

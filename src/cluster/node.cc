@@ -13,7 +13,6 @@ namespace {
 
 // How often a node looks for something to do that no event tells of.
 constexpr int64_t kIdleLookUs = 1'000'000;
-constexpr int64_t kSoonUs = 5'000;
 constexpr int64_t kPulsesInLease = 2;
 // Before a step of a group that was not possible is tried again.
 constexpr int64_t kStepUs = 50'000;
@@ -317,9 +316,7 @@ void Node::NoticeCommits() {
     const auto said = gossip_.board().Of(PartitionOfGroup(advance.group));
     const bool is_known = said.has_value() && said->term == replica->term() &&
                           said->version.value() == replica->membership().version;
-    if (is_known) continue;
-    // One that is on its way goes on soon, but not with each commit of many.
-    leader_.Add(advance.group) ? Hurry() : LookAgain(kSoonUs);
+    if (!is_known) leader_.Notice(advance.group);
   }
 }
 
@@ -337,22 +334,25 @@ void Node::Look() {
   AskToJoinOrLeave();
   RepeatRequests();
   Govern();
-  std::vector<Announcement> news = leader_.Lead(leaving_, now_.mono);
-  if (leader_.count() > 0) LookAgain(kStepUs);
-  if (!news.empty()) {
-    Reroute(news);
-    Feed(GossipAnnounce{std::move(news)});
-  }
+  Announce(leader_.Lead(leaving_, now_.mono));
   Doubt();
+}
+
+void Node::Announce(std::vector<Announcement> news) {
+  if (leader_.count() > 0) LookAgain(kStepUs);
+  if (news.empty()) return;
+  Reroute(news);
+  Feed(GossipAnnounce{std::move(news)});
 }
 
 void Node::TakeOutput(GossipNow now, NodeOutput* output) {
   now_ = now;
   DrainGroups();
-  for (int i = 0; i < kLooksMax && now.mono >= look_at_; ++i) {
-    Look();
+  for (int i = 0; i < kLooksMax && (now.mono >= look_at_ || leader_.has_noticed()); ++i) {
+    now.mono >= look_at_ ? Look() : Announce(leader_.LeadNoticed(leaving_, now.mono));
     DrainGroups();
   }
+  if (leader_.has_noticed()) Hurry();
   copy_is_written_ = false;
   output->Clear();
   std::swap(*output, output_);

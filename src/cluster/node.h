@@ -147,6 +147,8 @@ class Node {
   // There is something to do: the node looks for it in this turn, or in the next if it is looking.
   void Hurry() { look_at_ = now_.mono; }
   void Look();
+  // What has come of leading groups.
+  void Announce(std::vector<Announcement> news);
   // Look again before long.
   void LookAgain(int64_t in_us);
 
