@@ -16,6 +16,9 @@ constexpr int kWorkNiceness = 5;
 WorkThread::WorkThread(EventLoop* loop, std::function<void(std::function<void()>)> run)
     : loop_(loop), run_(std::move(run)), thread_([this] { Serve(); }) {}
 
+WorkThread::WorkThread(EventLoop* loop, Awaited /*unused*/)
+    : loop_(loop), stands_back_(false), thread_([this] { Serve(); }) {}
+
 WorkThread::~WorkThread() {
   {
     const std::lock_guard lock(mutex_);
@@ -34,7 +37,8 @@ void WorkThread::Run(std::function<void()> work, std::function<void()> then) {
 }
 
 void WorkThread::Serve() {
-  WorkInBackground("torc-work", kWorkNiceness);
+  WorkInBackground("torc-work", stands_back_ ? kWorkNiceness : 0);
+  if (!stands_back_) PreferPromptWakeUps();
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
@@ -43,7 +47,7 @@ void WorkThread::Serve() {
     waiting_.pop_front();
     lock.unlock();
     item.work();
-    GiveWay();
+    if (stands_back_) GiveWay();
     lock.lock();
     finished_.push_back(std::move(item));
     // Several may come back before the loop looks: one message is enough.

@@ -18,6 +18,9 @@ class WorkThread final : public WorkQueue {
   // `then` runs on the thread of this loop, which must outlive the object, by way of `run`, where
   // that is given.
   explicit WorkThread(EventLoop* loop, std::function<void(std::function<void()>)> run = {});
+  // For work that clients wait for, and that needs little of a core: it does not stand back.
+  struct Awaited {};
+  WorkThread(EventLoop* loop, Awaited /*unused*/);
   // Finishes all work; every `then` must have been run (Wait).
   ~WorkThread() override;
   WorkThread(const WorkThread&) = delete;
@@ -37,6 +40,7 @@ class WorkThread final : public WorkQueue {
 
   EventLoop* loop_;
   std::function<void(std::function<void()>)> run_;
+  const bool stands_back_ = true;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Item> waiting_;

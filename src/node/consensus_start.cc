@@ -134,7 +134,7 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   if (!loop.ok()) return loop.status();
   loop_ = std::move(loop).value();
   log_queue_ = std::make_unique<WorkThread>(loop_.get());
-  vote_queue_ = std::make_unique<WorkThread>(loop_.get());
+  vote_queue_ = std::make_unique<WorkThread>(loop_.get(), WorkThread::Awaited());
   const std::string folder = parts_.directory + "/" + kDataFolder;
   auto opened = OpenFolder(parts_.plain_disk, folder);
   if (!opened.ok()) return opened.status();
