@@ -137,7 +137,7 @@ bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mar
                             std::vector<Unit>* units) {
   if (!partition.from) return true;
   if (!mark->has_value()) {
-    if (partition.is_held) *mark = partition.last();
+    if (partition.is_held) *mark = partition.end();
     return true;
   }
   const auto [index, term] = **mark;
@@ -151,6 +151,10 @@ bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mar
   if (is_other && own != Term() && term != Term()) return !partition.is_held;
   const auto count = std::min<ptrdiff_t>(partition.units.end() - next, kUnitsAtOnce);
   units->insert(units->end(), next, next + count);
+  const bool has_all = next + count == partition.units.end();
+  if (has_all && partition.end().index > std::max(index, partition.last().index)) {
+    units->push_back({partition.end(), {}});
+  }
   return true;
 }
 

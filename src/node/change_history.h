@@ -60,6 +60,8 @@ class ChangeHistory {
     size_t forgotten = 0;  // units that order_ still names
 
     const Mark& last() const { return units.empty() ? *from : units.back().mark; }
+    // Also behind the entries that change no key: a new copy begins behind those that admit it.
+    Mark end() const { return is_in_unit ? last() : Mark{seen, last().term}; }
   };
   struct Place {
     size_t first = 0;  // the partition that the next call begins with

@@ -65,6 +65,21 @@ TEST_CASE("a place is good at another copy, and each change comes once") {
   }
 }
 
+TEST_CASE("who has read all at one copy can go on at a new one") {
+  History old;
+  std::string place = "$";
+  old.Del(0, "-");
+  CHECK(old.Read(&place).empty());
+  old.Del(0, "a");
+  old.kept.Recover(PartitionId(0), ++old.last[0], {old.term, Entry::Kind::kMembership, {}, {}, {}});
+  History joined;
+  joined.last[0] = old.last[0];
+  joined.Del(0, "b");
+  CHECK(joined.Read(&place) == "(gap)");
+  CHECK(old.Read(&place) == "a");
+  CHECK(joined.Read(&place) == "b");
+}
+
 TEST_CASE("whoever comes too late, or from another history, is told of a gap") {
   History copy(1000);
   std::string place = "$";
