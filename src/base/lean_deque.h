@@ -1,52 +1,64 @@
 #pragma once
 
-// LeanDeque: a std::deque that has no memory while it is empty. An empty std::deque keeps the block
-// that it used last: thousands of them take megabytes, and hold on to the allocator's pages that a
-// burst has spread them over.
+// LeanDeque: a deque whose first few items lie in the object itself. Thousands of them that are
+// nearly empty cost no allocation and no cache miss of their own. An empty std::deque keeps the
+// block that it used last, and holds on to the allocator's pages that a burst has spread it over.
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
-#include <optional>
+#include <memory>
 #include <utility>
 
 namespace torc {
 
-template <typename T>
+template <typename T, uint32_t kNearMax = 1>
 class LeanDeque {
  public:
-  using iterator = typename std::deque<T>::iterator;
-  using const_iterator = typename std::deque<T>::const_iterator;
-
-  bool empty() const { return size() == 0; }
-  size_t size() const { return items_ ? items_->size() : 0; }
-  iterator begin() { return items_ ? items_->begin() : iterator(); }
-  iterator end() { return items_ ? items_->end() : iterator(); }
-  const_iterator begin() const { return items_ ? items_->begin() : const_iterator(); }
-  const_iterator end() const { return items_ ? items_->end() : const_iterator(); }
-  const T& operator[](size_t index) const { return (*items_)[index]; }
-  const T& front() const { return items_->front(); }
-  const T& back() const { return items_->back(); }
+  bool empty() const { return size_ == 0; }
+  size_t size() const { return size_; }
+  const T& operator[](size_t index) const {
+    return index < kNearMax ? near_[(head_ + index) % kNearMax] : (*far_)[index - kNearMax];
+  }
+  T& operator[](size_t index) { return const_cast<T&>(std::as_const(*this)[index]); }
+  const T& front() const { return near_[head_]; }
+  const T& back() const { return (*this)[size_ - 1]; }
 
   void push_back(T item) {
-    if (!items_) items_.emplace();
-    items_->push_back(std::move(item));
-  }
-  void insert(const const_iterator& place, T item) {
-    if (!items_) return push_back(std::move(item));
-    items_->insert(place, std::move(item));
+    if (size_ < kNearMax) {
+      (*this)[size_] = std::move(item);
+    } else {
+      if (far_ == nullptr) far_ = std::make_unique<std::deque<T>>();
+      far_->push_back(std::move(item));
+    }
+    ++size_;
   }
   void pop_front() {
-    items_->pop_front();
-    if (items_->empty()) clear();
+    if (far_ == nullptr) {
+      near_[head_] = T();
+    } else {
+      near_[head_] = std::move(far_->front());
+      far_->pop_front();
+    }
+    head_ = (head_ + 1) % kNearMax;
+    if (--size_ == kNearMax) far_.reset();
   }
   void pop_back() {
-    items_->pop_back();
-    if (items_->empty()) clear();
+    if (far_ == nullptr) {
+      (*this)[size_ - 1] = T();
+    } else {
+      far_->pop_back();
+    }
+    if (--size_ == kNearMax) far_.reset();
   }
-  void clear() { items_.reset(); }
+  void clear() { *this = {}; }
 
  private:
-  std::optional<std::deque<T>> items_;
+  size_t size_ = 0;
+  uint32_t head_ = 0;                   // of near_, which is a ring
+  std::unique_ptr<std::deque<T>> far_;  // null unless size_ > kNearMax
+  std::array<T, kNearMax> near_{};
 };
 
 }  // namespace torc

@@ -58,7 +58,9 @@ class DiskProgress {
   void Truncated(LogIndex last) {
     written_ = std::min(written_, last);
     durable_ = std::min(durable_, last);
-    for (UnderWay& write : under_way_) write.last = std::min(write.last, last);
+    for (size_t i = 0; i < under_way_.size(); ++i) {
+      under_way_[i].last = std::min(under_way_[i].last, last);
+    }
   }
   // A received state takes the place of all entries. True if it is durable at once.
   bool StateWritten(WriteSeq seq, LogIndex last) {
@@ -84,7 +86,7 @@ class DiskProgress {
   // durable_ <= written_ <= the log's last
   LogIndex written_;  // entries handed to the disk
   LogIndex durable_;  // entries kept at the group's level; those after it must not be acknowledged
-  LeanDeque<UnderWay> under_way_;  // ascending by seq and by last
+  LeanDeque<UnderWay, 2> under_way_;  // ascending by seq and by last
 };
 
 }  // namespace torc::cluster

@@ -7,7 +7,8 @@
 
 namespace torc::cluster {
 
-std::vector<Parcel> Bundle(std::vector<Message> messages) {
+std::vector<Parcel> Bundle(std::vector<Message>* messages) {
+  constexpr size_t kReservedMessagesMax = 64;
   std::vector<Parcel> parcels;
   struct Open {
     NodeId to;
@@ -15,7 +16,7 @@ std::vector<Parcel> Bundle(std::vector<Message> messages) {
     size_t size_bytes;
   };
   std::vector<Open> open;  // the last parcel for each destination
-  for (Message& message : messages) {
+  for (Message& message : *messages) {
     auto last = std::find_if(open.begin(), open.end(),
                              [&](const Open& other) { return other.to == message.to.node; });
     const bool is_new = last == open.end();
@@ -25,10 +26,12 @@ std::vector<Parcel> Bundle(std::vector<Message> messages) {
       last->parcel = parcels.size();
       last->size_bytes = 0;
       parcels.push_back({message.from.node, message.to.node, {}});
+      parcels.back().messages.reserve(std::min(messages->size(), kReservedMessagesMax));
     }
     for (const Entry& entry : message.entries) last->size_bytes += entry.payload.size();
     parcels[last->parcel].messages.push_back(std::move(message));
   }
+  messages->clear();
   return parcels;
 }
 
@@ -119,9 +122,13 @@ void GroupTable::Tick(MonoUs now) {
   const bool heartbeat_due = now >= heartbeat_at_;
   if (heartbeat_due) heartbeat_at_ = now + options_.heartbeat_us;
   due_at_ = heartbeat_at_;
-  for (auto& [group, replica] : replicas_) {
+  const auto tick = [&](Replica* replica) {
+    if (replica == nullptr) return;
     due_at_ = std::min(due_at_, replica->Tick(now, heartbeat_due, &output_));
-  }
+  };
+  std::ranges::for_each(by_number_, tick);
+  const auto others = replicas_.lower_bound(GroupId(kSlotCount));
+  std::for_each(others, replicas_.end(), [&](const auto& other) { tick(other.second.get()); });
   due_at_ = std::max(due_at_, now + kTickUs);
 }
 

@@ -25,10 +25,10 @@ struct Parcel {
 };
 
 // Messages grouped by their destination, in order within each. What one parcel cannot hold
-// (kParcelMessagesMax, about kParcelBytesMax) goes into the next.
+// (kParcelMessagesMax, about kParcelBytesMax) goes into the next. Leaves `messages` empty.
 inline constexpr size_t kParcelMessagesMax = 16'384;
 inline constexpr size_t kParcelBytesMax = 1 << 20;
-std::vector<Parcel> Bundle(std::vector<Message> messages);
+std::vector<Parcel> Bundle(std::vector<Message>* messages);
 
 class GroupTable {
  public:

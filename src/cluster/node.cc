@@ -257,7 +257,7 @@ void Node::DrainGroups() {
     groups_at_ = std::min(groups_at_, std::max(groups_.due_at(), now_.mono + GroupTable::kTickUs));
     KeepOwnSteps();
     NoticeCommits();
-    for (const Parcel& parcel : Bundle(std::exchange(taken_.messages, {}))) {
+    for (const Parcel& parcel : Bundle(&taken_.messages)) {
       std::string payload;
       EncodeParcel(parcel, &payload);
       SendTo(parcel.to, std::move(payload));

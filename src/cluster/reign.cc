@@ -1,5 +1,7 @@
 #include "cluster/reign.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -10,9 +12,12 @@
 namespace torc::cluster {
 namespace {
 
+template <typename T>
+using OfVoters = absl::InlinedVector<T, 8>;
+
 // The largest value that at least `needed` of `values` reach; a default value if there are too few.
 template <typename T>
-T ReachedBy(std::vector<T>* values, size_t needed) {
+T ReachedBy(OfVoters<T>* values, size_t needed) {
   if (values->size() < needed || needed == 0) return T{};
   std::sort(values->begin(), values->end(), std::greater<T>());
   return (*values)[needed - 1];
@@ -155,12 +160,21 @@ void Reign::OnReply(const Message& message, MonoUs now) {
   }
 }
 
+void Reign::ConfirmRounds() {
+  OfVoters<Round> rounds;
+  for (const PeerProgress& peer : peers_) {
+    if (state_->membership().IsVoter(peer.member)) rounds.push_back(peer.round);
+  }
+  if (state_->IsVoter()) rounds.push_back(lease_.round());
+  lease_.Confirm(ReachedBy(&rounds, MajorityOf(state_->membership().voters.size())));
+}
+
 void Reign::OnPulse(const Member& by, MonoUs sent_at, MonoUs now) {
   PeerProgress* const answerer = peers_.Find(by);
   if (answerer == nullptr) return;
   answerer->heard_at = answerer->answered_at = now;
   answerer->pulse_at = std::max(answerer->pulse_at, sent_at);
-  std::vector<MonoUs> heard;
+  OfVoters<MonoUs> heard;
   for (const PeerProgress& peer : peers_) {
     if (state_->membership().IsVoter(peer.member)) heard.push_back(peer.pulse_at);
   }
@@ -172,7 +186,8 @@ void Reign::OnPulse(const Member& by, MonoUs sent_at, MonoUs now) {
 // The commit index moves to what a majority of voters keeps, if that is of this reign: an older
 // entry may yet be replaced by another primary, however many copies it has.
 void Reign::AdvanceCommit(Output* out) {
-  std::vector<LogIndex> matches;
+  if (state_->committed == state_->log.last_index()) return;
+  OfVoters<LogIndex> matches;
   for (const PeerProgress& peer : peers_) {
     if (state_->membership().IsVoter(peer.member) || state_->Has(PlantedBug::kLearnerCounted)) {
       matches.push_back(peer.match);

@@ -29,7 +29,7 @@ void Reign::Propose(Proposal proposal, MonoUs now, Output* out) {
     out->outcomes.push_back({state_->group, proposal.token, Result::kOk, index, state_->term});
     return;
   }
-  waiting_.Add(proposal.acks, {index, proposal.token});
+  waiting_.Add(proposal.acks, {index, proposal.token, false});
 }
 
 Result Reign::Retry(const UnitId& unit, LogIndex asked_at, Acks acks, Token token, Output* out) {
@@ -76,18 +76,6 @@ void Reign::StartRoundForReads(MonoUs now, Output* out) {
   if (!round_wanted_ || lease_.confirmed() < lease_.round()) return;
   round_wanted_ = false;
   Beat(now, out);
-}
-
-void Reign::ConfirmRounds() {
-  std::vector<Round> rounds;
-  for (const PeerProgress& peer : peers_) {
-    if (state_->membership().IsVoter(peer.member)) rounds.push_back(peer.round);
-  }
-  if (state_->IsVoter()) rounds.push_back(lease_.round());
-  const size_t needed = MajorityOf(state_->membership().voters.size());
-  if (rounds.size() < needed) return;
-  std::sort(rounds.begin(), rounds.end(), std::greater<Round>());
-  lease_.Confirm(rounds[needed - 1]);
 }
 
 void Reign::ReleaseWrites(Output* out) {

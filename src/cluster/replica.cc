@@ -92,6 +92,7 @@ void Replica::Receive(const Message& message, MonoUs now, Output* out) {
 
 MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
   if (state_.quiescent) return MonoUs(INT64_MAX);
+  if (!IsPrimary() && now < election_at_) return election_at_;
   if (IsPrimary()) {
     if (!reign_.QuorumHeard(now)) {
       BecomeFollower(std::nullopt, now, out);
@@ -201,10 +202,10 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
   Flush(now, out);
 }
 
-void Replica::ForgetShared(LogIndex applied, uint64_t count) {
+void Replica::ForgetShared(LogIndex applied) {
   const LogIndex shared = std::min({applied, state_.committed, state_.disk.written(),
                                     IsPrimary() ? reign_.KnownToAll() : state_.needed});
-  if (shared >= state_.log.base_index() + count) Forget(shared);
+  if (shared > state_.log.base_index()) Forget(shared);
 }
 
 void Replica::Forget(LogIndex applied) {
@@ -231,7 +232,7 @@ void PrefetchReplica(const Replica& replica, int depth) {
     PrefetchBytes(&replica, sizeof(Replica) - sizeof(Reign));
     return;
   }
-  replica.log().Prefetch(depth - 1);
+  if (depth == 1) replica.log().Prefetch();
   if (replica.role() == Role::kPrimary) replica.reign().Prefetch(depth - 1);
 }
 

@@ -67,10 +67,10 @@ class Replica {
   void PeerLost(NodeId node, MonoUs now);
   // A state of the partition at `index` <= committed() is durable: the log before it may go.
   void CheckpointTaken(LogIndex index, MonoUs now, Output* out);
-  // Once there are `count` entries that are agreed on and that all members have, they are dropped
-  // from memory; the disk keeps them until the next CheckpointTaken. For a driver that can give the
-  // partition's present state to who needs it. It looks up no entry up to `applied` again.
-  void ForgetShared(LogIndex applied, uint64_t count);
+  // Entries that are agreed on and that all members have are dropped from memory; the disk keeps
+  // them until the next CheckpointTaken. For a driver that can give the partition's present state to
+  // who needs it. It looks up no entry up to `applied` again.
+  void ForgetShared(LogIndex applied);
   // The same whoever lacks them, who then gets the whole state: memory is short.
   void Forget(LogIndex applied);
   // A whole state sent by `from` in `term` is here, not yet installed.

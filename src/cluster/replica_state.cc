@@ -124,11 +124,11 @@ void ReplicaState::Commit(LogIndex index, Output* out) {
   out->commits.push_back({group, index});
 }
 
-// Field by field, so that the membership keeps its memory.
 void ReplicaState::MoveCheckpoint(LogIndex index) {
   checkpoint.index = index;
   checkpoint.term = log.TermAt(index);
-  checkpoint.membership = log.MembershipAt(index);
+  const Membership& then = log.MembershipAt(index);
+  if (then.version != checkpoint.membership.version) checkpoint.membership = then;
 }
 
 void ReplicaState::TakeCheckpoint(LogIndex index, Output* out) {

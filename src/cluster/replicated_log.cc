@@ -60,6 +60,7 @@ void ReplicatedLog::TrimTo(LogIndex index) {
   }
   while (memberships_.size() > 1 && memberships_[1].index <= base_) {
     memberships_.erase(memberships_.begin());
+    memberships_.shrink_to_fit();
   }
 }
 
@@ -80,12 +81,7 @@ LogIndex ReplicatedLog::AdmissionOf(const Member& member) const {
   return base_;
 }
 
-void ReplicatedLog::Prefetch(int depth) const {
-  if (depth == 0) {
-    PrefetchBytes(&memberships_.back(), sizeof(Placed));
-    if (!entries_.empty()) PrefetchBytes(&entries_.back(), 2 * sizeof(Entry));
-    return;
-  }
+void ReplicatedLog::Prefetch() const {
   const std::vector<Member>& voters = membership().voters;
   PrefetchBytes(voters.data(), voters.size() * sizeof(Member));
   if (!entries_.empty()) entries_.back().payload.Prefetch();

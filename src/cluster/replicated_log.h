@@ -9,10 +9,11 @@
 // The log also answers which membership is in force at an index, and whether a unit is in it
 // already.
 
+#include <absl/container/inlined_vector.h>
+
 #include <cstdint>
 #include <optional>
 #include <unordered_map>
-#include <vector>
 
 #include "base/lean_deque.h"
 #include "base/shared_bytes.h"
@@ -81,7 +82,7 @@ class ReplicatedLog {
 
   std::optional<LogIndex> FindUnit(const UnitId& unit) const;
   // See PrefetchReplica.
-  void Prefetch(int depth) const;
+  void Prefetch() const;
 
  private:
   struct Placed {
@@ -98,9 +99,10 @@ class ReplicatedLog {
 
   LogIndex base_;
   Term base_term_;
-  LeanDeque<Entry> entries_;
-  size_t size_bytes_ = 0;            // payloads of entries_
-  std::vector<Placed> memberships_;  // ascending by index; the first is in force at the base
+  LeanDeque<Entry, 4> entries_;
+  size_t size_bytes_ = 0;  // payloads of entries_
+  // Ascending by index; the first is in force at the base.
+  absl::InlinedVector<Placed, 1> memberships_;
   std::unordered_map<UnitId, LogIndex, UnitHash> units_;
 };
 

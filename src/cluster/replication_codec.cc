@@ -1,5 +1,7 @@
 #include "cluster/replication_codec.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 
 namespace torc::cluster {
@@ -14,6 +16,7 @@ constexpr uint8_t kKnownFlags = 15;
 
 // A message's fields, or an entry's, hardly ever take more: so much is reserved for each.
 constexpr size_t kHeadBytesMost = 64;
+constexpr size_t kHeadBytesLeast = 30;  // of a message
 
 void WriteEntry(const Entry& entry, ByteWriter* writer) {
   writer->U8(static_cast<uint8_t>(entry.kind));
@@ -136,6 +139,7 @@ std::optional<Parcel> DecodeParcel(NodeId from, NodeId to, std::string_view byte
   if (reader.U8() != static_cast<uint8_t>(PayloadContent::kParcel)) return std::nullopt;
   const uint64_t count = reader.Varint();
   if (count > kParcelMessagesMax) return std::nullopt;
+  parcel.messages.reserve(std::min<size_t>(count, reader.remaining() / kHeadBytesLeast));
   for (uint64_t i = 0; i < count && reader.ok(); ++i) {
     parcel.messages.push_back(ReadMessage(from, to, &reader));
   }

@@ -3,7 +3,7 @@
 // WaitingRequests: those who wait at a primary. Writes wait until enough copies exist, reads until
 // what they show is committed and the primary has made sure that it still is one.
 
-#include <algorithm>
+#include <utility>
 
 #include "base/lean_deque.h"
 #include "cluster/ids.h"
@@ -16,7 +16,7 @@ class WaitingRequests {
   struct Write {
     LogIndex index;
     Token token;
-    bool is_duplicate = false;  // the retry of a unit that was in the log
+    bool is_duplicate;  // the retry of a unit that was in the log
   };
   struct Read {
     Token token;
@@ -33,10 +33,10 @@ class WaitingRequests {
   // Acks::kOne waits for nothing.
   void Add(Acks acks, const Write& write) {
     LeanDeque<Write>& writes = acks == Acks::kAll ? all_ : majority_;
-    const auto place =
-        std::upper_bound(writes.begin(), writes.end(), write.index,
-                         [](LogIndex index, const Write& other) { return index < other.index; });
-    writes.insert(place, write);
+    writes.push_back(write);
+    for (size_t i = writes.size() - 1; i > 0 && writes[i - 1].index > write.index; --i) {
+      std::swap(writes[i - 1], writes[i]);
+    }
   }
   void Add(const Read& read) { reads_.push_back(read); }
 
@@ -53,25 +53,19 @@ class WaitingRequests {
   // for.
   template <typename Answer>
   void ReleaseReads(Answer&& answer) {
-    auto place = reads_.begin();
     size_t left = 0;
-    for (Read& read : reads_) {
-      if (answer(&read)) continue;
-      *place++ = read;
-      ++left;
+    for (size_t i = 0; i < reads_.size(); ++i) {
+      if (!answer(&reads_[i])) reads_[left++] = reads_[i];
     }
     while (reads_.size() > left) reads_.pop_back();
   }
   // The reign ends: all are shown, and forgotten.
   template <typename Answer, typename AnswerRead>
   void Drop(Answer&& answer, AnswerRead&& answer_read) {
-    for (const LeanDeque<Write>* writes : {&majority_, &all_}) {
-      for (const Write& write : *writes) answer(write);
+    for (LeanDeque<Write>* writes : {&majority_, &all_}) {
+      for (; !writes->empty(); writes->pop_front()) answer(writes->front());
     }
-    for (const Read& read : reads_) answer_read(read);
-    majority_.clear();
-    all_.clear();
-    reads_.clear();
+    for (; !reads_.empty(); reads_.pop_front()) answer_read(reads_.front());
   }
 
  private:

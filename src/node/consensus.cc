@@ -20,18 +20,16 @@ namespace {
 
 // So many entries behind the last checkpoint a replica's log in memory is cut.
 constexpr uint64_t kCheckpointEntries = 256;
-// With so many that everybody has they are dropped from memory.
-constexpr uint64_t kSharedEntries = 8;
-constexpr size_t kSharedBytes = 2048;
 // What a turn takes of each shard's units: heartbeats wait for its end.
 constexpr size_t kTurnBytesMax = size_t{2} << 20;
 constexpr size_t kCheckpointBytes = size_t{8} << 20;
 constexpr size_t kWaitingLettersMax = 128;
+constexpr size_t kWaitingUnitBytesMax = 2048;
 constexpr int64_t kLettersWaitUs = 3'000;
 constexpr int64_t kRedrawUs = 100'000;
 constexpr int64_t kLogTickUs = 100'000;
-// How often shards hear of longer leases; of shorter ones they hear at once.
-constexpr int64_t kLeasesUs = 10'000;
+// How often shards hear of longer leases, unless they ask; of shorter ones they hear at once.
+constexpr int64_t kLeasesUs = 50'000;
 // Before a node that is told to stop does so without having handed over, and between two looks.
 constexpr int64_t kLeaveUs = 3'000'000;
 constexpr int64_t kLeaveLookUs = 5'000;
@@ -110,7 +108,8 @@ void Consensus::PostLetters(MonoUs now) {
   const auto may_wait = [](const std::vector<ToShard>& letters) {
     return letters.size() < kWaitingLettersMax &&
            std::ranges::all_of(letters, [](const ToShard& letter) {
-             return letter.kind == ToShard::Kind::kApply && letter.unit.size() < kSharedBytes;
+             return letter.kind == ToShard::Kind::kApply &&
+                    letter.unit.size() < kWaitingUnitBytesMax;
            });
   };
   bool any_waits = false;
@@ -390,8 +389,7 @@ void Consensus::DoRoles(const Output& output) {
     BeginReign(*replica, &Desk(advance.group));
     // While it is asked for a base the log in memory must reach back to where that will begin.
     const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
-    const uint64_t count = replica->log().size_bytes() < kSharedBytes ? kSharedEntries : 1;
-    if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index(), count);
+    if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index());
     const bool is_long = replica->committed() >= replica->state().recorded + kCheckpointEntries ||
                          (replica->log().size_bytes() >= kCheckpointBytes &&
                           replica->committed() > replica->checkpoint().index);
@@ -440,6 +438,7 @@ void Consensus::DoOutcomes(const std::vector<Outcome>& outcomes) {
       continue;
     }
     const PartitionId partition = PartitionOfGroup(outcome.group);
+    PublishLease(Desk(outcome.group));
     Letters(partition)->push_back({.kind = ToShard::Kind::kReadsDone,
                                    .partition = partition,
                                    .number = outcome.token.value() >> 1});
@@ -462,14 +461,16 @@ void Consensus::LookAtCopies(MonoUs now) {
   });
 }
 
+void Consensus::PublishLease(const GroupDesk& desk) {
+  if (!desk.leading()) return;
+  const Replica* const replica = node_->groups().Find(GroupId(desk.partition().value()));
+  if (replica == nullptr || replica->role() != Role::kPrimary) return;
+  parts_.board->SetLease(desk.partition(), replica->reign().lease().until());
+}
+
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
-  for (const GroupDesk& desk : desks_) {
-    if (!desk.leading()) continue;
-    const Replica* const replica = node_->groups().Find(GroupId(desk.partition().value()));
-    if (replica == nullptr || replica->role() != Role::kPrimary) continue;
-    parts_.board->SetLease(desk.partition(), replica->reign().lease().until());
-  }
+  for (const GroupDesk& desk : desks_) PublishLease(desk);
   parts_.board->frames_sent = bus_->counters().frames_out;
   parts_.board->frames_received = bus_->counters().frames_in;
 }

@@ -153,6 +153,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   void DoOutcomes(const std::vector<Outcome>& outcomes);
   // Tells the shards who has to wait for all copies no more.
   void LookAtCopies(MonoUs now);
+  void PublishLease(const GroupDesk& desk);
   void PublishLeases(MonoUs now);
   void PublishRoutes(MonoUs now);
   void PublishPicture();

@@ -127,7 +127,7 @@ void Consensus::LimitLogs() {
   for (const auto& [group, replica] : node_->groups().replicas()) {
     if (group == kTopologyGroup || MemoryOf(replica->log()) == 0) continue;
     // No later commit comes by to drop the last few entries.
-    if (replica->quiescent()) replica->ForgetShared(Desk(group).whole_index(), 1);
+    if (replica->quiescent()) replica->ForgetShared(Desk(group).whole_index());
     bytes += MemoryOf(replica->log());
     keeping.push_back(replica.get());
   }

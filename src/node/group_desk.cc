@@ -100,9 +100,10 @@ void GroupDesk::Current(MonoUs as_of, std::vector<ToShard>* out) {
 }
 
 void GroupDesk::AwaitAll(UnitNumber number, LogIndex committed) {
-  const auto unit = std::find_if(units_.begin(), units_.end(),
-                                 [=](const Unit& of) { return of.number >= number; });
-  awaited_by_all_.push_back({number, unit == units_.end() ? committed : unit->index});
+  // It is one of the last, as a rule.
+  size_t first = units_.size();
+  while (first > 0 && units_[first - 1].number >= number) --first;
+  awaited_by_all_.push_back({number, first == units_.size() ? committed : units_[first].index});
 }
 
 void GroupDesk::KeptByAll(LogIndex index, std::vector<ToShard>* out) {

@@ -79,7 +79,7 @@ class GroupDesk {
   bool is_whole_ = false;
   bool stopping_ = false;  // the shard has not said yet that it has stopped
   Term term_;
-  LeanDeque<Unit> units_;  // appended by us, not known to be agreed on
+  LeanDeque<Unit, 2> units_;  // appended by us, not known to be agreed on
   LeanDeque<Unit> awaited_by_all_;
   UnitNumber appended_ = 0;
   LogIndex store_index_;

@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <deque>
+#include <memory>
 
 #include "base/memory.h"
 #include "base/rng.h"
@@ -11,19 +11,16 @@
 namespace torc {
 namespace {
 
-TEST_CASE("LeanDeque: does what a deque does") {
+TEST_CASE_TEMPLATE("LeanDeque: does what a deque does", Lean, LeanDeque<int>, LeanDeque<int, 4>) {
   Rng rng(1);
-  LeanDeque<int> lean;
+  Lean lean;
   std::deque<int> model;
-  for (int step = 0; step < 2000; ++step) {
-    switch (rng.Between(0, model.empty() ? 1 : 4)) {
+  for (int step = 0; step < 5000; ++step) {
+    switch (rng.Between(0, model.empty() ? 1 : 3)) {
       case 0:
+      case 1:
         lean.push_back(step);
         model.push_back(step);
-        break;
-      case 1:
-        lean.insert(lean.begin(), step);
-        model.push_front(step);
         break;
       case 2:
         REQUIRE(lean.back() == model.back());
@@ -35,9 +32,24 @@ TEST_CASE("LeanDeque: does what a deque does") {
         lean.pop_front();
         model.pop_front();
     }
+    if (model.size() > 12) {
+      lean.clear();
+      model.clear();
+    }
     REQUIRE(lean.size() == model.size());
-    REQUIRE(std::equal(lean.begin(), lean.end(), model.begin(), model.end()));
+    for (size_t i = 0; i < model.size(); ++i) REQUIRE(lean[i] == model[i]);
   }
+}
+
+TEST_CASE("LeanDeque: what is taken out is let go of") {
+  const auto item = std::make_shared<int>();
+  LeanDeque<std::shared_ptr<int>, 2> lean;
+  for (int i = 0; i < 4; ++i) lean.push_back(item);
+  for (int i = 0; i < 2; ++i) {
+    lean.pop_front();
+    lean.pop_back();
+  }
+  CHECK(item.use_count() == 1);
 }
 
 TEST_CASE("LeanDeque: an empty one has no memory") {

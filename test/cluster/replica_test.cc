@@ -169,14 +169,12 @@ TEST_CASE("what all members have is dropped from memory, and nothing that one of
   const LogIndex shared = source.committed();
   for (uint64_t node = 1; node <= 3; ++node) {
     Replica& replica = cluster.at(node);
-    replica.ForgetShared(shared - 1, 1);  // the driver may still want the last one
-    CHECK(replica.log().base_index() == shared - 1);
-    replica.ForgetShared(shared, 5);
+    replica.ForgetShared(shared - 1);  // the driver may still want the last one
     CHECK(replica.log().base_index() == shared - 1);
   }
   cluster.Cut(primary, other);
   write_ten();
-  source.ForgetShared(source.committed(), 1);
+  source.ForgetShared(source.committed());
   CHECK(source.log().base_index() == shared);
   CHECK(source.state().recorded < shared);
 }

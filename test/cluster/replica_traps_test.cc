@@ -478,7 +478,7 @@ TEST_CASE("heartbeats of many groups travel together") {
       messages.push_back(message);
     }
   }
-  const std::vector<Parcel> parcels = Bundle(messages);
+  const std::vector<Parcel> parcels = Bundle(&messages);
   REQUIRE(parcels.size() == 2);
   CHECK(parcels[0].messages.size() == 100);
   CHECK(parcels[1].messages.size() == 100);

@@ -190,7 +190,8 @@ class TinyCluster {
     for (const StoreStep& step : output.store_steps) steps[id].push_back(step);
     for (const CommitAdvance& advance : output.commits) published[id] = advance.committed;
     for (const Outcome& outcome : output.outcomes) outcomes[outcome.token.value()] = outcome;
-    parcels += Bundle(output.messages).size();
+    std::vector<Message> bundled = output.messages;
+    parcels += Bundle(&bundled).size();
     for (const Message& message : output.messages) {
       const bool is_lost =
           cut_.contains({id, message.to.node.value()}) || (loses && loses(message));

@@ -210,7 +210,7 @@ void SimNode::ThroughBytes(Parcel* parcel) {
 
 void SimNode::DrainMessages(std::vector<Message>* messages) {
   if (messages->empty()) return;
-  for (Parcel& parcel : Bundle(std::move(*messages))) {
+  for (Parcel& parcel : Bundle(messages)) {
     const auto to = static_cast<uint32_t>(parcel.to.value() - 1);
     ++world_->messages;
     if (world_->options.encodes) ThroughBytes(&parcel);
