@@ -44,6 +44,25 @@ class Filled(ClusterTest):
 
 
 class Moves(Filled):
+    def test_a_move_has_a_limit_while_clients_write(self):
+        self.configure("cluster-move-rate", "1kb")
+        self.write(4)
+        self.cluster.wait_placed()
+        client, first, new = self.client(), self.cluster.nodes[0], self.cluster.add()
+        new.start()
+        self.until(lambda: first.figures()["cluster_move_bytes_per_second_max"] == "1024", 30)
+        new.process.send_signal(signal.SIGSTOP)  # so that the move lasts
+        self.addCleanup(new.process.send_signal, signal.SIGCONT)
+        first.call("CONFIG", "SET", "cluster-move-rate", 0)
+
+        def limit(writes):
+            for i in range(writes):
+                client.call("SET", f"small:{i}", i)
+            return int(first.figures()["cluster_move_bytes_per_second_max"])
+        self.until(lambda: limit(200) >= 2 * MB)
+        self.until(lambda: limit(0) == 0)
+        self.assertNotEqual(first.figures()["cluster_partitions_moving"], "0")
+
     def test_a_slow_move_tells_its_progress_and_outlasts_kills_of_both_ends(self):
         self.configure("cluster-move-rate", "200kb")
         self.write(16)

@@ -104,6 +104,7 @@ std::vector<ClusterSlotRun> SlotRunsOf(const ClusterPicture& picture);
 struct ClusterMoveView {
   uint64_t percent = 100;
   uint64_t bytes_per_s = 0;
+  uint64_t bytes_per_s_max = 0;                    // 0: there is no limit
   int64_t seconds_left = 0;                        // -1: not known yet
   uint64_t bytes_sent = 0;                         // since the process began
   using Counts = std::map<std::string, uint64_t>;  // partitions, by a node's name

@@ -100,6 +100,8 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Integer({.name = "cluster-move-partitions", .min = 1, .max = 64},
                  &options->move_partitions);
   config.Memory({.name = "cluster-move-rate"}, &options->move_bytes_per_s);
+  config.Integer({.name = "cluster-move-slowdown", .min = 0, .max = 10'000},
+                 &options->move_slowdown_percent);
   config.Integer({.name = "cluster-move-slice-us", .min = 1, .max = 100'000},
                  &options->move_slice_us);
   config.Memory({.name = "cluster-log-memory", .min = 1 << 20}, &options->log_memory_bytes);

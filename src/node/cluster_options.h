@@ -30,7 +30,8 @@ struct LiveOptions {
   uint16_t announce_tls_port = 0;
   EndpointType endpoint_type = EndpointType::kIp;
   int64_t move_partitions = 8;
-  int64_t move_bytes_per_s = 0;  // 0: no limit
+  int64_t move_bytes_per_s = 0;        // 0: no limit
+  int64_t move_slowdown_percent = 50;  // of writes; 0: no limit
   int64_t move_slice_us = 200;
   int64_t log_memory_bytes = int64_t{256} << 20;
   int64_t changes_memory_bytes = 0;  // 0: there is no CHANGES

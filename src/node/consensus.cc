@@ -167,6 +167,7 @@ void Consensus::ArmTimer() {
 // --- What shards say
 
 bool Consensus::TakeLetters() {
+  const MonoUs began = BootNow();
   bool has_all = true;
   for (size_t shard = 0; shard < parts_.shards.size(); ++shard) {
     Incoming& incoming = incoming_[shard];
@@ -209,7 +210,7 @@ bool Consensus::TakeLetters() {
       if (letter.kind == ToConsensus::Kind::kPaused) {
         replica->reign().PausedForHandOver();
       } else if (letter.kind == ToConsensus::Kind::kPropose) {
-        Propose(letter, replica);
+        Propose(letter, replica, began);
       } else if (letter.kind == ToConsensus::Kind::kAwaitAll) {
         if (!desk.awaits_all()) awaiting_all_.push_back(letter.partition);
         desk.AwaitAll(letter.number, replica->committed());
@@ -248,7 +249,7 @@ void Consensus::TakeMade(ToConsensus& letter, size_t shard) {
   }
 }
 
-void Consensus::Propose(ToConsensus& letter, Replica* replica) {
+void Consensus::Propose(ToConsensus& letter, Replica* replica, MonoUs now) {
   if (replica->CanPropose() != Result::kOk) {
     // It is about to lead no more: the shard hears of it, and takes the unit back.
     GroupDesk& desk = Desk(replica->group());
@@ -263,7 +264,8 @@ void Consensus::Propose(ToConsensus& letter, Replica* replica) {
   proposal.acks = Acks::kOne;  // the desk counts commits
   proposal.epoch = replica->membership().epoch;
   proposal.effects = std::move(letter.unit);
-  replica->Propose(std::move(proposal), BootNow(), node_->groups().output());
+  replica->Propose(std::move(proposal), now, node_->groups().output());
+  if (!pace_.is_timing()) pace_.Time(replica->group(), replica->log().last_index(), now);
   Desk(replica->group()).Appended(letter.number, replica->log().last_index());
 }
 
@@ -330,6 +332,7 @@ void Consensus::DoStoreSteps(const Output& output) {
   // Before anybody yields: whoever waits for what is agreed on has an answer.
   for (const CommitAdvance& advance : output.commits) {
     Desk(advance.group).Committed(advance.committed, Letters(PartitionOfGroup(advance.group)));
+    if (pace_.Ends(advance.group, advance.committed)) pace_.End(BootNow());
     if (!parts_.board->changes.is_on()) continue;
     parts_.board->changes.Follow(PartitionOfGroup(advance.group),
                                  node_->groups().Find(advance.group));

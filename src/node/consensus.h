@@ -35,6 +35,7 @@
 #include "node/group_desk.h"
 #include "node/link_proof.h"
 #include "node/lost_and_found.h"
+#include "node/move_pace.h"
 #include "node/move_progress.h"
 #include "node/node_board.h"
 #include "node/policy_change.h"
@@ -141,7 +142,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   // The same to one node, which may be this one.
   void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);
-  void Propose(ToConsensus& letter, Replica* replica);
+  void Propose(ToConsensus& letter, Replica* replica, MonoUs now);
   void Read(const ToConsensus& letter, Replica* replica);
   // Does all that the node wants, until it wants nothing more.
   void Drain();
@@ -279,6 +280,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   uint64_t received_bytes_ = 0;  // of states, since the log's base
   MonoUs full_said_at_{INT64_MIN / 2};
   std::unique_ptr<CopyChecks> checks_;
+  MovePace pace_;
   MoveProgress progress_;
   Epoch filled_epoch_;  // of the last topology whose copies for this node have all arrived
   Advice advice_;

@@ -21,6 +21,13 @@ size_t LogMemoryBound(const LiveSettings& settings) {
                                           : std::min(bound, settings.memory_limit_bytes / 10);
 }
 
+// 0: there is no limit.
+uint64_t MoveRate(const LiveSettings& settings, const MovePace& pace) {
+  const auto asked = static_cast<uint64_t>(settings.cluster.move_bytes_per_s);
+  const uint64_t paced = pace.bytes_per_s();
+  return asked == 0 || paced == 0 ? std::max(asked, paced) : std::min(asked, paced);
+}
+
 size_t MemoryOf(const ReplicatedLog& log) {
   return log.size_bytes() + (log.last_index() - log.base_index()) * sizeof(Entry);
 }
@@ -92,7 +99,7 @@ void Consensus::PumpTransfers(MonoUs now) {
   const MonoUs next =
       sender_->Pump({.count = static_cast<size_t>(settings_.cluster.move_partitions),
                      .held_bytes = LogMemoryBound(settings_) / 4,
-                     .bytes_per_s = static_cast<uint64_t>(settings_.cluster.move_bytes_per_s)},
+                     .bytes_per_s = MoveRate(settings_, pace_)},
                     now);
   if (next <= now) return loop_->Wake();
   tick_at_ = std::min(tick_at_, next);
@@ -103,7 +110,15 @@ void Consensus::PublishMoves(MonoUs now) {
   if (const auto line = progress_.Look(moving, sender_->bytes_sent(), now)) {
     Log(LogLevel::kNotice, "Cluster: %s", line->c_str());
   }
+  // A copy that is missing comes first; so does one that the writes meanwhile are about to outrun.
+  const bool is_urgent = parts_.board->partitions_lacking > 0 ||
+                         parts_.board->log_memory_bytes > LogMemoryBound(settings_) / 4;
+  pace_.Look({.moves = moving > 0,
+              .bytes_sent = sender_->bytes_sent(),
+              .slowdown_percent = is_urgent ? 0 : settings_.cluster.move_slowdown_percent},
+             now);
   ClusterMoveView view = progress_.view();
+  if (moving > 0) view.bytes_per_s_max = MoveRate(settings_, pace_);
   if (moving > 0 && node_->placement() != nullptr) {
     for (const auto& [group, replica] : node_->groups().replicas()) {
       if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;

@@ -210,6 +210,7 @@ void Info(CommandContext& context, ArgCursor args) {
   }
   line("cluster_move_percent", figures.move.percent);
   line("cluster_move_bytes_per_second", figures.move.bytes_per_s);
+  line("cluster_move_bytes_per_second_max", figures.move.bytes_per_s_max);
   text += "cluster_move_seconds_left:" + std::to_string(figures.move.seconds_left) + "\r\n";
   text += "cluster_move_targets:" + CountsText(figures.move.targets) + "\r\n";
   text += "cluster_move_sources:" + CountsText(figures.move.sources) + "\r\n";

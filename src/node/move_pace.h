@@ -1,0 +1,59 @@
+#pragma once
+
+// MovePace: how fast partitions may be sent, so that clients hardly notice. A move competes with
+// them for cores, disks and links, here and at other nodes; whichever is short shows in how long a
+// write takes to be agreed on. So one write at a time is timed, and while they take much longer than
+// usual the rate falls.
+//
+// Pure: the time comes in.
+
+#include <cstdint>
+#include <optional>
+
+#include "cluster/ids.h"
+
+namespace torc::cluster {
+
+class MovePace {
+ public:
+  // It is never slower.
+  static constexpr uint64_t kBytesPerSMin = uint64_t{2} << 20;
+
+  bool is_timing() const { return timed_.has_value(); }
+  // A write was proposed. Not while is_timing().
+  void Time(GroupId group, LogIndex index, MonoUs now) { timed_ = {group, index, now}; }
+  bool Ends(GroupId group, LogIndex committed) const {
+    return timed_.has_value() && timed_->group == group && timed_->index <= committed;
+  }
+  // The write is agreed on.
+  void End(MonoUs now);
+
+  struct Sight {
+    bool moves = false;
+    uint64_t bytes_sent = 0;       // since the process began
+    int64_t slowdown_percent = 0;  // by which writes may take longer; 0: by any
+  };
+  // Ten times a second.
+  void Look(const Sight& sight, MonoUs now);
+  // 0: as many as can be.
+  uint64_t bytes_per_s() const { return bytes_per_s_; }
+
+ private:
+  struct Timed {
+    GroupId group;
+    LogIndex index;
+    MonoUs since;
+  };
+  // What a write that came at any moment since the last look has waited; nothing if few did.
+  std::optional<double> TakeWaitUs(MonoUs now);
+
+  std::optional<Timed> timed_;
+  double waits_us_ = 0;  // the sum of those since the last look, and of their squares
+  double squared_waits_ = 0;
+  std::optional<double> usual_us_;
+  uint64_t bytes_per_s_ = 0;
+  uint64_t bytes_sent_ = 0;  // at the last look
+  MonoUs looked_at_;
+};
+
+}  // namespace torc::cluster
