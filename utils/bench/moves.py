@@ -44,6 +44,18 @@ def bytes_moved(cluster: Cluster) -> int:
     return sum(int(node.figures().get("cluster_stats_bytes_moved", 0)) for node in cluster.running())
 
 
+def rest(cluster: Cluster) -> None:
+    """Until the nodes have nothing to do: filling them leaves each with a new base of its log to write."""
+    pids = [node.process.pid for node in cluster.running()]
+    end = time.monotonic() + PATIENCE_S
+    while time.monotonic() < end:
+        before = cpu_s(pids)
+        time.sleep(1)  # the length of one measurement
+        if cpu_s(pids) - before < 0.1:
+            return
+    raise TimeoutError("the nodes stay busy")
+
+
 def control(cluster: Cluster, keys: int, sets: int, gets: int, probed: list[Node]) -> None:
     with load(cluster, keys, sets, gets, probed) as figures:
         time.sleep(CONTROL_S)  # the length of the run
@@ -188,6 +200,7 @@ def main() -> None:
             fill(cluster, options.keys)
         for name in options.plays:
             print(name, flush=True)
+            rest(cluster)
             plays[name](cluster, options.keys)
     finally:
         cluster.stop()
