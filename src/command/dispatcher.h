@@ -144,7 +144,8 @@ class Dispatcher final : public NewKeyListener {
   void Account(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
   static void CountCall(CommandStats& stats, const CommandContext& context, int64_t duration_ns);
   static int64_t BytesOf(Argv argv);
-  bool IsUsualRead(Session& session, const PreparedCommand& prepared);
+  template <bool kCalm>
+  bool NeedsPlace(Session& session, const Command& command, const KeyRef& key);
   void NoteNotable(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) const;
   // Of a command whose wait has ended.
   void AccountWaited(const CommandContext& context, int64_t duration_ns);

@@ -98,11 +98,16 @@ template <bool kCalm>
   return PlaceRefused(session, command, argv, refusal, reply);
 }
 
-// Of a plain command, on a cluster's node.
-[[gnu::always_inline]] inline bool Dispatcher::IsUsualRead(Session& session,
-                                                           const PreparedCommand& prepared) {
-  return prepared.command->reads_one_key &&
-         services_->cluster->AdmitsRead(session, prepared.key.partition);
+// On a cluster's node all calls do but the usual reads. With kCalm the command has its key, and the
+// session is a client's.
+template <bool kCalm>
+[[gnu::always_inline]] inline bool Dispatcher::NeedsPlace(Session& session, const Command& command,
+                                                          const KeyRef& key) {
+  if (services_->cluster == nullptr) [[likely]]
+    return false;
+  const bool is_read =
+      command.reads_one_key && (kCalm || (key.text.data() != nullptr && !session.internal));
+  return !is_read || !services_->cluster->AdmitsRead(session, key.partition);
 }
 
 // How the command that begins now is answered.
@@ -138,7 +143,7 @@ template <bool kCalm>
     Finish(session, reply_from, nullptr, mode);
     return Outcome::kDone;
   }
-  if (services_->cluster != nullptr && !(kCalm && IsUsualRead(session, prepared))) [[unlikely]] {
+  if (NeedsPlace<kCalm>(session, *command, prepared.key)) [[unlikely]] {
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Place place = PlaceInCluster(session, *command, argv, prepared.key, reply);
     if (place == Place::kElsewhere) Finish(session, reply_from, nullptr, mode);
