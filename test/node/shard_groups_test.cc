@@ -423,6 +423,15 @@ TEST_CASE("requests wait while another node takes over, and then hear where to g
     CHECK(one.groups().TakeResumed());
     CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
   }
+  SUBCASE("the heir is slow") {
+    one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
+    clock.AdvanceMs(4900);
+    CHECK_FALSE(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}).empty());
+    clock.AdvanceMs(200);
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}).starts_with("-CLUSTERDOWN "));
+  }
   SUBCASE("it is given up") {
     one.Tell({.kind = ToShard::Kind::kResume, .partition = partition});
     CHECK(one.groups().TakeResumed());
