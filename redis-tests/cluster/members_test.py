@@ -276,7 +276,7 @@ class Created(unittest.TestCase):
         addresses = [f"127.0.0.1:{node.port}" for node in cluster.nodes]
         shown = self.redis_cli("--cluster", "create", *addresses, "--cluster-replicas", "1", "--cluster-yes")
         self.assertIn("All 16384 slots covered", shown)
-        cluster.wait_ok()
+        cluster.wait_placed()  # redis-cli adds no node while the nodes differ about who leads what
         cluster.add().start()
         cluster.wait_up()
         self.redis_cli("--cluster", "add-node", f"127.0.0.1:{cluster.nodes[-1].port}", addresses[0])
