@@ -348,10 +348,16 @@ int64_t Gossip::SkewMsMax() const {
 }
 
 std::vector<int64_t> Gossip::ClocksMs(GossipNow now) const {
+  // Each member is probed once in a round of all.
+  constexpr int64_t kRoundsKept = 3;
+  constexpr int64_t kKeptUsMin = 3'000'000;
+  const int64_t round_us = static_cast<int64_t>(members_.all().size()) * config_.probe_interval_us;
+  const MonoUs oldest = now.mono - std::max(kRoundsKept * round_us, kKeptUsMin);
   std::vector<int64_t> clocks = {now.clock_ms()};
   for (const GossipMember& member : members_.all()) {
     const bool is_there = member.record.state < MemberState::kDead;
-    if (is_there && member.round_trip_us != 0) clocks.push_back(member.clock_ms);
+    const bool is_known = member.round_trip_us != 0 && member.measured_at >= oldest;
+    if (is_there && is_known) clocks.push_back(member.clock_ms);
   }
   return clocks;
 }

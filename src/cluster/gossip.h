@@ -125,7 +125,7 @@ class Gossip {
   // The largest clock difference to a live member that is surely there: |skew| less half a round
   // trip.
   int64_t SkewMsMax() const;
-  // Of all members whose clocks have been measured, our own first: as GossipMember::clock_ms.
+  // Of all members whose clocks have been measured of late, our own first: as GossipMember::clock_ms.
   std::vector<int64_t> ClocksMs(GossipNow now) const;
 
  private:

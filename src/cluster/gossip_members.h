@@ -20,6 +20,7 @@ struct GossipMember {
   // shortest round trip of late; error below half of that round trip.
   int64_t clock_ms = 0;
   int64_t round_trip_us = 0;  // 0: never measured
+  MonoUs measured_at{};       // by the last exchange, however slow
 };
 
 // Members keep their index as long as they are known; others move when one is forgotten.

@@ -1,6 +1,7 @@
 // Probing and what follows from it: pings, requests for help, suspicions and deaths. See gossip.h.
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "base/check.h"
 #include "cluster/gossip.h"
@@ -199,13 +200,16 @@ void Gossip::MeasureSkew(const Probe& probe, UnixMs wall) {
   if (index == MemberTable::kNone) return;
   GossipMember& member = members_.at(index);
   const int64_t round_trip_us = std::max<int64_t>(1, now_.mono - probe.sent);
-  // A slow exchange says little; but what was measured long ago grows old.
-  if (member.round_trip_us != 0 && round_trip_us > member.round_trip_us * 3 / 2) {
+  const int64_t clock_ms = wall.value() - (now_.mono.value() - round_trip_us / 2) / 1000;
+  member.measured_at = now_.mono;
+  // A slow exchange says little, unless the clock was set; and what was measured long ago grows old.
+  const bool was_set = std::abs(clock_ms - member.clock_ms) > round_trip_us / 1000 + 2;
+  if (member.round_trip_us != 0 && round_trip_us > member.round_trip_us * 3 / 2 && !was_set) {
     member.round_trip_us += member.round_trip_us / 8 + 1;
     return;
   }
   member.round_trip_us = round_trip_us;
-  member.clock_ms = wall.value() - (now_.mono.value() - round_trip_us / 2) / 1000;
+  member.clock_ms = clock_ms;
 }
 
 void Gossip::OnPingReq(const GossipReceive& event) {

@@ -313,6 +313,27 @@ TEST_CASE("differences of clocks are measured to within the round trip") {
   CHECK(sim.node(0).SkewMsMax() <= 1500);
 }
 
+TEST_CASE("a clock that was set counts as it was for no more than seconds") {
+  GossipSim sim({.nodes = 3, .seed = 21, .delay_us_min = 100, .delay_us_max = 20'000});
+  const auto clocks_ms = [&] { return sim.node(0).ClocksMs({sim.now(), UnixMs(0)}); };
+  sim.RunFor(10 * kSecond);
+  SUBCASE("however slow the exchanges are") {
+    for (int64_t jump = 1; jump <= 50; ++jump) {
+      sim.set_wall_skew_ms(2, jump * 60'000);
+      sim.RunFor(600 * kMs);
+      const std::vector<int64_t> clocks = clocks_ms();
+      REQUIRE(clocks.size() == 3);
+      CHECK(std::abs(std::abs(clocks[1] - clocks[2]) - jump * 60'000) < 100);
+    }
+  }
+  SUBCASE("if there are none, though others reach its node") {
+    sim.Split([](int from, int to) { return from + to == 2; });
+    sim.RunFor(4 * kSecond);
+    CHECK(sim.StateAt(0, 2) < MemberState::kDead);
+    CHECK(clocks_ms().size() == 2);
+  }
+}
+
 TEST_CASE("a node that hears nobody blames itself and slows its probes") {
   GossipSim sim({.nodes = 6, .seed = 22});
   sim.RunFor(kSecond);
