@@ -104,6 +104,7 @@ class SimCluster {
   void Inject(const Fault& fault);
   size_t Strike(const Fault& fault);  // its index in faults_
   void CutFault(const Fault& fault, bool begins);
+  void NoteKnownVoters(uint32_t node, bool forgets);
   bool RemembersWithout(uint32_t node, uint32_t group, const std::vector<Member>& voters) const;
   bool HasDataWithout(uint32_t node, uint32_t group, const Membership& members) const;
   bool IsAtRest(uint32_t group, const Membership& membership) const;
@@ -134,6 +135,12 @@ class SimCluster {
   std::vector<bool> absent_;           // [node]: never ran, or is lost for good
   std::vector<bool> leaves_;           // [node]: drained
   SimTime forgot_at_{-2'000'000};      // when a node last lost what it had promised
+  struct KnownVoters {
+    uint32_t node;
+    uint32_t group;
+    std::vector<Member> voters;
+  };
+  std::vector<KnownVoters> known_when_down_;  // of each node, as it last went down
   std::vector<std::unique_ptr<SimClient>> clients_;
   History history_;
   std::vector<std::vector<uint32_t>> wanted_;                       // [group]: nodes

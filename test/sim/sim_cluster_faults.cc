@@ -251,7 +251,18 @@ bool SimCluster::IsSafeToForget(uint32_t node, Demise demise) const {
       if (!is_safe) return false;
     }
   }
-  return true;
+  // Who is down acts on what it knew, when it is back.
+  return std::ranges::all_of(known_when_down_, [&](const KnownVoters& known) {
+    return nodes_[known.node]->alive() || RemembersWithout(node, known.group, known.voters);
+  });
+}
+
+void SimCluster::NoteKnownVoters(uint32_t node, bool forgets) {
+  std::erase_if(known_when_down_, [=](const KnownVoters& known) { return known.node == node; });
+  for (uint32_t group = 0; !forgets && group < world_.options.groups; ++group) {
+    const Replica* replica = nodes_[node]->Find(group);
+    if (replica != nullptr) known_when_down_.push_back({node, group, replica->membership().voters});
+  }
 }
 
 bool SimCluster::IsSafeToForgetAll(Demise demise) const {
@@ -273,7 +284,9 @@ void SimCluster::Crash(uint32_t index, Demise demise, bool wipe) {
   // What waits in a paused node's sockets dies with it.
   std::vector<std::pair<EventKind, Event>> waiting;
   waiting.swap(deferred_[index]);
-  if (wipe || node.ForgetsAfter(demise)) forgot_at_ = world_.now;
+  const bool forgets = wipe || node.ForgetsAfter(demise);
+  if (forgets) forgot_at_ = world_.now;
+  NoteKnownVoters(index, forgets);
   if (wipe) {
     node.Wipe();
   } else if (demise == Demise::kProcess) {
