@@ -45,10 +45,14 @@ class Filled(ClusterTest):
 
 class Moves(Filled):
     def test_a_move_has_a_limit_while_clients_write(self):
-        self.configure("cluster-move-rate", "1kb")
+        self.configure("cluster-move-rate", "1kb", "cluster-log-memory", "256mb")  # a log that fills up lifts the limit
+        self.cluster.wait_placed()  # what writes usually take is learnt while nothing moves
         self.write(4)
+        client = self.client()
+        for i in range(1000):
+            client.call("SET", f"small:{i}", i)
         self.cluster.wait_placed()
-        client, first, new = self.client(), self.cluster.nodes[0], self.cluster.add()
+        first, new = self.cluster.nodes[0], self.cluster.add()
         new.start()
         self.until(lambda: first.figures()["cluster_move_bytes_per_second_max"] == "1024", 30)
         new.process.send_signal(signal.SIGSTOP)  # so that the move lasts
