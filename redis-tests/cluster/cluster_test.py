@@ -326,6 +326,18 @@ class Three(ClusterTest):
             link.read()
         self.assertEqual(client.call("LRANGE", "queue", 0, -1), [b"x"])
 
+    def test_no_reply_waits_for_the_expiry_of_another_key(self):
+        client = self.client()
+        client.call("SET", "fleeting", 1, "PX", 200)
+        node = next(node for node in self.cluster.nodes if node.port == client.where["fleeting"])
+        links = [self.link(node.port) for _ in range(8)]  # some on the key's shard
+        for other in self.cluster.nodes:
+            if other is not node:
+                other.process.send_signal(signal.SIGSTOP)
+        # It expires there, and nobody agrees; or the node has found out before that it leads no more.
+        self.until(lambda: all(link.call("DBSIZE") == 0 for link in links), 30)
+        self.assertEqual([link.call("PING") for link in links], ["PONG"] * len(links))
+
     @staticmethod
     def pushes(link, key, value):
         try:

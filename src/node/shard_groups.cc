@@ -398,7 +398,8 @@ void ShardGroups::Propose(PartitionId partition, std::string_view unit,
   group.tail.Add(group.proposed, std::move(images), leaving_bytes);
   if (!std::exchange(group.listed, true)) shard.unsettled_.push_back(partition);
   last_changed_ = partition;
-  touched_.Add(partition, unit_cause_ == Cause::kCommand ? write_copies_ : WriteCopies::kMost);
+  // An expiry or an eviction is nobody's: a command that sees it has touched the partition.
+  if (unit_cause_ == Cause::kCommand) touched_.Add(partition, write_copies_);
 }
 
 void ShardGroups::HandOver() {

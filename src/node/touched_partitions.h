@@ -1,8 +1,7 @@
 #pragma once
 
 // TouchedPartitions: the partitions that the replies of one shard have to wait for. It belongs to the
-// shard that executes the commands, also for partitions that it has borrowed: their owner may have
-// the same ones in its own list, after an expiry or an eviction.
+// shard that executes the commands, also for partitions that it has borrowed.
 
 #include <utility>
 #include <vector>
