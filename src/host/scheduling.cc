@@ -8,6 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <chrono>
+
 namespace torc {
 namespace {
 
@@ -43,7 +46,15 @@ void RestForAMoment() {
 }
 
 void GiveWay() {
+  using Clock = std::chrono::steady_clock;
+  constexpr Clock::duration kKeptMin = std::chrono::microseconds(100);
+  constexpr Clock::duration kKeptMax = std::chrono::milliseconds(4);
+  thread_local Clock::time_point kept_until;
+  const Clock::time_point before = Clock::now();
+  if (before < kept_until) return;
   sched_yield();
+  const Clock::time_point now = Clock::now();
+  kept_until = now + std::clamp((now - before) / 4, kKeptMin, kKeptMax);
 }
 
 int64_t ThreadCpuUs() {

@@ -23,6 +23,8 @@ void PreferPromptWakeUps();
 void RestForAMoment();
 
 // A thread that waits for the caller's core gets it now, not at the next tick of the kernel's clock.
+// Where programs of all kinds want the core it comes back only after tens of milliseconds: then the
+// next calls do nothing for a quarter of that time, or the caller would get a thousandth of it.
 void GiveWay();
 
 // How long the calling thread has had a core. A system call.

@@ -133,7 +133,9 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   loop_ = std::move(loop).value();
-  log_queue_ = std::make_unique<WorkThread>(loop_.get());
+  log_queue_ = parts_.options->durability == Durability::kDisk
+                   ? std::make_unique<WorkThread>(loop_.get(), WorkThread::Awaited())
+                   : std::make_unique<WorkThread>(loop_.get());
   vote_queue_ = std::make_unique<WorkThread>(loop_.get(), WorkThread::Awaited());
   const std::string folder = parts_.directory + "/" + kDataFolder;
   auto opened = OpenFolder(parts_.plain_disk, folder);

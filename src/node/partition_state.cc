@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "host/scheduling.h"
-#include "node/boot_clock.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
 
@@ -19,7 +18,7 @@ class PieceSource final : public RdbSource {
 
   StatusOr<size_t> Read(char* to, size_t bytes_max) override {
     if (pieces_.empty()) return size_t{0};
-    GiveWayIfDue();
+    GiveWay();
     Buffer& piece = pieces_.front();
     const size_t count = std::min({bytes_max, piece.size(), kReadBytesMax});
     std::memcpy(to, piece.data(), count);
@@ -31,20 +30,7 @@ class PieceSource final : public RdbSource {
  private:
   static constexpr size_t kReadBytesMax = size_t{32} << 10;
 
-  // Where programs of all kinds want the core it comes back only after tens of milliseconds: then
-  // it is kept longer, or a load would get a thousandth of it.
-  void GiveWayIfDue() {
-    constexpr int64_t kKeptUsMin = 100;
-    constexpr int64_t kKeptUsMax = 4'000;
-    const MonoUs before = BootNow();
-    if (before < give_way_at_) return;
-    GiveWay();
-    const MonoUs now = BootNow();
-    give_way_at_ = now + std::clamp((now - before) / 4, kKeptUsMin, kKeptUsMax);
-  }
-
   std::deque<Buffer> pieces_;
-  MonoUs give_way_at_{INT64_MIN};
 };
 
 }  // namespace
