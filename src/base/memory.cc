@@ -184,6 +184,7 @@ bool AllocatorTellsUse() {
 void PurgeAllocator() {
   malloc_trim(0);
 }
+void ReleaseThreadCache() {}
 void PurgeInBackground() {}
 void PurgeThisThreadsInPieces() {}
 const char* AllocatorName() {
@@ -333,6 +334,10 @@ bool AllocatorTellsUse() {
 
 void PurgeAllocator() {
   mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+}
+
+void ReleaseThreadCache() {
+  mallctl("thread.tcache.flush", nullptr, nullptr, nullptr, 0);
 }
 
 namespace {

@@ -109,6 +109,9 @@ bool AllocatorTellsUse();
 
 // Gives unused pages back to the system.
 void PurgeAllocator();
+// The blocks that the allocator keeps at hand for the calling thread go back to it. After a burst they
+// lie far apart, and each keeps the pages of its neighbours: two megabytes for a hundred kilobytes.
+void ReleaseThreadCache();
 // From now on unused pages go back after half a second, on a thread of the allocator's own, which
 // this starts, so that no request waits for it. After the process has forked for the last time.
 void PurgeInBackground();

@@ -119,6 +119,10 @@ void Bus::Flush() {
   state_->Flush();
 }
 
+void Bus::ReleaseRoom() {
+  state_->spares = {};
+}
+
 size_t Bus::WaitingBytes(NodeId peer) const {
   const Peer* const known = state_->FindKnown(peer);
   return known == nullptr ? 0 : known->waiting_bytes();

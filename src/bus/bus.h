@@ -130,6 +130,8 @@ class Bus {
   void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload);
   // Writes what was sent. Not within RunOnce.
   void Flush();
+  // Frees the blocks that are kept for the next frames.
+  void ReleaseRoom();
 
   // Bytes sent to the peer that the kernel has not taken yet: hold back transfers above a few
   // megabytes. They shrink within RunOnce, which returns then.

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/prefetch.h"
 #include "cluster/topology_codec.h"
 #include "net/clock.h"
@@ -100,6 +101,8 @@ void Consensus::Turn() {
   for (Incoming& incoming : incoming_) ReleaseRoom(&incoming.letters);
   ReleaseRoom(&touched_);
   output_ = {};
+  bus_->ReleaseRoom();
+  ReleaseThreadCache();
 }
 
 // Nobody waits for a unit to be applied to a copy, and to wake a shard costs as much as ten of them:

@@ -16,16 +16,26 @@ constexpr size_t kReclaimItems = 200;
 
 }  // namespace
 
+void ShardGroups::ReleaseSpareRoom() {
+  ReleaseRoom(&letters_);
+  ReleaseRoom(&outgoing_);
+  if (!saver_.busy()) saver_.ReleaseRoom();
+  parts_.in->ReleaseRoom();
+  parts_.out->ReleaseRoom();
+  for (Group& group : groups_) group.tail.ReleaseRoom();
+  if (batch_.empty()) {
+    batch_ = {};
+    prepared_ = std::vector<PreparedCommand>();
+    ReleaseRoom(&batch_units_);
+  }
+  ReleaseThreadCache();
+}
+
 bool ShardGroups::WorkBetweenTurns() {
   const MonoUs now = parts_.now();
   if (now >= release_room_at_) {
     release_room_at_ = now + kReleaseRoomUs;
-    ReleaseRoom(&letters_);
-    ReleaseRoom(&outgoing_);
-    if (!saver_.busy()) saver_.ReleaseRoom();
-    parts_.in->ReleaseRoom();
-    parts_.out->ReleaseRoom();
-    for (Group& group : groups_) group.tail.ReleaseRoom();
+    ReleaseSpareRoom();
   }
   const Eviction& eviction = parts_.shard->eviction();
   if (eviction.limited() && eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);

@@ -264,6 +264,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // The copy is another all at once: clients that have keys of it in a cache are told.
   void InvalidateCopy(PartitionId partition);
   void TouchUnsettled();
+  void ReleaseSpareRoom();
   // A slice of the look that a change of the policy takes. True if there is more.
   bool Survey();
   // --- shard_texts.cc
