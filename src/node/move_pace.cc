@@ -13,9 +13,11 @@ constexpr double kTimedUsMin = 2'000;
 constexpr double kUnnoticedUs = 200;
 // A write that takes longer may never end: its primary may have been deposed.
 constexpr int64_t kTimedUsMax = 100'000;
-// Of what is usual each look replaces such a part. Less during a move that cannot be any slower:
-// what clients wait then is not the move's fault, and must not keep it crawling for hours.
+// Of what is usual each look replaces such a part. More of what is quicker: a bulk load, or a bad
+// moment, must not excuse the next move. Less during a move that cannot be any slower: what clients
+// wait then is not the move's fault, and must not keep it crawling for hours.
 constexpr double kLearnedPart = 1.0 / 16;
+constexpr double kLearnedPartOfQuicker = 1.0 / 4;
 constexpr double kLearnedPartInMove = 1.0 / 128;
 
 }  // namespace
@@ -35,17 +37,20 @@ std::optional<double> MovePace::TakeWaitUs(MonoUs now) {
   return squared_waits / waits_us;
 }
 
+void MovePace::Learn(double wait_us, bool moves) {
+  if (moves && bytes_per_s_ != kBytesPerSMin) return;
+  const double usual_us = usual_us_.value_or(wait_us);
+  const double part_at_rest = wait_us < usual_us ? kLearnedPartOfQuicker : kLearnedPart;
+  usual_us_ = usual_us + (wait_us - usual_us) * (moves ? kLearnedPartInMove : part_at_rest);
+}
+
 void MovePace::Look(const Sight& sight, MonoUs now) {
   const std::optional<double> wait_us = TakeWaitUs(now);
   const auto elapsed_us = static_cast<uint64_t>(std::max<int64_t>(now - looked_at_, 1));
   const uint64_t sent_per_s = (sight.bytes_sent - bytes_sent_) * 1'000'000 / elapsed_us;
   looked_at_ = now;
   bytes_sent_ = sight.bytes_sent;
-  if (wait_us.has_value() && (!sight.moves || bytes_per_s_ == kBytesPerSMin)) {
-    const double usual_us = usual_us_.value_or(*wait_us);
-    usual_us_ =
-        usual_us + (*wait_us - usual_us) * (sight.moves ? kLearnedPartInMove : kLearnedPart);
-  }
+  if (wait_us.has_value()) Learn(*wait_us, sight.moves);
   if (!wait_us.has_value() || !usual_us_.has_value() || sight.slowdown_percent == 0) {
     bytes_per_s_ = 0;
     return;

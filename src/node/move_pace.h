@@ -46,6 +46,7 @@ class MovePace {
   };
   // What a write that came at any moment since the last look has waited; nothing if few did.
   std::optional<double> TakeWaitUs(MonoUs now);
+  void Learn(double wait_us, bool moves);
 
   std::optional<Timed> timed_;
   double waits_us_ = 0;  // the sum of those since the last look, and of their squares

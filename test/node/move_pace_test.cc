@@ -71,6 +71,12 @@ TEST_CASE("the pace of a move") {
     node.Run(250, true, Always(5000));
     CHECK(node.sent_per_s() == 100 * kMebibyte);
   }
+  SUBCASE("is not judged by a bulk load that ended two seconds before") {
+    node.Run(100, false, Always(50'000));
+    node.Run(20, false, Always(1000));
+    node.Run(10, true, Always(5000));
+    CHECK(node.sent_per_s() == MovePace::kBytesPerSMin);
+  }
   SUBCASE("has no limit while nobody writes, or if none is wanted") {
     node.Run(1, true, Always(0));
     CHECK(node.pace().bytes_per_s() == 0);
