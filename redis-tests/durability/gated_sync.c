@@ -1,15 +1,28 @@
 // Preloaded into a server: no sync ends while somebody has the file named by TORC_SYNC_GATE locked.
-// So a test sees which replies wait for the disk, however fast that is.
+// So a test sees which replies wait for the disk, however fast that is. If TORC_SYNCED names a folder,
+// it gets an empty file with the inode number of each one that is synced.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 typedef int (*Sync)(int);
 
+static void NoteSync(int descriptor) {
+  const char* const folder = getenv("TORC_SYNCED");
+  struct stat file;
+  if (folder == NULL || fstat(descriptor, &file) != 0) return;
+  char path[4096];
+  snprintf(path, sizeof(path), "%s/%llu", folder, (unsigned long long)file.st_ino);
+  close(creat(path, 0600));
+}
+
 static int SyncBehindGate(const char* name, int descriptor) {
+  NoteSync(descriptor);
   const int gate = open(getenv("TORC_SYNC_GATE"), O_RDONLY | O_CLOEXEC);
   if (gate >= 0) {
     flock(gate, LOCK_SH);

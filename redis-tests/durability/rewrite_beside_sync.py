@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """A rewrite of the log that begins with much unsynced lets writes go on while the disk is busy with that.
+A start behind a crash in the middle of a rewrite syncs each of the log's files.
 
     rewrite_beside_sync.py --server build/dev/src/torc-server --gate build/dev/redis-tests/libgated_sync.so
 """
 
 import argparse
+import glob
 import os
 import sys
 import tempfile
@@ -34,6 +36,17 @@ def rewrite(server, gate):
     assert b"aof_rewrites:1\r" in info and b"aof_last_bgrewrite_status:ok" in info, info
 
 
+def leave_two_increments(server, directory):
+    client = Client(server.port)
+    assert client.ask("CONFIG", "SET", "rdb-key-save-delay", "10000000") == b"OK"
+    client.ask("BGREWRITEAOF")
+    deadline = time.monotonic() + 60
+    while len(increments := glob.glob(os.path.join(directory, "*", "*.incr.aof"))) < 2 or not all(map(os.path.getsize, increments)):
+        assert time.monotonic() < deadline, "the log does not change its file"
+    server.kill()
+    return increments
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--server", required=True)
@@ -53,6 +66,11 @@ def main():
             server.wait_ready()
             client = Client(server.port)
             assert (client.ask("GET", "count"), client.ask("STRLEN", "large")) == (b"100", 1_000_000)
+            increments = leave_two_increments(server, directory)
+            synced = os.environ["TORC_SYNCED"] = tempfile.mkdtemp(dir=directory)
+            server = Server(*arguments)
+            server.wait_ready()
+            assert [path for path in increments if str(os.stat(path).st_ino) not in os.listdir(synced)] == []
         finally:
             gate.open()
             server.kill()

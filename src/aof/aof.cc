@@ -62,13 +62,12 @@ Status Aof::BeginLoad() {
   const AofManifest& manifest = directory_->manifest();
   if (manifest.base) paths.push_back(directory_->PathOf(*manifest.base));
   for (const AofFileEntry& entry : manifest.increments) paths.push_back(directory_->PathOf(entry));
-  const std::string last_path = paths.empty() ? "" : paths.back();
   Log(LogLevel::kNotice, "Loading DB in memory...");
   loader_ = std::make_unique<AofLoader>(
-      parts_.shard, parts_.disk, std::move(paths),
+      parts_.shard, parts_.disk, paths,
       AofLoader::Options{.load_truncated = parts_.options->load_truncated});
   parts_.shard->gate().loading = true;
-  if (parts_.options->enabled && !last_path.empty()) SyncBeside(last_path);
+  if (parts_.options->enabled && !paths.empty()) SyncBeside(std::move(paths));
   return Status::Ok();
 }
 
@@ -91,14 +90,14 @@ Status Aof::BeginWithDataSet() {
   return Status::Ok();
 }
 
-// After a crash much of the last file may be in memory only. It is synced while it loads: nobody
-// waits for that later.
-void Aof::SyncBeside(const std::string& path) {
+void Aof::SyncBeside(std::vector<std::string> paths) {
   auto sync = std::make_shared<EarlySync>();
   parts_.queue->Run(
-      [disk = parts_.disk, path, sync] {
-        const auto file = disk->Open(path, Disk::Mode::kRead);
-        sync->status = file.ok() ? (*file)->Sync() : file.status();
+      [disk = parts_.disk, paths = std::move(paths), sync] {
+        for (size_t i = 0; i < paths.size() && sync->status.ok(); ++i) {
+          const auto file = disk->Open(paths[i], Disk::Mode::kRead);
+          sync->status = file.ok() ? (*file)->Sync() : file.status();
+        }
       },
       [sync] { sync->done = true; });
   early_sync_ = std::move(sync);

@@ -115,9 +115,10 @@ class Aof final : public AofControl, public BackgroundWork {
   bool LookIsDue() const;
   void SetTrouble(AofState state);
   Status OpenDirectory();
-  // After a crash much of the last file may be in memory only, and must be on disk before anything
-  // is written behind it. That takes as long as the disk does, so it goes on beside loading.
-  void SyncBeside(const std::string& path);
+  // After a crash much of the last file may be in memory only, or of the one before it if the log was
+  // changing its file. That must be on disk before anything is written behind it, and takes as long
+  // as the disk does, so it goes on beside loading.
+  void SyncBeside(std::vector<std::string> paths);
   // Goes on in the last increment, or in a first one.
   Status BeginWriting();
   Status StartThread(std::unique_ptr<File> file, AofFileState state);
