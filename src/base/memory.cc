@@ -101,6 +101,26 @@ void Free(void* p) {
   free(p);
 }
 
+void* Reallocate(void* p, size_t size_bytes, size_t new_size_bytes) {
+  // Larger ones may grow where they are.
+  constexpr size_t kMovedBytesMax = 4096;
+  if (std::max(size_bytes, new_size_bytes) > kMovedBytesMax) return Reallocate(p, new_size_bytes);
+  void* const to = Allocate(new_size_bytes);
+  std::memcpy(to, p, std::min(size_bytes, new_size_bytes));
+  Free(p, size_bytes);
+  return to;
+}
+
+void Free(void* p, size_t size_bytes) {
+  if (p == nullptr) return;
+#ifdef TORC_LIBC_MALLOC
+  TORC_CHECK(UsableSize(p) == size_bytes, "a block is freed with its size");
+  free(p);
+#else
+  sdallocx(p, size_bytes, 0);
+#endif
+}
+
 void* BlockMover::MoveAlways(void* p, size_t bytes) {
   void* const to = Allocate(bytes);
   std::memcpy(to, p, bytes);

@@ -23,6 +23,10 @@ void* AllocateLines(size_t size_bytes);
 void* Reallocate(void* p, size_t size_bytes);
 // p may be null.
 void Free(void* p);
+// The same two for a block that was asked for with `size_bytes` last, by Allocate or Reallocate. The
+// allocator need not look its size up, which is a cache miss.
+void* Reallocate(void* p, size_t size_bytes, size_t new_size_bytes);
+void Free(void* p, size_t size_bytes);
 // Blocks of so many bytes give their pages back while they are freed, which takes 0.1 ms a MB.
 inline constexpr size_t kPurgedWhenFreedBytes = size_t{8} << 20;
 // Gives the last `size_bytes` of what lies between `begin` and `end` back to the system, in whole

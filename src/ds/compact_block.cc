@@ -24,8 +24,13 @@ uint8_t WidthOf(int64_t integer) {
 }
 
 int64_t LoadInteger(const uint8_t* bytes, uint32_t width) {
-  uint64_t value = 0;
-  std::memcpy(&value, bytes, width);
+  // Loads that overlap: a copy of any length would be a call.
+  const auto byte_at = [bytes](uint32_t at) { return uint64_t{bytes[at]} << 8 * at; };
+  const auto word_at = [bytes](uint32_t at) {
+    return uint64_t{LoadLe<uint32_t>(bytes + at)} << 8 * at;
+  };
+  const uint64_t value = width >= 4 ? word_at(0) | word_at(width - 4)
+                                    : byte_at(0) | byte_at(width / 2) | byte_at(width - 1);
   const uint32_t unused_bits = 64 - 8 * width;
   return static_cast<int64_t>(value << unused_bits) >> unused_bits;
 }
@@ -167,8 +172,9 @@ void CompactBlock::set_tag(uint8_t tag) {
 // The allocation changes only when its class does.
 void CompactBlock::Resize(uint32_t old_size, uint32_t new_size) {
   const size_t needed = AllocationSize(sizeof(CompactHeader) + new_size);
-  if (needed == AllocationSize(sizeof(CompactHeader) + old_size)) return;
-  header_ = static_cast<CompactHeader*>(Reallocate(header_, needed));
+  const size_t allocated = AllocationSize(sizeof(CompactHeader) + old_size);
+  if (needed == allocated) return;
+  header_ = static_cast<CompactHeader*>(Reallocate(header_, allocated, needed));
 }
 
 // The copy is made at its new size, with the gap in it.

@@ -64,6 +64,10 @@ LuaVm::LuaVm(Kind kind, const int64_t* memory_bytes_max)
   lua_atpanic(lua_, Panic);
   lua_pushcclosure(lua_, LuaEntry<DescribeError>, 0);
   BuildSandbox(*this);
+  lua_pushliteral(lua_, "KEYS");
+  keys_name_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
+  lua_pushliteral(lua_, "ARGV");
+  args_name_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
   TORC_CHECK(lua_gettop(lua_) == kHandlerIndex, "only the handler is left on the stack");
 }
 
@@ -82,7 +86,7 @@ void* LuaVm::Allocate(void* vm, void* block, size_t old_bytes, size_t new_bytes)
   LuaVm& self = *static_cast<LuaVm*>(vm);
   const size_t counted_bytes = block == nullptr ? 0 : old_bytes;
   if (new_bytes == 0) {
-    Free(block);
+    Free(block, old_bytes);
     self.allocated_bytes_ -= counted_bytes;
     return nullptr;
   }
@@ -93,7 +97,7 @@ void* LuaVm::Allocate(void* vm, void* block, size_t old_bytes, size_t new_bytes)
   }
   self.allocated_bytes_ = bytes;
   if (bytes > self.pace_bytes_max_ && self.lua_ != nullptr) self.PaceLooks(self.lua_);
-  return block == nullptr ? torc::Allocate(new_bytes) : Reallocate(block, new_bytes);
+  return block == nullptr ? torc::Allocate(new_bytes) : Reallocate(block, old_bytes, new_bytes);
 }
 
 int LuaVm::Compile(const char* text, size_t text_bytes, const char* chunk) {

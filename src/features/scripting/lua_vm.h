@@ -94,6 +94,9 @@ class LuaVm {
   size_t pace_bytes_max_ = 0;  // beyond it looks must come sooner
   int graces_ = 0;
   lua_State* lua_ = nullptr;
+  // References to the texts KEYS and ARGV, which each call would else have to look up.
+  int keys_name_ = kNoRef;
+  int args_name_ = kNoRef;
 };
 
 }  // namespace torc

@@ -4,6 +4,8 @@
 
 #include "features/scripting/sandbox.h"
 
+#include <utility>
+
 #include "base/check.h"
 #include "features/scripting/lua_entry.h"
 
@@ -234,12 +236,12 @@ void LuaVm::ShowGlobals(Globals globals) {
 
 void LuaVm::SetKeysAndArgs() {
   PushFromRegistry(lua_, kRealGlobalsKey);
-  lua_insert(lua_, -3);
-  lua_pushliteral(lua_, "ARGV");
-  lua_insert(lua_, -2);
-  lua_rawset(lua_, -4);
-  PopIntoField(lua_, "KEYS");
-  lua_pop(lua_, 1);
+  for (const auto& [name, index] : {std::pair(keys_name_, -4), std::pair(args_name_, -3)}) {
+    lua_rawgeti(lua_, LUA_REGISTRYINDEX, name);
+    lua_pushvalue(lua_, index);
+    lua_rawset(lua_, -3);
+  }
+  lua_pop(lua_, 3);
 }
 
 }  // namespace torc

@@ -77,10 +77,10 @@ void IntSet::Rebuild(uint32_t width_log2, uint32_t count, uint32_t keep, uint32_
     for (uint32_t i = 0; i < behind; ++i) StoreAt(data(), to + i, width_log2, old.At(from + i));
   } else {
     const size_t had = AllocationSize(BytesFor(old_count, width_log2));
-    if (needed > had) header_ = static_cast<Header*>(Reallocate(header_, needed));
+    if (needed > had) header_ = static_cast<Header*>(Reallocate(header_, had, needed));
     std::memmove(data() + (size_t{to} << width_log2), data() + (size_t{from} << width_log2),
                  size_t{behind} << width_log2);
-    if (needed < had) header_ = static_cast<Header*>(Reallocate(header_, needed));
+    if (needed < had) header_ = static_cast<Header*>(Reallocate(header_, had, needed));
   }
   header_->count = count & kCountMax;
   header_->width_log2 = width_log2 & 3;

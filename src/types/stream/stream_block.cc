@@ -26,7 +26,8 @@ bool ListpackIsFull(const StreamBlock& block, size_t pairs_bytes, int64_t bytes_
 StreamBlock* Resize(StreamBlock* block, size_t capacity) {
   const size_t total = AllocationSize(sizeof(StreamBlock) + capacity);
   TORC_CHECK(total <= UINT32_MAX, "a block is bounded");
-  block = static_cast<StreamBlock*>(Reallocate(block, total));
+  block =
+      static_cast<StreamBlock*>(Reallocate(block, sizeof(StreamBlock) + block->capacity, total));
   block->capacity = static_cast<uint32_t>(total - sizeof(StreamBlock));
   return block;
 }
