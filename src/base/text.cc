@@ -11,17 +11,27 @@
 namespace torc {
 namespace {
 
-// Decimal digits without a leading zero (except "0" itself), at most `max`.
-std::optional<uint64_t> ParseMagnitude(std::string_view digits, uint64_t max) {
-  constexpr size_t kSafeDigits = 18;  // below any `max`
-  if (digits.empty() || digits.size() > 20) return std::nullopt;
-  if (digits[0] == '0') return digits.size() == 1 ? std::optional<uint64_t>(0) : std::nullopt;
+constexpr size_t kFewDigitsMax = 18;  // so many fit into any integer of 64 bits
+
+std::optional<uint64_t> ParseFewDigits(std::string_view digits) {
   uint64_t value = 0;
   for (const char c : digits) {
-    if (c < '0' || c > '9') return std::nullopt;
-    const auto digit = static_cast<uint64_t>(c - '0');
-    if (digits.size() > kSafeDigits && value > (max - digit) / 10) return std::nullopt;
+    const uint64_t digit = static_cast<uint8_t>(c) - uint64_t{'0'};
+    if (digit > 9) return std::nullopt;
     value = value * 10 + digit;
+  }
+  return value;
+}
+
+// Decimal digits without a leading zero (except "0" itself), at most `max`.
+std::optional<uint64_t> ParseMagnitude(std::string_view digits, uint64_t max) {
+  if (digits.empty() || digits.size() > 20) return std::nullopt;
+  if (digits[0] == '0') return digits.size() == 1 ? std::optional<uint64_t>(0) : std::nullopt;
+  std::optional<uint64_t> value = ParseFewDigits(digits.substr(0, kFewDigitsMax));
+  for (size_t i = kFewDigitsMax; i < digits.size() && value.has_value(); ++i) {
+    const std::optional<uint64_t> digit = ParseFewDigits(digits.substr(i, 1));
+    if (!digit.has_value() || *value > (max - *digit) / 10) return std::nullopt;
+    value = *value * 10 + *digit;
   }
   return value;
 }
@@ -74,12 +84,7 @@ std::optional<uint64_t> ParseUint64(std::string_view text) {
 std::optional<double> ParseDouble(std::string_view text) {
   // Most scores are whole, and a double has 15 digits.
   if (!text.empty() && text.size() <= 15) {
-    uint64_t whole = 0;
-    const auto adds = [&whole](char c) {
-      whole = whole * 10 + static_cast<uint64_t>(c - '0');
-      return c >= '0' && c <= '9';
-    };
-    if (std::ranges::all_of(text, adds)) return static_cast<double>(whole);
+    if (const auto whole = ParseFewDigits(text)) return static_cast<double>(*whole);
   }
   // Plain numbers come out the same, in a fifth of the time.
   double value = 0;

@@ -24,10 +24,6 @@ int Compare(const CompactElement& member, std::string_view text) {
   return CompactText(member).view().compare(text);
 }
 
-bool Before(const ZsetElement& element, double score, std::string_view member) {
-  return element.score < score || (element.score == score && Compare(element.member, member) < 0);
-}
-
 ZsetElement ElementAt(CompactView block, Place at) {
   return {block.Get(at), ScoreInBlock(block, block.Next(at))};
 }
@@ -191,13 +187,17 @@ void Zset::Put(const Slot& slot, std::string_view member, double score) {
   InsertSmall(member, score);
 }
 
-void Zset::InsertSmall(std::string_view member, double score) {
+[[gnu::flatten]] void Zset::InsertSmall(std::string_view member, double score) {
   CompactBlock own = TakeBlock();
   Place at = 0;
   const CompactView view = own.view();
-  while (at != view.End() && Before(ElementAt(view, at), score, member)) at = view.Skip(at, 2);
-  own.Insert(at, CompactNeedle(member));
-  own.Insert(own.view().Next(at), ScoreNeedle(score).needle());
+  while (at != view.End()) {
+    const Place score_at = view.Next(at);
+    const double present = ScoreInBlock(view, score_at);
+    if (present > score || (present == score && Compare(view.Get(at), member) >= 0)) break;
+    at = view.Next(score_at);
+  }
+  own.InsertAll(at, CompactNeedle(member), ScoreNeedle(score).needle());
   PutBlock(std::move(own));
 }
 
