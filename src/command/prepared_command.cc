@@ -10,10 +10,17 @@ namespace {
 // What all calls with the same first word and as many words have in common.
 struct CallShape {
   const Command* command = nullptr;
-  uint32_t key_position = 0;  // 0: there is no key
+  uint32_t key_position = 0;         // 0: there is no key
+  uint32_t likely_key_position = 0;  // of one whose keys are counted, as a script's are
   bool is_plain = false;
   bool has_part = false;
 };
+
+uint32_t LikelyKeyPosition(const KeySpec& spec, size_t argc) {
+  if (spec.begin != KeySpec::Begin::kIndex || spec.find != KeySpec::Find::kKeyNum) return 0;
+  const auto position = static_cast<uint32_t>(spec.index + spec.first_key_at);
+  return position < argc ? position : 0;
+}
 
 [[gnu::noinline, gnu::flatten]] CallShape ShapeOf(const Services& services, const Session& session,
                                                   Argv argv) {
@@ -21,6 +28,7 @@ struct CallShape {
   if (command == nullptr) return {};
   return {.command = command,
           .key_position = FirstKeyPosition(*command, argv.size()),
+          .likely_key_position = LikelyKeyPosition(command->spec.keys[0], argv.size()),
           .is_plain = command->is_plain && command->ArityFits(argv.size()),
           .has_part = command->PartOf(argv).data() != nullptr};
 }
@@ -39,18 +47,33 @@ bool IsSameName(std::string_view one, std::string_view other) {
 }
 
 // `others`: null if all keys are `own`'s.
+const EntryTable* OwnTable(const Keyspace& own, const Dataset* others, DbIndex db,
+                           const KeyRef& key) {
+  const bool is_own = others == nullptr || &others->Owner(key.partition) == &own;
+  return is_own ? own.TableOf(db, key.partition) : nullptr;
+}
+
+// The word may be no key: it is fetched, and nothing is decided by it.
+[[gnu::noinline]] void Guess(const Keyspace& own, const Dataset* others, DbIndex db,
+                             std::string_view word, PreparedCommand* prepared) {
+  const KeyRef key = own.Ref(word);
+  prepared->key.hash = key.hash;
+  prepared->table = OwnTable(own, others, db, key);
+}
+
 void Fill(const Keyspace& own, const Dataset* others, DbIndex db, const CallShape& shape, Argv argv,
           PreparedCommand* prepared) {
   if (shape.key_position == 0) {
     *prepared = {.command = shape.command, .key = {}, .is_plain = shape.is_plain};
+    if (shape.likely_key_position != 0)
+      Guess(own, others, db, argv[shape.likely_key_position], prepared);
     return;
   }
   prepared->command = shape.command;
   prepared->is_plain = shape.is_plain;
   prepared->part = shape.has_part ? shape.command->PartOf(argv) : std::string_view();
-  const KeyRef& key = prepared->key = own.Ref(argv[shape.key_position]);
-  const bool is_own = others == nullptr || &others->Owner(key.partition) == &own;
-  prepared->table = is_own ? own.TableOf(db, key.partition) : nullptr;
+  prepared->key = own.Ref(argv[shape.key_position]);
+  prepared->table = OwnTable(own, others, db, prepared->key);
 }
 
 }  // namespace

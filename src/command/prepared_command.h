@@ -20,7 +20,7 @@ struct PreparedCommand {
   const Command* command = nullptr;   // null: unknown, or a subcommand that must be looked up again
   KeyRef key;                         // text is null if there is none
   std::string_view part = {};         // of its value that will be looked for; null if there is none
-  const EntryTable* table = nullptr;  // of the key; null if that is another shard's
+  const EntryTable* table = nullptr;  // of the key, or a likely one; null: another shard's
   bool is_plain = false;              // the command is, and has as many arguments as it should
 };
 
