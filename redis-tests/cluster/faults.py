@@ -9,8 +9,8 @@ Faults: a node is killed, told to stop, loses its disk, or is suspended for up t
 are killed at once; with --cuts the network between nodes fails as well, in one direction or both, while clients reach them all;
 with --jumps the wall clock of one node at a time is a minute or an hour ahead or behind; with --members nodes join, are
 drained, get another weight, are lost for good, and are all restarted in turn. With --forward any
-node answers for all keys; then what a client has given up on may still be on its way between two nodes, and be done later, but
-once at most. With --available the keys are available ones (shop_load.py), and no disk is lost. A seed chooses the faults and their times; what the processes make of it differs from run to run.
+node answers for all keys. With --available the keys are available ones (shop_load.py), and no disk is lost. A seed chooses the
+faults and their times; what the processes make of it differs from run to run.
 
 The last line is the run's figures, as JSON, for long_proof.py.
 """
@@ -110,7 +110,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # its nodes end with it
     cluster, clocks = start_cluster(options)
     ports = [node.port for node in cluster.nodes]
-    load = ShopLoad(ports, options.pause) if options.available else Load(ports, options.forward, options.pause)
+    load = ShopLoad(ports, options.pause) if options.available else Load(ports, options.pause)
     cluster.nodes, spares = cluster.nodes[:options.nodes], cluster.nodes[options.nodes:]
     strikes = Strikes(cluster, random.Random(options.seed), clocks, options.all, spares)
     strikes.before = load.hurry

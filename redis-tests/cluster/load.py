@@ -8,7 +8,8 @@ list and a counter that a script changes together. It is the only one to write t
   - a counter's replies grow, and none comes twice;
   - in the end lists, sets and counters have every acknowledged number, in order, once.
 Keys with a time to live are there until it is over, and then gone; it is measured by this process's monotonic clock.
-A command whose connection ends may have been done or not: its number may be there or not.
+A command without a reply may be done or not, and later than the writer's next ones: it may lie in the socket of a node that is
+suspended, or be on its way between two. But it is done once at most, and not before it was sent.
 """
 import random
 import threading
@@ -28,6 +29,17 @@ SILENCE_S = 0.7  # after which some clients try another node: one that hangs doe
 SCRIPT = "redis.call('RPUSH', KEYS[1], ARGV[1]) return redis.call('INCR', KEYS[2])"
 
 
+def out_of_order(acknowledged, there):
+    """The numbers of a list that cannot stand where they do."""
+    wrong, before, highest = [], set(), 0
+    for number in there:
+        if number in before or (number < highest and number in acknowledged):
+            wrong.append(number)
+        before.add(number)
+        highest = max(highest, number)
+    return wrong
+
+
 class Register:
     """What is known of one writer's keys: bounds for what a read may show."""
 
@@ -37,16 +49,17 @@ class Register:
         self.acknowledged = 0
         self.seen = 0  # the highest that a finished read has shown
         self.in_doubt = set()  # numbers of SETs that ended without a word
+        self.done = set()  # numbers that a read has shown before the next SET began
         self.kept = {"list": [], "set": [], "script": []}  # acknowledged numbers
         self.counts = {"counter": [0, 0, 0], "calls": [0, 0, 0]}  # acknowledged, unknown, the last reply
 
 
 class Load:
-    def __init__(self, ports, forwards=False, pause_s=0):
+    def __init__(self, ports, pause_s=0):
         """`pause_s`: of each client between two requests, but for the moments around a fault."""
         self.pause_s = pause_s
         self.hurried = threading.Event()
-        self.ports, self.forwards = ports, forwards
+        self.ports = ports
         self.registers = [Register() for _ in range(WRITERS)]
         self.stop = threading.Event()
         self.lost, self.anomalies = [], []
@@ -184,7 +197,10 @@ class Load:
         key = f"register:{which}"
         value = int(call(*(("QUORUM", key, "R", 1, "MAXAGE", 0) if from_copy else ()), "GET", key) or 0)
         with register.lock:
-            if not least <= value <= register.begun and not (self.forwards and value in register.in_doubt):
+            if value == register.begun:
+                register.done.add(value)
+            may_be_late = value in register.in_doubt and value not in register.done
+            if not least <= value <= register.begun and not may_be_late:
                 self.anomalies.append(f"register {which}: read {value}, not within {least} and {register.begun}")
             register.seen = max(register.seen, value)
 
@@ -249,7 +265,5 @@ class Load:
         lost = sorted(set(kept) - set(there))
         if lost:
             self.lost.append(f"{name}: {len(lost)} acknowledged numbers are gone, the first is {lost[0]}")
-        acknowledged = set(kept)
-        ordered = [item for item in there if item in acknowledged] if self.forwards else there
-        if has_order and (ordered != sorted(ordered) or len(set(there)) != len(there)):
-            self.anomalies.append(f"{name}: numbers are out of order, or there twice")
+        if has_order and (wrong := out_of_order(set(kept), there)):
+            self.anomalies.append(f"{name}: {wrong[0]} is there twice, or behind a later number though it was acknowledged")
