@@ -49,7 +49,9 @@ size_t ClusterPicture::SlotsWithoutPrimary() const {
   if (primaries.empty()) return kSlotCount;
   size_t count = 0;
   for (size_t i = 0; i < primaries.size(); ++i) {
-    if (primaries[i] != kNobody) continue;
+    // One that is leaving serves until it has handed over.
+    const ClusterNodeView* const primary = primaries[i] == kNobody ? nullptr : &nodes[primaries[i]];
+    if (primary != nullptr && (!primary->failed || primary->leaving)) continue;
     count += static_cast<size_t>(
         SlotsOf(PartitionId(static_cast<uint16_t>(i)), partition_count).count());
   }

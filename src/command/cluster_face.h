@@ -87,7 +87,7 @@ struct ClusterPicture {
   std::shared_ptr<const AvailablePolicy> policy;  // null: all keys are strong
 
   bool IsLedHere(int slot) const;
-  // Slots whose partition nobody is known to lead.
+  // Slots whose partition nobody is known to lead, or a node that has failed.
   size_t SlotsWithoutPrimary() const;
 };
 

@@ -17,6 +17,20 @@ ClusterPicture Pictured(std::vector<ClusterNodeView> nodes) {
   return picture;
 }
 
+TEST_CASE("the slots of a failed node have no primary, those of one that is leaving have") {
+  ClusterPicture picture = Pictured({NodeAt("10.0.0.1"), NodeAt("10.0.0.2")});
+  picture.partition_count = 2;
+  picture.primaries = {0, 1};
+  picture.nodes[1].suspect = true;
+  CHECK(picture.SlotsWithoutPrimary() == 0);
+  picture.nodes[1].failed = true;
+  CHECK(picture.SlotsWithoutPrimary() == 8192);
+  picture.nodes[1].leaving = true;
+  CHECK(picture.SlotsWithoutPrimary() == 0);
+  picture.primaries[0] = ClusterPicture::kNobody;
+  CHECK(picture.SlotsWithoutPrimary() == 8192);
+}
+
 TEST_CASE("a node's name leads back to its ID, and no other text does") {
   const NodeId id(0x1234567890abcdef);
   CHECK(IdOf(NameOf(id)) == id);
