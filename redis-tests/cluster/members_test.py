@@ -78,8 +78,10 @@ class Members(ClusterTest):
                 key = f"key:{i}"
                 break
         listener, reader, watcher = (self.link(node.port) for _ in range(3))
-        told = self.link(node.port)
-        self.assertEqual(listener.call("SSUBSCRIBE", key), [b"ssubscribe", key.encode(), 1])
+        told, ioredis = self.link(node.port), self.link(node.port)
+        ioredis.call("CLIENT", "SETNAME", "ioredis-cluster(ssubscriber)")
+        for link in (listener, ioredis):
+            self.assertEqual(link.call("SSUBSCRIBE", key), [b"ssubscribe", key.encode(), 1])
         told.call("SUBSCRIBE", "__redis__:invalidate")
         listeners = self.link(node.port).call("CLIENT", "LIST", "TYPE", "pubsub").decode().splitlines()
         name = next(line for line in listeners if " sub=1 " in line).split(" ")[0].removeprefix("id=")
@@ -88,6 +90,7 @@ class Members(ClusterTest):
         self.assertEqual(watcher.call("WATCH", key), "OK")
         self.assertEqual(self.link(first).call("CLUSTER", "DRAIN", rows(first)[node.port][0]), "OK")
         self.assertEqual(listener.read(), [b"sunsubscribe", key.encode(), 0])
+        self.assertRaises(ConnectionError, ioredis.read)
         self.assertEqual(told.read(), [b"message", b"__redis__:invalidate", [key.encode()]])
         watcher.call("MULTI")
         with self.assertRaisesRegex(ReplyError, "MOVED"):

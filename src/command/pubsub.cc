@@ -89,6 +89,13 @@ void PubsubRegistry::EndShardChannels(const std::function<bool(std::string_view)
   for (const auto& [name, subscribers] : ended) {
     for (Session* session : subscribers) {
       Unsubscribe(*session, ChannelKind::kShardChannel, name);
+      // ioredis takes no notice of the message, and would hear nothing for good. When its connection ends
+      // it asks where the slots are, and subscribes there.
+      if (session->name.starts_with("ioredis-cluster(ssubscriber)")) {
+        session->close_after_reply = true;
+        outbox_->NoteOutput(*session);
+        continue;
+      }
       const Subscriptions* const left = session->subscriptions.get();
       Buffer message;
       ReplyWriter writer(&message, session->protocol);
