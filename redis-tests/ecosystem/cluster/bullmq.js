@@ -7,12 +7,15 @@ const { FlowProducer, Queue, QueueEvents, Worker } = require('bullmq');
 const { ports, range, until, run } = require('./common.js');
 
 const kPrefix = '{jobs}';
+// Events count from the first on, not from whenever their reader gets to ask. A job that was taken by a request whose reply
+// died with its node is found again in seconds, not in a minute.
+const kOptions = { lastEventId: '0-0', lockDuration: 3000, stalledInterval: 1000 };
 const connect = () => new Cluster(ports.map((port) => ({ host: '127.0.0.1', port })), {
   redisOptions: { maxRetriesPerRequest: null },
 });
 const redis = connect();
 const make = (Kind, ...words) => {
-  const made = new Kind(...words, { connection: connect(), prefix: kPrefix });
+  const made = new Kind(...words, { connection: connect(), prefix: kPrefix, ...kOptions });
   made.on('error', () => {});
   return made;
 };

@@ -97,12 +97,13 @@ class WithCluster(LibraryTest):
         self.cluster.start()
         self.ports = [node.port for node in self.cluster.nodes]
         if not self.is_redis:
-            self.cluster.wait_ok()
-            self.wait_settled()
+            self.cluster.wait_placed(TIMEOUT_S)
+            self.slots = self.cluster.nodes[0].call("CLUSTER", "SLOTS")
 
     def wait_settled(self):
+        """Until a node that has returned leads again what it led."""
         end = time.monotonic() + TIMEOUT_S
-        while not self.cluster.is_settled():
+        while not (self.cluster.is_settled() and all(node.call("CLUSTER", "SLOTS") == self.slots for node in self.cluster.nodes)):
             self.assertLess(time.monotonic(), end, self.cluster.logs())
             time.sleep(0.01)  # one step of a bounded poll
 
@@ -187,7 +188,7 @@ class Slow(WithCluster):
     def misses_a_node(node):
         client = Client(node.port)
         try:
-            return b"fail" in client.call("CLUSTER", "NODES")
+            return b"fail " in client.call("CLUSTER", "NODES")  # not "fail?": then it still has its slots
         finally:
             client.close()
 

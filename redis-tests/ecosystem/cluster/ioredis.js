@@ -15,6 +15,8 @@ listener.on('message', (_, text) => heard.push(text));
 
 async function pipelines(name) {
   const keys = range(kCount).map((i) => `${name}:${i}`);
+  // It does not follow MOVED for a part of a batch: such a client has to ask where the slots are when a node has returned.
+  await new Promise((resolve) => { redis.refreshSlotsCache(resolve); });
   await Promise.all(keys.map((key, i) => redis.set(key, i)));
   assert.deepEqual(await Promise.all(keys.map((key) => redis.get(key))), range(kCount).map(String));
   // ioredis sends a pipeline to one node, so its keys are in one slot.

@@ -41,8 +41,9 @@ async function main() {
   // Again and again: pub/sub keeps nothing for a server that is still subscribing.
   const say = (room, text) => until(() => { servers[0].io.to(room).emit('said', text); return bob.heard.has(text); });
   const tasks = async (name) => {
-    await until(async () => (await Promise.all(servers.map(({ io }) => io.of('/').adapter.serverCount())))
-      .every((count) => count === 2));
+    // The adapter counts servers at the nodes that its client knows, which learns of one that has returned by a MOVED.
+    const count = ({ io }) => { io.emit('said', 'to all'); return io.of('/').adapter.serverCount(); };
+    await until(async () => (await Promise.all(servers.map(count))).every((counted) => counted === 2));
     await Promise.all([ann.join(name), bob.join(name)]);
     await say(name, `hello ${name}`);
     assert.equal((await servers[0].io.in(name).fetchSockets()).length, 2);
