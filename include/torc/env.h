@@ -45,6 +45,8 @@ class File {
   // What was written, and the size, survive a loss of power. After an error nobody knows what did:
   // the kernel may have dropped the pages and the next call would say that all is well.
   virtual Status Sync() = 0;
+  // Advice: what was synced is not read soon, and need not stay in memory.
+  virtual void DropCached() {}
   // How many bytes were read, 0 at the end; fewer than asked for only there.
   virtual StatusOr<size_t> ReadAt(uint64_t offset, std::span<char> into) = 0;
   virtual StatusOr<uint64_t> Size() = 0;

@@ -79,6 +79,7 @@ Status Aof::BeginRewrite() {
   // The instant: what was handed over lies before it, in the old increment.
   auto options = parts_.snapshots->JobOptions(AofDirectory::kNextBaseName, "", true);
   options.file.directory = parts_.options->directory_name;
+  options.file.stays_cached = false;
   rewriting_->job =
       std::make_unique<SnapshotJob>(parts_.shard->services().process->dataset->shards(),
                                     parts_.disk, parts_.queue, std::move(options));
@@ -115,9 +116,10 @@ void Aof::RotateIncrement() {
 
 bool Aof::StepRewrite() {
   Rewriting& rewriting = *rewriting_;
-  if (rewriting.adopting) return false;
+  // Writes wait while the log changes its file: that thread is not to wait for this one's core.
+  if (rewriting.adopting || !rewriting.rotated) return false;
   const bool more = rewriting.job->Step();
-  if (!rewriting.job->done() || !rewriting.rotated) return more;
+  if (!rewriting.job->done()) return more;
   if (!rewriting.failure.ok()) {
     FinishRewrite(rewriting.failure);
   } else if (!rewriting.job->status().ok()) {

@@ -28,6 +28,7 @@ class EncryptedFile final : public File {
 
   StatusOr<size_t> Write(std::string_view bytes) override;
   Status Sync() override { return file_->Sync(); }
+  void DropCached() override { file_->DropCached(); }
   StatusOr<size_t> ReadAt(uint64_t offset, std::span<char> into) override;
   StatusOr<uint64_t> Size() override;
   // Only makes it shorter.

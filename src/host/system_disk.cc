@@ -47,6 +47,8 @@ class SystemFile final : public File {
     }
   }
 
+  void DropCached() override { ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); }
+
   Status Sync() override {
     while (::fdatasync(fd_) != 0) {
       if (errno != EINTR) return SystemError(path_ + ": fsync", errno);

@@ -33,7 +33,9 @@ Status RdbFileWriter::Write(std::string_view bytes) {
   TORC_RETURN_IF_ERROR(WriteAll(file_.get(), bytes));
   if (!options_.durable || size_bytes_ - synced_bytes_ < kSyncBytes) return Status::Ok();
   synced_bytes_ = size_bytes_;
-  return file_->Sync();
+  TORC_RETURN_IF_ERROR(file_->Sync());
+  if (!options_.stays_cached) file_->DropCached();
+  return Status::Ok();
 }
 
 Status RdbFileWriter::Append(std::string_view bytes) {

@@ -22,6 +22,9 @@ class RdbFileWriter {
     std::string name;       // what it becomes; empty: it keeps the name it has
     bool checksum = true;
     bool durable = true;  // false: it is read at once, and not needed after a crash
+    // False: what is on disk leaves the kernel's memory. That counts against a container's limit, and
+    // to free it when the file is deleted takes the core for 0.1 ms a megabyte.
+    bool stays_cached = true;
   };
   // The disk must outlive the writer.
   RdbFileWriter(Disk* disk, Options options) : disk_(disk), options_(std::move(options)) {}
