@@ -154,7 +154,7 @@ void ZsetWalk::Next() {
   }
 }
 
-Zset::Slot Zset::Find(std::string_view member) const {
+[[gnu::flatten]] Zset::Slot Zset::Find(std::string_view member) const {
   Slot slot;
   if (!small()) {
     slot.place = large().Find(member);

@@ -23,7 +23,8 @@ struct AddOptions {
 };
 
 void TakeAddOptions(ArgCursor& args, AddOptions* options) {
-  for (;;) {
+  // Most calls have none, and go on with a digit.
+  while (!args.Peek().empty() && args.Peek()[0] > '9') {
     if (args.Take("NX")) {
       options->only_new = true;
     } else if (args.Take("XX")) {
