@@ -148,6 +148,20 @@ class Shares(Filled):
         second.call("CONFIG", "SET", "cluster-weight", 2)
         self.until(lambda: self.slots_of(second) > self.slots_of(small) > 3000, 30)
 
+    def test_a_slow_move_keeps_writes_only_for_the_partitions_that_are_next(self):
+        self.configure("cluster-move-rate", "1kb")
+        self.write(16)
+        self.cluster.add().start()
+        self.until(lambda: all(int(node.figures()["cluster_stats_bytes_moved"]) > 0 for node in self.cluster.nodes[:3]), 30)
+        self.write(16)
+        moved = self.total("cluster_stats_bytes_moved")
+        self.until(lambda: self.total("cluster_stats_bytes_moved") > moved + 3000)  # figures are newer than the writes
+        # Three nodes keep the writes of 9 partitions of 64, and not of the 48 that move.
+        self.until(lambda: MB < self.total("cluster_log_memory_bytes") < 12 * MB)
+        self.configure("cluster-move-rate", "0")
+        self.cluster.wait_placed()
+        self.read()
+
     def test_a_node_that_is_too_small_takes_what_fits(self):
         self.configure("cluster-weight", 2, "cluster-move-partitions", 1, "cluster-log-memory", "1mb")
         limit_mb = int(used_mb(self.cluster.nodes[0])) + 4

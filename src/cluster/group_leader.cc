@@ -6,21 +6,29 @@
 #include "cluster/topology_voters.h"
 
 namespace torc::cluster {
-namespace {
-
-// Of the groups led here, so many are sent to newcomers at a time: a node that joins would else be
-// sent all that it is to have at once.
-constexpr int64_t kTaughtMax = 64;
-
-}  // namespace
 
 std::vector<Announcement> GroupLeader::Lead(bool leaving, MonoUs now) {
-  taught_ = std::ranges::count_if(restless_, [&](GroupId group) {
-    const Replica* replica = groups_->Find(group);
-    return replica != nullptr && replica->role() == Role::kPrimary && Teaches(*replica);
-  });
-  noticed_.assign(restless_.begin(), restless_.end());
+  CountLearners();
+  for (const auto& [group, awaited] : restless_) {
+    if (!awaited.has_value() || HasRoom(*awaited)) noticed_.push_back(group);
+  }
   return LeadNoticed(leaving, now);
+}
+
+void GroupLeader::CountLearners() {
+  taught_ = 0;
+  learners_.clear();
+  for (const auto& [group, awaited] : restless_) {
+    const Replica* const replica = awaited.has_value() ? nullptr : groups_->Find(group);
+    if (replica == nullptr || replica->role() != Role::kPrimary || !Teaches(*replica)) continue;
+    ++taught_;
+    for (const Member& learner : replica->membership().learners) ++learners_[learner.node];
+  }
+}
+
+bool GroupLeader::HasRoom(NodeId learner) const {
+  const auto found = learners_.find(learner);
+  return taught_ < kTaughtMax && (found == learners_.end() || found->second < learners_max_);
 }
 
 std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
@@ -29,6 +37,9 @@ std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
   noticed_.erase(std::unique(noticed_.begin(), noticed_.end()), noticed_.end());
   std::vector<Announcement> news;
   for (const GroupId group : noticed_) {
+    std::optional<NodeId>& awaited = restless_[group];
+    if (awaited.has_value() && !HasRoom(*awaited)) continue;
+    awaited.reset();
     if (!LeadGroup(group, leaving, now, &news)) restless_.erase(group);
   }
   noticed_.clear();
@@ -90,9 +101,15 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
     // One that has begun goes on: it may need several newcomers.
     const bool begins = step->change.kind == MembershipChange::Kind::kAddLearner &&
                         replica->group() != kTopologyGroup && !Teaches(*replica);
-    if (begins && taught_ >= kTaughtMax) return true;
+    if (begins && !HasRoom(step->change.node)) {
+      restless_[replica->group()] = step->change.node;
+      return true;
+    }
     const bool is_done = replica->Change(step->change, now) == Result::kOk;
-    if (begins && is_done) ++taught_;
+    if (begins && is_done) {
+      ++taught_;
+      ++learners_[step->change.node];
+    }
   }
   groups_->Flush(replica, now);
   return true;

@@ -4,7 +4,8 @@
 // a time: a member more, a member less, another primary.
 
 #include <cstdint>
-#include <set>
+#include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -15,12 +16,16 @@ namespace torc::cluster {
 
 class GroupLeader {
  public:
+  // Of the groups led here, so many are sent to newcomers at a time: a node that joins would else be
+  // sent all that it is to have at once.
+  static constexpr int64_t kTaughtMax = 64;
+
   // Both must outlive it.
   GroupLeader(const ClusterView* view, const Gossip* gossip, GroupTable* groups)
       : view_(view), gossip_(gossip), groups_(groups) {}
 
   // The group is led here, and perhaps neither announced nor as it is wanted.
-  void Add(GroupId group) { restless_.insert(group); }
+  void Add(GroupId group) { restless_[group].reset(); }
   // The same, and its next step may be possible now.
   void Notice(GroupId group) {
     Add(group);
@@ -28,6 +33,8 @@ class GroupLeader {
   }
   bool has_noticed() const { return !noticed_.empty(); }
   size_t count() const { return restless_.size(); }
+  // No more groups than so many have a learner on one node. For each, all members keep the log.
+  void LimitLearners(int64_t count) { learners_max_ = count; }
   // The next step of each; returns who leads what, as far as others do not know it. `leaving`: this
   // node hands all of them on.
   std::vector<Announcement> Lead(bool leaving, MonoUs now);
@@ -43,14 +50,19 @@ class GroupLeader {
   void HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
   bool MayLead(NodeId node) const;
   bool Teaches(const Replica& replica) const;
+  void CountLearners();
+  bool HasRoom(NodeId learner) const;
   std::vector<NodeId> Gone(const Replica& replica, MonoUs now) const;
 
   const ClusterView* view_;
   const Gossip* gossip_;
   GroupTable* groups_;
-  std::set<GroupId> restless_;
+  // With the node, if any, that it waits to have room for another learner.
+  std::map<GroupId, std::optional<NodeId>> restless_;
   std::vector<GroupId> noticed_;
-  int64_t taught_ = 0;  // groups led here that have learners
+  int64_t taught_ = 0;                  // groups led here that have learners
+  std::map<NodeId, int64_t> learners_;  // of these, by where they are
+  int64_t learners_max_ = kTaughtMax;
 };
 
 }  // namespace torc::cluster

@@ -87,6 +87,9 @@ class Node {
   // The process is about to end, on purpose: what this node leads goes to others, which are told.
   void Leave(GossipNow now);
 
+  // Of the groups led here no more than so many are on their way to one node.
+  void LimitLearners(int64_t count) { leader_.LimitLearners(count); }
+
   // The replicas here. The driver calls what concerns requests, checkpoints and snapshots of data
   // groups on them, and hands events only to the node.
   GroupTable& groups() { return groups_; }
@@ -109,6 +112,8 @@ class Node {
   Epoch epoch() const { return topology().epoch(); }
   // Partitions led here whose copies are not yet where they should be.
   size_t MovingCount() const { return leader_.count(); }
+  // Whether some replica here is about to go.
+  bool has_unwanted() const { return !doubted_.empty(); }
   // Partitions led here that have fewer copies within reach than they should.
   size_t LackingCount() const { return view_.LackingCount(); }
   // Null before there is one. Valid until the next event.

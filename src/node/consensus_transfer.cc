@@ -28,6 +28,15 @@ uint64_t MoveRate(const LiveSettings& settings, const MovePace& pace) {
   return asked == 0 || paced == 0 ? std::max(asked, paced) : std::min(asked, paced);
 }
 
+// Enough to keep the sender busy at that rate, while others are admitted and promoted.
+int64_t LearnersFor(uint64_t bytes_per_s, size_t partition_count) {
+  constexpr uint64_t kLearnersMin = 3;
+  constexpr uint64_t kStepsInSecond = 4;
+  if (bytes_per_s == 0) return GroupLeader::kTaughtMax;
+  const uint64_t partition_bytes = 1 + AllocatedBytes() / std::max<size_t>(partition_count, 1);
+  return static_cast<int64_t>(kLearnersMin + bytes_per_s / kStepsInSecond / partition_bytes);
+}
+
 size_t MemoryOf(const ReplicatedLog& log) {
   return log.size_bytes() + (log.last_index() - log.base_index()) * sizeof(Entry);
 }
@@ -117,8 +126,10 @@ void Consensus::PublishMoves(MonoUs now) {
               .bytes_sent = sender_->bytes_sent(),
               .slowdown_percent = is_urgent ? 0 : settings_.cluster.move_slowdown_percent},
              now);
+  const uint64_t rate = MoveRate(settings_, pace_);
+  node_->LimitLearners(LearnersFor(rate, node_->groups().replicas().size()));
   ClusterMoveView view = progress_.view();
-  if (moving > 0) view.bytes_per_s_max = MoveRate(settings_, pace_);
+  if (moving > 0) view.bytes_per_s_max = rate;
   if (moving > 0 && node_->placement() != nullptr) {
     for (const auto& [group, replica] : node_->groups().replicas()) {
       if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;

@@ -44,6 +44,7 @@ void SimNode::StartMachine() {
     if (group == kTopologyGroup) recovered.topology = image.store;
   }
   machine_ = std::make_unique<Node>(std::move(settings), std::move(recovered), NowOfMachine());
+  if (options.paces_moves && index_ % 2 == 1) machine_->LimitLearners(index_);
   table_ = &machine_->groups();
   Drain();
 }

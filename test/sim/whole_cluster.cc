@@ -38,6 +38,7 @@ WholeCluster PlanWholeCluster(uint64_t seed) {
   SimOptions& options = cluster.options;
   options = PlanOptions(&rng);
   options.whole = true;
+  options.paces_moves = true;
   options.copies = 3;
   options.founders = static_cast<uint32_t>(rng.Between(5, 7));
   options.nodes = options.founders + static_cast<uint32_t>(rng.Between(1, 3));

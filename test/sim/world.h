@@ -84,6 +84,7 @@ struct SimOptions {
   bool whole = false;
   uint32_t founders = 0;
   uint32_t late_founders = 0;  // the last of them begin by errands, too
+  bool paces_moves = false;    // every second node admits only a few learners at a time
   Weather weather;
   ReplicaOptions replica;
 
