@@ -14,13 +14,16 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sched.h>
+#include <sys/epoll.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <deque>
 #include <list>
 #include <map>
+#include <span>
 #include <string>
 #include <thread>
 #include <utility>
@@ -83,6 +86,7 @@ void RunProbe(const std::stop_token& stop, Probe* probe) {
 
 class ClusterLoad {
  public:
+  ClusterLoad() { Watch(STDIN_FILENO, nullptr); }
   void Configure(std::string_view argument);
   void Offer(const Request& request) {
     due_.push_back(request);
@@ -95,6 +99,7 @@ class ClusterLoad {
   void Print();
 
  private:
+  void Watch(int fd, NodeConnection* connection) const;
   NodeConnection* ConnectionTo(uint16_t port);
   void SendDue();
   bool Receive(NodeConnection* connection);
@@ -104,6 +109,8 @@ class ClusterLoad {
   std::vector<uint16_t> ports_ = std::vector<uint16_t>(kSlotCount / kSlotsInPartition);
   std::vector<uint16_t> known_;
   std::map<uint16_t, in_addr> hosts_;  // by port
+  // Not poll: connections that were opened during a stall would cost in each turn after it.
+  int epoll_ = epoll_create1(0);
   Rng rng_{1};
   std::vector<Request> due_;
   std::list<NodeConnection> connections_;
@@ -138,6 +145,11 @@ void ClusterLoad::Configure(std::string_view argument) {
     ports_[i / kSlotsInPartition] = known_.back();
 }
 
+void ClusterLoad::Watch(int fd, NodeConnection* connection) const {
+  epoll_event event{EPOLLIN, {.ptr = connection}};
+  if (epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event) != 0) Die("the input is no pipe or terminal");
+}
+
 // Null if the node is gone.
 NodeConnection* ClusterLoad::ConnectionTo(uint16_t port) {
   constexpr size_t kConnectionsMax = 64;
@@ -158,6 +170,7 @@ NodeConnection* ClusterLoad::ConnectionTo(uint16_t port) {
   const int yes = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
   connections_.push_back({port, fd});
+  Watch(fd, &connections_.back());
   return &connections_.back();
 }
 
@@ -225,16 +238,18 @@ bool ClusterLoad::Receive(NodeConnection* connection) {
 
 bool ClusterLoad::Turn(uint64_t wait_ns) {
   SendDue();
-  std::vector<pollfd> watched = {{STDIN_FILENO, POLLIN, 0}};
-  for (const NodeConnection& connection : connections_)
-    watched.push_back({connection.fd, POLLIN, 0});
+  std::array<epoll_event, 64> events{};
   const timespec wait{0, static_cast<long>(wait_ns)};
-  ppoll(watched.data(), watched.size(), &wait, nullptr);
-  size_t at = 1;
-  connections_.remove_if([&](NodeConnection& connection) {
-    return watched[at++].revents != 0 && !Receive(&connection);
-  });
-  return watched[0].revents == 0;
+  const int count = epoll_pwait2(epoll_, events.data(), events.size(), &wait, nullptr);
+  bool has_input = true;
+  for (const epoll_event& event :
+       std::span(events).first(static_cast<size_t>(std::max(count, 0)))) {
+    auto* const connection = static_cast<NodeConnection*>(event.data.ptr);
+    has_input &= connection != nullptr;
+    if (connection == nullptr || Receive(connection)) continue;
+    connections_.remove_if([=](const NodeConnection& other) { return &other == connection; });
+  }
+  return has_input;
 }
 
 void ClusterLoad::Print() {

@@ -5,7 +5,7 @@ utils/bench/moves.py SERVER [wipe] [restart] [join] [clients] [cost] [large] [li
 
   wipe     one of three nodes is killed, loses its disk and is filled again, under 50,000 writes a second
   restart  each node is stopped and started in turn, under 30,000 requests a second, half of them writes
-  join     a fourth node comes, under 30,000 writes and as many reads a second
+  join     a fourth node comes, under 30,000 writes and as many reads a second; the same load before and after
   clients  the same while ioredis, node-redis, redis-py and redis-benchmark write, too: their errors
   cost     a node comes while nobody asks: CPU time of all nodes for each key that moves, against SAVE and a start from the file
   large    a sorted set of half as many members as there would be keys moves to a node that has lost its disk
@@ -107,6 +107,8 @@ def join(cluster: Cluster, keys: int) -> None:
         seconds = placed_after_s(cluster)
     least = keys * 3 / len(cluster.nodes) * RECORD_BYTES
     show(f"  in place after {seconds:.1f} s, {(bytes_moved(cluster) - before) / least:.3f} x the least was sent", figures)
+    rest(cluster)
+    control(cluster, keys, 30_000, 30_000, [])
 
 
 def clients(cluster: Cluster, keys: int) -> None:
