@@ -42,7 +42,9 @@ void Consensus::LookAtLog(MonoUs now) {
     if (!in_doubt_) log_->EndDoubt();
   }
   if (checkpoint_.phase == Checkpointing::Phase::kMade) return AdoptIfCommitted();
-  const uint64_t limit = std::max(kLogBytesMin, base_bytes_);
+  uint64_t limit = std::max(kLogBytesMin, base_bytes_);
+  // A move takes enough of the machine, and what it takes away need not be saved.
+  if (node_->MovingCount() > 0 || node_->has_unwanted()) limit += limit / 2;
   const bool is_due = checkpoint_.phase == Checkpointing::Phase::kNone &&
                       now >= checkpoint_.retry_at && log_->log_bytes() >= limit &&
                       log_->state() == WriteAheadLog::State::kWriting;
