@@ -1,7 +1,9 @@
 #include "node/partition_state.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstring>
+#include <thread>
 #include <utility>
 
 #include "host/scheduling.h"
@@ -14,11 +16,12 @@ namespace {
 // Frees each piece when it has been read.
 class PieceSource final : public RdbSource {
  public:
-  explicit PieceSource(std::deque<Buffer> pieces) : pieces_(std::move(pieces)) {}
+  explicit PieceSource(PartitionState state)
+      : pieces_(std::move(state.pieces)), has_time_(state.has_time) {}
 
   StatusOr<size_t> Read(char* to, size_t bytes_max) override {
     if (pieces_.empty()) return size_t{0};
-    GiveWay();
+    has_time_ ? std::this_thread::sleep_for(kRest) : GiveWay();
     Buffer& piece = pieces_.front();
     const size_t count = std::min({bytes_max, piece.size(), kReadBytesMax});
     std::memcpy(to, piece.data(), count);
@@ -29,8 +32,10 @@ class PieceSource final : public RdbSource {
 
  private:
   static constexpr size_t kReadBytesMax = size_t{32} << 10;
+  static constexpr std::chrono::microseconds kRest{700};
 
   std::deque<Buffer> pieces_;
+  bool has_time_;
 };
 
 }  // namespace
@@ -60,8 +65,9 @@ StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState 
   if (state.size_bytes == 0) return loaded;
   Keyspace* const keyspace = &loaded->keyspace_;
   keyspace->SetNow(now, settings.clock);
-  PieceSource source(std::move(state.pieces));
-  RdbReader reader(&source, state.size_bytes);
+  const uint64_t size_bytes = state.size_bytes;
+  PieceSource source(std::move(state));
+  RdbReader reader(&source, size_bytes);
   // Frames and the log have checksums of their own.
   RdbLoader loader(&reader, settings.types, keyspace,
                    [keyspace](PartitionId) -> Keyspace& { return *keyspace; },

@@ -42,7 +42,8 @@ bool ShardGroups::WorkBetweenTurns() {
   // A unit in the middle of a hand-over would end the reign before its time.
   if (shared_eviction_.owes() && !pausing()) shared_eviction_.Step();
   if (available_.survey() && Survey()) return true;
-  if (!saver_.busy() && !copies().has_garbage()) return shared_eviction_.owes();
+  const bool has_work = saver_.busy() || copies().has_garbage();
+  if (!move_slices_.Begin(has_work, last_number_, now)) return shared_eviction_.owes();
   const MonoUs end = now + parts_.live->move_slice_us;
   // A command that has yielded may have changed keys whose images are yet to come.
   const bool may_save = !parts_.shard->keyspace().locks_keys();
@@ -53,7 +54,8 @@ bool ShardGroups::WorkBetweenTurns() {
     saver_.Step();
     goes_on = true;
   } while (goes_on && parts_.now() < end);
-  return copies().has_garbage();
+  move_slices_.End(now, parts_.now());
+  return copies().has_garbage() && !move_slices_.is_spread();
 }
 
 bool ShardGroups::Survey() {

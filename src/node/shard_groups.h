@@ -34,6 +34,7 @@
 #include "node/copy_reads.h"
 #include "node/group_tail.h"
 #include "node/link_proof.h"
+#include "node/move_slices.h"
 #include "node/node_board.h"
 #include "node/partition_saver.h"
 #include "node/paused_partitions.h"
@@ -111,7 +112,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Whether letters could be handled that were not, or what they asked for could go on.
   bool HasLetters() const {
     return (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) ||
-           checkpoint_waits_ || (saver_.busy() && !parts_.shard->keyspace().locks_keys());
+           checkpoint_waits_ ||
+           (saver_.busy() && !move_slices_.is_spread() && !parts_.shard->keyspace().locks_keys());
   }
   // While it lives others run in the middle of a command, and what that has noted is put aside. Their
   // replies do not wait for it: EndRun comes next for what its client ran before, or DropTouches.
@@ -293,6 +295,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;
   PartitionSaver saver_{&parts_.shard->keyspace(), &copies_->keyspace(), &outgoing_};
+  MoveSlices move_slices_;
   SharedEviction shared_eviction_{&parts_.shard->eviction(), &parts_.shard->keyspace(), &copies(),
                                   parts_.board};
   CopyReads copy_reads_{groups_.size(), parts_.forwards, &outgoing_};

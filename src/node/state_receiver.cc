@@ -1,5 +1,6 @@
 #include "node/state_receiver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -9,6 +10,12 @@ namespace {
 
 // Without a piece: the sender has given up, and the log need not keep what has come.
 constexpr int64_t kArrivalSilenceUs = 30'000'000;
+// Small states are loaded at leisure while few of them wait.
+constexpr uint64_t kSmallStateBytesMax = uint64_t{4} << 20;
+constexpr ptrdiff_t kFewStatesMax = 2;
+// The log is synced after so much of states: what a second has brought would keep the kernel busy
+// for many milliseconds on end.
+constexpr size_t kUnsyncedStateBytesMax = size_t{1} << 20;
 
 }  // namespace
 
@@ -38,7 +45,16 @@ void StateReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
   arrival->state.Add(piece.bytes);
   parts_.log->AppendState(piece.group, piece.bytes);
   if (arrival->state.size_bytes < piece.total_bytes) return;
+  const auto is_loading = [](const auto& item) { return item.second->is_whole; };
+  arrival->state.has_time = !replica->membership().IsVoter(piece.to) &&
+                            piece.total_bytes <= kSmallStateBytesMax &&
+                            std::ranges::count_if(arrivals_, is_loading) <= kFewStatesMax;
   arrival->is_whole = true;
+  unsynced_bytes_ += piece.total_bytes;
+  if (arrival->state.has_time && unsynced_bytes_ >= kUnsyncedStateBytesMax) {
+    unsynced_bytes_ = 0;
+    parts_.log->SyncSoon();
+  }
   parts_.queue->Run(
       [arrival, load = parts_.load] { arrival->loaded = load(std::move(arrival->state)); },
       [arrival] { arrival->is_loaded = true; });

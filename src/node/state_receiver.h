@@ -53,6 +53,7 @@ class StateReceiver {
   Parts parts_;
   std::map<GroupId, std::shared_ptr<Arrival>> arrivals_;
   std::map<GroupId, std::unique_ptr<LoadedPartition>> installed_;
+  uint64_t unsynced_bytes_ = 0;  // of states, at most
 };
 
 }  // namespace torc::cluster

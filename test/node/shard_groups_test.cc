@@ -244,7 +244,8 @@ TEST_CASE("partitions are saved in steps as they were when asked for, whatever c
     const uint64_t digest = one.Digest();
     SaveAll(&one);
     int steps = 0;
-    for (; one.groups().HasLetters(); ++steps) {
+    for (; consensus.saved.size() < kPartitions; ++steps, consensus.Collect()) {
+      REQUIRE(steps < 100'000);
       one.groups().WorkBetweenTurns();
       // Tables shrink, or grow, under the walk.
       for (int i = 0; i < (seed == 1 ? 20 : 400); ++i) {
@@ -257,7 +258,6 @@ TEST_CASE("partitions are saved in steps as they were when asked for, whatever c
       one.shard().Tick();
     }
     CHECK(steps > 3 * kPartitions);
-    consensus.Collect();
     InstallAll(&consensus, &two);
     CHECK(two.Digest() == digest);
   }
@@ -271,6 +271,9 @@ TEST_CASE("a save is given up when its partition is flushed") {
   one.Run({"SET", "k", "v"});
   SaveAll(&one);
   one.Run({"FLUSHALL"});
+  one.groups().WorkBetweenTurns();
+  clock.AdvanceMs(100);  // a save goes on by itself once clients have stopped writing
+  one.groups().WorkBetweenTurns();
   while (one.groups().HasLetters()) one.groups().WorkBetweenTurns();
   consensus.Collect();
   REQUIRE(consensus.saved.size() == kPartitions);

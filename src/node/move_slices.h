@@ -1,0 +1,48 @@
+#pragma once
+
+// MoveSlices: when a shard saves a partition that moves, or frees one that has moved. Each takes some
+// milliseconds, and a write that comes then waits for a slice in each of its turns, as do the threads
+// that share the core. So while clients write the slices are spread out, unless the work piles up.
+//
+// Pure: the time comes in.
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "cluster/ids.h"
+
+namespace torc::cluster {
+
+class MoveSlices {
+ public:
+  // In each turn: whether it has a slice. `writes` counts those of the shard's clients.
+  bool Begin(bool has_work, uint64_t writes, MonoUs now) {
+    constexpr int64_t kAfterWritesUs = 5'000;
+    constexpr int64_t kSpreadUsMax = 100'000;
+    if (std::exchange(writes_, writes) != writes) busy_until_ = now + kAfterWritesUs;
+    if (!has_work) {
+      work_since_.reset();
+    } else if (!work_since_.has_value()) {
+      work_since_ = now;
+    }
+    is_spread_ = has_work && now < busy_until_ && now < *work_since_ + kSpreadUsMax;
+    return has_work && (!is_spread_ || now >= next_at_);
+  }
+  // The slice has taken from `began` until now.
+  void End(MonoUs began, MonoUs now) {
+    constexpr int64_t kRestsInSlice = 5;
+    next_at_ = now + kRestsInSlice * (now - began);
+  }
+  // The next slice is no reason for a turn: clients bring one, or the shard's tick does.
+  bool is_spread() const { return is_spread_; }
+
+ private:
+  uint64_t writes_ = 0;
+  MonoUs busy_until_{INT64_MIN};
+  std::optional<MonoUs> work_since_;  // without a break
+  MonoUs next_at_{INT64_MIN};
+  bool is_spread_ = false;
+};
+
+}  // namespace torc::cluster
