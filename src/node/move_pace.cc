@@ -19,6 +19,10 @@ constexpr int64_t kTimedUsMax = 100'000;
 constexpr double kLearnedPart = 1.0 / 16;
 constexpr double kLearnedPartOfQuicker = 1.0 / 4;
 constexpr double kLearnedPartInMove = 1.0 / 128;
+// By such a part the rate grows with each look, until clients first notice. From then on it finds
+// their limit again and again, and each time they wait: that is to be rare.
+constexpr uint64_t kFirstGrowth = 8;
+constexpr uint64_t kLaterGrowth = 32;
 
 }  // namespace
 
@@ -50,6 +54,7 @@ void MovePace::Look(const Sight& sight, MonoUs now) {
   const uint64_t sent_per_s = (sight.bytes_sent - bytes_sent_) * 1'000'000 / elapsed_us;
   looked_at_ = now;
   bytes_sent_ = sight.bytes_sent;
+  was_noticed_ &= sight.moves;
   if (wait_us.has_value()) Learn(*wait_us, sight.moves);
   if (!wait_us.has_value() || !usual_us_.has_value() || sight.slowdown_percent == 0) {
     bytes_per_s_ = 0;
@@ -63,8 +68,10 @@ void MovePace::Look(const Sight& sight, MonoUs now) {
       *usual_us_ * static_cast<double>(100 + sight.slowdown_percent) / 100 + kUnnoticedUs;
   // A limit far above what is sent would take long to be felt again.
   const uint64_t present = bytes_per_s_ == 0 ? sent_per_s : std::min(bytes_per_s_, 2 * sent_per_s);
-  bytes_per_s_ =
-      std::max(*wait_us > allowed_us ? present / 2 : present + present / 8, kBytesPerSMin);
+  const bool is_noticed = *wait_us > allowed_us;
+  was_noticed_ |= is_noticed;
+  const uint64_t grown = present + present / (was_noticed_ ? kLaterGrowth : kFirstGrowth);
+  bytes_per_s_ = std::max(is_noticed ? present / 2 : grown, kBytesPerSMin);
 }
 
 }  // namespace torc::cluster

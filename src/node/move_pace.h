@@ -53,7 +53,8 @@ class MovePace {
   double squared_waits_ = 0;
   std::optional<double> usual_us_;
   uint64_t bytes_per_s_ = 0;
-  uint64_t bytes_sent_ = 0;  // at the last look
+  bool was_noticed_ = false;  // in this move
+  uint64_t bytes_sent_ = 0;   // at the last look
   MonoUs looked_at_;
 };
 

@@ -59,11 +59,14 @@ TEST_CASE("the pace of a move") {
   SUBCASE("stays near the rate from which on they do") {
     const auto wait_us = [](uint64_t rate) { return rate > 20 * kMebibyte ? 9000 : 1000; };
     node.Run(30, true, wait_us);
+    int noticed_looks = 0;
     for (int look = 0; look < 100; ++look) {
       node.Run(1, true, wait_us);
       CHECK(node.sent_per_s() > 9 * kMebibyte);
       CHECK(node.sent_per_s() < 23 * kMebibyte);
+      noticed_looks += node.sent_per_s() > 20 * kMebibyte ? 1 : 0;
     }
+    CHECK(noticed_looks <= 5);
   }
   SUBCASE("recovers within half a minute, if writes are slow however slow it is") {
     node.Run(50, true, Always(5000));
