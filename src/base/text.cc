@@ -27,6 +27,7 @@ std::optional<uint64_t> ParseFewDigits(std::string_view digits) {
 std::optional<uint64_t> ParseMagnitude(std::string_view digits, uint64_t max) {
   if (digits.empty() || digits.size() > 20) return std::nullopt;
   if (digits[0] == '0') return digits.size() == 1 ? std::optional<uint64_t>(0) : std::nullopt;
+  if (digits.size() <= kFewDigitsMax) return ParseFewDigits(digits);
   std::optional<uint64_t> value = ParseFewDigits(digits.substr(0, kFewDigitsMax));
   for (size_t i = kFewDigitsMax; i < digits.size() && value.has_value(); ++i) {
     const std::optional<uint64_t> digit = ParseFewDigits(digits.substr(i, 1));
@@ -65,7 +66,7 @@ std::optional<T> ParseFloating(std::string_view text, StrTo str_to) {
 
 }  // namespace
 
-std::optional<int64_t> ParseInt64(std::string_view text) {
+[[gnu::flatten]] std::optional<int64_t> ParseInt64(std::string_view text) {
   constexpr auto kMax = static_cast<uint64_t>(std::numeric_limits<int64_t>::max());
   if (!text.empty() && text[0] == '-') {
     const auto magnitude = ParseMagnitude(text.substr(1), kMax + 1);

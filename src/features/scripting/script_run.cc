@@ -51,7 +51,7 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
       session_(session),
       identity_(identity),
       keys_(keys),
-      began_ns_(context->services.process->clock->MonoNs()),
+      began_ns_(context->services.dispatcher->command_began_ns()),
       memory_full_(memory_full) {
   Session& caller = context->session;
   session_->id = caller.id;
@@ -141,7 +141,7 @@ std::string_view ScriptRun::Execute() {
   } else if (command != nullptr && context_->services.stats != nullptr) {
     ++context_->services.stats->by_command[command->index].rejected_calls;
   }
-  argv_.clear();
+  argv_.resize(0);
   return refusal;
 }
 

@@ -96,7 +96,7 @@ TEST_CASE("HOTKEYS counts what scripts and transactions do, once") {
   engine.Run("EVAL \"return redis.call('GET', KEYS[1])\" 1 b");
   engine.Run("MSET c 1 d 2");
   const std::string shown = FieldText(engine.Ask("HOTKEYS GET"), "by-cpu-time-us");
-  for (const char* key : {"\"a\", 1", "\"b\", 2", "\"c\", 5", "\"d\", 5"}) {
+  for (const char* key : {"\"a\", 1", "\"b\", 10", "\"c\", 5", "\"d\", 5"}) {
     CAPTURE(shown);
     CHECK(shown.find(key) != std::string::npos);
   }
