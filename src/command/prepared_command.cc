@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "command/key_extraction.h"
 #include "store/keyspace.h"
+#include "store/part_prefetcher.h"
 
 namespace torc {
 namespace {
@@ -48,9 +49,9 @@ bool IsSameName(std::string_view one, std::string_view other) {
 
 // `others`: null if all keys are `own`'s.
 const EntryTable* OwnTable(const Keyspace& own, const Dataset* others, DbIndex db,
-                           const KeyRef& key) {
-  const bool is_own = others == nullptr || &others->Owner(key.partition) == &own;
-  return is_own ? own.TableOf(db, key.partition) : nullptr;
+                           PartitionId partition) {
+  const bool is_own = others == nullptr || &others->Owner(partition) == &own;
+  return is_own ? own.TableOf(db, partition) : nullptr;
 }
 
 // The word may be no key: it is fetched, and nothing is decided by it.
@@ -58,7 +59,7 @@ const EntryTable* OwnTable(const Keyspace& own, const Dataset* others, DbIndex d
                              std::string_view word, PreparedCommand* prepared) {
   const KeyRef key = own.Ref(word);
   prepared->key.hash = key.hash;
-  prepared->table = OwnTable(own, others, db, key);
+  prepared->table = OwnTable(own, others, db, key.partition);
 }
 
 void Fill(const Keyspace& own, const Dataset* others, DbIndex db, const CallShape& shape, Argv argv,
@@ -72,8 +73,12 @@ void Fill(const Keyspace& own, const Dataset* others, DbIndex db, const CallShap
   prepared->command = shape.command;
   prepared->is_plain = shape.is_plain;
   prepared->part = shape.has_part ? shape.command->PartOf(argv) : std::string_view();
-  prepared->key = own.Ref(argv[shape.key_position]);
-  prepared->table = OwnTable(own, others, db, prepared->key);
+  // Field by field: a copy of the whole reads wider than was just written, and waits for that.
+  const auto [text, hash, partition] = own.Ref(argv[shape.key_position]);
+  prepared->key.text = {text.data(), text.size()};
+  prepared->key.hash = hash;
+  prepared->key.partition = partition;
+  prepared->table = OwnTable(own, others, db, partition);
 }
 
 }  // namespace
@@ -120,12 +125,13 @@ void Prefetch(const Keyspace& keyspace, std::span<const PreparedCommand> prepare
   EntryTable::Prefetch(prepared.size(), [prepared](size_t i) {
     return EntryTable::Sought{prepared[i].table, prepared[i].key.hash};
   });
+  PartPrefetcher parts(&keyspace);
   for (const PreparedCommand& command : prepared) {
     if (command.part.data() == nullptr || command.table == nullptr) continue;
     // Were it another key's, the wrong lines would be fetched, and no more.
-    const Entry* const entry = command.table->Likely(command.key.hash);
-    if (entry != nullptr) keyspace.PrefetchPart(*entry, command.part);
+    parts.Add(command.table->Likely(command.key.hash), &command.part);
   }
+  parts.Finish();
 }
 
 }  // namespace torc

@@ -34,6 +34,7 @@
 // One thread at a time may use a block and all its clones. A place is a byte offset; it dies with
 // the next write to the block, as does every view of an element.
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -215,7 +216,16 @@ class CompactBlock {
     return Adopt(header_);
   }
   // Asks for as much of a block as a search is likely to read.
-  static void PrefetchBlock(const void* block) { PrefetchBytes(block, 256); }
+  static void PrefetchBlock(const void* block) {
+    TouchLine(block);
+    PrefetchBytes(static_cast<const char*>(block) + 64, 192);
+  }
+  // The same for what lies behind its first two lines, which are there.
+  static void PrefetchRest(const void* block) {
+    const size_t bytes = std::min<size_t>(CompactView(block).size_bytes(), 512);
+    const char* const last = static_cast<const char*>(block) + sizeof(CompactHeader) + bytes - 1;
+    for (size_t back = 0; back + 64 < bytes; back += 64) TouchLine(last - back);
+  }
   // One reference more or less to a stored pointer, which may be null.
   static void RetainBlock(void* block) {
     if (block != nullptr) ShareCount::Add(RefsOf(block));

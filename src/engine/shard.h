@@ -90,7 +90,7 @@ class Shard {
   // if need be.
   void Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
                std::vector<PreparedCommand>* prepared) const;
-  // Over everything prepared together, before any of it runs.
+  // Not if a database was flushed since they were prepared.
   void Prefetch(std::span<const PreparedCommand> prepared) const {
     torc::Prefetch(keyspace_, prepared);
   }

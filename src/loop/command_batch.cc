@@ -11,6 +11,8 @@ namespace torc {
 void CommandBatch::ParseNext(Shard& shard, Sizes sizes) {
   requests_.Clear();
   works_.clear();
+  fetched_ = 0;
+  flush_count_ = shard.keyspace().flush_count();
   while (has_unserved() && std::max(command_count(), works_.size()) < sizes.count_goal) {
     works_.push_back(Parse(serving_[served_++], shard, sizes.commands_max));
   }
@@ -39,8 +41,17 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, siz
   return work;
 }
 
-void CommandBatch::Prefetch(Shard& shard) const {
-  shard.Prefetch(std::span(prepared_).first(command_count()));
+void CommandBatch::PrefetchAhead(Shard& shard) {
+  // So many overlap their misses, and what they bring stays in the first-level cache.
+  constexpr size_t kTogether = 64;
+  const Work& work = works_[executing_];
+  const size_t end = work.first_command + work.command_count;
+  if (end <= fetched_ || command_count() == 1) return;
+  const size_t first = fetched_;
+  fetched_ = std::min(std::max(end, first + kTogether), command_count());
+  if (command_count() - fetched_ < kTogether / 4) fetched_ = command_count();
+  if (shard.keyspace().flush_count() != flush_count_) return;
+  shard.Prefetch(std::span(prepared_).subspan(first, fetched_ - first));
 }
 
 void CommandBatch::Prefetch(cluster::ShardAvailable& available) const {

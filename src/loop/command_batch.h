@@ -1,8 +1,8 @@
 #pragma once
 
 // CommandBatch: the connections whose turn it is, and those of their commands that were parsed
-// together. Parsing, looking up, prefetching and running go over the whole batch one after another,
-// so that the memory that one command waits for is fetched while others are looked up.
+// together. Parsing, looking up and running go over the whole batch one after another, and the memory
+// that commands would wait for is fetched for many at once.
 //
 // A batch can be interrupted: a command that takes long lets others run on its stack, and they have
 // a batch of their own. What lies behind that command is put back where it came from.
@@ -69,8 +69,8 @@ class CommandBatch {
   static constexpr Sizes kUsualSizes = {256, 128};
   // Forgets those before, and parses and looks up the next, until the batch is full.
   void ParseNext(Shard& shard, Sizes sizes = kUsualSizes);
-  // Has the keys that the commands name fetched into the cache.
-  void Prefetch(Shard& shard) const;
+  // Has the keys that the current work's commands name fetched into the cache, and the next few.
+  void PrefetchAhead(Shard& shard);
   void Prefetch(cluster::ShardAvailable& available) const;
   // Calls `run` for each work; it is the current one meanwhile.
   template <typename Run>
@@ -122,8 +122,10 @@ class CommandBatch {
   Work Parse(Connection* connection, Shard& shard, size_t commands_max);
 
   std::vector<Connection*> serving_;
-  size_t served_ = 0;     // so many of them are in works_, or done
-  size_t executing_ = 0;  // of works_
+  size_t served_ = 0;         // so many of them are in works_, or done
+  size_t executing_ = 0;      // of works_
+  size_t fetched_ = 0;        // of the commands
+  uint64_t flush_count_ = 0;  // of the keyspace, when their tables were looked up
   RequestBatch requests_;
   std::vector<PreparedCommand> prepared_;  // of each of them; behind these, of earlier ones
   std::vector<Work> works_;

@@ -7,6 +7,7 @@
 #include "command/key_extraction.h"
 #include "command/routing.h"
 #include "loop/node_forwarder.h"
+#include "store/part_prefetcher.h"
 
 namespace torc {
 namespace {
@@ -111,12 +112,14 @@ bool RemoteRequests::IsObservedHere(const Parcel::Request& request) {
   EntryTable::Prefetch(key_count,
                        [&](size_t i) { return keyspace.Seek(requests[i]->db, requests[i]->key); });
   if (!has_parts) return;
-  for (const Parcel::Request* request : std::span(requests).first(key_count)) {
-    const std::string_view part = request->command->PartOf(request->args);
-    if (part.data() == nullptr) continue;
-    const Entry* const entry = keyspace.Peek(request->db, request->key).entry;
-    if (entry != nullptr) keyspace.PrefetchPart(*entry, part);
+  std::array<std::string_view, kPrefetchedMax> words;
+  PartPrefetcher parts(&keyspace);
+  for (size_t i = 0; i < key_count; ++i) {
+    words[i] = requests[i]->command->PartOf(requests[i]->args);
+    if (words[i].data() == nullptr) continue;
+    parts.Add(keyspace.Peek(requests[i]->db, requests[i]->key).entry, &words[i]);
   }
+  parts.Finish();
 }
 
 bool RemoteRequests::Serve(Parcel& parcel) {

@@ -229,11 +229,11 @@ void ShardLoop::ExecuteReady() {
   while (batch_.has_unserved()) {
     batch_.ParseNext(*shard_, is_sliced ? slices_.sizes() : CommandBatch::kUsualSizes);
     limits_.LimitLarge(batch_.works());
-    if (batch_.command_count() > 1) {
-      batch_.Prefetch(*shard_);
-      if (groups_ != nullptr) batch_.Prefetch(groups_->available());
-    }
-    batch_.ForEachWork([this] { Execute(); });
+    if (groups_ != nullptr) batch_.Prefetch(groups_->available());
+    batch_.ForEachWork([this] {
+      batch_.PrefetchAhead(*shard_);
+      Execute();
+    });
     // Within a command that takes long nobody is told of any data.
     if (!serves_busy()) {
       if (group_ == nullptr) shard_->SendBroadcasts();

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/key_slot.h"
 #include "base/memory.h"
-#include "ds/compact_block.h"
 
 namespace torc {
 namespace {
@@ -102,16 +101,6 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   return *ops;
 }
 
-void Keyspace::PrefetchPart(const Entry& entry, std::string_view part) const {
-  if (!entry.boxed()) return;
-  const auto prefetch_part = ops(entry).prefetch_part;
-  if (part.empty() || prefetch_part == nullptr) {
-    CompactBlock::PrefetchBlock(entry.value_box());
-  } else {
-    prefetch_part(entry, part);
-  }
-}
-
 // Nearly every command comes here, and half of its instructions were calls.
 [[gnu::flatten]] Keyspace::Found Keyspace::Peek(DbIndex db, const KeyRef& key) const {
   EntryTable* table = TableOf(db, key.partition);
@@ -123,14 +112,14 @@ void Keyspace::PrefetchPart(const Entry& entry, std::string_view part) const {
 }
 
 [[gnu::flatten]] Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
-  const Found found = Peek(db, key);
-  if (found && (found.entry->ExpiredAt(now) || found.entry->PartsDueAt(now))) [[unlikely]]
-    return FindDue(db, key, found, now);
-  return found;
+  const auto [slot, entry] = Peek(db, key);
+  if (entry != nullptr && (entry->ExpiredAt(now) || entry->PartsDueAt(now))) [[unlikely]]
+    return FindDue(db, key, now);
+  return {slot, entry};
 }
 
-[[gnu::noinline]] Keyspace::Found Keyspace::FindDue(DbIndex db, const KeyRef& key, Found found,
-                                                    UnixMs now) {
+[[gnu::noinline]] Keyspace::Found Keyspace::FindDue(DbIndex db, const KeyRef& key, UnixMs now) {
+  const Found found = Peek(db, key);
   if (found.entry->ExpiredAt(now)) {
     if (!expiry_suspended_ && !IsLocked(key.hash)) {
       BeforeWrite(db, key.partition, found.entry);
@@ -366,6 +355,7 @@ void Keyspace::Flush(DbIndex db, FlushMode mode) {
   constexpr size_t kItemsAtOnce = 1000;
   if (Get(db) == nullptr) return;
   std::unique_ptr<Database> database = std::move(databases_[db.value()]);
+  ++flush_count_;
   database->counts_as_lazy = mode == FlushMode::kInBackground;
   if (undo_ != nullptr) return KeepFlushed(db, std::move(database));
   graveyard_keys_ += database->key_count;

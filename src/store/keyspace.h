@@ -54,8 +54,6 @@ class Keyspace {
   EntryTable::Sought Seek(DbIndex db, const KeyRef& key) const {
     return {TableOf(db, key.partition), key.hash};
   }
-  // Then, when the entry is there, a field or member of its value; its beginning if `part` is empty.
-  void PrefetchPart(const Entry& entry, std::string_view part) const;
 
   // The key's entry, unless it is absent or expired at `now`. An expired one is removed on the way
   // (an effect), or merely hidden while expiry is suspended. Parts of its value that are due are
@@ -231,6 +229,7 @@ class Keyspace {
   void DropPartition(PartitionData data);  // its memory goes in slices, from Reclaim
   size_t KeyCount(DbIndex db, PartitionId partition) const;
   PartitionTable* TableOf(DbIndex db, PartitionId partition) const;  // null: an unused database
+  uint64_t flush_count() const { return flush_count_; }  // each may be the end of such tables
   // From now on `undo` gets an image of whatever changes; null: not any more.
   void SetUndo(UndoLog* undo);
   // Takes changes back, the last first, without an effect; or frees the images: they stay.
@@ -273,7 +272,7 @@ class Keyspace {
  private:
   Database* Get(DbIndex db) const;
   Database& GetOrMake(DbIndex db);
-  Found FindDue(DbIndex db, const KeyRef& key, Found found, UnixMs now);
+  Found FindDue(DbIndex db, const KeyRef& key, UnixMs now);
   void FreeEntry(Entry* entry);
   size_t FreeFlushed(size_t entries_max);
   // Lets go of what the entry's value holds: at once, or by slices if it is large.
@@ -314,7 +313,8 @@ class Keyspace {
   S3Fifo s3_fifo_;
   Rng rng_;
   TextPacker packer_;
-  std::vector<std::unique_ptr<Database>> databases_;   // by number; null while never used
+  std::vector<std::unique_ptr<Database>> databases_;  // by number; null while never used
+  uint64_t flush_count_ = 0;
   std::vector<std::unique_ptr<Database>> graveyard_;   // flushed, freed by Reclaim
   std::vector<std::unique_ptr<ClonedValue>> dropped_;  // large values, likewise
   struct Snapshot {

@@ -87,8 +87,8 @@ struct TypeOps {
   // A hash of the logical value, independent of encoding and of internal order.
   uint64_t (*digest)(const Entry& entry, uint64_t seed);
 
-  // Asks for the memory in which a part (field, member) of a boxed value is, or would be. Null:
-  // that is not worth it.
+  // Asks for the memory in which a part (field, member; empty: none is named) of a boxed value is, or
+  // would be. The box's first two lines are on their way. Null: that is not worth it.
   void (*prefetch_part)(const Entry& entry, std::string_view part) = nullptr;
 
   // --- Of a type whose parts may have deadlines (Entry::has_parts_deadline); else null.

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +30,36 @@ TEST_CASE("a script's first key is fetched ahead, and is no hint of where the sc
   CHECK(script.key.hash == get.key.hash);
   CHECK(script.key.text.data() == nullptr);
   CHECK(prepare({"EVAL", "return 1", "0"}).table == nullptr);
+}
+
+// What reads behind a value is found by the address sanitizer.
+TEST_CASE("values of every encoding and size are fetched ahead, also for commands of other types") {
+  FakeClock clock;
+  TestShard server{{}, &clock};
+  Session client;
+  server.shard().Welcome(client, ClientId(1));
+  server.shard().BeginTurn();
+  using Words = std::vector<std::string_view>;
+  for (int i = 0; i < 600; ++i) {
+    const std::string number = std::to_string(i * 1'000'003);
+    const std::string text = "member:" + number;
+    const std::vector<Words> writes = {
+        {"SADD", "numbers", number}, {"SADD", "texts", text},
+        {"HSET", "hash", text, "v"}, {"ZADD", "zset", number, text},
+        {"RPUSH", "list", text},     {"XADD", "stream", "*", "field", text},
+        {"APPEND", "string", text}};
+    std::vector<PreparedCommand> prepared;
+    for (const Words& write : writes) {
+      server.shard().Execute(client, write);
+      for (const Words& read : {Words{"HGET", write[1], text}, Words{"SMEMBERS", write[1]}}) {
+        prepared.push_back(Prepare(server.shard().services(), client, read));
+        REQUIRE(prepared.back().part.data() != nullptr);
+      }
+    }
+    const uint64_t digest = server.shard().keyspace().Digest();
+    server.shard().Prefetch(prepared);
+    REQUIRE(server.shard().keyspace().Digest() == digest);
+  }
 }
 
 }  // namespace

@@ -188,5 +188,26 @@ TEST_CASE("who waits for something is not parsed") {
   CHECK(bench.batch.works().size() == 4);  // each has its end of the turn
 }
 
+// What looks into a table that is gone is found by the address sanitizer.
+TEST_CASE("keys are not fetched ahead from a database that the batch has flushed") {
+  BatchBench bench;
+  Shard& shard = bench.shard.shard();
+  std::string reads;
+  for (int i = 0; i < 100; ++i) reads += "HGET k field\r\n";
+  std::vector<Connection*> ready = {bench.Add(1, reads), bench.Add(2, reads)};
+  Session client;
+  shard.Welcome(client, ClientId(3));
+  shard.Execute(client, std::vector<std::string_view>{"HSET", "k", "field", "v"});
+  bench.batch.Serve(&ready);
+  bench.batch.ParseNext(shard);
+  REQUIRE(bench.batch.command_count() == 200);
+  const uint64_t flushes = shard.keyspace().flush_count();
+  bench.batch.ForEachWork([&] {
+    bench.batch.PrefetchAhead(shard);
+    shard.Execute(client, std::vector<std::string_view>{"FLUSHALL", "SYNC"});
+  });
+  CHECK(shard.keyspace().flush_count() == flushes + 1);
+}
+
 }  // namespace
 }  // namespace torc

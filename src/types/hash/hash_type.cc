@@ -60,8 +60,9 @@ uint64_t DigestValue(const Entry& entry, uint64_t seed) {
 
 void PrefetchField(const Entry& entry, std::string_view field) {
   const HashView hash(entry);
-  if (!hash.is_trie()) return CompactBlock::PrefetchBlock(entry.value_box());
-  if (field.size() <= CompactBlock::kElementBytesMax) hash.trie().Prefetch(CompactNeedle(field));
+  if (!hash.is_trie()) return CompactBlock::PrefetchRest(entry.value_box());
+  if (field.empty() || field.size() > CompactBlock::kElementBytesMax) return;
+  hash.trie().Prefetch(CompactNeedle(field));
 }
 
 size_t TakeDueParts(Entry* entry, UnixMs now, size_t parts_max,

@@ -59,9 +59,11 @@ uint64_t DigestValue(const Entry& entry, uint64_t seed) {
 
 void PrefetchMember(const Entry& entry, std::string_view member) {
   const SetView set(entry);
-  const bool is_trie = set.encoding() == SetEncoding::kHashtable;
-  if (!is_trie) return CompactBlock::PrefetchBlock(entry.value_box());
-  if (member.size() <= CompactBlock::kElementBytesMax) set.trie().Prefetch(CompactNeedle(member));
+  if (set.encoding() == SetEncoding::kIntset) return PrefetchBytes(entry.value_box(), 256);
+  if (set.encoding() == SetEncoding::kListpack)
+    return CompactBlock::PrefetchRest(entry.value_box());
+  if (member.empty() || member.size() > CompactBlock::kElementBytesMax) return;
+  set.trie().Prefetch(CompactNeedle(member));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/prefetch.h"
 #include "base/share_count.h"
 
 namespace torc {
@@ -262,6 +263,11 @@ size_t StreamValue::size_bytes() const {
   if (producers_) total += kProducersBoxBytes + producers_->size_bytes();
   static const size_t kGroupsBoxBytes = AllocationSize(Shared<ConsumerGroups>::kBytes);
   return groups_ ? total + kGroupsBoxBytes + groups_->size_bytes() : total;
+}
+
+void StreamValue::PrefetchTail() const {
+  TouchLine(&groups_);
+  if (tail_ != nullptr) FetchBlocks<StreamBlock>({&tail_, 1});
 }
 
 bool StreamValue::FreeSome(size_t budget) {

@@ -139,6 +139,8 @@ class StreamValue {
 
   // --- Memory and persistence
   size_t size_bytes() const;
+  // Asks for the head of the block that new entries go to.
+  void PrefetchTail() const;
   // Lets go of about `budget` entries or pending ones; returns whether any are left. Then only this
   // and the destructor may be called.
   bool FreeSome(size_t budget);

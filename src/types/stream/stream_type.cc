@@ -26,6 +26,10 @@ size_t OutsideBytes(const Entry& entry) {
   return StreamOf(entry).size_bytes();
 }
 
+void PrefetchTail(const Entry& entry, std::string_view /*part*/) {
+  StreamOf(entry).PrefetchTail();
+}
+
 size_t Length(const Entry& entry) {
   return StreamOf(entry).length();
 }
@@ -90,6 +94,7 @@ const TypeOps kStreamType = {
     .length = Length,
     .reference_count = ReferenceCount,
     .digest = Digest,
+    .prefetch_part = PrefetchTail,
     .rdb_types =
         RdbTypes({RdbType::kStreamListpacks, RdbType::kStreamListpacks2, RdbType::kStreamListpacks3,
                   RdbType::kStreamListpacks4, RdbType::kStreamListpacks5}),

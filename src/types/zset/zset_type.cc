@@ -30,6 +30,10 @@ void CopyValue(const Entry& from, Entry* to) {
   to->set_value_box(new (Allocate(sizeof(LargeZset))) LargeZset(zset.large().Clone()));
 }
 
+void PrefetchSmall(const Entry& entry, std::string_view /*member*/) {
+  if (ZsetView(entry).small()) CompactBlock::PrefetchRest(entry.value_box());
+}
+
 bool Relocate(Entry* entry, BlockMover& mover, uint64_t* place, size_t items_max) {
   if (ZsetView(*entry).small()) {
     entry->set_value_box(mover.MoveUnshared(entry->value_box()));
@@ -75,6 +79,7 @@ const TypeOps kZsetType = {
     .length = Length,
     .reference_count = ReferenceCount,
     .digest = Digest,
+    .prefetch_part = PrefetchSmall,
     .relocate = Relocate,
     .rdb_types = RdbTypes({RdbType::kSortedSetText, RdbType::kSortedSet, RdbType::kSortedSetZiplist,
                            RdbType::kSortedSetListpack}),
