@@ -188,6 +188,21 @@ class Members(ClusterTest):
                    shown=lambda: str(first.call("CLUSTER", "LINKS")))
 
 
+class Alone(unittest.TestCase):
+    def test_a_node_that_says_ok_after_a_start_has_its_functions(self):
+        cluster = Cluster(cluster_test.SERVER, 1, ["cluster-partitions 1"], (1,))
+        self.addCleanup(cluster.stop)
+        node = cluster.nodes[0]
+        node.start()
+        cluster.wait_ok()
+        for version in range(10):
+            node.call("FUNCTION", "LOAD", "REPLACE", f"#!lua name=one\nredis.register_function('get', function() return {version} end)")
+            node.kill()
+            node.start()
+            cluster.wait_ok()
+            self.assertEqual(node.call("FCALL", "get", 1, "key"), version)
+
+
 class Announced(ClusterTest):
     lines = (*ClusterTest.lines, "bind 127.0.0.1 -::1", "cluster-announce-hostname cache.example",
              "cluster-announce-client-ipv4 192.0.2.4", "cluster-announce-client-ipv6 2001:db8::6", "cluster-announce-client-port 6380",

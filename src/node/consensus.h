@@ -163,6 +163,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   // Both: whether the node was asked for something.
   bool LookAtOperators(GossipNow now);
   bool LookAtTexts(MonoUs now);
+  void AwaitTexts(MonoUs now);
   void Do(const ClusterWish& wish);
   void SetStatus(NodeId id, NodeStatus status);
   // Tells the node what the settings and the peers say of it by now.
@@ -175,6 +176,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::optional<int64_t> KeptClock() const;
   void KeepClock();
   void OnTime(NodeId from, TimeWord word);
+  void BeginReigns();
   void LookAtClocks(GossipNow now);
 
   // --- consensus_transfer.cc: states for replicas that are too far behind
@@ -256,7 +258,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   bool clock_is_set_ = false;  // the shards go by time_
   bool clock_is_wrong_ = false;
   SharedTexts texts_;
-  Epoch texts_epoch_;  // of the topology that was looked at
+  Epoch texts_epoch_;                                     // of the topology that was looked at
+  std::optional<MonoUs> texts_until_{MonoUs(INT64_MAX)};  // after a start nothing is served
   PolicyChange policy_change_{parts_.shards.size() + 1};
   uint64_t policy_said_ = 0;              // the version that the log has told of
   std::map<std::string, MonoUs> wished_;  // records, and until when they are not wished for again
