@@ -126,8 +126,9 @@ def clients(cluster: Cluster, keys: int) -> None:
             cluster.add().start()
             cluster.wait_placed(PATIENCE_S)
         for name, program in programs.items():
-            errors = [line for _, line in program.lines if line.startswith("- ") or ("Error" in line and "MOVED" not in line)]
-            print(f"  {name}: {len(errors)} errors, {'runs' if program.process.poll() is None else 'has ended'}", *errors[:1])
+            errors = [line for _, line in program.lines if line.startswith("- ") or ("Error" in line and "MOVED" not in line.upper())]
+            state = "runs" if program.process.poll() is None else f"has ended with {program.process.returncode}: {program.lines[-1][1][-100:]!r}"
+            print(f"  {name}: {len(errors)} errors, {state}", *errors[:1])
     finally:
         for program in programs.values():
             program.end()
