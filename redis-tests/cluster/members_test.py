@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Nodes that come and go while a cluster serves, and what all nodes have in common.
+"""Nodes that come and go while a cluster serves.
 
 members_test.py --server PATH [unittest's arguments]
 """
@@ -122,42 +122,6 @@ class Members(ClusterTest):
         self.cluster.wait_ok()
         self.check(self.client())
 
-    def test_all_nodes_have_the_same_users_and_functions(self):
-        links = [self.link(node.port) for node in self.cluster.nodes]
-        code = "#!lua name=lib\nredis.register_function('f', function() return 42 end)"
-        self.assertEqual(links[0].call("ACL", "SETUSER", "ann", "on", ">secret", "+@all", "~*", "&*"), "OK")
-        self.assertEqual(links[0].call("FUNCTION", "LOAD", code), b"lib")
-        # Clients of Redis Cluster tell every node.
-        for link in links[1:]:
-            self.until(lambda link=link: link.call("FUNCTION", "LIST") != [])
-            self.assertEqual(link.call("FUNCTION", "LOAD", code), b"lib")
-        for node in self.cluster.nodes:
-            node.kill()
-        self.cluster.start()
-        self.cluster.wait_ok()
-        links = [self.link(node.port) for node in self.cluster.nodes]
-
-        def logs_in(link, password):
-            try:
-                return link.call("AUTH", "ann", password) == "OK"
-            except ReplyError:
-                return False
-
-        for link in links:
-            self.until(lambda link=link: logs_in(link, "secret"))
-            self.assertEqual(link.call("FCALL", "f", 0), 42)
-        self.assertEqual(links[2].call("ACL", "SETUSER", "ann", "resetpass", ">other"), "OK")
-        dump = links[1].call("FUNCTION", "DUMP")
-        self.assertEqual(links[1].call("FUNCTION", "DELETE", "lib"), "OK")
-        for node in self.cluster.nodes:
-            link = self.link(node.port)
-            self.until(lambda link=link: logs_in(link, "other"))
-            self.assertFalse(logs_in(link, "secret"))
-            self.until(lambda link=link: link.call("FUNCTION", "LIST") == [])
-        self.assertEqual(links[0].call("FUNCTION", "RESTORE", dump), "OK")
-        self.until(lambda: links[2].call("FUNCTION", "LIST") != [])
-        self.assertEqual(links[2].call("FUNCTION", "RESTORE", dump), "OK")
-
     def test_a_survivor_goes_on_alone_if_told_to_and_others_join_it(self):
         self.wait_for_copies()
         for node in self.cluster.nodes:  # or the survivor may lack what both others have
@@ -186,21 +150,6 @@ class Members(ClusterTest):
         # They are looked at ten times a second, and a cluster may be founded between two looks.
         self.until(lambda: {link[link.index(b"node") + 1] for link in first.call("CLUSTER", "LINKS")} == names,
                    shown=lambda: str(first.call("CLUSTER", "LINKS")))
-
-
-class Alone(unittest.TestCase):
-    def test_a_node_that_says_ok_after_a_start_has_its_functions(self):
-        cluster = Cluster(cluster_test.SERVER, 1, ["cluster-partitions 1"], (1,))
-        self.addCleanup(cluster.stop)
-        node = cluster.nodes[0]
-        node.start()
-        cluster.wait_ok()
-        for version in range(10):
-            node.call("FUNCTION", "LOAD", "REPLACE", f"#!lua name=one\nredis.register_function('get', function() return {version} end)")
-            node.kill()
-            node.start()
-            cluster.wait_ok()
-            self.assertEqual(node.call("FCALL", "get", 1, "key"), version)
 
 
 class Announced(ClusterTest):

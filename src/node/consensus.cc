@@ -359,7 +359,7 @@ void Consensus::DoStoreSteps(const Output& output) {
 // end: another node that is to take over has been told that nobody is served here. Nor before it is
 // known what time it is: a key that lives would be taken for expired.
 void Consensus::BeginReign(const Replica& replica, GroupDesk* desk) {
-  if (!clock_is_set_ || texts_until_.has_value()) return;
+  if (!clock_is_set_) return;
   if (replica.CanPropose() != Result::kOk || !replica.Established() || !desk->settled()) return;
   desk->Lead(replica.term(), Letters(desk->partition()));
 }
@@ -504,11 +504,6 @@ void Consensus::Publish(ClusterPicture picture) {
   picture.endpoint_type = settings_.cluster.endpoint_type;
   picture.policy = parts_.available->policy();
   if (!picture.founded) picture.claims = claims_;
-  for (size_t i = 0; texts_until_.has_value() && i < picture.primaries.size(); ++i) {
-    uint16_t& primary = picture.primaries[i];
-    const bool is_here = primary != ClusterPicture::kNobody && picture.nodes[primary].myself;
-    if (is_here) primary = ClusterPicture::kNobody;
-  }
   for (const std::string& news : NewsOf(picture_, picture)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
   }

@@ -86,8 +86,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   // `load`: the file with all partitions that the log begins behind.
   Status Recover(const std::function<Status(const std::string& path)>& load,
                  const std::function<void(ToShard)>& restore);
-  // Opens the bus and begins the thread.
-  Status Start();
+  // Opens the bus and begins the thread. `follow` gets the users and functions that the node begins with.
+  Status Start(const std::function<void(const SharedChange&)>& follow);
   // Hands what this node leads to others, while all goes on; then, or if that takes too long,
   // `left` is called, on any thread. Any thread, once.
   void Leave(std::function<void()> left);
@@ -163,7 +163,6 @@ class Consensus final : private BusHandler, private RecoverySink {
   // Both: whether the node was asked for something.
   bool LookAtOperators(GossipNow now);
   bool LookAtTexts(MonoUs now);
-  void AwaitTexts(MonoUs now);
   void Do(const ClusterWish& wish);
   void SetStatus(NodeId id, NodeStatus status);
   // Tells the node what the settings and the peers say of it by now.
@@ -176,7 +175,6 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::optional<int64_t> KeptClock() const;
   void KeepClock();
   void OnTime(NodeId from, TimeWord word);
-  void BeginReigns();
   void LookAtClocks(GossipNow now);
 
   // --- consensus_transfer.cc: states for replicas that are too far behind
@@ -213,6 +211,7 @@ class Consensus final : private BusHandler, private RecoverySink {
     return &letters_[partition.value() % letters_.size()];
   }
   NodeSettings Settings() const;
+  std::vector<SharedChange> BeginTexts(const TopologyState& heard);
   // As far as the configuration says; the host may be missing.
   NodeAddress OwnAddress() const;
 
@@ -258,8 +257,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   bool clock_is_set_ = false;  // the shards go by time_
   bool clock_is_wrong_ = false;
   SharedTexts texts_;
-  Epoch texts_epoch_;                                     // of the topology that was looked at
-  std::optional<MonoUs> texts_until_{MonoUs(INT64_MAX)};  // after a start nothing is served
+  Epoch texts_epoch_;              // of the topology that was looked at
+  bool texts_are_unsure_ = false;  // they are from an end of the log that is not agreed on yet
   PolicyChange policy_change_{parts_.shards.size() + 1};
   uint64_t policy_said_ = 0;              // the version that the log has told of
   std::map<std::string, MonoUs> wished_;  // records, and until when they are not wished for again

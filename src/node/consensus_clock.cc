@@ -59,14 +59,6 @@ void Consensus::OnTime(NodeId from, TimeWord word) {
   }
 }
 
-// Those that have waited for the time, or for users and functions.
-void Consensus::BeginReigns() {
-  for (GroupDesk& desk : desks_) {
-    const Replica* const replica = node_->groups().Find(GroupId(desk.partition().value()));
-    if (replica != nullptr) BeginReign(*replica, &desk);
-  }
-}
-
 void Consensus::LookAtClocks(GossipNow now) {
   if (now.mono < clocks_at_ || !node_->founded()) return;
   clocks_at_ = now.mono + kClockLookUs;
@@ -89,7 +81,12 @@ void Consensus::LookAtClocks(GossipNow now) {
         "so nothing is lost; set the clock (NTP)",
         static_cast<long long>(std::abs(off_ms) / 1000), off_ms > 0 ? "ahead of" : "behind");
   }
-  if (!was_known) BeginReigns();
+  if (was_known) return;
+  // Reigns have waited for it.
+  for (GroupDesk& desk : desks_) {
+    const Replica* const replica = node_->groups().Find(GroupId(desk.partition().value()));
+    if (replica != nullptr) BeginReign(*replica, &desk);
+  }
 }
 
 }  // namespace torc::cluster

@@ -20,16 +20,23 @@ namespace {
 
 constexpr int64_t kLookUs = 100'000;
 constexpr int64_t kCatchUpUs = 30'000'000;
-constexpr int64_t kTextsUs = 2'000'000;
+
+bool IsAllAgreed(const Replica* replica) {
+  return replica == nullptr || replica->committed() == replica->log().last_index();
+}
 
 }  // namespace
 
 bool Consensus::LookAtOperators(GossipNow now) {
   parts_.board->partitions_moving = node_->MovingCount();
   bool asked = false;
+  if (texts_are_unsure_ && IsAllAgreed(node_->groups().Find(kTopologyGroup))) {
+    texts_are_unsure_ = false;
+    texts_.ForgetBeginning();
+    texts_epoch_ = Epoch();
+  }
   const bool is_new = texts_epoch_ != node_->epoch();
   if (texts_.busy() || is_new) asked = LookAtTexts(now.mono);
-  if (texts_until_.has_value()) AwaitTexts(now.mono);
   if (is_new || now.mono >= operators_at_) asked |= LookAtPolicy(now);
   if (now.mono < operators_at_) return asked;
   operators_at_ = now.mono + kLookUs;
@@ -59,20 +66,6 @@ bool Consensus::LookAtOperators(GossipNow now) {
                       !bus_->OwnHost().empty() && node_->Nodes().size() > 1;
   if (founds) node_->FoundAlone(now);
   return true;
-}
-
-// After a start the end of the topology's log counts only once it is agreed on again, and users and
-// functions may be there. The topology's only voter waits for that. One of several does not: others
-// hand it partitions as soon as it is back, whose clients would wait as well.
-void Consensus::AwaitTexts(MonoUs now) {
-  const Replica* const topology = node_->groups().Find(kTopologyGroup);
-  const bool is_agreed = topology == nullptr || topology->membership().voters.size() > 1 ||
-                         topology->committed() == topology->log().last_index();
-  *texts_until_ = std::min(*texts_until_, now + kTextsUs);
-  if (!is_agreed && now < *texts_until_) return;
-  texts_until_.reset();
-  routes_changed_ = true;
-  BeginReigns();
 }
 
 bool Consensus::LookAtTexts(MonoUs now) {

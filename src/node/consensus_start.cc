@@ -282,7 +282,20 @@ NodeSettings Consensus::Settings() const {
   return settings;
 }
 
-Status Consensus::Start() {
+// The end of the topology's log counts only once it is agreed on again, but a client may have been told
+// that a user or a function there is kept.
+std::vector<SharedChange> Consensus::BeginTexts(const TopologyState& heard) {
+  const Replica* const replica = node_->groups().Find(kTopologyGroup);
+  if (replica == nullptr) return texts_.Begin(heard);
+  const LogIndex base = replica->checkpoint().index;
+  TopologyCopy own(node_->topology_checkpoint(), base);
+  own.Do({StoreStep::Kind::kApply, kTopologyGroup, base + 1, replica->log().last_index(), {}},
+         replica->log());
+  texts_are_unsure_ = own.state().epoch() > heard.epoch();
+  return texts_.Begin(texts_are_unsure_ ? own.state() : heard);
+}
+
+Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) {
   const int64_t beside_clients =
       (parts_.client_port != 0 ? parts_.client_port : parts_.client_tls_port) + kBusPortOffset;
   const int64_t port = parts_.options->port != 0 ? parts_.options->port : beside_clients;
@@ -305,16 +318,15 @@ Status Consensus::Start() {
   const bool is_open = authenticator_ == nullptr && parts_.tls == nullptr;
   TORC_RETURN_IF_ERROR(
       CheckExposure(parts_.bind, is_open ? BusProtection::kNone : BusProtection::kSecretOrTls));
-  if (recovered_.bootstrap.cluster_id != 0) {
-    FrameIdentity nobody = identity_;
-    nobody.self = NodeId(parts_.entropy->Seed() | 1);
-    TORC_RETURN_IF_ERROR(Scout({.identity = nobody,
-                                .tls = parts_.tls,
-                                .node = recovered_.id,
-                                .topology = &recovered_topology_,
-                                .cluster_id = recovered_.bootstrap.cluster_id,
-                                .seeds = joined_.empty() ? listed_ : joined_}));
-  }
+  FrameIdentity nobody = identity_;
+  nobody.self = NodeId(parts_.entropy->Seed() | 1);
+  const auto heard = Scout({.identity = nobody,
+                            .tls = parts_.tls,
+                            .node = recovered_.id,
+                            .topology = &recovered_topology_,
+                            .cluster_id = recovered_.bootstrap.cluster_id,
+                            .seeds = joined_.empty() ? listed_ : joined_});
+  if (!heard.ok()) return heard.status();
   bus_ = std::make_unique<Bus>(
       loop_.get(),
       BusOptions{.bind = parts_.bind, .port = static_cast<uint16_t>(port), .tls = parts_.tls},
@@ -322,6 +334,7 @@ Status Consensus::Start() {
   TORC_RETURN_IF_ERROR(bus_->Listen());
   node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
   if (parts_.options->recovers_unsafely) node_->FoundMissing(Now());
+  for (const SharedChange& text : BeginTexts(*heard)) follow(text);
   started_at_ = BootNow();
   SetUpTransfers();
   checks_ = std::make_unique<CopyChecks>(CopyChecks::Parts{

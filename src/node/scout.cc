@@ -14,13 +14,15 @@ namespace torc::cluster {
 namespace {
 
 constexpr uint64_t kScoutPatienceMs = 500;
+// Nodes that are about to found a cluster do not answer one another.
+constexpr uint64_t kNewcomerPatienceMs = 100;
 
 struct ScoutEars final : BusHandler {
   void OnFrame(NodeId /*from*/, const NodeAddress& /*source*/, FrameKind kind,
                std::string_view payload) override {
     auto topology = kind == FrameKind::kReplication ? DecodeTopologyAnswer(payload) : std::nullopt;
     if (!topology.has_value()) return;
-    if (topology->cluster_id() == cluster_id) {
+    if (cluster_id == 0 || topology->cluster_id() == cluster_id) {
       ours = std::move(topology);
     } else {
       ++foreign_count;
@@ -34,10 +36,11 @@ struct ScoutEars final : BusHandler {
   size_t foreign_count = 0;
 };
 
-void TalkUntil(EventLoop* loop, Bus* bus, const std::function<bool()>& is_done) {
+void TalkUntil(EventLoop* loop, Bus* bus, uint64_t patience_ms,
+               const std::function<bool()>& is_done) {
   bool is_late = false;
   Timer patience(loop, [&] { is_late = true; });
-  patience.StartOnce(kScoutPatienceMs);
+  patience.StartOnce(patience_ms);
   for (bus->Flush(); !is_late && !is_done(); loop->EndTurn()) {
     loop->RunOnce(EventLoop::Wait::kForEvent);
     bus->Flush();
@@ -46,7 +49,7 @@ void TalkUntil(EventLoop* loop, Bus* bus, const std::function<bool()>& is_done) 
 
 }  // namespace
 
-Status Scout(const Scouting& scouting) {
+StatusOr<TopologyState> Scout(const Scouting& scouting) {
   const auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   ScoutEars ears;
@@ -57,7 +60,8 @@ Status Scout(const Scouting& scouting) {
     Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
     for (const NodeAddress& seed : scouting.seeds)
       bus.Send(NodeId(), seed, FrameKind::kReplication, question);
-    TalkUntil(loop->get(), &bus, [&] {
+    const uint64_t patience_ms = scouting.cluster_id == 0 ? kNewcomerPatienceMs : kScoutPatienceMs;
+    TalkUntil(loop->get(), &bus, patience_ms, [&] {
       return ears.ours.has_value() ||
              ears.foreign_count + bus.counters().frames_dropped >= scouting.seeds.size();
     });
@@ -67,15 +71,16 @@ Status Scout(const Scouting& scouting) {
         "this node's clusterdir belongs to another cluster than the nodes in its configuration: "
         "correct cluster-nodes or cluster-join, or remove the folder to join them empty");
   }
+  TopologyState heard = std::move(ears.ours).value_or(TopologyState());
   const TopologyNode* const known =
-      (ears.ours.has_value() ? *ears.ours : *scouting.topology).Find(scouting.node);
+      (heard.founded() ? heard : *scouting.topology).Find(scouting.node);
   const auto address = known == nullptr ? std::nullopt : ParseAddress(known->address);
-  if (!address.has_value()) return Status::Ok();
+  if (!address.has_value()) return heard;
   Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
   bus.Send(scouting.node, *address, FrameKind::kReplication, question);
-  TalkUntil(loop->get(), &bus,
+  TalkUntil(loop->get(), &bus, kScoutPatienceMs,
             [&] { return bus.Connected(scouting.node) || bus.counters().frames_dropped > 0; });
-  if (!bus.Connected(scouting.node)) return Status::Ok();
+  if (!bus.Connected(scouting.node)) return heard;
   return Status::AlreadyExists(
       "this node runs already, at " + address->host + ":" + std::to_string(address->port) +
       ": was its folder copied? To make this a new node, remove its clusterdir");

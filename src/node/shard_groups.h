@@ -151,6 +151,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void Recover(ToShard letter) { Of(letter.partition).Handle(letter); }
   void EndRecovery();
   Status LoadBase(const std::string& path);
+  void FollowText(const SharedChange& change);
 
   // --- ClusterFace
   std::string_view Refusal(Session& session, const Command& command, Argv argv,
@@ -271,7 +272,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool Survey();
   // --- shard_texts.cc
   // Does what a client of another node did.
-  void FollowText(const SharedChange& change);
   void EndTexts(UnitNumber number, bool is_kept);
 
   // A reply of the other shard's client, or of an own one, waits no more; or waits in vain.

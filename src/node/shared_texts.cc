@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/hash.h"
 #include "base/text.h"
 
 namespace torc::cluster {
@@ -12,6 +13,13 @@ void Move(std::vector<SharedTexts::Waiting>* from, std::vector<SharedTexts::Wait
 }
 
 }  // namespace
+
+std::vector<SharedChange> SharedTexts::Begin(const TopologyState& newest) {
+  first_epoch_ = newest.epoch();
+  std::vector<SharedChange> changes;
+  Follow(newest, &changes);
+  return changes;
+}
 
 void SharedTexts::Change(SharedChange change, Waiting waiting, MonoUs now) {
   Pending& pending = pending_[std::string(SharedText::kPrefix) + change.name];
@@ -29,7 +37,7 @@ void SharedTexts::Look(const TopologyState& topology, MonoUs now, Output* output
     const auto present = FindSharedText(topology, name);
     const uint64_t version = present.has_value() ? present->version : 0;
     if (pending.version != 0 && version >= pending.version && present->text == pending.text) {
-      followed_[name] = version;
+      followed_[name] = HashBytes(EncodeSharedText(*present), 0);
       Move(&pending.waiting, &output->kept);
       pending_.erase(at);
     } else if (now >= pending.until) {
@@ -43,13 +51,17 @@ void SharedTexts::Look(const TopologyState& topology, MonoUs now, Output* output
       output->wishes.push_back(WishForText(name, {pending.version, pending.text}));
     }
   }
+  if (topology.epoch() >= first_epoch_) Follow(topology, &output->changes);
+}
+
+void SharedTexts::Follow(const TopologyState& topology, std::vector<SharedChange>* changes) {
   for (const auto& [name, bytes] : topology.policies()) {
     if (!StartsWith(name, SharedText::kPrefix) || pending_.contains(name)) continue;
+    const uint64_t hash = HashBytes(bytes, 0);
+    if (std::exchange(followed_[name], hash) == hash) continue;
     auto shared = DecodeSharedText(bytes);
     if (!shared.has_value()) continue;
-    uint64_t& followed = followed_[name];
-    if (std::exchange(followed, shared->version) == shared->version) continue;
-    output->changes.push_back({name.substr(SharedText::kPrefix.size()), std::move(shared->text)});
+    changes->push_back({name.substr(SharedText::kPrefix.size()), std::move(shared->text)});
   }
 }
 

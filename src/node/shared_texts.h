@@ -36,6 +36,11 @@ class SharedTexts {
     std::vector<SharedChange> changes{};  // for this process to follow
   };
 
+  // After a start the node's topology may be older than what it had, or than the cluster's. These are
+  // the texts of the newest that is known; Look goes back to no older one.
+  std::vector<SharedChange> Begin(const TopologyState& newest);
+  // What Begin was given was never agreed on.
+  void ForgetBeginning() { first_epoch_ = Epoch(); }
   void Change(SharedChange change, Waiting waiting, MonoUs now);
   // What follows from the topology as it is now.
   void Look(const TopologyState& topology, MonoUs now, Output* output);
@@ -50,8 +55,12 @@ class SharedTexts {
     MonoUs until{};
   };
 
+  void Follow(const TopologyState& topology, std::vector<SharedChange>* changes);
+
   std::map<std::string, Pending> pending_;
-  std::map<std::string, uint64_t> followed_;  // versions that this process has
+  // Hashes of what this process has: a version that was not agreed on comes again with another text.
+  std::map<std::string, uint64_t> followed_;
+  Epoch first_epoch_;
 };
 
 }  // namespace torc::cluster

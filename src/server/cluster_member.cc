@@ -60,7 +60,8 @@ Status ClusterMember::Start() {
       [this](const std::string& path) { return groups_[0]->LoadBase(path); },
       [this](cluster::ToShard letter) { groups_[0]->Recover(std::move(letter)); }));
   groups_[0]->EndRecovery();
-  TORC_RETURN_IF_ERROR(consensus_.Start());
+  TORC_RETURN_IF_ERROR(consensus_.Start(
+      [this](const cluster::SharedChange& text) { groups_[0]->FollowText(text); }));
   // A client may be quicker than the first picture: with an empty one its request waits for the next.
   for (size_t shard = 0;
        shard < std::min(groups_.size(), static_cast<size_t>(parts_.options->partitions)); ++shard) {

@@ -83,5 +83,35 @@ TEST_CASE("what the topology never gets has failed, and the cluster's text comes
   CHECK(late.changes[0].text == "on");
 }
 
+TEST_CASE("after a start a text goes back only if it turns out not to be agreed on") {
+  TopologyState older = Founded();
+  older.Apply(WishForText("text/user/a", {1, "old"}));
+  TopologyState newest = older;
+  newest.Apply(WishForText("text/user/a", {2, "new"}));
+  SharedTexts texts;
+  const std::vector<SharedChange> first = texts.Begin(newest);
+  REQUIRE(first.size() == 1);
+  CHECK(first[0].text == "new");
+  SharedTexts::Output output;
+  texts.Look(older, MonoUs(1), &output);
+  CHECK(output.changes.empty());
+  SUBCASE("it is agreed on") {
+    texts.Look(newest, MonoUs(2), &output);
+    CHECK(output.changes.empty());
+  }
+  SUBCASE("it is given up") {
+    texts.ForgetBeginning();
+    texts.Look(older, MonoUs(2), &output);
+    REQUIRE(output.changes.size() == 1);
+    CHECK(output.changes[0].text == "old");
+  }
+  SUBCASE("another text has its version") {
+    older.Apply(WishForText("text/user/a", {2, "other"}));
+    texts.Look(older, MonoUs(2), &output);
+    REQUIRE(output.changes.size() == 1);
+    CHECK(output.changes[0].text == "other");
+  }
+}
+
 }  // namespace
 }  // namespace torc::cluster
