@@ -76,9 +76,9 @@ EventLoop::~EventLoop() {
 
 void EventLoop::RunOnce(Wait wait) {
   ++state_->turn;
-  state_->reader.BeginTurn();
-  uv_run(&state_->loop, wait == Wait::kForEvent ? UV_RUN_ONCE : UV_RUN_NOWAIT);
-  state_->reader.Read();
+  const bool has_streams = state_->reader.BeginTurn();
+  if (!has_streams) uv_run(&state_->loop, wait == Wait::kForEvent ? UV_RUN_ONCE : UV_RUN_NOWAIT);
+  state_->reader.ReadSome();
 }
 
 void EventLoop::ReadJointly() {

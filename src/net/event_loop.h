@@ -28,7 +28,8 @@ class EventLoop {
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
-  // Waits until something happens (or not), and runs the callbacks of all that has happened.
+  // Waits until something happens (or not), and runs the callbacks of all that has happened. Many streams
+  // that share reads take several calls (joint_reader.h).
   void RunOnce(Wait wait);
   // From now on streams that share reads (Stream::ShareReads) do, in turns that this thread makes, if
   // io_uring can be had.

@@ -27,14 +27,40 @@ void JointReader::Forget(StreamState* stream) {
   std::ranges::replace(streams_, stream, nullptr);
 }
 
-void JointReader::Read() {
+bool JointReader::BeginTurn() {
+  gathers_ = ring_ != nullptr && std::this_thread::get_id() == thread_;
+  if (!gathers_) Release(streams_.size());
+  has_waited_ = !streams_.empty();
+  return has_waited_;
+}
+
+void JointReader::Release(size_t count) {
+  for (StreamState* const stream : std::span(streams_).first(count)) {
+    if (stream != nullptr) stream->is_gathered = false;
+  }
+  streams_.erase(streams_.begin(), streams_.begin() + static_cast<ptrdiff_t>(count));
+}
+
+void JointReader::ReadSome() {
+  const bool is_last = streams_.size() <= kStreamsInTurn + kStreamsInTurn / 3;
+  Read(is_last ? streams_.size() : kStreamsInTurn);
+}
+
+void JointReader::ReadAllIfMany() {
+  constexpr size_t kEventsOfLibuv = 1024;
+  if (streams_.size() < kEventsOfLibuv) return;
+  while (!streams_.empty()) Read(std::min<size_t>(streams_.size(), SocketRing::kOperationsMax));
+}
+
+void JointReader::Read(size_t count) {
   constexpr size_t kRoomBytesMin = 256;
-  if (streams_.empty()) return;
-  const bool is_alone = streams_.size() == 1;
-  rooms_.assign(streams_.size(), {});
-  for (size_t i = 0; i < streams_.size(); ++i) {
+  if (count == 0) return;
+  const bool is_alone = count == 1;
+  rooms_.assign(count, {});
+  for (size_t i = 0; i < count; ++i) {
     const StreamState* const stream = streams_[i];
     if (stream == nullptr || !stream->reading) continue;
+    if (has_waited_ && !stream->TakesSmallRead()) continue;
     const size_t room_bytes =
         is_alone ? 2 * kReadBytesMax : std::max(2 * stream->last_read_bytes, kRoomBytesMin);
     const std::span<char> offer = arena_->Offer();
@@ -44,15 +70,13 @@ void JointReader::Read() {
     if (!is_alone) ring_->AddReceive(stream->descriptor(), rooms_[i]);
   }
   const int* result = is_alone ? nullptr : ring_->Submit().data();
-  for (size_t i = 0; i < streams_.size(); ++i) {
+  for (size_t i = 0; i < count; ++i) {
+    if (rooms_[i].empty()) continue;
     StreamState* const stream = streams_[i];
-    if (!rooms_[i].empty()) {
-      const int count = is_alone ? ReadAlone(*stream, rooms_[i]) : *result++;
-      if (stream != nullptr) Deliver(stream, rooms_[i], count);
-    }
-    if (streams_[i] != nullptr) streams_[i]->is_gathered = false;
+    const int bytes = is_alone ? ReadAlone(*stream, rooms_[i]) : *result++;
+    if (stream != nullptr) Deliver(stream, rooms_[i], bytes);
   }
-  streams_.clear();
+  Release(count);
 }
 
 void JointReader::Deliver(StreamState* stream, std::span<char> room, int result) {

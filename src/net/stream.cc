@@ -52,6 +52,10 @@ void StreamState::End(StreamEnd end) {
   handler->OnEnd(end);
 }
 
+bool StreamState::TakesSmallRead() const {
+  return handler->TurnBytesMax() >= ReadArena::kOfferBytesMax && handler->ReadTarget().empty();
+}
+
 void StreamState::OnAlloc(uv_handle_t* handle, size_t /*suggested*/, uv_buf_t* out) {
   auto* const state = static_cast<StreamState*>(handle->data);
   *out = uv_buf_init(nullptr, 0);  // libuv takes it for "not now" and asks again in the next turn
@@ -83,11 +87,7 @@ void StreamState::OnAlloc(uv_handle_t* handle, size_t /*suggested*/, uv_buf_t* o
 
 void StreamState::OnRead(uv_stream_t* stream, ssize_t size_bytes, const uv_buf_t* buf) {
   auto* const state = static_cast<StreamState*>(stream->data);
-  if (size_bytes == 0 || size_bytes == UV_ENOBUFS) {
-    // libuv asks the kernel again and again while a thousand are readable.
-    if (state->loop->reader.full()) state->loop->reader.Read();
-    return;
-  }
+  if (size_bytes == 0 || size_bytes == UV_ENOBUFS) return state->loop->reader.ReadAllIfMany();
   if (size_bytes < 0) {
     if (size_bytes == UV_EOF) return state->End({});
     return state->EndWith(static_cast<int>(size_bytes));

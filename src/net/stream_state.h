@@ -34,6 +34,8 @@ struct StreamState {
   void EndWith(int uv_result) {
     End({.error = uv_strerror(uv_result), .silence = uv_result == UV_ETIMEDOUT});
   }
+  // Whether its owner wants bytes now, and in the arena.
+  bool TakesSmallRead() const;
   // Hands the bytes to libuv, which writes them as the peer reads. Some of them.
   void WriteLater(Buffer bytes);
 

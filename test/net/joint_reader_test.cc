@@ -9,6 +9,7 @@
 #include <fstream>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "net/net_support.h"
 
@@ -31,6 +32,13 @@ struct Crowd {
     server.loop->RunOnce(EventLoop::Wait::kForEvent);
     for (Recorder& recorder : recorders) recorder.input.Settle();
     server.loop->EndTurn();
+  }
+  std::vector<Recorder*> WhoHas(int reads) {
+    std::vector<Recorder*> found;
+    for (Recorder& recorder : recorders) {
+      if (recorder.reads == reads) found.push_back(&recorder);
+    }
+    return found;
   }
   std::string Take(size_t i) {
     std::string text(recorders[i].input.bytes());
@@ -55,13 +63,50 @@ uint64_t ReadCalls() {
 }
 
 TEST_CASE("requests that are ready together are read without a call for each") {
-  constexpr size_t kClients = SocketRing::kOperationsMax + 20;
+  constexpr size_t kClients = JointReader::kStreamsInTurn + 2;
   Crowd crowd(kClients);
   crowd.SendAll("GET ");
   const uint64_t calls = ReadCalls();
   crowd.Turn();
   if (SocketRing::Create() != nullptr) CHECK(ReadCalls() - calls < 10);
   for (size_t i = 0; i < kClients; ++i) CHECK(crowd.Take(i) == "GET " + std::to_string(i));
+}
+
+TEST_CASE("of many that are ready each has its turn before any has a second") {
+  if (SocketRing::Create() == nullptr) return;
+  constexpr size_t kTurns = 4;
+  Crowd crowd(kTurns * JointReader::kStreamsInTurn);
+  for (size_t turn = 1; turn <= kTurns; ++turn) {
+    crowd.SendAll("GET ");
+    crowd.Turn();
+    CHECK(crowd.WhoHas(1).size() == turn * JointReader::kStreamsInTurn);
+  }
+}
+
+TEST_CASE("who waits for its turn is read as its owner wants it by then") {
+  if (SocketRing::Create() == nullptr) return;
+  Crowd crowd(2 * JointReader::kStreamsInTurn);
+  crowd.SendAll("GET ");
+  crowd.Turn();
+  const std::vector<Recorder*> waiting = crowd.WhoHas(0);
+  REQUIRE(waiting.size() == JointReader::kStreamsInTurn);
+  SUBCASE("closed, paused, or with a place of its own") {
+    waiting[0]->stream.Close();
+    waiting[1]->stream.PauseReading();
+    waiting[2]->wanted_bytes = size_t{1} << 20;
+    waiting[2]->input.Add("*");
+    waiting[2]->input.Settle();
+    REQUIRE_FALSE(waiting[2]->ReadTarget().empty());
+    crowd.Turn();
+    CHECK(crowd.WhoHas(0).size() == 3);
+    waiting[1]->stream.StartReading();
+    crowd.Turn();
+    CHECK(crowd.WhoHas(0) == std::vector{waiting[0]});
+  }
+  SUBCASE("in a turn that another thread makes") {
+    std::thread([&] { crowd.Turn(); }).join();
+    CHECK(crowd.WhoHas(0).empty());
+  }
 }
 
 TEST_CASE("however much more comes than before, it is read in one piece") {
