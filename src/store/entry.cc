@@ -34,7 +34,7 @@ Entry* Entry::New(std::string_view key, const Shape& shape) {
 }
 
 void Entry::Delete(Entry* entry) {
-  Free(entry);
+  Free(entry, entry->size_bytes());
 }
 
 bool Entry::ResizeInline(size_t inline_bytes) {

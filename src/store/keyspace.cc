@@ -1,12 +1,15 @@
 #include "store/keyspace.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/key_slot.h"
 #include "base/memory.h"
+#include "base/prefetch.h"
 
 namespace torc {
 namespace {
@@ -111,6 +114,7 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   return {slot, slot.entry()};
 }
 
+// Every command comes by here: no call, unless something is due.
 [[gnu::flatten]] Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
   const auto [slot, entry] = Peek(db, key);
   if (entry != nullptr && (entry->ExpiredAt(now) || entry->PartsDueAt(now))) [[unlikely]]
@@ -374,13 +378,18 @@ size_t Keyspace::FreeFlushed(size_t entries_max) {
     graveyard_.pop_back();
     return 0;
   }
+  // With no more entries at a time than large values may wait, none of them is freed in a hurry.
+  std::array<Entry*, kDroppedMax> taken;
   size_t freed = 0;
   PartitionTable& table = database.tables.back();
-  const size_t left = table.FreeSome(entries_max, [&](Entry* entry) {
+  const size_t left = table.FreeSome(std::min(entries_max, taken.size()),
+                                     [&](Entry* entry) { taken[freed++] = entry; });
+  const std::span<Entry* const> entries(taken.data(), freed);
+  for (const Entry* entry : entries) TouchLine(entry);  // their misses overlap
+  for (Entry* entry : entries) {
     CountOut(database, table, *entry);
     FreeEntry(entry);
-    ++freed;
-  });
+  }
   graveyard_keys_ -= freed;
   if (database.counts_as_lazy) stats_.lazyfreed_keys += freed;
   if (left == 0) database.tables.pop_back();
@@ -388,13 +397,11 @@ size_t Keyspace::FreeFlushed(size_t entries_max) {
 }
 
 bool Keyspace::Reclaim(size_t items_max) {
-  // With no more entries at a time than large values may wait, none of them is freed in a hurry.
-  constexpr size_t kEntriesAtATime = kDroppedMax;
   while (items_max > 0 && has_garbage()) {
     if (!dropped_.empty()) {
       items_max = FreeDropped(dropped_, items_max);
     } else {
-      const size_t freed = FreeFlushed(std::min(items_max, kEntriesAtATime));
+      const size_t freed = FreeFlushed(items_max);
       items_max -= std::min(items_max, std::max<size_t>(freed, 1));
     }
   }
