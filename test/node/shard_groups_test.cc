@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include <chrono>
 #include <cstdlib>
 #include <deque>
 #include <memory>
@@ -278,6 +279,26 @@ TEST_CASE("a save is given up when its partition is flushed") {
   consensus.Collect();
   REQUIRE(consensus.saved.size() == kPartitions);
   CHECK(consensus.saved[one.shard().keyspace().Ref("k").partition.value()] == nullptr);
+}
+
+TEST_CASE("a load that has time rests, and brings the same keys") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const std::string value(size_t{1} << 20, 'v');
+  one.Run({"SET", "k", value});
+  SaveAll(&one);
+  for (int turn = 0; turn < 10'000 && consensus.saved.size() < kPartitions; ++turn) {
+    clock.AdvanceMs(100);
+    one.groups().WorkBetweenTurns();
+    consensus.Collect();
+  }
+  for (const auto& state : consensus.saved) state->has_time = true;
+  const auto began = std::chrono::steady_clock::now();
+  InstallAll(&consensus, &two);
+  CHECK(std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(20));
+  CHECK(two.Digest() == one.Digest());
 }
 
 TEST_CASE("a state that is cut short is refused") {

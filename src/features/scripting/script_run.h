@@ -49,7 +49,7 @@ class ScriptRun {
   Arguments& argv() { return argv_; }
   std::string_view Keep(std::string text) { return kept_.emplace_front(std::move(text)); }
   void ForgetArguments() {
-    argv_.resize(0);
+    argv_.resize(0);  // clear() would give up its room
     kept_.clear();
   }
   // Runs the command. Empty: the reply is in session().replies. Else why it does not run; the text
