@@ -32,7 +32,7 @@ sys.path.insert(0, PROGRAMS)
 from cluster_clients_test import Program, modules, need_modules  # noqa: E402
 
 PATIENCE_S = 600
-CONTROL_S = 10
+CONTROL_S = 30
 RECORD_BYTES = 84  # a key and its value as they travel
 
 
