@@ -65,9 +65,10 @@ Status ClusterMember::Start() {
   // A client may be quicker than the first picture: with an empty one its request waits for the next.
   for (size_t shard = 0;
        shard < std::min(groups_.size(), static_cast<size_t>(parts_.options->partitions)); ++shard) {
-    groups_[0]->Recover({.kind = cluster::ToShard::Kind::kPicture,
-                         .partition = PartitionId(static_cast<uint16_t>(shard)),
-                         .picture = std::make_unique<ClusterPicture>()});
+    cluster::ToShard letter{.kind = cluster::ToShard::Kind::kPicture,
+                            .partition = PartitionId(static_cast<uint16_t>(shard))};
+    letter.picture = std::make_unique<ClusterPicture>();
+    groups_[0]->Recover(std::move(letter));
   }
   return Status::Ok();
 }
