@@ -5,10 +5,12 @@ members_test.py --server PATH [unittest's arguments]
 """
 import os
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
 import sys
+import time
 import unittest
 
 import cluster_test
@@ -43,6 +45,20 @@ class Members(ClusterTest):
         self.until(lambda: rows(first)[node.port][1].startswith("127.0.0.1:"))
         self.cluster.wait_ok()
         self.check(self.client())
+
+    def test_no_node_leads_again_before_it_has_had_time_to_catch_up(self):
+        self.cluster.add().start()  # three vote on the topology, and this one does not
+        self.cluster.wait_up()
+        self.cluster.wait_placed()
+        for node in self.cluster.nodes:
+            other = next(other.port for other in self.cluster.nodes if other is not node)
+            node.kill(signal.SIGTERM)
+            self.until(lambda node=node, other=other: not has_slots(rows(other)[node.port]))
+            began = time.monotonic()
+            node.start()
+            self.until(lambda node=node, other=other: has_slots(rows(other)[node.port]))
+            self.assertGreaterEqual(time.monotonic() - began, 0.2)
+            self.cluster.wait_placed()
 
     def test_a_drained_node_leaves_and_its_data_stays(self):
         node = self.cluster.add()

@@ -150,7 +150,9 @@ void Consensus::DescribeSelf(GossipNow now) {
       started_at_.reset();
   }
   card.rests = rests_ || leave_asked_ || log_->state() != WriteAheadLog::State::kWriting;
-  if (!started_at_.has_value() || node_->joining() || card.rests) {
+  // One that does not vote on the topology has none at first, but is no newcomer.
+  const bool is_new = node_->founded() ? node_->joining() : node_->groups().replicas().empty();
+  if (!started_at_.has_value() || is_new || card.rests) {
     node_->Describe(card, static_cast<uint32_t>(settings_.cluster.weight), now);
   }
   if (picture_.endpoint_type != settings_.cluster.endpoint_type) PublishPicture();
