@@ -5,6 +5,9 @@
 //   kProbe     one message at a time, until the member says where its log agrees
 //   kStream    many are under way; each goes on where the one before ended
 //   kSnapshot  it lacks what was trimmed here: nothing is sent until it has a whole state
+//
+// A node that returns is behind in hundreds of groups, and to send all of that at once keeps clients
+// waiting. So it gets one message at a time, of a few entries and each an eighth longer: its stride.
 
 #include <algorithm>
 #include <cstdint>
@@ -17,6 +20,7 @@ namespace torc::cluster {
 
 struct PeerProgress {
   enum class Flow : uint8_t { kProbe, kStream, kSnapshot };
+  static constexpr size_t kFirstStride = 8;
 
   Member member;
   // match < next <= the log's last + 1
@@ -24,6 +28,7 @@ struct PeerProgress {
   LogIndex next;   // to send
   Flow flow = Flow::kProbe;
   size_t in_flight = 0;   // messages with entries, not acknowledged; 0 while kSnapshot
+  size_t stride = 0;      // 0: it has not been away, or has caught up since
   bool quiesced = false;  // it knows that the group is silent; ends with the next entry
   Round round;            // the latest it answered
   MonoUs heard_at;  // or given the benefit of the doubt: when a reign began or a silence ended
@@ -96,6 +101,7 @@ struct PeerProgress {
     }
     flow = Flow::kStream;
     if (in_flight > 0) --in_flight;
+    stride += stride / kFirstStride;
   }
   // A whole state is on its way there. How long it takes to arrive depends on its size: a vain try
   // doubles the wait.

@@ -256,8 +256,9 @@ void Reign::SendAppends(MonoUs now, Output* out) {
           {state_->group, state_->self, peer.member, state_->term, state_->checkpoint});
       continue;
     }
-    const size_t window =
-        peer.flow == PeerProgress::Flow::kProbe ? 1 : state_->options.appends_in_flight_max;
+    if (peer.stride >= state_->options.append_entries_max) peer.stride = 0;
+    const bool is_wary = peer.flow == PeerProgress::Flow::kProbe || peer.stride != 0;
+    const size_t window = is_wary ? 1 : state_->options.appends_in_flight_max;
     while (peer.next <= state_->log.last_index() && peer.in_flight < window) {
       SendAppendTo(&peer, now, out);
       if (peer.flow == PeerProgress::Flow::kProbe) break;
@@ -274,13 +275,14 @@ void Reign::SendAppendTo(PeerProgress* peer, MonoUs now, Output* out) {
   message.hint = HintFor(peer->member, now);
   size_t size_bytes = 0;
   LogIndex index = peer->next;
-  while (index <= state_->log.last_index() &&
-         message.entries.size() < state_->options.append_entries_max &&
+  const size_t count_max = peer->stride != 0 ? peer->stride : state_->options.append_entries_max;
+  while (index <= state_->log.last_index() && message.entries.size() < count_max &&
          size_bytes < state_->options.append_bytes_max) {
     message.entries.push_back(state_->log.At(index));
     size_bytes += state_->log.At(index).payload.size();
     ++index;
   }
+  if (index > state_->log.last_index()) peer->stride = 0;
   if (peer->in_flight == 0) peer->moved_at = now;
   ++peer->in_flight;
   peer->sent_in = message.round;
@@ -333,6 +335,7 @@ void Reign::OnHeartbeatDue(MonoUs now, Output* out) {
     if (peer.flow == PeerProgress::Flow::kSnapshot || peer.match >= state_->log.last_index()) {
       continue;
     }
+    if (!Reachable(peer.member, now)) peer.stride = PeerProgress::kFirstStride;
     if (peer.SeemsLost(now, state_->options.retransmit_us))
       peer.SendAgain(state_->log.last_index());
   }

@@ -107,8 +107,9 @@ Result Reign::Transfer(const Member& to, MonoUs now) {
   // Clients wait from now on until it has all: that must be on its way.
   const PeerProgress& heir = *peers_.Find(to);
   const LogIndex last = state_->log.last_index();
-  const bool is_near = heir.match == last || (heir.flow == PeerProgress::Flow::kStream &&
-                                              heir.next + state_->options.promotion_lag_max > last);
+  const bool is_near =
+      heir.match == last || (heir.flow == PeerProgress::Flow::kStream && heir.stride == 0 &&
+                             heir.next + state_->options.promotion_lag_max > last);
   if (state_->options.pause_first && !is_near) return Result::kNotCaughtUp;
   Wake(now);
   transfer_.to = to;

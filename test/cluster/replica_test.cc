@@ -196,6 +196,31 @@ TEST_CASE("lost acknowledgements do not close the window once a heartbeat tells 
   CHECK(cluster.at(other).log().last_index() == cluster.at(primary).log().last_index());
 }
 
+TEST_CASE(
+    "a member that returns gets what it missed in short messages, and then all at once again") {
+  constexpr size_t kEntries = 100;
+  TinyCluster cluster(3);
+  const uint64_t primary = cluster.RunUntilAnyPrimary();
+  const uint64_t other = primary % 3 + 1;
+  cluster.Run(200'000);
+  cluster.stopped.insert(other);
+  for (size_t i = 0; i < kEntries; ++i) cluster.Propose(primary, "x");
+  cluster.Run(2 * ReplicaOptions().election_us);
+  size_t longest = 0;
+  cluster.loses = [&](const Message& message) {
+    longest = std::max(longest, message.entries.size());
+    return false;
+  };
+  cluster.stopped.clear();
+  cluster.Run(6'000'000);
+  REQUIRE(cluster.Primary() == primary);
+  CHECK(cluster.at(other).log().last_index() == cluster.at(primary).log().last_index());
+  CHECK(longest <= kEntries / 4);
+  cluster.loses = [&](const Message& message) { return message.from.node == NodeId(other); };
+  for (int i = 0; i < 3; ++i) cluster.Propose(primary, "y");
+  CHECK(cluster.at(other).log().last_index() == cluster.at(primary).log().last_index());
+}
+
 TEST_CASE("over a link slower than the wait for an answer, entries are hardly sent twice") {
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
