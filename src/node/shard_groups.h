@@ -151,6 +151,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void Recover(ToShard letter) { Of(letter.partition).Handle(letter); }
   void EndRecovery();
   Status LoadBase(const std::string& path);
+  // Does what a client of another node did; later on, too.
   void FollowText(const SharedChange& change);
 
   // --- ClusterFace
@@ -271,7 +272,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // A slice of the look that a change of the policy takes. True if there is more.
   bool Survey();
   // --- shard_texts.cc
-  // Does what a client of another node did.
   void EndTexts(UnitNumber number, bool is_kept);
 
   // A reply of the other shard's client, or of an own one, waits no more; or waits in vain.
