@@ -1,6 +1,7 @@
 // Preloaded into a server: no sync ends while somebody has the file named by TORC_SYNC_GATE locked.
 // So a test sees which replies wait for the disk, however fast that is. If TORC_SYNCED names a folder,
-// it gets an empty file with the inode number of each one that is synced.
+// it gets an empty file with the inode number of each one that is synced. If TORC_GATED names a file,
+// the gate stops only the syncs of that one.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -21,9 +22,16 @@ static void NoteSync(int descriptor) {
   close(creat(path, 0600));
 }
 
+static int IsGated(int descriptor) {
+  const char* const path = getenv("TORC_GATED");
+  if (path == NULL) return 1;
+  struct stat gated, file;
+  return stat(path, &gated) == 0 && fstat(descriptor, &file) == 0 && gated.st_ino == file.st_ino;
+}
+
 static int SyncBehindGate(const char* name, int descriptor) {
   NoteSync(descriptor);
-  const int gate = open(getenv("TORC_SYNC_GATE"), O_RDONLY | O_CLOEXEC);
+  const int gate = IsGated(descriptor) ? open(getenv("TORC_SYNC_GATE"), O_RDONLY | O_CLOEXEC) : -1;
   if (gate >= 0) {
     flock(gate, LOCK_SH);
     close(gate);

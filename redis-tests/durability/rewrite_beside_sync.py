@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """A rewrite of the log that begins with much unsynced lets writes go on while the disk is busy with that.
-A start behind a crash in the middle of a rewrite syncs each of the log's files.
+A start behind a crash in the middle of a rewrite syncs each of the log's files, deletes what is left over, and can rewrite again.
 
     rewrite_beside_sync.py --server build/dev/src/torc-server --gate build/dev/redis-tests/libgated_sync.so
 """
 
 import argparse
+import contextlib
+import functools
 import glob
 import os
 import sys
@@ -17,34 +19,97 @@ from durability import Client, Server  # noqa: E402
 from held_replies import Gate  # noqa: E402
 
 
-def rewrite(server, gate):
+@contextlib.contextmanager
+def running(binary, directory, **environment):
+    """A server, which is killed at the end."""
+    os.environ.update(environment)
+    server = Server(binary, directory, ["--appendfsync", "no"])
+    for name in environment:
+        del os.environ[name]
+    try:
+        yield server
+    except BaseException:
+        with open(server.log_path, encoding="utf-8", errors="replace") as log:
+            print(log.read())
+        raise
+    finally:
+        server.kill()
+
+
+def client_of(server):
+    server.wait_ready()
     client = Client(server.port)
     client.socket.settimeout(20)
-    assert client.ask("SET", "large", "x" * 1_000_000) == b"OK"
-    gate.close()
-    assert client.ask("BGREWRITEAOF") == b"Background append only file rewriting started"
-    for count in range(1, 101):
-        assert client.ask("INCR", "count") == count
-    assert client.ask("SET", "large", "y" * 1_000_000) == b"OK"  # more than a shard writes itself
-    info = client.ask("INFO", "persistence")
-    assert b"aof_rewrite_in_progress:1" in info and b"aof_rewrite_scheduled:0" in info, info
-    assert "already in progress" in str(client.ask("BGREWRITEAOF"))
+    return client
+
+
+def await_that(condition, complaint):
+    deadline = time.monotonic() + 30
+    while not condition():
+        assert time.monotonic() < deadline, complaint
+
+
+def await_rewrite(client):
+    await_that(lambda: b"aof_rewrites:1\r" in client.ask("INFO", "persistence"), "the rewrite does not end")
+    assert b"aof_last_bgrewrite_status:ok" in client.ask("INFO", "persistence")
+
+
+def writes_go_on(start, gate, _folder):
+    with start() as server:
+        client = client_of(server)
+        assert client.ask("SET", "large", "x" * 1_000_000) == b"OK"
+        gate.close()
+        assert client.ask("BGREWRITEAOF") == b"Background append only file rewriting started"
+        for count in range(1, 101):
+            assert client.ask("INCR", "count") == count
+        assert client.ask("SET", "large", "y" * 1_000_000) == b"OK"  # more than a shard writes itself
+        info = client.ask("INFO", "persistence")
+        assert b"aof_rewrite_in_progress:1" in info and b"aof_rewrite_scheduled:0" in info, info
+        assert "already in progress" in str(client.ask("BGREWRITEAOF"))
+        gate.open()
+        await_rewrite(client)
+    with start() as server:
+        client = client_of(server)
+        assert (client.ask("GET", "count"), client.ask("STRLEN", "large")) == (b"100", 1_000_000)
+
+
+def both_increments_are_synced(start, gate, folder):
+    def increments():
+        return glob.glob(os.path.join(folder, "*.incr.aof"))
+
+    # While the new base is not finished the old increment stays.
+    with start(TORC_GATED=os.path.join(folder, "temp-rewriteaof.aof")) as server:
+        client = client_of(server)
+        assert client.ask("SET", "key", "value") == b"OK"
+        gate.close()
+        client.ask("BGREWRITEAOF")
+        await_that(lambda: len(increments()) == 2 and all(map(os.path.getsize, increments())), "the log does not change its file")
     gate.open()
-    deadline = time.monotonic() + 60
-    while b"aof_rewrite_in_progress:1" in (info := client.ask("INFO", "persistence")):
-        assert time.monotonic() < deadline, "the rewrite does not end"
-    assert b"aof_rewrites:1\r" in info and b"aof_last_bgrewrite_status:ok" in info, info
+    synced = tempfile.mkdtemp(dir=os.path.dirname(folder))
+    with start(TORC_SYNCED=synced) as server:
+        server.wait_ready()
+        assert [str(os.stat(path).st_ino) in os.listdir(synced) for path in increments()] == [True, True]
 
 
-def leave_two_increments(server, directory):
-    client = Client(server.port)
-    assert client.ask("CONFIG", "SET", "rdb-key-save-delay", "10000000") == b"OK"
-    client.ask("BGREWRITEAOF")
-    deadline = time.monotonic() + 60
-    while len(increments := glob.glob(os.path.join(directory, "*", "*.incr.aof"))) < 2 or not all(map(os.path.getsize, increments)):
-        assert time.monotonic() < deadline, "the log does not change its file"
-    server.kill()
-    return increments
+def history_is_deleted(start, gate, folder):
+    """The deletion ends while the start still waits for the disk."""
+    def write(name, text):
+        with open(os.path.join(folder, name), "w", encoding="ascii", newline="") as file:
+            file.write(text)
+
+    os.mkdir(folder)
+    write("appendonly.aof.2.base.aof", "*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\nvalue\r\n")
+    write("appendonly.aof.1.incr.aof", "")
+    write("appendonly.aof.manifest", "file appendonly.aof.2.base.aof seq 2 type b\nfile appendonly.aof.1.incr.aof seq 1 type h\n")
+    gate.close()
+    with start() as server:
+        await_that(lambda: "appendonly.aof.2.incr.aof" in os.listdir(folder), "no increment is begun")
+        gate.open()
+        client = client_of(server)
+        await_that(lambda: "appendonly.aof.1.incr.aof" not in os.listdir(folder), "the history stays")
+        client.ask("BGREWRITEAOF")
+        await_rewrite(client)
+        assert client.ask("GET", "key") == b"value"
 
 
 def main():
@@ -52,29 +117,14 @@ def main():
     parser.add_argument("--server", required=True)
     parser.add_argument("--gate", required=True, help="the library made of gated_sync.c")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="torc-durability-") as directory:
-        gate = Gate(directory)
-        os.environ.update(LD_PRELOAD=os.path.abspath(options.gate), TORC_SYNC_GATE=gate.path,
-                          ASAN_OPTIONS="verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", ""))
-        arguments = (os.path.abspath(options.server), directory, ["--appendfsync", "no"])
-        server = Server(*arguments)
-        try:
-            server.wait_ready()
-            rewrite(server, gate)
-            server.kill()
-            server = Server(*arguments)
-            server.wait_ready()
-            client = Client(server.port)
-            assert (client.ask("GET", "count"), client.ask("STRLEN", "large")) == (b"100", 1_000_000)
-            increments = leave_two_increments(server, directory)
-            synced = os.environ["TORC_SYNCED"] = tempfile.mkdtemp(dir=directory)
-            server = Server(*arguments)
-            server.wait_ready()
-            assert [path for path in increments if str(os.stat(path).st_ino) not in os.listdir(synced)] == []
-        finally:
-            gate.open()
-            server.kill()
-    print("writes went on, and all are there")
+    os.environ.update(LD_PRELOAD=os.path.abspath(options.gate),
+                      ASAN_OPTIONS="verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", ""))
+    for check in (writes_go_on, both_increments_are_synced, history_is_deleted):
+        with tempfile.TemporaryDirectory(prefix="torc-durability-") as directory:
+            gate = Gate(directory)
+            start = functools.partial(running, os.path.abspath(options.server), directory, TORC_SYNC_GATE=gate.path)
+            check(start, gate, os.path.join(directory, "appendonlydir"))
+        print(check.__name__, "ok")
 
 
 if __name__ == "__main__":

@@ -38,6 +38,10 @@ Status Aof::OpenDirectory() {
   return opened;
 }
 
+void Aof::ReleaseDirectory() {
+  if (thread_ == nullptr && loader_ == nullptr && rewriting_ == nullptr) directory_.reset();
+}
+
 Status Aof::BeginLoad() {
   TORC_RETURN_IF_ERROR(OpenDirectory());
   if (parts_.options->enabled) {
@@ -192,7 +196,7 @@ bool Aof::LoadSlice() {
 void Aof::FinishLoading(const Status& status) {
   const std::unique_ptr<AofLoader> loader = std::move(loader_);
   parts_.shard->gate().loading = false;
-  if (thread_ == nullptr) directory_.reset();
+  ReleaseDirectory();
   load_failed_ = !status.ok();
   parts_.loaded(status);
 }

@@ -115,6 +115,8 @@ class Aof final : public AofControl, public BackgroundWork {
   bool LookIsDue() const;
   void SetTrouble(AofState state);
   Status OpenDirectory();
+  // Unless it is in use: by the log's thread, a load or a rewrite.
+  void ReleaseDirectory();
   // After a crash much of the last file may be in memory only, or of the one before it if the log was
   // changing its file. That must be on disk before anything is written behind it, and takes as long
   // as the disk does, so it goes on beside loading.

@@ -164,12 +164,18 @@ void Aof::FinishRewrite(const Status& status) {
         "Background AOF rewrite finished successfully: %llu keys, %s, %.3f seconds",
         static_cast<unsigned long long>(rewriting->job->key_count()),
         HumanBytes(base_bytes_).c_str(), static_cast<double>(elapsed_ms) / 1000);
-    OnLogThread([](AofDirectory&) { return Status::Ok(); },
-                [this](const Status&) {
-                  if (directory_ != nullptr) DeleteHistory(directory_->History());
-                });
+    // The log's thread may be changing the manifest for the next rewrite by the time of the answer.
+    const auto history = std::make_shared<std::vector<std::string>>();
+    OnLogThread(
+        [history](AofDirectory& directory) {
+          *history = directory.History();
+          return Status::Ok();
+        },
+        [this, history](const Status&) {
+          if (directory_ != nullptr) DeleteHistory(std::move(*history));
+        });
   }
-  if (thread_ == nullptr && !status.ok()) directory_.reset();
+  if (!status.ok()) ReleaseDirectory();
   if (std::exchange(begins_, false)) {
     parts_.shard->gate().loading = false;
     parts_.loaded(Status(status).WithContext("The append only file cannot be begun"));
@@ -192,7 +198,7 @@ void Aof::DeleteHistory(std::vector<std::string> paths) {
                             "permissions in dir",
                             status.message().c_str());
                       }
-                      if (thread_ == nullptr && rewriting_ == nullptr) directory_.reset();
+                      ReleaseDirectory();
                     });
       });
 }
