@@ -285,11 +285,13 @@ class TroubleImportTest(IntoCluster):
         source.link.read()
         run = self.run_import(source)
         run.await_told("changes follow")
-        dumps = dump_calls(source)
-        done = time.monotonic() + 3
-        while time.monotonic() < done:
+        # Each key that the test before has left in the cluster is asked for too, and then deleted.
+        await_that(lambda: sum(node.call("DBSIZE") for node in self.cluster.nodes) == 1, run.told)
+        begun, dumps = time.monotonic(), dump_calls(source)
+        while time.monotonic() < begun + 3:
             source.ask("RPUSH", "list", "one more")
-        self.assertLess(dump_calls(source) - dumps, 3)
+        dumps = dump_calls(source) - dumps
+        self.assertLessEqual(dumps, 1 + (time.monotonic() - begun) // 2.25)  # 4.5 MB at 2 MB/s
         run.cut_over()
         self.assert_same(source)
 
