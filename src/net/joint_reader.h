@@ -56,8 +56,8 @@ class JointReader {
   std::unique_ptr<SocketRing> ring_;  // null: there is none
   std::thread::id thread_;            // that the ring belongs to
   bool gathers_ = false;
-  bool has_waited_ =
-      false;  // streams_ are of an earlier turn: their owners may want otherwise by now
+  // streams_ are of an earlier turn: their owners may want otherwise by now.
+  bool has_waited_ = false;
   std::vector<StreamState*> streams_;   // null: closed meanwhile
   std::vector<std::span<char>> rooms_;  // of each; empty: it is not read
 };

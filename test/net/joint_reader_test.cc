@@ -2,6 +2,7 @@
 #include "net/joint_reader.h"
 
 #include <doctest/doctest.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -81,6 +82,21 @@ TEST_CASE("of many that are ready each has its turn before any has a second") {
     crowd.Turn();
     CHECK(crowd.WhoHas(1).size() == turn * JointReader::kStreamsInTurn);
   }
+}
+
+TEST_CASE("more than libuv is told of at once are read in one turn") {
+  constexpr size_t kEventsOfLibuv = 1024;
+  constexpr size_t kClients = kEventsOfLibuv + 10;
+  rlimit files{};
+  REQUIRE(getrlimit(RLIMIT_NOFILE, &files) == 0);
+  files.rlim_cur = std::max<rlim_t>(files.rlim_cur, 3 * kClients);
+  if (SocketRing::Create() == nullptr || setrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  Crowd crowd(kClients);
+  crowd.SendAll("GET ");
+  crowd.Turn();
+  CHECK(crowd.WhoHas(1).size() >= kEventsOfLibuv);
+  while (!crowd.WhoHas(0).empty()) crowd.Turn();
+  for (size_t i = 0; i < kClients; ++i) CHECK(crowd.Take(i) == "GET " + std::to_string(i));
 }
 
 TEST_CASE("who waits for its turn is read as its owner wants it by then") {

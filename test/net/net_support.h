@@ -11,6 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstring>
 #include <functional>
 #include <string>
@@ -54,14 +55,14 @@ class Client {
       in->sin6_addr = in6addr_loopback;
       size_bytes = sizeof(sockaddr_in6);
     }
-    connected_ = connect(fd_, reinterpret_cast<sockaddr*>(&address), size_bytes) == 0;
+    Connect(&address, size_bytes);
   }
   explicit Client(const std::string& path) : fd_(socket(AF_UNIX, SOCK_STREAM, 0)) {
     BoundWaits();
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     std::memcpy(address.sun_path, path.data(), path.size());
-    connected_ = connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
+    Connect(&address, sizeof(address));
   }
   ~Client() { Close(); }
   Client(const Client&) = delete;
@@ -70,15 +71,19 @@ class Client {
   bool connected() const { return connected_; }
   int fd() const { return fd_; }
   bool Send(std::string_view bytes) {
-    return send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
-           static_cast<ssize_t>(bytes.size());
+    while (!bytes.empty()) {
+      const ssize_t sent = TEMP_FAILURE_RETRY(send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL));
+      if (sent <= 0) return false;
+      bytes.remove_prefix(static_cast<size_t>(sent));
+    }
+    return true;
   }
   // Exactly n bytes, or what came before the end or ten seconds without any.
   std::string Receive(size_t n) {
     std::string out(n, '\0');
     size_t got = 0;
     while (got < n) {
-      const ssize_t more = recv(fd_, out.data() + got, n - got, 0);
+      const ssize_t more = TEMP_FAILURE_RETRY(recv(fd_, out.data() + got, n - got, 0));
       if (more <= 0) break;
       got += static_cast<size_t>(more);
     }
@@ -87,7 +92,7 @@ class Client {
   }
   bool AtEnd() {
     char byte = 0;
-    return recv(fd_, &byte, 1, 0) == 0;
+    return TEMP_FAILURE_RETRY(recv(fd_, &byte, 1, 0)) == 0;
   }
   void ShutDownSending() { shutdown(fd_, SHUT_WR); }
   // Sends a reset instead of an orderly end.
@@ -102,6 +107,11 @@ class Client {
   }
 
  private:
+  void Connect(const void* address, socklen_t size_bytes) {
+    const auto* const to = static_cast<const sockaddr*>(address);
+    connected_ = TEMP_FAILURE_RETRY(connect(fd_, to, size_bytes)) == 0 || errno == EISCONN;
+  }
+  // Calls with such a bound end with EINTR when an io_uring that this thread has closed is cleared away.
   void BoundWaits() {
     const timeval limit = {.tv_sec = 10, .tv_usec = 0};
     setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
