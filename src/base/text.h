@@ -47,7 +47,9 @@ char ToUpper(char c);
 std::string Lowercase(std::string_view text);
 std::string Uppercase(std::string_view text);
 bool EqualsIgnoreCase(std::string_view a, std::string_view b);
-bool StartsWith(std::string_view text, std::string_view prefix);
+inline bool StartsWith(std::string_view text, std::string_view prefix) {
+  return text.size() >= prefix.size() && std::string_view(text.data(), prefix.size()) == prefix;
+}
 // Without blanks, tabs, CR and LF at both ends.
 std::string_view TrimBlanks(std::string_view text);
 std::vector<std::string_view> Split(std::string_view text, char separator);

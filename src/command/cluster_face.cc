@@ -30,7 +30,7 @@ std::string_view EndpointFor(const ClusterNodeView& node, const Session& client,
                                                                    : IpFor(node, client);
 }
 
-// Not formatted: where commands are forwarded each of them comes here.
+// Not formatted: each forwarded command with an available key comes here.
 void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, EndpointType type,
                 std::string* out) {
   out->assign("MOVED ").append(DecimalText(slot).view()).append(" ");

@@ -175,12 +175,16 @@ class ClusterFace {
   static constexpr std::string_view kLater = "later";
   // Nor is this one: the call's keys are available ones, and it runs in its AvailableForm.
   static constexpr std::string_view kAvailable = "available";
+  // Another node leads the call's slot. What is forwarded needs no more; for others see Redirection.
+  static constexpr std::string_view kMoved = "MOVED ";
 
   virtual ~ClusterFace() = default;
-  // Why the call may not run here, as the client is told ("MOVED 42 10.0.0.1:6379"); empty if it
-  // may, kLater if that is not decided. The view lives until the next call. `hint`: its first key, if that is known.
+  // Why the call may not run here, as the client is told, or one of the three above; empty if it
+  // may. The view lives until the next call. `hint`: its first key, if that is known.
   virtual std::string_view Refusal(Session& session, const Command& command, Argv argv,
                                    const KeyRef& hint) = 0;
+  // Behind kMoved: "MOVED 42 10.0.0.1:6379".
+  virtual std::string_view Redirection(const Session& /*session*/) { return kMoved; }
   // The quick way for most calls, which read one key of this partition: true if Refusal would have
   // nothing against it, and need not be asked.
   virtual bool AdmitsRead(Session& /*session*/, PartitionId /*partition*/) { return false; }

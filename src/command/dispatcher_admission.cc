@@ -229,6 +229,7 @@ Dispatcher::Place Dispatcher::PlaceRefused(Session& session, const Command& comm
   } else if (session.transaction != nullptr) {
     session.transaction->aborted = true;
   }
+  if (refusal == ClusterFace::kMoved) refusal = services_->cluster->Redirection(session);
   if (session.forward_round == 0) {
     reply.Error(refusal);
   } else {

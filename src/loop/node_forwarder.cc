@@ -144,7 +144,7 @@ Forwarder::Placement NodeForwarder::Place(Session& session, const Command& comma
   Connection& connection = *parts_.batch->current().connection;
   if (connection.forwarded.blocks) return AwaitReplies(connection);
   const bool is_elsewhere =
-      (StartsWith(*refusal, "MOVED ") || *refusal == errors::kSlotNotServed) &&
+      (StartsWith(*refusal, ClusterFace::kMoved) || *refusal == errors::kSlotNotServed) &&
       MayForward(session, command);
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
     return is_elsewhere ? Placement::kQueued : Placement::kUsual;
@@ -214,7 +214,7 @@ void NodeForwarder::NoteAwaited(Connection& connection) {
   ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited++ == 0) calls.roles = parts_.groups->role_changes();
   connection.session().forwards = true;
-  ++*parts_.access.commands_forwarded;
+  ++uncounted_;
 }
 
 template <typename Write>
@@ -294,7 +294,9 @@ NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
 }
 
 void NodeForwarder::Flush() {
-  for (NodeLink* link : std::exchange(filled_, {})) link->Flush();
+  if (uncounted_ != 0) *parts_.access.commands_forwarded += std::exchange(uncounted_, 0);
+  for (NodeLink* link : filled_) link->Flush();
+  filled_.clear();
 }
 
 // --- What comes back

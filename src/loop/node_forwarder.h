@@ -118,6 +118,7 @@ class NodeForwarder final : public Forwarder {
   Timer retry_;
   bool retry_due_ = false;
   uint64_t seen_roles_ = 0;
+  uint64_t uncounted_ = 0;  // forwarded since the last Flush
   int64_t complained_ns_ = 0;
   std::vector<std::unique_ptr<NodeLink>> links_;
   std::vector<NodeLink*> shared_;  // by place in the picture's nodes; null: not looked up

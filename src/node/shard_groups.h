@@ -157,6 +157,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // --- ClusterFace
   std::string_view Refusal(Session& session, const Command& command, Argv argv,
                            const KeyRef& hint) override;
+  std::string_view Redirection(const Session& session) override;
   bool AdmitsRead(Session& session, PartitionId partition) override;
   const Command& AvailableForm(const Command& command) const override {
     return available_.FormOf(command);
@@ -252,7 +253,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   PartitionId PartitionOfEffect(const Effect& effect) const;
   bool SlotOfQueue(const Session& session, int* slot) const;
   PartitionId PartitionOfSlot(int slot) const;
-  std::string_view Redirect(int slot, const Session& session);
+  // Why a call for this partition, which is not led here, is refused.
+  std::string_view Elsewhere(PartitionId partition) const;
   // Another node's clients sent a command over `session` whose slot is not served here.
   bool HasRefused(const Session& session) const;
   void NoteRefused(const Session& session);

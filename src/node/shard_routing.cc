@@ -69,7 +69,7 @@ PartitionId ShardGroups::PartitionOfSlot(int slot) const {
 bool ShardGroups::AdmitsRead(Session& session, PartitionId partition) {
   const Group& group = groups_[partition.value()];
   const bool is_usual = group.leading && paused_.empty() && picture_.policy == nullptr &&
-                        session.forward_round == 0 && !session.forwards &&
+                        (session.forward_round == 0 || !HasRefused(session)) && !session.forwards &&
                         !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return false;
   session.reads_copy = false;
@@ -133,8 +133,8 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
 std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& command,
                                              std::optional<int64_t> came_us) {
   if (session.forward_round != 0) NoteRefused(session);
-  if (session.forward_round != 0 || session.visiting) return Redirect(slot_, session);
   const PartitionId partition = PartitionOfSlot(slot_);
+  if (session.forward_round != 0 || session.visiting) return Elsewhere(partition);
   ReadLevel level = session.reads;
   if (level.copies == ReadCopies::kConfigured) level.copies = parts_.live->reads.copies;
   if (level.age_ms_max == ReadLevel::kAnyAge) level.age_ms_max = parts_.live->reads.age_ms_max;
@@ -152,7 +152,7 @@ std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& co
     if (verdict == CopyReads::Verdict::kLater) return kLater;
   }
   if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
-  return session.reads_copy && !Holds(partition) ? "" : Redirect(slot_, session);
+  return session.reads_copy && !Holds(partition) ? "" : Elsewhere(partition);
 }
 
 std::string_view ShardGroups::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
@@ -227,12 +227,14 @@ bool ShardGroups::PrimaryElsewhere(PartitionId partition) const {
   return primary != ClusterPicture::kNobody && !picture_.nodes[primary].myself;
 }
 
-std::string_view ShardGroups::Redirect(int slot, const Session& session) {
+std::string_view ShardGroups::Elsewhere(PartitionId partition) const {
   if (picture_.primaries.empty()) return errors::kClusterDown;
-  const PartitionId partition = PartitionOfSlot(slot);
-  if (!PrimaryElsewhere(partition)) return errors::kSlotNotServed;
-  const ClusterNodeView& node = picture_.nodes[picture_.primaries[partition.value()]];
-  WriteMoved(slot, node, session, picture_.endpoint_type, &redirect_);
+  return PrimaryElsewhere(partition) ? kMoved : errors::kSlotNotServed;
+}
+
+std::string_view ShardGroups::Redirection(const Session& session) {
+  const ClusterNodeView& node = picture_.nodes[picture_.primaries[PartitionOfSlot(slot_).value()]];
+  WriteMoved(slot_, node, session, picture_.endpoint_type, &redirect_);
   return redirect_;
 }
 

@@ -12,6 +12,20 @@ namespace {
 constexpr int64_t kBulkBytesMax = int64_t{1} << 40;
 constexpr int64_t kCountMax = int64_t{1} << 32;
 
+// The usual reply, a string below 100 kB that has come whole: its size. Otherwise 0.
+size_t WholeString(std::string_view bytes) {
+  constexpr size_t kDigitsMax = 5;
+  if (bytes.size() < kDigitsMax + 3 || bytes[0] != '$' || bytes[1] < '1' || bytes[1] > '9')
+    return 0;
+  size_t length = 0;
+  size_t at = 1;
+  for (; at <= kDigitsMax && bytes[at] >= '0' && bytes[at] <= '9'; ++at) {
+    length = 10 * length + static_cast<size_t>(bytes[at] - '0');
+  }
+  const size_t size_bytes = at + 2 + length + 2;
+  return bytes[at] == '\r' && bytes[at + 1] == '\n' && size_bytes <= bytes.size() ? size_bytes : 0;
+}
+
 }  // namespace
 
 void ReplyScanner::TakeLine(std::string_view line) {
@@ -34,6 +48,9 @@ void ReplyScanner::TakeLine(std::string_view line) {
 }
 
 size_t ReplyScanner::Find(std::string_view bytes) {
+  if (at_ == 0 && searched_ == 0) {
+    if (const size_t size_bytes = WholeString(bytes)) return size_bytes;
+  }
   while (wanted_ > 0 && !broken_) {
     const size_t end = bytes.find("\r\n", std::max(at_, searched_));
     if (end == std::string_view::npos) {

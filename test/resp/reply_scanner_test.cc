@@ -39,6 +39,16 @@ TEST_CASE("a reply is whole with its last byte, and not before") {
   }
 }
 
+TEST_CASE("a string ends where its length says, with any number of digits") {
+  for (const size_t length : {1, 9, 10, 999, 1000, 99'999, 100'000}) {
+    CAPTURE(length);
+    const std::string reply =
+        "$" + std::to_string(length) + "\r\n" + std::string(length, '7') + "\r\n";
+    CHECK(ReplyScanner().Find(reply + "+next\r\n") == reply.size());
+    CHECK(ReplyScanner().Find(reply.substr(0, reply.size() - 1)) == 0);
+  }
+}
+
 TEST_CASE("it goes on where it had come to, and begins anew behind a whole reply") {
   ReplyScanner scanner;
   for (const std::string& reply : kReplies) {
@@ -50,8 +60,8 @@ TEST_CASE("it goes on where it had come to, and begins anew behind a whole reply
 
 TEST_CASE("what is no reply is broken, and stays so") {
   for (const std::string bytes :
-       {"hello\r\n", "\r\n", "$x\r\n", "$-2\r\n", "*99999999999999\r\n", "$9999999999999999\r\n",
-        "*1\r\n$\r\n", "%\r\n", "$99999999999999999999999\r\n"}) {
+       {"hello\r\n", "\r\n", "$x\r\n", "$1x\r\na\r\n+OK\r\n", "$-2\r\n", "*99999999999999\r\n",
+        "$9999999999999999\r\n", "*1\r\n$\r\n", "%\r\n", "$99999999999999999999999\r\n"}) {
     CAPTURE(bytes);
     ReplyScanner scanner;
     CHECK(scanner.Find(bytes) == 0);
