@@ -18,6 +18,8 @@ endforeach()
 
 # Clients of several kinds.
 pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET hiredis)
+# Its _FILE_OFFSET_BITS changes nothing with 64 bits, but g++ would refuse the precompiled headers for it.
+set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_COMPILE_OPTIONS "")
 file(GLOB client_sources CONFIGURE_DEPENDS clients/*.cc)
 # It defines what doctest is made of before it includes it.
 set_source_files_properties(clients/main.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
