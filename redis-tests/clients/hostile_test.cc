@@ -24,10 +24,10 @@ namespace torc::testing {
 namespace {
 
 constexpr int64_t kMiB = 1 << 20;
-#ifdef TORC_ASAN
-constexpr int64_t kQuarantineBytes = 256 * kMiB;  // what the sanitizer keeps of freed memory
+#if defined(TORC_ASAN) || defined(TORC_TSAN)
+constexpr int64_t kSanitizerBytes = 256 * kMiB;  // what the sanitizer keeps beside live memory
 #else
-constexpr int64_t kQuarantineBytes = 0;
+constexpr int64_t kSanitizerBytes = 0;
 #endif
 // What a bystander may wait at most, on a machine that is busy with other tests too.
 constexpr int kBystanderMs = 2000;
@@ -170,7 +170,7 @@ TEST_CASE("who never reads is cut off when the soft limit has lasted") {
     bystander.NoticesNothing();
     return InfoValue(control.Do("INFO clients").text, "connected_clients") == "1";
   }));
-  CHECK(ResidentBytes(server.process().pid()) < 200 * kMiB + kQuarantineBytes);
+  CHECK(ResidentBytes(server.process().pid()) < 200 * kMiB + kSanitizerBytes);
 }
 
 TEST_CASE("who never reads and has no password gets little to hold") {
@@ -180,7 +180,7 @@ TEST_CASE("who never reads and has no password gets little to hold") {
   greedy.SendRaw("", 1000);
   Connection known = server.Client();
   CHECK(known.Do("AUTH secret").Is("OK"));
-  CHECK(ResidentBytes(server.process().pid()) < 200 * kMiB + kQuarantineBytes);
+  CHECK(ResidentBytes(server.process().pid()) < 200 * kMiB + kSanitizerBytes);
 }
 
 TEST_CASE("without a limit of its own a slow reader gets everything in the end") {
@@ -240,7 +240,7 @@ TEST_CASE("who reads nothing is worked for no further, and gets everything once 
   }
   REQUIRE(PollUntil(20'000, stands_still));
   CHECK(count() < kPairs / 2);
-  CHECK(ResidentBytes(server.process().pid()) < 200 * kMiB + kQuarantineBytes);
+  CHECK(ResidentBytes(server.process().pid()) < 200 * kMiB + kSanitizerBytes);
   for (int i = 1; i <= kPairs; ++i) {
     const auto value = slow.Read();
     REQUIRE(value.has_value());

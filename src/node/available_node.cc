@@ -8,6 +8,7 @@
 #include "available/read_repair.h"
 #include "base/hash.h"
 #include "base/key_slot.h"
+#include "base/sanitizers.h"
 #include "command/key_extraction.h"
 #include "net/clock.h"
 #include "node/boot_clock.h"
@@ -54,6 +55,14 @@ void ShowPolicy(const AvailablePolicy& policy, InfoWriter& out) {
   out.Field("available_databases", databases);
   out.Field("available_policy_version", policy.version);
   out.Field("available_policy_changing", policy.next ? 1 : 0);
+}
+
+std::unique_lock<std::timed_mutex> LockIfSoon(std::timed_mutex& mutex) {
+#ifdef TORC_TSAN  // that of g++ 12 does not see a lock that was waited for by the steady clock
+  return {mutex, std::chrono::system_clock::now() + kLockPatience};
+#else
+  return {mutex, kLockPatience};
+#endif
 }
 
 }  // namespace
@@ -157,7 +166,7 @@ std::optional<std::string> AvailableNode::Survey() {
   constexpr size_t kItemsPerStep = 20'000;
   if (!survey_) return std::nullopt;
   const UnixMs now = WallClockNow();
-  const std::unique_lock lock(mutex_, kLockPatience);
+  const std::unique_lock lock = LockIfSoon(mutex_);
   for (size_t count = 0; survey_->slot < kSlotCount;) {
     if (!lock || count > kItemsPerStep) return std::nullopt;
     for (const available::Table::Named* named :
@@ -234,7 +243,7 @@ void AvailableNode::TakeWhatWaits(available::Now now) {
 }
 
 bool AvailableNode::Turn(UnixMs wall, const std::function<void(const available::Frame&)>& send) {
-  std::unique_lock lock(mutex_, kLockPatience);
+  std::unique_lock lock = LockIfSoon(mutex_);
   is_behind_ = !lock;
   if (!lock) return false;
   const available::Now now = {BootNow(), wall};
