@@ -25,7 +25,7 @@ class Client:
         self.reader = self.socket.makefile("rb")
 
     def send(self, *commands):
-        out = b""
+        out = bytearray()
         for words in commands:
             out += b"*%d\r\n" % len(words)
             for word in words:
