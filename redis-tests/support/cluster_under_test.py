@@ -17,6 +17,16 @@ class ReplyError(Exception):
 ADDRESSES = {}  # of nodes that are not on this host, by port
 
 
+def encoded(*commands):
+    out = bytearray()
+    for words in commands:
+        out += b"*%d\r\n" % len(words)
+        for word in words:
+            word = word if isinstance(word, bytes) else str(word).encode()
+            out += b"$%d\r\n%s\r\n" % (len(word), word)
+    return out
+
+
 class Client:
     """One connection that speaks RESP2; commands in, replies as Python values out."""
 
@@ -25,13 +35,7 @@ class Client:
         self.reader = self.socket.makefile("rb")
 
     def send(self, *commands):
-        out = bytearray()
-        for words in commands:
-            out += b"*%d\r\n" % len(words)
-            for word in words:
-                word = word if isinstance(word, bytes) else str(word).encode()
-                out += b"$%d\r\n%s\r\n" % (len(word), word)
-        self.socket.sendall(out)
+        self.socket.sendall(encoded(*commands))
 
     def read(self):
         line = self.reader.readline()

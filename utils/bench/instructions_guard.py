@@ -11,6 +11,7 @@ import argparse
 import glob
 import json
 import os
+import random
 import subprocess
 import sys
 import tempfile
@@ -18,11 +19,13 @@ import time
 from collections.abc import Sequence
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
-from cluster_under_test import Client, node_port  # noqa: E402
+from cluster_under_test import Client, encoded, node_port  # noqa: E402
 
 RECORDED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "instructions.json")
 TOLERANCE = 1.02
 REQUESTS = 20_000
+CLIENTS = 50
+PIPELINE = 16
 KEYS = 5_000
 TRIES = 3
 # So long after a write a node cuts its turns by the clock, which under callgrind is after each batch.
@@ -51,9 +54,19 @@ COMMANDS: dict[str, list[str]] = {
 }
 
 
-def load(port: int, requests: int, command: list[str]) -> None:
-    subprocess.run(["redis-benchmark", "-p", str(port), "-P", "16", "-c", "50", "-n", str(requests), "-r", str(KEYS), "-q",
-                    *command], check=True, stdout=subprocess.DEVNULL)
+def load(clients: list[Client], command: list[str], chance: random.Random) -> None:
+    """Not redis-benchmark, whose seed is the time XOR its pid: two runs in a row often get the same, and the second adds no member."""
+    def request() -> list[str]:
+        return [word.replace(NUMBER, f"{chance.randrange(KEYS):012}") if NUMBER in word else word for word in command]
+
+    for _ in range(REQUESTS // (CLIENTS * PIPELINE)):
+        # Encoded beforehand, so that they are ready together.
+        batches = [encoded(*(request() for _ in range(PIPELINE))) for _ in clients]
+        for client, batch in zip(clients, batches):
+            client.socket.sendall(batch)
+        for client in clients:
+            for _ in range(PIPELINE):
+                client.read()
 
 
 def mark(port: int) -> None:
@@ -86,12 +99,14 @@ def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[
                 if process.poll() is not None or time.monotonic() > end:
                     raise SystemExit("error: the server does not start under valgrind")
                 time.sleep(0.1)  # one step of a bounded poll
+            clients = [Client(port, timeout_s=60) for _ in range(CLIENTS)]
+            chance = random.Random(1)
             for command in (COMMANDS[name] for name in names):
-                load(port, REQUESTS, command)  # then nearly all keys are there
+                load(clients, command, chance)  # then nearly all keys are there
                 if more:
                     time.sleep(SLICED_S)
                 mark(port)
-                load(port, REQUESTS, command)
+                load(clients, command, chance)
                 mark(port)
         finally:
             process.terminate()
