@@ -7,7 +7,6 @@
 // Pure: the time comes in.
 
 #include <cstdint>
-#include <optional>
 #include <utility>
 
 #include "cluster/ids.h"
@@ -21,12 +20,8 @@ class MoveSlices {
     constexpr int64_t kAfterWritesUs = 5'000;
     constexpr int64_t kSpreadUsMax = 100'000;
     if (std::exchange(writes_, writes) != writes) busy_until_ = now + kAfterWritesUs;
-    if (!has_work) {
-      work_since_.reset();
-    } else if (!work_since_.has_value()) {
-      work_since_ = now;
-    }
-    is_spread_ = has_work && now < busy_until_ && now < *work_since_ + kSpreadUsMax;
+    if (!std::exchange(had_work_, has_work)) work_since_ = now;
+    is_spread_ = has_work && now < busy_until_ && now < work_since_ + kSpreadUsMax;
     return has_work && (!is_spread_ || now >= next_at_);
   }
   // The slice has taken from `began` until now.
@@ -40,7 +35,8 @@ class MoveSlices {
  private:
   uint64_t writes_ = 0;
   MonoUs busy_until_{INT64_MIN};
-  std::optional<MonoUs> work_since_;  // without a break
+  bool had_work_ = false;
+  MonoUs work_since_;  // without a break
   MonoUs next_at_{INT64_MIN};
   bool is_spread_ = false;
 };
