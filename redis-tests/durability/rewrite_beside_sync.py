@@ -12,11 +12,11 @@ import glob
 import os
 import sys
 import tempfile
-import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from durability import Client, Server  # noqa: E402
 from held_replies import Gate  # noqa: E402
+from replicas import await_that  # noqa: E402
 
 
 @contextlib.contextmanager
@@ -43,14 +43,8 @@ def client_of(server):
     return client
 
 
-def await_that(condition, complaint):
-    deadline = time.monotonic() + 30
-    while not condition():
-        assert time.monotonic() < deadline, complaint
-
-
 def await_rewrite(client):
-    await_that(lambda: b"aof_rewrites:1\r" in client.ask("INFO", "persistence"), "the rewrite does not end")
+    await_that(lambda: b"aof_rewrites:1\r" in client.ask("INFO", "persistence"), lambda: "the end of the rewrite")
     assert b"aof_last_bgrewrite_status:ok" in client.ask("INFO", "persistence")
 
 
@@ -83,7 +77,8 @@ def both_increments_are_synced(start, gate, folder):
         assert client.ask("SET", "key", "value") == b"OK"
         gate.close()
         client.ask("BGREWRITEAOF")
-        await_that(lambda: len(increments()) == 2 and all(map(os.path.getsize, increments())), "the log does not change its file")
+        await_that(lambda: len(increments()) == 2 and all(map(os.path.getsize, increments())),
+                   lambda: "the log's change of file")
     gate.open()
     synced = tempfile.mkdtemp(dir=os.path.dirname(folder))
     with start(TORC_SYNCED=synced) as server:
@@ -103,10 +98,10 @@ def history_is_deleted(start, gate, folder):
     write("appendonly.aof.manifest", "file appendonly.aof.2.base.aof seq 2 type b\nfile appendonly.aof.1.incr.aof seq 1 type h\n")
     gate.close()
     with start() as server:
-        await_that(lambda: "appendonly.aof.2.incr.aof" in os.listdir(folder), "no increment is begun")
+        await_that(lambda: "appendonly.aof.2.incr.aof" in os.listdir(folder), lambda: "a new increment")
         gate.open()
         client = client_of(server)
-        await_that(lambda: "appendonly.aof.1.incr.aof" not in os.listdir(folder), "the history stays")
+        await_that(lambda: "appendonly.aof.1.incr.aof" not in os.listdir(folder), lambda: "the deletion of the history")
         client.ask("BGREWRITEAOF")
         await_rewrite(client)
         assert client.ask("GET", "key") == b"value"

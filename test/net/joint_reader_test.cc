@@ -95,7 +95,7 @@ TEST_CASE("more than libuv is told of at once are read in one turn") {
   crowd.SendAll("GET ");
   crowd.Turn();
   CHECK(crowd.WhoHas(1).size() >= kEventsOfLibuv);
-  while (!crowd.WhoHas(0).empty()) crowd.Turn();
+  for (size_t i = 0; i < kClients && !crowd.WhoHas(0).empty(); ++i) crowd.Turn();
   for (size_t i = 0; i < kClients; ++i) CHECK(crowd.Take(i) == "GET " + std::to_string(i));
 }
 
