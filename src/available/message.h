@@ -28,6 +28,8 @@ inline constexpr size_t kGroupSlots = kSlotCount / kGroupCount;
 inline constexpr size_t kLeavesMax = Table::kLeavesMax;
 // A message is ended when it has become so long.
 inline constexpr size_t kMessageBytesGoal = size_t{256} << 10;
+// What a turn writes or sends of a large batch: its thread has heartbeats to send as well.
+inline constexpr size_t kTurnBytesGoal = size_t{4} << 20;
 
 struct NamedItem {
   std::string name;

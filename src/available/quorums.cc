@@ -55,14 +55,17 @@ void Quorums::Tick() {
   ++tick_;
   std::erase_if(heard_ticks_,
                 [this](const auto& heard) { return heard.second + kPatienceTicks <= tick_; });
+  size_t repeated_bytes = 0;
   for (Question& question : open_) {
     if (question.asked_tick + kPatienceTicks > tick_) continue;
-    question.asked_tick = tick_;
+    const bool is_repeated = repeated_bytes < kTurnBytesGoal;
+    if (is_repeated) question.asked_tick = tick_;
     for (const NodeId node : question.awaited) {
-      if (heard_ticks_.contains(node)) {
-        out_.Send(node, question.payload);
-      } else {
+      if (!heard_ticks_.contains(node)) {
         preference_.NoteSilent(node);
+      } else if (is_repeated) {
+        out_.Send(node, question.payload);
+        repeated_bytes += question.payload.size();
       }
     }
   }

@@ -138,6 +138,7 @@ Status AvailableLog::Write(std::string_view bytes) {
 
 Status AvailableLog::Begin(std::string_view records) {
   older_bytes_ += std::exchange(segment_bytes_, 0);
+  appended_bytes_ = 0;
   const std::string path = PathOf(++number_);
   auto file = disk_.Open(path, Disk::Mode::kReplace);
   if (!file.ok()) return file.status();
@@ -149,14 +150,21 @@ Status AvailableLog::Begin(std::string_view records) {
   return Append(records);
 }
 
-Status AvailableLog::Append(std::string_view records) {
-  std::string batch;
-  batch.reserve(kBatchHeadBytes + records.size());
-  ByteWriter out(&batch);
-  out.U32(static_cast<uint32_t>(records.size()));
-  out.U32(CrcOf(segment_bytes_, records));
-  out.Bytes(records);
-  return Write(batch);
+StatusOr<bool> AvailableLog::AppendPart(std::string_view records, size_t part_bytes) {
+  const std::string_view part = records.substr(appended_bytes_, part_bytes);
+  std::string bytes;
+  bytes.reserve(kBatchHeadBytes + part.size());
+  ByteWriter out(&bytes);
+  if (appended_bytes_ == 0) {
+    out.U32(static_cast<uint32_t>(records.size()));
+    out.U32(CrcOf(segment_bytes_, records));
+  }
+  out.Bytes(part);
+  TORC_RETURN_IF_ERROR(Write(bytes));
+  appended_bytes_ += part.size();
+  if (appended_bytes_ < records.size()) return false;
+  appended_bytes_ = 0;
+  return true;
 }
 
 void AvailableLog::Sync(WorkQueue* queue, std::function<void(const Status&)> done) {

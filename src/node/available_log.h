@@ -40,7 +40,9 @@ class AvailableLog {
   // A new segment, which begins with `records`.
   Status Begin(std::string_view records);
   // After an error a part may have been written: Begin comes next, and then the same records.
-  Status Append(std::string_view records);
+  Status Append(std::string_view records) { return AppendPart(records, records.size()).status(); }
+  // The same by so many bytes at a call; true with the last. Only Begin may come in between.
+  StatusOr<bool> AppendPart(std::string_view records, size_t part_bytes);
   // All that was written so far, on the queue; `done` on its owner's thread.
   void Sync(WorkQueue* queue, std::function<void(const Status&)> done);
   uint64_t number() const { return number_; }  // of the present segment
@@ -66,6 +68,7 @@ class AvailableLog {
   uint64_t number_ = 0;
   uint64_t segment_bytes_ = 0;
   uint64_t older_bytes_ = 0;
+  size_t appended_bytes_ = 0;  // of the records that are written by parts
 };
 
 }  // namespace torc::cluster

@@ -242,9 +242,8 @@ void AvailableNode::TakeWhatWaits(available::Now now) {
   is_behind_ = !inbox_.empty();
 }
 
-bool AvailableNode::Turn(UnixMs wall, const std::function<void(const available::Frame&)>& send) {
+bool AvailableNode::TakeBatch(UnixMs wall) {
   std::unique_lock lock = LockIfSoon(mutex_);
-  is_behind_ = !lock;
   if (!lock) return false;
   const available::Now now = {BootNow(), wall};
   TakeWhatWaits(now);
@@ -256,29 +255,42 @@ bool AvailableNode::Turn(UnixMs wall, const std::function<void(const available::
     coordinator_->Tick(now);
   }
   Coordinator::Output output = coordinator_->TakeOutput();
-  const uint64_t stored[] = {output.batch, coordinator_->stored(Copies::kMost),
-                             coordinator_->stored(Copies::kAll)};
-  bool has_grown = Raise(&fetched_, coordinator_->fetched());
+  taken_ = {output.batch, coordinator_->stored(Copies::kMost), coordinator_->stored(Copies::kAll)};
+  Raise(&fetched_, coordinator_->fetched());
   is_woken_ = false;
   lock.unlock();
   std::ranges::move(output.frames, std::back_inserter(unsent_));
   unwritten_ = unwritten_.empty() ? std::move(output.log) : std::move(unwritten_) + output.log;
-  const bool may_try = !is_broken() || is_tick;
-  if (!may_try || !WriteDown(output.batch)) return has_grown;
-  for (available::Frame& frame : std::exchange(unsent_, {})) {
+  return !is_broken() || is_tick;
+}
+
+bool AvailableNode::SendFrames(const Send& send) {
+  for (size_t bytes = 0; !unsent_.empty() && bytes < available::kTurnBytesGoal;
+       unsent_.pop_front()) {
+    available::Frame& frame = unsent_.front();
+    bytes += frame.payload.size();
     if (frame.is_receipt) {
       receipts_.emplace_back(written_, std::move(frame));
     } else {
       send(frame);
     }
   }
+  return unsent_.empty();
+}
+
+bool AvailableNode::Turn(UnixMs wall, const Send& send) {
+  const uint64_t fetched_before = fetched();
+  is_behind_ = true;  // unless it gets to what waits
+  const bool is_through = (is_in_batch() || TakeBatch(wall)) && WriteDown() && SendFrames(send);
+  bool has_grown = fetched() > fetched_before;
+  if (!is_through) return has_grown;
   Sync();
   const uint64_t safe = disks_.syncs_first ? synced_ : written_;
   for (; !receipts_.empty() && receipts_.front().first <= safe; receipts_.pop_front()) {
     send(receipts_.front().second);
   }
   for (size_t i = 0; i < kept_.size(); ++i)
-    has_grown |= Raise(&kept_[i], std::min(safe, stored[i]));
+    has_grown |= Raise(&kept_[i], std::min(safe, taken_[i]));
   return has_grown;
 }
 
@@ -297,7 +309,10 @@ void AvailableNode::LogRepair(MonoUs now) {
 
 void AvailableNode::Close(UnixMs wall) {
   if (coordinator_ == nullptr) return;
-  Turn(wall, [](const available::Frame&) {});
+  // The one that may be under way, and the last.
+  for (int batches = 0; batches < 2; batches += is_in_batch() ? 0 : 1) {
+    Turn(wall, [](const available::Frame&) {});
+  }
   while (syncs_ > 0) disks_.queue->Wait();
 }
 

@@ -9,7 +9,7 @@
 // acknowledged, or told to another node, that this one may forget.
 //
 // The consensus thread has heartbeats to send, so it does not wait for a long command: what it has for
-// the keys is put by until a turn gets the lock.
+// the keys is put by until a turn gets the lock. And a large batch is written and sent over several.
 //
 // Until there is a policy it has no table and no file, and other keys pay one test of a pointer.
 
@@ -102,10 +102,11 @@ class AvailableNode {
   size_t DropBefore(UnixMs time);
   bool has_items() const;
   void Receive(NodeId from, std::string_view payload);
+  using Send = std::function<void(const available::Frame&)>;
   // Once a turn. True if kept() or fetched() has grown.
-  bool Turn(UnixMs wall, const std::function<void(const available::Frame&)>& send);
+  bool Turn(UnixMs wall, const Send& send);
   // When the next turn is due.
-  MonoUs next_tick() const { return is_behind_ ? MonoUs() : next_tick_; }
+  MonoUs next_tick() const { return is_behind_ || is_in_batch() ? MonoUs() : next_tick_; }
   // Behind the last turn.
   void Close(UnixMs wall);
 
@@ -114,8 +115,8 @@ class AvailableNode {
   Status ReadPolicy();
   Status Open();
   Status CheckPrefixes() const;
-  // All that came before the batch, and itself. False: later.
-  bool WriteDown(uint64_t batch);
+  // The batches that were taken. False: later.
+  bool WriteDown();
   void Sync();
   // With the lock.
   void Snapshot();
@@ -123,6 +124,12 @@ class AvailableNode {
   // These two as well.
   void TakeWhatWaits(available::Now now);
   void LogRepair(MonoUs now);
+
+  // False if there is nothing to be written in this turn.
+  bool TakeBatch(UnixMs wall);
+  // False if some are left for the next turn.
+  bool SendFrames(const Send& send);
+  bool is_in_batch() const { return !is_broken() && !(unwritten_.empty() && unsent_.empty()); }
 
   const uint64_t cluster_;
   std::vector<std::unique_ptr<Command>> forms_;  // by the commands' index
@@ -149,8 +156,10 @@ class AvailableNode {
   bool repairs_now_ = false;
   bool is_behind_ = false;  // the last turn has left some of it
   std::unique_ptr<AvailableLog> log_;
-  std::string unwritten_;  // after a failure
-  std::vector<available::Frame> unsent_;
+  // The last batch, and those that other nodes had by then: as kept_.
+  std::array<uint64_t, available::kCopiesKinds> taken_{};
+  std::string unwritten_;  // of a large one, or after a failure
+  std::deque<available::Frame> unsent_;
   std::deque<std::pair<uint64_t, available::Frame>> receipts_;  // until their batch is safe
   uint64_t written_ = 0;  // the last batch that the log has …
   uint64_t synced_ = 0;   // … and the disk

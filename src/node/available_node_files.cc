@@ -122,25 +122,28 @@ Status AvailableNode::CheckPrefixes() const {
 // --- Writing
 
 // A disk that is full may have room later: then all goes on, and until then nobody gets an answer.
-bool AvailableNode::WriteDown(uint64_t batch) {
-  if (is_broken() || !unwritten_.empty()) {
-    const Status status = is_broken() ? log_->Begin(unwritten_) : log_->Append(unwritten_);
-    if (!status.ok()) {
-      if (!is_broken()) {
-        Log(LogLevel::kWarning,
-            "Cluster: available keys cannot be written down: %s. Check space and permissions in "
-            "dir",
-            status.message().c_str());
-      }
-      broken_ = true;
-      snapshot_.reset();
-      unsent_.clear();  // repair will find what they had
-      return false;
-    }
-    unwritten_.clear();
-    broken_ = false;
+bool AvailableNode::WriteDown() {
+  StatusOr<bool> is_whole = true;
+  if (is_broken()) {
+    if (Status begun = log_->Begin(unwritten_); !begun.ok()) is_whole = std::move(begun);
+  } else if (!unwritten_.empty()) {
+    is_whole = log_->AppendPart(unwritten_, available::kTurnBytesGoal);
   }
-  written_ = batch;
+  if (!is_whole.ok()) {
+    if (!is_broken()) {
+      Log(LogLevel::kWarning,
+          "Cluster: available keys cannot be written down: %s. Check space and permissions in dir",
+          is_whole.status().message().c_str());
+    }
+    broken_ = true;
+    snapshot_.reset();
+    unsent_.clear();  // repair will find what they had
+    return false;
+  }
+  if (!*is_whole) return false;
+  unwritten_.clear();
+  broken_ = false;
+  written_ = taken_[0];
   return true;
 }
 

@@ -51,6 +51,21 @@ TEST_CASE("a question that was lost is repeated to a node that answers others") 
   CHECK(nodes.node(0).quorums_missed() == 0);
 }
 
+TEST_CASE("many questions that were lost are repeated over several ticks") {
+  FewNodes nodes;
+  for (int i = 0; i < 40; ++i) {
+    nodes.keys(0, Copies::kAll).Set("cart:" + std::to_string(i), std::string(400'000, 'v'));
+  }
+  nodes.LoseFrames();
+  for (size_t i = 0; i < 2 * Quorums::kPatienceTicks; ++i) {
+    nodes.keys(0, Copies::kAll).Set("cart:small", "pear");
+    nodes.node(0).Tick(nodes.now());
+    CHECK(nodes.Deliver() < 5'000'000);
+  }
+  CHECK(nodes.node(0).stored(Copies::kAll) == nodes.node(0).batch());
+  CHECK(nodes.node(0).quorums_missed() == 0);
+}
+
 TEST_CASE("nobody waits for a node that is known to have failed") {
   FewNodes nodes(3, 3);
   nodes.cut_off = {2};
