@@ -47,17 +47,21 @@ Status Bus::State::Listen() {
 }
 
 void Bus::State::Send(NodeId to, const NodeAddress& address, FrameKind kind,
-                      std::string_view payload) {
+                      std::string_view payload, Lane lane) {
   Peer* const peer = Find(to, address);
   if (peer == nullptr) {
     ++counters.frames_dropped;
     return;
   }
-  FrameQueue& queue = kind == FrameKind::kTransfer ? peer->transfers : peer->frames;
+  FrameQueue& others = lane == Lane::kBulk ? peer->bulk : peer->frames;
+  FrameQueue& queue = kind == FrameKind::kTransfer ? peer->transfers : others;
   queue.Add(kind, payload, tag_bytes, &spares);
   const size_t bytes_max =
       kind == FrameKind::kTransfer ? kPeerTransferBytesMax : kPeerWaitingBytesMax;
-  if (queue.bytes() > bytes_max) counters.frames_dropped += queue.ShrinkTo(bytes_max, &spares);
+  if (queue.bytes() > bytes_max) {
+    counters.frames_dropped += queue.ShrinkTo(bytes_max, &spares);
+    ++counters.overflows;
+  }
   if (!std::exchange(peer->to_flush, true)) to_flush.push_back(peer);
 }
 
@@ -75,7 +79,7 @@ void Bus::State::Flush() {
 void Bus::State::Write(Peer* peer) {
   Conversation* const talk = peer->talk;
   while (talk->writable() && peer->has_frames()) {
-    FrameBlock block = (peer->frames.empty() ? peer->transfers : peer->frames).Take();
+    FrameBlock block = peer->TakeBlock();
     counters.frames_out += block.frames;
     counters.bytes_out += block.bytes.size();
     talk->Write(std::move(block), &spares);
@@ -111,8 +115,9 @@ uint16_t Bus::port() const {
   return state_->listeners.empty() ? state_->options.port : state_->listeners.front().port();
 }
 
-void Bus::Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload) {
-  state_->Send(to, address, kind, payload);
+void Bus::Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload,
+               Lane lane) {
+  state_->Send(to, address, kind, payload, lane);
 }
 
 void Bus::Flush() {
@@ -167,9 +172,10 @@ std::vector<BusLink> Bus::Links() const {
     link.send_buffer_used_bytes = link.send_buffer_allocated_bytes = talk->pending_bytes();
     if (talk->peer != nullptr && talk->peer->talk == talk.get()) {
       const Peer& peer = *talk->peer;
-      link.send_buffer_used_bytes += peer.frames.bytes() + peer.transfers.bytes();
-      link.send_buffer_allocated_bytes +=
-          peer.frames.allocated_bytes() + peer.transfers.allocated_bytes();
+      link.send_buffer_used_bytes += peer.queued_bytes();
+      link.send_buffer_allocated_bytes += peer.frames.allocated_bytes() +
+                                          peer.bulk.allocated_bytes() +
+                                          peer.transfers.allocated_bytes();
     }
     links.push_back(link);
   }

@@ -13,7 +13,9 @@
 //              lasts. Only transfers, in order among themselves, let all others overtake them, so
 //              that a heartbeat does not wait behind a snapshot. Nothing overtakes a frame that is
 //              on its way, so a snapshot is best sent in pieces of 256 KB: beside one that fills a
-//              link of 1 Gbit/s a ping takes 4 ms, with pieces of 1 MB 9.
+//              link of 1 Gbit/s a ping takes 4 ms, with pieces of 1 MB 9. Frames of Lane::kBulk,
+//              in order among themselves too, take turns with the usual ones, and have a limit of
+//              their own: clients decide how many there are.
 //   Losses     The protocols above repeat what is lost, so the bus may lose frames: those that were
 //              on their way when a connection ended, those that waited for a dial that failed, and
 //              the oldest ones for a peer that reads too slowly. Losses are counted.
@@ -90,6 +92,7 @@ struct BusCounters {
   uint64_t bytes_in = 0;  // of frames, as on the wire without TLS
   uint64_t bytes_out = 0;
   uint64_t frames_dropped = 0;  // for a peer that was slow or could not be reached
+  uint64_t overflows = 0;       // times that one was so slow
   std::array<uint64_t, kBusRefusals> refused{};
 
   uint64_t refusals(BusRefusal why) const { return refused[static_cast<size_t>(why)]; }
@@ -104,9 +107,11 @@ struct BusLink {
   size_t send_buffer_used_bytes = 0;
 };
 
-// What waits for one peer, at most. Beyond it the oldest frames that are no transfers are dropped.
+enum class Lane : uint8_t { kUsual, kBulk };
+
+// What waits for one peer in one lane, at most. Beyond it the oldest frames are dropped.
 inline constexpr size_t kPeerWaitingBytesMax = size_t{32} << 20;
-// The same for all frames: reached only by a driver that does not hold transfers back.
+// The same for transfers: reached only by a driver that does not hold transfers back.
 inline constexpr size_t kPeerTransferBytesMax = size_t{256} << 20;
 
 // All calls on the loop's thread, or before it runs.
@@ -127,7 +132,8 @@ class Bus {
   // Sends a frame with the next Flush, or once there is a connection. `to` 0: whoever is at the
   // address. An address without bus_port is not dialled: then the last known one is. The payload is
   // copied, and at most kFramePayloadMax long.
-  void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload);
+  void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload,
+            Lane lane = Lane::kUsual);
   // Writes what was sent. Not within RunOnce.
   void Flush();
   // Frees the blocks that are kept for the next frames.

@@ -119,7 +119,8 @@ void Bus::State::DialFailed(Peer* peer, const Status& why) {
 }
 
 void Bus::State::DropFrames(Peer* peer) {
-  counters.frames_dropped += peer->frames.Clear(&spares) + peer->transfers.Clear(&spares);
+  counters.frames_dropped +=
+      peer->frames.Clear(&spares) + peer->bulk.Clear(&spares) + peer->transfers.Clear(&spares);
 }
 
 void Bus::State::Accept(Stream stream) {
@@ -139,6 +140,7 @@ void Bus::State::Accept(Stream stream) {
 void Bus::State::Identify(Peer* stranger, Peer* peer) {
   if (peer->address.bus_port == 0) peer->address = stranger->address;
   peer->frames.Append(&stranger->frames);
+  peer->bulk.Append(&stranger->bulk);
   peer->transfers.Append(&stranger->transfers);
   const std::string text = TextOf(stranger->address);
   known_at[text] = peer->id;

@@ -20,8 +20,9 @@ namespace torc::cluster {
 struct Peer {
   NodeId id{};                       // 0: whoever answers at the address
   NodeAddress address{};             // where to dial; bus_port 0: not known
-  FrameQueue frames{};               // all but transfers: they go first
-  FrameQueue transfers{};            // in order among themselves
+  FrameQueue frames{};               // the usual ones
+  FrameQueue bulk{};                 // takes turns with them
+  FrameQueue transfers{};            // go last
   NodeAddress dialled{};             // where the last dial went
   Connector connector{};             // dials
   Conversation* greeting = nullptr;  // dialled, not introduced yet
@@ -31,11 +32,19 @@ struct Peer {
   int dial_failures = 0;  // since the last success
   bool to_flush = false;  // in State::to_flush
   bool said_reset = false;
+  bool bulk_is_next = false;
 
   bool dialling() const { return connector.active() || greeting != nullptr; }
-  bool has_frames() const { return !frames.empty() || !transfers.empty(); }
+  bool has_frames() const { return !frames.empty() || !bulk.empty() || !transfers.empty(); }
+  size_t queued_bytes() const { return frames.bytes() + bulk.bytes() + transfers.bytes(); }
   size_t waiting_bytes() const {
-    return frames.bytes() + transfers.bytes() + (talk == nullptr ? 0 : talk->pending_bytes());
+    return queued_bytes() + (talk == nullptr ? 0 : talk->pending_bytes());
+  }
+  FrameBlock TakeBlock() {
+    const bool is_bulk = !bulk.empty() && (bulk_is_next || frames.empty());
+    bulk_is_next = !is_bulk;
+    if (is_bulk) return bulk.Take();
+    return (frames.empty() ? transfers : frames).Take();
   }
 };
 
@@ -45,7 +54,8 @@ class Bus::State final : public ConversationOwner {
 
   // --- bus.cc
   Status Listen();
-  void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload);
+  void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload,
+            Lane lane);
   void Flush();
   void Write(Peer* peer);
   void OnWritable(Conversation* talk) override;

@@ -123,6 +123,7 @@ struct ClusterFigures {
   uint64_t commands_forwarded = 0;               // to other nodes
   uint64_t elections_won = 0;
   uint64_t writes_given_up = 0;  // when another primary took over
+  uint64_t link_overflows = 0;
   uint64_t log_memory_bytes = 0;
   uint64_t changes_memory_bytes = 0;
   ClusterMoveView move{};

@@ -13,7 +13,6 @@
 #include "node/boot_clock.h"
 #include "node/cluster_picture.h"
 #include "node/driver_bug.h"
-#include "node/eviction_wishes.h"
 #include "node/messages.h"
 
 namespace torc::cluster {
@@ -200,7 +199,7 @@ bool Consensus::TakeLetters() {
         continue;
       }
       if (letter.kind == ToConsensus::Kind::kPublish) {
-        Forward(letter.payload);
+        ForwardPublished(letter.payload);
         continue;
       }
       if (letter.kind > ToConsensus::Kind::kStopped) {
@@ -477,6 +476,7 @@ void Consensus::PublishLease(const GroupDesk& desk) {
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
   for (const GroupDesk& desk : desks_) PublishLease(desk);
+  parts_.board->link_overflows = bus_->counters().overflows;
   parts_.board->frames_sent = bus_->counters().frames_out;
   parts_.board->frames_received = bus_->counters().frames_in;
 }
@@ -529,43 +529,6 @@ void Consensus::OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
   if (kind == FrameKind::kTransfer) return OnTransfer(payload);
   if (kind == FrameKind::kForward) return OnForwarded(from, payload);
   node_->Receive(from, source, kind, payload, Now());
-}
-
-// To every other node of the cluster that is there.
-void Consensus::Forward(const std::string& payload) {
-  if (payload.size() > kFramePayloadMax) {
-    Log(LogLevel::kWarning,
-        "Cluster: a published message of %s is too long for other nodes. Store it in a key, and "
-        "publish the name",
-        HumanBytes(payload.size()).c_str());
-    return;
-  }
-  for (const NodeView& view : node_->Nodes()) {
-    if (view.id == node_->id() || view.state >= MemberState::kDead) continue;
-    bus_->Send(view.id, view.address, FrameKind::kForward, payload);
-  }
-}
-
-void Consensus::ForwardTo(NodeId to, std::string_view payload) {
-  if (to == node_->id()) return OnForwarded(to, payload);
-  bus_->Send(to, node_->AddressOf(to).value_or(NodeAddress()), FrameKind::kForward, payload);
-}
-
-void Consensus::OnForwarded(NodeId from, std::string_view payload) {
-  if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
-  if (const auto word = DecodeTime(payload)) return OnTime(from, *word);
-  if (const auto bytes = DecodeEviction(payload)) {
-    return DealEviction(*bytes, desks_, *parts_.board, letters_);
-  }
-  if (const auto keys = DecodeAvailable(payload)) {
-    if (parts_.available->policy() == nullptr) return;
-    return parts_.available->Receive(from, *keys);
-  }
-  const auto message = DecodeMessage(payload);
-  if (!message.has_value()) return;
-  ToShard letter{.kind = ToShard::Kind::kMessage};
-  letter.payloads = {std::string(message->first), std::string(message->second)};
-  letters_[0].push_back(std::move(letter));
 }
 
 void Consensus::OnPeerReset(NodeId peer) {

@@ -138,7 +138,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   // False if some are left for the next turn.
   bool TakeLetters();
   void TakeMade(ToConsensus& letter, size_t shard);
-  void Forward(const std::string& payload);
+  void ForwardPublished(std::string_view payload);
+  void Forward(std::string_view payload, Lane lane);
   // The same to one node, which may be this one.
   void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);

@@ -28,7 +28,8 @@ void Consensus::LookAtAvailable() {
     if (nodes.empty()) nodes = node_->Nodes();
     const auto to = std::ranges::find(nodes, frame.to, &NodeView::id);
     if (to == nodes.end() || to->state >= MemberState::kDead) return;
-    bus_->Send(frame.to, to->address, FrameKind::kForward, EncodeAvailable(frame.payload));
+    bus_->Send(frame.to, to->address, FrameKind::kForward, EncodeAvailable(frame.payload),
+               Lane::kBulk);
   });
   tick_at_ = std::min(tick_at_, available.next_tick());
   if (!has_grown) return;

@@ -68,7 +68,7 @@ void Consensus::LookAtClocks(GossipNow now) {
   if (time_.Look(node_->gossip().ClocksMs(now), members, now.mono) && was_known) {
     Log(LogLevel::kWarning, "Cluster: the clocks of most nodes were set: keys expire by them");
   }
-  if (!time_.known()) return Forward(EncodeTime({Now().mono, UnixMs(0)}));
+  if (!time_.known()) return Forward(EncodeTime({Now().mono, UnixMs(0)}), Lane::kUsual);
   clock_is_set_ = true;
   parts_.clock->Set(time_.clock_ms());
   KeepClock();

@@ -14,6 +14,7 @@
 #include "command/cluster_face.h"
 #include "node/change_history.h"
 #include "node/cluster_options.h"
+#include "node/message_backlog.h"
 #include "node/partition_state.h"
 
 namespace torc::cluster {
@@ -63,6 +64,7 @@ class NodeBoard {
 
   std::atomic<uint64_t> frames_sent = 0;
   std::atomic<uint64_t> frames_received = 0;
+  std::atomic<uint64_t> link_overflows = 0;
   std::atomic<uint64_t> partitions_moving = 0;
   std::atomic<uint64_t> partitions_lacking = 0;
   std::atomic<uint64_t> commands_forwarded = 0;
@@ -77,6 +79,7 @@ class NodeBoard {
   std::atomic<int64_t> behind_at_us = 0;  // by the shards: when one last had a long backlog
   Posted<LiveSettings> settings;          // by the first shard
   ChangeHistory changes;
+  MessageBacklog messages;
 
  private:
   std::unique_ptr<std::atomic<int64_t>[]> until_us_;

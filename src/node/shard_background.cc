@@ -120,6 +120,7 @@ ClusterFigures ShardGroups::figures() const {
           .commands_forwarded = board.commands_forwarded,
           .elections_won = board.elections_won,
           .writes_given_up = board.writes_given_up,
+          .link_overflows = board.link_overflows,
           .log_memory_bytes = board.log_memory_bytes,
           .changes_memory_bytes = board.changes.size_bytes(),
           .move = board.move.Get()};

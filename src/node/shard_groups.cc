@@ -238,6 +238,9 @@ void ShardGroups::Handle(ToShard& letter) {
       return EndTexts(letter.number, true);
     case ToShard::Kind::kTextFailed:
       return EndTexts(letter.number, false);
+    case ToShard::Kind::kMayPublish:
+      may_publish_ = true;
+      return;
     case ToShard::Kind::kKeysKept:
       return available_.Release([this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kCheckpoint:
@@ -524,6 +527,7 @@ void ShardGroups::HoldServed(Session& session) {
 void ShardGroups::Publish(std::string_view channel, std::string_view message) {
   outgoing_.push_back(
       {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
+  parts_.board->messages.Add(outgoing_.back().payload.size());
 }
 
 void ShardGroups::TakeMessage(const std::vector<std::string>& channel_and_message) {

@@ -89,13 +89,14 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool BeginTurn();
   // Whether held replies should be looked at; tells it once.
   bool TakeRelease() { return std::exchange(release_, false); }
-  // Whether requests that waited for a hand-over or a copy should be tried again, on all shards.
+  // Whether requests that waited for a hand-over, a copy or room are tried again, on all shards.
   bool TakeResumed() {
     if (!paused_.empty()) paused_.ResumeLate(parts_.now());
     if (copy_reads_.waiting()) copy_reads_.NoteTime(parts_.now().value());
     const bool has_news = copy_reads_.TakeNews();
     const bool has_fetched = available_.TakeFetched();
-    return paused_.TakeResumed() || has_news || has_fetched;
+    const bool may_publish = std::exchange(may_publish_, false);
+    return paused_.TakeResumed() || has_news || has_fetched || may_publish;
   }
   const CopyReads& copy_reads() const { return copy_reads_; }
   bool pausing() const { return !paused_.empty(); }
@@ -322,6 +323,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   uint64_t role_changes_ = 0;
   // By connection of another node: the round in which a command of it was refused last.
   std::map<uint64_t, uint32_t> refused_rounds_;
+  bool may_publish_ = false;
   bool release_ = false;  // this turn has met or failed a ticket
 
   // Of the unit that is being recorded.

@@ -102,6 +102,33 @@ TEST_CASE("a heartbeat overtakes a transfer, whose frames stay in order and are 
   CHECK(heartbeat_after < kParts / 4);
 }
 
+TEST_CASE("a flood in bulk neither delays nor drops a heartbeat, and is not starved itself") {
+  SlowPair pair;
+  const auto send = [&](size_t count, FrameKind kind, Lane lane) {
+    for (size_t i = 0; i < count; ++i) {
+      std::string payload(kPeerWaitingBytesMax / 200, 'x');
+      StoreLe(payload.data(), i);
+      pair.a.bus.Send(NodeId(2), pair.slow.node->address(), kind, payload, lane);
+    }
+  };
+  send(100, FrameKind::kForward, Lane::kBulk);
+  send(10, FrameKind::kGossip, Lane::kUsual);
+  send(300, FrameKind::kForward, Lane::kBulk);
+  const size_t kept = 410 - pair.a.bus.counters().frames_dropped;
+  CHECK(kept < 220);
+  CHECK(pair.a.bus.counters().overflows == 410 - kept);
+  std::string order;
+  size_t last = 0;
+  pair.slow.node->on_frame = [&](const HeardFrame& frame) {
+    order += frame.kind == FrameKind::kGossip ? 'u' : 'b';
+    const auto number = LoadLe<size_t>(frame.payload.data());
+    if (order.back() == 'b') CHECK(std::exchange(last, number) < number);
+    pair.slow.node->heard.clear();
+  };
+  REQUIRE(pair.RunBoth([&] { return order.size() == kept; }));
+  CHECK(order.starts_with("bububububububububububbb"));
+}
+
 TEST_CASE("who does not belong here is not heard, and both sides can tell why") {
   BusLoop on;
   BusNode a(on.loop.get(), 1, &kSecretOfAll);

@@ -196,7 +196,7 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_my_epoch", picture.epoch);
   line("cluster_stats_messages_sent", figures.messages_sent);
   line("cluster_stats_messages_received", figures.messages_received);
-  line("total_cluster_links_buffer_limit_exceeded", 0);
+  line("total_cluster_links_buffer_limit_exceeded", figures.link_overflows);
   line("cluster_commands_forwarded", figures.commands_forwarded);
   line("cluster_copies", static_cast<uint64_t>(picture.copies));
   const size_t limit = context.services.eviction->budget().limit_bytes();
