@@ -289,12 +289,14 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   endforeach()
   add_test(NAME redis_cluster_forward COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/forward_test.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_messages COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/messages_test.py --server $<TARGET_FILE:torc-server>)
   # Shops on both sides of a cut.
   add_test(NAME redis_cluster_available COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/available_test.py --server $<TARGET_FILE:torc-server>)
   set_tests_properties(redis_cluster_available PROPERTIES SKIP_RETURN_CODE 77)
   set_tests_properties(redis_cluster redis_cluster_faults redis_cluster_cuts redis_cluster_members redis_cluster_forward
-    redis_cluster_available PROPERTIES TIMEOUT 300)
+    redis_cluster_messages redis_cluster_available PROPERTIES TIMEOUT 300)
   # What is not installed is skipped; utils/check installs what --quick needs.
   add_test(NAME redis_ecosystem COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/ecosystem_test.py --quick --server $<TARGET_FILE:torc-server>)

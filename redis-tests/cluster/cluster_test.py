@@ -299,26 +299,6 @@ class Three(ClusterTest):
             with self.assertRaisesRegex(ReplyError, "MOVED"):
                 link.call("SET", "k", "w")
 
-    def test_a_message_reaches_subscribers_of_all_nodes(self):
-        links = [self.link(node.port) for node in self.cluster.nodes]
-        for link in links:
-            link.call("SUBSCRIBE", "news")
-        self.link(self.cluster.nodes[0].port).call("PUBLISH", "news", "hello")
-        for link in links:
-            self.assertEqual(link.read(), [b"message", b"news", b"hello"])
-
-    def test_who_publishes_much_waits_until_it_has_left_the_node(self):
-        node = self.cluster.nodes[2]
-        listener = self.link(self.cluster.nodes[0].port)
-        listener.call("SUBSCRIBE", "last")
-        link = Client(node.port, 60)
-        self.addCleanup(link.close)
-        large = ("EVAL", "for _ = 1, 3 do redis.call('PUBLISH', 'large', string.rep('x', 3e6)) end", 0)
-        link.send(*[large, ("PUBLISH", "small", "")] * 30, ("PUBLISH", "last", "hello"), ("INFO", "memory"))
-        self.assertEqual([link.read() for _ in range(61)], [None, 0] * 30 + [0])
-        self.assertLess(int(link.read().split(b"used_memory:")[1].split()[0]), 130_000_000)
-        self.assertEqual(listener.read(), [b"message", b"last", b"hello"])
-
     def test_who_waits_for_a_key_is_told_when_its_node_leads_no_more(self):
         client = self.client()
         client.call("DEL", "queue")

@@ -476,7 +476,7 @@ void Consensus::PublishLease(const GroupDesk& desk) {
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
   for (const GroupDesk& desk : desks_) PublishLease(desk);
-  parts_.board->link_overflows = bus_->counters().overflows;
+  parts_.board->link_overflows = bus_->counters().overflows + messages_dropped_;
   parts_.board->frames_sent = bus_->counters().frames_out;
   parts_.board->frames_received = bus_->counters().frames_in;
 }

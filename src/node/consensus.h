@@ -280,7 +280,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::unique_ptr<WorkThread> load_queue_;
   std::unique_ptr<StateSender> sender_;
   std::unique_ptr<StateReceiver> receiver_;
-  uint64_t received_bytes_ = 0;  // of states, since the log's base
+  uint64_t received_bytes_ = 0;    // of states, since the log's base
+  uint64_t messages_dropped_ = 0;  // that other nodes have published
   MonoUs full_said_at_{INT64_MIN / 2};
   std::unique_ptr<CopyChecks> checks_;
   MovePace pace_;

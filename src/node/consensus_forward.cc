@@ -12,7 +12,7 @@
 namespace torc::cluster {
 
 void Consensus::ForwardPublished(std::string_view payload) {
-  if (parts_.board->messages.Remove(payload.size())) {
+  if (parts_.board->messages_out.Remove(payload.size())) {
     letters_[0].push_back({ToShard::Kind::kMayPublish});
   }
   if (payload.size() > kFramePayloadMax) {
@@ -50,6 +50,11 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   }
   const auto message = DecodeMessage(payload);
   if (!message.has_value()) return;
+  if (parts_.board->messages_in.is_full()) {
+    ++messages_dropped_;
+    return;
+  }
+  parts_.board->messages_in.Add(message->first.size() + message->second.size());
   ToShard letter{.kind = ToShard::Kind::kMessage};
   letter.payloads = {std::string(message->first), std::string(message->second)};
   letters_[0].push_back(std::move(letter));

@@ -1,8 +1,7 @@
 #pragma once
 
-// MessageBacklog: the bytes of published messages that shards have accepted and the consensus thread
-// has not sent yet. The shards are quicker, and writes wait in the same line: so PUBLISH waits when
-// there are many. Any thread.
+// MessageBacklog: the memory of published messages that wait between the shards and the consensus
+// thread, in one direction. Writes wait in the same line. Any thread.
 
 #include <atomic>
 #include <cstddef>
@@ -11,17 +10,20 @@ namespace torc::cluster {
 
 class MessageBacklog {
  public:
-  static constexpr size_t kBytesMax = size_t{8} << 20;
+  explicit MessageBacklog(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  void Add(size_t bytes) { bytes_ += bytes; }
+  void Add(size_t text_bytes) { bytes_ += kLetterBytes + text_bytes; }
   // True if it was full, and is no longer.
-  bool Remove(size_t bytes) {
+  bool Remove(size_t text_bytes) {
+    const size_t bytes = kLetterBytes + text_bytes;
     const size_t before = bytes_.fetch_sub(bytes);
-    return before > kBytesMax && before - bytes <= kBytesMax;
+    return before > bytes_max_ && before - bytes <= bytes_max_;
   }
-  bool is_full() const { return bytes_ > kBytesMax; }
+  bool is_full() const { return bytes_ > bytes_max_; }
 
  private:
+  static constexpr size_t kLetterBytes = 256;  // about what a message takes beside its text
+  const size_t bytes_max_;
   std::atomic<size_t> bytes_ = 0;
 };
 

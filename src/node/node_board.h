@@ -79,7 +79,8 @@ class NodeBoard {
   std::atomic<int64_t> behind_at_us = 0;  // by the shards: when one last had a long backlog
   Posted<LiveSettings> settings;          // by the first shard
   ChangeHistory changes;
-  MessageBacklog messages;
+  MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
+  MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped
 
  private:
   std::unique_ptr<std::atomic<int64_t>[]> until_us_;

@@ -527,10 +527,11 @@ void ShardGroups::HoldServed(Session& session) {
 void ShardGroups::Publish(std::string_view channel, std::string_view message) {
   outgoing_.push_back(
       {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
-  parts_.board->messages.Add(outgoing_.back().payload.size());
+  parts_.board->messages_out.Add(outgoing_.back().payload.size());
 }
 
 void ShardGroups::TakeMessage(const std::vector<std::string>& channel_and_message) {
+  parts_.board->messages_in.Remove(channel_and_message[0].size() + channel_and_message[1].size());
   PublishToAll(parts_.shard->services(), ChannelKind::kChannel, channel_and_message[0],
                channel_and_message[1]);
 }

@@ -64,7 +64,7 @@ struct ToShard {
     kTextFailed,  // number: the same, but nobody knows whether it ever will
     kPicture,     // picture
     kKeysKept,    // more batches of available keys are safe, or answered
-    kMayPublish,  // NodeBoard::messages has room again
+    kMayPublish,  // NodeBoard::messages_out has room again
     kEvict,       // number: bytes of keys that are to go, because some node with copies is full
     kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
   };

@@ -102,7 +102,7 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   if (!fits) return errors::kCrossSlot;
   if (slot == kNoSlot) {
     const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate);
-    if (publishes && !session.visiting && parts_.board->messages.is_full()) return kLater;
+    if (publishes && !session.visiting && parts_.board->messages_out.is_full()) return kLater;
     const bool may_write =
         command.Has(kWrite) || runs_queue || command.spec.group == torc::Group::kScripting;
     if (may_write) NoteWrite(session, std::nullopt, write_copies_, parts_);
