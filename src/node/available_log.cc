@@ -17,8 +17,11 @@ constexpr uint32_t kFormat = 1;
 constexpr size_t kHeadBytes = 24;
 constexpr size_t kBatchHeadBytes = 8;
 constexpr std::string_view kNamePrefix = "log.";
-// A turn's changes are far smaller.
-constexpr size_t kBatchBytesMax = size_t{1} << 30;
+// A longer batch has kLongBatch for a length, and its own behind the checksum. Earlier releases
+// read no longer one.
+constexpr size_t kShortBatchBytesMax = size_t{1} << 30;
+constexpr uint32_t kLongBatch = UINT32_MAX;
+constexpr size_t kLongBatchHeadBytes = kBatchHeadBytes + 8;
 
 std::string MakeHead(uint64_t boot) {
   std::string head(kMagic);
@@ -90,13 +93,14 @@ Status AvailableLog::ReadSegment(uint64_t number, const std::function<bool(std::
   }
   found->is_whole = boot != 0 && boot == boot_;
   for (uint64_t at = kHeadBytes; at < *size;) {
-    const auto batch_head = ReadExactly(file, at, kBatchHeadBytes);
+    const auto batch_head = ReadExactly(file, at, kLongBatchHeadBytes);
     if (!batch_head.ok()) return batch_head.status();
     ByteReader fields(*batch_head);
-    const uint32_t bytes = fields.U32();
+    const uint32_t length = fields.U32();
     const uint32_t crc = fields.U32();
-    const uint64_t begin = at + kBatchHeadBytes;
-    const bool fits = fields.ok() && bytes <= kBatchBytesMax && bytes <= *size - begin;
+    const uint64_t bytes = length == kLongBatch ? fields.U64() : length;
+    const uint64_t begin = at + (length == kLongBatch ? kLongBatchHeadBytes : kBatchHeadBytes);
+    const bool fits = fields.ok() && bytes <= *size - begin;
     const auto records = ReadExactly(file, begin, fits ? bytes : 0);
     if (!records.ok()) return records.status();
     if (!fits || CrcOf(at, *records) != crc || !take(*records)) {
@@ -153,11 +157,13 @@ Status AvailableLog::Begin(std::string_view records) {
 StatusOr<bool> AvailableLog::AppendPart(std::string_view records, size_t part_bytes) {
   const std::string_view part = records.substr(appended_bytes_, part_bytes);
   std::string bytes;
-  bytes.reserve(kBatchHeadBytes + part.size());
+  bytes.reserve(kLongBatchHeadBytes + part.size());
   ByteWriter out(&bytes);
   if (appended_bytes_ == 0) {
-    out.U32(static_cast<uint32_t>(records.size()));
+    const bool is_long = records.size() > kShortBatchBytesMax;
+    out.U32(is_long ? kLongBatch : static_cast<uint32_t>(records.size()));
     out.U32(CrcOf(segment_bytes_, records));
+    if (is_long) out.U64(records.size());
   }
   out.Bytes(part);
   TORC_RETURN_IF_ERROR(Write(bytes));

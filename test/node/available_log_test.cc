@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
+#include "base/crc.h"
 #include "persist/sim_disk.h"
 #include "persist/work_queue.h"
 
@@ -79,6 +81,38 @@ TEST_CASE("a torn or damaged log of available keys is read up to there, and late
   disk.SetContent("available/log.1", "TORCAVLB of another kind, and long enough");
   AvailableLog log(&disk, "available", kBoot);
   CHECK_FALSE(log.Recover([](std::string_view) { return true; }).ok());
+}
+
+// Those of more than a gigabyte are written so.
+TEST_CASE("a batch of available keys with a length of 64 bits is read, and what follows it") {
+  SimDisk disk;
+  REQUIRE(OpenLog(&disk, "first").Append("second").ok());
+  std::string bytes = disk.Content("available/log.1");
+  const auto add = [&](uint64_t size_bytes, std::string_view records) {
+    char place[8];
+    StoreLe(place, uint64_t{bytes.size()});
+    ByteWriter out(&bytes);
+    out.U32(UINT32_MAX);
+    out.U32(Crc32c(Crc32c(0, {place, sizeof(place)}), records));
+    out.U64(size_bytes);
+    out.Bytes(records);
+  };
+  add(5, "third");
+  add(6, "fourth");
+  const std::vector<std::string> all = {"first", "second", "third", "fourth"};
+  disk.SetContent("available/log.1", bytes);
+  CHECK(ReadLog(&disk).batches == all);
+  CHECK(ReadLog(&disk).found.damage.empty());
+
+  const size_t whole_bytes = bytes.size();
+  add(UINT64_MAX, "longer than its file");
+  for (size_t cut = whole_bytes + 1; cut <= bytes.size(); ++cut) {
+    CAPTURE(cut);
+    disk.SetContent("available/log.1", bytes.substr(0, cut));
+    const LogContent read = ReadLog(&disk);
+    REQUIRE(read.batches == all);
+    REQUIRE(!read.found.damage.empty());
+  }
 }
 
 TEST_CASE("what did not fit the disk is written again, to a new segment") {
