@@ -384,6 +384,24 @@ class Three(ClusterTest):
             for thread in threads:
                 thread.join()
 
+    def test_a_node_that_stops_stays_while_it_sends_clients_elsewhere(self):
+        def redirects_for_s(node):
+            link = self.link(node.port)
+            self.until(lambda: self.leads(node))
+            began = last = time.monotonic()
+            node.process.send_signal(signal.SIGTERM)
+            with self.assertRaises(OSError):  # but not for ever
+                while last < began + 15:
+                    self.answers(link, "key")
+                    last = time.monotonic()
+            self.assertEqual(node.process.wait(20), 0)
+            node.start()
+            self.cluster.wait_ok()
+            return last - began
+
+        # A busy machine may keep this client from asking for so long that a node takes it for gone.
+        self.assertTrue(any(redirects_for_s(node) > 2.5 for node in self.cluster.nodes))
+
     def leads(self, node):
         """Whether it has got back what it led: some of it is enough, for all goes at once."""
         link = self.link(node.port)

@@ -33,7 +33,7 @@ constexpr int64_t kLeasesUs = 50'000;
 // Before a node that is told to stop does so without having handed over, and between two looks.
 constexpr int64_t kLeaveUs = 3'000'000;
 constexpr int64_t kLeaveLookUs = 5'000;
-// Then who still comes here is told where to go, instead of being cut off.
+// Then who still comes here is told where to go, instead of being cut off: until for so long nobody has.
 constexpr int64_t kStayUs = 200'000;
 // A token is a unit's or a read's number, and this bit.
 constexpr uint64_t kIsRead = 1;
@@ -147,10 +147,10 @@ void Consensus::GoOnLeaving(GossipNow now) {
   const bool is_alone = std::none_of(nodes.begin(), nodes.end(), [this](const NodeView& view) {
     return view.id != node_->id() && view.state < MemberState::kDead;
   });
-  if (!leads && !std::exchange(handed_over_, true)) {
-    leave_until_ = std::min(leave_until_, now.mono + kStayUs);
-  }
-  if (!is_alone && now.mono < leave_until_) {
+  const bool has_redirected = parts_.board->has_redirected.exchange(false);
+  const bool stays = stay_until_ != MonoUs(INT64_MAX);
+  if (stays ? has_redirected : !leads) stay_until_ = now.mono + kStayUs;
+  if (!is_alone && now.mono < std::min(leave_until_, stay_until_)) {
     tick_at_ = std::min(tick_at_, now.mono + kLeaveLookUs);
     return;
   }

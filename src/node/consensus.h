@@ -299,7 +299,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::atomic<bool> leave_asked_ = false;
   std::function<void()> left_;     // set before leave_asked_
   MonoUs leave_until_{INT64_MAX};  // while nobody has asked
-  bool handed_over_ = false;       // it leads nothing any more
+  MonoUs stay_until_{INT64_MAX};   // while it has not handed over
   std::thread thread_;             // last: it uses the others
 };
 

@@ -76,8 +76,9 @@ class NodeBoard {
   Posted<std::vector<ClusterLinkView>> links;
   Posted<ClusterMoveView> move;
   std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
-  std::atomic<int64_t> behind_at_us = 0;  // by the shards: when one last had a long backlog
-  Posted<LiveSettings> settings;          // by the first shard
+  std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog
+  std::atomic<bool> has_redirected = false;  // by the shards; taken back by a node that leaves
+  Posted<LiveSettings> settings;             // by the first shard
   ChangeHistory changes;
   MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
   MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped

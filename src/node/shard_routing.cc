@@ -237,6 +237,8 @@ std::string_view ShardGroups::Elsewhere(PartitionId partition) const {
 std::string_view ShardGroups::Redirection(const Session& session) {
   const ClusterNodeView& node = picture_.nodes[picture_.primaries[PartitionOfSlot(slot_).value()]];
   WriteMoved(slot_, node, session, picture_.endpoint_type, &redirect_);
+  // Seldom written: all shards share the line.
+  if (!parts_.board->has_redirected) parts_.board->has_redirected = true;
   return redirect_;
 }
 
