@@ -17,8 +17,8 @@ constexpr uint32_t kFormat = 1;
 constexpr size_t kHeadBytes = 24;
 constexpr size_t kBatchHeadBytes = 8;
 constexpr std::string_view kNamePrefix = "log.";
-// A longer batch has kLongBatch for a length, and its own behind the checksum. Earlier releases
-// read no longer one.
+// Up to this size every release reads a batch. A longer one has kLongBatch for a length, and its
+// own behind the checksum.
 constexpr size_t kShortBatchBytesMax = size_t{1} << 30;
 constexpr uint32_t kLongBatch = UINT32_MAX;
 constexpr size_t kLongBatchHeadBytes = kBatchHeadBytes + 8;
