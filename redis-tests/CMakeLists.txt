@@ -291,6 +291,13 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/forward_test.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_cluster_messages COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/messages_test.py --server $<TARGET_FILE:torc-server>)
+  # What operators and applications do to a cluster: each file is one test.
+  file(GLOB operation_tests CONFIGURE_DEPENDS operations/*_test.py)
+  foreach(file ${operation_tests})
+    string(REGEX REPLACE ".*/(.*)_test.py" "redis_operations_\\1" name ${file})
+    add_test(NAME ${name} COMMAND python3 ${file} --server $<TARGET_FILE:torc-server>)
+    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  endforeach()
   # Shops on both sides of a cut.
   add_test(NAME redis_cluster_available COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/available_test.py --server $<TARGET_FILE:torc-server>)
