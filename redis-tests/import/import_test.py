@@ -28,6 +28,9 @@ from replicas import NodesTest, await_that, run_tests  # noqa: E402
 IMPORT = os.path.join(HERE, "..", "..", "utils", "import")
 MANUAL = os.path.join(HERE, "..", "..", "utils", "IMPORT.md")
 
+# Servers that are newer than Debian's, where the environment names them.
+NEWER = [os.environ[name] for name in ("TORC_REDIS_8_8", "TORC_VALKEY_9_1") if name in os.environ]
+
 
 class Run:
     """The program, at work."""
@@ -342,6 +345,79 @@ class SingleImportTest(NodesTest):
         source.ask("SWAPDB", 0, 1)
         run.cut_over()
         self.assertEqual(dataset.content(target.link), dataset.content(source.link))
+
+    def test_what_groups_do_is_followed_in_every_format_of_streams(self):
+        for binary in (replicas.SERVER, *NEWER):
+            source, target = self.node(binary), self.node()
+            source.ask("DEBUG", "POPULATE", 5000)  # so that no sample finds the streams
+
+            def send(*commands):
+                """A server does not have them all."""
+                for command in commands:
+                    source.link.send(*command.split())
+                    source.link.read()
+            changes = ("XREADGROUP GROUP g d STREAMS {} >", "XACK {} g 1-2", "XACKDEL {} g IDS 1 1-3", "XDELEX {} DELREF IDS 1 1-3",
+                       "XNACK {} g FATAL IDS 1 1-2", "XCFGSET {} IDMP-DURATION 500")
+            keys = [f"stream:{number}" for number in range(len(changes))]
+            for key in keys:
+                send(*(f"XADD {key} 1-{number} a b" for number in range(1, 5)), f"XADD {key} IDMP producer 1 * a b",
+                     f"XGROUP CREATE {key} g 0", f"XREADGROUP GROUP g c COUNT 3 STREAMS {key} >", f"XDEL {key} 1-3")
+            run = Run(self, source.port, target.port)
+            run.await_told("changes follow")
+            send(*(change.format(key) for change, key in zip(changes, keys)))
+            run.cut_over()
+            for key in keys:
+                self.assertEqual(*([node.ask("XINFO", "GROUPS", key)[0][:8], node.ask("XPENDING", key, "g")[:3],
+                                    [(entry[0], entry[3]) for entry in node.ask("XPENDING", key, "g", "-", "+", 9)]]
+                                   for node in (source, target)), (binary, key))
+
+    def test_a_command_that_is_not_known_is_named_and_all_is_copied_again(self):
+        for silent, name in (([("PFDEBUG", "TODENSE", "visitors")], "PFDEBUG"),
+                             ([("PFDEBUG", "TODENSE", "visitors"), ("CONFIG", "RESETSTAT")], "CONFIG RESETSTAT")):
+            source, target = self.node(replicas.PEER), self.node()
+            source.ask("DEBUG", "POPULATE", 5000)
+            source.ask("PFADD", "visitors", "a")
+            run = Run(self, source.port, target.port)
+            run.await_told("changes follow")
+            source.ask("MULTI")
+            for command in (*silent, ("EXEC",)):
+                source.ask(*command)
+            self.assertIn(f"has run {name}", run.cut_over(is_right=False))
+            self.assertEqual(target.ask("GET", "visitors"), source.ask("GET", "visitors"))
+        source.ask("CLIENT", "UNPAUSE")
+        run = Run(self, source.port, target.port, "--replace", "--trust", "PFDEBUG")
+        run.await_told("changes follow")
+        source.ask("PFDEBUG", "ENCODING", "visitors")
+        run.cut_over()
+
+    def test_deadlines_of_fields_and_pending_entries_are_compared(self):
+        source, target = self.node(), self.node()
+        source.ask("HSET", "hash", "a", 1, "b", 2)
+        source.ask("HEXPIRE", "hash", 9999, "FIELDS", 1, "b")
+        source.ask("XADD", "stream", "1-1", "a", "b")
+        source.ask("XGROUP", "CREATE", "stream", "g", 0)
+        source.ask("XGROUP", "CREATECONSUMER", "stream", "g", "other")
+        source.ask("XREADGROUP", "GROUP", "g", "me", "STREAMS", "stream", ">")
+        run = Run(self, source.port, target.port, "--verify")
+        run.await_told("changes follow")
+        target.ask("HPERSIST", "hash", "FIELDS", 1, "b")
+        target.ask("XCLAIM", "stream", "g", "other", 0, "1-1")
+        self.assertIn("different keys: 2", run.cut_over(is_right=False))
+
+    def test_a_value_that_the_target_cannot_load_is_named_and_leaves_no_older_one(self):
+        source, target = self.node(), self.node(replicas.PEER)
+        for db in (1, 0):
+            source.ask("SELECT", db)
+            source.ask("SET", "key", "older")
+        run = Run(self, source.port, target.port)
+        run.await_told("changes follow")
+        source.ask("DEL", "key")
+        source.ask("ARSET", "key", 0, "Redis 7 has no arrays")
+        source.ask("EXPIRE", "key", 9999)
+        run.process.send_signal(signal.SIGUSR1)
+        run.await_told("(its type is array); ask again")
+        self.assertIn("1 keys are left out", run.cut_over())
+        self.assertEqual(list(dataset.content(target.link)), [(1, b"key")])
 
     def test_what_the_target_has_is_deleted_only_when_asked(self):
         source, target = self.node(replicas.PEER), self.node()

@@ -62,8 +62,11 @@ def members_of(kind: str, reply: Reply) -> list[tuple[bytes | float, ...]]:
 
 
 def read_values(server: Target, db: int, keys: Sequence[bytes], tries: int = READ_TRIES) -> dict[bytes, Value]:
-    """Those that are there, and of a type that can be available."""
-    kinds = [(key, kind) for key, kind in zip(keys, ask(server, db, [("TYPE", key) for key in keys])) if kind in WRITES]
+    """Those that are there."""
+    kinds = [(key, kind) for key, kind in zip(keys, ask(server, db, [("TYPE", key) for key in keys])) if kind != "none"]
+    for key, kind in kinds:
+        if kind not in WRITES:
+            raise Refusal(f"{key!r} has the prefix of available keys, and the type {kind}, which this program cannot copy as one")
     replies = ask(server, db, [(*question.command, key, *question.arguments)
                                for key, kind in kinds for question in (*QUESTIONS[kind], DEADLINE)])
     values, changed = {}, []

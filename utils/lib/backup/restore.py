@@ -54,8 +54,7 @@ def copy_into(source: Address, target: Place, say: Callable[[str], None]) -> int
         work(lambda: f"copied {follower.keys_scanned:,}")
     refused = follower.target.refused
     if refused:
-        key, why = next(iter(refused.items()))
-        raise Refusal(f"the target does not take {len(refused):,} keys, {key!r} for one: {why}")
+        raise Refusal(f"the target does not take {len(refused):,} keys, {follower.describe_refused()}")
     follower.compare_all()
     while follower.jobs:
         work(lambda: f"compared {follower.checker.keys_compared:,}")

@@ -10,6 +10,7 @@ from copying.link import Address, Link, Login, Reply, ReplyError, pack, scan
 SAMPLES = 100
 SAMPLE_BYTES_MAX = 200_000
 KEYS_AT_ONCE = 1000
+PENDING_COMPARED = 100  # the first entries of each group; of the others, how many each consumer has
 
 
 class Question(NamedTuple):
@@ -22,33 +23,61 @@ def pairs(flat: list[bytes]) -> list[tuple[bytes, bytes]]:
     return list(zip(flat[::2], flat[1::2]))
 
 
+def fields(flat: Reply) -> dict[bytes, Reply]:
+    return dict(pairs(flat))
+
+
+def stream_state(description: Reply) -> object:
+    """What every version tells in XINFO STREAM FULL, and keeps in a DUMP."""
+    stream = fields(description)
+    groups = [(group[b"name"], group[b"last-delivered-id"], group[b"pel-count"], group[b"pending"],
+               [(consumer[b"name"], consumer[b"pel-count"]) for consumer in map(fields, group[b"consumers"])])
+              for group in map(fields, stream[b"groups"])]
+    return stream[b"last-generated-id"], groups
+
+
 # By type: what tells the value.
 QUESTIONS = {
     "none": [Question(("EXISTS",))],
     "string": [Question(("GET",))],
     "list": [Question(("LRANGE",), (0, -1))],
     "set": [Question(("SMEMBERS",), (), frozenset)],
-    "hash": [Question(("HGETALL",), (), lambda flat: dict(pairs(flat)))],
+    "hash": [Question(("HGETALL",), (), fields)],
     "zset": [Question(("ZRANGE",), (0, -1, "WITHSCORES"), lambda flat: [(name, float(score)) for name, score in pairs(flat)])],
     "array": [Question(("ARSCAN",), (0, 2**64 - 2)), Question(("ARNEXT",))],
-    # Of groups: name, consumers, pending, last-delivered-id. Later versions tell more.
     "stream": [Question(("XRANGE",), ("-", "+")),
-               Question(("XINFO", "GROUPS"), (), lambda groups: [group[:8] for group in groups])],
+               Question(("XINFO", "STREAM"), ("FULL", "COUNT", PENDING_COMPARED), stream_state)],
 }
 DEADLINE = Question(("PEXPIRETIME",))
+TYPE = Question(("TYPE",))
 
 
 def different(copier: Copier, db: int, keys: Sequence[bytes]) -> set[bytes]:
-    """Which of them are not the same at the target. Of types that only a module knows nothing is said."""
+    """Which of them are not the same at the target. Of a type that is not known here, only the name is compared."""
     copier.flush()
     kinds = [check(kind) for kind in copier.ask(db, [pack("TYPE", key) for key in keys])]
-    asked = [(key, question) for key, kind in zip(keys, kinds) for question in QUESTIONS.get(kind, [])]
+    asked = [(key, question) for key, kind in zip(keys, kinds) for question in QUESTIONS.get(kind, [TYPE])]
     if copier.has_deadlines:
         asked += [(key, DEADLINE) for key in keys]
     packed = [(key, pack(*question.command, key, *question.arguments)) for key, question in asked]
     ours = copier.ask(db, [command for _, command in packed])
     theirs = copier.target.read(db, packed)
-    return {key for (key, question), mine, other in zip(asked, ours, theirs) if not _same(question, mine, other)}
+    wrong = {key for (key, question), mine, other in zip(asked, ours, theirs) if not _same(question, mine, other)}
+    hashes = {key: mine[::2] for (key, question), mine in zip(asked, ours) if question in QUESTIONS["hash"] and key not in wrong}
+    return wrong | _with_other_field_deadlines(copier, db, hashes)
+
+
+def _with_other_field_deadlines(copier: Copier, db: int, hashes: dict[bytes, list[bytes]]) -> set[bytes]:
+    """`hashes`: the fields of each. A server that does not know the command has no such deadlines."""
+    if not copier.has_field_deadlines:
+        return set()
+    packed = [(key, pack("HPEXPIRETIME", key, "FIELDS", len(names), *names)) for key, names in hashes.items() if names]
+    ours = copier.ask(db, [command for _, command in packed])
+    theirs = copier.target.read(db, packed)
+
+    def deadlines(reply: Reply) -> list[tuple[int, int]]:
+        return [] if isinstance(reply, ReplyError) else [(index, at_ms) for index, at_ms in enumerate(reply) if at_ms > 0]
+    return {key for (key, _), mine, other in zip(packed, ours, theirs) if deadlines(mine) != deadlines(other)}
 
 
 def _same(question: Question, ours: Reply, theirs: Reply) -> bool:

@@ -15,7 +15,9 @@ LARGE_BYTES = 200_000
 VALUE_BYTES_MAX = 512 << 20  # a server takes no longer argument
 ORDERED_KEYS = 16_000
 ORDERED_BYTES = 16 << 20
-STREAM_TYPES = (15, 19, 21)  # first byte of what DUMP returns
+# First bytes of what DUMP returns (src/persist/RDB_FORMAT.md) for the types whose every change is announced. Any other may be a
+# stream: each few releases of Redis have a new one for them.
+PLAIN_TYPES = frozenset((*range(8), *range(9, 15), 16, 17, 18, 20, 22, 23, 24, 25, 28))
 
 # A key has gone to another node, or is on its way there.
 ELSEWHERE = ("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN")
@@ -37,6 +39,8 @@ class Copier:
         version = re.search(rb"redis_version:(\d+)\.(\d+)", link.ask("INFO", "server"))
         self.version = (int(version[1]), int(version[2])) if version else (7, 0)
         self.has_deadlines = self.version >= (7, 0)  # older ones only tell how long a key has left
+        described = link.ask_all([pack("COMMAND", "INFO", "HPEXPIRETIME")])[0]
+        self.has_field_deadlines = described != [None]
         ask_deadline = pack("PEXPIRETIME" if self.has_deadlines else "PTTL", "KEY").removesuffix(b"$3\r\nKEY\r\n")
         self.read_format = b"*2\r\n$4\r\nDUMP\r\n$%d\r\n%b\r\n" + ask_deadline + b"$%d\r\n%b\r\n"
         self.batch_keys = BATCH_KEYS_FIRST
@@ -47,7 +51,7 @@ class Copier:
         self.again: set[bytes] = set()  # keys that were not written
         self.elsewhere: set[bytes] = set()  # keys that the source does not lead
         self.large: dict[bytes, int] = {}  # sizes of large values, for who asks
-        self.streams: dict[tuple[int, bytes], int] = {}  # database and key of all that were seen
+        self.streams: dict[tuple[int, bytes], int] = {}  # database and key of all that may be streams
         self.keys_copied = 0
 
     @property
@@ -98,12 +102,12 @@ class Copier:
         elif payload is None or deadline == -2:  # -2: it has expired in between
             self.collected[key] = UNLINK % (len(key), key)
         elif len(payload) > VALUE_BYTES_MAX:
-            self.target.refused[key] = "its value takes more than 512 MB"
+            self.target.refused[self.db, key] = "its value takes more than 512 MB"
         else:
             size = len(payload)
             if size > LARGE_BYTES:
                 self.large[key] = size
-            if payload[0] in STREAM_TYPES:
+            if payload[0] not in PLAIN_TYPES:
                 self.streams.setdefault((self.db, key), 0)
             ends = b"%d" % (deadline + now_ms if deadline > 0 else 0)
             self.collected[key] = RESTORE % (len(key), key, len(ends), ends, size, payload)

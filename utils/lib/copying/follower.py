@@ -4,22 +4,21 @@ All keys are scanned once. Whatever the server says has changed since is copied 
 is of a key's state, so it may be repeated at any time. After changes that name no key (FLUSHALL, a lost connection) the keys of
 the target are swept: those that the source lacks are deleted.
 
-Redis tells nobody of two kinds of change: SWAPDB, and what XREADGROUP and its kin do to the groups of a stream. Its counters
-of commands betray both.
+Of some changes Redis tells nobody: silent_changes.py finds them.
 """
 from __future__ import annotations
 
 import heapq
-import re
 import time
 from collections import deque
-from typing import Iterator
+from typing import Collection, Iterator
 
 from copying.change_feed import ChangeFeed
-from copying.compare import Checker
+from copying.compare import Checker, fields
 from copying.copier import Copier
-from copying.link import Address, Link, Login, ReplyError, databases_of, pack
+from copying.link import Address, Link, Login, Reply, ReplyError, databases_of, pack
 from copying.primaries import Primaries
+from copying.silent_changes import SWAP, SilentCalls
 from copying.target import Target
 
 CHANGED_KEYS_MAX = 1_000_000  # with more, they are copied before the scan goes on
@@ -28,12 +27,10 @@ LARGE_BYTES_PER_S = 2_000_000
 SILENT_CHECK_S = 5
 QUIET_S = 0.1
 STREAMS_AT_ONCE = 1000
-GROUP_CALLS = re.compile(rb"cmdstat_(?:xreadgroup|xgroup|xack|xnack|xsetid|xclaim|xautoclaim)[^:]*:calls=(\d+)")
-SWAP_CALLS = re.compile(rb"cmdstat_swapdb:calls=(\d+)")
 
 
 class Follower:
-    def __init__(self, address: Address, login: Login, primaries: Primaries, target: Target) -> None:
+    def __init__(self, address: Address, login: Login, primaries: Primaries, target: Target, trusted: Collection[str] = ()) -> None:
         self.address, self.primaries, self.target = address, primaries, target
         self.login = login
         self.link = Link(address, login)
@@ -50,7 +47,8 @@ class Follower:
         self.jobs: deque[Iterator[None]] = deque()
         self.keys_scanned = 0
         self.busy_s = 0.0
-        self.silent_calls = self._count_silent_calls()
+        self.silent_calls = SilentCalls(self.link, trusted)
+        self.unknown: set[str] = set()  # commands after which all is copied again; for who asks
         self.next_silent_check = 0.0
 
     def close(self) -> None:
@@ -69,7 +67,7 @@ class Follower:
 
     def find_wrong(self) -> set[bytes]:
         """Compares some keys while nobody writes. Those that differ are copied again."""
-        wrong = self.checker.find_wrong(self.databases) - self.target.refused.keys()
+        wrong = self.checker.find_wrong(self.databases) - {key for _, key in self.target.refused}
         self.changed |= wrong
         return wrong
 
@@ -135,8 +133,13 @@ class Follower:
             if self.copier.elsewhere:
                 return "keys have moved to another node of the source"
             if not self.copier.again:
-                return ""
+                return self.target.remove_refused()
         return f"{self.behind:,} keys were still behind"
+
+    def describe_refused(self) -> str:
+        """One of the keys that the target does not take, with its type and the reason."""
+        (db, key), why = next(iter(self.target.refused.items()))
+        return f"{key!r} for one: {why} (its type is {self.copier.ask(db, [pack('TYPE', key)])[0]})"
 
     def pause(self, seconds: float) -> None:
         """No client of the source writes for so long."""
@@ -203,30 +206,35 @@ class Follower:
             self.changed.update(key for key, exists in zip(mine, exist) if exists != 1)
             yield
 
-    def _count_silent_calls(self) -> tuple[int, int]:
-        stats = self.link.ask("INFO", "commandstats")
-        return sum(map(int, GROUP_CALLS.findall(stats))), sum(map(int, SWAP_CALLS.findall(stats)))
-
     def _check_silent_changes(self) -> None:
-        calls, before = self._count_silent_calls(), self.silent_calls
-        self.silent_calls = calls
-        if calls[1] != before[1]:
+        calls = self.silent_calls.take()
+        if calls.of_any_key:
+            self.unknown |= calls.of_any_key - {SWAP}
             self.copy_all(sweep=True)
-        elif calls[0] != before[0]:
-            self._check_streams()
+        elif calls.of_streams:
+            self._check_streams("xnack" in calls.of_streams)
 
-    def _check_streams(self) -> None:
-        """Has those copied whose description, with groups and consumers, is another than last time."""
-        streams = list(self.copier.streams)
+    def _check_streams(self, has_released: bool) -> None:
+        """Has those copied whose description, with groups and consumers, is another than last time, or that have none.
+
+        `has_released`: XNACK has run. A description does not show what that does to an entry which was released before.
+        """
+        streams = [place for place in self.copier.streams if place not in self.target.refused]
         for start in range(0, len(streams), STREAMS_AT_ONCE):
             places = streams[start:start + STREAMS_AT_ONCE]
             for db in {db for db, _ in places}:
                 keys = [key for at, key in places if at == db]
                 told = self.copier.ask(db, [pack("XINFO", "STREAM", key, "FULL", "COUNT", 1) for key in keys])
                 for key, description in zip(keys, told):
-                    known = 0 if isinstance(description, ReplyError) else hash(str(description))
-                    if known != self.copier.streams[db, key]:
+                    if isinstance(description, ReplyError):
+                        del self.copier.streams[db, key]  # its next copy enters it again, if it is there
+                        self.changed.add(key)
+                        continue
+                    known = hash(str(description))
+                    if known != self.copier.streams[db, key] or (has_released and _has_released_entries(description)):
                         self.copier.streams[db, key] = known
                         self.changed.add(key)
-                    elif not known:
-                        del self.copier.streams[db, key]
+
+
+def _has_released_entries(description: Reply) -> bool:
+    return any(fields(group).get(b"nacked-count") for group in fields(description)[b"groups"])

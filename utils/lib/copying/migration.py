@@ -5,7 +5,7 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from typing import Callable, Iterable, TypeVar
+from typing import Callable, Collection, Iterable, TypeVar
 
 from copying.follower import Follower
 from copying.link import Address, Link, Login, ReplyError
@@ -44,6 +44,12 @@ def count_all(place: Place) -> Counts:
     return add(counts)
 
 
+def modules_of(link: Link) -> set[str]:
+    """Without those that Redis and Valkey always have, which keep nothing beside the keys."""
+    names = re.findall(rb"^module:name=([^,]+)", link.ask("INFO", "modules"), re.M)
+    return {name.decode(errors="replace") for name in names} - {"vectorset", "lua"}
+
+
 def copy_functions(follower: Follower, target: Place, known: bytes = b"") -> bytes:
     """Libraries, unless they are those known. Returns them. Redis has them since 7.0."""
     if follower.copier.version < (7, 0):
@@ -57,10 +63,10 @@ def copy_functions(follower: Follower, target: Place, known: bytes = b"") -> byt
 
 
 class Migration:
-    """`say` is told what an operator should know."""
+    """`say` is told what an operator should know. `trusted`: see SilentCalls."""
 
-    def __init__(self, source: Place, target: Place, replace: bool, say: Callable[[str], None]) -> None:
-        self.source, self.target, self.say = source, target, say
+    def __init__(self, source: Place, target: Place, replace: bool, say: Callable[[str], None], trusted: Collection[str] = ()) -> None:
+        self.source, self.target, self.say, self.trusted = source, target, say, trusted
         self.followers: dict[Address, Follower] = {}
         self.pool = ThreadPoolExecutor(FOLLOWERS_MAX)
         self.moved: set[bytes] = set()  # keys whose primary has to be found
@@ -81,6 +87,8 @@ class Migration:
             raise Refusal("the source does not let itself be followed")
         if held and not self.keys_total:
             raise Refusal("the source has no keys: --replace would delete all of the target's")
+        if modules := {name for names in self._each(lambda follower: modules_of(follower.link)).values() for name in names}:
+            say(f"what these modules of the source keep beside the keys, such as indexes, is not copied: {', '.join(sorted(modules))}")
 
     @staticmethod
     def _run_ids(primaries: Primaries, login: Login) -> set[bytes]:
@@ -110,7 +118,7 @@ class Migration:
                 continue
             try:
                 target = Target(self.target.known, self.target.login)
-                self.followers[address] = Follower(address, self.source.login, self.primaries, target)
+                self.followers[address] = Follower(address, self.source.login, self.primaries, target, self.trusted)
             except OSError as error:
                 self.say(f"{address}: {error}")
             else:
@@ -127,6 +135,10 @@ class Migration:
         for follower in self.followers.values():
             self.moved |= follower.copier.elsewhere
             follower.copier.elsewhere.clear()
+            while follower.unknown:
+                name = follower.unknown.pop()
+                self.say(f"the source has run {name.upper().replace('|', ' ')}, after which this program cannot tell what has "
+                         f"changed: all keys are copied again (see --trust '{name}')")
         for key in list(self.moved):
             leader = self.primaries.leader_of(key)
             if leader in self.followers:
@@ -134,7 +146,7 @@ class Migration:
                 self.moved.remove(key)
         time.sleep(max(0.0, until - time.monotonic()))  # when nobody is there to be followed
 
-    def cut_over(self, pause_s: float, hold_s: float) -> str:
+    def cut_over(self, pause_s: float, hold_s: float, without_refused: bool = False) -> str:
         """Stops writes at the source, copies what is left and compares.
 
         Empty: clients may move, and the source takes no writes for another `hold_s`. Otherwise what kept it from that, and the
@@ -142,6 +154,8 @@ class Migration:
         """
         begun = time.monotonic()
         problem = self._try_cut_over(pause_s)
+        if not problem and self.refused and not without_refused:  # among the last changes
+            problem = "the target does not take some keys"
         if not problem:
             count = len(self.followers)
             self._each(lambda follower: follower.pause(hold_s))
@@ -173,7 +187,7 @@ class Migration:
         ours, theirs = self.count_source(), count_all(self.target)
         for db in sorted(ours.keys() | theirs.keys()):
             lasting, copied = ours.get(db, (0, 0))[1], theirs.get(db, (0, 0))[1]
-            if not 0 <= lasting - copied <= len(self.refused):
+            if not 0 <= lasting - copied <= sum(at == db for at, _ in self.refused):
                 for follower in self.followers.values():
                     follower.copy_all(sweep=True)
                 return f"database {db} has {lasting:,} keys without a deadline, and its copy {copied:,}: all are copied again"
@@ -234,9 +248,12 @@ class Migration:
         return sum(follower.behind for follower in self.followers.values())
 
     @property
-    def refused(self) -> dict[bytes, str]:
-        """Keys that the target does not take, and why."""
-        return {key: why for follower in self.followers.values() for key, why in follower.target.refused.items()}
+    def refused(self) -> dict[tuple[int, bytes], str]:
+        """Database and key of what the target does not take, and why."""
+        return {place: why for follower in self.followers.values() for place, why in follower.target.refused.items()}
+
+    def describe_refused(self) -> str:
+        return next(follower.describe_refused() for follower in self.followers.values() if follower.target.refused)
 
     def _each(self, do: Callable[[Follower], Result]) -> dict[Address, Result]:
         """Does it with all at the same time. Those that were lost meanwhile are missing."""

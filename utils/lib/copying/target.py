@@ -43,7 +43,8 @@ class Target:
         self.lost: dict[Address, Address] = {}  # our end of connections that have ended, by node
         self.unsent: list[tuple[bytes, ReplyError]] = []
         self.trouble = ""  # why keys had to be sent again at last
-        self.refused: dict[bytes, str] = {}  # keys that the target will not take, and its reason
+        self.db = 0  # of what was written last
+        self.refused: dict[tuple[int, bytes], str] = {}  # database and key of what the target will not take, and its reason
 
     def close(self) -> None:
         for node in self.nodes.values():
@@ -56,6 +57,7 @@ class Target:
 
     def write(self, db: int, commands: Commands) -> None:
         """Sends them; finish() has to follow."""
+        self.db = db
         try:
             leaders = self.find().leaders
         except OSError as error:
@@ -76,12 +78,12 @@ class Target:
         for key, reply in self._replies():
             if not isinstance(reply, ReplyError):
                 if self.refused:
-                    self.refused.pop(key, None)
+                    self.refused.pop((self.db, key), None)
             elif str(reply).startswith(PASSING):
                 again.append(key)
                 self.trouble = str(reply).removeprefix("TRYAGAIN ")
             else:
-                self.refused[key] = str(reply)
+                self.refused[self.db, key] = str(reply)
         if again:
             self.primaries = None
         return again
@@ -98,6 +100,14 @@ class Target:
                 break
             self.primaries = None
         return told
+
+    def remove_refused(self) -> str:
+        """Deletes the values that refused keys had before. What kept it from that; empty: nothing."""
+        for db in {db for db, _ in self.refused}:
+            for reply in self.read(db, [(key, pack("UNLINK", key)) for at, key in self.refused if at == db]):
+                if isinstance(reply, ReplyError) and str(reply).startswith(PASSING):
+                    return str(reply)
+        return ""
 
     def scan(self) -> Iterator[tuple[int, list[bytes]]]:
         """All keys, with their database, some at a time; some again when a node fails or hands over meanwhile."""
