@@ -49,6 +49,11 @@ def free_port():
     return _ports.reserve([0])
 
 
+def node_ports(count):
+    """The first of so many free ports in a row, each with its bus port."""
+    return _ports.reserve([base + index for base in (0, BUS_OFFSET) for index in range(count)])
+
+
 def node_port():
     """The same for a node of a cluster. Its bus port is reserved too, and so stays free while the node is down."""
     return _ports.reserve([0, BUS_OFFSET])

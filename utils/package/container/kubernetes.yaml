@@ -98,8 +98,17 @@ spec:
         - name: torc
           image: torc:0.1.0
           command: [torc-server, /etc/torc/torc.conf]
-          args: [--cluster-zone, $(ZONE)]
+          # Clients are redirected to the name that a node announces: this one resolves in every namespace, and outlasts the pod.
+          args: [--cluster-zone, $(ZONE), --cluster-announce-ip, $(POD).torc-nodes.$(NAMESPACE).svc]
           env:
+            - name: POD
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
             # Kubernetes 1.35 gives pods the zone of their machine as a label; before, it is empty here, and copies are
             # spread over nodes alone.
             - name: ZONE
