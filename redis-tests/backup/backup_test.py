@@ -3,14 +3,17 @@
 
 backup_test.py --server PATH [--peer redis-server]
 """
+import fcntl
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import threading
 import time
+import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
@@ -22,6 +25,21 @@ from redis_cluster import RedisCluster  # noqa: E402
 from replicas import NodesTest, await_that, run_tests  # noqa: E402
 
 BACKUP = os.path.join(HERE, "..", "..", "utils", "backup")
+MANUAL = os.path.join(HERE, "..", "..", "utils", "BACKUP.md")
+# In place of the client of an object storage, whose bucket is a folder.
+FAKE_AWS = '''#!/bin/bash
+from=${3/s3:\\/\\//} to=${4/s3:\\/\\//}
+if [[ $2 == mv ]]; then mv "$from" "$to"; else cat "$from" >"$to"; fi
+'''
+# Runs a program, and says what it syncs and renames.
+TRACE_SYNCS = """
+import os, runpy, sys
+def traced(call, name):
+    return lambda *args: (print(call.__name__, name(args[-1])), call(*args))
+os.fsync, os.rename = traced(os.fsync, lambda file: os.readlink(f"/proc/self/fd/{file}")), traced(os.rename, str)
+sys.argv.pop(0)
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
 
 
 def place(node):
@@ -143,6 +161,59 @@ class SingleBackupTest(Backups):
         self.assertIn(b"closed the connection", tool.communicate(timeout=30)[1])
         self.assertEqual(tool.returncode, 1)
         self.assertEqual(os.listdir(self.folder), ["key"])
+
+    def test_the_manuals_uploads_keep_the_last_backup_when_the_server_is_down(self):
+        with open(MANUAL, encoding="utf-8") as manual:
+            scripts = re.findall(r"\n\n((?:    set .*\n)?    utils/backup save .* aws .*)", manual.read())
+        self.assertGreater(len(scripts), 0)
+        os.mkdir(os.path.join(self.folder, "backups"))
+        os.symlink(os.path.dirname(BACKUP), os.path.join(self.folder, "utils"))
+        with open(os.open(os.path.join(self.folder, "aws"), os.O_WRONLY | os.O_CREAT, 0o700), "w", encoding="ascii") as file:
+            file.write(FAKE_AWS)
+        for script in scripts:
+            source = self.node()
+            source.ask("SET", "a", 1)
+            for is_up in (True, False):
+                done = subprocess.run(["bash", "-c", script.replace("127.0.0.1:6379", place(source))], cwd=self.folder, timeout=60,
+                                      env={**os.environ, "PATH": self.folder + ":" + os.environ["PATH"]}, check=False)
+                self.assertIn("1 keys", self.run_tool("check", os.path.join(self.folder, "backups", "torc"), "--key-file", self.key))
+                self.assertEqual(done.returncode == 0, is_up)
+                source.kill()
+
+    def test_the_file_is_synced_then_renamed_and_its_folder_synced(self):
+        folder = os.path.realpath(self.folder)
+        told = subprocess.check_output([sys.executable, "-c", TRACE_SYNCS, BACKUP, "save", place(self.node()), "backup"], cwd=folder,
+                                       text=True, timeout=60)
+        self.assertEqual(told.splitlines(), [f"fsync {folder}/backup.unfinished", "rename backup", f"fsync {folder}"])
+
+    def test_two_backups_do_not_share_a_file(self):
+        source = self.node()
+        with open(self.file + ".unfinished", "wb", buffering=0) as other:
+            fcntl.flock(other, fcntl.LOCK_EX)
+            other.write(bytes(9999))
+            self.assertIn("another backup", self.run_tool("save", place(source), self.file, status=1))
+            self.assertEqual(os.path.getsize(other.name), 9999)
+        self.run_tool("save", place(source), self.file)
+        self.run_tool("check", self.file)
+
+    def test_formats_are_read_or_named(self):
+        module = b"\xf7\x81" + bytes(8) + b"\x02\x02\x00"
+        for content, status, text in ((b"VALKEY080\x16\x01h\x01\x01f\x01v" + b"\xff" * 8, 0, "1 keys"),
+                                      (b"REDIS0010" + module, 0, "module 'AAAAAAAAA' keeps beside the keys is left out"),
+                                      (b"REDIS0099", 1, "version 0099"), (b"REDIS0014\x63\x01k", 1, "key 'k' holds"),
+                                      (b"TORCBAK9", 1, "format TORCBAK9")):
+            with open(self.file, "wb") as file:
+                file.write(content + b"\xff" + bytes(8))
+            self.assertIn(text, self.run_tool("check", self.file, status=status))
+
+    @unittest.skipUnless("TORC_VALKEY_9_1" in os.environ, "the variable names a valkey-server")
+    def test_a_valkey_whose_fields_have_deadlines(self):
+        for diskless in ("yes", "no"):
+            source, target = self.node(os.environ["TORC_VALKEY_9_1"], "--repl-diskless-sync", diskless), self.node()
+            source.ask("HSETEX", "hash", "EX", 9999, "FIELDS", 1, "a", 1)
+            self.run_tool("save", place(source), self.file)
+            self.run_tool("restore", self.file, place(target))
+            self.assertEqual(*(node.ask("HPEXPIRETIME", "hash", "FIELDS", 1, "a") for node in (source, target)))
 
     def test_a_log_up_to_a_chosen_second(self):
         source, target = self.node(None, "--appendonly", "yes", "--aof-timestamp-enabled", "yes"), self.node()

@@ -7,6 +7,9 @@ from typing import Iterator
 from copying.link import Address, Link, Login, pack
 
 MARK_BYTES = 40
+RDB_MAGICS = (b"REDIS", b"VALKEY")
+# The Valkey whose RDB format a torc-server reads. To a replica that names none, a Valkey gives no copy once a hash field has a TTL.
+VALKEY_VERSION = "9.0.0"
 RDB_END = 0xFF  # followed by a checksum of eight bytes
 
 
@@ -22,8 +25,8 @@ def read_rdb(address: Address, login: Login) -> Iterator[bytes]:
 
 def open_for_copy(address: Address, login: Login) -> Link:
     link = Link(address, login)
-    # Nothing behind the file, and no file on the server's disk. Both are wishes.
-    link.ask_all([pack("REPLCONF", "rdb-only", 1), pack("REPLCONF", "capa", "eof")])
+    # Nothing behind the file, and no file on the server's disk. A server may refuse each of these.
+    link.ask_all([pack("REPLCONF", "rdb-only", 1), pack("REPLCONF", "capa", "eof"), pack("REPLCONF", "version", VALKEY_VERSION)])
     return link
 
 
@@ -62,7 +65,7 @@ def _checked(parts: Iterator[bytes], address: Address) -> Iterator[bytes]:
     for part in parts:
         if len(first) < 9:
             first += part
-            if not b"REDIS".startswith(first[:5]) and not first.startswith(b"REDIS"):
+            if not any(magic.startswith(first[:len(magic)]) for magic in RDB_MAGICS):
                 raise BadBackup(f"what {address} sends is no RDB file")
         last = (last + part)[-9:]
         yield part

@@ -52,6 +52,14 @@ class ScratchServer:
         self.process.kill()  # it has nothing to keep
         self.process.wait()
 
+    def omissions(self) -> list[str]:
+        """What it has not loaded, in its words."""
+        return [line.split(" # ")[-1] for line in self._lines() if "is left out" in line]
+
+    def _lines(self) -> list[str]:
+        with open(self.log, encoding="utf-8", errors="replace") as log:
+            return log.read().splitlines()
+
     def _is_loaded(self) -> bool:
         try:
             link = Link(self.address)
@@ -62,7 +70,6 @@ class ScratchServer:
             return False
 
     def _reason(self) -> str:
-        with open(self.log, encoding="utf-8", errors="replace") as log:
-            lines = log.read().splitlines() or ["it says nothing"]
+        lines = self._lines() or ["it says nothing"]
         fatal = [line for line in lines if "Fatal" in line or "rror" in line]
         return (fatal or lines)[-1].split(" # ")[-1]
