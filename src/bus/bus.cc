@@ -98,7 +98,11 @@ void Bus::State::OnOpened(Conversation* talk, const OpenedFrame& frame, size_t f
 
 void Bus::State::OnRefused(Conversation* talk, BusRefusal why, std::string_view detail) {
   ++counters.refused[static_cast<size_t>(why)];
-  const std::string line = refusals.Line(talk->host(), why, detail, MonotonicNow());
+  LogRefusal(*talk, why, detail);
+}
+
+void Bus::State::LogRefusal(const Conversation& talk, BusRefusal why, std::string_view detail) {
+  const std::string line = refusals.Line(talk.host(), why, detail, MonotonicNow());
   if (!line.empty()) Log(LogLevel::kWarning, "%s", line.c_str());
 }
 
@@ -141,6 +145,16 @@ bool Bus::Connected(NodeId peer) const {
 uint8_t Bus::PeerVersion(NodeId peer) const {
   const Peer* const known = state_->FindKnown(peer);
   return known == nullptr || known->talk == nullptr ? 0 : known->talk->version();
+}
+
+std::optional<uint64_t> Bus::PeerClusterId(NodeId peer) const {
+  const Peer* const known = state_->FindKnown(peer);
+  return known == nullptr ? std::nullopt : known->cluster_id;
+}
+
+void Bus::SetClusterId(uint64_t cluster_id) {
+  if (std::exchange(state_->identity.cluster_id, cluster_id) == cluster_id) return;
+  for (const auto& talk : state_->talks) talk->SetClusterId(cluster_id);
 }
 
 void Bus::Forget(NodeId peer) {

@@ -22,11 +22,14 @@
 //   Protection Every connection begins with hellos (cluster/wire_frame.h) and draws session numbers
 //              of its own, so what was recorded on one is worth nothing on another. Without a
 //              secret and without TLS there is nothing but loopback: see exposure.h.
+//              Hellos carry the cluster id, and nodes with different ones refuse each other. A
+//              node that gets its id later tells its peers before it sends them anything else.
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -74,17 +77,19 @@ struct BusOptions {
 
 // Why a frame, or a whole connection, was not let in.
 enum class BusRefusal : uint8_t {
-  kDamaged,       // not a frame, or not with our secret
-  kOtherCluster,  // another cluster's node
-  kOtherNode,     // meant for somebody else: the address belongs to another node now
-  kReplayed,      // heard before
-  kVersion,       // no common version of the payloads
-  kTls,           // the handshake failed
-  kSilent,        // connected, and did not introduce itself in time
-  kCrowd,         // too many that have not introduced themselves
-  kTurnedAway,    // the other way round: a peer has not let us in
+  kDamaged,         // not a frame, or not with our secret
+  kOtherCluster,    // the node of a cluster with another name
+  kOtherNode,       // meant for somebody else: the address belongs to another node now
+  kReplayed,        // heard before
+  kVersion,         // no common version of the payloads
+  kTls,             // the handshake failed
+  kSilent,          // connected, and did not introduce itself in time
+  kCrowd,           // too many that have not introduced themselves
+  kTurnedAway,      // the other way round: a peer has not let us in
+  kOtherClusterId,  // the node of another cluster with the same name and secret
+  kAddressReused,   // the other end of kOtherNode
 };
-inline constexpr size_t kBusRefusals = 9;
+inline constexpr size_t kBusRefusals = 11;
 
 struct BusCounters {
   uint64_t frames_in = 0;  // without hellos
@@ -146,6 +151,11 @@ class Bus {
   bool Connected(NodeId peer) const;
   // The version of payloads agreed on with the peer; 0 without a connection.
   uint8_t PeerVersion(NodeId peer) const;
+  // The cluster id that the peer told last, 0 if it has none yet. Nothing if it has never been
+  // connected, or its release tells none.
+  std::optional<uint64_t> PeerClusterId(NodeId peer) const;
+  // This node belongs to a cluster from now on. Not within RunOnce.
+  void SetClusterId(uint64_t cluster_id);
 
   // The peer has left the cluster: drops its connections and what waits for it.
   void Forget(NodeId peer);

@@ -23,6 +23,8 @@ constexpr int64_t kConnectUs = 500'000;
 constexpr int64_t kDialPauseUsMin = 50'000;
 constexpr int64_t kDialPauseUsMax = 500'000;
 constexpr int kFailuresToTell = 4;
+// A process that is killed ends the connections that it has accepted, too, but accepts no more.
+constexpr int kUnexplainedEndsToTell = 3;
 constexpr uint64_t kWatchPeriodMs = 50;
 // Connections that have not introduced themselves, at a time.
 constexpr size_t kUnknownTalksMax = 1024;
@@ -102,6 +104,7 @@ void Bus::State::OnDialled(Peer* peer, StatusOr<Stream> stream) {
   }
   const bool refused = stream.status().code() == StatusCode::kUnavailable;
   const NodeId id = peer->id;
+  peer->unexplained_ends = 0;
   const bool say_reset = refused && id != NodeId() && !std::exchange(peer->said_reset, true);
   DialFailed(peer, stream.status());
   if (say_reset) handler.OnPeerReset(id);
@@ -156,9 +159,15 @@ void Bus::State::OnIntroduced(Conversation* talk) {
   talk->deadline = MonotonicNow() + kConnectUs + kIntroductionUs;
   peer->said_reset = false;
   peer->dial_failures = 0;
+  peer->unexplained_ends = 0;
+  peer->cluster_id = talk->peer_cluster_id();
   peer->dial_again = MonoUs();
   talk->dialled() == Dialled::kByUs ? BeginDialled(talk, peer) : BeginAccepted(talk, peer);
   if (peer->talk != nullptr) Write(peer);
+}
+
+void Bus::State::OnClusterId(Conversation* talk) {
+  if (talk->peer != nullptr) talk->peer->cluster_id = talk->peer_cluster_id();
 }
 
 void Bus::State::BeginDialled(Conversation* talk, Peer* peer) {
@@ -222,11 +231,20 @@ void Bus::State::OnEnded(Conversation* talk, ConversationEnd end) {
   const bool greeted = peer != nullptr && peer->greeting == talk;
   Detach(talk);
   if (greeted) {
-    if (end == ConversationEnd::kByPeer) OnRefused(talk, BusRefusal::kTurnedAway, {});
+    if (end == ConversationEnd::kByPeer) OnTurnedAway(*talk, peer);
     return DialFailed(peer, Status::Unavailable(TextOf(peer->dialled) + " did not let us in"));
   }
   const bool lost = peer != nullptr && peer->talk == nullptr && end == ConversationEnd::kByPeer;
   if (lost && !std::exchange(peer->said_reset, true)) handler.OnPeerReset(peer->id);
+}
+
+void Bus::State::OnTurnedAway(const Conversation& talk, Peer* peer) {
+  ++counters.refused[static_cast<size_t>(BusRefusal::kTurnedAway)];
+  if (const std::optional<BusRefusal> why = talk.peer_refusal()) {
+    LogRefusal(talk, *why == BusRefusal::kOtherNode ? BusRefusal::kAddressReused : *why, {});
+  } else if (++peer->unexplained_ends >= kUnexplainedEndsToTell) {
+    LogRefusal(talk, BusRefusal::kTurnedAway, {});
+  }
 }
 
 void Bus::State::Forget(NodeId id) {

@@ -28,8 +28,10 @@ struct Peer {
   Conversation* greeting = nullptr;  // dialled, not introduced yet
   Conversation* talk = nullptr;      // what is written to
   MonoUs dial_deadline{};
-  MonoUs dial_again{};    // not before
-  int dial_failures = 0;  // since the last success
+  MonoUs dial_again{};       // not before
+  int dial_failures = 0;     // since the last success
+  int unexplained_ends = 0;  // consecutive dials that it accepted and ended without a reason
+  std::optional<uint64_t> cluster_id{};
   bool to_flush = false;  // in State::to_flush
   bool said_reset = false;
   bool bulk_is_next = false;
@@ -61,6 +63,7 @@ class Bus::State final : public ConversationOwner {
   void OnWritable(Conversation* talk) override;
   void OnOpened(Conversation* talk, const OpenedFrame& frame, size_t frame_bytes) override;
   void OnRefused(Conversation* talk, BusRefusal why, std::string_view detail) override;
+  void LogRefusal(const Conversation& talk, BusRefusal why, std::string_view detail);
 
   // --- bus_peers.cc: who is connected, and how it came to it
   // Null: there is no way to that peer.
@@ -71,12 +74,14 @@ class Bus::State final : public ConversationOwner {
   void DialFailed(Peer* peer, const Status& why);
   void Accept(Stream stream);
   void OnIntroduced(Conversation* talk) override;
+  void OnClusterId(Conversation* talk) override;
   void BeginDialled(Conversation* talk, Peer* peer);
   void BeginAccepted(Conversation* talk, Peer* peer);
   // The stranger has turned out to be `peer`, and ceases to be.
   void Identify(Peer* stranger, Peer* peer);
   bool OnOwnHello(SessionId session) override;
   void OnEnded(Conversation* talk, ConversationEnd end) override;
+  void OnTurnedAway(const Conversation& talk, Peer* peer);
   // Closes it without a word, and takes it from its peer.
   void Drop(Conversation* talk);
   void Detach(Conversation* talk);
@@ -91,7 +96,7 @@ class Bus::State final : public ConversationOwner {
 
   EventLoop* const loop;
   BusOptions options;
-  const FrameIdentity identity;
+  FrameIdentity identity;
   BusHandler& handler;
   const size_t tag_bytes;
   BusCounters counters;

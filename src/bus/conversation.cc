@@ -2,10 +2,13 @@
 
 #include <sys/random.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <utility>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "net/clock.h"
 
 namespace torc::cluster {
@@ -16,6 +19,30 @@ namespace {
 constexpr unsigned kSilenceMaxMs = 1000;
 // What the kernel takes ahead: heartbeats wait behind so much of a transfer.
 constexpr unsigned kUnsentBytesMax = 128 << 10;
+// A refusal is these bytes and the place of its reason in kToldRefusals (cluster/FORMAT.md).
+constexpr std::string_view kRefusalMagic = "TORX";
+constexpr std::array kToldRefusals = {BusRefusal::kDamaged, BusRefusal::kOtherCluster,
+                                      BusRefusal::kOtherNode};
+
+std::optional<BusRefusal> ReadRefusal(std::string_view bytes) {
+  if (bytes.size() != kRefusalMagic.size() + 1 || !StartsWith(bytes, kRefusalMagic)) {
+    return std::nullopt;
+  }
+  const auto place = static_cast<uint8_t>(bytes.back());
+  return place < kToldRefusals.size() ? std::optional(kToldRefusals[place]) : std::nullopt;
+}
+
+bool LooksLikeHello(std::string_view bytes) {
+  constexpr size_t kKindOffset = 6;
+  return bytes.size() > kKindOffset && StartsWith(bytes, "TORB") &&
+         bytes[kKindOffset] == static_cast<char>(FrameKind::kHello);
+}
+
+// As when the peer's process or machine has gone: it says nothing about certificates.
+bool IsCutOff(const StreamEnd& end) {
+  return end.orderly() || end.silence || end.error == "connection reset by peer" ||
+         end.error == "broken pipe";
+}
 
 SessionId DrawSession() {
   uint64_t number = 0;
@@ -62,6 +89,10 @@ Conversation::Conversation(ConversationOwner* owner, const FrameIdentity& identi
 }
 
 void Conversation::OnRead(std::string_view bytes) {
+  if (!std::exchange(has_read_, true)) {
+    began_with_hello_ = LooksLikeHello(bytes);
+    peer_refusal_ = ReadRefusal(bytes);
+  }
   frames_.Add(bytes);
   while (stream_.open()) {
     const auto frame = frames_.Next();
@@ -76,9 +107,7 @@ void Conversation::Take(const FrameStream::Frame& frame) {
       if (!introduced_) return Refuse(BusRefusal::kReplayed);
       return owner_.OnOpened(this, frame.opened, frame.frame_bytes);
     case FrameVerdict::kHello:
-      if (introduced_) return;
-      introduced_ = true;
-      return owner_.OnIntroduced(this);
+      return TakeHello();
     case FrameVerdict::kNeedsHello:
       // Only the first greeting has no way of knowing our session.
       if (dialled_ == Dialled::kByUs || answered_) return Refuse(BusRefusal::kReplayed);
@@ -97,6 +126,27 @@ void Conversation::Take(const FrameStream::Frame& frame) {
   }
 }
 
+void Conversation::TakeHello() {
+  if (RefuseOtherCluster()) return;
+  std::exchange(introduced_, true) ? owner_.OnClusterId(this) : owner_.OnIntroduced(this);
+}
+
+bool Conversation::RefuseOtherCluster() {
+  const uint64_t ours = identity_.cluster_id;
+  const uint64_t theirs = session_.peer_cluster_id().value_or(0);
+  if (ours == 0 || theirs == 0 || ours == theirs) return false;
+  SendHello();  // so that the peer's log has the reason, too
+  Refuse(BusRefusal::kOtherClusterId,
+         Format("its cluster id is %016llx, ours is %016llx",
+                static_cast<unsigned long long>(theirs), static_cast<unsigned long long>(ours)));
+  return true;
+}
+
+void Conversation::SetClusterId(uint64_t cluster_id) {
+  identity_.cluster_id = cluster_id;
+  if (stream_.open() && session_.sends_cluster_id() && !RefuseOtherCluster()) SendHello();
+}
+
 void Conversation::TakeForeign(const FrameHead& head) {
   if (head.cluster != identity_.cluster) return Refuse(BusRefusal::kOtherCluster);
   if (head.sender != identity_.self || !owner_.OnOwnHello(head.session)) {
@@ -109,12 +159,19 @@ void Conversation::TakeForeign(const FrameHead& head) {
 void Conversation::Refuse(BusRefusal why, std::string_view detail) {
   owner_.OnRefused(this, why, detail);
   if (!stream_.open()) return;
+  const auto* const told = std::ranges::find(kToldRefusals, why);
+  if (dialled_ == Dialled::kByPeer && began_with_hello_ && !answered_ &&
+      told != kToldRefusals.end()) {
+    Buffer bytes;
+    bytes.Append(std::string(kRefusalMagic) + static_cast<char>(told - kToldRefusals.begin()));
+    Send(std::move(bytes));
+  }
   stream_.Close();
   owner_.OnEnded(this, ConversationEnd::kByUs);
 }
 
 void Conversation::OnEnd(StreamEnd end) {
-  if (stream_.handshaking() && !end.orderly()) return Refuse(BusRefusal::kTls, end.error);
+  if (stream_.handshaking() && !IsCutOff(end)) return Refuse(BusRefusal::kTls, end.error);
   stream_.Close();
   owner_.OnEnded(this, end.silence ? ConversationEnd::kSilence : ConversationEnd::kByPeer);
 }

@@ -11,7 +11,11 @@
 //
 // Each end draws a random session for each connection, so that a frame opens on the connection that
 // it was made for and on no other, whatever the clocks say.
+//
+// An end that refuses the first hello sends the reason before it closes, so that the other can tell a
+// refusal from a process that was killed.
 
+#include <optional>
 #include <string>
 
 #include "bus/bus.h"
@@ -36,6 +40,8 @@ class ConversationOwner {
   // We know who the peer is. Who dialled says Confirm, or closes the conversation: then the peer
   // has never taken it for one.
   virtual void OnIntroduced(Conversation* talk) = 0;
+  // A peer that is introduced has repeated its hello, with the cluster id that it has by now.
+  virtual void OnClusterId(Conversation* talk) = 0;
   virtual void OnOpened(Conversation* talk, const OpenedFrame& frame, size_t frame_bytes) = 0;
   // More can be written.
   virtual void OnWritable(Conversation* talk) = 0;
@@ -68,6 +74,8 @@ class Conversation final : private StreamHandler {
   Conversation& operator=(const Conversation&) = delete;
 
   void Confirm() { SendHello(); }
+  // Tells the peer, or refuses it if it belongs to another cluster.
+  void SetClusterId(uint64_t cluster_id);
   // Whether a block may be written.
   bool writable() const { return introduced_ && !blocked_ && stream_.open(); }
   // Seals the block and sends it; what the kernel does not take at once goes as the peer reads.
@@ -81,6 +89,9 @@ class Conversation final : private StreamHandler {
   NodeId peer_id() const { return session_.peer(); }
   SessionId session() const { return identity_.session; }
   uint8_t version() const { return session_.version(); }
+  std::optional<uint64_t> peer_cluster_id() const { return session_.peer_cluster_id(); }
+  // Why the peer has refused our hello, if it said so. Not authenticated: for the log only.
+  std::optional<BusRefusal> peer_refusal() const { return peer_refusal_; }
   UnixMs created() const { return created_; }
   // Written, but not yet taken by the kernel.
   size_t pending_bytes() const { return stream_.open() ? stream_.pending_bytes() : 0; }
@@ -107,6 +118,9 @@ class Conversation final : private StreamHandler {
   void OnEnd(StreamEnd end) override;
 
   void Take(const FrameStream::Frame& frame);
+  void TakeHello();
+  // Refuses a peer of another cluster; returns whether it is one.
+  bool RefuseOtherCluster();
   void TakeForeign(const FrameHead& head);
   void Refuse(BusRefusal why, std::string_view detail = {});
   void SendHello();
@@ -114,7 +128,7 @@ class Conversation final : private StreamHandler {
   Buffer Send(Buffer bytes);
 
   ConversationOwner& owner_;
-  const FrameIdentity identity_;  // with a session of its own
+  FrameIdentity identity_;  // with a session of its own
   FrameSession session_;
   FrameStream frames_;
   Stream stream_;
@@ -122,7 +136,10 @@ class Conversation final : private StreamHandler {
   const UnixMs created_;
   const NodeAddress target_;
   const NodeAddress heard_from_;
-  bool answered_ = false;  // a greeting
+  std::optional<BusRefusal> peer_refusal_;
+  bool has_read_ = false;
+  bool began_with_hello_ = false;  // by the shape of its first bytes
+  bool answered_ = false;          // a greeting
   bool introduced_ = false;
   bool blocked_ = false;  // the kernel has not taken all that was written
 };

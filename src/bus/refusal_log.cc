@@ -27,8 +27,16 @@ std::string_view Explain(BusRefusal why) {
     case BusRefusal::kCrowd:
       return "too many connections to the cluster bus have not introduced themselves";
     case BusRefusal::kTurnedAway:
-      return "it ended the connection instead of introducing itself. Its log says why: most often "
-             "'cluster-secret' or 'cluster-name' differs";
+      return "it keeps ending connections instead of introducing itself. If a node runs there, "
+             "that node's log says why; else a proxy, or another program, has its port";
+    case BusRefusal::kOtherClusterId:
+      return "it belongs to another cluster with the same name and secret, and is refused. If it "
+             "has taken over the address of a node of this one, nothing needs to be done; else "
+             "correct 'cluster-nodes' or 'cluster-join'. To move a node between clusters, drain "
+             "it and remove its clusterdir";
+    case BusRefusal::kAddressReused:
+      return "another node has the address of the one that was there, or that one has lost its "
+             "clusterdir. If it has moved, it reports its new address by itself";
   }
   return "";
 }

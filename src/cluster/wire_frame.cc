@@ -142,6 +142,7 @@ void FrameSession::MakeHello(std::string* out) {
   writer.U8(identity_.versions.min);
   writer.U8(identity_.versions.max);
   writer.U64(opened_session_.value());
+  if (sends_cluster_id_) writer.U64(identity_.cluster_id);
   const SessionId echo = greeted_session_ != SessionId() ? greeted_session_ : peer_session_;
   Append(FrameKind::kHello, echo, payload, out);
 }
@@ -178,20 +179,26 @@ OpenedFrame FrameSession::TakeHello(const FrameHeader& head, std::string_view pa
   ByteReader in(payload);
   const FrameVersions theirs{in.U8(), in.U8()};
   const SessionId seen(in.U64());
+  const uint8_t highest = std::min(theirs.max, identity_.versions.max);
+  const bool may_have_id = highest >= kVersionWithClusterId;
+  std::optional<uint64_t> cluster_id;
+  if (may_have_id && !in.done()) cluster_id = in.U64();
   if (!in.done()) return {FrameVerdict::kDamaged};
+  sends_cluster_id_ = may_have_id;
   if (head.echo != identity_.session) {
     // Nobody we have just talked to: it may be recorded. Tell it who we are now.
     greeted_session_ = head.session;
     return {FrameVerdict::kNeedsHello};
   }
   if (seen > identity_.session) return {.verdict = FrameVerdict::kStaleSession, .floor = seen};
-  const uint8_t highest = std::min(theirs.max, identity_.versions.max);
   if (highest < std::max(theirs.min, identity_.versions.min)) return {FrameVerdict::kVersion};
   // An older hello of the same conversation may arrive late.
   if (head.session < peer_session_) return {FrameVerdict::kReplayed};
   peer_ = head.sender;
   peer_session_ = head.session;
   version_ = highest;
+  // A node keeps the first id that it gets, so a repeated hello changes nothing.
+  if (peer_cluster_id_.value_or(0) == 0) peer_cluster_id_ = cluster_id;
   return {FrameVerdict::kHello};
 }
 

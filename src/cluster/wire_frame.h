@@ -15,7 +15,7 @@
 //   believed when it names our session, which is then proof that it answers us.
 //
 //   Versions. A hello says which versions of the payloads a node speaks; both use the highest they
-//   share.
+//   share. From version 2 on a hello also carries the cluster id of its sender.
 //
 // Pure: sessions know no socket and no clock; whoever owns the socket resends what was refused for
 // want of a hello, or lets the protocol's own repetition do so.
@@ -61,6 +61,8 @@ using ClusterTag = StrongId<struct ClusterTagTag, uint64_t>;
 // One life of a process, larger than those before it.
 using SessionId = StrongId<struct SessionIdTag, uint64_t>;
 
+inline constexpr uint8_t kVersionWithClusterId = 2;
+
 struct FrameVersions {
   uint8_t min = 1;
   uint8_t max = 1;
@@ -73,6 +75,7 @@ struct FrameIdentity {
   SessionId session;
   FrameVersions versions{};
   const FrameAuthenticator* authenticator = nullptr;
+  uint64_t cluster_id = 0;  // drawn when the cluster was founded; 0: this node belongs to none yet
 };
 
 enum class FrameVerdict : uint8_t {
@@ -133,6 +136,10 @@ class FrameSession {
   NodeId peer() const { return peer_; }
   // The highest version both speak; ours alone before a hello.
   uint8_t version() const { return version_ != 0 ? version_ : identity_.versions.max; }
+  // Whether hellos to this peer carry the cluster id; false until it has sent one.
+  bool sends_cluster_id() const { return sends_cluster_id_; }
+  // As the peer's hellos have told; nothing if its version has none.
+  std::optional<uint64_t> peer_cluster_id() const { return peer_cluster_id_; }
 
  private:
   void Write(FrameKind kind, SessionId echo, std::span<char> frame);
@@ -148,6 +155,8 @@ class FrameSession {
   SessionId peer_session_;     // as a hello told; echoed in what we seal
   SessionId greeted_session_;  // of the last frame that needed a hello
   uint8_t version_ = 0;        // agreed; 0: not yet
+  bool sends_cluster_id_ = false;
+  std::optional<uint64_t> peer_cluster_id_;
   uint64_t next_sequence_ = 1;
 
   SessionId opened_session_;  // the highest session of the peer from which a frame was opened

@@ -66,6 +66,7 @@ void Consensus::Main() {
 }
 
 void Consensus::Turn() {
+  LookAtGate();
   const bool has_all_units = TakeLetters();
   const GossipNow now = Now();
   if (now.mono >= tick_at_) {
@@ -294,6 +295,7 @@ void Consensus::DoOutput() {
     state.bootstrap = EncodeBootstrapState(node_->bootstrap());
     const Status saved = folder_->Save(std::move(state));
     TORC_CHECK(saved.ok(), "a promise is on disk before it is given");
+    PublishClusterId();
   }
   for (const std::string& complaint : output_.complaints) {
     Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
@@ -524,8 +526,8 @@ void Consensus::Publish(ClusterPicture picture) {
 
 // --- BusHandler
 
-void Consensus::OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
-                        std::string_view payload) {
+void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind,
+                           std::string_view payload) {
   if (kind == FrameKind::kTransfer) return OnTransfer(payload);
   if (kind == FrameKind::kForward) return OnForwarded(from, payload);
   node_->Receive(from, source, kind, payload, Now());

@@ -30,6 +30,7 @@
 #include "node/advice.h"
 #include "node/available_node.h"
 #include "node/cluster_clock.h"
+#include "node/cluster_gate.h"
 #include "node/cluster_options.h"
 #include "node/copy_checks.h"
 #include "node/group_desk.h"
@@ -71,7 +72,7 @@ class Consensus final : private BusHandler, private RecoverySink {
     ClusterClock* clock = nullptr;     // that of the shards, which it sets
     std::vector<ShardPort*> shards{};  // by index
     NodeBoard* board = nullptr;
-    const LinkProof* link_proof = nullptr;
+    LinkProof* link_proof = nullptr;
     std::function<void()> fail = {};  // ends the process with an error; any thread
     AvailableNode* available = nullptr;
   };
@@ -138,6 +139,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   // False if some are left for the next turn.
   bool TakeLetters();
   void TakeMade(ToConsensus& letter, size_t shard);
+  void OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload);
   void ForwardPublished(std::string_view payload);
   void Forward(std::string_view payload, Lane lane);
   // The same to one node, which may be this one.
@@ -171,6 +173,12 @@ class Consensus final : private BusHandler, private RecoverySink {
   void PublishLinks();
   // All that the history of changes lacks of the replicas.
   void KeepChanges();
+
+  // --- consensus_gate.cc: which frames come from nodes of this cluster
+  ClusterGate::Own OwnCluster() const;
+  void LookAtGate();
+  // To the bus and the forwarding links.
+  void PublishClusterId();
 
   // --- consensus_clock.cc: by what time keys expire
   std::optional<int64_t> KeptClock() const;
@@ -226,6 +234,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::unique_ptr<SecretAuthenticator> authenticator_;  // null: there is no secret
   FrameIdentity identity_;
   std::unique_ptr<Bus> bus_;
+  ClusterGate gate_;
   std::unique_ptr<Timer> tick_;
   MonoUs tick_at_{INT64_MAX};
   MonoUs armed_for_{INT64_MAX};

@@ -49,6 +49,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
     Log(LogLevel::kWarning, "Cluster: %s", advice->c_str());
   }
   PublishLinks();
+  PublishClusterId();
   PublishMoves(now.mono);
   KeepChanges();
   LimitLogs();
@@ -106,6 +107,7 @@ void Consensus::Do(const ClusterWish& wish) {
   switch (wish.kind) {
     case ClusterWish::Kind::kMeet:
       has_met_ = true;
+      gate_.AddSeed({.host = wish.host, .bus_port = wish.bus_port, .port = wish.port});
       return node_->Meet({.host = wish.host, .bus_port = wish.bus_port, .port = wish.port}, Now());
     case ClusterWish::Kind::kDrain:
       return SetStatus(node, NodeStatus::kDraining);

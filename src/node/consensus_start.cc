@@ -312,7 +312,10 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   listed_ = AddressesOf(parts_.options->nodes, is_common ? port : 0);
   joined_ = AddressesOf(parts_.options->joins, 0);
   identity_.cluster = ClusterTag(HashBytes(parts_.options->name, 0x746f7263));
+  for (const NodeAddress& seed : joined_.empty() ? listed_ : joined_) gate_.AddSeed(seed);
   identity_.self = recovered_.id;
+  identity_.versions = {.min = 1, .max = kVersionWithClusterId};
+  identity_.cluster_id = recovered_.bootstrap.cluster_id;
   authenticator_ = parts_.link_proof->NewAuthenticator();
   identity_.authenticator = authenticator_.get();
   const bool is_open = authenticator_ == nullptr && parts_.tls == nullptr;
@@ -324,7 +327,6 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
                             .tls = parts_.tls,
                             .node = recovered_.id,
                             .topology = &recovered_topology_,
-                            .cluster_id = recovered_.bootstrap.cluster_id,
                             .seeds = joined_.empty() ? listed_ : joined_});
   if (!heard.ok()) return heard.status();
   bus_ = std::make_unique<Bus>(
@@ -333,6 +335,7 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
       identity_, static_cast<BusHandler*>(this));
   TORC_RETURN_IF_ERROR(bus_->Listen());
   node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
+  PublishClusterId();
   if (parts_.options->recovers_unsafely) node_->FoundMissing(Now());
   for (const SharedChange& text : BeginTexts(*heard)) follow(text);
   started_at_ = BootNow();

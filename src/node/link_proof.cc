@@ -26,11 +26,26 @@ std::unique_ptr<SecretAuthenticator> LinkProof::NewAuthenticator() const {
                                    : std::make_unique<SecretAuthenticator>(*authenticator_);
 }
 
+void LinkProof::SetCluster(uint64_t cluster_id, bool all_tell_id) {
+  cluster_id_ = cluster_id;
+  all_tell_id_ = all_tell_id;
+}
+
+std::string LinkProof::IdSuffix() const {
+  return Format("@%016llx", static_cast<unsigned long long>(cluster_id_.load()));
+}
+
 std::string LinkProof::Challenge(ClientId connection) const {
-  return drawn_ + Format("-%llu", static_cast<unsigned long long>(connection.value()));
+  return drawn_ + Format("-%llu", static_cast<unsigned long long>(connection.value())) + IdSuffix();
 }
 
 std::string LinkProof::Answer(std::string_view challenge) const {
+  const bool has_id = challenge.find('@') != std::string_view::npos;
+  // A node that tells no id although all of ours do is another cluster's, and refuses this answer.
+  return has_id || all_tell_id_ ? Tag(challenge) + IdSuffix() : Tag(challenge);
+}
+
+std::string LinkProof::Tag(std::string_view challenge) const {
   if (authenticator_ == nullptr) return {};
   // No frame of the bus begins like this: who makes a node answer learns the tag of none.
   const std::string text = "torc link:" + std::string(challenge);
@@ -41,8 +56,13 @@ std::string LinkProof::Answer(std::string_view challenge) const {
 }
 
 bool LinkProof::Admits(ClientId connection, std::string_view answer, bool is_local) const {
+  const size_t at = answer.find('@');
+  if (at == std::string_view::npos ? all_tell_id_.load() : answer.substr(at) != IdSuffix()) {
+    return false;
+  }
   if (authenticator_ == nullptr) return is_local;
-  const std::string right = Answer(Challenge(connection));
+  answer = answer.substr(0, at);
+  const std::string right = Tag(Challenge(connection));
   return answer.size() == right.size() &&
          CRYPTO_memcmp(answer.data(), right.data(), right.size()) == 0;
 }

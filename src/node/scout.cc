@@ -1,6 +1,7 @@
 #include "node/scout.h"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "cluster/topology_codec.h"
 #include "net/event_loop.h"
 #include "net/timer.h"
+#include "node/cluster_gate.h"
 
 namespace torc::cluster {
 namespace {
@@ -18,22 +20,21 @@ constexpr uint64_t kScoutPatienceMs = 500;
 constexpr uint64_t kNewcomerPatienceMs = 100;
 
 struct ScoutEars final : BusHandler {
-  void OnFrame(NodeId /*from*/, const NodeAddress& /*source*/, FrameKind kind,
+  void OnFrame(NodeId from, const NodeAddress& /*source*/, FrameKind kind,
                std::string_view payload) override {
     auto topology = kind == FrameKind::kReplication ? DecodeTopologyAnswer(payload) : std::nullopt;
     if (!topology.has_value()) return;
-    if (cluster_id == 0 || topology->cluster_id() == cluster_id) {
-      ours = std::move(topology);
-    } else {
-      ++foreign_count;
-    }
+    const uint64_t theirs = topology->cluster_id();
+    ++answer_count;
+    poll.Add(from, theirs);
+    topologies[theirs] = std::move(*topology);
   }
   void OnPeerReset(NodeId /*peer*/) override {}
   void OnSelf(const NodeAddress& /*address*/) override {}
 
-  uint64_t cluster_id = 0;
-  std::optional<TopologyState> ours;
-  size_t foreign_count = 0;
+  size_t answer_count = 0;
+  ClusterPoll poll;
+  std::map<uint64_t, TopologyState> topologies;  // by cluster id
 };
 
 void TalkUntil(EventLoop* loop, Bus* bus, uint64_t patience_ms,
@@ -53,25 +54,29 @@ StatusOr<TopologyState> Scout(const Scouting& scouting) {
   const auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   ScoutEars ears;
-  ears.cluster_id = scouting.cluster_id;
+  const uint64_t own_id = scouting.identity.cluster_id;
+  size_t refused_count = 0;
   std::string question;
   EncodeTopologyQuestion(Epoch(0), &question);
   {
     Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
     for (const NodeAddress& seed : scouting.seeds)
       bus.Send(NodeId(), seed, FrameKind::kReplication, question);
-    const uint64_t patience_ms = scouting.cluster_id == 0 ? kNewcomerPatienceMs : kScoutPatienceMs;
+    const uint64_t patience_ms = own_id == 0 ? kNewcomerPatienceMs : kScoutPatienceMs;
     TalkUntil(loop->get(), &bus, patience_ms, [&] {
-      return ears.ours.has_value() ||
-             ears.foreign_count + bus.counters().frames_dropped >= scouting.seeds.size();
+      const size_t asked_count = scouting.seeds.size();
+      return ears.topologies.contains(own_id != 0 ? own_id : ears.poll.Majority(asked_count)) ||
+             ears.answer_count + bus.counters().frames_dropped >= asked_count;
     });
+    refused_count = bus.counters().refusals(BusRefusal::kOtherClusterId);
   }
-  if (!ears.ours.has_value() && ears.foreign_count * 2 > scouting.seeds.size()) {
+  TopologyState heard = std::move(ears.topologies[own_id != 0 ? own_id : ears.poll.Plurality()]);
+  const size_t foreign_count = own_id != 0 ? ears.answer_count + refused_count : 0;
+  if (!heard.founded() && foreign_count * 2 > scouting.seeds.size()) {
     return Status::InvalidArgument(
         "this node's clusterdir belongs to another cluster than the nodes in its configuration: "
         "correct cluster-nodes or cluster-join, or remove the folder to join them empty");
   }
-  TopologyState heard = std::move(ears.ours).value_or(TopologyState());
   const TopologyNode* const known =
       (heard.founded() ? heard : *scouting.topology).Find(scouting.node);
   const auto address = known == nullptr ? std::nullopt : ParseAddress(known->address);

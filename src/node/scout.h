@@ -15,11 +15,10 @@
 namespace torc::cluster {
 
 struct Scouting {
-  FrameIdentity identity;                   // with a random `self`
+  FrameIdentity identity;  // with a random `self`; without a cluster id if there is no data
   const TlsContext* tls = nullptr;          // null: none
   NodeId node;                              // that is about to start
   const TopologyState* topology = nullptr;  // as its disk has it
-  uint64_t cluster_id = 0;                  // likewise; 0: it has no data
   std::span<const NodeAddress> seeds;
 };
 

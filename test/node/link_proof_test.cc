@@ -26,6 +26,25 @@ TEST_CASE("who knows the secret is let in, on the connection that was asked") {
   CHECK_FALSE(node.Admits(ClientId(7), "", true));
 }
 
+TEST_CASE("a node of another cluster is not let in, nor one without an id once all have one") {
+  CountingEntropy entropy;
+  LinkProof node("secret", "torc", &entropy);
+  LinkProof other("secret", "torc", &entropy);
+  node.SetCluster(1, false);
+  other.SetCluster(2, false);
+  const std::string challenge = node.Challenge(ClientId(7));
+  CHECK_FALSE(node.Admits(ClientId(7), other.Answer(challenge), true));
+  other.SetCluster(1, false);
+  const std::string answer = other.Answer(challenge);
+  const std::string without_id = answer.substr(0, answer.find('@'));
+  CHECK(node.Admits(ClientId(7), without_id, false));
+  CHECK(node.Answer("no id").find('@') == std::string::npos);
+  node.SetCluster(1, true);
+  CHECK(node.Admits(ClientId(7), answer, false));
+  CHECK_FALSE(node.Admits(ClientId(7), without_id, true));
+  CHECK(node.Answer("no id").find('@') != std::string::npos);
+}
+
 TEST_CASE("without a secret only this machine's processes are let in") {
   CountingEntropy entropy;
   const LinkProof node("", "torc", &entropy);

@@ -16,7 +16,7 @@ void Admit(CommandContext& context, std::string_view answer) {
     session.close_after_reply = true;
     return context.reply.Error(
         "WRONGPASS only a node of this cluster, with the same cluster-secret, may forward "
-        "commands");
+        "commands. If the secret is the same, this address belongs to another cluster's node");
   }
   session.authenticated = true;
   session.no_evict = true;
