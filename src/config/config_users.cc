@@ -83,9 +83,16 @@ Status ConfiguredUsers::ReadFile(ConfigFiles& files) {
 }
 
 Status ConfiguredUsers::Settle(ConfigFiles& files, const std::string& directory) {
+  first_requirepass_ = *parts_.requirepass;
   if (!parts_.requirepass->empty()) parts_.users->SetDefaultPassword(*parts_.requirepass);
   if (path_.empty()) {
     TORC_RETURN_IF_ERROR(ApplyLines());
+    if (!first_requirepass_.empty() &&
+        !parts_.users->default_user().HasPassword(first_requirepass_)) {
+      warnings_.emplace_back(
+          "requirepass has no effect beside the line 'user default', which CONFIG REWRITE may have "
+          "written: change the password in that line, or remove it.");
+    }
   } else {
     if (!lines_.empty()) return Status::InvalidArgument(kBoth);
     real_path_ = AbsolutePath(directory, path_);
@@ -122,14 +129,35 @@ std::vector<std::string> ConfiguredUsers::LinesToKeep() const {
 StatusOr<std::string> ConfiguredUsers::Read() {
   DiskConfigFiles files;
   auto text = files.Read(real_path_);
-  if (text.ok()) return text;
-  return Status::IoError("Error loading ACLs, opening file '" + path_ +
-                         "': " + text.status().message());
+  if (!text.ok()) {
+    return Status::IoError("Error loading ACLs, opening file '" + path_ +
+                           "': " + text.status().message());
+  }
+  if (!files_in_force_) return text;
+  // ACL LOAD takes the text if it is valid.
+  AclUsers users;
+  users.new_channels = parts_.users->new_channels;
+  AclUsers::Table replaced;
+  if (users.Load(*text, path_, *parts_.commands, &replaced).ok()) files_in_force_(users, false);
+  return text;
+}
+
+void ConfiguredUsers::NoteRewrite() {
+  if (path_.empty()) NoteWritten();
+}
+
+void ConfiguredUsers::NoteWritten() {
+  if (!files_in_force_) return;
+  const std::string& password = *parts_.requirepass;
+  files_in_force_(*parts_.users, password != first_requirepass_ &&
+                                     parts_.users->default_user().HasPassword(password));
 }
 
 Status ConfiguredUsers::Replace(const std::string& text) {
   Status replaced = ReplaceFile(real_path_, text);
-  if (!replaced.ok()) {
+  if (replaced.ok()) {
+    NoteWritten();
+  } else {
     Log(LogLevel::kWarning,
         "The ACL file %s could not be written: %s. Check space and permissions in its folder",
         path_.c_str(), replaced.message().c_str());

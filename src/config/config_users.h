@@ -3,8 +3,10 @@
 // Where users come from and are kept: `user` lines of the configuration, or the file that `aclfile`
 // names. One or the other, never both.
 
+#include <functional>
 #include <string>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "base/config.h"
@@ -32,6 +34,13 @@ class ConfiguredUsers final : public AclFile {
   // Lines for the log: what an operator should look at again.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
+  // Called when ACL LOAD, ACL SAVE or CONFIG REWRITE has made the files and the users in force the
+  // same. `is_password_own`: the default user's is from CONFIG SET, which changes one process only.
+  using FilesInForce = std::function<void(const AclUsers& users, bool is_password_own)>;
+  void OnFilesInForce(FilesInForce listener) { files_in_force_ = std::move(listener); }
+  // After a CONFIG REWRITE.
+  void NoteRewrite();
+
   // --- AclFile ---
   const std::string& path() const override { return path_; }
   StatusOr<std::string> Read() override;
@@ -47,10 +56,13 @@ class ConfiguredUsers final : public AclFile {
   Status ApplyLines();
   Status ReadFile(ConfigFiles& files);
   std::vector<std::string> LinesToKeep() const;
+  void NoteWritten();
 
   Parts parts_;
-  std::string path_;       // as it was configured; empty: no file
-  std::string real_path_;  // whatever the process's directory is
+  FilesInForce files_in_force_;
+  std::string first_requirepass_;  // as the process began
+  std::string path_;               // as it was configured; empty: no file
+  std::string real_path_;          // whatever the process's directory is
   std::vector<Line> lines_;
   std::unordered_set<std::string> names_;  // of the lines
   std::vector<std::string> warnings_;

@@ -75,6 +75,8 @@ class Consensus final : private BusHandler, private RecoverySink {
     LinkProof* link_proof = nullptr;
     std::function<void()> fail = {};  // ends the process with an error; any thread
     AvailableNode* available = nullptr;
+    UserEdits user_edits{};
+    std::function<void()> user_edits_shared = {};  // once, on this thread
   };
   // All parts must outlive it.
   explicit Consensus(Parts parts);
@@ -166,6 +168,9 @@ class Consensus final : private BusHandler, private RecoverySink {
   // Both: whether the node was asked for something.
   bool LookAtOperators(GossipNow now);
   bool LookAtTexts(MonoUs now);
+  void LookAtUserEdits(MonoUs now);
+  // Whether most members are connected, and nobody is known to have a newer topology.
+  bool HasCurrentTopology() const;
   void Do(const ClusterWish& wish);
   void SetStatus(NodeId id, NodeStatus status);
   // Tells the node what the settings and the peers say of it by now.
@@ -269,6 +274,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   SharedTexts texts_;
   Epoch texts_epoch_;              // of the topology that was looked at
   bool texts_are_unsure_ = false;  // they are from an end of the log that is not agreed on yet
+  int current_looks_ = 0;          // consecutive ones that found the topology current
   PolicyChange policy_change_{parts_.shards.size() + 1};
   uint64_t policy_said_ = 0;              // the version that the log has told of
   std::map<std::string, MonoUs> wished_;  // records, and until when they are not wished for again

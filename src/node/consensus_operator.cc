@@ -19,6 +19,8 @@ namespace torc::cluster {
 namespace {
 
 constexpr int64_t kLookUs = 100'000;
+// Gossip brings a newer epoch within so many looks.
+constexpr int kCurrentLooks = 4;
 constexpr int64_t kCatchUpUs = 30'000'000;
 
 bool IsAllAgreed(const Replica* replica) {
@@ -48,6 +50,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
   if (const auto advice = advice_.Look(*node_, listed_.empty() ? joined_ : listed_, now.mono)) {
     Log(LogLevel::kWarning, "Cluster: %s", advice->c_str());
   }
+  LookAtUserEdits(now.mono);
   PublishLinks();
   PublishClusterId();
   PublishMoves(now.mono);
@@ -91,6 +94,32 @@ bool Consensus::LookAtTexts(MonoUs now) {
   parts_.board->text_bytes = bytes;
   if (texts_.busy()) tick_at_ = std::min(tick_at_, now + kLookUs);
   return !output.wishes.empty();
+}
+
+bool Consensus::HasCurrentTopology() const {
+  const auto& members = node_->topology().nodes();
+  const auto connected = std::ranges::count_if(members, [this](const auto& member) {
+    return member.first == node_->id() || bus_->Connected(member.first);
+  });
+  return node_->founded() && static_cast<size_t>(connected) >= MajorityOf(members.size()) &&
+         node_->gossip().board().epoch().epoch <= node_->epoch() && !texts_are_unsure_;
+}
+
+void Consensus::LookAtUserEdits(MonoUs now) {
+  if (!parts_.user_edits_shared) return;
+  if (current_looks_ < kCurrentLooks) {
+    current_looks_ = HasCurrentTopology() ? current_looks_ + 1 : 0;
+    if (current_looks_ < kCurrentLooks) return;
+    LookAtTexts(now);  // the shards have the users that the edits are merged with
+    const UserEdits::Outcome outcome = texts_.ShareEdits(node_->topology(), now);
+    for (const std::string& line : outcome.notices) {
+      Log(LogLevel::kNotice, "Cluster: %s", line.c_str());
+    }
+    for (const std::string& line : outcome.warnings) {
+      Log(LogLevel::kWarning, "Cluster: %s", line.c_str());
+    }
+  }
+  if (texts_.has_shared_edits()) std::exchange(parts_.user_edits_shared, nullptr)();
 }
 
 void Consensus::SetStatus(NodeId id, NodeStatus status) {

@@ -285,6 +285,7 @@ NodeSettings Consensus::Settings() const {
 // The end of the topology's log counts only once it is agreed on again, but a client may have been told
 // that a user or a function there is kept.
 std::vector<SharedChange> Consensus::BeginTexts(const TopologyState& heard) {
+  texts_.SetEdits(std::move(parts_.user_edits));
   const Replica* const replica = node_->groups().Find(kTopologyGroup);
   if (replica == nullptr) return texts_.Begin(heard);
   const LogIndex base = replica->checkpoint().index;

@@ -1,5 +1,6 @@
 #include "node/shared_texts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/hash.h"
@@ -21,10 +22,27 @@ std::vector<SharedChange> SharedTexts::Begin(const TopologyState& newest) {
   return changes;
 }
 
+UserEdits::Outcome SharedTexts::ShareEdits(const TopologyState& topology, MonoUs now) {
+  UserEdits::Outcome outcome = edits_.value_or(UserEdits()).Compare(topology);
+  edits_.reset();
+  for (const SharedChange& change : outcome.changes) {
+    pending_[std::string(SharedText::kPrefix) + change.name] = {
+        .text = change.text, .until = now + kKeepUs, .is_edit = true};
+  }
+  return outcome;
+}
+
+bool SharedTexts::has_shared_edits() const {
+  return !edits_.has_value() &&
+         std::ranges::none_of(pending_, [](const auto& each) { return each.second.is_edit; });
+}
+
 void SharedTexts::Change(SharedChange change, Waiting waiting, MonoUs now) {
+  if (edits_.has_value()) edits_->Supersede(change.name);
   Pending& pending = pending_[std::string(SharedText::kPrefix) + change.name];
   pending.text = std::move(change.text);
   pending.version = 0;
+  pending.is_edit = false;
   pending.waiting.push_back(waiting);
   pending.until = now + kKeepUs;
 }
@@ -40,6 +58,9 @@ void SharedTexts::Look(const TopologyState& topology, MonoUs now, Output* output
       followed_[name] = HashBytes(EncodeSharedText(*present), 0);
       Move(&pending.waiting, &output->kept);
       pending_.erase(at);
+    } else if (now >= pending.until && pending.is_edit) {
+      pending.version = 0;
+      pending.until = now + kKeepUs;
     } else if (now >= pending.until) {
       // The cluster's is what counts: it is followed again below.
       followed_.erase(name);
@@ -61,7 +82,8 @@ void SharedTexts::Follow(const TopologyState& topology, std::vector<SharedChange
     if (std::exchange(followed_[name], hash) == hash) continue;
     auto shared = DecodeSharedText(bytes);
     if (!shared.has_value()) continue;
-    changes->push_back({name.substr(SharedText::kPrefix.size()), std::move(shared->text)});
+    SharedChange change{name.substr(SharedText::kPrefix.size()), std::move(shared->text)};
+    changes->push_back(edits_.has_value() ? edits_->Overlay(std::move(change)) : std::move(change));
   }
 }
 

@@ -4,6 +4,9 @@
 // and the topology, which brings them to all nodes. A change is done here first; it counts once the
 // topology has it, and the client hears so. What other nodes changed goes to the first shard.
 //
+// Edits of the configured users (user_edits.h) hold here from the start. They go to the topology once
+// the node knows that its own is current, so that they are merged with no outdated user.
+//
 // Pure. On the consensus thread.
 
 #include <cstddef>
@@ -11,11 +14,13 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "cluster/shared_text.h"
 #include "node/shard_link.h"
+#include "node/user_edits.h"
 
 namespace torc::cluster {
 
@@ -36,6 +41,13 @@ class SharedTexts {
     std::vector<SharedChange> changes{};  // for this process to follow
   };
 
+  // Before Begin.
+  void SetEdits(UserEdits edits) { edits_ = std::move(edits); }
+  // Once, with a topology that is current. Returns the lines for the log.
+  UserEdits::Outcome ShareEdits(const TopologyState& topology, MonoUs now);
+  // Whether the topology has all that ShareEdits had for it.
+  bool has_shared_edits() const;
+
   // After a start the node's topology may be older than what it had, or than the cluster's. These are
   // the texts of the newest that is known; Look goes back to no older one.
   std::vector<SharedChange> Begin(const TopologyState& newest);
@@ -53,6 +65,7 @@ class SharedTexts {
     uint64_t version = 0;  // as it was wished for; 0: not yet
     std::vector<Waiting> waiting{};
     MonoUs until{};
+    bool is_edit = false;  // nobody waits for it, and it is tried until it is kept
   };
 
   void Follow(const TopologyState& topology, std::vector<SharedChange>* changes);
@@ -61,6 +74,7 @@ class SharedTexts {
   // Hashes of what this process has: a version that was not agreed on comes again with another text.
   std::map<std::string, uint64_t> followed_;
   Epoch first_epoch_;
+  std::optional<UserEdits> edits_;  // until they are shared
 };
 
 }  // namespace torc::cluster

@@ -52,6 +52,8 @@ cluster::Consensus::Parts ClusterMember::ConsensusParts() {
   parts.board = &board_;
   parts.link_proof = &link_proof_;
   parts.available = &available_;
+  parts.user_edits = std::move(parts_.user_edits);
+  parts.user_edits_shared = parts_.user_edits_shared;
   return parts;
 }
 

@@ -39,6 +39,8 @@ class ClusterMember {
     uint16_t port = 0;
     uint16_t tls_port = 0;
     const TlsContext* tls = nullptr;  // for connections to other nodes; null: none
+    cluster::UserEdits user_edits{};
+    std::function<void()> user_edits_shared = {};  // any thread
   };
   // All parts must outlive it.
   explicit ClusterMember(Parts parts);

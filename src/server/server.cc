@@ -526,6 +526,7 @@ Status Server::RewriteConfig() {
   auto old_text = files.Read(config_path_);
   if (!old_text.ok()) return old_text.status();
   TORC_RETURN_IF_ERROR(ReplaceFile(config_path_, torc::RewriteConfig(*old_text, config_)));
+  users_.NoteRewrite();
   Log(LogLevel::kNotice, "CONFIG REWRITE executed with success.");
   return Status::Ok();
 }

@@ -44,6 +44,7 @@
 #include "replication/replication_options.h"
 #include "server/cluster_member.h"
 #include "server/listeners.h"
+#include "server/user_record.h"
 #include "torc/system_env.h"
 
 namespace torc {
@@ -167,8 +168,9 @@ class Server final : public ServerControl {
   std::vector<std::unique_ptr<AllClients>> clients_;
   uint64_t last_client_ = 0;
   size_t next_shard_ = 0;
-  std::unique_ptr<ClusterMember> cluster_;  // null: this is no cluster's node
-  size_t thread_count_ = 1;                 // shards: as `threads` says, or for this machine
+  std::unique_ptr<UserRecord> user_record_;  // of a cluster's node
+  std::unique_ptr<ClusterMember> cluster_;   // null: this is no cluster's node
+  size_t thread_count_ = 1;                  // shards: as `threads` says, or for this machine
   std::unique_ptr<Aof> append_log_;
   std::atomic<bool> has_all_keys_ = false;  // for the HTTP port: see HttpSession::Parts
   std::unique_ptr<HttpPort> http_;          // null until the first HTTP client comes

@@ -110,8 +110,16 @@ Status Server::StartCluster() {
   if (!tls.ok()) return Status(tls.status()).WithContext("tls-cluster");
   parts.tls = *tls;
   const bool encrypts = parts.tls != nullptr;
+  user_record_ = std::make_unique<UserRecord>(&disk_, parts.directory + "/" + cluster::kDataFolder,
+                                              engine_options_.access.users, &commands_);
+  users_.OnFilesInForce(
+      [this](const AclUsers& users, bool but_default) { user_record_->Keep(users, but_default); });
+  parts.user_edits = user_record_->edits();
+  parts.user_edits_shared = [this] { user_record_->KeepConfigured(); };
+  const bool has_edits = parts.user_edits.any();
   cluster_ = std::make_unique<ClusterMember>(std::move(parts));
   TORC_RETURN_IF_ERROR(cluster_->Start());
+  if (!has_edits) user_record_->KeepConfigured();
   shard_->info().Add("available", InfoSections::Shown::kByDefault,
                      [this](InfoWriter& out) { cluster_->available().Show(out); });
   for (size_t i = 0; i < shard_loops_.size(); ++i) {

@@ -39,6 +39,25 @@ TEST_CASE("a change is kept once the topology has it, and others follow") {
   CHECK(again.changes.empty());
 }
 
+TEST_CASE("an edited user holds here at once, and is wished for until the cluster has it") {
+  TopologyState topology = Founded();
+  topology.Apply(WishForText("text/user/a", {1, "on #1 #2 -get"}));
+  SharedTexts texts;
+  texts.SetEdits({{{"a", "on #3 +get"}}, UserRules{{"a", "on #1 +get"}}});
+  CHECK(texts.Begin(topology).at(0).text == "on -get #3 ");
+  CHECK(texts.ShareEdits(topology, MonoUs(0)).notices.size() == 1);
+  SharedTexts::Output output;
+  for (const int64_t now_us : {int64_t{0}, SharedTexts::kKeepUs, SharedTexts::kKeepUs + 1}) {
+    texts.Look(topology, MonoUs(now_us), &output);
+  }
+  REQUIRE(output.wishes.size() == 2);
+  CHECK_FALSE(texts.has_shared_edits());
+  topology.Apply(output.wishes[1]);
+  texts.Look(topology, MonoUs(SharedTexts::kKeepUs + 2), &output);
+  CHECK(texts.has_shared_edits());
+  CHECK(output.changes.empty());
+}
+
 TEST_CASE("of two changes at a time the last one counts, everywhere") {
   TopologyState topology = Founded();
   SharedTexts one;

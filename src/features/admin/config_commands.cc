@@ -3,6 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
+#include "command/access.h"
 #include "command/context.h"
 #include "command/tracking.h"
 #include "features/admin/access.h"
@@ -27,7 +29,12 @@ void ConfigGet(CommandContext& context, ArgCursor args) {
   context.reply.Map(values.size());
   for (const ConfigValue& value : values) {
     context.reply.Bulk(value.name);
-    context.reply.Bulk(value.value);
+    // ACL commands, `user` lines and aclfile override it.
+    const AclUsers& users = context.services.process->access->users;
+    const bool is_void =
+        EqualsIgnoreCase(value.name, "requirepass") &&
+        !(users.default_user().enabled() && users.default_user().HasPassword(value.value));
+    context.reply.Bulk(is_void ? std::string_view() : value.value);
   }
 }
 
