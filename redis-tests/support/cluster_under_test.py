@@ -77,13 +77,14 @@ class Node:
         self.binary, self.port, self.folder, self.config, self.threads = binary, port, folder, config, threads
         self.enter = enter  # what brings a command to the node's host
         self.environment = {}  # what it has besides the test's own
+        self.options = []  # of every start
         self.process = None
         os.makedirs(folder, exist_ok=True)
 
     def start(self, *options):
         with open(os.path.join(self.folder, "log"), "ab") as log:
             self.process = subprocess.Popen([*self.enter, self.binary, self.config, "--port", str(self.port), "--dir", self.folder,
-                                             "--threads", str(self.threads), *options],
+                                             "--threads", str(self.threads), *self.options, *options],
                                             stdout=log, stderr=subprocess.STDOUT, cwd=self.folder,
                                             env={**os.environ, **self.environment})
 

@@ -1,6 +1,8 @@
 // What INFO says about the append-only log.
 
 #include "aof/aof.h"
+#include "command/cluster_face.h"
+#include "command/cluster_health.h"
 
 namespace torc {
 
@@ -17,7 +19,10 @@ void Aof::WriteInfo(InfoWriter& out) const {
   out.Field("aof_last_bgrewrite_status", last_rewrite_ok_ ? "ok" : "err");
   out.Field("aof_rewrites", rewrites_);
   out.Field("aof_rewrites_consecutive_failures", failures_in_row_);
-  out.Field("aof_last_write_status", trouble ? "err" : "ok");
+  // A cluster's log takes the place of this one, also for whoever watches this field.
+  const ClusterFace* const cluster = parts_.shard->services().cluster;
+  const bool fails = cluster != nullptr && cluster->figures().health->own_state == "failing";
+  out.Field("aof_last_write_status", trouble || fails ? "err" : "ok");
   out.Field("aof_last_cow_size", 0);
   out.Field("module_fork_in_progress", 0);
   out.Field("module_fork_last_cow_size", 0);

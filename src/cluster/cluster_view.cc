@@ -5,16 +5,11 @@
 #include <utility>
 
 #include "cluster/address_text.h"
+#include "cluster/generation.h"
 #include "cluster/placement_codec.h"
 #include "cluster/topology_voters.h"
 
 namespace torc::cluster {
-namespace {
-
-// Entries that a copy may lack under load.
-constexpr uint64_t kBehindMax = 256;
-
-}  // namespace
 
 void ClusterView::ReadPlacement() {
   table_ = DecodePlacement(topology().placement());
@@ -43,6 +38,7 @@ bool ClusterView::IsWantedHere(GroupId group) const {
 bool ClusterView::IsFormer(const GroupMember& named) const {
   const Replica* replica = groups_->Find(named.group);
   if (replica == nullptr || replica->membership().Contains(named.member)) return false;
+  if (GenerationOf(named.term) > GenerationOf(replica->term())) return false;
   const Membership& agreed = replica->log().MembershipAt(replica->committed());
   // A replica that has just begun does not know who belongs to its group.
   if (agreed.voters.empty() || agreed.Contains(named.member)) return false;
@@ -110,26 +106,6 @@ std::vector<NodeView> ClusterView::Nodes() const {
   nodes.reserve(views.size());
   for (auto& [id, view] : views) nodes.push_back(std::move(view));
   return nodes;
-}
-
-size_t ClusterView::LackingCount() const {
-  if (!table_.has_value()) return 0;
-  size_t lacking = 0;
-  for (const auto& [group, replica] : groups_->replicas()) {
-    if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;
-    const Replica& primary = *replica;
-    const Membership& members = primary.membership();
-    const auto has_copy = [&, this](const Member& voter) {
-      if (!IsAlive(voter.node) || members.IsWitness(voter)) return false;
-      // Of two copies one that is behind is no second one: the witness may lack what it needs.
-      const LogIndex match = primary.reign().MatchOf(voter).value_or(LogIndex(0));
-      if (match < primary.log().base_index()) return false;  // it waits for a whole state
-      return members.witnesses.empty() || match + kBehindMax >= primary.committed();
-    };
-    const auto there = static_cast<size_t>(std::ranges::count_if(members.voters, has_copy));
-    lacking += there < topology().copies() ? 1 : 0;
-  }
-  return lacking;
 }
 
 }  // namespace torc::cluster

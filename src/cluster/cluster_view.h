@@ -37,8 +37,6 @@ class ClusterView {
   // Another node that is there, at random; 0 if there is none.
   NodeId AnyAlive(Rng* rng) const;
 
-  // See Node.
-  size_t LackingCount() const;
   // The placement, or for the topology's group its rules, has this node in the group; or it is not
   // known.
   bool IsWantedHere(GroupId group) const;

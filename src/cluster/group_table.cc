@@ -98,17 +98,21 @@ Replica* GroupTable::FindOrBear(const Message& message, MonoUs now) {
     return replica;
   }
   if (!admits || !is_here || message.to.birth == 0) return nullptr;
-  if (replica != nullptr) Retire(message.group);
+  return Bear(message.group, message.to.birth, now);
+}
+
+Replica* GroupTable::Bear(GroupId group, uint64_t birth, MonoUs now) {
+  Retire(group);
   Recovered recovered;
-  if (const auto retired = retired_.find(message.group); retired != retired_.end()) {
-    if (message.to.birth <= retired->second.self.birth) return nullptr;
+  if (const auto retired = retired_.find(group); retired != retired_.end()) {
+    if (birth <= retired->second.self.birth) return nullptr;
     recovered = std::move(retired->second);
     recovered.retired = false;
     retired_.erase(retired);
   }
-  recovered.self = message.to;
-  replica = Put(message.group, std::move(recovered), now);
-  output_.store_steps.push_back({StoreStep::Kind::kClear, message.group, {}, {}, {}});
+  recovered.self = {node_, incarnation_, birth};
+  Replica* const replica = Put(group, std::move(recovered), now);
+  output_.store_steps.push_back({StoreStep::Kind::kClear, group, {}, {}, {}});
   replica->RecordBirth(&output_);
   return replica;
 }

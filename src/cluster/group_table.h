@@ -40,6 +40,8 @@ class GroupTable {
   void Restore(GroupId group, Recovered recovered, MonoUs now);
   // Begins a group whose founding members are in `membership`, this node among them.
   void Found(GroupId group, const Membership& membership, MonoUs now);
+  // Begins an empty replica, in place of any that is here. Null if that birth, or a later one, is over.
+  Replica* Bear(GroupId group, uint64_t birth, MonoUs now);
   // Drops a replica whose group has moved away. Its term and vote stay on record.
   void Retire(GroupId group);
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "cluster/address_text.h"
+#include "cluster/generation.h"
 #include "cluster/gossip_codec.h"
 #include "cluster/topology_codec.h"
 
@@ -111,6 +112,7 @@ void Node::PeerReset(NodeId peer, GossipNow now) {
 
 void Node::LosePeer(NodeId peer) {
   groups_.PeerLost(peer, now_.mono);
+  health_.reports().Forget(peer);
   groups_at_ = std::min(groups_at_, now_.mono + GroupTable::kTickUs);
 }
 
@@ -160,7 +162,13 @@ void Node::Feed(const GossipEvent& event) {
 }
 
 void Node::Reroute(const std::vector<Announcement>& news) {
-  for (const Announcement& one : news) output_.rerouted.emplace_back(one.partition.value());
+  for (const Announcement& one : news) {
+    output_.rerouted.emplace_back(one.partition.value());
+    const Replica* const replica = groups_.Find(output_.rerouted.back());
+    const bool supersedes =
+        replica != nullptr && GenerationOf(replica->term()) < GenerationOf(one.term);
+    if (supersedes) health_at_ = now_.mono;
+  }
 }
 
 void Node::OnMember(const MemberChange& change) {
@@ -175,6 +183,7 @@ void Node::OnMember(const MemberChange& change) {
   if (was_there == is_there(after) && !is_new_life) return;
   // Who leads what may have to change, and a founder may have come back.
   if (is_there(after)) bootstrap_.Hurry(now_.mono);
+  health_at_ = now_.mono;
   ReviewGroups();
 }
 
@@ -220,6 +229,12 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
         pulse->is_answer ? OnPulseAnswer(from, *pulse) : AnswerPulse(from, source, *pulse);
       }
       return;
+    case PayloadContent::kReport:
+      if (auto report = DecodeReport(payload)) OnReport(from, source, std::move(*report));
+      return;
+    case PayloadContent::kRecoveryOrders:
+      if (const auto orders = DecodeRecoveryOrders(payload)) Obey(*orders);
+      return;
   }
 }
 
@@ -263,6 +278,10 @@ void Node::DrainGroups() {
       SendTo(parcel.to, std::move(payload));
     }
     Output& out = output_.groups;
+    if (std::exchange(taken_.has_forgotten, false)) {
+      out.has_forgotten = true;
+      for (const auto& [group, replica] : groups_.replicas()) replica->DoubtLog();
+    }
     MoveInto(&taken_.writes, &out.writes);
     MoveInto(&taken_.store_steps, &out.store_steps);
     MoveInto(&taken_.commits, &out.commits);
@@ -347,6 +366,7 @@ void Node::Announce(std::vector<Announcement> news) {
 
 void Node::TakeOutput(GossipNow now, NodeOutput* output) {
   now_ = now;
+  if (now.mono >= health_at_) LookAtHealth();
   DrainGroups();
   for (int i = 0; i < kLooksMax && (now.mono >= look_at_ || leader_.has_noticed()); ++i) {
     now.mono >= look_at_ ? Look() : Announce(leader_.LeadNoticed(leaving_, now.mono));
@@ -356,7 +376,7 @@ void Node::TakeOutput(GossipNow now, NodeOutput* output) {
   copy_is_written_ = false;
   output->Clear();
   std::swap(*output, output_);
-  output->next_tick = std::min({gossip_at_, groups_at_, look_at_});
+  output->next_tick = std::min({gossip_at_, groups_at_, look_at_, health_at_});
 }
 
 bool Node::joining() const {

@@ -40,11 +40,13 @@
 #include "cluster/gossip.h"
 #include "cluster/group_leader.h"
 #include "cluster/group_table.h"
+#include "cluster/health_watch.h"
 #include "cluster/node_card.h"
 #include "cluster/node_codec.h"
 #include "cluster/node_types.h"
 #include "cluster/placement_of_topology.h"
 #include "cluster/pulse.h"
+#include "cluster/recovery_plan.h"
 #include "cluster/topology_bootstrap.h"
 #include "cluster/topology_copy.h"
 #include "cluster/topology_follower.h"
@@ -81,9 +83,9 @@ class Node {
   void Request(const TopologyCommand& wish, GossipNow now);
   // A node without a list begins a cluster by itself, which others may join then.
   void FoundAlone(GossipNow now);
-  // Begins all partitions that this node knows nothing of, empty, as their only member: they are
-  // lost. For a node that goes on alone.
-  void FoundMissing(GossipNow now);
+  // An operator has confirmed the plan, which is this turn's.
+  void Recover(const RecoveryPlan& plan, GossipNow now);
+  void SetCondition(const NodeCondition& condition) { health_.SetCondition(condition); }
   // The process is about to end, on purpose: what this node leads goes to others, which are told.
   void Leave(GossipNow now);
 
@@ -114,8 +116,10 @@ class Node {
   size_t MovingCount() const { return leader_.count(); }
   // Whether some replica here is about to go.
   bool has_unwanted() const { return !doubted_.empty(); }
-  // Partitions led here that have fewer copies within reach than they should.
-  size_t LackingCount() const { return view_.LackingCount(); }
+  const HealthWatch& health() const { return health_; }
+  RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
+  // The same as topology(), or the end of the own log of it if that is newer.
+  TopologyState NewestTopology() const;
   // Null before there is one. Valid until the next event.
   const PlacementTable* placement() const { return view_.placement(); }
   // Who leads the partition, as far as it is known: by our own replica or by what was announced,
@@ -183,6 +187,13 @@ class Node {
   void Doubt();
   void AnswerDoubts(NodeId to, const NodeAddress& address, const std::vector<GroupMember>& named);
   void RetireFormer(const std::vector<GroupMember>& named);
+  void Retire(GroupId group);
+
+  // node_recovery.cc
+  void LookAtHealth();
+  void OnReport(NodeId from, const NodeAddress& source, ReportMessage message);
+  void Obey(const std::vector<RecoveryOrder>& orders);
+  void RetireSuperseded();
 
   // node_pulse.cc
   void SendPulses();
@@ -200,6 +211,9 @@ class Node {
   ClusterView view_{&gossip_, &follower_, &groups_};
   GroupLeader leader_{&view_, &gossip_, &groups_};
   TopologyKeeper keeper_;
+  HealthWatch health_{&view_, &gossip_, &groups_, settings_.partition_count, settings_.seed | 1};
+  std::vector<RecoveryPlan::Step> ordered_;  // by an operator here, and not yet seen to be done
+  MonoUs ordered_until_;
 
   std::vector<TopologyCommand> wishes_;  // for the topology's primary, which we are
   std::vector<Pending> requests_;
@@ -219,6 +233,7 @@ class Node {
   MonoUs gossip_at_ = kNever;
   MonoUs groups_at_ = kNever;  // kNever: all are quiescent
   MonoUs look_at_ = kNever;
+  MonoUs health_at_{INT64_MIN};
   MonoUs pulse_at_{INT64_MIN};
   MonoUs wish_at_{INT64_MIN};
   MonoUs place_at_{INT64_MIN};

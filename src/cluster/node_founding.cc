@@ -70,13 +70,6 @@ void Node::FoundAlone(GossipNow now) {
   SetPlace(0, now);
 }
 
-void Node::FoundMissing(GossipNow now) {
-  now_ = now;
-  Membership alone;
-  alone.voters = {{id(), groups_.incarnation(), 0}};
-  for (uint32_t i = 0; i < settings_.partition_count; ++i) BeginGroup(GroupId(i), alone, true);
-}
-
 void Node::Take(BootstrapOutput output) {
   output_.save_bootstrap |= output.save;
   for (const BootstrapMessage& message : output.messages) {
@@ -150,6 +143,9 @@ void Node::AskToJoinOrLeave() {
   // One that was given up while it was drained is still needed by what is here.
   if (drained_) output_.left |= groups_.replicas().empty();
   if (!founded() || drained_) return;
+  // One that was given up for its disk comes back when that takes writes again.
+  const bool is_given_up = known == nullptr || known->status == NodeStatus::kDead;
+  if (is_given_up && IsFailing(health_.condition().ailment)) return;
   const bool is_known = known != nullptr && known->incarnation == self.incarnation &&
                         known->address == self.address && known->zone == self.zone &&
                         known->status != NodeStatus::kDead;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "cluster/generation.h"
 #include "cluster/node.h"
 
 namespace torc::cluster {
@@ -79,11 +80,16 @@ void Node::RetireFormer(const std::vector<GroupMember>& named) {
     const Replica* replica = groups_.Find(former.group);
     const bool is_here = replica != nullptr && replica->self() == former.member;
     if (!is_here || replica->role() == Role::kPrimary) continue;
-    groups_.Retire(former.group);
-    doubted_.erase(former.group);
-    if (former.group == kTopologyGroup) copy_ = TopologyCopy({}, {});
+    // The question may have been asked before an operator had the group continued from here.
+    if (GenerationOf(former.term) == GenerationOf(replica->term())) Retire(former.group);
   }
   Hurry();
+}
+
+void Node::Retire(GroupId group) {
+  groups_.Retire(group);
+  doubted_.erase(group);
+  if (group == kTopologyGroup) copy_ = TopologyCopy({}, {});
 }
 
 }  // namespace torc::cluster

@@ -58,6 +58,7 @@ void Node::OnTopology(const TopologyState& before) {
   if (placement() == nullptr || topology().placement() != before.placement()) view_.ReadPlacement();
   Feed(GossipAnnounceEpoch{epoch()});
   output_.routes_changed = true;
+  if (topology().generation() != before.generation()) health_at_ = now_.mono;
   ReviewGroups();
 }
 
@@ -123,6 +124,7 @@ void Node::RepeatRequests() {
 void Node::Govern() {
   Replica* const replica = groups_.Find(kTopologyGroup);
   if (replica == nullptr || !replica->Established() || !copy_.IsSettled(*replica)) return;
+  if (copy_.state().generation() < topology().generation()) return;  // it is about to be retired
   for (const TopologyCommand& command : Decide(*replica)) {
     if (replica->CanPropose() != Result::kOk) break;
     copy_.Propose(command, replica, now_.mono, groups_.output());
@@ -139,13 +141,18 @@ std::vector<TopologyCommand> Node::Decide(const Replica& replica) {
     const std::optional<FoundingRecord>& record = bootstrap_.state().founded;
     return record.has_value() ? std::vector{record->command} : std::vector<TopologyCommand>();
   }
-  // Whom nobody has heard of is as good as dead: it may have gone while everybody was down.
+  // Whom nobody has heard of is as good as dead: it may have gone while everybody was down. So is a node
+  // that keeps no writes.
   std::set<NodeId> unreachable;
   // Who is drained asks for its removal itself; the dead own what they are still meant to have.
   std::set<NodeId> owners;
   for (const auto& [id, known] : topology().nodes()) {
-    if (!view_.IsAlive(id)) unreachable.insert(id);
-    if (known.status == NodeStatus::kDraining) owners.insert(id);
+    const NodeHealth health = health_.Of(id);
+    if (health >= NodeHealth::kFailing) unreachable.insert(id);
+    // A dead node stays listed while a group may need it back, or its disk wants mending.
+    const bool stays = known.status == NodeStatus::kDead &&
+                       (health == NodeHealth::kFailing || health_.MayBeVoter(id));
+    if (known.status == NodeStatus::kDraining || stays) owners.insert(id);
   }
   for (const Member& voter : replica.membership().voters) owners.insert(voter.node);
   const PlacementTable* const table = placement();

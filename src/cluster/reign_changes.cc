@@ -4,16 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "cluster/generation.h"
 #include "cluster/reign.h"
 
 namespace torc::cluster {
-namespace {
-
-// A version is above all that primaries of earlier terms gave to changes that came to nothing, so
-// that no two members ever have the same name.
-constexpr int kChangesPerTermBits = 16;
-
-}  // namespace
 
 Result Reign::ChangeAllowed(const MembershipChange& change) const {
   if (state_->IsWitness()) return Result::kTransferring;
@@ -70,7 +64,7 @@ Result Reign::Change(const MembershipChange& change, MonoUs now) {
   // A group that was silent, or has a new primary, does not know who answers: it asks first.
   Wake(now);
   Membership next = state_->membership();
-  next.version = std::max(next.version + 1, state_->term.value() << kChangesPerTermBits);
+  next.version = std::max(next.version + 1, FirstVersionOf(state_->term));
   next.epoch = std::max(next.epoch, change.epoch);
   const auto is_target = [&](const Member& member) {
     return member.node == change.node && (change.kind != MembershipChange::Kind::kRemove ||

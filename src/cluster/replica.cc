@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/prefetch.h"
+#include "cluster/generation.h"
 
 namespace torc::cluster {
 namespace {
@@ -48,13 +49,41 @@ void Replica::RecordBirth(Output* out) {
   state_.AddWrite(Write::Kind::kInstall, out).checkpoint = state_.checkpoint;
 }
 
+void Replica::ContinueAlone(Term term, Log log, MonoUs now, Output* out) {
+  BecomeFollower(std::nullopt, now, out);
+  AdoptTerm(term);
+  state_.doubt.reset();
+  state_.FlushVote(out);
+  Membership alone;
+  alone.version = FirstVersionOf(term);
+  alone.epoch = membership().epoch;
+  alone.voters = {state_.self};
+  if (log == Log::kReplaced) {
+    const Checkpoint checkpoint{state_.log.last_index() + 1, term, alone};
+    state_.log.Reset(checkpoint.index, term, alone);
+    state_.Install(checkpoint, out);
+  } else {
+    state_.log.Append({term, Entry::Kind::kMembership, alone.epoch, {}, EncodeMembership(alone)});
+  }
+  state_.FlushEntries(out);
+  Stand(false, now, out);
+  Flush(now, out);
+}
+
+void Replica::DoubtLog() {
+  if (!state_.has_caught_up && !IsPrimary()) state_.doubt.emplace(LogDoubt::kKnownLoss);
+}
+
 void Replica::RecordRetirement(Output* out) {
+  if (IsPrimary()) reign_.End(out);
   state_.ReportLost(state_.committed + 1, false, out);
   state_.AddWrite(Write::Kind::kRetire, out);
 }
 
 void Replica::Receive(const Message& message, MonoUs now, Output* out) {
   if (message.to != state_.self || message.group != state_.group) return;
+  // An answer would bring the term of this generation to members that it has left behind.
+  if (GenerationOf(message.term) < GenerationOf(state_.term)) return;
   using Kind = Message::Kind;
   switch (message.kind) {
     case Kind::kPreVoteRequest:
@@ -140,6 +169,7 @@ void Replica::AdoptTerm(Term term) {
 
 void Replica::BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out) {
   if (IsPrimary()) {
+    state_.has_caught_up |= Established();
     reign_.End(out);
     state_.verified = state_.committed;
   }
@@ -213,12 +243,6 @@ void Replica::Forget(LogIndex applied) {
   const LogIndex last = std::min({applied, state_.committed, state_.disk.written()});
   if (last > state_.checkpoint.index) state_.MoveCheckpoint(last);
   state_.log.TrimTo(last);
-}
-
-bool Replica::Removed() const {
-  return !IsPrimary() && state_.log.membership_index() <= state_.committed &&
-         state_.membership().version > state_.self.birth &&
-         !state_.membership().Contains(state_.self);
 }
 
 void Replica::CheckInvariants() const {

@@ -51,6 +51,12 @@ class Replica {
   void BeginAfresh(bool stands, MonoUs now, Output* out);
   // The driver is about to drop it: what must outlive it is its term, vote and birth.
   void RecordRetirement(Output* out);
+  // The group has lost its quorum for good, and an operator wants it continued from this replica, as
+  // its only voter. `term` begins a new generation. kReplaced: a state of the driver takes the place of the log.
+  enum class Log : uint8_t { kKept, kReplaced };
+  void ContinueAlone(Term term, Log log, MonoUs now, Output* out);
+  // Its disk is known to have lost entries, of this group or of others.
+  void DoubtLog();
 
   // Events.
   void Receive(const Message& message, MonoUs now, Output* out);
@@ -108,7 +114,6 @@ class Replica {
   Term term() const { return state_.term; }
   std::optional<Member> primary() const { return state_.primary; }
   LogIndex committed() const { return state_.committed; }
-  LogIndex applied() const { return state_.applied; }
   LogIndex durable() const { return state_.disk.durable(); }
   const ReplicatedLog& log() const { return state_.log; }
   const Membership& membership() const { return state_.membership(); }
@@ -118,8 +123,6 @@ class Replica {
   bool Established() const { return IsPrimary() && state_.committed >= reign_.start(); }
   // Its store holds effects that were never agreed on; eventual reads must not be served from it.
   bool Dirty() const { return !IsPrimary() && state_.applied > state_.committed; }
-  // A member of a committed membership no more: its data may go.
-  bool Removed() const;
   void CheckInvariants() const;
 
  private:

@@ -26,10 +26,18 @@ bool LogIsCurrent(const ReplicaState& state, const Message& message) {
   return message.index >= state.log.last_index();
 }
 
-bool Vouches(ReplicaState& state, NodeId candidate, LogDoubt::End end, MonoUs now) {
+bool Vouches(ReplicaState& state, const Message& request, MonoUs now) {
   if (!state.doubt.has_value()) return true;
-  state.doubt->Hear(candidate, end);
-  return state.doubt->Vouches(end, state.membership(), state.self, now);
+  const LogDoubt::Candidacy candidacy{
+      request.term, {request.index_term, request.index}, request.hint.value()};
+  state.doubt->Hear(request.from, candidacy);
+  return state.doubt->Vouches(candidacy, state.membership(), state.self, now);
+}
+
+bool VouchesForItself(const ReplicaState& state, Term term, MonoUs now) {
+  const LogDoubt::Candidacy own{
+      term, {state.log.last_term(), state.log.last_index()}, state.membership().version};
+  return !state.doubt.has_value() || state.doubt->Vouches(own, state.membership(), state.self, now);
 }
 
 void AskForVotes(const ReplicaState& state, Message::Kind kind, Term term, bool is_transfer,
@@ -40,6 +48,7 @@ void AskForVotes(const ReplicaState& state, Message::Kind kind, Term term, bool 
     message.term = term;
     message.index = state.log.last_index();
     message.index_term = state.log.last_term();
+    message.hint = LogIndex(state.membership().version);
     message.transfer = is_transfer;
     out->messages.push_back(std::move(message));
   }
@@ -85,7 +94,7 @@ void Replica::OnPreVoteRequest(const Message& message, MonoUs now, Output* out) 
   Message reply = state_.Reply(message, Message::Kind::kPreVoteReply);
   const bool primary_is_silent_by_agreement = state_.quiescent && !IsPrimary();
   const bool primary_lives = IsPrimary() || primary_is_silent_by_agreement;
-  const bool vouches = Vouches(state_, message.from.node, {message.index_term, message.index}, now);
+  const bool vouches = Vouches(state_, message, now);
   reply.yes = vouches && message.term > state_.term && LogIsCurrent(state_, message) &&
               !primary_lives && !PromiseHolds(now);
   if (reply.yes) reply.term = message.term;
@@ -117,8 +126,7 @@ void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
   const bool is_free = !state_.vote.has_value() || *state_.vote == message.from ||
                        state_.Has(PlantedBug::kVoteTwice);
   if (!is_free || state_.role != Role::kFollower || state_.primary.has_value() ||
-      !LogIsCurrent(state_, message) ||
-      !Vouches(state_, message.from.node, {message.index_term, message.index}, now)) {
+      !LogIsCurrent(state_, message) || !Vouches(state_, message, now)) {
     out->messages.push_back(state_.Reply(message, Message::Kind::kVoteReply));
     return;
   }
@@ -151,9 +159,8 @@ void Replica::CountVotes(MonoUs now, Output* out) {
   const Membership& now_in_force = state_.membership();
   const bool is_pre = state_.role == Role::kPreCandidate;
   // The own vote counts like any other: once it is on disk.
-  const bool own_counts =
-      (is_pre || state_.disk.VoteIsOnDisk()) &&
-      Vouches(state_, state_.self.node, {state_.log.last_term(), state_.log.last_index()}, now);
+  const bool own_counts = (is_pre || state_.disk.VoteIsOnDisk()) &&
+                          VouchesForItself(state_, state_.term + (is_pre ? 1 : 0), now);
   size_t votes = own_counts && state_.IsVoter() ? 1 : 0;
   for (const Member& voter : votes_) votes += now_in_force.IsVoter(voter) ? 1 : 0;
   size_t needed = MajorityOf(now_in_force.voters.size());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "cluster/generation.h"
 #include "cluster/replica.h"
 
 namespace torc::cluster {
@@ -16,9 +17,12 @@ Message RefusalOf(const ReplicaState& state, const Message& message) {
   return reply;
 }
 
-// Whether the log has all that was agreed on before the message, in this reign or an earlier one.
-bool HasAllAgreed(const ReplicaState& state, const Message& message) {
-  return state.verified >= message.commit && state.log.Matches(state.verified, state.term);
+// Once the log has all that was agreed on before the message, in this reign or an earlier one.
+void NoteCaughtUp(const Message& message, ReplicaState* state) {
+  if (state->has_caught_up && !state->doubt) return;
+  if (state->verified < message.commit || !state->log.Matches(state->verified, state->term)) return;
+  state->has_caught_up = true;
+  state->doubt.reset();
 }
 
 }  // namespace
@@ -74,7 +78,7 @@ void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
   }
   state_.TakeEntries(message.index, message.entries, out);
   state_.Verified(message.index + message.entries.size(), message.commit, out);
-  if (state_.doubt && HasAllAgreed(state_, message)) state_.doubt.reset();
+  NoteCaughtUp(message, &state_);
   state_.FlushVote(out);
   state_.FlushEntries(out);
   Acknowledge(message, out);
@@ -99,11 +103,12 @@ void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
   state_.needed = message.hint;
   const bool matches = state_.log.Matches(message.index, message.index_term);
   state_.Verified(matches ? message.index : state_.verified, message.commit, out);
-  if (state_.doubt && !matches && message.index > state_.log.base_index()) {
+  if (!matches && message.index > state_.log.base_index()) {
     // The primary counts on what is forgotten here.
+    out->has_forgotten |= !state_.doubt;
     return out->messages.push_back(RefusalOf(state_, message));
   }
-  if (state_.doubt && HasAllAgreed(state_, message)) state_.doubt.reset();
+  NoteCaughtUp(message, &state_);
   // Silence only with everything in hand: the same end of the log, all of it committed. And not on
   // the word of a primary that was reported lost just now: that may be its last message, come late.
   state_.quiescent = message.quiesce && now >= doubted_at_ + state_.options.election_us &&
@@ -118,6 +123,7 @@ void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
 
 void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& checkpoint,
                               MonoUs now, Output* out) {
+  if (GenerationOf(term) < GenerationOf(state_.term)) return;
   Message arrival;
   arrival.from = from;
   arrival.term = term;
@@ -141,22 +147,12 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
     while (state_.log.last_index() < checkpoint.index)
       state_.log.Append(Entry{checkpoint.term, {}, {}, {}, {}});
   }
-  state_.checkpoint = checkpoint;
-  state_.recorded = checkpoint.index;
   if (checkpoint.term == state_.term) state_.doubt.reset();
-  state_.verified = state_.committed = checkpoint.index;
-  state_.applied = checkpoint.index;
-  if (!state_.IsWitness()) {
-    out->store_steps.push_back({StoreStep::Kind::kInstall, state_.group, {}, {}, checkpoint});
-  }
-  out->commits.push_back({state_.group, state_.committed});
-  Write& write = state_.AddWrite(Write::Kind::kInstall, out);
-  write.checkpoint = checkpoint;
-  const bool is_kept = state_.disk.StateWritten(write.seq, state_.log.last_index());
+  const bool is_kept = state_.Install(checkpoint, out);
   Message reply = state_.Reply(arrival, Message::Kind::kAppendReply);
   reply.yes = true;
   ack_owed_ = std::move(reply);
-  if (is_kept) Persisted(write.seq, Durability::kMem, now, out);
+  if (is_kept) Persisted(state_.disk.last_seq(), Durability::kMem, now, out);
   Flush(now, out);
 }
 

@@ -14,9 +14,10 @@ namespace torc::cluster {
 
 struct Message {
   enum class Kind : uint8_t {
-    kPreVoteRequest,  // term: the term it would stand in; index, index_term: end of its log
+    kPreVoteRequest,  // term: the term it would stand in; index, index_term: end of its log;
+                      // hint: the version of its membership
     kPreVoteReply,    // yes; term: as asked if yes, else the voter's own
-    kVoteRequest,     // index, index_term: end of its log; transfer
+    kVoteRequest,     // index, index_term: end of its log; hint: likewise; transfer
     kVoteReply,       // yes
     kAppend,  // index, index_term: what precedes `entries`; commit, round; hint: up to here all
               // members have the log, or for a witness all that can be reached

@@ -129,6 +129,8 @@ struct Output {
   // this turn leaves.
   std::vector<GroupId> yielded;
   std::vector<HandOver> hand_overs;
+  // A primary counts on entries that a replica had acknowledged and does not have: the disk is an old one.
+  bool has_forgotten = false;
 
   bool empty() const {
     return writes.empty() && messages.empty() && store_steps.empty() && commits.empty() &&
@@ -146,6 +148,7 @@ struct Output {
     elected.clear();
     yielded.clear();
     hand_overs.clear();
+    has_forgotten = false;
   }
 };
 

@@ -139,6 +139,16 @@ void ReplicaState::TakeCheckpoint(LogIndex index, Output* out) {
   AddWrite(Write::Kind::kCheckpoint, out).checkpoint = checkpoint;
 }
 
+bool ReplicaState::Install(const Checkpoint& state, Output* out) {
+  checkpoint = state;
+  recorded = verified = committed = applied = state.index;
+  if (!IsWitness()) out->store_steps.push_back({StoreStep::Kind::kInstall, group, {}, {}, state});
+  out->commits.push_back({group, committed});
+  Write& write = AddWrite(Write::Kind::kInstall, out);
+  write.checkpoint = state;
+  return disk.StateWritten(write.seq, log.last_index());
+}
+
 // What a witness has dropped it cannot give to anybody, so it keeps what a member that can be
 // reached may need, within the bound for any log, and always the last witness_bytes_kept.
 void ReplicaState::TrimWitness(Output* out) {

@@ -57,6 +57,7 @@ struct ReplicaState {
   Role role = Role::kFollower;
   std::optional<Member> primary;
   bool quiescent = false;
+  bool has_caught_up = false;  // with a primary, at some moment since it started
   std::optional<LogDoubt> doubt;
 
   // Durable, once `disk` says so.
@@ -101,6 +102,8 @@ struct ReplicaState {
   void MoveCheckpoint(LogIndex index);
   // The log before `index`, which is committed, may go.
   void TakeCheckpoint(LogIndex index, Output* out);
+  // The log was reset to a state, which takes the place of the store's. True if that is durable at once.
+  bool Install(const Checkpoint& state, Output* out);
   // A witness forgets what nobody needs.
   void TrimWitness(Output* out);
   // The log is the primary's up to `index`.

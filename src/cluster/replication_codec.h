@@ -25,6 +25,8 @@ enum class PayloadContent : uint8_t {
   kDoubts = 7,            // "do these replicas of mine still belong to their groups?"
   kFormerMembers = 8,     // "these replicas of yours do not"
   kPulse = 9,             // pulse.h
+  kReport = 16,           // node_report.h
+  kRecoveryOrders = 17,
 };
 
 inline constexpr size_t kMessageEntriesMax = 4'096;

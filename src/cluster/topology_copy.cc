@@ -33,6 +33,13 @@ void TopologyCopy::Do(const StoreStep& step, const ReplicatedLog& log) {
   }
 }
 
+TopologyState TopologyCopy::StateAtEnd(const Replica& replica) const {
+  TopologyCopy ahead = *this;
+  ahead.Do({StoreStep::Kind::kApply, kTopologyGroup, applied_ + 1, replica.log().last_index(), {}},
+           replica.log());
+  return std::move(ahead.state_);
+}
+
 TopologyResult TopologyCopy::Propose(const TopologyCommand& command, Replica* replica, MonoUs now,
                                      Output* out) {
   const TopologyResult result = state_.Apply(command);

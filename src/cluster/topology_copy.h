@@ -27,6 +27,9 @@ class TopologyCopy {
   // The bytes of a received state that the replica is about to install, or has.
   void ReplaceCheckpoint(std::string bytes) { checkpoint_ = std::move(bytes); }
 
+  // With all entries of the replica's log, agreed on or not.
+  TopologyState StateAtEnd(const Replica& replica) const;
+
   // The group has agreed on the state.
   bool IsAgreed(const Replica& replica) const { return applied_ <= replica.committed(); }
   // Nor is anything else under way: the state is that of the end of the log.

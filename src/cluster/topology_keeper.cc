@@ -37,7 +37,10 @@ std::vector<TopologyCommand> TopologyKeeper::Decide(const TopologyState& topolog
   for (const NodeId id : unreachable) unreachable_since_.emplace(id, now);
   // With half of all nodes out of sight it is more likely that we are: nobody is declared dead
   // then.
-  const bool is_likely_us = unreachable.size() * 2 >= topology.nodes().size();
+  const auto dead = static_cast<size_t>(std::ranges::count_if(topology.nodes(), [&](auto& item) {
+    return item.second.status == NodeStatus::kDead && unreachable.contains(item.first);
+  }));
+  const bool is_likely_us = (unreachable.size() - dead) * 2 >= topology.nodes().size() - dead;
   std::vector<TopologyCommand> commands;
   size_t declared = 0;
   for (const auto& [id, node] : topology.nodes()) {

@@ -1,9 +1,12 @@
 #include "cluster/topology_state.h"
 
 #include "base/bytes.h"
+#include "base/text.h"
 
 namespace torc::cluster {
 namespace {
+
+constexpr const char* kGenerationPolicy = "generation";
 
 void WriteNode(const TopologyNode& node, ByteWriter* writer) {
   writer->U64(node.id.value());
@@ -161,6 +164,17 @@ TopologyResult TopologyState::SetPolicy(const TopologyCommand& command) {
   if (found != policies_.end() && found->second == command.bytes) return TopologyResult::kUnchanged;
   policies_[command.name] = command.bytes;
   return TopologyResult::kOk;
+}
+
+uint64_t TopologyState::generation() const {
+  const auto found = policies_.find(kGenerationPolicy);
+  return found == policies_.end() ? 0 : ParseUint64(found->second).value_or(0);
+}
+
+void TopologyState::BeginGeneration(uint64_t next) {
+  constexpr int kEpochsInGenerationBits = 24;
+  epoch_ += (next - generation()) << kEpochsInGenerationBits;
+  policies_[kGenerationPolicy] = std::to_string(next);
 }
 
 std::string TopologyState::Encode() const {

@@ -91,6 +91,11 @@ class TopologyState {
   const std::string& placement() const { return placement_; }
   const std::map<std::string, std::string>& policies() const { return policies_; }
 
+  // Of the topology's group (generation.h).
+  uint64_t generation() const;
+  // The group goes on from this state, whose epoch leaps beyond any that the lost voters had reached.
+  void BeginGeneration(uint64_t next);
+
   std::string Encode() const;
   static std::optional<TopologyState> Decode(std::string_view bytes);
   bool operator==(const TopologyState&) const = default;

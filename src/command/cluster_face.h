@@ -23,6 +23,7 @@
 
 namespace torc {
 
+struct ClusterHealth;
 struct Command;
 struct Session;
 
@@ -127,6 +128,7 @@ struct ClusterFigures {
   uint64_t log_memory_bytes = 0;
   uint64_t changes_memory_bytes = 0;
   ClusterMoveView move{};
+  std::shared_ptr<const ClusterHealth> health{};  // not null
 };
 
 // A connection to another node, as CLUSTER LINKS shows it.
@@ -148,9 +150,10 @@ struct ClusterWish {
     kForget,  // node: it will not come back
     kClaim,   // first, last: these slots are this node's, if it is to found a cluster
     kUnclaim,
-    kCount,   // count: of a client, not an operator
-    kPolicy,  // policy: with the next rules, and the next version
-    kRepair,  // of available keys, now
+    kCount,    // count: of a client, not an operator
+    kPolicy,   // policy: with the next rules, and the next version
+    kRepair,   // of available keys, now
+    kRecover,  // token: of the plan that is confirmed
   };
   Kind kind{};
   std::string node{};  // its name
@@ -161,6 +164,7 @@ struct ClusterWish {
   int last = 0;
   std::shared_ptr<CopyCount> count{};
   AvailablePolicy policy{};
+  std::string token{};
 };
 
 // Gets one change; false if it has enough. The rest of a transaction or script comes all the same.

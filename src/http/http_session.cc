@@ -33,7 +33,8 @@ const std::vector<HttpSession::Route>& HttpSession::Routes() {
       {"/", read, &HttpSession::AnswerPage},
       {"/v1/status", read, &HttpSession::AnswerStatus},
       {"/livez", read, &HttpSession::AnswerLive},
-      {"/readyz", read, &HttpSession::AnswerReady}};
+      {"/readyz", read, &HttpSession::AnswerReady},
+      {"/stopz", read, &HttpSession::AnswerStop}};
   return routes;
 }
 
@@ -45,8 +46,9 @@ void HttpSession::Answer(HttpRequest request) {
     return is_folder ? request_.path.starts_with(r.path) : request_.path == r.path;
   });
   if (route == routes.end()) {
-    return done_(HttpReply::Text(
-        404, "There are /, /metrics, /livez, /readyz, /v1/status, /v1/keys and /v1/keys/{key}."));
+    return done_(HttpReply::Text(404,
+                                 "There are /, /metrics, /livez, /readyz, /stopz, /v1/status, "
+                                 "/v1/keys and /v1/keys/{key}."));
   }
   const auto& methods = route->methods;
   if (std::find(methods.begin(), methods.end(), request_.method) != methods.end()) {
@@ -183,19 +185,25 @@ void HttpSession::AnswerReady() {
   if (!parts_->serving->load()) {
     return done_(HttpReply::Text(503, "The data set is being loaded, or the server ends."));
   }
-  Probe({{"PING"}, {"CLUSTER", "INFO"}}, [this](const auto& replies) {
-    if (replies.size() < 2) return done_(HttpReply::Text(503, kNobodyAnswers));
+  Probe({{"PING"}}, [this](const auto& replies) {
+    if (replies.empty()) return done_(HttpReply::Text(503, kNobodyAnswers));
     if (replies[0].error() && !AsksForUser(replies[0]))
       return done_(ReplyForError(replies[0].text));
-    if (replies[1].text.find("cluster_state:fail") != std::string::npos) {
-      return done_(HttpReply::Text(503, "The cluster does not serve all slots."));
+    if (AsksForUser(replies[0]) && !parts_->has_all_keys->load()) {
+      return done_(HttpReply::Text(503, "The data set is being loaded."));
     }
-    if (AsksForUser(replies[1]) && !parts_->has_all_keys->load()) {
-      return done_(HttpReply::Text(
-          503, "The data set is being loaded, or the cluster does not serve all slots."));
-    }
-    done_(HttpReply::Text(200, "ready"));
+    const auto health = parts_->cluster_health();
+    const bool is_ready = health == nullptr || health->unready.empty();
+    done_(is_ready ? HttpReply::Text(200, "ready") : HttpReply::Text(503, health->unready));
   });
+}
+
+// No group counts on a node that is still reading its disk: it is as good as stopped.
+void HttpSession::AnswerStop() {
+  const auto health = parts_->serving->load() ? parts_->cluster_health() : nullptr;
+  const bool may_stop = health == nullptr || health->indispensable.empty();
+  done_(may_stop ? HttpReply::Text(200, "may be stopped")
+                 : HttpReply::Text(503, health->indispensable));
 }
 
 void HttpSession::AnswerMetrics() {

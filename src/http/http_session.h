@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "command/cluster_health.h"
 #include "http/http_keys.h"
 #include "http/http_reply.h"
 #include "http/http_request.h"
@@ -32,9 +33,11 @@ class HttpSession final : private SharedReads::Reader {
     ShardClient::Connect connect;
     Clock* clock;
     const std::atomic<bool>* serving;  // the data set is there, and the end has not begun
-    // Nothing is being loaded, and all slots have a leader; at most a second old. It is for probes,
-    // which have no password to ask with.
+    // Nothing is being loaded; at most a second old. It is for probes, which have no password to ask
+    // with.
     const std::atomic<bool>* has_all_keys;
+    // Null where there is no cluster. Only while `serving`.
+    std::function<std::shared_ptr<const ClusterHealth>()> cluster_health;
   };
   using Done = std::function<void(const HttpReply&)>;
 
@@ -59,6 +62,7 @@ class HttpSession final : private SharedReads::Reader {
 
   void AnswerLive();
   void AnswerReady();
+  void AnswerStop();
   void AnswerMetrics();
   void AnswerKey();
   void AnswerBatch();

@@ -23,6 +23,7 @@ enum StatusPart : size_t {
   kOfClusterInfo,
   kOfClusterNodes,
   kOfClusterShards,
+  kOfClusterHealth,
   kOfZone,
   kStatusPartCount,
 };
@@ -206,9 +207,35 @@ class StatusWriter {
       for (const Reply& shard : replies_[kOfClusterShards].elements) Shard(shard.elements, flags);
       out_.Close(']');
     }
+    Health();
     const std::vector<Reply>& zone = replies_[kOfZone].elements;
     out_.Name("zone");
     zone.size() == 2 ? out_.Text(zone[1].text) : out_.Null();
+    out_.Close('}');
+  }
+
+  // Names and values in turn; a value that is an array holds more of these.
+  void Members(const std::vector<Reply>& fields) {
+    for (size_t i = 0; i + 1 < fields.size(); i += 2) {
+      out_.Name(JsonName(fields[i].text));
+      const Reply& value = fields[i + 1];
+      if (value.kind != Reply::Kind::kArray) {
+        value.kind == Reply::Kind::kNull ? out_.Null() : Value(value);
+        continue;
+      }
+      out_.Open('[');
+      for (const Reply& item : value.elements) {
+        out_.Open('{');
+        Members(item.elements);
+        out_.Close('}');
+      }
+      out_.Close(']');
+    }
+  }
+
+  void Health() {
+    if (!Begin("health", kOfClusterHealth, '{')) return;
+    Members(replies_[kOfClusterHealth].elements);
     out_.Close('}');
   }
 
@@ -261,6 +288,7 @@ std::vector<std::vector<std::string>> StatusCommands() {
   out[kOfClusterInfo] = {"CLUSTER", "INFO"};
   out[kOfClusterNodes] = {"CLUSTER", "NODES"};
   out[kOfClusterShards] = {"CLUSTER", "SHARDS"};
+  out[kOfClusterHealth] = {"CLUSTER", "HEALTH"};
   out[kOfZone] = {"CONFIG", "GET", "cluster-zone"};
   return out;
 }

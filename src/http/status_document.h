@@ -13,8 +13,8 @@
 //   latency_us          {"get": [[16, 2], [32, 7]]}: 7 calls took 32 µs or less, as LATENCY HISTOGRAM
 //   slowlog             the last entries, the newest first
 //   hotkeys             HOTKEYS GET, with [key, figure] pairs; null while it has not been started
-//   cluster             {"info": {…}, "nodes": [{…}], "zone": "…"}, the zone of this node; null where
-//                       there is no cluster
+//   cluster             {"info": {…}, "nodes": [{…}], "health": {…}, "zone": "…"}, the zone of this
+//                       node; null where there is no cluster
 //
 // What the user may not ask for is null, too. Pure.
 

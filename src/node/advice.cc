@@ -4,8 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/text.h"
-
 namespace torc::cluster {
 namespace {
 
@@ -26,25 +24,6 @@ std::string AmissBeforeFounding(const std::vector<NodeView>& nodes,
          "open";
 }
 
-std::string Amiss(const Node& node, std::span<const NodeAddress> seeds) {
-  const std::vector<NodeView> nodes = node.Nodes();
-  if (!node.founded()) return AmissBeforeFounding(nodes, seeds);
-  const size_t members = node.topology().nodes().size();
-  const auto there = static_cast<size_t>(std::ranges::count_if(nodes, [](const NodeView& view) {
-    return view.status.has_value() && view.state < MemberState::kDead;
-  }));
-  if (there < MajorityOf(members)) {
-    return Format(
-        "only %zu of %zu nodes are within reach, and keys without a majority of their copies are "
-        "not served. Bring the others back; if they are lost for good, start one node with "
-        "--unsafe-recover",
-        there, members);
-  }
-  if (members >= node.topology().copies()) return "";
-  return Format("cluster-copies is %u, but each key has only %zu, one on each node: add nodes",
-                node.topology().copies(), members);
-}
-
 }  // namespace
 
 std::optional<std::string> Advice::Look(const Node& node, std::span<const NodeAddress> seeds,
@@ -52,7 +31,8 @@ std::optional<std::string> Advice::Look(const Node& node, std::span<const NodeAd
   constexpr int64_t kAdviceLookUs = 2'000'000;
   if (now < look_at_) return std::nullopt;
   look_at_ = now + kAdviceLookUs;
-  const std::string before = std::exchange(amiss_, Amiss(node, seeds));
+  const std::string before =
+      std::exchange(amiss_, node.founded() ? "" : AmissBeforeFounding(node.Nodes(), seeds));
   const bool lasts = !amiss_.empty() && amiss_ == before;
   if (std::exchange(is_said_, lasts) || !lasts) return std::nullopt;
   return amiss_;

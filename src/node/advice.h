@@ -1,6 +1,6 @@
 #pragma once
 
-// Advice: what a node waits for that only an operator can bring about.
+// Advice: what a node that has no cluster yet waits for. Later troubles are in health_text.h.
 
 #include <optional>
 #include <span>

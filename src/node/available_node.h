@@ -82,7 +82,9 @@ class AvailableNode {
     std::string directory{};
     uint64_t boot = 0;  // tells one run of the machine from the next; 0: not known
     WorkQueue* queue = nullptr;
-    bool syncs_first = false;  // replies wait for the disk
+    bool syncs_first = false;                 // replies wait for the disk
+    uint64_t log_bytes_min = 0;               // another file's word of the log's size
+    std::optional<AvailablePolicy> policy{};  // the topology's, should the file of it be lost
   };
   // Before clients and frames. The message of an error is for the operator.
   Status Recover(const Disks& disks, NodeId self, uint64_t seed);
@@ -97,6 +99,7 @@ class AvailableNode {
   void Learn(const ClusterPicture& picture, bool keeps_deletions);
   // For `retention`'s hints. Frames of the nodes `ignored` are dropped.
   void Configure(const available::Retention& retention, std::set<NodeId> ignored);
+  uint64_t log_bytes() const;
   void RepairNow();
   // As Coordinator::DropBefore.
   size_t DropBefore(UnixMs time);

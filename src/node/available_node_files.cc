@@ -33,7 +33,18 @@ Status AvailableNode::Recover(const Disks& disks, NodeId self, uint64_t seed) {
   seed_ = seed;
   const auto files = disks.disk->List(disks.directory);
   const bool has_files = files.ok() && !files->empty();
-  if (has_files && std::ranges::count(*files, kPolicyFile) > 0) TORC_RETURN_IF_ERROR(ReadPolicy());
+  const bool has_policy = has_files && std::ranges::count(*files, kPolicyFile) > 0;
+  const Status read = has_policy ? ReadPolicy() : Status::Ok();
+  const bool is_lost = read.code() == StatusCode::kCorruption || (has_files && !has_policy);
+  if (is_lost && disks.policy.has_value()) {
+    Log(LogLevel::kWarning,
+        "Cluster: clusterdir is damaged: %s/%s is missing or cannot be read. It is made anew from "
+        "the topology",
+        disks.directory.c_str(), kPolicyFile);
+    policy_.reset();
+    return Adopt(*disks.policy);
+  }
+  TORC_RETURN_IF_ERROR(read);
   if (policy_ == nullptr) {
     // A first policy may have been on its way to the disk.
     const auto is_log = [](const std::string& name) { return !name.starts_with(kPolicyFile); };
@@ -90,13 +101,19 @@ Status AvailableNode::Open() {
   const auto found =
       log_->Recover([&](std::string_view records) { return coordinator->Recover(records, now); });
   if (!found.ok()) return found.status();
-  if (!found->damage.empty()) {
+  const bool is_short = found->bytes < disks_.log_bytes_min;
+  if (is_short) {
+    Log(LogLevel::kWarning,
+        "Cluster: clusterdir is damaged: a log in %s is missing, cut or old. What this node had of "
+        "available keys comes back from the others, as far as they have it. Check its disk",
+        disks_.directory.c_str());
+  } else if (!found->damage.empty()) {
     Log(LogLevel::kNotice,
         "Cluster: %s. What is missing was not acknowledged, or comes back from the other nodes",
         found->damage.c_str());
   }
   coordinator->BeginWriting(available::WriterId(seed_ | 1),
-                            found->is_whole && found->damage.empty());
+                            found->is_whole && found->damage.empty() && !is_short);
   TORC_RETURN_IF_ERROR(log_->Begin(coordinator->WriterRecord()));
   const std::lock_guard lock(mutex_);
   coordinator_ = std::move(coordinator);
@@ -120,6 +137,10 @@ Status AvailableNode::CheckPrefixes() const {
 }
 
 // --- Writing
+
+uint64_t AvailableNode::log_bytes() const {
+  return log_ == nullptr ? 0 : log_->older_bytes() + log_->segment_bytes();
+}
 
 // A disk that is full may have room later: then all goes on, and until then nobody gets an answer.
 bool AvailableNode::WriteDown() {
@@ -168,9 +189,8 @@ void AvailableNode::Sync() {
 
 void AvailableNode::Snapshot() {
   if (!snapshot_) {
-    const uint64_t log_bytes = log_->older_bytes() + log_->segment_bytes();
     const bool is_long =
-        log_bytes > kRewriteBytesMin + 2 * uint64_t{coordinator_->table().size_bytes()};
+        log_bytes() > kRewriteBytesMin + 2 * uint64_t{coordinator_->table().size_bytes()};
     if (!is_long || is_broken()) return;
     // After a failure the next turn begins another one.
     broken_ = !log_->Begin(coordinator_->WriterRecord()).ok();

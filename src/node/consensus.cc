@@ -76,6 +76,8 @@ void Consensus::Turn() {
   if (now.mono >= log_tick_at_) {
     log_tick_at_ = now.mono + kLogTickUs;
     log_->Tick(now.mono);
+    marks_->Note(PresentEnd());
+    LookAtDoubt();
     LookAtLog(now.mono);
     settings_ = parts_.board->settings.Get();
     parts_.board->writes_given_up += lost_->Flush();
@@ -301,6 +303,11 @@ void Consensus::DoOutput() {
     Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
   }
   Output& groups = output_.groups;
+  if (groups.has_forgotten && !damage_->exists()) {
+    in_doubt_ = true;
+    // The replicas doubt their logs whether or not the disk takes the note.
+    (void)damage_->Write("it lacks writes that this node has acknowledged, so it is an old one");
+  }
   DoStoreSteps(groups);
   DoRoles(groups);
   DoWrites(&groups.writes);
@@ -423,8 +430,11 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
                      Letters(PartitionOfGroup(write.group)));
     }
   }
+  const MonoUs began = BootNow();
+  const uint64_t position = log_->position();
   if (!log_->Append(HeldBack(*writes))) return;
   const GossipNow now = Now();
+  disk_watch_.NoteAppend(log_->position() - position, began, now.mono);
   for (const Write& write : *writes) {
     node_->Persisted(write.group, write.seq, Durability::kOs, now);
   }
@@ -520,7 +530,9 @@ void Consensus::Publish(ClusterPicture picture) {
     letters.push_back(
         {.kind = ToShard::Kind::kPicture, .picture = std::make_unique<ClusterPicture>(picture)});
   }
+  const bool changes_health = picture.SlotsWithoutPrimary() != picture_.SlotsWithoutPrimary();
   picture_ = std::move(picture);
+  if (changes_health) PublishHealth();
   if (picture_.policy != nullptr) parts_.available->Learn(picture_, keeps_deletions_);
 }
 

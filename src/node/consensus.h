@@ -33,8 +33,11 @@
 #include "node/cluster_gate.h"
 #include "node/cluster_options.h"
 #include "node/copy_checks.h"
+#include "node/disk_watch.h"
 #include "node/group_desk.h"
+#include "node/health_text.h"
 #include "node/link_proof.h"
+#include "node/log_damage.h"
 #include "node/lost_and_found.h"
 #include "node/move_pace.h"
 #include "node/move_progress.h"
@@ -131,8 +134,11 @@ class Consensus final : private BusHandler, private RecoverySink {
   Status OnEntry(GroupId group, LogIndex index, const Entry& entry) override;
   void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override;
 
-  Status Identify(bool log_is_new);
-  Status RecoverAlone();
+  using LoadBase = std::function<Status(const std::string& path)>;
+  StatusOr<RecoveredLog> ReadLog(const LoadBase& load, const std::optional<EndMark>& mark);
+  Status SetLogAside(const Status& why);
+  void TakeGroups(RecoveredLog* recovered, const std::optional<EndMark>& mark);
+  Status Identify(const RecoveredLog& recovered);
   void Main();
   void Turn();
   void PostLetters(MonoUs now);
@@ -185,6 +191,14 @@ class Consensus final : private BusHandler, private RecoverySink {
   // To the bus and the forwarding links.
   void PublishClusterId();
 
+  // --- consensus_health.cc
+  Ailment OwnAilment(MonoUs now) const;
+  void LookAtHealth(GossipNow now);
+  void PublishHealth();
+  void ConfirmRecovery(const std::string& token);
+  EndMark PresentEnd() const;
+  void LookAtDoubt();
+
   // --- consensus_clock.cc: by what time keys expire
   std::optional<int64_t> KeptClock() const;
   void KeepClock();
@@ -212,7 +226,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   void GiveUpCheckpoint(const std::string& why);
 
   // --- consensus_available.cc
-  Status RecoverAvailable();
+  Status RecoverAvailable(const TopologyState& newest);
   void LookAtAvailable();
   // Whether the node was asked for something.
   bool LookAtPolicy(GossipNow now);
@@ -225,6 +239,7 @@ class Consensus final : private BusHandler, private RecoverySink {
     return &letters_[partition.value() % letters_.size()];
   }
   NodeSettings Settings() const;
+  bool HasOtherCopies() const;
   std::vector<SharedChange> BeginTexts(const TopologyState& heard);
   // As far as the configuration says; the host may be missing.
   NodeAddress OwnAddress() const;
@@ -235,6 +250,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::unique_ptr<WorkThread> vote_queue_;
   std::unique_ptr<NodeFolder> folder_;
   std::unique_ptr<WriteAheadLog> log_;
+  std::unique_ptr<EndMarks> marks_;
+  std::unique_ptr<DamageNote> damage_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<SecretAuthenticator> authenticator_;  // null: there is no secret
   FrameIdentity identity_;
@@ -263,9 +280,14 @@ class Consensus final : private BusHandler, private RecoverySink {
   Checkpointing checkpoint_;
   uint64_t base_bytes_ = 0;
   ClusterPicture picture_;  // the last that shards were given
-  bool in_doubt_ = false;   // some replica may lack what it acknowledged before a loss of power
+  bool in_doubt_ = false;   // some replica may lack what it has acknowledged
+  DiskWatch disk_watch_;
+  HealthLog health_log_;
+  bool recovers_unasked_ = false;  // by --unsafe-recover, until there is a plan
   bool has_witnesses_ = false;
-  std::string boot_id_;  // of this run of the machine
+  std::string boot_id_;               // of this run of the machine
+  uint64_t boot_ = 0;                 // its hash; 0: not known
+  uint64_t available_bytes_min_ = 0;  // that the log of available keys is known to have had
   CommonTime time_{{}};
   int64_t kept_clock_ms_ = INT64_MIN / 2;  // as the file has it
   MonoUs clocks_at_{INT64_MIN};

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hash.h"
 #include "base/log.h"
 #include "node/absent_nodes.h"
 #include "node/consensus.h"
@@ -110,13 +109,15 @@ std::vector<TopologyCommand> Consensus::LookAtAbsentNodes() {
   return absences.wishes;
 }
 
-Status Consensus::RecoverAvailable() {
+Status Consensus::RecoverAvailable(const TopologyState& newest) {
   return parts_.available->Recover({.disk = parts_.disk,
                                     .directory = folder_->directory() + "/available",
-                                    .boot = boot_id_.empty() ? 0 : HashBytes(boot_id_, 0),
+                                    .boot = boot_,
                                     .queue = log_queue_.get(),
-                                    .syncs_first = parts_.options->durability == Durability::kDisk},
-                                   recovered_.id, parts_.entropy->Seed());
+                                    .syncs_first = parts_.options->durability == Durability::kDisk,
+                                    .log_bytes_min = available_bytes_min_,
+                                    .policy = AvailablePolicyOf(newest)},
+                                   node_->id(), parts_.entropy->Seed());
 }
 
 }  // namespace torc::cluster

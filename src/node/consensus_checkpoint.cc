@@ -35,12 +35,6 @@ std::string Consensus::CheckpointPath() const {
 }
 
 void Consensus::LookAtLog(MonoUs now) {
-  if (in_doubt_) {
-    in_doubt_ = std::ranges::any_of(node_->groups().replicas(), [](const auto& item) {
-      return item.second->state().doubt.has_value();
-    });
-    if (!in_doubt_) log_->EndDoubt();
-  }
   if (checkpoint_.phase == Checkpointing::Phase::kMade) return AdoptIfCommitted();
   uint64_t limit = std::max(kLogBytesMin, base_bytes_);
   // A move takes enough of the machine, and what it takes away need not be saved.
@@ -165,20 +159,23 @@ void Consensus::AdoptIfCommitted() {
   const Status renamed = parts_.disk->Rename(CheckpointPath(), log_->NextBasePath());
   if (!renamed.ok()) return GiveUpCheckpoint(renamed.message());
   checkpoint_.phase = Checkpointing::Phase::kAdopting;
-  log_->AdoptBase(checkpoint_.bytes, 0, [this, bytes = checkpoint_.bytes](const Status& status) {
-    checkpoint_.phase = Checkpointing::Phase::kNone;
-    if (status.ok()) {
-      base_bytes_ = bytes;
-      received_bytes_ = 0;
-      Log(LogLevel::kNotice, "Cluster: the log begins anew, behind a base of %s",
-          HumanBytes(bytes).c_str());
-    } else {
-      checkpoint_.retry_at = BootNow() + kRetryUs;
-      Log(LogLevel::kWarning,
-          "Cluster: a new base of the log failed: %s. Check space and permissions in dir",
-          status.message().c_str());
-    }
-  });
+  const uint64_t checksum =
+      LogFolder(parts_.disk, folder_->directory()).ChecksumOf(log_->NextBasePath());
+  log_->AdoptBase(
+      checkpoint_.bytes, checksum, [this, bytes = checkpoint_.bytes](const Status& status) {
+        checkpoint_.phase = Checkpointing::Phase::kNone;
+        if (status.ok()) {
+          base_bytes_ = bytes;
+          received_bytes_ = 0;
+          Log(LogLevel::kNotice, "Cluster: the log begins anew, behind a base of %s",
+              HumanBytes(bytes).c_str());
+        } else {
+          checkpoint_.retry_at = BootNow() + kRetryUs;
+          Log(LogLevel::kWarning,
+              "Cluster: a new base of the log failed: %s. Check space and permissions in dir",
+              status.message().c_str());
+        }
+      });
 }
 
 }  // namespace torc::cluster

@@ -2,6 +2,7 @@
 // has it for the next process, together with the run of the machine that it belongs to: that process
 // may lead again before it has heard of other clocks.
 
+#include <algorithm>
 #include <cstdlib>
 #include <optional>
 #include <string>
@@ -64,7 +65,10 @@ void Consensus::LookAtClocks(GossipNow now) {
   clocks_at_ = now.mono + kClockLookUs;
   const bool was_known = clock_is_set_;
   // Those out of reach count as well: a node that is cut off is no majority of clocks.
-  const size_t members = node_->topology().nodes().size();
+  const auto members =
+      static_cast<size_t>(std::ranges::count_if(node_->topology().nodes(), [](const auto& member) {
+        return member.second.status != NodeStatus::kDead;
+      }));
   if (time_.Look(node_->gossip().ClocksMs(now), members, now.mono) && was_known) {
     Log(LogLevel::kWarning, "Cluster: the clocks of most nodes were set: keys expire by them");
   }

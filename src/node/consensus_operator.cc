@@ -65,7 +65,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
   for (const auto& [primary, bytes] : WantedEvictions(node_->groups(), *parts_.board, settings_)) {
     ForwardTo(primary, EncodeEviction(bytes));
   }
-  parts_.board->partitions_lacking = node_->LackingCount();
+  LookAtHealth(now);
   const bool founds = !claims_.empty() && !has_met_ && !node_->founded() &&
                       !bus_->OwnHost().empty() && node_->Nodes().size() > 1;
   if (founds) node_->FoundAlone(now);
@@ -158,6 +158,8 @@ void Consensus::Do(const ClusterWish& wish) {
     case ClusterWish::Kind::kRepair:
       if (parts_.available->policy() != nullptr) parts_.available->RepairNow();
       return;
+    case ClusterWish::Kind::kRecover:
+      return ConfirmRecovery(wish.token);
     case ClusterWish::Kind::kUnclaim:
       claims_.clear();
       return PublishPicture();
@@ -180,7 +182,7 @@ void Consensus::DescribeSelf(GossipNow now) {
     if (now.mono > std::min(behind_at + 2 * kLookUs, *started_at_ + kCatchUpUs))
       started_at_.reset();
   }
-  card.rests = rests_ || leave_asked_ || log_->state() != WriteAheadLog::State::kWriting;
+  card.rests = rests_ || leave_asked_ || OwnAilment(now.mono) != Ailment::kNone;
   // One that does not vote on the topology has none at first, but is no newcomer.
   const bool is_new = node_->founded() ? node_->joining() : node_->groups().replicas().empty();
   if (!started_at_.has_value() || is_new || card.rests) {

@@ -16,7 +16,6 @@
 #include "node/boot_clock.h"
 #include "node/consensus.h"
 #include "node/driver_bug.h"
-#include "node/forced_recovery.h"
 #include "node/scout.h"
 
 namespace torc::cluster {
@@ -148,12 +147,60 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   time_ = CommonTime(KeptClock());
   clock_is_set_ = time_.known();
   if (clock_is_set_) parts_.clock->Set(time_.clock_ms());
+  boot_ = boot_id_.empty() ? 0 : HashBytes(boot_id_, 0);
+  damage_ = std::make_unique<DamageNote>(parts_.disk, folder);
+  marks_ = std::make_unique<EndMarks>(parts_.disk, vote_queue_.get(), folder);
+  const std::optional<EndMark> mark = EndMarks::Read(parts_.disk, folder);
+  if (mark.has_value() && mark->IsOfRun(boot_)) available_bytes_min_ = mark->available_bytes;
+  if (folder_->was_restored()) {
+    TORC_RETURN_IF_ERROR(damage_->Write("files in " + folder + " were put back from a copy"));
+    TORC_RETURN_IF_ERROR(folder_->ForgetRestored());
+  }
+  restore_ = restore;
+  auto recovered = ReadLog(load, mark);
+  if (recovered.status().code() == StatusCode::kCorruption && HasOtherCopies()) {
+    TORC_RETURN_IF_ERROR(SetLogAside(recovered.status()));
+    recovered = ReadLog(load, std::nullopt);
+  }
+  if (recovered.status().code() == StatusCode::kCorruption && !parts_.options->recovers_unsafely) {
+    return Status::Corruption(recovered.status().message() +
+                              ". If no other node has its keys, try --unsafe-recover first, which "
+                              "starts from what is left");
+  }
+  if (!recovered.ok()) return recovered.status();
+  for (const GroupState& group : recovered->groups) {
+    // The base may have a copy that has moved away.
+    const bool is_void = group.state.retired || group.group.value() >= desks_.size();
+    if (is_void && group.group != kTopologyGroup) TORC_RETURN_IF_ERROR(OnClear(group.group));
+  }
+  TORC_RETURN_IF_ERROR(Identify(*recovered));
+  if (!log_->Append(BearLostAgain(&*recovered))) return log_->trouble();
+  TakeGroups(&*recovered, mark);
+  return Status::Ok();
+}
+
+// Whether damage here can be made good by other nodes, as far as is known before the log is read.
+bool Consensus::HasOtherCopies() const {
+  const ClusterOptions& options = *parts_.options;
+  const auto bootstrap = DecodeBootstrapState(folder_->state().bootstrap);
+  const bool has_joined = bootstrap.has_value() && !bootstrap->founded.has_value();
+  return options.copies > 1 && (AddressesOf(options.nodes, 0).size() > 1 || has_joined ||
+                                !AddressesOf(options.joins, 0).empty());
+}
+
+StatusOr<RecoveredLog> Consensus::ReadLog(const LoadBase& load,
+                                          const std::optional<EndMark>& mark) {
+  WriteAheadLog::Options options{.directory = folder_->directory(),
+                                 .durability = parts_.options->durability,
+                                 .boot_id = boot_id_,
+                                 .log_id = parts_.entropy->Seed() | 1,
+                                 .mark = mark,
+                                 .boot = boot_};
+  if (HasOtherCopies() || parts_.options->recovers_unsafely) {
+    options.on_damage = [this](const std::string& found) { return damage_->Write(found); };
+  }
   log_ = std::make_unique<WriteAheadLog>(
-      parts_.disk, log_queue_.get(), vote_queue_.get(),
-      WriteAheadLog::Options{.directory = folder,
-                             .durability = parts_.options->durability,
-                             .boot_id = boot_id_,
-                             .log_id = parts_.entropy->Seed() | 1},
+      parts_.disk, log_queue_.get(), vote_queue_.get(), std::move(options),
       [this](std::span<const KeptWrite> writes, Durability level) {
         for (const KeptWrite& write : writes) {
           node_->Persisted(write.group, write.seq, level, Now());
@@ -161,68 +208,84 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
       });
   TORC_RETURN_IF_ERROR(log_->Open());
   if (const std::optional<BaseFile>& base = log_->base()) {
-    TORC_RETURN_IF_ERROR(load(log_->PathOf(*base)));
+    const std::string path = log_->PathOf(*base);
+    const LogFolder folder(parts_.disk, folder_->directory());
+    if (base->checksum != 0 && base->checksum != folder.ChecksumOf(path)) {
+      return Status::Corruption(path + " is not the file that the manifest names");
+    }
+    TORC_RETURN_IF_ERROR(load(path));
     base_bytes_ = base->size_bytes;
   }
-  restore_ = restore;
   replay_began_at_ = BootNow();
   auto recovered = log_->Recover(this);
-  if (!recovered.ok()) return recovered.status();
-  if (!recovered->is_whole) {
-    Log(LogLevel::kWarning,
-        "Cluster: this machine went down before its disk had all of the log (cluster-durability "
-        "was below disk). What is missing here comes back from the other nodes; had a majority of "
-        "them lost power at once, the longest log leads when all are back (or after "
-        "cluster-replace-after), and the writes of about the last second may be gone");
-    in_doubt_ = true;
+  if (!recovered.ok() || recovered->groups.empty()) return recovered;
+  const GroupState& last = recovered->groups.back();
+  const bool lacks_topology = last.group == kTopologyGroup && !last.state.retired &&
+                              last.state.checkpoint.index > LogIndex(1) &&
+                              !recovered_topology_.founded();
+  if (lacks_topology && damage_->exists()) {
+    return Status::Corruption("the log ends before the topology that goes with its base");
   }
-  for (GroupState& group : recovered->groups) {
-    if (group.group != kTopologyGroup) {
-      // The base may have a copy that has moved away.
-      if (group.state.retired || group.group.value() >= desks_.size()) {
-        TORC_RETURN_IF_ERROR(OnClear(group.group));
-      }
-      Desk(group.group).Restored(group.state.checkpoint.index);
-    }
-    if (in_doubt_ && !group.state.retired) {
-      group.state.doubt_until = BootNow() + parts_.options->replace_after_s * 1'000'000;
-    }
-    recovered_.groups[group.group] = std::move(group.state);
-  }
-  recovered_.topology = recovered_topology_.founded() ? recovered_topology_.Encode() : "";
-  TORC_RETURN_IF_ERROR(Identify(recovered->is_new));
-  TORC_RETURN_IF_ERROR(RecoverAvailable());
-  return parts_.options->recovers_unsafely ? RecoverAlone() : Status::Ok();
+  return recovered;
 }
 
-Status Consensus::RecoverAlone() {
-  const std::vector<Write> writes = GoOnAlone(recovered_topology_, &recovered_);
-  if (writes.empty()) {
-    return Status::InvalidArgument(
-        "--unsafe-recover: this node does not know the cluster's topology. Start one of the others "
-        "with it, and this one as usual");
-  }
-  if (!log_->Append(writes)) return Status::IoError("--unsafe-recover: the log cannot be written");
+// The node begins a new life, as one that has lost its disk: what it had promised counts no more.
+Status Consensus::SetLogAside(const Status& why) {
   Log(LogLevel::kWarning,
-      "Cluster: --unsafe-recover: this node goes on ALONE with the keys that it has. Writes that "
-      "it "
-      "had not heard of are lost. Never do this on a second node: start the others as usual, and "
-      "they join this one");
+      "Cluster: clusterdir is damaged: %s. The log cannot be used, so this node joins empty and "
+      "gets "
+      "its data from the others. The old files are kept as aside.* in %s: delete them once CLUSTER "
+      "HEALTH says safe. Check its disk",
+      why.message().c_str(), folder_->directory().c_str());
+  log_.reset();
+  for (const GroupDesk& desk : std::exchange(desks_, {})) {
+    desks_.emplace_back(desk.partition());
+    TORC_RETURN_IF_ERROR(OnClear(GroupId(desk.partition().value())));
+  }
+  recovered_topology_ = {};
+  recovered_topology_bytes_.clear();
+  recovered_state_ = {};
+  base_bytes_ = received_bytes_ = 0;
+  parts_.board->changes.Configure(0, 0);
+  TORC_RETURN_IF_ERROR(LogFolder(parts_.disk, folder_->directory()).SetAside(std::nullopt));
+  damage_->Remove();
   return Status::Ok();
 }
 
-// Who this node is: as its folder says, or somebody new.
-Status Consensus::Identify(bool log_is_new) {
-  NodeState state = folder_->state();
-  const bool is_known = state.node != NodeId();
-  if (!is_known && !log_is_new) {
-    return Status::Corruption(Format(
-        "the log in %s/%s is there, but not the file 'node', which says whose it is: put it back, "
-        "or remove the folder, and the node gets its data from the others",
-        parts_.directory.c_str(), kDataFolder));
+void Consensus::TakeGroups(RecoveredLog* recovered, const std::optional<EndMark>& mark) {
+  const std::string suspicion = SuspicionOf(*recovered, mark, Now().wall);
+  in_doubt_ = damage_->exists() || !suspicion.empty();
+  if (in_doubt_ && !damage_->exists()) {
+    Log(LogLevel::kWarning,
+        "Cluster: %s. What may be missing here comes back from the other nodes. If too few of them "
+        "have a sound log, the longest leads when all are back (or after cluster-replace-after), "
+        "and writes that none of these has are gone",
+        suspicion.c_str());
   }
-  if (!is_known) state.node = NodeId(parts_.entropy->Seed() | 1);
-  if (!is_known || log_is_new) {
+  const MonoUs doubt_until = damage_->exists()
+                                 ? LogDoubt::kKnownLoss
+                                 : BootNow() + parts_.options->replace_after_s * 1'000'000;
+  for (GroupState& group : recovered->groups) {
+    if (group.group != kTopologyGroup) Desk(group.group).Restored(group.state.checkpoint.index);
+    if (in_doubt_ && !group.state.retired) group.state.doubt_until = doubt_until;
+    recovered_.groups[group.group] = std::move(group.state);
+  }
+  recovered_.topology = recovered_topology_.founded() ? recovered_topology_.Encode() : "";
+}
+
+// Who this node is: as its folder says, or somebody new.
+Status Consensus::Identify(const RecoveredLog& recovered) {
+  NodeState state = folder_->state();
+  if (auto in_log = IdentityInLog(state, recovered, recovered_topology_)) {
+    Log(LogLevel::kWarning,
+        "Cluster: clusterdir is damaged: the file 'node' in %s is missing, cut or old. It is made "
+        "anew from the log",
+        folder_->directory().c_str());
+    state = std::move(*in_log);
+    TORC_RETURN_IF_ERROR(folder_->Save(state));
+  }
+  if (state.node == NodeId()) state.node = NodeId(parts_.entropy->Seed() | 1);
+  if (recovered.is_new) {
     // A log that is gone takes along what this node had promised.
     state.incarnation = Incarnation(state.incarnation.value() + 1);
     TORC_RETURN_IF_ERROR(folder_->Save(state));
@@ -286,14 +349,10 @@ NodeSettings Consensus::Settings() const {
 // that a user or a function there is kept.
 std::vector<SharedChange> Consensus::BeginTexts(const TopologyState& heard) {
   texts_.SetEdits(std::move(parts_.user_edits));
-  const Replica* const replica = node_->groups().Find(kTopologyGroup);
-  if (replica == nullptr) return texts_.Begin(heard);
-  const LogIndex base = replica->checkpoint().index;
-  TopologyCopy own(node_->topology_checkpoint(), base);
-  own.Do({StoreStep::Kind::kApply, kTopologyGroup, base + 1, replica->log().last_index(), {}},
-         replica->log());
-  texts_are_unsure_ = own.state().epoch() > heard.epoch();
-  return texts_.Begin(texts_are_unsure_ ? own.state() : heard);
+  if (node_->groups().Find(kTopologyGroup) == nullptr) return texts_.Begin(heard);
+  const TopologyState own = node_->NewestTopology();
+  texts_are_unsure_ = own.epoch() > heard.epoch();
+  return texts_.Begin(texts_are_unsure_ ? own : heard);
 }
 
 Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) {
@@ -337,7 +396,9 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   TORC_RETURN_IF_ERROR(bus_->Listen());
   node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
   PublishClusterId();
-  if (parts_.options->recovers_unsafely) node_->FoundMissing(Now());
+  recovers_unasked_ = parts_.options->recovers_unsafely;
+  const TopologyState own = node_->NewestTopology();
+  TORC_RETURN_IF_ERROR(RecoverAvailable(own.epoch() > heard->epoch() ? own : *heard));
   for (const SharedChange& text : BeginTexts(*heard)) follow(text);
   started_at_ = BootNow();
   SetUpTransfers();
@@ -363,6 +424,7 @@ void Consensus::Stop() {
   thread_.join();
   parts_.available->Close(UnixMs(parts_.clock->WallMs()));
   const Status closed = log_->Close();
+  marks_->NoteLast(PresentEnd());
   if (!closed.ok()) {
     Log(LogLevel::kWarning,
         "Cluster: the log could not be closed in order: %s. Check the disk before the next start",

@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "command/cluster_face.h"
+#include "command/cluster_health.h"
 #include "node/change_history.h"
 #include "node/cluster_options.h"
 #include "node/message_backlog.h"
@@ -52,6 +53,7 @@ class NodeBoard {
         changes(partition_count),
         until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
+    health.Set(std::make_shared<ClusterHealth>());
   }
 
   void SetLease(PartitionId partition, MonoUs until) {
@@ -75,6 +77,7 @@ class NodeBoard {
   std::atomic<uint64_t> log_memory_bytes = 0;
   Posted<std::vector<ClusterLinkView>> links;
   Posted<ClusterMoveView> move;
+  Posted<std::shared_ptr<const ClusterHealth>> health;
   std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
   std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog
   std::atomic<bool> has_redirected = false;  // by the shards; taken back by a node that leaves

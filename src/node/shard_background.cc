@@ -123,7 +123,8 @@ ClusterFigures ShardGroups::figures() const {
           .link_overflows = board.link_overflows,
           .log_memory_bytes = board.log_memory_bytes,
           .changes_memory_bytes = board.changes.size_bytes(),
-          .move = board.move.Get()};
+          .move = board.move.Get(),
+          .health = board.health.Get()};
 }
 
 }  // namespace torc::cluster

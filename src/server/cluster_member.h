@@ -57,6 +57,9 @@ class ClusterMember {
   std::atomic<uint64_t>* commands_forwarded() { return &board_.commands_forwarded; }
   const cluster::AvailableNode& available() const { return available_; }
 
+  // Any thread.
+  std::shared_ptr<const ClusterHealth> health() const { return board_.health.Get(); }
+
  private:
   cluster::Consensus::Parts ConsensusParts();
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/log.h"
-#include "command/cluster_face.h"
 #include "resp/errors.h"
 #include "server/server.h"
 
@@ -26,7 +25,8 @@ void Server::AcceptHttp(Stream stream) {
         {.connect = connect,
          .clock = &clock_,
          .serving = &serving_,
-         .has_all_keys = &has_all_keys_},
+         .has_all_keys = &has_all_keys_,
+         .cluster_health = [this] { return cluster_ == nullptr ? nullptr : cluster_->health(); }},
         options_.io_uring ? HttpPort::Sending::kByRing : HttpPort::Sending::kByWrite);
     if (!port.ok()) {
       return Log(LogLevel::kWarning, "http-port: %s", port.status().message().c_str());
@@ -42,9 +42,7 @@ void Server::AcceptHttp(Stream stream) {
 }
 
 void Server::NoteReadiness() {
-  const ClusterFace* const cluster = shard_->services().cluster;
-  has_all_keys_ = !shard_->gate().loading &&
-                  (cluster == nullptr || cluster->picture().SlotsWithoutPrimary() == 0);
+  has_all_keys_ = !shard_->gate().loading;
 }
 
 void Server::AcceptFromHttp(int descriptor) {

@@ -8,6 +8,7 @@
 #include "base/crc.h"
 #include "base/small_file.h"
 #include "base/text.h"
+#include "wal/batch.h"
 #include "wal/format_version.h"
 
 namespace torc::cluster {
@@ -22,6 +23,7 @@ constexpr size_t kManifestNameBytesMax = 255;
 constexpr std::string_view kSegmentStem = "log.";
 constexpr std::string_view kBaseStem = "base.";
 constexpr std::string_view kVotesStem = "votes.";
+constexpr std::string_view kAsideStem = "aside.";
 
 std::string Numbered(std::string_view stem, uint64_t number) {
   return std::string(stem) + Format("%016llx", static_cast<unsigned long long>(number));
@@ -118,7 +120,65 @@ StatusOr<LogManifest> LogFolder::ReadManifest() const {
   if (manifest.ok()) return manifest;
   const Status& why = manifest.status();
   if (why.code() != StatusCode::kCorruption) return Status(why).WithContext(path);
-  return Status::Corruption(path + ": " + why.message() + ". " + kRestoreOrRejoin);
+  return Status::Corruption(path + ": " + why.message());
+}
+
+StatusOr<LogManifest> LogFolder::GuessManifest() const {
+  const auto names = disk_->List(directory_);
+  const auto segments = Segments(0);
+  if (!names.ok() || !segments.ok()) return names.ok() ? segments.status() : names.status();
+  LogManifest manifest;
+  manifest.is_whole = false;
+  // A base has its name only once it is complete and committed.
+  for (const std::string& name : *names) {
+    const auto at = NumberOf(name, kBaseStem);
+    if (!at.has_value() || *at < manifest.first) continue;
+    const auto file = disk_->Open(Path(name), Disk::Mode::kRead);
+    const auto size_bytes = file.ok() ? (*file)->Size() : file.status();
+    if (!size_bytes.ok()) return size_bytes.status();
+    manifest.first = *at;
+    manifest.base = BaseFile{name, *size_bytes, 0};
+  }
+  const auto first = std::ranges::find(*segments, manifest.first, &Segment::position);
+  if (first == segments->end()) {
+    return Status::Corruption("the first segment of the log in " + directory_ + " is missing");
+  }
+  const auto file = disk_->Open(first->path, Disk::Mode::kRead);
+  if (!file.ok()) return file.status();
+  std::string bytes(FileHead::kBytes, '\0');
+  if (const auto count = (*file)->ReadAt(0, bytes); !count.ok()) return count.status();
+  const auto head = ParseFileHead(bytes, FileHead::Kind::kSegment);
+  if (!head.ok()) return Status(head.status()).WithContext(first->path);
+  manifest.log_id = head->log_id;
+  manifest.states_from = segments->front().position;
+  return manifest;
+}
+
+Status LogFolder::SetAside(std::optional<uint64_t> position) const {
+  const auto names = disk_->List(directory_);
+  if (!names.ok()) return names.status();
+  const auto goes = [&](const std::string& name) {
+    if (const auto at = NumberOf(name, kSegmentStem)) return *at >= position.value_or(0);
+    return !position.has_value() &&
+           (name == kManifestName || NumberOf(name, kBaseStem) || NumberOf(name, kVotesStem));
+  };
+  if (std::ranges::none_of(*names, goes)) return Status::Ok();
+  for (const std::string& name : *names) {
+    if (name.starts_with(kAsideStem)) TORC_RETURN_IF_ERROR(disk_->Remove(Path(name)));
+  }
+  for (const std::string& name : *names) {
+    if (!goes(name)) continue;
+    TORC_RETURN_IF_ERROR(disk_->Rename(Path(name), Path(std::string(kAsideStem) + name)));
+  }
+  return disk_->SyncDirectory(directory_);
+}
+
+uint64_t LogFolder::ChecksumOf(const std::string& path) const {
+  const auto file = disk_->Open(path, Disk::Mode::kRead);
+  const auto size_bytes = file.ok() ? (*file)->Size() : file.status();
+  char last[sizeof(uint64_t)];
+  if (!size_bytes.ok() || *size_bytes < sizeof(last)) return 0;
+  return (*file)->ReadAt(*size_bytes - sizeof(last), last).ok() ? LoadLe<uint64_t>(last) : 0;
 }
 
 Status LogFolder::WriteManifest(const LogManifest& manifest) const {

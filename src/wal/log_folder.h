@@ -66,6 +66,9 @@ class LogFolder {
 
   // kNotFound: there is none.
   StatusOr<LogManifest> ReadManifest() const;
+  // What the names and heads of the files say of a manifest that is lost. kCorruption if the beginning of
+  // the log is not among them.
+  StatusOr<LogManifest> GuessManifest() const;
   // Atomic and durable.
   Status WriteManifest(const LogManifest& manifest) const;
   // Ascending, from `position` on.
@@ -73,6 +76,11 @@ class LogFolder {
   // Deletes the files of a log that the manifest does not need: segments before `states_from` and
   // from `end` on, and other bases and votes.
   Status Sweep(const LogManifest& manifest, uint64_t end) const;
+  // Gives the segments from `position` on other names, for an operator who may want them; without a
+  // position, all files of the log. What was set aside earlier is deleted.
+  Status SetAside(std::optional<uint64_t> position) const;
+  // The last eight bytes of a base, which are an RDB file's checksum; 0 if they cannot be read.
+  uint64_t ChecksumOf(const std::string& path) const;
 
  private:
   Disk* disk_;

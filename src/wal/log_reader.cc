@@ -5,7 +5,6 @@
 
 #include "base/crc.h"
 #include "base/text.h"
-#include "wal/format_version.h"
 
 namespace torc::cluster {
 namespace {
@@ -84,7 +83,7 @@ StatusOr<bool> LogReader::Next() {
   while (!entered_ || position_ == SegmentEnd()) {
     const size_t next = entered_ ? segment_ + 1 : 0;
     if (next == segments_.size()) {
-      if (manifest_.synced > position_) return Damage();
+      if (manifest_.synced > position_) damage_ = Damage();
       return false;
     }
     if (segments_[next].position != position_) return BreakOff();
@@ -118,7 +117,7 @@ StatusOr<bool> LogReader::ReadBatch() {
 StatusOr<bool> LogReader::BreakOff() {
   const auto was_synced = WasSyncedBeyond(segment_);
   if (!was_synced.ok()) return was_synced.status();
-  if (*was_synced) return Damage();
+  if (*was_synced) damage_ = Damage();
   return false;
 }
 
@@ -151,8 +150,7 @@ Status LogReader::Damage() const {
                          wide(position_));
   return Status::Corruption(place +
                             ". What stood there had been synced, so this is no torn end of a crash "
-                            "but damage to the disk or the file. " +
-                            kRestoreOrRejoin);
+                            "but damage to the disk or the file");
 }
 
 }  // namespace torc::cluster

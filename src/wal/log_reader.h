@@ -2,7 +2,7 @@
 
 // LogReader: the batches of a log, over all its segments, up to its end. The end is the first place
 // where no whole batch follows. If anything in front of a synced place is missing there, that is
-// damage, and an error that names file and offset; else a crash tore off what nobody was promised.
+// damage, which is named by file and offset; else a crash tore off what nobody was promised.
 
 #include <cstdint>
 #include <memory>
@@ -54,6 +54,8 @@ class LogReader {
 
   // Once Next has said that this is the end:
   uint64_t end() const { return position_; }
+  // kCorruption if more had been synced.
+  const Status& damage() const { return damage_; }
   // Bytes behind it that were torn off.
   uint64_t cut_bytes() const { return cut_bytes_; }
 
@@ -66,7 +68,7 @@ class LogReader {
   StatusOr<bool> Enter(size_t segment);
   // False if no whole batch begins at position_.
   StatusOr<bool> ReadBatch();
-  // The log ends at position_ although there is more of it: false, or an error.
+  // The log ends at position_ although there is more of it. False, unless it cannot be read.
   StatusOr<bool> BreakOff();
   // Whether anything from `segment` on says that the log was synced beyond position_.
   StatusOr<bool> WasSyncedBeyond(size_t segment);
@@ -82,6 +84,7 @@ class LogReader {
   std::string_view payload_;
   uint64_t payload_position_ = 0;
   uint64_t cut_bytes_ = 0;
+  Status damage_;
 };
 
 }  // namespace torc::cluster

@@ -48,6 +48,7 @@ Status LogReplay::TakeBatch() {
 Status LogReplay::TakeRecord(ByteReader* reader, uint64_t position) {
   const RecordKind kind = ReadKind(reader);
   if (kind == RecordKind::kPreamble || kind == RecordKind::kPreambleEnd) {
+    has_preamble_ |= kind == RecordKind::kPreambleEnd && reader_->segment_position() == first_;
     const bool skips = kind == RecordKind::kPreamble && reader_->segment_position() != first_;
     skipped_preamble_ = skips ? std::optional(reader_->segment_position()) : std::nullopt;
     return Status::Ok();

@@ -30,6 +30,8 @@ class LogReplay {
   Status Run();
   // Ascending by group; empties this.
   std::vector<GroupState> TakeGroups();
+  // The preamble that goes with the base was there to its end.
+  bool has_preamble() const { return has_preamble_; }
   // Which of the states received were not complete at the end, and which must be kept.
   const ReceivedStates& states() const { return states_; }
 
@@ -64,6 +66,7 @@ class LogReplay {
   std::unordered_map<uint32_t, std::vector<Piece>> pieces_;
   ReceivedStates states_;
   std::optional<uint64_t> skipped_preamble_;  // of the segment that begins there
+  bool has_preamble_ = false;
   Entry skipped_entry_;
   // Where pieces were read last.
   FileWindow piece_file_;

@@ -1,6 +1,7 @@
 #include "wal/node_folder.h"
 
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/crc.h"
@@ -45,7 +46,7 @@ bool NodeFolder::IsOwnFile(std::string_view name) {
 StatusOr<std::unique_ptr<NodeFolder>> NodeFolder::Open(Disk* disk, std::string directory,
                                                        const FileNumber& file_number) {
   TORC_RETURN_IF_ERROR(disk->MakeDirectory(directory));
-  std::unique_ptr<NodeFolder> folder(new NodeFolder(disk, std::move(directory)));
+  std::unique_ptr<NodeFolder> folder(new NodeFolder(disk, std::move(directory), file_number));
   auto lock = disk->Lock(folder->Path(kLockName));
   if (!lock.ok()) {
     if (lock.status().code() != StatusCode::kAlreadyExists) return lock.status();
@@ -56,7 +57,7 @@ StatusOr<std::unique_ptr<NodeFolder>> NodeFolder::Open(Disk* disk, std::string d
   }
   folder->lock_ = std::move(lock).value();
   TORC_RETURN_IF_ERROR(folder->Read());
-  TORC_RETURN_IF_ERROR(folder->CheckPlace(file_number));
+  TORC_RETURN_IF_ERROR(folder->CheckPlace());
   return folder;
 }
 
@@ -73,38 +74,42 @@ Status NodeFolder::Read() {
   if (state.status().code() != StatusCode::kCorruption) {
     return Status(state.status()).WithContext(path);
   }
-  return Status::Corruption(path + ": " + state.status().message() + ". " + kRestoreOrRejoin);
+  damage_ = path + ": " + state.status().message();
+  return Status::Ok();
 }
 
-// The file `place` names itself: in a copy the number is another file's.
-Status NodeFolder::CheckPlace(const FileNumber& file_number) const {
+// The file `place` names itself and its folder: in a copy the numbers are other files'.
+Status NodeFolder::CheckPlace() {
   const std::string path = Path(kPlaceName);
   const auto text = ReadSmallFile(disk_, path, 64);
   if (!text.ok() && text.status().code() != StatusCode::kNotFound) return text.status();
-  const auto said = text.ok() ? ParseUint64(TrimBlanks(*text)) : std::nullopt;
-  if (said.has_value()) {
-    const uint64_t is = file_number(path);
-    if (is == 0 || is == *said) return Status::Ok();
-    if (state_.node == NodeId()) return WritePlace(file_number);
-    return Status::AlreadyExists(Format(
-        "'%s' is a copy of another node's folder, or was restored from a backup: two nodes with "
-        "one "
-        "identity would vote twice, and one that has forgotten its latest votes might. Delete it: "
-        "the node then joins as a new one and gets its data from the others. Only if the original "
-        "is gone for good, and nothing was written to it since the copy was made, delete '%s' "
-        "instead",
-        directory_.c_str(), path.c_str()));
-  }
-  return WritePlace(file_number);
+  if (!text.ok() || !text->ends_with('\n')) return WritePlace();
+  const std::vector<std::string_view> lines = Split(TrimBlanks(*text), '\n');
+  const auto said = lines.empty() ? std::nullopt : ParseUint64(lines[0]);
+  const uint64_t is = file_number_(path);
+  if (!said.has_value() || (state_.node == NodeId() && damage_.empty())) return WritePlace();
+  if (is == 0 || is == *said) return lines.size() > 1 ? Status::Ok() : WritePlace();
+  was_restored_ = lines.size() > 1 && ParseUint64(lines[1]) == file_number_(directory_);
+  if (was_restored_) return Status::Ok();
+  return Status::AlreadyExists(Format(
+      "'%s' is a copy of another node's folder, or was restored from a backup: two nodes with one "
+      "identity would vote twice, and one that has forgotten its latest votes might. Delete it: "
+      "the node then joins as a new one and gets its data from the others. Only if the original "
+      "is gone for good, and nothing was written to it since the copy was made, delete '%s' "
+      "instead",
+      directory_.c_str(), path.c_str()));
 }
 
-Status NodeFolder::WritePlace(const FileNumber& file_number) const {
+Status NodeFolder::ForgetRestored() {
+  return std::exchange(was_restored_, false) ? WritePlace() : Status::Ok();
+}
+
+Status NodeFolder::WritePlace() const {
   const std::string path = Path(kPlaceName);
   auto file = disk_->Open(path, Disk::Mode::kReplace);
   if (!file.ok()) return file.status();
-  const auto written =
-      (*file)->Write(Format("%llu\n", static_cast<unsigned long long>(file_number(path))));
-  if (!written.ok()) return written.status();
+  TORC_RETURN_IF_ERROR(WriteAll(file->get(), std::to_string(file_number_(path)) + "\n" +
+                                                 std::to_string(file_number_(directory_)) + "\n"));
   TORC_RETURN_IF_ERROR((*file)->Sync());
   return disk_->SyncDirectory(directory_);
 }

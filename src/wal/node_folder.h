@@ -7,7 +7,7 @@
 //
 //   lock    held while the process lives
 //   node    NodeState (FORMAT.md, section 5)
-//   place   its own inode number, by which a copy is told; without it the folder is taken as it is
+//   place   its own inode number and the folder's, by which a copy is told; without it the folder is taken as it is
 
 #include <cstdint>
 #include <functional>
@@ -45,21 +45,32 @@ class NodeFolder {
                                                     const FileNumber& file_number);
 
   const std::string& directory() const { return directory_; }
+  // Empty if the file is missing or damaged.
   const NodeState& state() const { return state_; }
+  // Why the file `node` could not be read; empty if it could, or is not there.
+  const std::string& damage() const { return damage_; }
+  // The folder is the same as before, but files in it were put back from a copy.
+  bool was_restored() const { return was_restored_; }
+  // Once that is on record elsewhere.
+  Status ForgetRestored();
   // Blocks until it is on the disk, in place of the former one.
   Status Save(NodeState state);
 
  private:
-  NodeFolder(Disk* disk, std::string directory) : disk_(disk), directory_(std::move(directory)) {}
+  NodeFolder(Disk* disk, std::string directory, FileNumber file_number)
+      : disk_(disk), directory_(std::move(directory)), file_number_(std::move(file_number)) {}
   std::string Path(const char* name) const { return directory_ + "/" + name; }
   Status Read();
-  Status CheckPlace(const FileNumber& file_number) const;
-  Status WritePlace(const FileNumber& file_number) const;
+  Status CheckPlace();
+  Status WritePlace() const;
 
   Disk* disk_;
   std::string directory_;
+  FileNumber file_number_;
   std::unique_ptr<DirectoryLock> lock_;
   NodeState state_;
+  std::string damage_;
+  bool was_restored_ = false;
 };
 
 }  // namespace torc::cluster

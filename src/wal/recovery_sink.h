@@ -46,6 +46,9 @@ struct RecoveredLog {
   // False: the machine ended, not by a clean stop, and the former run's durability did not cover
   // that: acknowledged writes may be missing at the end.
   bool is_whole = true;
+  bool was_closed = false;  // by a clean stop
+  // Ascending: groups that began here behind the end of the log. They are among `groups`, as retired.
+  std::vector<GroupId> lost_births;
   uint64_t end = 0;        // how far the log went: a position in it
   uint64_t cut_bytes = 0;  // of a torn end, behind that place
 };

@@ -8,7 +8,6 @@
 #include "base/small_file.h"
 #include "base/text.h"
 #include "wal/batch.h"
-#include "wal/format_version.h"
 
 namespace torc::cluster {
 namespace {
@@ -24,12 +23,12 @@ Status VotesFile::Read() {
   const std::string path = folder_->Path(Name());
   const auto bytes = ReadSmallFile(folder_->disk(), path, kVotesBytesMax);
   if (bytes.status().code() == StatusCode::kNotFound) {
-    return Status::Corruption(path + " is missing. " + kRestoreOrRejoin);
+    return Status::Corruption(path + " is missing");
   }
   if (!bytes.ok()) return bytes.status();
   const auto head = ParseFileHead(*bytes, FileHead::Kind::kVotes);
   if (head.status().code() == StatusCode::kCorruption) {
-    return Status::Corruption(path + ": " + head.status().message() + ". " + kRestoreOrRejoin);
+    return Status::Corruption(path + ": " + head.status().message());
   }
   if (!head.ok()) return Status(head.status()).WithContext(path);
   uint64_t position = FileHead::kBytes;
@@ -42,8 +41,8 @@ Status VotesFile::Read() {
     if (!is_whole) {
       if (!SaysSyncedBeyond(position, rest, log_id_, position)) break;
       return Status::Corruption(
-          Format("%s is damaged at offset %llu: without its votes a node could vote twice. %s",
-                 path.c_str(), static_cast<unsigned long long>(position), kRestoreOrRejoin));
+          Format("%s is damaged at offset %llu: without its votes a node could vote twice",
+                 path.c_str(), static_cast<unsigned long long>(position)));
     }
     ByteReader reader(rest.substr(BatchHead::kBytes, batch->payload_bytes));
     while (reader.remaining() > 0) {

@@ -35,6 +35,7 @@
 #include "persist/work_queue.h"
 #include "torc/env.h"
 #include "torc/status.h"
+#include "wal/end_marks.h"
 #include "wal/log_folder.h"
 #include "wal/log_syncer.h"
 #include "wal/received_states.h"
@@ -43,6 +44,8 @@
 #include "wal/vote_saver.h"
 
 namespace torc::cluster {
+
+class LogReader;
 
 // A write that has reached a level, and with it all earlier ones of its group.
 struct KeptWrite {
@@ -61,6 +64,12 @@ class WriteAheadLog {
     int64_t sync_us = 1'000'000;
     std::string boot_id;  // tells one run of the machine from the next
     uint64_t log_id = 1;  // random, not 0: the identity of a log that begins here
+    // Another file's word of how far the log went.
+    std::optional<EndMark> mark{};
+    uint64_t boot = 0;  // as in an EndMark
+    // Null: damage is refused. Else the log is read as far as it is sound, and this is told what was found
+    // before any file is changed. A log that is still refused with kCorruption is of no use.
+    std::function<Status(const std::string& found)> on_damage{};
   };
   enum class State : uint8_t {
     kWriting,
@@ -113,12 +122,14 @@ class WriteAheadLog {
   // recovery says so again.
   void EndDoubt();
 
+  uint64_t id() const { return manifest_.log_id; }
   State state() const { return state_; }
   const Status& trouble() const { return trouble_; }  // why state() is not kWriting
   // Bytes behind the base: when to make the next one.
   uint64_t log_bytes() const { return position_ - manifest_.first; }
   // Positions in the log, over all segments: what was appended, what has reached the disk.
   uint64_t position() const { return position_; }
+  uint64_t written_position() const { return written_; }     // less while the disk is full
   uint64_t data_position() const { return data_position_; }  // no sync is begun for what follows it
   uint64_t synced_position() const { return syncer_.synced(); }
 
@@ -150,6 +161,10 @@ class WriteAheadLog {
   };
 
   // write_ahead_log_start.cc
+  Status ReadManifest();
+  // The error, or what on_damage makes of it.
+  Status Tolerate(const Status& damage) const;
+  Status CheckEnd(const LogReader& reader) const;
   RecoveredLog Judge() const;
   Status SyncFound(const std::vector<Segment>& segments) const;
   Status Begin(std::unique_ptr<VotesFile> votes);

@@ -13,37 +13,89 @@
 
 namespace torc::cluster {
 
-Status WriteAheadLog::Open() {
-  auto manifest = folder_.ReadManifest();
-  if (manifest.ok()) {
-    manifest_ = std::move(manifest).value();
-    is_new_ = false;
-    if (!manifest_.base.has_value()) return Status::Ok();
-    const std::string path = PathOf(*manifest_.base);
-    const auto file = folder_.disk()->Open(path, Disk::Mode::kRead);
-    if (!file.ok()) return Status(file.status()).WithContext("The cluster's base is missing");
-    const auto size_bytes = (*file)->Size();
-    if (!size_bytes.ok()) return size_bytes.status();
-    if (*size_bytes == manifest_.base->size_bytes) return Status::Ok();
-    return Status::Corruption(Format("%s has %llu bytes instead of %llu. %s", path.c_str(),
-                                     static_cast<unsigned long long>(*size_bytes),
-                                     static_cast<unsigned long long>(manifest_.base->size_bytes),
-                                     kRestoreOrRejoin));
+namespace {
+
+Status CheckBase(const LogFolder& folder, const BaseFile& base) {
+  const std::string path = folder.Path(base.name);
+  const auto file = folder.disk()->Open(path, Disk::Mode::kRead);
+  if (file.status().code() == StatusCode::kNotFound) {
+    return Status::Corruption(path + ", the base of the log, is missing");
   }
-  if (manifest.status().code() != StatusCode::kNotFound) return manifest.status();
+  if (!file.ok()) return file.status();
+  const auto size_bytes = (*file)->Size();
+  if (!size_bytes.ok()) return size_bytes.status();
+  if (*size_bytes == base.size_bytes) return Status::Ok();
+  return Status::Corruption(Format("%s has %llu bytes instead of %llu", path.c_str(),
+                                   static_cast<unsigned long long>(*size_bytes),
+                                   static_cast<unsigned long long>(base.size_bytes)));
+}
+
+}  // namespace
+
+Status WriteAheadLog::Tolerate(const Status& damage) const {
+  if (damage.code() != StatusCode::kCorruption) return damage;
+  if (options_.on_damage) return options_.on_damage(damage.message());
+  return Status::Corruption(damage.message() + ". " + kRestoreOrRejoin);
+}
+
+Status WriteAheadLog::ReadManifest() {
+  auto manifest = folder_.ReadManifest();
   const auto segments = folder_.Segments(0);
   if (!segments.ok()) return segments.status();
-  if (segments->empty()) return Status::Ok();
-  return Status::Corruption(folder_.directory() +
-                            " has a log but no manifest, which names the files that count: a part "
-                            "of the folder was deleted or not copied. " +
-                            kRestoreOrRejoin);
+  if (manifest.status().code() == StatusCode::kNotFound) {
+    if (segments->empty()) return Status::Ok();
+    return Status::Corruption(folder_.directory() +
+                              " has a log but no manifest, which names the files that count");
+  }
+  if (!manifest.ok()) return manifest.status();
+  manifest_ = std::move(manifest).value();
+  is_new_ = false;
+  const bool has_other_log = options_.mark.has_value() && options_.mark->log_id != manifest_.log_id;
+  if (!segments->empty() && (segments->front().position > manifest_.states_from || has_other_log)) {
+    // Either the manifest is an old one, or a segment is missing, which reading the log finds.
+    const auto found = folder_.GuessManifest();
+    const bool is_old =
+        found.ok() &&
+        (found->log_id != manifest_.log_id ? has_other_log : found->first > manifest_.first);
+    if (is_old) return Status::Corruption(folder_.Path("manifest") + " is older than the log");
+  }
+  return Status::Ok();
+}
+
+Status WriteAheadLog::Open() {
+  if (const Status read = ReadManifest(); !read.ok()) {
+    TORC_RETURN_IF_ERROR(Tolerate(read));
+    auto found = folder_.GuessManifest();
+    if (!found.ok()) return found.status();
+    manifest_ = std::move(found).value();
+    is_new_ = false;
+  }
+  if (!manifest_.base.has_value()) return Status::Ok();
+  const Status base = CheckBase(folder_, *manifest_.base);
+  const bool advises = base.code() == StatusCode::kCorruption && !options_.on_damage;
+  return advises ? Tolerate(base) : base;
+}
+
+// Where reading has stopped, against what other files say of the end.
+Status WriteAheadLog::CheckEnd(const LogReader& reader) const {
+  if (!reader.damage().ok()) return reader.damage();
+  if (manifest_.is_clean && reader.end() > manifest_.synced) {
+    return Status::Corruption(folder_.Path("manifest") + " is older than the log");
+  }
+  const std::optional<EndMark>& mark = options_.mark;
+  if (!mark.has_value() || mark->log_id != manifest_.log_id) return Status::Ok();
+  const uint64_t end_min = mark->IsOfRun(options_.boot) ? mark->written : mark->synced;
+  if (reader.end() >= end_min) return Status::Ok();
+  return Status::Corruption(
+      Format("the log in %s has lost its last %llu bytes: its newest file is missing, cut or old",
+             folder_.directory().c_str(), static_cast<unsigned long long>(end_min - reader.end())));
 }
 
 // What the former process left, by what ended it.
 RecoveredLog WriteAheadLog::Judge() const {
   RecoveredLog result;
   result.durability = manifest_.durability;
+  result.was_closed = manifest_.is_clean;
   const bool same_boot = !options_.boot_id.empty() && manifest_.boot_id == options_.boot_id;
   result.demise = manifest_.is_clean || same_boot ? Demise::kProcess : Demise::kMachine;
   result.is_whole =
@@ -70,20 +122,30 @@ StatusOr<RecoveredLog> WriteAheadLog::Recover(RecoverySink* sink) {
     return result;
   }
   auto votes = std::make_unique<VotesFile>(&folder_, manifest_.log_id);
-  TORC_RETURN_IF_ERROR(votes->Read());
+  TORC_RETURN_IF_ERROR(Tolerate(votes->Read()));  // the log has them too
   auto segments = folder_.Segments(manifest_.states_from);
   if (!segments.ok()) return segments.status();
   LogReader reader(folder_.disk(), manifest_, *segments);
   LogReplay replay(folder_.disk(), &reader, manifest_.first, sink);
   TORC_RETURN_IF_ERROR(replay.Run());
+  const Status end = CheckEnd(reader);
+  TORC_RETURN_IF_ERROR(Tolerate(end));
   result.groups = replay.TakeGroups();
-  for (const GroupId group : votes->CompleteGroups(&result.groups)) {
-    TORC_RETURN_IF_ERROR(sink->OnClear(group));
+  result.lost_births = votes->CompleteGroups(&result.groups);
+  if (!end.ok()) {
+    // A founder's first replicas cannot begin again, and a base means nothing without its preamble.
+    const bool has_lost_first = std::ranges::any_of(result.groups, [&](const GroupState& group) {
+      return group.state.self.birth == 0 &&
+             std::ranges::binary_search(result.lost_births, group.group);
+    });
+    if (has_lost_first || (manifest_.base.has_value() && !replay.has_preamble())) return end;
+    TORC_RETURN_IF_ERROR(folder_.SetAside(reader.end()));
   }
+  for (const GroupId group : result.lost_births) TORC_RETURN_IF_ERROR(sink->OnClear(group));
   result.is_new = result.groups.empty();
   result.end = reader.end();
   result.cut_bytes = reader.cut_bytes();
-  if (result.cut_bytes > 0) {
+  if (result.cut_bytes > 0 && end.ok()) {
     Log(LogLevel::kWarning,
         "The cluster's log had a torn end: %llu bytes behind position %llu, which nobody was "
         "promised to be on the disk, are cut off",

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "cluster/gossip_codec.h"
 #include "cluster/node_codec.h"
+#include "cluster/node_report.h"
 #include "cluster/pulse.h"
 #include "cluster/replication_codec.h"
 #include "cluster/topology_codec.h"
@@ -43,6 +44,10 @@ bool UnderstandsReplication(const FrameHead& head, std::string_view payload) {
       return DecodeGroupMembers(content, head.receiver, payload).has_value();
     case PayloadContent::kPulse:
       return DecodePulse(payload).has_value();
+    case PayloadContent::kReport:
+      return DecodeReport(payload).has_value();
+    case PayloadContent::kRecoveryOrders:
+      return DecodeRecoveryOrders(payload).has_value();
   }
   return false;
 }

@@ -25,7 +25,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   const uint64_t old_primary = cluster.RunUntilAnyPrimary();
   cluster.Isolate(old_primary);
   cluster.Propose(old_primary, "never agreed on", Acks::kOne);
-  CHECK(cluster.at(old_primary).applied() > cluster.at(old_primary).committed());
+  CHECK(cluster.at(old_primary).state().applied > cluster.at(old_primary).committed());
   cluster.Run(4'000'000);
   CHECK(cluster.at(old_primary).Dirty());
   const uint64_t new_primary = cluster.Primary();
@@ -38,7 +38,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   CHECK(cluster.lost[0].entry.payload == "never agreed on");
   REQUIRE_FALSE(cluster.steps[old_primary].empty());
   CHECK(cluster.steps[old_primary][0].kind == StoreStep::Kind::kReload);
-  CHECK(cluster.at(old_primary).applied() == cluster.at(new_primary).committed());
+  CHECK(cluster.at(old_primary).state().applied == cluster.at(new_primary).committed());
   CHECK_FALSE(cluster.at(old_primary).Dirty());
 }
 
@@ -296,7 +296,7 @@ TEST_CASE("a snapshot is installed together with its term and index") {
   const Replica& learner = cluster.at(4);
   CHECK(learner.checkpoint() == source.checkpoint());
   CHECK(learner.log().Matches(source.checkpoint().index, source.checkpoint().term));
-  CHECK(learner.applied() == source.committed());
+  CHECK(learner.state().applied == source.committed());
   REQUIRE(cluster.steps[4].size() >= 2);
   CHECK(cluster.steps[4][0].kind == StoreStep::Kind::kClear);
   CHECK(cluster.steps[4][1].kind == StoreStep::Kind::kInstall);

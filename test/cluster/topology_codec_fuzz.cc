@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "cluster/node_codec.h"
+#include "cluster/node_report.h"
 #include "cluster/placement_codec.h"
 #include "cluster/topology_codec.h"
 
@@ -56,6 +57,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
     std::string again;
     EncodeGroupMembers(content, *named, &again);
     TORC_CHECK(DecodeGroupMembers(content, NodeId(1), again) == named, "names survive");
+  }
+  if (const auto message = DecodeReport(bytes); message.has_value()) {
+    std::string again;
+    EncodeReport(*message, &again);
+    TORC_CHECK(DecodeReport(again)->report == message->report, "a report survives");
+  }
+  if (const auto orders = DecodeRecoveryOrders(bytes); orders.has_value()) {
+    std::string again;
+    EncodeRecoveryOrders(*orders, &again);
+    TORC_CHECK(DecodeRecoveryOrders(again) == orders, "orders survive");
   }
   (void)DecodeTopologyQuestion(bytes);
   (void)DecodeTopologyAnswer(bytes);

@@ -226,7 +226,8 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
                       "commandlog|help", "commandlog|len", "commandlog|reset",
                       // Redis 8.6
                       "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset", "hotkeys|start",
-                      "hotkeys|stop", "xcfgset", "cluster|drain", "client|quorum", "changes"});
+                      "hotkeys|stop", "xcfgset", "cluster|drain", "cluster|health",
+                      "cluster|recover", "client|quorum", "changes"});
 }
 
 TEST_CASE("every command says what it is for, and its syntax can be read") {

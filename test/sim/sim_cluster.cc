@@ -195,7 +195,7 @@ std::string SimCluster::DescribeGroup(uint32_t group) const {
             std::to_string(replica->log().base_index().value()) + ".." +
             std::to_string(replica->log().last_index().value()) + " committed " +
             std::to_string(replica->committed().value()) + " applied " +
-            std::to_string(replica->applied().value()) + " store " +
+            std::to_string(replica->state().applied.value()) + " store " +
             std::to_string(node->Store(group)->applied.value()) +
             (replica->quiescent() ? " quiescent" : "") + "; voters";
     for (const Member& voter : replica->membership().voters) {
@@ -383,6 +383,9 @@ void SimCluster::CheckHistory() {
   History registers;
   History lists;
   for (const Operation& op : history_) {
+    // Its loss was confirmed; recovery_test.cc says what holds for it.
+    if (!op.accesses.empty() && world_.generations[op.accesses[0].key / kKeysPerGroup] > 0)
+      continue;
     const bool is_register =
         !op.accesses.empty() && op.accesses[0].key % kKeysPerGroup < kRegistersPerGroup;
     (is_register ? registers : lists).push_back(op);

@@ -5,6 +5,17 @@
 #include "sim/sim_cluster.h"
 
 namespace torc::cluster::sim {
+namespace {
+
+// A member of a committed membership no more: its data may go.
+bool IsRemoved(const Replica& replica) {
+  return replica.role() != Role::kPrimary &&
+         replica.log().membership_index() <= replica.committed() &&
+         replica.membership().version > replica.self().birth &&
+         !replica.membership().Contains(replica.self());
+}
+
+}  // namespace
 
 void SimCluster::BeginFault(const Fault& fault) {
   switch (fault.kind) {
@@ -247,7 +258,7 @@ bool SimCluster::IsSafeToForget(uint32_t node, Demise demise) const {
                            RemembersWithout(node, group, committed.voters) &&
                            HasDataWithout(node, group, replica->membership()) &&
                            HasDataWithout(node, group, committed) &&
-                           (IsAtRest(group, replica->membership()) || replica->Removed());
+                           (IsAtRest(group, replica->membership()) || IsRemoved(*replica));
       if (!is_safe) return false;
     }
   }

@@ -130,7 +130,9 @@ void SimNode::Drain() {
       std::swap(taken_, *table_->output());
       table_->output()->Clear();
     }
-    for (const GroupId group : taken_.elected) watch_->Elected(index_, *table_->Find(group));
+    for (const GroupId group : taken_.elected) {
+      if (const Replica* replica = table_->Find(group)) watch_->Elected(index_, *replica);
+    }
     for (const LostEntry& lost : taken_.lost) watch_->Lost(lost);
     DrainStoreSteps(taken_.store_steps);
     for (const CommitAdvance& advance : taken_.commits) {

@@ -53,6 +53,8 @@ class SimNode {
   void DeliverFrame(const SimFrame& frame);
   void OnPeerReset(uint32_t peer);
   void Ask(const TopologyCommand& wish);
+  void ConfirmRecovery(const RecoveryPlan& plan);
+  void SetCondition(const NodeCondition& condition) { machine_->SetCondition(condition); }
   void DeliverState(StateTransfer transfer);
   void OnTick(uint32_t generation);
   void OnWritten();

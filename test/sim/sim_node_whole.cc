@@ -65,6 +65,11 @@ void SimNode::Ask(const TopologyCommand& wish) {
   Drain();
 }
 
+void SimNode::ConfirmRecovery(const RecoveryPlan& plan) {
+  machine_->Recover(plan, NowOfMachine());
+  Drain();
+}
+
 void SimNode::TickMachine() {
   alarm_ = kNever;
   machine_->Tick(NowOfMachine());

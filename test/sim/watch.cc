@@ -1,6 +1,7 @@
 #include "sim/watch.h"
 
 #include "base/hash.h"
+#include "cluster/generation.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -30,6 +31,11 @@ void Watch::Elected(uint32_t node, const Replica& replica) {
 
 void Watch::Committed(uint32_t node, const Replica& replica) {
   const uint32_t group = world_->PlaceOf(replica.group());
+  // A recovery gives up what only the lost copies had agreed on.
+  uint64_t& generation = world_->generations[group];
+  if (GenerationOf(replica.term()) < generation) return;
+  if (GenerationOf(replica.term()) > generation) committed_[group].clear();
+  generation = GenerationOf(replica.term());
   LogIndex& checked = checked_[{group, replica.self()}];
   auto& places = committed_[group];
   for (LogIndex i = checked + 1; i <= replica.committed(); ++i) {
@@ -50,6 +56,10 @@ void Watch::Committed(uint32_t node, const Replica& replica) {
 void Watch::Acknowledged(const Replica& replica, LogIndex index, std::string_view effects) {
   const auto& places = committed_[replica.group().value()];
   if (!replica.log().Has(index)) return;
+  if (GenerationOf(replica.term()) < world_->generations[replica.group().value()]) {
+    return world_->Violate("acknowledged by members that a recovery left behind: " +
+                           Where(replica, index));
+  }
   const Entry& entry = replica.log().At(index);
   const bool is_committed = index.value() <= places.size() && places[index.value() - 1].known &&
                             places[index.value() - 1].hash == HashOf(entry);

@@ -95,7 +95,10 @@ class SimNode;
 
 struct World {
   World(const SimOptions& sim_options, uint64_t seed)
-      : options(sim_options), rng(seed), network(sim_options.nodes) {}
+      : options(sim_options),
+        rng(seed),
+        network(sim_options.nodes),
+        generations(sim_options.groups) {}
 
   SimOptions options;
   Rng rng;
@@ -109,9 +112,10 @@ struct World {
   SlotPool<SimFrame> frames;
   std::vector<const SimNode*> nodes;
   std::vector<std::pair<uint32_t, uint32_t>> elected;  // (group, node) in the present event
-  uint64_t trace = 0;                                  // hash of everything that happened
-  uint64_t messages = 0;                               // parcels sent
-  std::string violation;                               // the first broken rule
+  std::vector<uint64_t> generations;  // [group]: the highest; above 0 a loss was confirmed
+  uint64_t trace = 0;                 // hash of everything that happened
+  uint64_t messages = 0;              // parcels sent
+  std::string violation;              // the first broken rule
 
   // The simulation numbers groups from 0; the topology's is the last of a whole cluster.
   GroupId IdOf(uint32_t group) const {

@@ -109,5 +109,50 @@ TEST_CASE("A changed byte is damage where a later batch says that it was synced,
   }
 }
 
+TEST_CASE("With a mark of its end, a log that is cut at any byte is known to be") {
+  const QuietLog quiet;
+  const WrittenLog log(5);
+  const EndMark mark{.log_id = 2, .boot = 1, .written = log.content.size(), .synced = log.synced};
+  for (size_t size = 0; size <= log.content.size(); ++size) {
+    CAPTURE(size);
+    for (const uint64_t boot : {1, 2}) {
+      SimDisk disk;
+      disk.SetContent(WrittenLog::kSegment, log.content.substr(0, size));
+      disk.SetContent(WrittenLog::kVotes, log.votes);
+      disk.SetContent("dir/manifest", log.manifest);
+      InlineWorkQueue queue;
+      int told = 0;
+      const auto on_damage = [&](const std::string&) {
+        ++told;
+        return Status::Ok();
+      };
+      WriteAheadLog wal(&disk, &queue, &queue,
+                        {.directory = "dir", .mark = mark, .boot = boot, .on_damage = on_damage},
+                        nullptr);
+      REQUIRE(wal.Open().ok());
+      StoreSink sink;
+      const auto found = wal.Recover(&sink);
+      // After a start of the machine only what was synced has to be there.
+      CHECK(told == (size < (boot == 1 ? mark.written : mark.synced) ? 1 : 0));
+      if (found.ok()) CheckSame(log.ModelAt(size, *found), *found, sink.stores);
+    }
+  }
+}
+
+TEST_CASE("The last whole mark counts, however its file is cut") {
+  SimDisk disk;
+  InlineWorkQueue queue;
+  EndMarks marks(&disk, &queue, "dir");
+  CHECK(EndMarks::Read(&disk, "dir") == std::nullopt);
+  for (uint64_t i = 1; i <= 3000; ++i) marks.Note({.log_id = 7, .written = i});
+  CHECK(EndMarks::Read(&disk, "dir")->written == 3000);
+  const std::string content = disk.Content("dir/end");
+  CHECK(content.size() < 64 * 1024);
+  marks.Note({.log_id = 7, .written = 3000});
+  CHECK(disk.Content("dir/end") == content);
+  disk.SetContent("dir/end", content.substr(0, content.size() - 1));
+  CHECK(EndMarks::Read(&disk, "dir")->written == 2999);
+}
+
 }  // namespace
 }  // namespace torc::cluster

@@ -70,6 +70,25 @@ TEST_CASE("A copy of a node's folder is refused, until somebody says that it is 
   CHECK(Open(&disk).ok());
 }
 
+TEST_CASE("Files that were put back into the same folder are told until that is on record") {
+  SimDisk disk;
+  uint64_t file_number = 1000;
+  const auto open = [&] {
+    return NodeFolder::Open(&disk, "dir", [&](const std::string& path) {
+      return path == "dir" ? uint64_t{5} : file_number;
+    });
+  };
+  REQUIRE((*open())->Save(kState).ok());
+  CHECK(!(*open())->was_restored());
+  file_number = 2000;
+  CHECK((*open())->was_restored());
+  CHECK((*open())->was_restored());
+  REQUIRE((*open())->ForgetRestored().ok());
+  CHECK(!(*open())->was_restored());
+  disk.SetContent("dir/place", "20");  // cut short, and so no other file's number
+  CHECK(open().ok());
+}
+
 TEST_CASE("A folder without a node in it may be copied, as from an image") {
   SimDisk disk;
   place_number = 1000;
@@ -79,7 +98,7 @@ TEST_CASE("A folder without a node in it may be copied, as from an image") {
   CHECK(Open(&disk).ok());
 }
 
-TEST_CASE("Damage and another version have messages of their own") {
+TEST_CASE("A damaged file of the node is named, and nothing of it is believed") {
   SimDisk disk;
   REQUIRE((*Open(&disk))->Save(kState).ok());
   const std::string sound = disk.Content("dir/node");
@@ -88,9 +107,9 @@ TEST_CASE("Damage and another version have messages of their own") {
     damaged[i] = static_cast<char>(damaged[i] ^ 1);
     disk.SetContent("dir/node", damaged);
     const auto folder = Open(&disk);
-    REQUIRE(!folder.ok());
-    CHECK(Says(folder.status(), "dir/node"));
-    CHECK(Says(folder.status(), "joins as a new one"));
+    REQUIRE(folder.ok());
+    CHECK((*folder)->damage().starts_with("dir/node"));
+    CHECK((*folder)->state() == NodeState());
   }
 }
 

@@ -17,7 +17,8 @@ groups:
           summary: "{{ $value }} slots of {{ $labels.job }} have no leader: their keys cannot be read or written"
 
       - alert: TorcQuorumAtRisk
-        expr: sum by (job) (redis_cluster_partitions_lacking_copies) > 0
+        expr: >-
+          max by (job) (redis_cluster_partitions_at_risk) > 0 or sum by (job) (redis_cluster_partitions_lacking_copies) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -30,6 +31,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} could not write its log or snapshot"
+
+      - alert: TorcDiskSlow
+        expr: redis_cluster_disk_slow == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a slow disk, and leads no partitions"
 
       - alert: TorcMemoryNearLimit
         expr: >-

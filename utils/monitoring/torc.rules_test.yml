@@ -27,6 +27,7 @@ tests:
       - {eval_time: 60m, alertname: TorcSlotsWithoutQuorum}
       - {eval_time: 60m, alertname: TorcQuorumAtRisk}
       - {eval_time: 60m, alertname: TorcDiskErrors}
+      - {eval_time: 60m, alertname: TorcDiskSlow}
       - {eval_time: 60m, alertname: TorcMemoryNearLimit}
       - {eval_time: 60m, alertname: TorcMemoryOverLimit}
       - {eval_time: 60m, alertname: TorcLatencyHigh}
@@ -67,6 +68,7 @@ tests:
     input_series:
       - {series: 'redis_aof_last_write_status{job="torc", instance="a"}', values: 1x5 0x10}
       - {series: 'redis_rdb_last_bgsave_status{job="torc", instance="b"}', values: 0x15}
+      - {series: 'redis_cluster_disk_slow{job="torc", instance="c"}', values: 0x5 1x10}
       - {series: 'redis_memory_used_bytes{job="torc", instance="a"}', values: 95x15}
       - {series: 'redis_memory_max_bytes{job="torc", instance="a"}', values: 100x15}
       - {series: 'redis_memory_used_bytes{job="torc", instance="without-limit"}', values: 95x15}
@@ -82,6 +84,11 @@ tests:
             exp_annotations: {summary: a could not write its log or snapshot}
           - exp_labels: {severity: critical, job: torc, instance: b}
             exp_annotations: {summary: b could not write its log or snapshot}
+      - eval_time: 15m
+        alertname: TorcDiskSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: torc, instance: c}
+            exp_annotations: {summary: "c has a slow disk, and leads no partitions"}
       - eval_time: 15m
         alertname: TorcMemoryNearLimit
         exp_alerts:

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/key_slot.h"
+#include "features/cluster/cluster_health_commands.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -185,14 +186,16 @@ void Links(CommandContext& context, ArgCursor args) {
   }
 }
 
-constexpr std::array<std::pair<std::string_view, ClusterHandler>, 10> kOperatorHandlers = {{
+constexpr std::array<std::pair<std::string_view, ClusterHandler>, 12> kOperatorHandlers = {{
     {"addslots", AddSlots},
     {"addslotsrange", AddSlotsRange},
     {"drain", Drain},
     {"flushslots", FlushSlots},
     {"forget", Forget},
+    {"health", ShowHealth},
     {"links", Links},
     {"meet", Meet},
+    {"recover", RecoverPartitions},
     {"replicate", Replicate},
     {"reset", Reset},
     {"set-config-epoch", SetConfigEpoch},

@@ -11,6 +11,7 @@
 #include "base/key_slot.h"
 #include "command/help.h"
 #include "features/cluster/cluster_capacity.h"
+#include "features/cluster/cluster_health_commands.h"
 #include "features/cluster/cluster_slot_commands.h"
 
 namespace torc {
@@ -176,7 +177,8 @@ void Info(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   const ClusterPicture& picture = PictureOf(context);
   const ClusterFigures figures = context.services.cluster->figures();
-  const size_t lost = picture.SlotsWithoutPrimary();
+  // The picture by which this shard routes may be a moment older.
+  const size_t lost = std::max(figures.health->slots_down, picture.SlotsWithoutPrimary());
   std::vector<bool> leads(picture.nodes.size());
   for (const uint16_t primary : picture.primaries) {
     if (primary != ClusterPicture::kNobody) leads[primary] = true;
@@ -201,6 +203,7 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_copies", static_cast<uint64_t>(picture.copies));
   const size_t limit = context.services.eviction->budget().limit_bytes();
   line("cluster_data_max_bytes", ClusterCapacity(picture, limit));
+  text += HealthInfo(*figures.health);
   line("cluster_partitions_moving", figures.partitions_moving);
   line("cluster_partitions_lacking_copies", figures.partitions_lacking_copies);
   for (const std::string_view status : {"joining", "draining"}) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "command/cluster_face.h"
+#include "command/cluster_health.h"
 #include "command/slot_figures.h"
 #include "support/engine_harness.h"
 
@@ -54,7 +55,10 @@ class FakeCluster final : public ClusterFace {
   ClusterSession& SessionOf(Session&) override { return session_; }
   void Ask(ClusterWish wish) override { wishes.push_back(std::move(wish)); }
   const ClusterPicture& picture() const override { return picture_; }
-  ClusterFigures figures() const override { return {5, 6}; }
+  ClusterFigures figures() const override {
+    return {.messages_sent = 5, .messages_received = 6, .health = health};
+  }
+  std::shared_ptr<ClusterHealth> health = std::make_shared<ClusterHealth>();
   std::vector<ClusterLinkView> links() const override { return {}; }
   std::string LinkChallenge(const Session&) const override { return "who"; }
   bool AdmitLink(const Session&, std::string_view answer, bool) const override {
@@ -109,6 +113,28 @@ TEST_CASE("all nodes are masters of what they lead") {
   CHECK(info.find("cluster_size:2") != std::string::npos);
   CHECK(info.find("cluster_stats_messages_sent:5") != std::string::npos);
   CHECK(node.engine.Run("INFO server").find("redis_mode:cluster") != std::string::npos);
+}
+
+TEST_CASE("slots that are down make the state fail, whoever is announced to lead them") {
+  Node node;
+  node.cluster.health->slots_down = 4096;
+  const std::string info = node.engine.Run("CLUSTER INFO");
+  CHECK(info.find("cluster_state:fail") != std::string::npos);
+  CHECK(info.find("cluster_slots_fail:4096") != std::string::npos);
+}
+
+TEST_CASE("a recovery is confirmed only by the token of the present plan") {
+  Node node;
+  for (const std::string wrong : {"CONFIRM", "CONFIRM abc", "NOW"}) {
+    CHECK(node.engine.Run("CLUSTER RECOVER " + wrong).starts_with("(error) ERR"));
+  }
+  node.cluster.health->recovery_token = "abc";
+  CHECK(node.engine.Run("CLUSTER RECOVER CONFIRM abd").starts_with("(error) ERR"));
+  CHECK(!node.engine.Run("CLUSTER RECOVER").starts_with("(error)"));
+  CHECK(node.cluster.wishes.empty());
+  CHECK(node.engine.Run("CLUSTER RECOVER CONFIRM abc") == "OK");
+  REQUIRE(node.cluster.wishes.size() == 1);
+  CHECK(node.cluster.wishes[0].token == "abc");
 }
 
 TEST_CASE("keys are counted and named by slot") {

@@ -120,7 +120,7 @@ spec:
             - {name: bus, containerPort: 16379}
             - {name: http, containerPort: 8080}
           startupProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /livez, port: http}
             periodSeconds: 2
             failureThreshold: 900
           livenessProbe:

@@ -1,0 +1,121 @@
+// Node: its reports, and groups that have lost their quorum for good (recovery_plan.h).
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/generation.h"
+#include "cluster/node.h"
+
+namespace torc::cluster {
+namespace {
+
+// For so long orders are repeated while their groups are down.
+constexpr int64_t kOrderUs = 10'000'000;
+
+}  // namespace
+
+void Node::LookAtHealth() {
+  health_at_ = now_.mono + HealthWatch::kLookUs;
+  RetireSuperseded();
+  const bool has_no_topology = health_.UnservedUs(kTopologyGroup, now_.mono) > 0;
+  const HealthWatch::Known known{follower_.IsBehind(),
+                                 has_no_topology ? NewestTopology().epoch() : epoch()};
+  for (const auto& [to, message] : health_.Look(known, now_.mono)) {
+    std::string payload;
+    EncodeReport(message, &payload);
+    SendTo(to, std::move(payload));
+  }
+  std::erase_if(ordered_, [&](const RecoveryPlan::Step& step) {
+    return now_.mono >= ordered_until_ || health_.Of(step.order.from.group) != GroupHealth::kDown;
+  });
+  std::map<NodeId, std::vector<RecoveryOrder>> orders;
+  for (const RecoveryPlan::Step& step : ordered_) orders[step.node].push_back(step.order);
+  for (const auto& [to, of_node] : orders) {
+    if (to == id()) Obey(of_node);
+    std::string payload;
+    EncodeRecoveryOrders(of_node, &payload);
+    SendTo(to, std::move(payload));
+  }
+}
+
+void Node::OnReport(NodeId from, const NodeAddress& source, ReportMessage message) {
+  const auto acknowledgement = health_.reports().Receive(from, std::move(message));
+  if (!acknowledgement.has_value()) return;
+  std::string payload;
+  EncodeReport(*acknowledgement, &payload);
+  Send(from, source, std::move(payload));
+}
+
+TopologyState Node::NewestTopology() const {
+  const Replica* const replica = groups_.Find(kTopologyGroup);
+  if (replica == nullptr) return topology();
+  TopologyState own = copy_.StateAtEnd(*replica);
+  return own.epoch() > epoch() ? std::move(own) : TopologyState(topology());
+}
+
+void Node::Recover(const RecoveryPlan& plan, GossipNow now) {
+  now_ = now;
+  ordered_ = plan.steps;
+  ordered_until_ = now.mono + kOrderUs;
+  health_at_ = now.mono;
+  for (const NodeId lost : plan.lost) {
+    TopologyCommand command{.kind = TopologyCommand::Kind::kSetStatus};
+    command.nodes = {*topology().Find(lost)};
+    command.nodes[0].status = NodeStatus::kDead;
+    Request(command, now);
+  }
+}
+
+// An order holds only for the copy that the operator was shown, and only while the group is down.
+void Node::Obey(const std::vector<RecoveryOrder>& orders) {
+  const std::vector<UnservedGroup>& unserved = health_.reports().own().unserved;
+  for (const RecoveryOrder& order : orders) {
+    const GroupId group = order.from.group;
+    const auto found = std::ranges::lower_bound(unserved, group, {}, &UnservedGroup::group);
+    if (found == unserved.end() || *found != order.from) continue;
+    const Term term = FirstTermOf(order.generation);
+    Replica* replica = groups_.Find(group);
+    if (replica != nullptr && (replica->term() >= term || replica->Established())) continue;
+    if (replica == nullptr || IsWitness(*replica)) {
+      replica = groups_.Bear(group, FirstVersionOf(term), now_.mono);
+      // The state of the topology is written behind the birth, when the order comes again.
+      if (replica == nullptr || group == kTopologyGroup) continue;
+    }
+    if (group != kTopologyGroup) {
+      replica->ContinueAlone(term, Replica::Log::kKept, now_.mono, groups_.output());
+      continue;
+    }
+    DrainGroups();
+    if (copy_is_written_) continue;
+    TopologyState continued = NewestTopology();
+    continued.BeginGeneration(order.generation);
+    copy_.ReplaceCheckpoint(continued.Encode());
+    replica->ContinueAlone(term, Replica::Log::kReplaced, now_.mono, groups_.output());
+    DrainGroups();
+  }
+}
+
+// Replicas of a group that was continued without them: left alone they could elect a primary of their own.
+void Node::RetireSuperseded() {
+  std::vector<GroupId> superseded;
+  for (const auto& [group, replica] : groups_.replicas()) {
+    uint64_t generation = 0;
+    if (group == kTopologyGroup) {
+      generation = topology().generation();
+    } else if (const auto announced = gossip_.board().Of(PartitionOfGroup(group))) {
+      generation = GenerationOf(announced->term);
+    }
+    // One that was born to begin a generation has no term of it yet.
+    const bool is_older = GenerationOf(replica->term()) < generation &&
+                          replica->self().birth < FirstVersionOf(FirstTermOf(generation));
+    if (is_older) superseded.push_back(group);
+  }
+  if (superseded.empty()) return;
+  DrainGroups();
+  for (const GroupId group : superseded) Retire(group);
+  Complain(
+      "some partitions were recovered without this node while it was away: it drops its copies of "
+      "them, and gets the present ones");
+}
+
+}  // namespace torc::cluster

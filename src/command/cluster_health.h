@@ -1,0 +1,50 @@
+#pragma once
+
+// ClusterHealth: how a cluster fares as one node judges it, in words. CLUSTER INFO, CLUSTER HEALTH, the
+// probes, metrics, the page and the log all show this one.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace torc {
+
+struct ClusterHealth {
+  static constexpr std::array<std::string_view, 3> kPartitionStates = {"safe", "at_risk", "down"};
+  static constexpr std::array<std::string_view, 4> kNodeStates = {"well", "slow", "failing",
+                                                                  "gone"};
+
+  struct NodeLine {
+    std::string name;
+    std::string address;  // host:port
+    std::string_view state;
+  };
+  // Something that is not as it should be.
+  struct Finding {
+    std::string_view state;  // of a partition or a node, or "catching_up"
+    std::string cause;
+    std::string remedy;
+    bool operator==(const Finding&) const = default;
+  };
+
+  std::string_view state = "down";  // of the partition that fares worst
+  std::array<size_t, kPartitionStates.size()> partition_counts{};
+  std::array<size_t, kNodeStates.size()> node_counts{};
+  size_t slots_down = 0;
+  std::vector<NodeLine> nodes;
+  std::vector<Finding> findings;  // the worst first
+
+  std::string_view own_state = "well";  // of this node
+  // Why this node is not ready, and why it may not be stopped now; empty if it is, or may.
+  std::string unready = "This node is starting.";
+  std::string indispensable;
+
+  // What CLUSTER RECOVER would do, for the operator, and what confirms it; empty: nothing can be confirmed.
+  std::string recovery = "This node is starting.\n";
+  std::string recovery_token;
+};
+
+}  // namespace torc

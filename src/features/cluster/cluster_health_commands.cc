@@ -1,0 +1,84 @@
+#include "features/cluster/cluster_health_commands.h"
+
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "command/cluster_face.h"
+
+namespace torc {
+namespace {
+
+using TextField = std::pair<std::string_view, std::string_view>;
+
+void WriteTextFields(ReplyWriter& reply, const std::array<TextField, 3>& fields) {
+  reply.Map(fields.size());
+  for (const auto& [name, text] : fields) {
+    reply.Bulk(name);
+    reply.Bulk(text);
+  }
+}
+
+void WriteObjection(ReplyWriter& reply, std::string_view name, const std::string& text) {
+  reply.Bulk(name);
+  text.empty() ? reply.Null() : reply.Bulk(text);
+}
+
+}  // namespace
+
+void ShowHealth(CommandContext& context, ArgCursor args) {
+  if (!args.Done(context.reply)) return;
+  const auto health = context.services.cluster->figures().health;
+  ReplyWriter& reply = context.reply;
+  reply.Map(5);
+  reply.Bulk("state");
+  reply.Bulk(health->state);
+  reply.Bulk("findings");
+  reply.Array(health->findings.size());
+  for (const ClusterHealth::Finding& one : health->findings) {
+    WriteTextFields(reply, {{{"state", one.state}, {"cause", one.cause}, {"remedy", one.remedy}}});
+  }
+  reply.Bulk("nodes");
+  reply.Array(health->nodes.size());
+  for (const ClusterHealth::NodeLine& node : health->nodes) {
+    WriteTextFields(reply, {{{"id", node.name}, {"address", node.address}, {"state", node.state}}});
+  }
+  WriteObjection(reply, "not-ready", health->unready);
+  WriteObjection(reply, "do-not-stop", health->indispensable);
+}
+
+void RecoverPartitions(CommandContext& context, ArgCursor args) {
+  const bool confirms = args.Take("CONFIRM");
+  const std::string_view token = confirms ? args.Next() : std::string_view();
+  if (!args.Done(context.reply)) return;
+  const auto health = context.services.cluster->figures().health;
+  if (!confirms) return context.reply.Verbatim("txt", health->recovery);
+  if (token.empty() || token != health->recovery_token) {
+    return context.reply.Error(
+        "ERR That is not the token of the present plan: send CLUSTER RECOVER, and read what it "
+        "would do now");
+  }
+  context.services.cluster->Ask({.kind = ClusterWish::Kind::kRecover, .token = std::string(token)});
+  context.reply.Ok();
+}
+
+std::string HealthInfo(const ClusterHealth& health) {
+  std::string text = "cluster_health:" + std::string(health.state) + "\r\n";
+  const auto line = [&text](const std::string& name, size_t value) {
+    text += name + ":" + std::to_string(value) + "\r\n";
+  };
+  for (size_t i = 0; i < health.partition_counts.size(); ++i) {
+    line("cluster_partitions_" + std::string(ClusterHealth::kPartitionStates[i]),
+         health.partition_counts[i]);
+  }
+  for (size_t i = 0; i < health.node_counts.size(); ++i) {
+    line("cluster_nodes_" + std::string(ClusterHealth::kNodeStates[i]), health.node_counts[i]);
+  }
+  line("cluster_disk_slow", health.own_state == "slow" ? 1 : 0);
+  line("cluster_disk_failing", health.own_state == "failing" ? 1 : 0);
+  line("cluster_ready", health.unready.empty() ? 1 : 0);
+  line("cluster_may_stop", health.indispensable.empty() ? 1 : 0);
+  return text;
+}
+
+}  // namespace torc

@@ -1,0 +1,82 @@
+// Consensus: what the node knows of its own disk, what it shows of the cluster's health, and an operator's
+// word that lost copies will not come back.
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/log.h"
+#include "node/consensus.h"
+
+namespace torc::cluster {
+
+Ailment Consensus::OwnAilment(MonoUs now) const {
+  if (log_->state() == WriteAheadLog::State::kFailed) return Ailment::kFailedDisk;
+  if (log_->state() == WriteAheadLog::State::kFull || parts_.available->is_broken()) {
+    return Ailment::kFullDisk;
+  }
+  return disk_watch_.IsSlow(now) ? Ailment::kSlowDisk : Ailment::kNone;
+}
+
+void Consensus::LookAtHealth(GossipNow now) {
+  node_->SetCondition({.ailment = OwnAilment(now.mono),
+                       .may_serve = clock_is_set_,
+                       .has_applied = !started_at_.has_value()});
+  const NodeReport& own = *node_->health().ReportOf(node_->id());
+  parts_.board->partitions_lacking =
+      own.at_risk.size() - static_cast<size_t>(std::ranges::count(own.at_risk, kTopologyGroup));
+  PublishHealth();
+  health_log_.Look(*parts_.board->health.Get(), now.mono);
+  if (!recovers_unasked_) return;
+  const RecoveryPlan plan = node_->PlanRecovery();
+  if (!plan.is_complete) return;
+  recovers_unasked_ = false;
+  if (!plan.steps.empty()) return ConfirmRecovery(TokenText(plan));
+  Log(LogLevel::kNotice,
+      "Cluster: --unsafe-recover: all partitions have a quorum; nothing is done");
+}
+
+void Consensus::PublishHealth() {
+  parts_.board->health.Set(std::make_shared<ClusterHealth>(DescribeHealth(*node_, picture_)));
+}
+
+void Consensus::ConfirmRecovery(const std::string& token) {
+  const RecoveryPlan plan = node_->PlanRecovery();
+  if (!plan.is_complete || TokenText(plan) != token) {
+    Log(LogLevel::kWarning,
+        "Cluster: nothing was recovered, because the cluster has changed since the plan was made. "
+        "Send CLUSTER RECOVER again");
+    return;
+  }
+  const auto empty = std::ranges::count_if(plan.steps, [](const RecoveryPlan::Step& step) {
+    return step.order.from.copy == UnservedGroup::Copy::kNone;
+  });
+  Log(LogLevel::kWarning,
+      "Cluster: recovery was confirmed: %zu groups without a quorum go on ALONE from their best "
+      "copy, %zu of them empty, and %zu nodes are given up. Writes that only these had are lost",
+      plan.steps.size(), static_cast<size_t>(empty), plan.lost.size());
+  node_->Recover(plan, Now());
+}
+
+EndMark Consensus::PresentEnd() const {
+  return {.log_id = log_->id(),
+          .boot = boot_,
+          .written = log_->written_position(),
+          .synced = log_->synced_position(),
+          .available_bytes = parts_.available->log_bytes(),
+          .at = Now().wall};
+}
+
+void Consensus::LookAtDoubt() {
+  if (!in_doubt_) return;
+  in_doubt_ = std::ranges::any_of(node_->groups().replicas(), [](const auto& item) {
+    return item.second->state().doubt.has_value();
+  });
+  if (in_doubt_) return;
+  log_->EndDoubt();
+  if (!damage_->exists()) return;
+  damage_->Remove();
+  Log(LogLevel::kNotice, "Cluster: this node has got back what its damaged files had lost");
+}
+
+}  // namespace torc::cluster
