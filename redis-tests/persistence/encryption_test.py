@@ -3,11 +3,16 @@
 
 encryption_test.py --server PATH [unittest's arguments]
 """
+import hmac
 import os
 import pathlib
 import signal
+import shutil
+import struct
 import subprocess
 import sys
+
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
@@ -28,6 +33,23 @@ def files(folder):
 
 def telling(folder):
     return [path.name for path, content in files(folder).items() if SECRET in content]
+
+
+def keys_of(content):
+    """Those that its records are encrypted with, by src/crypt/FORMAT.md. Each record has to open."""
+    keys, position = set(), 24
+    while position < len(content):
+        head, salt = content[position:position + 16], content[position + 16:position + 28]
+        end = position + 44 + struct.unpack("<IIQ", head)[1]
+        if content.startswith(b"TORCENC1"):
+            key, nonce = hmac.digest(b"\xaa" * 32, b"TORCENC1 cipher", "sha256"), salt
+        else:
+            key = hmac.digest(hmac.digest(b"\xaa" * 32, b"TORCENC2 root", "sha256"), salt, "sha256")
+            nonce = position.to_bytes(12, "little")
+        AESGCM(key).decrypt(nonce, content[position + 28:end], head + position.to_bytes(8, "little"))
+        keys.add(key)
+        position = end
+    return keys
 
 
 class Encryption(FolderTest):
@@ -68,6 +90,31 @@ class Encryption(FolderTest):
         told = subprocess.check_output([os.path.join(HERE, "..", "..", "utils", "backup"), "check", self.path("appendonlydir"),
                                         "--server", server_in_folder.SERVER, "--key-file", self.path("key")], stderr=subprocess.STDOUT)
         self.assertIn(b"2 keys", told)
+
+    def assert_no_key_is_shared(self, count):
+        keys = [key for content in files(self.directory).values() if content.startswith(b"TORCENC") for key in keys_of(content)]
+        self.assertEqual(len(set(keys)), len(keys))
+        self.assertGreaterEqual(len(keys), count)
+
+    def test_no_two_files_share_a_key(self):
+        self.write(*self.key)
+        self.stop()
+        self.start(*LOG, *self.key).ask("SET", "appended", 1)
+        self.stop()
+        self.assert_no_key_is_shared(4)
+        self.assertEqual(len(keys_of(self.read(INCREMENT))), 2)
+
+    def test_a_log_of_version_1_is_appended_to_in_that_version_and_converted(self):
+        shutil.copytree(os.path.join(HERE, "..", "released", "encryption", "encrypted"), self.directory, dirs_exist_ok=True)
+        increment = "appendonlydir/appendonly.aof.2.incr.aof"
+        before = self.read(increment)
+        self.start(*LOG, *self.key).ask("SET", "appended", 1)
+        self.stop(signal.SIGKILL)
+        self.assertGreater(len(self.read(increment)), len(before))
+        self.assertEqual(keys_of(self.read(increment)), keys_of(before))
+        self.tool("--encrypt", "appendonlydir")
+        self.assert_no_key_is_shared(3)
+        self.assertEqual(self.start(*LOG, *self.key).ask("MGET", "appended", "number"), [b"1", b"12345"])
 
     def test_without_the_key_it_says_so_and_changes_nothing(self):
         self.write(*self.key)

@@ -4,8 +4,8 @@
 released_test.py --server PATH                  compares the server with every folder beside this file
 released_test.py --server PATH --write NAME     makes such a folder with this server
 
-A folder holds what one server wrote (snapshot, log before and after a rewrite and encrypted, ACL file, configuration after CONFIG
-REWRITE), and in `holds.json` what these files must hold, its commands with their arities and the names of its settings.
+A folder holds what one server wrote (snapshot, log before and after a rewrite and encrypted, an encrypted backup, ACL file,
+configuration after CONFIG REWRITE), and in `holds.json` what these files must hold, its commands with their arities and the names of its settings.
 The first is named after its commit. Whoever changes how something is written adds a folder in the same commit, named
 after what is new: the test fails until then.
 """
@@ -25,6 +25,8 @@ from free_ports import free_port  # noqa: E402
 from link import Link  # noqa: E402
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+BACKUP = os.path.join(HERE, "..", "..", "utils", "backup")
+SEALED = "backup.torcbak"
 FAR_MS = 4102444800000  # the year 2100
 DATABASES = (0, 7)
 KEY = ("--encryption-key-command", "echo " + "a" * 64)
@@ -261,6 +263,7 @@ def write_files(binary, folder):
     with Server(binary, snapshot, "--save", "") as server:
         fill(server.link)
         server.link.ask("SAVE")
+        subprocess.run([BACKUP, "save", f"127.0.0.1:{server.port}", os.path.join(folder, SEALED), "--key-command", KEY[1]], check=True)
         held["commands"] = commands_of(server.link)
         held["settings"] = sorted(settings_of(server.link))
     with open(os.path.join(folder, "torc.conf"), "wb") as file:
@@ -300,11 +303,11 @@ def forms_of(folder):
     forms = set()
     for path, _, names in os.walk(folder):
         for name in names:
-            if not name.endswith((".rdb", ".aof", ".manifest")):
+            if not name.endswith((".rdb", ".aof", ".manifest", SEALED)):
                 continue
             with open(os.path.join(path, name), "rb") as file:
                 content = file.read()
-            forms.update(match.decode() for match in re.findall(rb"\A(?:(?:REDIS|VALKEY)\d+|TORCENC\d)", content))
+            forms.update(match.decode() for match in re.findall(rb"\A(?:(?:REDIS|VALKEY)\d+|TORCENC\d|TORCBAK\d)", content))
             forms.update(match.decode() for match in re.findall(rb"^#TORC:H \d+|^#TORC:\w", content, re.MULTILINE))
             forms.update("field " + match.decode() for match in re.findall(rb"\xfa[\x01-\x3f]([a-z-]{4,40})", content))
             forms.update("log " + match.decode() for match in re.findall(rb"\r\n(select)\r\n", content, re.IGNORECASE))
@@ -346,6 +349,11 @@ def compare(binary, folder):
                 wrong += differences(files, held["data"], data_of(server.link))
                 missing = offers(held, server.link)
         wrong += missing
+        if os.path.exists(os.path.join(copy, SEALED)):
+            with Server(binary, copy, "--save", "") as server:
+                subprocess.run([BACKUP, "restore", os.path.join(copy, SEALED), f"127.0.0.1:{server.port}", "--server", binary,
+                                "--key-command", KEY[1]], check=True)
+                wrong += differences(SEALED, held["data"], data_of(server.link))
         with Server(binary, copy, config=os.path.join(copy, "torc.conf")) as server:
             now = settings_of(server.link)
             wrong += differences("torc.conf", held["config"], {name: now.get(name) for name in held["config"]})

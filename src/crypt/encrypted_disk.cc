@@ -8,12 +8,6 @@
 namespace torc {
 namespace {
 
-std::unique_ptr<File> WithKey(std::unique_ptr<File> file, const FileKey* key,
-                              const std::string& path) {
-  if (key == nullptr) return file;
-  return std::make_unique<EncryptedFile>(std::move(file), *key, path);
-}
-
 Status CopyContent(File* from, File* to) {
   std::string piece(size_t{1} << 20, '\0');
   for (uint64_t offset = 0;; offset += piece.size()) {
@@ -26,9 +20,15 @@ Status CopyContent(File* from, File* to) {
 
 }  // namespace
 
-StatusOr<const FileKey*> EncryptedDisk::KeyOf(File* file, const std::string& path) const {
+std::unique_ptr<File> EncryptedDisk::Encryption::Around(std::unique_ptr<File> file,
+                                                        const std::string& path) const {
+  if (key == nullptr) return file;
+  return std::make_unique<EncryptedFile>(std::move(file), *key, version, path);
+}
+
+StatusOr<EncryptedDisk::Encryption> EncryptedDisk::EncryptionOf(File* file,
+                                                                const std::string& path) const {
   constexpr std::string_view kMagic = EncryptedFile::kMagic;
-  constexpr const FileKey* kNone = nullptr;
   std::string header(EncryptedFile::kHeaderBytes, '\0');
   const auto count = file->ReadAt(0, header);
   if (!count.ok()) return count.status();
@@ -36,10 +36,16 @@ StatusOr<const FileKey*> EncryptedDisk::KeyOf(File* file, const std::string& pat
     // A loss of power leaves zeros, or the first bytes, of a file that was just begun.
     const bool is_torn = header.find_first_not_of('\0') == std::string::npos ||
                          header.starts_with(kMagic.substr(0, *count));
-    return is_torn && encrypts() ? keys_.data() : kNone;
+    return Encryption{.key = is_torn && encrypts() ? keys_.data() : nullptr,
+                      .version = CipherVersion::kOwnKeys};
   }
-  const auto key = std::ranges::find(keys_, header.substr(kMagic.size()), &FileKey::id);
-  if (key != keys_.end()) return &*key;
+  const auto version = static_cast<CipherVersion>(header[kMagic.size()]);
+  if (version != CipherVersion::kSharedKey && version != CipherVersion::kOwnKeys) {
+    return Status::InvalidArgument(
+        path + " is encrypted in the format of a later release, or its first 8 bytes are damaged");
+  }
+  const auto key = std::ranges::find(keys_, header.substr(kMagic.size() + 1), &FileKey::id);
+  if (key != keys_.end()) return Encryption{.key = &*key, .version = version};
   return Status::InvalidArgument(
       path +
       (encrypts()
@@ -52,15 +58,15 @@ StatusOr<const FileKey*> EncryptedDisk::KeyOf(File* file, const std::string& pat
 StatusOr<std::unique_ptr<File>> EncryptedDisk::Open(const std::string& path, Mode mode) {
   auto file = disk_->Open(path, mode);
   if (!file.ok() || (mode == Mode::kReplace && !encrypts())) return file;
-  const auto key = KeyOf(file->get(), path);
-  if (!key.ok()) return key.status();
-  if (*key == nullptr && encrypts()) {
+  const auto found = EncryptionOf(file->get(), path);
+  if (!found.ok()) return found.status();
+  if (found->key == nullptr && encrypts()) {
     return Status::InvalidArgument(
         path +
         " is not encrypted, but a key is set. Convert the snapshot and the log's folder first: "
         "torc-server --encrypt PATH --encryption-key-file FILE");
   }
-  return WithKey(std::move(*file), *key, path);
+  return found->Around(std::move(*file), path);
 }
 
 StatusOr<bool> EncryptedDisk::Convert(const std::string& directory, const std::string& name,
@@ -69,14 +75,15 @@ StatusOr<bool> EncryptedDisk::Convert(const std::string& directory, const std::s
   const std::string temporary = directory + "/temp-converted";
   auto from = disk_->Open(path, Mode::kRead);
   if (!from.ok()) return from.status();
-  const auto key = KeyOf(from->get(), path);
-  if (!key.ok()) return key.status();
-  const FileKey* const wanted = form == Form::kEncrypted ? keys_.data() : nullptr;
-  if (*key == wanted) return false;
+  const auto found = EncryptionOf(from->get(), path);
+  if (!found.ok()) return found.status();
+  const Encryption wanted{.key = form == Form::kEncrypted ? keys_.data() : nullptr,
+                          .version = CipherVersion::kOwnKeys};
+  if (*found == wanted) return false;
   auto to = disk_->Open(temporary, Mode::kReplace);
   if (!to.ok()) return to.status();
-  const Status copied = CopyContent(WithKey(std::move(*from), *key, path).get(),
-                                    WithKey(std::move(*to), wanted, temporary).get());
+  const Status copied = CopyContent(found->Around(std::move(*from), path).get(),
+                                    wanted.Around(std::move(*to), temporary).get());
   if (!copied.ok()) {
     (void)disk_->Remove(temporary).ok();
     return copied;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "crypt/file_key.h"
+#include "crypt/record_cipher.h"
 #include "torc/env.h"
 
 namespace torc {
@@ -25,8 +26,8 @@ class EncryptedDisk final : public Disk {
   void SetKeys(std::vector<FileKey> keys) { keys_ = std::move(keys); }
   bool encrypts() const { return !keys_.empty(); }
 
-  // Replaces a file that nobody uses, atomically, by its plain form or that under the first key.
-  // False if it has that form already. There must be keys.
+  // Replaces a file that nobody uses, atomically, by its plain form or that under the first key
+  // in the latest version. False if it has that form already. There must be keys.
   StatusOr<bool> Convert(const std::string& directory, const std::string& name, Form form);
 
   StatusOr<std::unique_ptr<File>> Open(const std::string& path, Mode mode) override;
@@ -44,8 +45,14 @@ class EncryptedDisk final : public Disk {
   }
 
  private:
-  // Null: the file is plain.
-  StatusOr<const FileKey*> KeyOf(File* file, const std::string& path) const;
+  struct Encryption {
+    const FileKey* key = nullptr;  // null: the file is plain
+    CipherVersion version = CipherVersion::kOwnKeys;
+
+    bool operator==(const Encryption&) const = default;
+    std::unique_ptr<File> Around(std::unique_ptr<File> file, const std::string& path) const;
+  };
+  StatusOr<Encryption> EncryptionOf(File* file, const std::string& path) const;
 
   Disk* disk_;
   std::vector<FileKey> keys_;

@@ -13,10 +13,11 @@ constexpr size_t kWindowBytes = 4 * RecordCipher::kRecordBytesMax;
 
 }  // namespace
 
-EncryptedFile::EncryptedFile(std::unique_ptr<File> file, const FileKey& key, std::string path)
+EncryptedFile::EncryptedFile(std::unique_ptr<File> file, const FileKey& key, CipherVersion version,
+                             std::string path)
     : file_(std::move(file)),
-      cipher_(key),
-      header_(std::string(kMagic) + key.id),
+      cipher_(key, version),
+      header_(std::string(kMagic) + static_cast<char>(CipherVersion::kOwnKeys) + key.id),
       path_(std::move(path)) {}
 
 // --- Reading
@@ -135,7 +136,10 @@ Status EncryptedFile::EndBehindCurrent() {
 
 Status EncryptedFile::AppendRecord(std::string_view text) {
   sealed_.clear();
-  if (end_->position == 0) sealed_ = header_;
+  if (end_->position == 0) {
+    sealed_ = header_;
+    cipher_.set_version(CipherVersion::kOwnKeys);
+  }
   cipher_.Seal({end_->position + sealed_.size(), end_->offset}, text, &sealed_);
   Status written = WriteAll(file_.get(), sealed_);
   if (written.ok()) {

@@ -20,11 +20,13 @@ namespace torc {
 
 class EncryptedFile final : public File {
  public:
-  static constexpr std::string_view kMagic = "TORCENC1";
-  static constexpr size_t kHeaderBytes = kMagic.size() + FileKey::kIdBytes;
+  static constexpr std::string_view kMagic = "TORCENC";  // the version follows, then the key's id
+  static constexpr size_t kHeaderBytes = kMagic.size() + 1 + FileKey::kIdBytes;
 
-  // `file` is empty, or was written with `key`. `path` is for messages.
-  EncryptedFile(std::unique_ptr<File> file, const FileKey& key, std::string path);
+  // `file` is empty, or was written with `key` in `version`, which it keeps while it has content: the
+  // release that began it would take other records for a torn end. `path` is for messages.
+  EncryptedFile(std::unique_ptr<File> file, const FileKey& key, CipherVersion version,
+                std::string path);
 
   StatusOr<size_t> Write(std::string_view bytes) override;
   Status Sync() override { return file_->Sync(); }
@@ -50,7 +52,7 @@ class EncryptedFile final : public File {
 
   std::unique_ptr<File> file_;
   RecordCipher cipher_;
-  std::string header_;
+  std::string header_;  // for a file that is begun here
   std::string path_;
 
   Record current_{.end_position = kHeaderBytes};  // an empty one stands for the header

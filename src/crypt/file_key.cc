@@ -9,7 +9,7 @@
 namespace torc {
 namespace {
 
-using KeyBytes = std::array<uint8_t, 32>;
+using KeyBytes = FileKey::Bytes;
 
 KeyBytes Derive(std::string_view key, std::string_view purpose) {
   KeyBytes derived{};
@@ -21,6 +21,10 @@ KeyBytes Derive(std::string_view key, std::string_view purpose) {
 }
 
 }  // namespace
+
+FileKey::Bytes FileKey::ForSalt(std::string_view salt) const {
+  return Derive({reinterpret_cast<const char*>(root_key.data()), root_key.size()}, salt);
+}
 
 StatusOr<std::vector<FileKey>> ParseFileKeys(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
@@ -41,8 +45,9 @@ StatusOr<std::vector<FileKey>> ParseFileKeys(std::string_view text) {
           number));
     }
     const KeyBytes id = Derive(key, "TORCENC1 id");
-    keys.push_back(
-        {Derive(key, "TORCENC1 cipher"), std::string(id.begin(), id.begin() + FileKey::kIdBytes)});
+    keys.push_back({.shared_key = Derive(key, "TORCENC1 cipher"),
+                    .root_key = Derive(key, "TORCENC2 root"),
+                    .id = std::string(id.begin(), id.begin() + FileKey::kIdBytes)});
   }
   if (keys.empty()) return Status::InvalidArgument("there is no key in it");
   return keys;

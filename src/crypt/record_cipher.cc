@@ -3,6 +3,8 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
+#include <utility>
+
 #include "base/bytes.h"
 #include "base/check.h"
 
@@ -26,21 +28,49 @@ void Require(int result) {
 
 }  // namespace
 
-RecordCipher::RecordCipher(const FileKey& key)
-    : context_(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free) {
+RecordCipher::RecordCipher(FileKey key, CipherVersion version)
+    : key_(std::move(key)), version_(version), context_(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free) {
   TORC_CHECK(context_ != nullptr, "there is memory for a cipher");
-  Require(EVP_EncryptInit_ex(context_.get(), EVP_aes_256_gcm(), nullptr, key.cipher_key.data(),
-                             nullptr));
-  Require(RAND_bytes(Octets(nonce_.data()), static_cast<int>(nonce_.size())));
+  Require(EVP_EncryptInit_ex(context_.get(), EVP_aes_256_gcm(), nullptr, nullptr, nullptr));
 }
 
-void RecordCipher::Run(Way way, uint64_t position, const char* head, std::string_view from,
-                       char* to) {
+void RecordCipher::set_version(CipherVersion version) {
+  version_ = version;
+  last_position_.reset();
+}
+
+// In version 2 the position is the nonce, so one that is written again needs another key.
+void RecordCipher::NextSalt(uint64_t position) {
+  if (!last_position_.has_value() || position <= *last_position_ ||
+      position - first_position_ >= kBytesPerKey) {
+    Require(RAND_bytes(Octets(salt_.data()), static_cast<int>(salt_.size())));
+    first_position_ = position;
+  } else if (version_ == CipherVersion::kSharedKey) {
+    StoreLe(salt_.data(), LoadLe<uint64_t>(salt_.data()) + 1);
+  }
+  last_position_ = position;
+}
+
+void RecordCipher::UseKey(CipherVersion version, std::string_view salt) {
+  if (version == CipherVersion::kSharedKey) salt = {};
+  if (context_salt_ == salt) return;
+  const FileKey::Bytes key = salt.empty() ? key_.shared_key : key_.ForSalt(salt);
+  Require(EVP_EncryptInit_ex(context_.get(), nullptr, nullptr, key.data(), nullptr));
+  context_salt_ = salt;
+}
+
+void RecordCipher::Run(Way way, CipherVersion version, uint64_t position, const char* head,
+                       std::string_view from, char* to) {
+  const std::string_view salt(head + kFieldsBytes, sizeof(Salt));
+  UseKey(version, salt);
+  Salt counted{};
+  StoreLe(counted.data(), position);
+  const char* const nonce = version == CipherVersion::kSharedKey ? salt.data() : counted.data();
   std::array<char, kFieldsBytes + sizeof(position)> associated{};
   std::memcpy(associated.data(), head, kFieldsBytes);
   StoreLe(&associated[kFieldsBytes], position);
   int count = 0;
-  Require(EVP_CipherInit_ex(context_.get(), nullptr, nullptr, nullptr, Octets(head + kFieldsBytes),
+  Require(EVP_CipherInit_ex(context_.get(), nullptr, nullptr, nullptr, Octets(nonce),
                             static_cast<int>(way)));
   Require(EVP_CipherUpdate(context_.get(), nullptr, &count, Octets(associated.data()),
                            static_cast<int>(associated.size())));
@@ -50,17 +80,17 @@ void RecordCipher::Run(Way way, uint64_t position, const char* head, std::string
 }
 
 void RecordCipher::Seal(Place place, std::string_view text, std::string* out) {
-  StoreLe(nonce_.data(), LoadLe<uint64_t>(nonce_.data()) + 1);
+  NextSalt(place.position);
   const size_t begin = out->size();
   ByteWriter writer(out);
   writer.U32(static_cast<uint32_t>(place.position));
   writer.U32(static_cast<uint32_t>(text.size()));
   writer.U64(place.offset);
-  writer.Fixed(nonce_);
+  writer.Fixed(salt_);
   out->resize(begin + text.size() + kOverheadBytes);
   char* const head = out->data() + begin;
   char* const tag = head + kHeadBytes + text.size();
-  Run(Way::kEncrypt, place.position, head, text, head + kHeadBytes);
+  Run(Way::kEncrypt, version_, place.position, head, text, head + kHeadBytes);
   int count = 0;
   Require(EVP_CipherFinal_ex(context_.get(), Octets(tag), &count));
   Require(EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_GCM_GET_TAG, kTagBytes, tag));
@@ -71,16 +101,20 @@ std::optional<RecordCipher::Record> RecordCipher::Open(uint64_t position, std::s
   if (reader.U32() != static_cast<uint32_t>(position)) return std::nullopt;
   const uint32_t text_bytes = reader.U32();
   Record record{.offset = reader.U64(), .end_position = position + text_bytes + kOverheadBytes};
-  reader.Bytes(nonce_.size());
+  reader.Bytes(sizeof(Salt));
   const std::string_view sealed = reader.Bytes(text_bytes);
   auto tag = reader.Fixed<std::array<char, kTagBytes>>();
   if (!reader.ok() || text_bytes > kTextBytesMax) return std::nullopt;
   record.text.resize(text_bytes);
-  Run(Way::kDecrypt, position, bytes.data(), sealed, record.text.data());
-  Require(EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()));
-  int count = 0;
-  if (EVP_CipherFinal_ex(context_.get(), Octets(tag.data()), &count) != 1) return std::nullopt;
-  return record;
+  const CipherVersion other =
+      version_ == CipherVersion::kOwnKeys ? CipherVersion::kSharedKey : CipherVersion::kOwnKeys;
+  for (const CipherVersion version : {version_, other}) {
+    Run(Way::kDecrypt, version, position, bytes.data(), sealed, record.text.data());
+    Require(EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()));
+    int count = 0;
+    if (EVP_CipherFinal_ex(context_.get(), Octets(tag.data()), &count) == 1) return record;
+  }
+  return std::nullopt;
 }
 
 }  // namespace torc

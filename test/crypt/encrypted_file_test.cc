@@ -128,6 +128,37 @@ TEST_CASE("The same text at the same position is never encrypted alike") {
   }
 }
 
+std::string SaltOf(RecordCipher& cipher, uint64_t position) {
+  std::string record;
+  cipher.Seal({.position = position, .offset = 0}, "text", &record);
+  REQUIRE(cipher.Open(position, record).has_value());
+  return record.substr(16, 12);
+}
+
+TEST_CASE("A key serves one writer, a gigabyte, and each position once") {
+  const FileKey key = ParseFileKeys(std::string(64, 'a'))->front();
+  RecordCipher cipher(key, CipherVersion::kOwnKeys);
+  RecordCipher other(key, CipherVersion::kOwnKeys);
+  const std::string first = SaltOf(cipher, 24);
+  CHECK(SaltOf(other, 24) != first);
+  CHECK(SaltOf(cipher, 100) == first);
+  const std::string second = SaltOf(cipher, 100);
+  CHECK(second != first);
+  CHECK(SaltOf(cipher, 99 + RecordCipher::kBytesPerKey) == second);
+  CHECK(SaltOf(cipher, 100 + RecordCipher::kBytesPerKey) != second);
+}
+
+TEST_CASE("Records of both versions outlast their file's header") {
+  for (const CipherVersion version : {CipherVersion::kSharedKey, CipherVersion::kOwnKeys}) {
+    Vault vault;
+    RecordCipher cipher(ParseFileKeys(std::string(64, 'a'))->front(), version);
+    std::string content(512, '\0');
+    cipher.Seal({.position = content.size(), .offset = 2}, "text", &content);
+    vault.raw.SetContent("d/f", content);
+    CHECK(vault.Content() == std::string("\0\0text", 6));
+  }
+}
+
 TEST_CASE("A conversion that fails at any call can be repeated") {
   for (uint64_t call = 0; call < 20; ++call) {
     Rng rng(call);
