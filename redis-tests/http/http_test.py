@@ -5,6 +5,7 @@ whose figures /metrics has to share.
     http_test.py --server PATH [unittest's arguments]
 """
 import base64
+import email.utils
 import hashlib
 import http.client
 import json
@@ -116,6 +117,49 @@ class Requests(HttpTest):
         self.assertIn(" 400 ", self.raw(b"*1\r\n$4\r\nPING\r\n"))
         self.assertIn(" 431 ", self.raw(b"GET / HTTP/1.1\r\nHost: a\r\nX: " + b"x" * 100_000 + b"\r\n\r\n"))
         self.assertIn(" 413 ", self.raw(b"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999\r\n\r\n"))
+
+    def test_a_client_that_expects_it_is_told_to_continue(self):
+        with socket.create_connection(("127.0.0.1", self.port), timeout=TIMEOUT_S) as client, client.makefile("rb") as replies:
+            for framing, body in ((b"Content-Length: 3", b"one"), (b"Transfer-Encoding: chunked", b"3\r\ntwo\r\n0\r\n\r\n")):
+                client.sendall(b"PUT /v1/keys/k HTTP/1.1\r\nHost: localhost\r\nExpect: 100-Continue\r\n%b\r\n\r\n" % framing)
+                self.assertEqual(replies.readline() + replies.readline(), b"HTTP/1.1 100 Continue\r\n\r\n")
+                client.sendall(body)
+                self.assertIn(b" 204 ", replies.readline())
+                http.client.parse_headers(replies)
+        self.assertEqual(self.redis("GET", "k"), "two")
+        too_large = b"PUT /v1/keys/k HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 99999999\r\n\r\n"
+        self.assertTrue(self.raw(too_large).startswith("HTTP/1.1 413"))
+
+    def test_a_target_may_be_a_whole_url_whose_host_counts(self):
+        self.redis("SET", "k", "v")
+        for url, host, status in (("http://localhost:1/v1/keys/k", "example.org", 200), ("HTTP://[::1]/v1/keys?key=k", "a", 200),
+                                  ("http://localhost", "a", 200), ("http://example.org/v1/keys/k", "localhost", 403),
+                                  ("http://localhost:1@example.org/v1/keys/k", "localhost", 400), ("ftp://localhost/", "a", 400)):
+            answer = self.raw(f"GET {url} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n".encode())
+            self.assertEqual(int(answer.split()[1]), status, url)
+
+    def test_replies_have_their_date(self):
+        for request in (b"GET /livez HTTP/1.0\r\n\r\n", b"no request\r\n"):
+            begin = int(time.time())
+            date = re.search(r"\r\nDate: (.*)\r\n", self.raw(request))
+            self.assertIn(date and date[1], [email.utils.formatdate(at, usegmt=True) for at in range(begin, int(time.time()) + 1)])
+
+    def test_http_1_0_is_told_that_the_connection_stays_open(self):
+        answer = self.raw(b"GET /livez HTTP/1.0\r\nConnection: keep-alive\r\n\r\nGET /livez HTTP/1.0\r\n\r\n")
+        self.assertEqual(re.findall(r"Connection: (\S+)", answer), ["keep-alive", "close"])
+
+    def test_no_header_that_changes_a_write_is_ignored(self):
+        put = "PUT /v1/keys/k HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{}\r\n\r\n{}"
+        self.redis("SET", "k", "original")
+        for headers, body, status in (("Content-Range: bytes 3-5/6\r\nContent-Length: 3", "new", 400),
+                                      ("If-Match:\r\nContent-Length: 3", "new", 412),
+                                      ('If-None-Match: "%s"\r\nIf-None-Match: "x"\r\nContent-Length: 3' % self.redis("DIGEST", "k"),
+                                       "new", 412),
+                                      ("Transfer-Encoding: gzip, chunked", "3\r\nnew\r\n0\r\n\r\n", 501),
+                                      ("If-None-Match: *\r\nTransfer-Encoding: chunked",
+                                       "3\r\nnew\r\n0\r\nIf-None-Match:\r\nX: y\r\n\r\n", 412)):
+            self.assertEqual(int(self.raw(put.format(headers, body).encode()).split()[1]), status, headers)
+            self.assertEqual(self.redis("GET", "k"), "original", headers)
 
     def test_who_sends_slowly_is_let_go_and_holds_up_nobody(self):
         with socket.create_connection(("127.0.0.1", self.port), timeout=TIMEOUT_S) as slow:
@@ -237,6 +281,18 @@ class Keys(HttpTest):
         self.assertEqual(self.key("GET", "k", If_None_Match=first), (200, second, b"2"))
         self.assertEqual(self.key("DELETE", "k", If_Match=second)[0], 204)
         self.assertEqual(self.key("PUT", "k", b"3", If_Match="*")[0], 412)
+
+    def test_conditions_are_lists_of_any_etags(self):
+        etag = self.key("PUT", "k", b"1")[1]
+        for other in ("", '"foreign"', '"a,b", "0000000000000000"', "W/" + etag):
+            for method in ("GET", "HEAD", "PUT", "DELETE"):
+                self.assertEqual(self.key(method, "k", If_Match=other)[0], 412, (method, other))
+        for own in ("*", etag + " ", '"foreign", ' + etag):
+            self.assertEqual(self.key("GET", "k", If_Match=own), (200, etag, b"1"))
+            self.assertEqual(self.key("PUT", "k", b"1", If_Match=own)[0], 204)
+        self.assertEqual(self.key("GET", "absent", If_Match=etag)[0], 404)
+        self.assertEqual(self.key("PUT", "k", b"2", If_None_Match="W/" + etag)[0], 412)
+        self.assertEqual(self.key("PUT", "k", b"2", If_None_Match='"foreign"')[0], 204)
 
     def test_wrong_types_and_words(self):
         self.redis("LPUSH", "list", "a")

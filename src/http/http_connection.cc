@@ -16,6 +16,8 @@ std::string_view Reason(int status) {
     case 414:
     case 431:
       return "The request's head is too large: keep URL and headers within 16 KiB.";
+    case 501:
+      return "The only transfer coding here is chunked.";
     case 505:
       return "HTTP/1.0 and HTTP/1.1 are spoken here.";
     default:
@@ -76,6 +78,8 @@ void HttpConnection::Advance() {
       Finish(HttpReply::Text(reader_.error_status(), Reason(reader_.error_status())));
     } else if (reader_.done()) {
       Begin(reader_.Take());
+    } else if (reader_.TakeExpectation()) {
+      Send("HTTP/1.1 100 Continue\r\n\r\n");
     }
   }
   if (state_ != State::kReading) return;
@@ -84,7 +88,9 @@ void HttpConnection::Advance() {
 
 void HttpConnection::Begin(HttpRequest request) {
   body_ = request.method == "HEAD" ? HttpBody::kLeftOut : HttpBody::kSent;
-  end_ = request.keep_alive ? HttpEnd::kKeepAlive : HttpEnd::kClose;
+  end_ = !request.keep_alive   ? HttpEnd::kClose
+         : request.is_http_1_0 ? HttpEnd::kKeepAliveTold
+                               : HttpEnd::kKeepAlive;
   Enter(State::kAnswering, kAnswerMsMax);
   session_.Answer(std::move(request));
 }
@@ -92,11 +98,12 @@ void HttpConnection::Begin(HttpRequest request) {
 void HttpConnection::Finish(const HttpReply& reply) {
   if (state_ != State::kAnswering) return;  // it came too late
   Enter(State::kSending, kSendMsMax);
-  output_ = HttpReplyBytes(reply, body_, end_);
+  output_ = HttpReplyBytes(reply, body_, end_, parts_->clock->WallMs());
+  body_ = HttpBody::kSent;
 }
 
 bool HttpConnection::AddOutputTo(SocketRing& ring) const {
-  if (stream_.encrypted()) return false;
+  if (stream_.encrypted() || stream_.pending_bytes() > 0) return false;
   ring.AddSend(stream_.descriptor(), output_);
   return true;
 }
@@ -127,7 +134,7 @@ void HttpConnection::OnWritable() {
 }
 
 void HttpConnection::Sent() {
-  if (end_ == HttpEnd::kKeepAlive) {
+  if (end_ != HttpEnd::kClose) {
     Enter(State::kReading, kIdleMsMax);
     return Advance();
   }

@@ -33,7 +33,7 @@ class HttpConnection final : private StreamHandler {
 
   // A reply waits until the end of the turn, when the port sends those of all connections.
   bool has_output() const { return state_ == State::kSending && !output_.empty(); }
-  // False if it has to be encrypted first.
+  // False if it has to be encrypted first, or to wait for earlier bytes.
   bool AddOutputTo(SocketRing& ring) const;
   // Sends the reply, less its first so many bytes, which a ring has sent.
   void SendOutput(size_t sent_bytes);

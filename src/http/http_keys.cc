@@ -17,6 +17,7 @@ namespace {
 constexpr size_t kDigestDigits = 16;
 constexpr const char* kBadPercent = "A % in a key is followed by two hexadecimal digits.";
 constexpr std::string_view kNoSuchKey = "There is no such key.";
+constexpr std::string_view kOtherValue = "The value is another one.";
 
 class ValueDigest {
  public:
@@ -96,14 +97,43 @@ HttpReply ReplyForKeyError(std::string_view error) {
   return StartsWith(error, "ERR") ? HttpReply::Text(400, error) : ReplyForError(error);
 }
 
-// The digest of an ETag that may be one of ours.
-std::optional<std::string> DigestOfEtag(std::string_view etag) {
-  if (etag.size() != kDigestDigits + 2 || etag.front() != '"' || etag.back() != '"') {
-    return std::nullopt;
+// An If-Match or If-None-Match header (RFC 9110, 13.1), less the ETags that no value here can have.
+struct EtagCondition {
+  bool is_valid = true;
+  bool is_any = false;  // *
+  std::vector<std::string_view> digests;
+
+  bool matches_nothing() const { return !is_any && digests.empty(); }
+};
+
+// If-Match compares strongly: a weak ETag matches nothing.
+enum class EtagComparison : bool { kStrong, kWeak };
+
+EtagCondition ParseEtags(std::string_view list, EtagComparison comparison) {
+  EtagCondition out;
+  out.is_any = list == "*";
+  while (!out.is_any) {
+    list.remove_prefix(std::min(list.size(), list.find_first_not_of(", \t")));
+    if (list.empty()) break;
+    const bool is_weak = list.starts_with("W/");
+    if (is_weak) list.remove_prefix(2);
+    const size_t end = list.starts_with('"') ? list.find('"', 1) : std::string_view::npos;
+    out.is_valid = end != std::string_view::npos;
+    if (!out.is_valid) break;
+    const std::string_view tag = list.substr(1, end - 1);
+    list.remove_prefix(end + 1);
+    const bool is_digest = tag.size() == kDigestDigits &&
+                           std::ranges::all_of(tag, [](char c) { return HexDigit(c) >= 0; });
+    if (is_digest && (!is_weak || comparison == EtagComparison::kWeak)) out.digests.push_back(tag);
   }
-  const std::string_view digits = etag.substr(1, kDigestDigits);
-  if (!std::ranges::all_of(digits, [](char c) { return HexDigit(c) >= 0; })) return std::nullopt;
-  return std::string(digits);
+  return out;
+}
+
+bool MatchesEtag(std::string_view list, const ValueDigest& digest) {
+  const EtagCondition condition = ParseEtags(list, EtagComparison::kStrong);
+  return condition.is_any || std::ranges::any_of(condition.digests, [&](std::string_view tag) {
+           return EqualsIgnoreCase(tag, digest.view());
+         });
 }
 
 KeyCommand Refused(int status, std::string_view why) {
@@ -118,39 +148,56 @@ KeyCommand Get(std::string key) {
   return out;
 }
 
+// The condition of a PUT or DELETE, which one command has to check.
+struct WriteCondition {
+  std::optional<KeyCommand> refusal;
+  EtagCondition match;
+  EtagCondition none_match;
+};
+
+WriteCondition ConditionOfWrite(const HttpRequest& request) {
+  WriteCondition out;
+  if (request.if_match) out.match = ParseEtags(*request.if_match, EtagComparison::kStrong);
+  if (request.if_none_match)
+    out.none_match = ParseEtags(*request.if_none_match, EtagComparison::kWeak);
+  if (!out.match.is_valid || !out.none_match.is_valid || out.match.digests.size() > 1 ||
+      out.none_match.digests.size() > 1) {
+    out.refusal =
+        Refused(400, "A condition is * or ETags in quotes, at most one of them this server's.");
+  } else if (request.if_match && out.match.matches_nothing()) {
+    out.refusal = Refused(412, kOtherValue);
+  } else if (request.if_match && !out.none_match.matches_nothing()) {
+    out.refusal = Refused(400, "If-Match or If-None-Match, not both.");
+  }
+  return out;
+}
+
 KeyCommand Put(const HttpRequest& request, const KeyQuery& query, std::string key) {
-  KeyCommand out{.words = {"SET", std::move(key), request.body}, .refusal = {}};
-  const auto condition = [&](std::string_view header, const char* any, const char* digest) {
-    if (header == "*") {
-      out.words.emplace_back(any);
-    } else if (const auto of_etag = DigestOfEtag(header)) {
-      out.words.insert(out.words.end(), {digest, *of_etag});
-    } else if (!header.empty()) {
-      return false;
-    }
-    return true;
-  };
-  if (!request.if_match.empty() && !request.if_none_match.empty()) {
-    return Refused(400, "If-Match or If-None-Match, not both.");
-  }
-  if (!condition(request.if_match, "XX", "IFDEQ") ||
-      !condition(request.if_none_match, "NX", "IFDNE")) {
-    return Refused(400, "A condition is * or one ETag of this server.");
-  }
+  // A part must not be stored as the whole (RFC 9110, 14.5).
+  if (request.is_partial) return Refused(400, "PUT takes a whole value, and no Content-Range.");
   if (query.has_unknown || !query.keys.empty())
     return Refused(400, "PUT takes ?ttl=SECONDS and ?write-copies=COPIES.");
+  const WriteCondition condition = ConditionOfWrite(request);
+  if (condition.refusal) return *condition.refusal;
+  KeyCommand out{.words = {"SET", std::move(key), request.body}, .refusal = {}};
+  const auto add = [&](const EtagCondition& etags, const char* any, const char* digest) {
+    if (etags.is_any) out.words.emplace_back(any);
+    if (!etags.digests.empty())
+      out.words.insert(out.words.end(), {digest, std::string(etags.digests[0])});
+  };
+  add(condition.match, "XX", "IFDEQ");
+  add(condition.none_match, "NX", "IFDNE");
   if (query.ttl) out.words.insert(out.words.end(), {"EX", std::string(*query.ttl)});
   return out;
 }
 
 KeyCommand Delete(const HttpRequest& request, std::string key) {
-  if (!request.if_none_match.empty()) return Refused(400, "DELETE takes If-Match only.");
-  if (request.if_match.empty() || request.if_match == "*") {
-    return {.words = {"DEL", std::move(key)}, .refusal = {}};
-  }
-  const auto digest = DigestOfEtag(request.if_match);
-  if (!digest) return Refused(400, "A condition is * or one ETag of this server.");
-  return {.words = {"DELEX", std::move(key), "IFDEQ", *digest}, .refusal = {}};
+  const WriteCondition condition = ConditionOfWrite(request);
+  if (condition.refusal) return *condition.refusal;
+  if (!condition.none_match.matches_nothing()) return Refused(400, "DELETE takes If-Match only.");
+  if (condition.match.digests.empty()) return {.words = {"DEL", std::move(key)}, .refusal = {}};
+  return {.words = {"DELEX", std::move(key), "IFDEQ", std::string(condition.match.digests[0])},
+          .refusal = {}};
 }
 
 }  // namespace
@@ -177,20 +224,24 @@ KeyCommand CommandForKey(const HttpRequest& request) {
 HttpReply ReplyForKey(const HttpRequest& request, Reply reply) {
   if (reply.error()) return ReplyForKeyError(reply.text);
   const std::string_view method = request.method;
-  const bool conditional = !request.if_match.empty() || !request.if_none_match.empty();
+  const bool conditional = request.if_match || (method == "PUT" && request.if_none_match);
   const bool changes = method == "PUT" || method == "DELETE";
   const bool absent = reply.kind == Reply::Kind::kNull ||
                       (reply.kind == Reply::Kind::kInteger && reply.integer == 0);
-  if (absent && changes && conditional) return HttpReply::Text(412, "The value is another one.");
+  if (absent && changes && conditional) return HttpReply::Text(412, kOtherValue);
   if (absent) return HttpReply::Text(404, kNoSuchKey);
   HttpReply out;
   out.status = changes ? 204 : 200;
   if (method == "PUT") out.more_headers = ValueDigest(request.body).EtagLine();
   if (changes) return out;
   const ValueDigest digest(reply.text);
+  if (request.if_match && !MatchesEtag(*request.if_match, digest)) {
+    return HttpReply::Text(412, kOtherValue);
+  }
   out.more_headers = digest.EtagLine();
-  const bool known = request.if_none_match == "*" ||
-                     request.if_none_match.find(digest.view()) != std::string::npos;
+  const bool known =
+      request.if_none_match && (*request.if_none_match == "*" ||
+                                request.if_none_match->find(digest.view()) != std::string::npos);
   if (known) {
     out.status = 304;
     return out;

@@ -7,8 +7,8 @@
 //   PUT     SET [EX ttl]   204; ?ttl=SECONDS
 //   DELETE  DEL or DELEX   204, 404
 //
-// A value's ETag is its DIGEST. If-Match and If-None-Match take one of them, or *, and make PUT and
-// DELETE conditional: 412 when the value is another. ?write-copies= and ?read-copies= are W and R of
+// A value's ETag is its DIGEST. If-Match and If-None-Match take ETags, or *, and make a request
+// conditional: 412 when the value is another. ?write-copies= and ?read-copies= are W and R of
 // CLIENT QUORUM for one request. /v1/keys?key=a&key=b reads several keys. Pure.
 
 #include <cstddef>

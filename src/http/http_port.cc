@@ -86,7 +86,9 @@ void HttpPort::Take(int descriptor, const TlsContext* tls, HttpOpenness openness
   if (connections_.size() >= kConnectionsMax) {
     const HttpReply reply =
         HttpReply::Text(503, "Too many HTTP connections: use fewer, and keep them alive.");
-    if (tls == nullptr) stream.TryWrite(HttpReplyBytes(reply, HttpBody::kSent, HttpEnd::kClose));
+    if (tls == nullptr)
+      stream.TryWrite(
+          HttpReplyBytes(reply, HttpBody::kSent, HttpEnd::kClose, parts_.clock->WallMs()));
     return;
   }
   if (tls != nullptr) stream.StartTls(*tls);

@@ -2,6 +2,8 @@
 
 // What an HTTP request is answered, and its bytes.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,8 +32,11 @@ struct HttpReply {
 HttpReply ReplyForError(std::string_view error);
 
 enum class HttpBody : bool { kLeftOut, kSent };  // HEAD is answered without it
-enum class HttpEnd : bool { kKeepAlive, kClose };
+// A client of HTTP/1.0 has to be told that the connection stays open.
+enum class HttpEnd : uint8_t { kKeepAlive, kKeepAliveTold, kClose };
 
-std::string HttpReplyBytes(const HttpReply& reply, HttpBody body, HttpEnd end);
+// `now_unix_ms` is for the Date header.
+std::string HttpReplyBytes(const HttpReply& reply, HttpBody body, HttpEnd end,
+                           std::optional<int64_t> now_unix_ms = std::nullopt);
 
 }  // namespace torc

@@ -5,6 +5,13 @@
 #include "base/text.h"
 
 namespace torc {
+namespace {
+
+void AddToList(std::optional<std::string>* list, std::string_view more) {
+  *list = list->has_value() ? **list + "," + std::string(more) : std::string(more);
+}
+
+}  // namespace
 
 http_parser_settings HttpRequestReader::Callbacks() {
   http_parser_settings to{};
@@ -32,6 +39,9 @@ void HttpRequestReader::Restart() {
   in_value_ = false;
   head_bytes_ = 0;
   host_count_ = 0;
+  expects_continue_ = false;
+  has_unknown_coding_ = false;
+  head_complete_ = false;
   begun_ = false;
   done_ = false;
 }
@@ -71,7 +81,7 @@ int HttpRequestReader::OnUrl(std::string_view piece) {
 }
 
 int HttpRequestReader::OnField(std::string_view piece) {
-  if (in_value_) EndField();
+  if (in_value_ && !head_complete_) EndField();
   field_ += piece;
   return CountHead(piece.size(), 431);
 }
@@ -83,11 +93,17 @@ int HttpRequestReader::OnValue(std::string_view piece) {
 }
 
 void HttpRequestReader::EndField() {
-  if (EqualsIgnoreCase(field_, "authorization")) request_.authorization = value_;
-  if (EqualsIgnoreCase(field_, "if-match")) request_.if_match = value_;
-  if (EqualsIgnoreCase(field_, "if-none-match")) request_.if_none_match = value_;
+  const std::string_view value = TrimBlanks(value_);
+  if (EqualsIgnoreCase(field_, "authorization")) request_.authorization = value;
+  if (EqualsIgnoreCase(field_, "if-match")) AddToList(&request_.if_match, value);
+  if (EqualsIgnoreCase(field_, "if-none-match")) AddToList(&request_.if_none_match, value);
+  if (EqualsIgnoreCase(field_, "content-range")) request_.is_partial = true;
+  if (EqualsIgnoreCase(field_, "expect"))
+    expects_continue_ |= EqualsIgnoreCase(value, "100-continue");
+  if (EqualsIgnoreCase(field_, "transfer-encoding"))
+    has_unknown_coding_ |= !EqualsIgnoreCase(value, "chunked");
   if (EqualsIgnoreCase(field_, "host")) {
-    request_.host = value_;
+    request_.host = value;
     ++host_count_;
   }
   field_.clear();
@@ -97,16 +113,36 @@ void HttpRequestReader::EndField() {
 
 int HttpRequestReader::OnHeadComplete() {
   EndField();
+  head_complete_ = true;
   if (parser_.http_major != 1) return Refuse(505);
   const bool wants_host = parser_.http_minor >= 1;
   if (host_count_ > 1 || (wants_host && host_count_ == 0)) return Refuse(400);
   const bool has_length = (parser_.flags & F_CONTENTLENGTH) != 0;
   if (has_length && parser_.content_length > kBodyBytesMax) return Refuse(413);
   request_.method = http_method_str(static_cast<http_method>(parser_.method));
-  const size_t question = url_.find('?');
-  request_.path = url_.substr(0, question);
-  if (question != std::string::npos) request_.query = url_.substr(question + 1);
-  return 0;
+  request_.is_http_1_0 = parser_.http_minor == 0;
+  if (request_.is_http_1_0) expects_continue_ = false;  // RFC 9110, 10.1.1
+  if (has_unknown_coding_) return Refuse(501);
+  return SplitTarget() ? 0 : Refuse(400);
+}
+
+// A target may be a whole URL, whose host counts instead of the header's (RFC 9112, 3.2.2).
+bool HttpRequestReader::SplitTarget() {
+  std::string_view target = url_;
+  const size_t scheme_end = target.starts_with('/') ? std::string_view::npos : target.find("://");
+  if (scheme_end != std::string_view::npos) {
+    const std::string_view scheme = target.substr(0, scheme_end);
+    if (!EqualsIgnoreCase(scheme, "http") && !EqualsIgnoreCase(scheme, "https")) return false;
+    target.remove_prefix(scheme_end + 3);
+    request_.host = target.substr(0, target.find_first_of("/?"));
+    if (request_.host.empty() || request_.host.find('@') != std::string::npos) return false;
+    target.remove_prefix(request_.host.size());
+  }
+  const size_t question = target.find('?');
+  request_.path = target.substr(0, question);
+  if (request_.path.empty()) request_.path.push_back('/');
+  if (question != std::string_view::npos) request_.query = target.substr(question + 1);
+  return true;
 }
 
 int HttpRequestReader::OnBody(std::string_view piece) {

@@ -6,8 +6,10 @@
 #include <http_parser.h>
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace torc {
 
@@ -15,11 +17,14 @@ struct HttpRequest {
   std::string method;         // "GET"
   std::string path;           // as it was sent, up to a '?'
   std::string query;          // behind it
-  std::string authorization;  // a header's value, as those below; empty without one
-  std::string host;
-  std::string if_match;
-  std::string if_none_match;
+  std::string authorization;  // the header's value; empty without one
+  std::string host;           // of the target, if that is a whole URL; else the header's
+  // All lines of the header as one list. An empty one is a condition too.
+  std::optional<std::string> if_match;
+  std::optional<std::string> if_none_match;
   std::string body;
+  bool is_partial = false;  // it has a Content-Range
+  bool is_http_1_0 = false;
   bool keep_alive = false;
 };
 
@@ -41,6 +46,8 @@ class HttpRequestReader {
   bool idle() const { return !begun_; }
   // The status that says what is wrong with the request, or 0. Nothing can be read behind it.
   int error_status() const { return error_status_; }
+  // True once for a request whose client waits for "100 Continue" before it sends the body.
+  bool TakeExpectation() { return head_complete_ && std::exchange(expects_continue_, false); }
   // The request; the next one may come.
   HttpRequest Take();
 
@@ -60,6 +67,8 @@ class HttpRequestReader {
   int OnBody(std::string_view piece);
   int OnComplete();
   void EndField();
+  // False if url_ is no valid target.
+  bool SplitTarget();
 
   http_parser parser_{};
   HttpRequest request_;
@@ -69,6 +78,9 @@ class HttpRequestReader {
   bool in_value_ = false;
   size_t head_bytes_ = 0;
   int host_count_ = 0;
+  bool expects_continue_ = false;
+  bool has_unknown_coding_ = false;
+  bool head_complete_ = false;  // fields after it are trailers, and ignored
   bool begun_ = false;
   bool done_ = false;
   int error_status_ = 0;
