@@ -12,6 +12,7 @@ import subprocess
 import sys
 import threading
 import time
+import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 import dataset  # noqa: E402
@@ -65,6 +66,26 @@ class ReplicationTest(NodesTest):
 
     def test_it_follows_a_redis_that_sends_from_disk(self):
         self.copies(self.node(replicas.PEER, "--repl-diskless-sync", "no"), self.node())
+
+    def test_a_redis_that_refuses_its_version_knows_its_capabilities(self):
+        primary, replica = self.node(replicas.PEER, "--repl-diskless-sync", "yes"), self.node()
+        replica.follow(primary)
+        self.assertIn("target: replicas sockets", primary.told())
+
+    @unittest.skipUnless("TORC_VALKEY_9_1" in os.environ, "the variable names a valkey-server")
+    def test_it_follows_a_valkey_whose_fields_have_deadlines(self):
+        for diskless in ("yes", "no"):
+            primary, replica = self.node(os.environ["TORC_VALKEY_9_1"], "--repl-diskless-sync", diskless), self.node()
+            primary.ask("HSETEX", "hash", "EX", 9999, "FIELDS", 2, "a", 1, "b", 2)
+            replica.follow(primary)
+            for command in ("HSETEX hash FNX EX 999 FIELDS 1 c 3", "HSETEX hash XX KEEPTTL FIELDS 1 c 4", "HPERSIST hash FIELDS 1 b",
+                            "HINCRBYFLOAT hash a 0.5", "HSET hash d 1 e 1 f 1 g 1", "HEXPIRE hash 99 NX FIELDS 1 d",
+                            "HGETEX hash PX 99999 FIELDS 1 e", "HGETDEL hash FIELDS 1 f", "HEXPIRE hash 0 FIELDS 1 g"):
+                primary.ask(*command.split())
+            replica.await_all_of(primary)
+            self.is_the_same(primary, replica)
+            self.assertEqual(*(node.ask("HPEXPIRETIME", "hash", "FIELDS", 7, *"abcdefg") for node in (primary, replica)))
+            self.assertNotIn("could not be done", replica.told())
 
     def test_a_redis_follows_it(self):
         self.copies(self.node(), self.node(replicas.PEER))
@@ -519,6 +540,7 @@ class FakePrimary:
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         self.copies = copies
+        self.heard = []
         self.thread = threading.Thread(target=self.serve)
         self.thread.start()
 
@@ -529,6 +551,7 @@ class FakePrimary:
                 while True:
                     count = int(file.readline()[1:] or b"0")
                     words = [file.read(int(file.readline()[1:]) + 2)[:-2] for _ in range(count)]
+                    self.heard.append(words)
                     if not words or words[0] == b"PSYNC":
                         break
                     client.sendall(b"+OK\r\n")
@@ -564,6 +587,12 @@ class BadPrimaryTest(NodesTest):
             return keys == [b"new"]
         await_that(has_new, replica.told)
 
+    def test_it_says_that_it_reads_the_format_of_valkey_9(self):
+        primary, replica = FakePrimary([b""]), self.node()
+        replica.ask("REPLICAOF", "127.0.0.1", primary.port)
+        primary.thread.join()
+        self.assertIn([b"version", b"9.0.0"], [words[-2:] for words in primary.heard])
+
     def test_a_copy_that_breaks_off_or_is_too_large_leaves_no_file(self):
         primary = FakePrimary([b"$9000000\r\n" + bytes(3_000_000), b"$%d\r\n" % 2**60])
         replica = self.node()
@@ -597,6 +626,52 @@ class BadReplicaTest(NodesTest):
         replica.await_all_of(primary)
         stats = primary.info("stats")
         self.assertEqual((stats["sync_full"], stats["sync_partial_ok"]), ("1", "0"), primary.told())
+
+    def test_silence_counts_from_the_end_of_the_copy_and_newlines_break_it(self):
+        primary = self.node(None, "--repl-timeout", "3", "--repl-ping-replica-period", "3600")
+        primary.ask("SET", "k", os.urandom(30_000_000))  # more than the sockets hold
+
+        def greet(port, *commands):
+            link = Link(primary.port)
+            self.addCleanup(link.socket.close)
+            link.ask("REPLCONF", "listening-port", port)
+            for command in commands:
+                link.send(*command.split())
+            return link
+
+        def take_copy(link):
+            header = next(line for line in link.file if line.startswith(b"$"))
+            last = b""
+            while header.startswith(b"$EOF:") and last != header[5:45]:
+                last = (last + link.file.read1(1 << 20))[-40:]
+            if not last:
+                link.file.read(int(header[1:]))
+            return link
+
+        def ports():
+            return {line.split("port=")[1][0] for name, line in primary.info().items() if name[5:].isdigit()}
+
+        def while_one_times_out(*speakers):
+            silent = take_copy(greet(9, "REPLCONF capa eof", "PSYNC ? -1"))
+
+            def speak():
+                for link in speakers:
+                    link.socket.sendall(b"\n")
+                return "9" not in ports()
+            await_that(speak, primary.told)
+            silent.socket.close()
+        slow = greet(1, "PSYNC ? -1")
+        take_copy(greet(2, "SYNC"))
+        while_one_times_out()
+        take_copy(slow)
+        # The ticks of a timeout that began with the copy would end it now.
+        begun = time.monotonic()
+        await_that(lambda: "1" not in ports() or time.monotonic() > begun + 0.5, primary.told)
+        slow.socket.sendall(b"\n")
+        while_one_times_out(slow)
+        while_one_times_out(slow)
+        self.assertEqual(ports(), {"1", "2"}, primary.told())
+        await_that(lambda: ports() == {"2"}, primary.told)
 
     def test_one_that_sends_commands_gets_no_replies_in_its_stream(self):
         primary = self.node(None, "--repl-ping-replica-period", "3600")

@@ -23,6 +23,9 @@ constexpr size_t kBatchCommands = 64;
 // Others wait for a step.
 constexpr int64_t kStepNs = kNsPerMs / 2;
 constexpr const char* kCopyName = "temp-primary.rdb";
+// The Valkey whose RDB format (kRdbVersionValkey) is read here. To a replica that names none, a
+// Valkey gives no copy once a hash field has a TTL.
+constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
 }  // namespace
 
@@ -162,7 +165,9 @@ void PrimaryLink::Greet() {
     SendCommand(std::vector<std::string_view>{"REPLCONF", "ip-address", options.announced_host});
     asked_.push_back("REPLCONF ip-address");
   }
-  SendCommand(std::vector<std::string_view>{"REPLCONF", "capa", "eof", "capa", "psync2"});
+  // The version comes last: Redis refuses it, and keeps the options before it.
+  SendCommand(std::vector<std::string_view>{"REPLCONF", "capa", "eof", "capa", "psync2", "version",
+                                            kValkeyVersionRead});
   asked_.push_back("REPLCONF capa");
 }
 

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "command/outbox.h"
+#include "net/socket_silence.h"
 
 namespace torc {
 namespace {
@@ -170,6 +171,7 @@ void ReplicaService::GiveCopy(Session& session) {
   ReplicaState& replica = *session.replica;
   ++full_copies_;
   replica.phase = Phase::kGetsCopy;
+  replica.heard_ms = parts_.services->process->clock->WallMs();
   replica.copy = copy_;
   replica.copy_file.reset();
   replica.copy_bytes_sent = 0;
@@ -236,10 +238,23 @@ void ReplicaService::RemoveOldCopies() {
 
 // --- Time
 
+// A replica acknowledges nothing while it loads its copy, but sends newlines. One that has asked by
+// SYNC, or for the copy alone, never speaks.
+bool ReplicaService::IsSilent(const Session& session, int64_t now_ms) const {
+  const ReplicaState& replica = *session.replica;
+  const int64_t timeout_ms = parts_.options->timeout_s * kMsPerS;
+  if (!replica.knows_places || replica.wants != Wants::kAll) return false;
+  if (now_ms - replica.heard_ms <= timeout_ms) return false;
+  const auto silence_ms =
+      SocketSilenceMs(parts_.services->clients->TransportOf(session).descriptor);
+  return !silence_ms.has_value() || *silence_ms > timeout_ms;
+}
+
 void ReplicaService::LookAt(Session& session, int64_t now_ms) {
   ReplicaState& replica = *session.replica;
-  const bool follows = replica.phase == Phase::kFollows;
-  if (follows && now_ms - replica.heard_ms > parts_.options->timeout_s * kMsPerS) {
+  // Its time counts from the end of its copy.
+  if (replica.phase == Phase::kGetsCopy) replica.heard_ms = now_ms;
+  if (IsSilent(session, now_ms)) {
     return Disconnect(session, "nothing was heard of it for repl-timeout seconds");
   }
   // It may always lack what is kept for everybody.

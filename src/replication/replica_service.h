@@ -97,6 +97,7 @@ class ReplicaService {
   bool MayHave(const Session& session, const FirstCopy& copy) const;
   void RemoveOldCopies();
   void Disconnect(Session& session, const std::string& why);
+  bool IsSilent(const Session& session, int64_t now_ms) const;
   void LookAt(Session& session, int64_t now_ms);
   Session* AwaitingCopy() const;
   // Of those that are being sent a copy, the one that has the least of it; null: there is none.
