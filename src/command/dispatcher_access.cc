@@ -2,7 +2,9 @@
 // answered in Redis's words, which depend on where the command stood.
 
 #include <string>
+#include <vector>
 
+#include "base/digest.h"
 #include "base/text.h"
 #include "command/access.h"
 #include "command/dispatcher.h"
@@ -30,10 +32,25 @@ std::string RefusalAtExec(const AclVerdict& verdict) {
   return text + "no permission";
 }
 
+// Another node forwards EVALSHA as EVAL (loop/forwarded_scripts.h), for users who may run only the
+// former, too. What its client really sent was checked there.
+AclVerdict CheckCall(const Services& services, const Session& session, const Command& command,
+                     Argv argv) {
+  const AclVerdict verdict = CheckAccess(session, command, argv);
+  const bool is_eval = command.full_name == "eval" || command.full_name == "eval_ro";
+  if (verdict.allowed() || session.forward_round == 0 || !is_eval) return verdict;
+  const Command& by_digest =
+      *services.process->commands->FindOwn(command.full_name == "eval" ? "evalsha" : "evalsha_ro");
+  const auto digest = Sha1Hex(argv[1]);
+  std::vector<std::string_view> words(argv.begin(), argv.end());
+  words[1] = {digest.data(), digest.size()};
+  return CheckAccess(session, by_digest, words);
+}
+
 }  // namespace
 
 bool Dispatcher::Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply) {
-  const AclVerdict verdict = CheckAccess(session, command, argv);
+  const AclVerdict verdict = CheckCall(*services_, session, command, argv);
   const bool queued = session.transaction != nullptr;
   if (verdict.allowed()) {
     if (queued && command.spec.name == "select") {
@@ -52,7 +69,7 @@ bool Dispatcher::Permit(Session& session, const Command& command, Argv argv, Rep
 
 bool Dispatcher::PermitInside(const CommandContext& outer, const Command& command, Argv argv,
                               ReplyWriter& reply) {
-  const AclVerdict verdict = CheckAccess(outer.session, command, argv);
+  const AclVerdict verdict = CheckCall(*services_, outer.session, command, argv);
   if (verdict.allowed()) return true;
   const bool in_exec = outer.command.Has(kRunsQueue);
   NoteRefusal(*services_, outer.session, verdict, in_exec ? AclContext::kMulti : AclContext::kLua,

@@ -39,7 +39,9 @@ struct ForwardedCalls {
   NodeLink* own = nullptr;  // for this connection alone: it blocks, or watches keys there
   bool blocks = false;
   bool watches = false;
-  uint64_t roles = 0;  // ShardGroups::role_changes when the first of these was sent
+  bool has_lost_watch = false;     // a watched key has moved: EXEC returns nil
+  std::vector<int> watched_slots;  // over `own`
+  uint64_t roles = 0;              // ShardGroups::role_changes when the first of these was sent
 };
 
 // Told when a connection has something for the execute phase.
@@ -83,6 +85,8 @@ class Connection final : public StreamHandler, public ClientSocket {
       return ParseBehindAside(bytes, commands_max, limits, batch, consumed);
     return parser_.Take(bytes, commands_max, limits, batch, consumed);
   }
+  // Puts ClusterSession::again before the input. Nothing of the input is parsed yet.
+  [[gnu::cold]] void RepeatCommand();
   // Whole arguments of a large request that is not complete go into blocks of their own.
   void PutAside();
   // What was put aside of the request that comes first; it does not count as input any more.

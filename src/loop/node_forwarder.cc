@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "command/acl_user.h"
 #include "engine/shard.h"
+#include "loop/forwarded_scripts.h"
 #include "loop/remote_requests.h"
 #include "persist/aof_encoder.h"
 #include "resp/errors.h"
@@ -23,12 +24,14 @@ constexpr int64_t kConnectNs = 2000 * kNsPerMs;
 // A client sends no second command to a node that is so far behind.
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 
-void AppendTransaction(Buffer* out, const Transaction& queue) {
+void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue) {
   const std::array<std::string_view, 1> multi = {"MULTI"};
   const std::array<std::string_view, 1> exec = {"EXEC"};
   std::vector<std::string_view> views;
   AppendAofCommand(out, multi);
-  for (size_t i = 0; i < queue.size(); ++i) AppendAofCommand(out, queue.Args(i, &views));
+  for (size_t i = 0; i < queue.size(); ++i) {
+    AppendForwarded(out, services, queue.command(i), queue.Args(i, &views));
+  }
   AppendAofCommand(out, exec);
 }
 
@@ -41,6 +44,12 @@ bool OnlyReads(const Transaction& queue) {
 
 std::string_view NothingFor(const Session& session) {
   return session.protocol == 3 ? "_\r\n" : "*-1\r\n";
+}
+
+// Whether the forwarder is asked about all of the connection's commands.
+void NoteForwards(Connection& connection) {
+  const ForwardedCalls& calls = connection.forwarded;
+  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr || calls.has_lost_watch;
 }
 
 }  // namespace
@@ -63,8 +72,8 @@ Forwarder::Placement NodeForwarder::AwaitReplies(Connection& connection) {
   return Placement::kWait;
 }
 
-bool NodeForwarder::Leads(const NodeLink& link) const {
-  const uint16_t place = parts_.groups->PrimaryOf(parts_.groups->called_slot());
+bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
+  const uint16_t place = parts_.groups->PrimaryOf(slot);
   return place != ClusterPicture::kNobody &&
          parts_.groups->picture().nodes[place].name == link.node();
 }
@@ -81,10 +90,10 @@ bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) c
 Forwarder::Placement NodeForwarder::PlaceHere(Connection& connection, const Command& command) {
   const ForwardedCalls& calls = connection.forwarded;
   const bool ends_watch =
-      calls.watches && (command.full_name == "unwatch" || command.full_name == "discard" ||
-                        command.full_name == "reset");
+      command.Has(kOwnSession) && (command.full_name == "unwatch" ||
+                                   command.full_name == "discard" || command.full_name == "reset");
   if (ends_watch && calls.awaited > 0) return AwaitReplies(connection);
-  if (ends_watch) Release(connection, Reuse::kNo);
+  if (ends_watch) EndWatch(connection);
   if (calls.awaited == 0 || command.Has(kOwnSession)) return Placement::kUsual;
   // Its keys are others than those of the commands before it.
   const bool is_independent = command.reach == Reach::kKeys &&
@@ -93,33 +102,104 @@ Forwarder::Placement NodeForwarder::PlaceHere(Connection& connection, const Comm
   return is_independent ? Placement::kUsual : AwaitReplies(connection);
 }
 
+bool NodeForwarder::HasWatchMoved(const Connection& connection) const {
+  const cluster::ShardGroups& groups = *parts_.groups;
+  const ForwardedCalls& calls = connection.forwarded;
+  const auto has_left_here = [&](const auto& watched) {
+    const int slot = KeySlot(watched.second.record->key).value();
+    return slot == groups.called_slot() || !groups.picture().IsLedHere(slot);
+  };
+  const auto has_left_there = [&](int slot) {
+    return slot == groups.called_slot() || !Leads(*calls.own, slot);
+  };
+  return std::ranges::any_of(connection.session().watches, has_left_here) ||
+         std::ranges::any_of(calls.watched_slots, has_left_there);
+}
+
+void NodeForwarder::EndWatch(Connection& connection) {
+  Release(connection, Reuse::kNo);
+  connection.forwarded.has_lost_watch = false;
+  NoteForwards(connection);
+}
+
+void NodeForwarder::LoseWatch(Connection& connection) {
+  Release(connection, Reuse::kNo);
+  Session& session = connection.session();
+  parts_.shard->services().router == nullptr ? Unwatch(session) : DropWatches(session);
+  connection.forwarded.has_lost_watch = true;
+  NoteForwards(connection);
+}
+
 Forwarder::Placement NodeForwarder::PlaceWatch(Connection& connection, Argv argv, bool is_elsewhere,
                                                std::string_view* refusal) {
   const ForwardedCalls& calls = connection.forwarded;
+  if (calls.awaited > 0) return AwaitReplies(connection);
   // What is watched must be in one place.
   const bool is_split =
-      is_elsewhere ? !connection.session().watches.empty() || (calls.watches && !Leads(*calls.own))
+      is_elsewhere ? !connection.session().watches.empty() ||
+                         (calls.watches && !Leads(*calls.own, parts_.groups->called_slot()))
                    : calls.watches;
-  if (is_split) *refusal = errors::kCrossSlot;
-  if (is_split || !is_elsewhere) return Placement::kUsual;
+  if (is_split && !HasWatchMoved(connection)) {
+    *refusal = errors::kCrossSlot;
+    return Placement::kUsual;
+  }
+  if (is_split) LoseWatch(connection);
+  if (!is_elsewhere) return Placement::kUsual;
   return Send(connection, {.use = NodeLink::Use::kWatches, .only_reads = true},
               [&](Buffer* out) { AppendAofCommand(out, argv); });
 }
 
-Forwarder::Placement NodeForwarder::PlaceTransaction(Connection& connection, bool is_elsewhere,
+Forwarder::Placement NodeForwarder::FailTransaction(Connection& connection) {
+  LoseWatch(connection);  // whatever is watched by now
+  EndWatch(connection);
+  Session& session = connection.session();
+  session.transaction.reset();
+  ++session.commands;
+  if (session.reply_mode == ReplyMode::kOn) session.replies.bytes().Append(NothingFor(session));
+  if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
+  return Placement::kAway;
+}
+
+bool NodeForwarder::KeepScripts(Session& session, const Command& command, Argv argv) {
+  const Services& services = parts_.shard->services();
+  const auto keep = [&](const Command& inner, Argv inner_argv) {
+    if (!BringsScript(services, inner, inner_argv)) return true;
+    if (services.router != nullptr &&
+        services.router->Place(session, command, argv, {}) != Router::Placement::kHere) {
+      return false;
+    }
+    if (parts_.shard->exclusive()) KeepScript(services, inner, inner_argv);
+    return true;
+  };
+  if (!command.Has(kRunsQueue)) return keep(command, argv);
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < session.transaction->size(); ++i) {
+    const Command& queued = session.transaction->command(i);
+    if (queued.spec.group != Group::kScripting) continue;
+    if (!keep(queued, session.transaction->Args(i, &views))) return false;
+  }
+  return true;
+}
+
+Forwarder::Placement NodeForwarder::PlaceTransaction(Connection& connection, const Command& command,
+                                                     Argv argv, bool is_elsewhere,
                                                      std::string_view* refusal) {
   Session& session = connection.session();
   const ForwardedCalls& calls = connection.forwarded;
-  if (calls.watches && calls.awaited > 0) return AwaitReplies(connection);
+  if ((calls.watches || calls.has_lost_watch) && calls.awaited > 0) return AwaitReplies(connection);
   if (session.transaction->aborted) {
-    Release(connection, Reuse::kNo);
+    EndWatch(connection);
     *refusal = {};
     return Placement::kUsual;
   }
   const bool is_here = refusal->empty() && parts_.groups->called_slot() != cluster::kNoSlot;
-  if ((calls.watches && is_here) || (is_elsewhere && !session.watches.empty())) {
+  const bool is_split = (calls.watches && is_here) || (is_elsewhere && !session.watches.empty());
+  if (calls.has_lost_watch || (is_split && HasWatchMoved(connection))) {
+    return FailTransaction(connection);
+  }
+  if (is_split) {
     // What was watched and what is changed are in two places.
-    Release(connection, Reuse::kNo);
+    EndWatch(connection);
     *refusal = errors::kCrossSlot;
     return Placement::kUsual;
   }
@@ -127,14 +207,16 @@ Forwarder::Placement NodeForwarder::PlaceTransaction(Connection& connection, boo
     if (!refusal->empty()) return Placement::kUsual;
     return calls.awaited == 0 ? Placement::kUsual : AwaitReplies(connection);
   }
+  if (!KeepScripts(session, command, argv)) return Placement::kWait;
   const Transaction& queue = *session.transaction;
   const Call call = {
       .use = calls.watches ? NodeLink::Use::kUsesWatch : NodeLink::Use::kShares,
       .reply_count = static_cast<uint32_t>(queue.size() + 2),
       .only_reads = OnlyReads(queue),
   };
-  const Placement placement =
-      Send(connection, call, [&](Buffer* out) { AppendTransaction(out, queue); });
+  const Placement placement = Send(connection, call, [&](Buffer* out) {
+    AppendTransaction(out, parts_.shard->services(), queue);
+  });
   if (placement == Placement::kAway) session.transaction.reset();
   return placement;
 }
@@ -150,7 +232,7 @@ Forwarder::Placement NodeForwarder::Place(Session& session, const Command& comma
     return is_elsewhere ? Placement::kQueued : Placement::kUsual;
   }
   if (session.transaction != nullptr && command.Has(kRunsQueue)) {
-    return PlaceTransaction(connection, is_elsewhere, refusal);
+    return PlaceTransaction(connection, command, argv, is_elsewhere, refusal);
   }
   if (command.full_name == "watch" && (is_elsewhere || refusal->empty())) {
     return PlaceWatch(connection, argv, is_elsewhere, refusal);
@@ -164,7 +246,11 @@ Forwarder::Placement NodeForwarder::Place(Session& session, const Command& comma
       .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
       .only_reads = command.Has(kReadonly),
   };
-  return Send(connection, call, [&](Buffer* out) { AppendAofCommand(out, argv); });
+  if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
+    return Placement::kWait;
+  }
+  return Send(connection, call,
+              [&](Buffer* out) { AppendForwarded(out, parts_.shard->services(), command, argv); });
 }
 
 bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& request,
@@ -330,7 +416,11 @@ void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
   // The link is free again, but for who watches keys over it.
   const bool keeps =
       call.use == NodeLink::Use::kWatches && outcome.fate == NodeLink::Fate::kAnswered;
+  std::vector<int>& watched = client.forwarded.watched_slots;
+  if (keeps && std::ranges::count(watched, call.hash_slot) == 0) watched.push_back(call.hash_slot);
   if (link->holder != nullptr && !keeps) {
+    // The WATCH is sent again, but not those before it.
+    client.forwarded.has_lost_watch |= call.use == NodeLink::Use::kWatches && !watched.empty();
     Release(client, outcome.fate == NodeLink::Fate::kAnswered ? Reuse::kYes : Reuse::kNo);
   }
   if (client.killed()) return Finish(call, {});
@@ -388,7 +478,7 @@ void NodeForwarder::Finish(const Call& call, std::string_view reply) {
   Connection& connection = *call.client;
   ForwardedCalls& calls = connection.forwarded;
   --calls.awaited;
-  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr;
+  NoteForwards(connection);
   parts_.remote->Answer(connection, call.reply_slot, call.wants_reply ? reply : std::string_view());
 }
 
@@ -400,7 +490,8 @@ void NodeForwarder::Release(Connection& connection, Reuse reuse) {
   NodeLink* const link = std::exchange(calls.own, nullptr);
   if (link == nullptr) return;
   calls.blocks = calls.watches = false;
-  connection.session().forwards = calls.awaited > 0;
+  calls.watched_slots.clear();
+  NoteForwards(connection);
   link->holder = nullptr;
   if (reuse == Reuse::kYes && !link->ended() && spare_.size() < kSparesMax) {
     spare_.push_back(link);

@@ -81,12 +81,23 @@ class NodeForwarder final : public Forwarder {
   // more of the session than goes along.
   static bool MayForward(const Session& session, const Command& command);
   Placement PlaceHere(Connection& connection, const Command& command);
-  Placement PlaceTransaction(Connection& connection, bool is_elsewhere, std::string_view* refusal);
+  Placement PlaceTransaction(Connection& connection, const Command& command, Argv argv,
+                             bool is_elsewhere, std::string_view* refusal);
   Placement PlaceWatch(Connection& connection, Argv argv, bool is_elsewhere,
                        std::string_view* refusal);
   static Placement AwaitReplies(Connection& connection);
-  // Whether the link's node leads the slot of the call that was judged last.
-  bool Leads(const NodeLink& link) const;
+  bool Leads(const NodeLink& link, int slot) const;
+  // The call that was judged last belongs to another node than the connection's watched keys: is
+  // that because these have moved?
+  bool HasWatchMoved(const Connection& connection) const;
+  // The connection watches nothing at another node, and its next EXEC may run.
+  void EndWatch(Connection& connection);
+  // It watches nothing anywhere, and its next EXEC returns nil.
+  void LoseWatch(Connection& connection);
+  // EXEC returns nil.
+  Placement FailTransaction(Connection& connection);
+  // Keeps the scripts that a call brings (forwarded_scripts.h). False: it has to wait for the shards.
+  bool KeepScripts(Session& session, const Command& command, Argv argv);
   // Whether a command with this use would overtake others of the connection.
   bool MustAwait(const Connection& connection, NodeLink::Use use) const;
   // `write`: puts the command into a buffer.

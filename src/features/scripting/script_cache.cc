@@ -104,7 +104,16 @@ void ScriptCache::Remove(CachedScript& script) {
   by_sha_.erase(by_sha_.find(std::string_view(script.sha)));
 }
 
+bool ScriptCache::WasFlushed(std::string_view sha) const {
+  return !flushed_.empty() && flushed_.contains(Hash()(Lowercase(sha)));
+}
+
 void ScriptCache::Flush() {
+  constexpr size_t kFlushedMax = 10'000;
+  if (flushed_.size() + by_sha_.size() > kFlushedMax) flushed_.clear();
+  for (auto at = by_sha_.begin(); at != by_sha_.end() && flushed_.size() < kFlushedMax; ++at) {
+    flushed_.insert(Hash()(at->first));
+  }
   recent_.clear();
   by_body_.clear();
   by_sha_.clear();

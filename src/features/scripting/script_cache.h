@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "features/scripting/lua_vm.h"
 
@@ -43,6 +44,8 @@ class ScriptCache {
   // The same without a trace, as any shard may ask.
   const CachedScript* Peek(std::string_view sha) const;
   const CachedScript* PeekText(std::string_view body) const;
+  // Whether Flush has taken the script away; known of the last ten thousand or so.
+  bool WasFlushed(std::string_view sha) const;
   // Forgets all scripts, and the interpreter with them. Not while one runs.
   void Flush();
   // Takes what is too many; not while one runs.
@@ -70,7 +73,8 @@ class ScriptCache {
   std::unique_ptr<LuaVm> vm_;
   std::unordered_map<std::string, std::unique_ptr<CachedScript>, Hash, std::equal_to<>> by_sha_;
   std::unordered_map<std::string_view, CachedScript*, Hash, std::equal_to<>> by_body_;
-  std::list<CachedScript*> recent_;  // that EVAL alone knows, last used last
+  std::list<CachedScript*> recent_;       // that EVAL alone knows, last used last
+  std::unordered_set<uint64_t> flushed_;  // hashes of their SHA1
   size_t allocated_bytes_ = 0;
   uint64_t evicted_ = 0;
 };
