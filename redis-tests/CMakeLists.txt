@@ -296,7 +296,8 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   foreach(file ${operation_tests})
     string(REGEX REPLACE ".*/(.*)_test.py" "redis_operations_\\1" name ${file})
     add_test(NAME ${name} COMMAND python3 ${file} --server $<TARGET_FILE:torc-server>)
-    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+    set_tests_properties(${name} PROPERTIES TIMEOUT 300
+      ENVIRONMENT TORC_DIFFERENTIAL=$<TARGET_FILE:differential>)
   endforeach()
   # Shops on both sides of a cut.
   add_test(NAME redis_cluster_available COMMAND python3

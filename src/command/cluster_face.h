@@ -24,6 +24,7 @@
 namespace torc {
 
 struct ClusterHealth;
+class Keyspace;
 struct Command;
 struct Session;
 
@@ -203,6 +204,12 @@ class ClusterFace {
   virtual ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const = 0;
   // Reads a copy of what another node leads, where Refusal has set Session::reads_copy; false if the copy is not here.
   virtual bool ReadCopy(Session& session, Argv argv) = 0;
+  // Where a SCAN that began at this Unix time finds the keys of a partition.
+  struct Scanned {
+    const Keyspace* keyspace = nullptr;  // null: it passes over them
+    bool is_gone = false;                // it should return them, and they have left this node
+  };
+  virtual Scanned ScanOf(PartitionId partition, int64_t began_s) const = 0;
   // A client that had waited got its reply, from what the last command changed.
   virtual void HoldServed(Session& session) = 0;
   // Why a call of the script that runs may not run: scripts stay within one slot.

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -27,6 +28,15 @@ struct CopyCount {
   std::atomic<bool> is_over = false;   // the client has its answer
 };
 
+// FLUSHALL and FLUSHDB: partitions that the nodes which lead them now are asked to flush. The client's
+// shard asks, and the consensus thread goes on until it is over (node/remote_flushes.h).
+struct RemoteFlush {
+  std::vector<PartitionId> partitions{};
+  std::optional<DbIndex> db{};  // nothing: all
+  int64_t until_us = 0;         // by the clock of the leases
+  std::atomic<bool> is_done = false;
+};
+
 struct ClusterSession {
   // Those since the last WAIT, or WAITAOF.
   struct Writes {
@@ -43,7 +53,13 @@ struct ClusterSession {
   std::array<Writes, 2> writes;      // by CopyCount::on_disk
   std::vector<bool> seen_elsewhere;  // partitions of which it may know more than the copy here
   int64_t began_us;
-  std::optional<int64_t> read_waits_since_us;  // for the copy here to catch up
+  std::optional<int64_t> waits_since_us;  // its command, for a copy to catch up or for other nodes
+  bool said_readonly = false;
+  // Of the flush that waits: what was asked for last, and all partitions that were asked for.
+  std::shared_ptr<RemoteFlush> flush;
+  std::vector<bool> flushed;
+  // A command that was blocked when its slot moved. It runs again before the client's next one.
+  std::vector<std::string> again;
 };
 
 }  // namespace torc

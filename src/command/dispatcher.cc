@@ -174,7 +174,8 @@ void Dispatcher::OnNewKey(DbIndex db, std::string_view key) {
   feed.BeginUnit();
   Effect effect{.db = session.db, .args = {}, .events = events, .client = session.id};
   std::vector<std::string_view> views;
-  if (session.unlogged) {
+  // The copies of a cluster take the place of this node, so they get all effects.
+  if (session.unlogged && services_->cluster == nullptr) {
     if (!events.empty()) feed.Emit(effect);
     return feed.EndUnit();
   }

@@ -48,6 +48,7 @@ struct EngineOptions {
   ScriptingOptions scripting;
   AccessControl access;
   LatencyMonitor latency;
+  bool reads_by_lease = true;  // in a cluster; else a majority confirms each strong read
 };
 // maxmemory in bytes; 0: no limit.
 size_t MemoryLimitBytes(const EngineOptions& options);

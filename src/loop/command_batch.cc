@@ -32,6 +32,8 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, siz
                                shard.services().process->options->proto_max_bulk_bytes),
                            .authenticated = session.authenticated};
   if (!session.authenticated) commands_max = 1;
+  if (session.cluster != nullptr && !session.cluster->again.empty()) [[unlikely]]
+    connection->RepeatCommand();
   const std::string_view bytes = connection->Requests();
   if (bytes.empty()) return work;
   const auto result = connection->Parse(bytes, commands_max, limits, &requests_, &work.wire_bytes);

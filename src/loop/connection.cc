@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "persist/aof_encoder.h"
 
 namespace torc {
 namespace {
@@ -61,6 +62,16 @@ RequestParser::Result Connection::ParseBehindAside(std::string_view bytes, size_
       parser_.Take(bytes, commands_max, limits, batch, consumed, std::span(aside_->blocks));
   if (batch->commands.size() > first) aside_->rest_bytes = batch->commands[first].wire_bytes;
   return result;
+}
+
+void Connection::RepeatCommand() {
+  const std::vector<std::string> args = std::exchange(session_.cluster->again, {});
+  Buffer requests;
+  AppendAofCommand(&requests, std::vector<std::string_view>(args.begin(), args.end()));
+  requests.Append(input_.bytes());
+  input_.Consume(input_.bytes().size());
+  input_.Add(requests.view());
+  input_.Settle();
 }
 
 void Connection::PutAside() {

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "loop/shard_loop.h"
+#include "node/put_aside.h"
 
 namespace torc {
 

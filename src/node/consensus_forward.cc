@@ -41,6 +41,9 @@ void Consensus::ForwardTo(NodeId to, std::string_view payload) {
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
   if (const auto word = DecodeTime(payload)) return OnTime(from, *word);
+  if (IsScanNotice(payload)) {
+    return parts_.board->former_leads.ScannedElsewhere(parts_.clock->WallMs() / 1000);
+  }
   if (const auto bytes = DecodeEviction(payload)) {
     return DealEviction(*bytes, desks_, *parts_.board, letters_);
   }

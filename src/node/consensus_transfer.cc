@@ -87,6 +87,7 @@ void Consensus::OnTransfer(std::string_view payload) {
   const auto piece = DecodeTransferPiece(payload);
   if (!piece.has_value() || piece->group.value() >= desks_.size()) return;
   if (log_->state() != WriteAheadLog::State::kWriting) return;  // it would wait in memory
+  if (parts_.board->awaits_seed) return;  // its tables would have another seed than the shards
   const MonoUs now = BootNow();
   // A copy that only takes the place of an older one is always taken.
   const size_t limit = settings_.memory_limit_bytes;

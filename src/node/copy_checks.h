@@ -45,6 +45,7 @@ class CopyChecks {
   void Check(PartitionId partition, MonoUs now);
   // Until it is over, or nobody else has it.
   void Count(const std::shared_ptr<CopyCount>& count, MonoUs now);
+  void set_read_by(ReadBy by) { read_by_ = by; }
   void Receive(NodeId from, std::span<const CopyWord> words);
   void OnRead(const Outcome& outcome);
 
@@ -93,6 +94,7 @@ class CopyChecks {
   std::vector<Open> awaited_;       // all others
   std::map<uint64_t, Counting> counts_;
   uint64_t last_number_ = 0;
+  ReadBy read_by_ = ReadBy::kLease;  // how a primary makes sure that it still leads
 };
 
 }  // namespace torc::cluster

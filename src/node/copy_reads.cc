@@ -42,8 +42,19 @@ CopyReads::Verdict CopyReads::Judge(Session& session, const Read& read) {
   const int64_t until_us =
       std::min(read.came_us, copies_[partition].unanswered_since_us) + kPatienceUs;
   if (read.now_us >= until_us) return Verdict::kPrimary;
-  client.read_waits_since_us = read.came_us;
-  retry_at_us_ = std::min(retry_at_us_.value_or(until_us), until_us);
+  RetryAt(until_us);
+  return Verdict::kLater;
+}
+
+CopyReads::Verdict CopyReads::Await(const Read& read, int64_t needed_us) {
+  if (read.current_us >= needed_us) return Verdict::kHere;
+  Copy& copy = copies_[read.partition.value()];
+  if (copy.asked_us < read.now_us - kLongPatienceUs) copy.unanswered_since_us = read.now_us;
+  Ask(read, needed_us);
+  if (read.now_us >= std::min(read.came_us, copy.unanswered_since_us) + kLongPatienceUs) {
+    return Verdict::kPrimary;
+  }
+  RetryAt(read.now_us + kPatienceUs / 4);
   return Verdict::kLater;
 }
 

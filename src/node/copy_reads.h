@@ -5,6 +5,7 @@
 // when it is asked (copy_checks.h). A read that needs a later moment waits for it, about a round trip.
 // If no answer comes the read is left to the primary. Nobody is asked while nobody reads so.
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -20,6 +21,7 @@ class CopyReads {
   static constexpr int64_t kNoCopy = INT64_MIN;
   static constexpr int64_t kAgeUnknown = INT64_MIN / 2;
   static constexpr int64_t kPatienceUs = 200'000;
+  static constexpr int64_t kLongPatienceUs = 3'000'000;  // it outlasts a failover
   enum class Verdict : uint8_t { kHere, kLater, kPrimary };
   struct Read {
     PartitionId partition;
@@ -40,6 +42,11 @@ class CopyReads {
 
   // For this shard's clients, whichever shard has the copy. The session has its ClusterSession.
   Verdict Judge(Session& session, const Read& read);
+  // For a read that needs the copy current as of `needed_us`, and waits up to kLongPatienceUs.
+  Verdict Await(const Read& read, int64_t needed_us);
+  // Commands that wait are judged again by then.
+  void RetryAt(int64_t at_us) { retry_at_us_ = std::min(retry_at_us_.value_or(at_us), at_us); }
+  void NoteNews() { has_news_ = true; }
   bool waiting() const { return retry_at_us_.has_value(); }
   // Whether reads that wait, on any shard, should be judged again; tells it once.
   bool TakeNews() { return std::exchange(has_news_, false); }

@@ -10,6 +10,8 @@ constexpr char kAvailable = 2;
 constexpr uint8_t kEvictionWanted = 3;
 constexpr uint8_t kCopyWords = 4;
 constexpr uint8_t kTimeWord = 5;
+constexpr char kScanNotice = 16;
+constexpr uint8_t kFlushWord = 17;
 
 }  // namespace
 
@@ -106,6 +108,40 @@ std::optional<std::vector<CopyWord>> DecodeCopyWords(std::string_view bytes) {
     if (word.kind > CopyWord::Kind::kKept) reader.Invalidate();
   }
   return reader.done() ? std::optional(std::move(words)) : std::nullopt;
+}
+
+std::string EncodeScanNotice() {
+  return {kScanNotice};
+}
+
+bool IsScanNotice(std::string_view bytes) {
+  return bytes.size() == 1 && bytes[0] == kScanNotice;
+}
+
+std::string EncodeFlushWord(const FlushWord& word) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kFlushWord);
+  writer.U8(static_cast<uint8_t>(word.kind));
+  writer.U16(word.partition.value());
+  writer.Varint(word.number);
+  writer.Varint(word.term.value());
+  writer.Varint(word.db ? uint64_t{word.db->value()} + 1 : 0);
+  return bytes;
+}
+
+std::optional<FlushWord> DecodeFlushWord(std::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.U8() != kFlushWord) return std::nullopt;
+  FlushWord word;
+  word.kind = static_cast<FlushWord::Kind>(reader.U8());
+  word.partition = PartitionId(reader.U16());
+  word.number = reader.Varint();
+  word.term = Term(reader.Varint());
+  const uint64_t db = reader.Varint();
+  if (db != 0) word.db = DbIndex(static_cast<uint32_t>(db - 1));
+  const bool fits = word.kind <= FlushWord::Kind::kRefused && db <= INT32_MAX;
+  return reader.done() && fits ? std::optional(word) : std::nullopt;
 }
 
 }  // namespace torc::cluster

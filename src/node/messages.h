@@ -56,4 +56,21 @@ struct CopyWord {
 std::string EncodeCopyWords(std::span<const CopyWord> words);
 std::optional<std::vector<CopyWord>> DecodeCopyWords(std::string_view bytes);
 
+// A client scans the sender's keys (former_leads.h).
+std::string EncodeScanNotice();
+bool IsScanNotice(std::string_view bytes);
+
+// A request to flush a partition, or its answer (remote_flushes.h).
+struct FlushWord {
+  enum class Kind : uint8_t { kAsk, kDone, kRefused };
+  Kind kind{};
+  PartitionId partition{};
+  uint64_t number = 0;          // names the request
+  Term term{};                  // in which alone it may be done
+  std::optional<DbIndex> db{};  // nothing: all
+  bool operator==(const FlushWord&) const = default;
+};
+std::string EncodeFlushWord(const FlushWord& word);
+std::optional<FlushWord> DecodeFlushWord(std::string_view bytes);
+
 }  // namespace torc::cluster

@@ -15,6 +15,7 @@
 #include "command/cluster_health.h"
 #include "node/change_history.h"
 #include "node/cluster_options.h"
+#include "node/former_leads.h"
 #include "node/message_backlog.h"
 #include "node/partition_state.h"
 
@@ -51,6 +52,7 @@ class NodeBoard {
   explicit NodeBoard(size_t partition_count)
       : partition_bytes(partition_count),
         changes(partition_count),
+        former_leads(partition_count),
         until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
     health.Set(std::make_shared<ClusterHealth>());
@@ -82,7 +84,11 @@ class NodeBoard {
   std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog
   std::atomic<bool> has_redirected = false;  // by the shards; taken back by a node that leaves
   Posted<LiveSettings> settings;             // by the first shard
+  std::atomic<bool> reads_by_lease = true;   // by the shards: cluster-read-lease
+  std::atomic<bool> awaits_seed = false;     // the hash seed in `settings` is yet to change
+  std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // by the shards: the last one made here
   ChangeHistory changes;
+  FormerLeads former_leads;
   MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
   MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped
 

@@ -1,9 +1,12 @@
 // ShardGroups: the copies of partitions that other nodes lead, which do what those have agreed on.
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "node/partition_state.h"
 #include "node/shard_groups.h"
 
@@ -36,6 +39,8 @@ void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
   TORC_CHECK(view_.Decode(*unit), "an entry that the group agreed on can be read");
   for (const UnitEffect& effect : view_.effects) {
     const auto args = view_.Args(effect);
+    // Earlier releases log it within a transaction, although functions are not a partition's.
+    if (EqualsIgnoreCase(args[0], "FUNCTION")) continue;
     const bool is_flush = IsFlush(args[0]);
     if (effect.db != replay_session_.db || is_flush) Replay();
     replay_session_.db = effect.db;
@@ -55,8 +60,40 @@ void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
   Replay();
 }
 
+void ShardGroups::Recover(ToShard letter) {
+  if (letter.kind != ToShard::Kind::kSeed) return Of(letter.partition).Handle(letter);
+  parts_.board->former_leads.Recovered();  // only a member knows the seed from its disk
+  AdoptSeed(letter.number);
+}
+
 void ShardGroups::EndRecovery() {
+  parts_.board->former_leads.Start(NowS());
   for (ShardGroups* groups : shards_) groups->Replay();
+}
+
+// A node learns the seed before it gets any key. One that has keys all the same keeps its own seed.
+void ShardGroups::AdoptSeed(uint64_t seed) {
+  awaits_seed_ = false;
+  KeyspaceOptions& options = parts_.options->keyspace;
+  std::vector<Keyspace*> all;
+  for (ShardGroups* groups : shards_) {
+    all.insert(all.end(), {&groups->parts_.shard->keyspace(), &groups->copies()});
+  }
+  const auto is_empty = [](const Keyspace* keyspace) {
+    return keyspace->NonEmptyDatabases().empty();
+  };
+  if (!options.shares_seed && std::ranges::all_of(all, is_empty)) {
+    options.hash_seed = options.limits.hash_seed = seed;
+    options.shares_seed = true;
+    // Empty tables have a seed, too.
+    for (Keyspace* keyspace : all) {
+      for (uint32_t db = 0; db < parts_.options->command.databases; ++db) {
+        keyspace->Flush(DbIndex(db), Keyspace::FlushMode::kNow);
+      }
+    }
+  }
+  shards_.front()->EveryTick();
+  parts_.board->awaits_seed = false;
 }
 
 void ShardGroups::Replay() {

@@ -58,6 +58,7 @@ ShardGroups::ShardGroups(Parts parts)
   for (Group& group : groups_) group.tail.set_budget(&parts_.shard->eviction().budget());
   copies_->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
+  replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // commands tell a copy by it
   copies_->keyspace().SuspendExpiry(true);
   parts_.shard->keyspace().SetTwin(&copies());
   parts_.shard->keyspace().SetUndo(&undo_);
@@ -228,6 +229,16 @@ void ShardGroups::Handle(ToShard& letter) {
       return copy_reads_.SetCurrent(partition, letter.number == 0
                                                    ? CopyReads::kAgeUnknown
                                                    : static_cast<int64_t>(letter.number));
+    case ToShard::Kind::kFlush:
+      return parts_.run_alone([=, this, term = letter.term, number = letter.number,
+                               db = letter.db] { FlushForOther(partition, term, number, db); });
+    default:
+      return HandleForNode(letter);
+  }
+}
+
+void ShardGroups::HandleForNode(ToShard& letter) {
+  switch (letter.kind) {
     case ToShard::Kind::kEvict:
       return shared_eviction_.Owe(letter.number);
     case ToShard::Kind::kMessage:
@@ -235,6 +246,7 @@ void ShardGroups::Handle(ToShard& letter) {
     case ToShard::Kind::kText:
       return parts_.run_alone([this, change = std::move(*letter.change)] { FollowText(change); });
     case ToShard::Kind::kTextKept:
+      parts_.board->text_kept_at_us = parts_.now().value();
       return EndTexts(letter.number, true);
     case ToShard::Kind::kTextFailed:
       return EndTexts(letter.number, false);
@@ -243,15 +255,22 @@ void ShardGroups::Handle(ToShard& letter) {
       return;
     case ToShard::Kind::kKeysKept:
       return available_.Release([this](GroupWait wait) { Met(wait); });
-    case ToShard::Kind::kCheckpoint:
-      return;  // HandleLetters has seen to it
+    case ToShard::Kind::kSeed:
+      awaits_seed_ = true;
+      return parts_.run_alone([this, seed = letter.number] { AdoptSeed(seed); });
+    case ToShard::Kind::kFlushDone:
+      return copy_reads_.NoteNews();
     case ToShard::Kind::kPicture:
       picture_ = std::move(*letter.picture);
+      if (!picture_.primaries.empty()) ++picture_count_;
+      if (copy_reads_.waiting()) copy_reads_.NoteNews();
       available_.NotePolicy(parts_.shard->index(), shards_.size());
       ++role_changes_;
       paused_.ResumeIf(
           [this](PartitionId of) { return !GroupOf(of).leading && PrimaryElsewhere(of); });
       return AwaitPrimaries();
+    default:
+      TORC_CHECK(false, "a letter about a partition, or a checkpoint, is handled before");
   }
 }
 
@@ -277,13 +296,17 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
 void ShardGroups::Follow(PartitionId partition) {
   Group& group = GroupOf(partition);
   if (group.leading) {
-    copies_->keyspace().PutPartition(partition, parts_.shard->keyspace().TakePartition(partition));
+    Keyspace::PartitionData data = parts_.shard->keyspace().TakePartition(partition);
+    parts_.board->former_leads.Lost(
+        partition, data.empty() ? FormerLeads::Keys::kNone : FormerLeads::Keys::kSome, NowS());
+    copies_->keyspace().PutPartition(partition, std::move(data));
     copy_reads_.SetCurrent(partition, CopyReads::kAgeUnknown);
     group.leading = false;
     ++role_changes_;
     // After a hand-over there will be one, however slowly its vote comes to the disk.
-    paused_.Pause(partition, parts_.now() + (paused_.Has(partition) ? kKnownHeirUs : kHeirUs));
-    parts_.run_alone([this, partition] { EndListening(partition); });
+    const Loss loss = paused_.Has(partition) ? Loss::kHandedOver : Loss::kDeposed;
+    paused_.Pause(partition, parts_.now() + (loss == Loss::kHandedOver ? kKnownHeirUs : kHeirUs));
+    parts_.run_alone([this, partition, loss] { EndListening(partition, loss); });
     group.tail.FailAll([this](GroupWait wait) { Failed(wait); });
   }
   outgoing_.push_back({ToConsensus::Kind::kStopped, partition, group.term, group.proposed, {}});
@@ -310,44 +333,53 @@ void ShardGroups::Agree(PartitionId partition, UnitNumber number) {
 
 // --- What is done here
 
-PartitionId ShardGroups::PartitionOfEffect(const Effect& effect) const {
+// Nothing for an effect on functions, which the topology brings to all nodes.
+std::optional<PartitionId> ShardGroups::PartitionOfEffect(const Effect& effect) const {
   const Keyspace& keyspace = parts_.shard->keyspace();
-  if (!effect.events.empty()) return keyspace.Ref(effect.events.front().key).partition;
-  const Command* const command = parts_.commands->FindOwn(effect.args[0]);
+  if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
+    return keyspace.Ref(effect.events.front().key).partition;
+  }
+  const Command* command = parts_.commands->FindOwn(effect.args[0]);
+  if (command != nullptr && command->spec.group == torc::Group::kScripting) return std::nullopt;
+  if (command != nullptr && !command->subcommands.empty() && effect.args.size() > 1) {
+    command = CommandRegistry::FindSub(*command, effect.args[1]);
+  }
   const auto keys = command == nullptr ? std::nullopt : KeysOf(*command, effect.args);
-  if (!keys || keys->empty()) return PartitionId(ClusterPicture::kNobody);
+  TORC_CHECK(keys && !keys->empty(), "an effect names its key, or it would reach no copy");
   return keyspace.Ref(effect.args[keys->front().position]).partition;
 }
 
 // A unit is one group's, but for FLUSHALL and FLUSHDB, which are everybody's.
-UnitEncoder& ShardGroups::PartOf(PartitionId partition) {
-  for (auto& [of, part] : unit_) {
-    if (of == partition) return part;
+ShardGroups::UnitPart& ShardGroups::PartOf(PartitionId partition) {
+  for (UnitPart& part : unit_) {
+    if (part.partition == partition) return part;
   }
-  return unit_.emplace_back(partition, std::exchange(spare_encoder_, {})).second;
+  return unit_.emplace_back(UnitPart{partition, std::exchange(spare_encoder_, {})});
 }
 
 void ShardGroups::OnEffect(const Effect& effect) {
-  if (effect.args.empty()) return;
-  if (unit_.empty()) unit_cause_ = effect.cause;
-  if (effect.cause != Cause::kCommand) {
+  if (effect.args.empty() || effect.is_message) return;
+  // A unit in which more happens than that one key expires is a command's, with all its images.
+  const bool is_of_one_key =
+      effect.cause != Cause::kCommand &&
+      (unit_.empty() ||
+       (unit_cause_ == effect.cause && unit_db_ == effect.db && unit_key_ == effect.args[1]));
+  unit_cause_ = is_of_one_key ? effect.cause : Cause::kCommand;
+  if (is_of_one_key) {
     unit_db_ = effect.db;
     unit_key_ = effect.args[1];
     unit_rest_ = effect.args[0] == "DEL" ? UndoLog::Rest::kNothing : UndoLog::Rest::kValue;
   }
   if (IsFlush(effect.args[0])) {
+    if (flushed_alone_) return PartOf(*flushed_alone_).encoder.Add(effect.db, effect.args);
     for (size_t i = 0; i < groups_.size(); ++i) {
       const PartitionId partition(static_cast<uint16_t>(i));
-      if (GroupOf(partition).leading) PartOf(partition).Add(effect.db, effect.args);
+      if (GroupOf(partition).leading) PartOf(partition).encoder.Add(effect.db, effect.args);
     }
-    return;
-  }
-  // Behind a command's first effect, which has its events, the others may have none.
-  const bool has_place = effect.events.empty() && unit_.size() == 1;
-  const PartitionId partition = has_place ? unit_.front().first : PartitionOfEffect(effect);
-  // What has no key (functions) is not the groups'.
-  if (partition != PartitionId(ClusterPicture::kNobody)) {
-    PartOf(partition).Add(effect.db, effect.args);
+  } else if (const std::optional<PartitionId> partition = PartitionOfEffect(effect)) {
+    UnitPart& part = PartOf(*partition);
+    part.encoder.Add(effect.db, effect.args);
+    part.has_keys = true;
   }
 }
 
@@ -358,7 +390,7 @@ void ShardGroups::OnUnitEnd(uint64_t /*unit*/) {
     auto images = unit_cause_ == Cause::kCommand
                       ? shard.undo_.TakeAll()
                       : shard.undo_.TakeOf(unit_db_, unit_key_, unit_rest_);
-    for (auto& [partition, part] : unit_) {
+    for (auto& [partition, part, has_keys] : unit_) {
       if (&Of(partition) != &shard) continue;
       const auto is_own = [of = partition](const UndoImage& image) {
         return image.partition == of;
@@ -370,12 +402,12 @@ void ShardGroups::OnUnitEnd(uint64_t /*unit*/) {
       }
       std::erase_if(images, is_own);
       // A flush changes nothing where nothing was.
-      if (unit_.size() > 1 && own.empty()) continue;
+      if (unit_.size() > 1 && !has_keys && own.empty()) continue;
       Propose(partition, part.bytes(), std::move(own));
     }
     shard.parts_.shard->keyspace().Forget(std::move(images));
   });
-  spare_encoder_ = std::move(unit_.front().second);
+  spare_encoder_ = std::move(unit_.front().encoder);
   spare_encoder_.Clear();
   unit_.clear();
 }
@@ -463,6 +495,9 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   // Of commands that changed nothing; what they looked at may be elsewhere soon.
   if (!undo_.empty()) parts_.shard->keyspace().Forget(undo_.TakeAll());
   if (is_told) TouchUnsettled();
+  // Before the reply to CONFIG SET, and before any read that goes by it.
+  const bool reads_by_lease = parts_.options->reads_by_lease;
+  if (parts_.board->reads_by_lease != reads_by_lease) parts_.board->reads_by_lease = reads_by_lease;
   if (touched_.list().empty() && shared_.empty() && !available_.awaits()) return 0;
   const MonoUs now = parts_.now();
   // Without a lease the group is asked whether this node leads. That it agrees on a unit is no proof:
@@ -470,7 +505,8 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   std::vector<PartitionId> unproven;
   touched_.EraseIf([&](PartitionId partition) {
     const Group& group = GroupOf(partition);
-    const bool has_lease = parts_.board->LeaseHolds(partition, now);
+    const bool has_lease = (reads_by_lease || touched_.awaited(partition) == WriteCopies::kOne) &&
+                           parts_.board->LeaseHolds(partition, now);
     if (group.leading && !has_lease) unproven.push_back(partition);
     const bool is_enough = has_lease && (touched_.awaited(partition) == WriteCopies::kOne ||
                                          IsPlanted(DriverBug::kReplyBeforeCommit));

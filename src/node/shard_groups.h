@@ -116,40 +116,21 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
            checkpoint_waits_ ||
            (saver_.busy() && !move_slices_.is_spread() && !parts_.shard->keyspace().locks_keys());
   }
-  // While it lives others run in the middle of a command, and what that has noted is put aside. Their
-  // replies do not wait for it: EndRun comes next for what its client ran before, or DropTouches.
-  class PutAside {
-   public:
-    explicit PutAside(ShardGroups* groups);  // null: this is no cluster's node
-    ~PutAside();
-    PutAside(const PutAside&) = delete;
-    PutAside& operator=(const PutAside&) = delete;
-
-   private:
-    ShardGroups* groups_;
-    std::vector<std::pair<ShardGroups*, UndoLog>> images_;
-    int slot_ = kNoSlot;
-    WriteCopies write_copies_ = WriteCopies::kMost;
-    PartitionId last_changed_;
-    ShardAvailable::Awaited awaited_;
-  };
+  class PutAside;  // put_aside.h
   void DropTouches();
   CommitWaits& waits() { return waits_; }
-  // Partitions that others lead.
-  Keyspace& copies() { return copies_->keyspace(); }
+  Keyspace& copies() { return copies_->keyspace(); }  // partitions that others lead
   ShardAvailable& available() { return available_; }
 
   // --- For commands that other nodes have to run (loop/node_forwarder.h)
-  // Where the call that was judged last belongs; kNoSlot: anywhere.
-  int called_slot() const { return slot_; }
+  int called_slot() const { return slot_; }  // of the call that was judged last; kNoSlot: any
   // Who leads a slot, as a place in the picture's nodes; kNobody: that is not known.
   uint16_t PrimaryOf(int slot) const { return PrimaryOf(PartitionOfSlot(slot)); }
-  // Grows with each change in who leads what.
-  uint64_t role_changes() const { return role_changes_; }
+  uint64_t role_changes() const { return role_changes_; }  // counts changes in who leads what
 
   // --- Recovery, before there are clients: committed units and states go into the copies. Of the
   // first shard, for all.
-  void Recover(ToShard letter) { Of(letter.partition).Handle(letter); }
+  void Recover(ToShard letter);
   void EndRecovery();
   Status LoadBase(const std::string& path);
   // Does what a client of another node did; later on, too.
@@ -169,6 +150,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     return parts_.board->changes.Read(place, visit);
   }
   bool ReadCopy(Session& session, Argv argv) override;
+  Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
   void HoldServed(Session& session) override;
   std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
   void Publish(std::string_view channel, std::string_view message) override;
@@ -213,6 +195,12 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     UnitAssembly units;
   };
 
+  struct UnitPart {
+    PartitionId partition;
+    UnitEncoder encoder;
+    bool has_keys = false;  // it is more than a flush
+  };
+
   // The shard that has the partition. Its groups may be used while it is this one or borrowed.
   ShardGroups& Of(PartitionId partition) const {
     return *shards_[partition.value() % shards_.size()];
@@ -231,6 +219,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     }
   }
   void Handle(ToShard& letter);
+  void HandleForNode(ToShard& letter);  // one that is about no partition
   // Handles letters up to the next that asks for a checkpoint, or has to wait.
   void HandleLetters();
   void RefillLetters();
@@ -244,14 +233,15 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Requests for partitions that have just lost their primary wait for the next one.
   void AwaitPrimaries();
   void Agree(PartitionId partition, UnitNumber number);
+  void AdoptSeed(uint64_t seed);  // with all shards
   void Install(PartitionId partition, LoadedPartition* loaded);
   // Runs committed units on the copies: many at a time, whatever partitions they are about.
   void Apply(PartitionId partition, SharedBytes payload);
   void Replay();
   void FlushCopies(PartitionId partition, DbIndex db, bool all);
   void Propose(PartitionId partition, std::string_view unit, std::vector<UndoImage> images);
-  UnitEncoder& PartOf(PartitionId partition);
-  PartitionId PartitionOfEffect(const Effect& effect) const;
+  UnitPart& PartOf(PartitionId partition);
+  std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
   bool SlotOfQueue(const Session& session, int* slot) const;
   PartitionId PartitionOfSlot(int slot) const;
   // Why a call for this partition, which is not led here, is refused.
@@ -266,7 +256,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool PrimaryElsewhere(PartitionId partition) const;
   // Clients that wait for keys of the partition, watch them, keep copies of them or listen to its
   // shard channels would hear no more of it here: they are told. With all shards.
-  void EndListening(PartitionId partition);
+  enum class Loss : bool { kDeposed, kHandedOver };
+  void EndListening(PartitionId partition, Loss loss);
   void TakeMessage(const std::vector<std::string>& channel_and_message);
   // The copy is another all at once: clients that have keys of it in a cache are told.
   void InvalidateCopy(PartitionId partition);
@@ -274,6 +265,15 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void ReleaseSpareRoom();
   // A slice of the look that a change of the policy takes. True if there is more.
   bool Survey();
+  // --- shard_former_leads.cc. The Judge… return what Refusal does.
+  std::string_view JudgeWholeNode(Session& session, const Command& command, Argv argv,
+                                  std::optional<int64_t> came_us);
+  std::string_view JudgeScan(Argv argv, int64_t came_us);
+  std::string_view JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us);
+  CopyReads::Verdict JudgeFormerLead(const CopyReads::Read& read);
+  void FlushForOther(PartitionId partition, Term term, UnitNumber number,
+                     std::optional<DbIndex> db);
+  int64_t NowS() const { return parts_.clock->WallMs() / 1000; }
   // --- shard_texts.cc
   void EndTexts(UnitNumber number, bool is_kept);
 
@@ -295,6 +295,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   uint16_t slow_turns_ = 0;            // a bit for each of the last such turns
   MonoUs release_room_at_{INT64_MIN};
   bool at_checkpoint_ = false;     // the next letter asks for one: all shards wait for the instant
+  bool awaits_seed_ = false;       // letters wait until all shards have the cluster's seed
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;
   PartitionSaver saver_{&parts_.shard->keyspace(), &copies_->keyspace(), &outgoing_};
@@ -315,6 +316,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   std::map<std::string, MonoUs, std::less<>> followed_texts_;  // the first shard's, for all
   PausedPartitions paused_;
   ClusterPicture picture_;
+  std::atomic<uint64_t> picture_count_ = 0;  // of those with slots; other shards read it
   ShardAvailable available_{
       {parts_.available, &picture_, parts_.write_copies, parts_.forwards, parts_.wake_consensus}};
   CapacityWatch capacity_;  // the first shard's, for all
@@ -327,7 +329,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   bool release_ = false;  // this turn has met or failed a ticket
 
   // Of the unit that is being recorded.
-  std::vector<std::pair<PartitionId, UnitEncoder>> unit_;
+  std::vector<UnitPart> unit_;
+  std::optional<PartitionId> flushed_alone_;  // a flush is about this one, not about all
   UnitEncoder spare_encoder_;
   Cause unit_cause_ = Cause::kCommand;
   DbIndex unit_db_;

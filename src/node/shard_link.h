@@ -67,6 +67,9 @@ struct ToShard {
     kMayPublish,  // NodeBoard::messages_out has room again
     kEvict,       // number: bytes of keys that are to go, because some node with copies is full
     kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
+    kSeed,       // number: the cluster's hash seed, which the node has just learned
+    kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
+    kFlushDone,  // a RemoteFlush is
   };
   Kind kind{};
   PartitionId partition{};
@@ -77,6 +80,7 @@ struct ToShard {
   std::unique_ptr<ClusterPicture> picture{};
   std::unique_ptr<SharedChange> change{};
   std::unique_ptr<LoadedPartition> loaded{};
+  std::optional<DbIndex> db{};  // nothing: all
 };
 
 struct ToConsensus {
@@ -95,6 +99,8 @@ struct ToConsensus {
     kWish,             // wish
     kCheckCopy,        // a kCurrent of now is wanted
     kSurveyed,  // number: the version of a policy that is to change; payload: an objection, or none
+    kFlush,     // flush
+    kFlushed,   // number: of a kFlush, behind its unit; term: 0 if the shard has not done it
   };
   Kind kind{};
   PartitionId partition{};
@@ -105,6 +111,7 @@ struct ToConsensus {
   std::unique_ptr<SharedChange> change{};
   std::unique_ptr<ClusterWish> wish{};
   std::unique_ptr<PartitionState> state{};
+  std::shared_ptr<RemoteFlush> flush{};
 };
 
 // Lists that are used again keep the room of the largest burst: now and then they give it back.

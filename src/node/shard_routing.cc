@@ -18,6 +18,9 @@
 namespace torc::cluster {
 namespace {
 
+// Nodes within reach have a change of the topology some heartbeats after it is committed.
+constexpr int64_t kTextSpreadsUs = 500'000;
+
 constexpr std::string_view kBehindRefused =
     "TRYAGAIN a command before this one belongs to another node";
 constexpr std::string_view kWaitOver =
@@ -73,7 +76,7 @@ bool ShardGroups::AdmitsRead(Session& session, PartitionId partition) {
                         !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return false;
   session.reads_copy = false;
-  if (session.cluster != nullptr) session.cluster->read_waits_since_us.reset();
+  if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
   slot_ = group.first_slot;
   touched_.Add(partition);
   return true;
@@ -84,7 +87,7 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   // A visitor's was decided where its client is.
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;
-  if (session.cluster != nullptr) came_us = std::exchange(session.cluster->read_waits_since_us, {});
+  if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
   if (available_.in_use()) [[unlikely]] {
     const std::string_view verdict = available_.Judge(session, command, argv, hint, &slot_);
     if (!verdict.empty() && command.Has(kWrite) && !session.visiting) {
@@ -103,6 +106,11 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   if (slot == kNoSlot) {
     const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate);
     if (publishes && !session.visiting && parts_.board->messages_out.is_full()) return kLater;
+    if (command.spec.name == "readonly") ClusterPartOf(session, parts_).said_readonly = true;
+    if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
+      const std::string_view verdict = JudgeWholeNode(session, command, argv, came_us);
+      if (!verdict.empty()) return verdict;
+    }
     const bool may_write =
         command.Has(kWrite) || runs_queue || command.spec.group == torc::Group::kScripting;
     if (may_write) NoteWrite(session, std::nullopt, write_copies_, parts_);
@@ -127,6 +135,11 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
       touched_.Add(partition, only_writes ? WriteCopies::kOne : WriteCopies::kMost);
     return {};
   }
+  if (!PrimaryElsewhere(partition) && picture_count_ < Of(partition).picture_count_) {
+    // The partition's shard has heard who leads now, and this one is about to.
+    copy_reads_.RetryAt(parts_.now().value() + CopyReads::kPatienceUs);
+    return kLater;
+  }
   // Any node begins a walk.
   if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
   return JudgeElsewhere(session, command, came_us);
@@ -137,21 +150,37 @@ std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& co
   if (session.forward_round != 0) NoteRefused(session);
   const PartitionId partition = PartitionOfSlot(slot_);
   if (session.forward_round != 0 || session.visiting) return Elsewhere(partition);
+  if (parts_.forwards && command.full_name.starts_with("fcall")) {
+    // A library that was just loaded here is still on its way to the node that runs the call.
+    const int64_t now_us = parts_.now().value();
+    if (!shared_.empty() || !text_waits_.empty() ||
+        now_us < parts_.board->text_kept_at_us + kTextSpreadsUs) {
+      copy_reads_.RetryAt(now_us + kTextSpreadsUs / 10);
+      return kLater;
+    }
+  }
   ReadLevel level = session.reads;
   if (level.copies == ReadCopies::kConfigured) level.copies = parts_.live->reads.copies;
   if (level.age_ms_max == ReadLevel::kAnyAge) level.age_ms_max = parts_.live->reads.age_ms_max;
   const int64_t current_us = Of(partition).copy_reads_.current_us(partition);
   session.reads_copy = level.copies != ReadCopies::kMost && current_us != CopyReads::kNoCopy &&
                        command.Has(kReadonly) && !command.Has(kBlocking) &&
-                       session.transaction == nullptr;
+                       session.transaction == nullptr &&
+                       command.spec.group != torc::Group::kCluster;
   ClusterSession& client = ClusterPartOf(session, parts_);
   const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
-  if (session.reads_copy && !takes_any) {
+  const bool may_be_misled =
+      client.said_readonly && session.reads.copies == ReadCopies::kOne &&
+      parts_.board->former_leads.MisleadsClient(partition, session.created_unix_ms / 1000);
+  if (session.reads_copy && (!takes_any || may_be_misled)) {
     const int64_t now_us = parts_.now().value();
-    const auto verdict = copy_reads_.Judge(
-        session, {partition, level, current_us, came_us.value_or(now_us), now_us});
+    const CopyReads::Read read{partition, level, current_us, came_us.value_or(now_us), now_us};
+    const auto verdict = takes_any ? JudgeFormerLead(read) : copy_reads_.Judge(session, read);
     session.reads_copy = verdict == CopyReads::Verdict::kHere;
-    if (verdict == CopyReads::Verdict::kLater) return kLater;
+    if (verdict == CopyReads::Verdict::kLater) {
+      client.waits_since_us = read.came_us;
+      return kLater;
+    }
   }
   if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
   return session.reads_copy && !Holds(partition) ? "" : Elsewhere(partition);
@@ -191,13 +220,21 @@ bool ShardGroups::ReadCopy(Session& session, Argv argv) {
   return true;
 }
 
-void ShardGroups::EndListening(PartitionId partition) {
+void ShardGroups::EndListening(PartitionId partition, Loss loss) {
   const Services& services = parts_.shard->services();
   const auto is_there = [&](std::string_view key) {
     return parts_.shard->keyspace().Ref(key).partition == partition;
   };
   for (Session* session : services.process->blocking->WaitingForAny(is_there)) {
-    services.dispatcher->EndWait(*session, kWaitOver);
+    if (loss == Loss::kDeposed && !parts_.forwards) {
+      services.dispatcher->EndWait(*session, kWaitOver);
+      continue;
+    }
+    // Like a new command it waits until the next leader is known, and gets MOVED or is forwarded.
+    const std::unique_ptr<BlockedCommand> blocked = services.process->blocking->Remove(*session);
+    session->reply_mode = blocked->reply_mode;
+    ClusterPartOf(*session, parts_).again = std::move(blocked->args);
+    services.outbox->NoteOutput(*session);
   }
   parts_.shard->keyspace().watches().NoteChangeOf(is_there);
   services.process->tracking->InvalidateIf(is_there);

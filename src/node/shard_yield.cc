@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/put_aside.h"
 #include "node/shard_groups.h"
 
 namespace torc::cluster {
@@ -39,6 +40,7 @@ void ShardGroups::DropTouches() {
 }
 
 bool ShardGroups::MustWait(const ToShard& letter) const {
+  if (awaits_seed_) return true;
   const bool moves = letter.kind == ToShard::Kind::kSave || letter.kind == ToShard::Kind::kPause ||
                      letter.kind == ToShard::Kind::kFollow;
   return moves && GroupOf(letter.partition).leading && parts_.shard->keyspace().locks_keys();

@@ -62,6 +62,7 @@ struct KeyRef {
 struct KeyspaceOptions {
   int partition_count = 64;
   uint64_t hash_seed = 0;
+  bool shares_seed = false;  // all nodes of its cluster have it, also after a restart
   AccessClockOptions access;
   ValueLimits limits;
 };

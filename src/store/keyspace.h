@@ -108,14 +108,12 @@ class Keyspace {
   // visited too.
   uint64_t ScanPartition(DbIndex db, PartitionId partition, uint64_t position,
                          const std::function<void(const Entry&)>& visit) const;
-  // A random live key, each equally likely; null if there is none (or none was found alive in many
-  // tries).
+  // A random live key, each equally likely; null if there is none, or many tries find none alive.
   const Entry* RandomKey(DbIndex db, UnixMs now);
   // Visits every entry of a database, expired ones included. The visitor must not write.
   void ForEach(DbIndex db, const std::function<void(const Entry&)>& visit) const;
   enum class FlushMode { kNow, kInBackground };
-  // Empties a database. The memory goes in slices, from Reclaim; kNow: the first thousand keys at
-  // once.
+  // Empties a database. Reclaim frees the memory in slices; kNow: the first thousand keys at once.
   void Flush(DbIndex db, FlushMode mode);
   void Swap(DbIndex a, DbIndex b);
   std::vector<DbIndex> NonEmptyDatabases() const;
@@ -226,7 +224,8 @@ class Keyspace {
   void SetTwin(Keyspace* twin);
   PartitionData TakePartition(PartitionId partition);  // O(databases), as are the next two
   void PutPartition(PartitionId partition, PartitionData data);
-  void DropPartition(PartitionData data);  // its memory goes in slices, from Reclaim
+  void DropPartition(PartitionData data);         // its memory goes in slices, from Reclaim
+  void Flush(DbIndex db, PartitionId partition);  // only while there is an UndoLog
   size_t KeyCount(DbIndex db, PartitionId partition) const;
   PartitionTable* TableOf(DbIndex db, PartitionId partition) const;  // null: an unused database
   uint64_t flush_count() const { return flush_count_; }  // each may be the end of such tables
@@ -296,6 +295,7 @@ class Keyspace {
   void NoteWhoIsShownWrites();
   void ImageOf(DbIndex db, PartitionId partition, const Entry& entry);
   void KeepFlushed(DbIndex db, std::unique_ptr<Database> database);
+  void KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table);
   void Bury(PartitionTable table);
   void UndoOne(UndoImage& image);
   static void Show(const PartitionTable& table, Entry* entry);

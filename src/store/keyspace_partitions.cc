@@ -96,20 +96,32 @@ void Keyspace::ImageOf(DbIndex db, PartitionId partition, const Entry& entry) {
   undo_->AddEntry(db, partition, &entry, copy);
 }
 
+void Keyspace::Flush(DbIndex db, PartitionId partition) {
+  if (KeyCount(db, partition) == 0) return;
+  Database& database = *Get(db);
+  PartitionTable& table = database.tables[partition.value()];
+  database.key_count -= table.size();
+  database.expiry_count -= table.expiry_count;
+  database.parts_deadline_count -= table.parts_deadline_count;
+  KeepFlushed(db, partition, &table);
+}
+
+void Keyspace::KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table) {
+  if (table->owed_to != nullptr) {
+    table->ForEach([&](Entry* entry) {
+      if (entry->mark() != table->mark) Show(*table, entry);
+    });
+    table->owed_to = nullptr;
+  }
+  if (table->empty()) return;
+  undo_->AddTable(db, partition, std::exchange(*table, PartitionTable(options_->hash_seed)));
+}
+
 // A database that was flushed while changes may be taken back: each table is an image.
 void Keyspace::KeepFlushed(DbIndex db, std::unique_ptr<Database> database) {
   const bool needed = SnapshotNeeds(database.get());
   for (size_t i = 0; i < database->tables.size(); ++i) {
-    PartitionTable& table = database->tables[i];
-    if (table.owed_to != nullptr) {
-      table.ForEach([&](Entry* entry) {
-        if (entry->mark() != table.mark) Show(table, entry);
-      });
-      table.owed_to = nullptr;
-    }
-    if (table.empty()) continue;
-    undo_->AddTable(db, PartitionId(static_cast<uint16_t>(i)),
-                    std::exchange(table, PartitionTable(options_->hash_seed)));
+    KeepFlushed(db, PartitionId(static_cast<uint16_t>(i)), &database->tables[i]);
   }
   // The walk of a snapshot knows it by its address.
   if (needed) kept_.push_back(std::move(database));

@@ -22,6 +22,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   }
   if (const auto word = DecodeTime(bytes))
     TORC_CHECK(EncodeTime(*word) == bytes, "a time comes back");
+  if (const auto flush = DecodeFlushWord(bytes)) {
+    TORC_CHECK(DecodeFlushWord(EncodeFlushWord(*flush)) == flush, "a flush comes back");
+  }
   if (const auto card = DecodeCard(bytes)) {
     TORC_CHECK(DecodeCard(ShowCard({}, *card).bytes) == card, "a card comes back");
   }

@@ -264,6 +264,44 @@ TEST_CASE("partitions are saved in steps as they were when asked for, whatever c
   }
 }
 
+TEST_CASE("a transaction that begins by expiring a key is taken back whole") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.Run({"SET", "{k}due", "v", "PX", "10"});
+  consensus.Agree(SIZE_MAX);
+  clock.AdvanceMs(20);
+  one.Run({"MULTI"});
+  one.Run({"GET", "{k}due"});
+  one.Run({"SET", "{k}new", "v"});
+  one.Run({"EXEC"});
+  consensus.Depose();
+  CHECK(one.Digest() == two.Digest());
+}
+
+TEST_CASE("a flush for another node is of one partition and one term, and can be taken back") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  for (int i = 0; i < 100; ++i) one.Run({"SET", "k" + std::to_string(i), "v", "EX", "100"});
+  consensus.Agree(SIZE_MAX);
+  const Keyspace& keyspace = one.shard().keyspace();
+  const size_t flushed = keyspace.KeyCount(DbIndex(0), PartitionId(1));
+  one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(2)});
+  CHECK(keyspace.KeyCount(DbIndex(0)) == 100);
+  one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(1)});
+  CHECK(keyspace.KeyCount(DbIndex(0)) == 100 - flushed);
+  CHECK(keyspace.ExpiryCount(DbIndex(0)) == 100 - flushed);
+  consensus.Agree(SIZE_MAX);
+  CHECK(one.Digest() == two.Digest());
+  one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(2), .term = Term(1)});
+  CHECK(one.Digest() != two.Digest());
+  consensus.Depose();
+  CHECK(one.Digest() == two.Digest());
+}
+
 TEST_CASE("a save is given up when its partition is flushed") {
   FakeClock clock;
   Member one(&clock);

@@ -5,7 +5,9 @@
 
 #include "base/buffer.h"
 #include "base/hash.h"
+#include "base/key_slot.h"
 #include "base/text.h"
+#include "command/cluster_face.h"
 #include "command/context.h"
 #include "features/admin/debug_commands.h"
 #include "persist/rdb_writer.h"
@@ -85,6 +87,8 @@ void DebugPopulate(CommandContext& context, ArgCursor args) {
   ReplyWriter writer(&replies, 2);
   for (int64_t i = 0; i < *count; ++i) {
     const std::string key = std::string(prefix) + ":" + std::to_string(i);
+    const ClusterFace* const cluster = context.services.cluster;
+    if (cluster != nullptr && !cluster->picture().IsLedHere(KeySlot(key).value())) continue;
     if (context.Find(context.Key(key))) continue;
     std::string value = "value:" + std::to_string(i);
     if (*size > 0) value.resize(static_cast<size_t>(*size));

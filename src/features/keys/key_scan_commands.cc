@@ -1,14 +1,17 @@
 // SCAN, KEYS, RANDOMKEY: commands over a whole database.
 //
 // A SCAN cursor is the partition in its upper bits and the table's position in hash order in its
-// lower 39: at most 53 bits, because some clients keep cursors in a double.
+// lower 39: at most 53 bits, because some clients keep cursors in a double. A node of a cluster has
+// a NodeCursor (command/scan_args.h).
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/glob.h"
+#include "command/cluster_face.h"
 #include "command/context.h"
 #include "command/reply_room.h"
 #include "command/scan_args.h"
@@ -18,7 +21,7 @@
 namespace torc {
 namespace {
 
-constexpr int kPositionBits = 39;
+constexpr int kPositionBits = kTablePositionBits;
 constexpr uint64_t kPositionMask = (uint64_t{1} << kPositionBits) - 1;
 
 bool HasType(const Keyspace& owner, const Entry& entry, const ScanOptions& options) {
@@ -31,35 +34,79 @@ struct Met {
   std::vector<std::string> expired;  // of any type: to be removed
 };
 
+// Visits some keys of a partition from `position` on; returns how many, and moves the position on.
+int64_t ScanStep(const CommandContext& context, const Keyspace& owner, PartitionId partition,
+                 const ScanOptions& options, uint64_t* position, Met* met) {
+  int64_t seen = 0;
+  *position =
+      owner.ScanPartition(context.session.db, partition, *position, [&](const Entry& entry) {
+        ++seen;
+        if (!options.Matches(entry.key())) return;
+        if (entry.ExpiredAt(context.now)) {
+          met->expired.emplace_back(entry.key());
+        } else if (HasType(owner, entry, options)) {
+          met->keys.emplace_back(entry.key());
+        }
+      });
+  return seen;
+}
+
+// Empty stretches are walked too, but only so many in one call.
+int64_t ScanStepsMax(const ScanOptions& options, int partition_count) {
+  constexpr int64_t kStepsPerKeyMax = 10;
+  return std::min(options.count, std::numeric_limits<int64_t>::max() / (2 * kStepsPerKeyMax)) *
+             kStepsPerKeyMax +
+         partition_count;
+}
+
 // Walks on from `cursor` until about `count` entries were seen; returns the next cursor.
 uint64_t ScanFrom(CommandContext& context, uint64_t cursor, const ScanOptions& options, Met* met) {
-  context.TellsData();
   const Dataset& dataset = *context.services.process->dataset;
   uint64_t partition = cursor >> kPositionBits;
   uint64_t position = cursor & kPositionMask;
-  // Empty stretches are walked too, but only so many in one call.
-  constexpr int64_t kStepsPerKeyMax = 10;
-  int64_t steps_left =
-      std::min(options.count, std::numeric_limits<int64_t>::max() / (2 * kStepsPerKeyMax)) *
-          kStepsPerKeyMax +
-      dataset.partition_count();
+  int64_t steps_left = ScanStepsMax(options, dataset.partition_count());
   int64_t seen = 0;
   const auto partition_count = static_cast<uint64_t>(dataset.partition_count());
   while (partition < partition_count && seen < options.count && steps_left-- > 0) {
     const PartitionId id(static_cast<uint16_t>(partition));
-    const Keyspace& owner = dataset.Owner(id);
-    position = owner.ScanPartition(context.session.db, id, position, [&](const Entry& entry) {
-      ++seen;
-      if (!options.Matches(entry.key())) return;
-      if (entry.ExpiredAt(context.now)) {
-        met->expired.emplace_back(entry.key());
-      } else if (HasType(owner, entry, options)) {
-        met->keys.emplace_back(entry.key());
-      }
-    });
+    seen += ScanStep(context, dataset.Owner(id), id, options, &position, met);
     if (position == 0) ++partition;
   }
   return partition < partition_count ? partition << kPositionBits | position : 0;
+}
+
+// The same at a node of a cluster. Nothing: keys that the scan has to return have left the node.
+std::optional<uint64_t> ScanNodeFrom(CommandContext& context, uint64_t cursor,
+                                     const ScanOptions& options, Met* met) {
+  const Dataset& dataset = *context.services.process->dataset;
+  const auto partition_count = static_cast<uint64_t>(dataset.partition_count());
+  NodeCursor at(cursor, dataset.partition_count(), context.now.value() / 1000);
+  const uint64_t first = at.ForClient();
+  int64_t steps_left = ScanStepsMax(options, dataset.partition_count());
+  int64_t seen = 0;
+  size_t earlier_keys = 0;  // of partitions before the one that is scanned
+  while (at.partition < partition_count &&
+         ((seen < options.count && steps_left-- > 0) || at.ForClient() == first)) {
+    const PartitionId id(static_cast<uint16_t>(at.partition));
+    const ClusterFace::Scanned scanned = context.services.cluster->ScanOf(id, at.began_s);
+    if (scanned.is_gone && cursor != 0) return std::nullopt;
+    if (scanned.keyspace != nullptr) {
+      seen += ScanStep(context, *scanned.keyspace, id, options, &at.position, met);
+      if (at.position != 0) continue;
+    }
+    ++at.partition;
+    at.position = 0;
+    earlier_keys = met->keys.size();
+  }
+  if (at.partition >= partition_count) return 0;
+  // The cursor is rounded down: the next call returns what lies beyond it.
+  const auto comes_again = [&](const std::string& key) {
+    const uint64_t position = dataset.shards()[0]->HashOf(key) >> (64 - kPositionBits);
+    return position >> at.dropped_bits >= at.position >> at.dropped_bits;
+  };
+  const auto own_keys = met->keys.begin() + static_cast<ptrdiff_t>(earlier_keys);
+  met->keys.erase(std::remove_if(own_keys, met->keys.end(), comes_again), met->keys.end());
+  return at.ForClient();
 }
 
 void Scan(CommandContext& context, ArgCursor args) {
@@ -67,12 +114,20 @@ void Scan(CommandContext& context, ArgCursor args) {
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
   const ScanOptions options = ParseScanOptions(args, ScanKind::kKeys);
   if (!args.Done(context.reply)) return;
+  context.TellsData();
   Met met;
-  const uint64_t next = ScanFrom(context, *cursor, options, &met);
+  const std::optional<uint64_t> next = context.services.cluster == nullptr
+                                           ? ScanFrom(context, *cursor, options, &met)
+                                           : ScanNodeFrom(context, *cursor, options, &met);
+  if (!next) {
+    return context.reply.Error(
+        "ERR Keys have left this node during the scan. Start it again at all nodes, or use "
+        "CLUSTERSCAN");
+  }
   // To look for an expired key is to remove it.
   for (const std::string& key : met.expired) context.Find(context.Key(key));
   context.reply.Array(2);
-  context.reply.Bulk(DecimalText::Unsigned(next).view());
+  context.reply.Bulk(DecimalText::Unsigned(*next).view());
   context.reply.Array(met.keys.size());
   for (const std::string& key : met.keys) context.reply.Bulk(key);
 }

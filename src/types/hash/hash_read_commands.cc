@@ -146,7 +146,7 @@ constexpr CommandSpec kHstrlen =
 
 void Hscan(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
-  auto cursor = ParseScanCursor(args.Next());
+  const auto cursor = ParseScanCursor(args.Next());
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
   const FoundHash hash = ReadHash(context, key);
   if (hash.wrong_type) return;
@@ -155,18 +155,20 @@ void Hscan(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   std::vector<std::string> elements;
   int64_t seen = 0;
+  ElementCursor next(context, *cursor, RecordTrie::kCursorBits);
   do {
-    cursor = hash.view.Scan(*cursor, [&](const RecordView& records, RecordView::Place at) {
-      ++seen;
-      const CompactText field(records.Key(at));
-      if (!options.Matches(field.view())) return true;
-      elements.emplace_back(field.view());
-      if (!options.no_values) elements.emplace_back(CompactText(records.Value(at)).view());
-      return true;
-    });
-  } while (*cursor != 0 && seen < options.count);
+    next.position =
+        hash.view.Scan(next.position, [&](const RecordView& records, RecordView::Place at) {
+          ++seen;
+          const CompactText field(records.Key(at));
+          if (!options.Matches(field.view())) return true;
+          elements.emplace_back(field.view());
+          if (!options.no_values) elements.emplace_back(CompactText(records.Value(at)).view());
+          return true;
+        });
+  } while (next.position != 0 && (seen < options.count || !next.fits()));
   context.reply.Array(2);
-  context.reply.Bulk(DecimalText::Unsigned(*cursor).view());
+  context.reply.Bulk(DecimalText::Unsigned(next.ForClient()).view());
   context.reply.Array(elements.size());
   for (const std::string& element : elements) context.reply.Bulk(element);
 }

@@ -11,8 +11,21 @@
 namespace torc {
 namespace {
 
+// The bytes of a sparse value depend on hll-sparse-max-bytes, which each node of a cluster has by
+// itself. Copies go by the default, and a leader with another limit sends them the bytes.
+constexpr int64_t kSparseBytesOfCopies = ValueLimits().hll_sparse_bytes;
+
 size_t SparseBytesMax(const CommandContext& context, const KeyRef& key) {
-  return static_cast<size_t>(context.Owner(key).options().limits.hll_sparse_bytes);
+  const bool is_copy = context.session.internal && context.session.cluster != nullptr;
+  return static_cast<size_t>(is_copy ? kSparseBytesOfCopies
+                                     : context.Owner(key).options().limits.hll_sparse_bytes);
+}
+
+void ReplayForCopies(CommandContext& context, const KeyRef& key) {
+  const int64_t limit = context.Owner(key).options().limits.hll_sparse_bytes;
+  if (context.services.cluster == nullptr || limit == kSparseBytesOfCopies) return;
+  const Entry& entry = *context.Find(key).entry;
+  context.Replay({"SET", std::string(key.text), std::string(StringView(entry).text()), "KEEPTTL"});
 }
 
 // Adds the elements to a dense value where it stands; returns whether any of them changed it.
@@ -61,6 +74,7 @@ void Pfadd(CommandContext& context, ArgCursor args) {
     const HllResult result = AddToCopy(string, elements, SparseBytesMax(context, key));
     if (result == HllResult::kCorrupt) return context.reply.Error(kCorruptHyperLogLog);
     changed = result == HllResult::kChanged;
+    if (changed) ReplayForCopies(context, key);
   }
   if (changed) context.Changed(EventClass::kString, "pfadd", key.text);
   context.reply.Integer(changed ? 1 : 0);
@@ -108,6 +122,9 @@ void CountOne(CommandContext& context, const KeyRef& key) {
   if (!cardinality) {
     cardinality = EstimateCardinality(StringView(*read.entry).text());
     if (!cardinality) return context.reply.Error(kCorruptHyperLogLog);
+    // Only its leader changes a copy.
+    if (context.session.reads_copy)
+      return context.reply.Integer(static_cast<int64_t>(*cardinality));
     const WritableString string = WriteString(context, key);
     const size_t size_bytes = StringBytes(*string.entry());
     SetCachedCardinality(ResizeString(string.place, size_bytes), *cardinality);
@@ -151,6 +168,7 @@ void Pfmerge(CommandContext& context, ArgCursor args) {
   }
   InvalidateCardinality(bytes.data());
   StoreHyperLogLog(string, bytes);
+  ReplayForCopies(context, key);
   context.Changed(EventClass::kString, "pfadd", key.text);
   context.reply.Ok();
 }

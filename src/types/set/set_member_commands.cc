@@ -226,7 +226,7 @@ constexpr CommandSpec kSmembers = {.name = "smembers",
 
 void Sscan(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
-  auto cursor = ParseScanCursor(args.Next());
+  const auto cursor = ParseScanCursor(args.Next());
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
   const FoundSet set = ReadSet(context, key);
   if (set.wrong_type) return;
@@ -235,16 +235,17 @@ void Sscan(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   std::vector<std::string> members;
   int64_t seen = 0;
+  ElementCursor next(context, *cursor, RecordTrie::kCursorBits);
   do {
-    cursor = set.view.Scan(*cursor, [&](const CompactElement& member) {
+    next.position = set.view.Scan(next.position, [&](const CompactElement& member) {
       ++seen;
       const CompactText text(member);
       if (options.Matches(text.view())) members.emplace_back(text.view());
       return true;
     });
-  } while (*cursor != 0 && seen < options.count);
+  } while (next.position != 0 && (seen < options.count || !next.fits()));
   context.reply.Array(2);
-  context.reply.Bulk(DecimalText::Unsigned(*cursor).view());
+  context.reply.Bulk(DecimalText::Unsigned(next.ForClient()).view());
   context.reply.Array(members.size());
   for (const std::string& member : members) context.reply.Bulk(member);
 }

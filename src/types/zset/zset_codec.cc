@@ -51,12 +51,6 @@ class ClonedZset final : public ClonedValue {
   bool begun_ = false;
 };
 
-// Differs from process to process where addresses do, so that nobody can prepare members that
-// collide.
-uint64_t LoadSeed() {
-  return reinterpret_cast<uintptr_t>(&kZsetType);
-}
-
 // A sorted set under construction.
 class LoadingZset {
  public:
@@ -77,7 +71,7 @@ class LoadingZset {
     if (!reader_->ok()) return;
     if (std::isnan(score)) return reader_->Fail("a score is not a number");
     if (member.size() > kZsetMemberBytesMax) return reader_->Fail("a member is too large");
-    Zset zset(entry_, limits_, LoadSeed());
+    Zset zset(entry_, limits_, limits_.hash_seed);
     const Zset::Slot slot = zset.Find(member);
     if (slot.score) return reader_->Fail("a sorted set has a member twice");
     zset.Put(slot, member, score);

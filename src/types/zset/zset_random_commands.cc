@@ -1,6 +1,7 @@
 // ZRANDMEMBER and ZSCAN.
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 #include <optional>
 #include <string>
@@ -163,7 +164,9 @@ void Zscan(CommandContext& context, ArgCursor args) {
   if (view.small()) {
     ScanSmall(view, options, &elements);
   } else {
-    next = ScanLarge(view.large(), *cursor, options, &elements);
+    ElementCursor at(context, *cursor, std::countr_zero(LargeZset::kTagCount));
+    at.position = ScanLarge(view.large(), at.position, options, &elements);
+    next = at.ForClient();
   }
   context.reply.Array(2);
   context.reply.Bulk(DecimalText::Unsigned(next).view());

@@ -46,6 +46,7 @@ class FakeCluster final : public ClusterFace {
   void Publish(std::string_view channel, std::string_view message) override {
     published = std::string(channel) + ": " + std::string(message);
   }
+  Scanned ScanOf(PartitionId, int64_t) const override { return {}; }
   void HoldServed(Session&) override {}
   std::string_view RefusalOfText(std::string_view, size_t) const override { return {}; }
   void Share(ClusterText, std::string_view name, std::optional<std::string> text) override {
