@@ -10,6 +10,9 @@
 
 namespace torc {
 
+// The lines of a file, which end in LF, CR LF or CR. Nothing follows the last line's end.
+std::vector<std::string_view> SplitConfigLines(std::string_view text);
+
 // The words of a line; nothing when its quotes do not balance.
 std::optional<std::vector<std::string>> SplitConfigLine(std::string_view line);
 

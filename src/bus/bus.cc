@@ -142,6 +142,10 @@ bool Bus::Connected(NodeId peer) const {
   return known != nullptr && known->talk != nullptr;
 }
 
+std::optional<NodeId> Bus::NodeAt(const NodeAddress& address) const {
+  return state_->NodeAt(address);
+}
+
 uint8_t Bus::PeerVersion(NodeId peer) const {
   const Peer* const known = state_->FindKnown(peer);
   return known == nullptr || known->talk == nullptr ? 0 : known->talk->version();

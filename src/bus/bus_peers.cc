@@ -72,6 +72,13 @@ Peer* Bus::State::Find(NodeId to, const NodeAddress& address) {
   return peer->talk == nullptr && peer->address.bus_port == 0 ? nullptr : peer.get();
 }
 
+std::optional<NodeId> Bus::State::NodeAt(const NodeAddress& address) const {
+  const std::string text = TextOf(address);
+  if (own_addresses.contains(text)) return identity.self;
+  const auto known = known_at.find(text);
+  return known == known_at.end() ? std::nullopt : std::optional(known->second);
+}
+
 void Bus::State::Watch() {
   if (!watch.active()) watch.StartRepeating(kWatchPeriodMs);
 }
@@ -201,6 +208,8 @@ bool Bus::State::OnOwnHello(SessionId session) {
   Peer* const peer = (*own)->peer;
   const NodeAddress address = peer->dialled;
   Drop(own->get());
+  own_addresses.insert(TextOf(address));
+  peer->dial_failures = kFailuresToTell + 1;  // that is no outage
   DialFailed(peer, Status::AlreadyExists(TextOf(address) + " is this node itself"));
   handler.OnSelf(address);
   return true;

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "bus/bus.h"
@@ -69,6 +70,7 @@ class Bus::State final : public ConversationOwner {
   // Null: there is no way to that peer.
   Peer* Find(NodeId to, const NodeAddress& address);
   Peer* FindKnown(NodeId id);
+  std::optional<NodeId> NodeAt(const NodeAddress& address) const;
   void Dial(Peer* peer);
   void OnDialled(Peer* peer, StatusOr<Stream> stream);
   void DialFailed(Peer* peer, const Status& why);
@@ -110,6 +112,7 @@ class Bus::State final : public ConversationOwner {
   std::unordered_map<std::string, std::unique_ptr<Peer>> strangers;
   // … and those of which we do, while they are connected.
   std::unordered_map<std::string, NodeId> known_at;
+  std::unordered_set<std::string> own_addresses;  // where a dial has reached this process
   std::vector<Peer*> to_flush;
   // All conversations. Those that are closed are destroyed by the next Flush.
   std::vector<std::unique_ptr<Conversation>> talks;

@@ -74,6 +74,7 @@ class Node {
   // The driver has met itself behind an address of the list, after the start.
   void SetPlace(size_t place, GossipNow now);
   void SetAddress(const NodeAddress& address, GossipNow now);
+  void SetZone(const std::string& zone, GossipNow now);
   // From now on the node sees to it that the topology has this card and this weight of it.
   void Describe(const NodeCard& card, uint32_t weight, GossipNow now);
   // CLUSTER MEET: whoever is at the address is asked for all it knows.

@@ -23,7 +23,13 @@ TopologyNode Node::Self() const {
   TopologyNode self;
   self.id = id();
   self.incarnation = groups_.incarnation();
-  self.address = AddressText(settings_.address);
+  NodeAddress address = settings_.address;
+  // Until a peer has told this node its host, the topology keeps the last one.
+  if (const TopologyNode* const known = topology().Find(id());
+      known != nullptr && address.host.empty()) {
+    address.host = ParseAddress(known->address).value_or(address).host;
+  }
+  self.address = AddressText(address);
   self.zone = settings_.zone;
   self.weight = settings_.weight;
   return self;
@@ -52,6 +58,13 @@ void Node::SetPlace(size_t place, GossipNow now) {
   if (settings_.place == place) return;
   settings_.place = place;
   SetUpBootstrap(bootstrap_.state());
+  Hurry();
+}
+
+void Node::SetZone(const std::string& zone, GossipNow now) {
+  if (settings_.zone == zone) return;
+  now_ = now;
+  settings_.zone = zone;
   Hurry();
 }
 

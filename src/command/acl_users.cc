@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/config_words.h"
 #include "base/text.h"
 #include "resp/errors.h"
 
@@ -153,7 +154,7 @@ Status AclUsers::Load(std::string_view text, const std::string& path,
                       const CommandRegistry& registry, Table* replaced) {
   FileReader reader(path, registry, new_channels);
   if (IsUtf16(text)) return Status::InvalidArgument(path + ": " + kUtf16Refusal);
-  for (const std::string_view line : Split(WithoutUtf8Mark(text), '\n')) reader.Line(line);
+  for (const std::string_view line : SplitConfigLines(WithoutUtf8Mark(text))) reader.Line(line);
   if (!reader.faults.empty()) {
     return Status::InvalidArgument(reader.faults + std::string(kNothingChanged));
   }

@@ -22,7 +22,6 @@ constexpr AcceptedRow ReliedOnOther(AcceptedReason reason, std::string_view name
 }
 
 constexpr AcceptedRow kOtherRows[] = {
-    Other(kCluster, "availability-zone"),
     Other(kCluster, "cluster-blacklist-ttl"),
     Other(kCluster, "cluster-bus-port-protected-mode"),
     Other(kCluster, "cluster-compatibility-sample-ratio"),

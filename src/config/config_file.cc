@@ -51,7 +51,7 @@ class Loader {
       place.line = 1;
       return WrongLine(place, Escaped(std::string_view(text).substr(0, 32)), kUtf16Refusal);
     }
-    for (const std::string_view raw : Split(WithoutUtf8Mark(text), '\n')) {
+    for (const std::string_view raw : SplitConfigLines(WithoutUtf8Mark(text))) {
       ++place.line;
       const std::string_view line = TrimBlanks(raw);
       if (line.empty() || line.front() == '#') continue;
@@ -69,30 +69,46 @@ class Loader {
     }
     const Status loaded = registry_.Load(words);
     if (!loaded.ok()) return WrongLine(place, text, loaded.message());
+    NoteOrigin(words);
     return Status::Ok();
   }
 
+  // What follows is not of the configuration file.
+  void EndFile() { is_past_file_ = true; }
+  IncludedLines TakeIncluded() { return std::move(included_); }
+
  private:
+  void NoteOrigin(ConfigWords words) {
+    std::string name = Lowercase(words[0]);
+    if (name == "user") {
+      if (!including_.empty()) included_.users[words[1]] = including_.back();
+    } else if (!including_.empty()) {
+      included_.directives.insert(std::move(name));
+    } else if (is_past_file_) {
+      included_.overridden.insert(std::move(name));
+    }
+  }
+
   Status Include(const std::string& pattern, std::string_view text, const Place& place) {
-    if (depth_ == kConfigIncludeDepthMax) {
+    if (including_.size() == size_t{kConfigIncludeDepthMax}) {
       return WrongLine(place, text,
                        "include nests deeper than " + std::to_string(kConfigIncludeDepthMax) +
                            " files: does a file include itself?");
     }
-    ++depth_;
-    Status status;
     const auto paths = IsGlob(pattern) ? files_.Match(pattern) : std::vector{pattern};
     for (const std::string& path : paths) {
-      status = File(path);
-      if (!status.ok()) break;
+      including_.push_back(path);
+      TORC_RETURN_IF_ERROR(File(path));
+      including_.pop_back();
     }
-    --depth_;
-    return status;
+    return Status::Ok();
   }
 
   ConfigFiles& files_;
   ConfigRegistry& registry_;
-  int depth_ = 0;
+  std::vector<std::string> including_;  // the included files that are being read, innermost last
+  bool is_past_file_ = false;
+  IncludedLines included_;
 };
 
 // As the operator may recognise it: the name as it was given, the words in quotes.
@@ -158,10 +174,12 @@ StatusOr<CommandLine> ParseCommandLine(std::span<const std::string> arguments) {
   return line;
 }
 
-Status LoadConfig(const CommandLine& from, ConfigFiles& files, ConfigRegistry& registry) {
+Status LoadConfig(const CommandLine& from, ConfigFiles& files, ConfigRegistry& registry,
+                  IncludedLines* included) {
   Loader loader(files, registry);
   registry.BeginLoad();
   if (from.config_path) TORC_RETURN_IF_ERROR(loader.File(*from.config_path));
+  loader.EndFile();
   if (from.reads_standard_input) {
     StatusOr<std::string> text = files.ReadStandardInput();
     if (!text.ok()) {
@@ -173,6 +191,7 @@ Status LoadConfig(const CommandLine& from, ConfigFiles& files, ConfigRegistry& r
   for (const auto& directive : from.directives) {
     TORC_RETURN_IF_ERROR(loader.Directive(directive, DirectiveText(directive), {}));
   }
+  if (included != nullptr) *included = loader.TakeIncluded();
   return Status::Ok();
 }
 

@@ -17,7 +17,9 @@
 //   argument couldn't be parsed into an integer
 
 #include <cstddef>
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -62,8 +64,16 @@ struct CommandLine {
 // an empty value.
 StatusOr<CommandLine> ParseCommandLine(std::span<const std::string> arguments);
 
+// What a load has taken from included files. Directives are in lower case.
+struct IncludedLines {
+  std::set<std::string> directives;
+  std::set<std::string> overridden;          // given by standard input or the command line
+  std::map<std::string, std::string> users;  // name → file
+};
+
 // Reads file, standard input and command line, as `from` says, into the registry. The message of an
 // error is for the operator as it is.
-Status LoadConfig(const CommandLine& from, ConfigFiles& files, ConfigRegistry& registry);
+Status LoadConfig(const CommandLine& from, ConfigFiles& files, ConfigRegistry& registry,
+                  IncludedLines* included = nullptr);
 
 }  // namespace torc

@@ -14,10 +14,12 @@ namespace {
 
 class Rewriter {
  public:
-  explicit Rewriter(const ConfigRegistry& registry) : entries_(registry.Lines()) {
+  Rewriter(const ConfigRegistry& registry, IncludedValues* included) : entries_(registry.Lines()) {
+    goes_last_.resize(entries_.size());
     used_.resize(entries_.size());
     mentioned_.resize(entries_.size());
     for (size_t i = 0; i < entries_.size(); ++i) {
+      if (included != nullptr) NoteIncluded(i, included);
       by_name_.emplace(Lowercase(entries_[i].name), i);
       for (const std::string_view alias : {entries_[i].alias, entries_[i].later_name}) {
         if (!alias.empty()) by_name_.emplace(Lowercase(alias), i);
@@ -47,6 +49,18 @@ class Rewriter {
   }
 
  private:
+  void NoteIncluded(size_t index, IncludedValues* included) {
+    ConfigLines& entry = entries_[index];
+    const auto found = included->find(entry.name);
+    if (found == included->end()) return;
+    if (found->second == entry.lines) {
+      entry.is_kept_as_is = true;
+      return;
+    }
+    found->second.reset();
+    goes_last_[index] = mentioned_[index] = true;
+  }
+
   void Keep(std::string_view line) {
     text_ += line;
     text_ += '\n';
@@ -55,7 +69,7 @@ class Rewriter {
   void ReplaceOldLine(size_t index) {
     mentioned_[index] = true;
     const std::vector<std::string>& lines = entries_[index].lines;
-    if (used_[index] < lines.size()) Keep(lines[used_[index]++]);
+    if (!goes_last_[index] && used_[index] < lines.size()) Keep(lines[used_[index]++]);
   }
 
   void AppendNew(std::string_view line) {
@@ -68,19 +82,33 @@ class Rewriter {
   std::map<std::string, size_t, std::less<>> by_name_;
   std::vector<size_t> used_;     // how many of an entry's lines are in the text
   std::vector<bool> mentioned_;  // by the old text
+  std::vector<bool> goes_last_;  // overrides an included file
   bool has_signature_ = false;
   std::string text_;
 };
 
 }  // namespace
 
-std::string RewriteConfig(std::string_view old_text, const ConfigRegistry& registry) {
-  Rewriter rewriter(registry);
-  old_text = WithoutUtf8Mark(old_text);
-  // The newline at the end of the last line begins no further one.
-  if (old_text.ends_with('\n')) old_text.remove_suffix(1);
-  if (!old_text.empty()) {
-    for (const std::string_view line : Split(old_text, '\n')) rewriter.OldLine(line);
+IncludedValues ValuesOfIncluded(const IncludedLines& included, const ConfigRegistry& registry) {
+  IncludedValues values;
+  if (included.directives.empty()) return values;
+  for (ConfigLines& entry : registry.Lines()) {
+    const auto is_in = [&entry](const std::set<std::string>& names) {
+      return names.contains(Lowercase(entry.name)) || names.contains(Lowercase(entry.alias)) ||
+             names.contains(Lowercase(entry.later_name));
+    };
+    if (!is_in(included.directives)) continue;
+    auto& value = values[entry.name];
+    if (!is_in(included.overridden)) value = std::move(entry.lines);
+  }
+  return values;
+}
+
+std::string RewriteConfig(std::string_view old_text, const ConfigRegistry& registry,
+                          IncludedValues* included) {
+  Rewriter rewriter(registry, included);
+  for (const std::string_view line : SplitConfigLines(WithoutUtf8Mark(old_text))) {
+    rewriter.OldLine(line);
   }
   return rewriter.Finish();
 }

@@ -115,9 +115,14 @@ Status ConfiguredUsers::Settle(ConfigFiles& files, const std::string& directory)
 std::vector<std::string> ConfiguredUsers::LinesToKeep() const {
   std::vector<std::string> lines;
   if (!path_.empty()) return lines;
+  // A line for the default user overrides requirepass, so there is none while that says it all.
+  AclUsers plain;
+  plain.SetDefaultPassword(*parts_.requirepass);
   for (const auto& [name, user] : parts_.users->all()) {
-    std::string line = QuoteConfigWordIfNeeded(name);
     const std::string rules = user->Rules();
+    const bool is_plain = name == AclUsers::kDefaultName && rules == plain.default_user().Rules();
+    if (is_plain || included_.contains(name)) continue;
+    std::string line = QuoteConfigWordIfNeeded(name);
     for (const std::string_view word : Split(rules, ' ')) {
       line += " " + QuoteConfigWordIfNeeded(word);
     }
@@ -140,6 +145,24 @@ StatusOr<std::string> ConfiguredUsers::Read() {
   AclUsers::Table replaced;
   if (users.Load(*text, path_, *parts_.commands, &replaced).ok()) files_in_force_(users, false);
   return text;
+}
+
+void ConfiguredUsers::NoteIncluded(const IncludedLines& included) {
+  for (const auto& [name, file] : included.users) {
+    included_[name] = {.file = file, .rules = parts_.users->Find(name)->Rules()};
+  }
+}
+
+Status ConfiguredUsers::CheckRewrite() const {
+  for (const auto& [name, declared] : included_) {
+    const AclUser* const user = parts_.users->Find(name);
+    if (user != nullptr && user->Rules() == declared.rules) continue;
+    return Status::InvalidArgument(
+        "Rewriting config file: the user '" + Escaped(name) + "' has changed, but is declared in " +
+        Escaped(declared.file) +
+        ", which is included and not rewritten. Change it there and restart, or undo the change");
+  }
+  return Status::Ok();
 }
 
 void ConfiguredUsers::NoteRewrite() {

@@ -4,6 +4,7 @@
 // names. One or the other, never both.
 
 #include <functional>
+#include <map>
 #include <string>
 #include <unordered_set>
 #include <utility>
@@ -38,6 +39,10 @@ class ConfiguredUsers final : public AclFile {
   // same. `is_password_own`: the default user's is from CONFIG SET, which changes one process only.
   using FilesInForce = std::function<void(const AclUsers& users, bool is_password_own)>;
   void OnFilesInForce(FilesInForce listener) { files_in_force_ = std::move(listener); }
+  // After Settle: CONFIG REWRITE leaves the users of included files to those.
+  void NoteIncluded(const IncludedLines& included);
+  // Why CONFIG REWRITE cannot keep the users: one of an included file has changed.
+  Status CheckRewrite() const;
   // After a CONFIG REWRITE.
   void NoteRewrite();
 
@@ -50,6 +55,11 @@ class ConfiguredUsers final : public AclFile {
   struct Line {
     std::string name;
     std::vector<std::string> rules;
+  };
+
+  struct IncludedUser {
+    std::string file;
+    std::string rules;  // as the file has them
   };
 
   Status ReadLine(ConfigWords words);
@@ -65,6 +75,7 @@ class ConfiguredUsers final : public AclFile {
   std::string real_path_;          // whatever the process's directory is
   std::vector<Line> lines_;
   std::unordered_set<std::string> names_;  // of the lines
+  std::map<std::string, IncludedUser> included_;
   std::vector<std::string> warnings_;
 };
 

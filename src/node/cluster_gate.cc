@@ -124,8 +124,7 @@ bool ClusterGate::AdmitsTopology(NodeId from, const NodeAddress& source, std::st
   if (poll_.Plurality() == 0) {
     Complain(
         "the nodes that this one is to join belong to different clusters, and none has more of "
-        "them "
-        "than another: correct cluster-nodes or cluster-join");
+        "them than another: correct cluster-nodes or cluster-join");
   }
   return theirs == poll_.Plurality();
 }

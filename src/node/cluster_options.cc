@@ -15,6 +15,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr int kMaxPort = std::numeric_limits<uint16_t>::max();
+constexpr size_t kZoneBytesMax = 512;  // as the topology takes
 constexpr int64_t kDatabasesMax = 10'000;
 constexpr int64_t kReplaceAfterMax = 365 * 86'400;
 
@@ -51,21 +52,82 @@ constexpr ConfigChoice kEndpointTypes[] = {
     {"hostname", static_cast<int>(EndpointType::kHostname)},
     {"unknown-endpoint", static_cast<int>(EndpointType::kUnknown)}};
 
+bool IsHostnameCharacter(unsigned char c) {
+  return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
+}
+
+std::string WithoutBrackets(const std::string& host) {
+  const bool has_them = host.size() > 2 && host.front() == '[' && host.back() == ']';
+  return has_them ? host.substr(1, host.size() - 2) : host;
+}
+
+// A name or an IP address; that of IPv6 may have an interface.
+bool IsHost(const std::string& host) {
+  in6_addr address;
+  return std::ranges::all_of(host, IsHostnameCharacter) ||
+         inet_pton(AF_INET6, host.substr(0, host.find('%')).c_str(), &address) == 1;
+}
+
+// "host:port" of "redis://host:port/0".
+std::string_view WithoutUrlParts(std::string_view text) {
+  for (const std::string_view scheme :
+       {"redis://", "rediss://", "valkey://", "valkeys://", "tcp://"}) {
+    if (!StartsWith(text, scheme)) continue;
+    text.remove_prefix(scheme.size());
+    return text.substr(0, text.find('/'));
+  }
+  return text;
+}
+
+// Blanks, commas or semicolons separate them, also within a quoted word.
+std::vector<std::string> AddressWords(ConfigWords words) {
+  std::vector<std::string> addresses;
+  for (std::string word : words) {
+    std::ranges::replace_if(
+        word, [](char c) { return c == ',' || c == ';' || c == '\t'; }, ' ');
+    for (const std::string_view part : Split(word, ' ')) {
+      if (part.empty()) continue;
+      const std::string_view address = WithoutUrlParts(part);
+      if (std::ranges::find(addresses, address) == addresses.end()) addresses.emplace_back(address);
+    }
+  }
+  return addresses;
+}
+
 Status CheckAddresses(ConfigWords words) {
-  for (const std::string& word : words) {
-    if (!word.empty()) TORC_RETURN_IF_ERROR(ParseNodeAddress(word).status());
+  for (const std::string& word : AddressWords(words)) {
+    TORC_RETURN_IF_ERROR(ParseNodeAddress(word).status());
   }
   return Status::Ok();
+}
+
+Status CheckAnnouncedHost(const std::string& text) {
+  const std::string host = WithoutBrackets(text);
+  if (!IsHost(host)) {
+    return Status::InvalidArgument(
+        "cluster-announce-ip takes an IP address or a host name alone: ports go into "
+        "cluster-announce-port and cluster-announce-bus-port");
+  }
+  if (host.size() <= kHostBytesMax) return Status::Ok();
+  return Status::InvalidArgument(
+      Format("cluster-announce-ip has at most %zu bytes: a longer name, for clients, goes into "
+             "cluster-announce-hostname",
+             kHostBytesMax));
+}
+
+Status CheckZone(const std::string& zone) {
+  const bool is_line =
+      std::ranges::none_of(zone, [](unsigned char c) { return std::iscntrl(c) != 0; });
+  if (is_line && zone.size() <= kZoneBytesMax) return Status::Ok();
+  return Status::InvalidArgument(
+      Format("a zone's name has at most %zu bytes, and no control characters", kZoneBytesMax));
 }
 
 Status CheckHostname(const std::string& name) {
   if (name.size() > NodeCard::kTextBytesMax) {
     return Status::InvalidArgument("Hostnames must be less than 256 characters");
   }
-  const auto fits = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
-  };
-  if (std::ranges::all_of(name, fits)) return Status::Ok();
+  if (std::ranges::all_of(name, IsHostnameCharacter)) return Status::Ok();
   return Status::InvalidArgument(
       "Hostnames may only contain alphanumeric characters, hyphens or dots");
 }
@@ -84,6 +146,8 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   const auto port = [](std::string_view name) {
     return ParameterSpec{.name = name, .max = kMaxPort};
   };
+  config.Text({.name = "cluster-zone", .later_name = "availability-zone"}, &options->zone, {},
+              CheckZone);
   NodeCard& card = options->card;
   config.Text({.name = "cluster-announce-hostname"}, &card.hostname, {}, CheckHostname);
   config.Text({.name = "cluster-announce-client-ipv4"}, &card.client_ipv4, {}, CheckIp<AF_INET>);
@@ -124,11 +188,9 @@ StatusOr<NodeAddress> ParseNodeAddress(const std::string& text, int64_t usual_bu
   int64_t bus_port =
       usual_bus_port != 0 ? usual_bus_port : std::min<int64_t>(port, kMaxPort) + kBusPortOffset;
   if (at != std::string_view::npos) bus_port = ParseInt64(ports.substr(at + 1)).value_or(0);
-  std::string host = text.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  }
-  if (port < 1 || port > kMaxPort || bus_port < 1 || bus_port > kMaxPort || host.empty()) {
+  std::string host = WithoutBrackets(text.substr(0, colon));
+  if (port < 1 || port > kMaxPort || bus_port < 1 || bus_port > kMaxPort || host.empty() ||
+      !IsHost(host)) {
     return Status::InvalidArgument("'" + text +
                                    "' is no node's address: write host:port, with a port up to " +
                                    std::to_string(kMaxPort - kBusPortOffset));
@@ -140,6 +202,12 @@ StatusOr<NodeAddress> ParseNodeAddress(const std::string& text, int64_t usual_bu
   return NodeAddress{.host = std::move(host),
                      .bus_port = static_cast<uint16_t>(bus_port),
                      .port = static_cast<uint16_t>(port)};
+}
+
+void NormalizeClusterOptions(ClusterOptions* options) {
+  options->nodes = AddressWords(options->nodes);
+  options->joins = AddressWords(options->joins);
+  options->announce_host = WithoutBrackets(options->announce_host);
 }
 
 bool CountsSlots(const ClusterOptions& options) {
@@ -180,8 +248,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
                  &options->port);
   config.Enum(immutable("cluster-durability"), kDurabilities, &options->durability);
   config.Text({.name = "cluster-secret", .immutable = true, .sensitive = true}, &options->secret);
-  config.Text(immutable("cluster-zone"), &options->zone);
-  config.Text(immutable("cluster-announce-ip"), &options->announce_host);
+  config.Text(immutable("cluster-announce-ip"), &options->announce_host, {}, CheckAnnouncedHost);
   config.Integer({.name = "cluster-announce-port", .min = 0, .max = kMaxPort, .immutable = true},
                  &options->announce_port);
 }

@@ -25,6 +25,7 @@ inline constexpr const char* kDataFolder = "clusterdir";
 struct LiveOptions {
   ReadLevel reads{ReadCopies::kMost};
   int64_t weight = 1;
+  std::string zone{};
   NodeCard card{};  // as far as it is configured
   uint16_t announce_bus_port = 0;
   uint16_t announce_tls_port = 0;
@@ -56,7 +57,6 @@ struct ClusterOptions {
   int64_t port = 0;              // of the bus; 0: the clients' port + 10000
   Durability durability = Durability::kOs;
   std::string secret{};
-  std::string zone{};
   std::string announce_host{};  // cluster-announce-ip
   int64_t announce_port = 0;
   // cluster-slot-stats-enabled: no, yes, or, as later releases have it, which figures.
@@ -71,6 +71,9 @@ bool CountsSlots(const ClusterOptions& options);
 
 // `options` must outlive the registry.
 void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options);
+
+// After a load: the lists of nodes become one plain address a word, each once.
+void NormalizeClusterOptions(ClusterOptions* options);
 
 // "host:port", or "host:port@bus-port", as the address of a node. The former has `usual_bus_port`, or
 // if that is 0 its port + 10000.

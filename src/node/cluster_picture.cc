@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "cluster/address_text.h"
 
 namespace torc::cluster {
 
@@ -32,6 +33,13 @@ bool HasVotedForHeir(const Node& node, PartitionId partition) {
   return replica != nullptr && replica->role() == Role::kFollower && announced.has_value() &&
          replica->term() == announced->term + 1 && replica->state().vote.has_value() &&
          replica->reign().start() != LogIndex(0);
+}
+
+// A node that starts does not know its host until a peer has told it. Meanwhile its last one holds.
+NodeAddress AddressOrLast(const Node& node, const NodeView& view) {
+  const TopologyNode* const known = node.topology().Find(view.id);
+  if (!view.address.host.empty() || known == nullptr) return view.address;
+  return ParseAddress(known->address).value_or(view.address);
 }
 
 using Places = std::unordered_map<NodeId, uint16_t>;  // in a picture's nodes
@@ -91,7 +99,8 @@ ClusterPicture DrawPicture(const Node& node) {
   picture.founded = node.founded();
   picture.epoch = node.epoch().value();
   Places places;
-  for (const NodeView& view : node.Nodes()) {
+  for (NodeView& view : node.Nodes()) {
+    view.address = AddressOrLast(node, view);
     // One that was drained goes on talking until it is stopped.
     const bool is_stranger = node.founded() && !view.status.has_value() && view.id != node.id();
     if (is_stranger) continue;

@@ -553,11 +553,13 @@ void Consensus::OnPeerReset(NodeId peer) {
 void Consensus::OnSelf(const NodeAddress& address) {
   for (size_t i = 0; i < listed_.size(); ++i) {
     if (listed_[i].host != address.host || listed_[i].bus_port != address.bus_port) continue;
-    if (parts_.options->announce_host.empty()) {
-      NodeAddress own = OwnAddress();
-      own.host = address.host;
-      node_->SetAddress(own, Now());
-    }
+    // A node that is listed under two names takes the first.
+    if (own_place_.has_value() && *own_place_ <= i) return;
+    own_place_ = i;
+    NoteListedPorts(listed_[i]);
+    NodeAddress own = OwnAddress();
+    if (own.host.empty()) own.host = address.host;
+    node_->SetAddress(own, Now());
     return node_->SetPlace(i, Now());
   }
 }

@@ -181,6 +181,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   void SetStatus(NodeId id, NodeStatus status);
   // Tells the node what the settings and the peers say of it by now.
   void DescribeSelf(GossipNow now);
+  bool FoundsByClaims() const;  // of CLUSTER ADDSLOTS
+  void Advise(MonoUs now);
   void PublishLinks();
   // All that the history of changes lacks of the replicas.
   void KeepChanges();
@@ -241,6 +243,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   NodeSettings Settings() const;
   bool HasOtherCopies() const;
   std::vector<SharedChange> BeginTexts(const TopologyState& heard);
+  void DialListed();
+  void NoteListedPorts(const NodeAddress& listed);  // where this node has met itself
   // As far as the configuration says; the host may be missing.
   NodeAddress OwnAddress() const;
 
@@ -312,6 +316,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   bool said_rests_ = false;
   std::vector<NodeAddress> listed_;  // by cluster-nodes
   std::vector<NodeAddress> joined_;  // by cluster-join
+  std::optional<size_t> own_place_;  // in listed_
+  bool ports_are_mapped_ = false;    // others reach this node at the ports of that place
   MonoUs join_at_{INT64_MIN};
   LiveSettings settings_;  // as of the last look at the board
   std::unique_ptr<WorkThread> load_queue_;

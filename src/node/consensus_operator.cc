@@ -2,7 +2,8 @@
 //
 // `redis-cli --cluster create` founds a cluster of nodes that were given no list. It gives each some
 // slots and makes all but the first meet the first. That one has slots, meets nobody and is met: it
-// founds, alone; the others join, and the cluster places slots and copies by itself.
+// founds, alone; the others join, and the cluster places slots and copies by itself. A node that is
+// given all slots founds at once.
 
 #include <algorithm>
 #include <utility>
@@ -23,6 +24,13 @@ constexpr int64_t kLookUs = 100'000;
 constexpr int kCurrentLooks = 4;
 constexpr int64_t kCatchUpUs = 30'000'000;
 
+// The first address of `bind`, if it names this machine; else empty, which tells clients to keep theirs.
+std::string OnlyHostOf(const std::vector<std::string>& bind) {
+  const std::string first = bind.empty() ? "*" : bind[0];
+  const bool is_one = first.find('*') == std::string::npos && first != "0.0.0.0" && first != "::";
+  return is_one && !first.starts_with('-') ? first : "";
+}
+
 bool IsAllAgreed(const Replica* replica) {
   return replica == nullptr || replica->committed() == replica->log().last_index();
 }
@@ -38,6 +46,10 @@ bool Consensus::LookAtOperators(GossipNow now) {
     texts_epoch_ = Epoch();
   }
   const bool is_new = texts_epoch_ != node_->epoch();
+  if (const auto news =
+          is_new ? advice_.NoteMembership(*node_, identity_.cluster_id != 0) : std::nullopt) {
+    Log(LogLevel::kWarning, "Cluster: %s", news->c_str());
+  }
   if (texts_.busy() || is_new) asked = LookAtTexts(now.mono);
   if (is_new || now.mono >= operators_at_) asked |= LookAtPolicy(now);
   if (now.mono < operators_at_) return asked;
@@ -47,9 +59,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
     join_at_ = now.mono + 10 * kLookUs;
     for (const NodeAddress& address : joined_) node_->Meet(address, now);
   }
-  if (const auto advice = advice_.Look(*node_, listed_.empty() ? joined_ : listed_, now.mono)) {
-    Log(LogLevel::kWarning, "Cluster: %s", advice->c_str());
-  }
+  if (advice_.IsDue(now.mono)) Advise(now.mono);
   LookAtUserEdits(now.mono);
   PublishLinks();
   PublishClusterId();
@@ -60,16 +70,37 @@ bool Consensus::LookAtOperators(GossipNow now) {
   if (has_left_ && !said_left_ && !parts_.available->has_items()) {
     said_left_ = true;
     Log(LogLevel::kNotice,
-        "Cluster: this node was drained and has left the cluster: it may be stopped");
+        "Cluster: this node was drained and has left the cluster: it may be stopped. It stays out "
+        "while it runs; to add it again, start it without its clusterdir");
   }
   for (const auto& [primary, bytes] : WantedEvictions(node_->groups(), *parts_.board, settings_)) {
     ForwardTo(primary, EncodeEviction(bytes));
   }
   LookAtHealth(now);
-  const bool founds = !claims_.empty() && !has_met_ && !node_->founded() &&
-                      !bus_->OwnHost().empty() && node_->Nodes().size() > 1;
-  if (founds) node_->FoundAlone(now);
+  if (FoundsByClaims()) node_->FoundAlone(now);
   return true;
+}
+
+bool Consensus::FoundsByClaims() const {
+  if (claims_.empty() || node_->founded() || !joined_.empty()) return false;
+  std::vector<bool> is_claimed(kSlotCount);
+  for (const auto& [first, last] : claims_) {
+    std::fill(is_claimed.begin() + first, is_claimed.begin() + last + 1, true);
+  }
+  const bool is_met = !has_met_ && !bus_->OwnHost().empty() && node_->Nodes().size() > 1;
+  return is_met || std::find(is_claimed.begin(), is_claimed.end(), false) == is_claimed.end();
+}
+
+void Consensus::Advise(MonoUs now) {
+  Advice::Configured configured{.seeds = {},
+                                .founds = !listed_.empty(),
+                                .copies = static_cast<uint32_t>(parts_.options->copies)};
+  for (const NodeAddress& seed : configured.founds ? listed_ : joined_) {
+    configured.seeds.push_back({seed, bus_->NodeAt(seed)});
+  }
+  if (const auto advice = advice_.Look(*node_, configured, now)) {
+    Log(LogLevel::kWarning, "Cluster: %s", advice->c_str());
+  }
 }
 
 bool Consensus::LookAtTexts(MonoUs now) {
@@ -171,7 +202,10 @@ void Consensus::DescribeSelf(GossipNow now) {
   NodeAddress address = OwnAddress();
   // A node that is not in the list of the config file learns from its peers how it is reached.
   if (address.host.empty()) address.host = known.host.empty() ? bus_->OwnHost() : known.host;
+  // One that is given slots may stay alone.
+  if (address.host.empty() && !claims_.empty()) address.host = OnlyHostOf(parts_.bind);
   if (address != known) node_->SetAddress(address, now);
+  node_->SetZone(settings_.cluster.zone, now);
   NodeCard card = settings_.cluster.card;
   const size_t limit = settings_.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : settings_.machine_memory_bytes;

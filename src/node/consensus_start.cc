@@ -299,15 +299,44 @@ Status Consensus::Identify(const RecoveredLog& recovered) {
   return Status::Ok();
 }
 
+void Consensus::NoteListedPorts(const NodeAddress& listed) {
+  ports_are_mapped_ = false;
+  const NodeAddress own = OwnAddress();
+  const bool is_announced = (!own.host.empty() && own.host != listed.host) ||
+                            parts_.options->announce_port != 0 ||
+                            settings_.cluster.announce_tls_port != 0;
+  const bool has_port = listed.port == own.port || listed.port == own.tls_port;
+  ports_are_mapped_ =
+      !is_announced && listed.bus_port != own.bus_port && settings_.cluster.announce_bus_port == 0;
+  if (ports_are_mapped_) {
+    Log(LogLevel::kNotice,
+        "Cluster: this node is reached through mapped ports, and announces those of cluster-nodes: "
+        "%s:%d@%d. cluster-announce-port and cluster-announce-bus-port override them",
+        listed.host.c_str(), listed.port, listed.bus_port);
+  } else if (!is_announced && !has_port) {
+    Log(LogLevel::kWarning,
+        "Cluster: cluster-nodes lists this node as %s:%d, but clients are sent to its port %d. If "
+        "that port is mapped, set cluster-announce-port",
+        listed.host.c_str(), listed.port, own.port != 0 ? own.port : own.tls_port);
+  }
+}
+
 NodeAddress Consensus::OwnAddress() const {
   const ClusterOptions& options = *parts_.options;
   const LiveOptions& live = settings_.cluster;
-  return {
-      .host = options.announce_host,
-      .bus_port = live.announce_bus_port != 0 ? live.announce_bus_port : bus_->port(),
-      .port = options.announce_port != 0 ? static_cast<uint16_t>(options.announce_port)
-                                         : parts_.client_port,
-      .tls_port = live.announce_tls_port != 0 ? live.announce_tls_port : parts_.client_tls_port};
+  NodeAddress own{.host = options.announce_host,
+                  .bus_port = bus_->port(),
+                  .port = parts_.client_port,
+                  .tls_port = parts_.client_tls_port};
+  if (ports_are_mapped_) {
+    const NodeAddress& listed = listed_[own_place_.value_or(0)];
+    own.bus_port = listed.bus_port;
+    if (listed.port != own.tls_port) (own.port != 0 ? own.port : own.tls_port) = listed.port;
+  }
+  if (live.announce_bus_port != 0) own.bus_port = live.announce_bus_port;
+  if (options.announce_port != 0) own.port = static_cast<uint16_t>(options.announce_port);
+  if (live.announce_tls_port != 0) own.tls_port = live.announce_tls_port;
+  return own;
 }
 
 NodeSettings Consensus::Settings() const {
@@ -339,7 +368,7 @@ NodeSettings Consensus::Settings() const {
   settings.initial = listed_;
   settings.keeper.replace_after_us = options.replace_after_s * 1'000'000;
   settings.address = OwnAddress();
-  settings.zone = options.zone;
+  settings.zone = options.live.zone;
   settings.weight = static_cast<uint32_t>(options.live.weight);
   settings.seed = parts_.entropy->Seed();
   return settings;
@@ -355,15 +384,19 @@ std::vector<SharedChange> Consensus::BeginTexts(const TopologyState& heard) {
   return texts_.Begin(texts_are_unsure_ ? own : heard);
 }
 
+// So that the node meets itself: gossip asks only some of the list.
+void Consensus::DialListed() {
+  std::string question;
+  EncodeTopologyQuestion(Epoch(INT64_MAX / 2), &question);  // needs no answer
+  for (const NodeAddress& node : listed_) {
+    bus_->Send(NodeId(), node, FrameKind::kReplication, question);
+  }
+}
+
 Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) {
   const int64_t beside_clients =
       (parts_.client_port != 0 ? parts_.client_port : parts_.client_tls_port) + kBusPortOffset;
   const int64_t port = parts_.options->port != 0 ? parts_.options->port : beside_clients;
-  if (port > UINT16_MAX) {
-    return Status::InvalidArgument(
-        "port + 10000, where nodes talk to one another, is above 65535: choose a lower port, or "
-        "set cluster-port");
-  }
   // A node that has a bus port of its own from the common file expects it of the others, too.
   const auto has_own_port = [&](const NodeAddress& node) {
     return node.bus_port == beside_clients;
@@ -399,6 +432,7 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   recovers_unasked_ = parts_.options->recovers_unsafely;
   const TopologyState own = node_->NewestTopology();
   TORC_RETURN_IF_ERROR(RecoverAvailable(own.epoch() > heard->epoch() ? own : *heard));
+  DialListed();
   for (const SharedChange& text : BeginTexts(*heard)) follow(text);
   started_at_ = BootNow();
   SetUpTransfers();

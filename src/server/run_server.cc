@@ -20,7 +20,10 @@ int RunServer(const CommandLine& command_line) {
       std::fprintf(stderr, "%s\n", startable.message().c_str());
       return 1;
     }
-    std::puts("The configuration is fine.");
+    const std::vector<std::string> warnings = server.ClusterWarnings();
+    for (const std::string& warning : warnings) std::printf("Warning: %s\n", warning.c_str());
+    std::puts(warnings.empty() ? "The configuration is fine."
+                               : "The server can start nevertheless.");
     return 0;
   }
   const int result = server.Run();

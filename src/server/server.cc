@@ -14,7 +14,6 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "config/config_rewrite.h"
 #include "config/config_values.h"
 #include "engine/all_rooms.h"
 #include "host/background_threads.h"
@@ -95,9 +94,14 @@ Status Server::Configure(const CommandLine& command_line) {
   cluster_options_.recovers_unsafely = command_line.recovers_unsafely;
   if (command_line.config_path) config_path_ = ResolvedPath(*command_line.config_path);
   DiskConfigFiles files;
-  TORC_RETURN_IF_ERROR(LoadConfig(command_line, files, config_));
+  IncludedLines included;
+  TORC_RETURN_IF_ERROR(LoadConfig(command_line, files, config_, &included));
+  cluster::NormalizeClusterOptions(&cluster_options_);
   options_.hz = std::clamp(options_.hz, kHzMin, kHzMax);
-  return users_.Settle(files, options_.working_directory);
+  TORC_RETURN_IF_ERROR(users_.Settle(files, options_.working_directory));
+  users_.NoteIncluded(included);
+  included_ = ValuesOfIncluded(included, config_);
+  return Status::Ok();
 }
 
 Status Server::EnterDirectory() {
@@ -429,6 +433,9 @@ void Server::LogStart() {
   for (const std::string& warning : users_.warnings()) {
     Log(LogLevel::kWarning, "%s", warning.c_str());
   }
+  for (const std::string& warning : ClusterWarnings()) {
+    Log(LogLevel::kWarning, "%s", warning.c_str());
+  }
   for (const std::string& warning : accepted_->Warnings()) {
     Log(LogLevel::kWarning, "%s", warning.c_str());
   }
@@ -525,7 +532,9 @@ Status Server::RewriteConfig() {
   DiskConfigFiles files;
   auto old_text = files.Read(config_path_);
   if (!old_text.ok()) return old_text.status();
-  TORC_RETURN_IF_ERROR(ReplaceFile(config_path_, torc::RewriteConfig(*old_text, config_)));
+  TORC_RETURN_IF_ERROR(users_.CheckRewrite());
+  TORC_RETURN_IF_ERROR(
+      ReplaceFile(config_path_, torc::RewriteConfig(*old_text, config_, &included_)));
   users_.NoteRewrite();
   Log(LogLevel::kNotice, "CONFIG REWRITE executed with success.");
   return Status::Ok();

@@ -20,6 +20,7 @@
 #include "config/config_disk.h"
 #include "config/config_file.h"
 #include "config/config_renames.h"
+#include "config/config_rewrite.h"
 #include "config/config_users.h"
 #include "config/encryption_settings.h"
 #include "config/server_options.h"
@@ -59,6 +60,8 @@ class Server final : public ServerControl {
   // After Configure: whether Run could start, as far as that can be known without doing it. Another
   // server may be running with the same configuration.
   Status Check();
+  // After Configure: what is probably a mistake in the cluster's directives.
+  std::vector<std::string> ClusterWarnings() const;
   // Opens log and sockets and serves until it is told to stop. Returns the process's exit code.
   int Run();
 
@@ -143,6 +146,7 @@ class Server final : public ServerControl {
   TlsSettings tls_{config_, [this] { return ListenAgain(); }};
   CommandLine command_line_;
   std::string config_path_;  // absolute; empty without a file
+  IncludedValues included_;
   CommandRegistry commands_;
   CommandRenames renames_{config_, commands_};
   ConfiguredUsers users_{config_,

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "bus/exposure.h"
+#include "node/cluster_checks.h"
 #include "server/server.h"
 
 namespace torc {
@@ -41,6 +42,9 @@ Status Server::PrepareCluster() {
         "cluster-forward takes a cluster-secret, with tls-cluster as well: by it nodes let one "
         "another speak for their clients");
   }
+  TORC_RETURN_IF_ERROR(cluster::CheckBusPort(
+      cluster_options_,
+      {.port = options_.port, .tls_port = tls_.port(), .http_port = options_.http_port}));
   TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);
@@ -49,6 +53,10 @@ Status Server::PrepareCluster() {
   append_log_options_.enabled = false;
   snapshot_settings_.save_points.clear();
   return Status::Ok();
+}
+
+std::vector<std::string> Server::ClusterWarnings() const {
+  return cluster::LikelyMistakes(cluster_options_, options_.bind);
 }
 
 Status Server::CheckCluster() {

@@ -84,7 +84,7 @@ void WriteSlotNode(ReplyWriter& reply, const ClusterNodeView& node, const Sessio
   reply.Bulk(node.name);
   const bool adds_ip = type != EndpointType::kIp;
   const bool adds_hostname = type != EndpointType::kHostname && !node.hostname.empty();
-  reply.Map((adds_ip ? 1 : 0) + (adds_hostname ? 1 : 0));
+  reply.Map((adds_ip ? 1 : 0) + (adds_hostname ? 1 : 0) + (node.zone.empty() ? 0 : 1));
   if (adds_ip) {
     reply.Bulk("ip");
     reply.Bulk(IpFor(node, client));
@@ -93,6 +93,9 @@ void WriteSlotNode(ReplyWriter& reply, const ClusterNodeView& node, const Sessio
     reply.Bulk("hostname");
     reply.Bulk(node.hostname);
   }
+  if (node.zone.empty()) return;
+  reply.Bulk("availability-zone");
+  reply.Bulk(node.zone);
 }
 
 void Slots(CommandContext& context, ArgCursor args) {

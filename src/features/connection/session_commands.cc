@@ -1,9 +1,12 @@
 // HELLO, AUTH, PING, ECHO, SELECT, QUIT, RESET: what a session is and that it lives.
 
+#include <array>
 #include <limits>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "base/config.h"
 #include "base/text.h"
 #include "command/access.h"
 #include "command/context.h"
@@ -86,7 +89,10 @@ void Hello(CommandContext& context, ArgCursor args) {
   const ReplicationControl* const replication = context.services.process->replication;
   const bool follows = replication != nullptr && replication->follows();
   ReplyWriter& reply = context.reply;
-  reply.Map(7);
+  const std::array<std::string_view, 1> zone_name = {"cluster-zone"};
+  const std::vector<ConfigValue> zone = context.services.process->config->Get(zone_name);
+  const bool has_zone = !zone.empty() && !zone[0].value.empty();
+  reply.Map(has_zone ? 8 : 7);
   reply.Bulk("server");
   reply.Bulk("redis");
   reply.Bulk("version");
@@ -101,6 +107,9 @@ void Hello(CommandContext& context, ArgCursor args) {
   reply.Bulk(follows ? "replica" : "master");
   reply.Bulk("modules");
   reply.Array(0);
+  if (!has_zone) return;
+  reply.Bulk("availability_zone");
+  reply.Bulk(zone[0].value);
 }
 
 constexpr CommandSpec kHello = {

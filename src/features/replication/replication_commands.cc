@@ -250,6 +250,12 @@ constexpr CommandSpec kPsync = {
     .summary = "Asks for all changes from a place on. Replicas use it."};
 
 void Sync(CommandContext& context, ArgCursor /*args*/) {
+  // A cluster's node has no stream to give. `redis-cli --cluster backup` wants only the copy, but
+  // does not say so.
+  if (context.services.cluster != nullptr) {
+    ReplicaState& replica = ReplicaOfSession(context);
+    if (replica.wants == ReplicaState::Wants::kAll) replica.wants = ReplicaState::Wants::kCopyOnly;
+  }
   Serve(context, {});
 }
 
