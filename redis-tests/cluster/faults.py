@@ -3,13 +3,15 @@
 nothing stale is read. What is written, and what must hold, is in load.py.
 
 faults.py --server PATH [--seconds 10] [--nodes 3] [--partitions 1024] [--copies 3] [--seed N] [--all]
-          [--cuts] [--jumps] [--forward] [--members] [--available] [--pause SECONDS]
+          [--cuts] [--jumps] [--forward] [--members] [--available] [--operators] [--pause SECONDS]
 
 Faults: a node is killed, told to stop, loses its disk, or is suspended for up to three seconds; with --all sometimes all nodes
 are killed at once; with --cuts the network between nodes fails as well, in one direction or both, while clients reach them all;
 with --jumps the wall clock of one node at a time is a minute or an hour ahead or behind; with --members nodes join, are
 drained, get another weight, are lost for good, and are all restarted in turn. With --forward any
-node answers for all keys. With --available the keys are available ones (shop_load.py), and no disk is lost. A seed chooses the
+node answers for all keys. With --available the keys are available ones (shop_load.py), and no disk is lost. With --operators
+there are rollouts, damaged files, recoveries, reused addresses and bad disks (operators.py), and a node that says ok while a key
+is not served is an anomaly. A seed chooses the
 faults and their times; what the processes make of it differs from run to run.
 
 The last line is the run's figures, as JSON, for long_proof.py.
@@ -27,6 +29,7 @@ import shifted_clock  # noqa: E402
 from cluster_under_test import ADDRESSES, Cluster  # noqa: E402
 from load import Load  # noqa: E402
 from network_hosts import Hosts, run_in_own_network  # noqa: E402
+from operators import HealthAudit, Operators  # noqa: E402
 from shop_load import PREFIX, ShopLoad  # noqa: E402
 from strikes import PATIENCE_S, Strikes  # noqa: E402
 
@@ -49,10 +52,11 @@ def arguments():
     parser.add_argument("--forward", action="store_true", help="with cluster-forward yes")
     parser.add_argument("--members", action="store_true", help="nodes that come and go")
     parser.add_argument("--available", action="store_true", help="shops on both sides of each cut")
+    parser.add_argument("--operators", action="store_true", help="what operators do, and what nodes say of their health")
     parser.add_argument("--pause", type=float, default=0, help="seconds between a client's requests, but around each fault")
     options = parser.parse_args()
-    if options.available and options.members:
-        parser.error("--members loses disks, which a write with W 1 need not survive")
+    if options.available and (options.members or options.operators):
+        parser.error("--members and --operators lose disks, which a write with W 1 need not survive")
     return options
 
 
@@ -112,7 +116,10 @@ def main():
     ports = [node.port for node in cluster.nodes]
     load = ShopLoad(ports, options.pause) if options.available else Load(ports, options.pause)
     cluster.nodes, spares = cluster.nodes[:options.nodes], cluster.nodes[options.nodes:]
-    strikes = Strikes(cluster, random.Random(options.seed), clocks, options.all, spares)
+    chance, more = random.Random(options.seed), (clocks, options.all, spares)
+    strikes = Operators(cluster, chance, load, *more) if options.operators else Strikes(cluster, chance, *more)
+    if options.operators:
+        load.threads.append(HealthAudit(load))
     strikes.before = load.hurry
     strikes.wipes = not options.available
     failed = True

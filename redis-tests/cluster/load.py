@@ -59,6 +59,8 @@ class Load:
         """`pause_s`: of each client between two requests, but for the moments around a fault."""
         self.pause_s = pause_s
         self.hurried = threading.Event()
+        self.goes_on = threading.Event()  # cleared: no client begins a request
+        self.goes_on.set()
         self.ports = ports
         self.registers = [Register() for _ in range(WRITERS)]
         self.stop = threading.Event()
@@ -79,6 +81,7 @@ class Load:
 
     def end(self):
         self.stop.set()
+        self.goes_on.set()
         for thread in self.threads:
             thread.join()
 
@@ -94,6 +97,7 @@ class Load:
         time.sleep(HURRY_S)  # until all clients are at it
 
     def rest(self):
+        self.goes_on.wait()
         if self.pause_s > 0:
             self.hurried.wait(self.pause_s)
 

@@ -2,7 +2,7 @@
 """Plays faults.py for hours, with all its kinds of faults and a new seed each time, and prints one table at the end.
 
 long_proof.py --server PATH [--hours 8] [--clusters 1] [--round 120] [--partitions 1024] [--members | --available]
-              [--pause SECONDS] [--keep build/long_proof]
+              [--operators] [--pause SECONDS] [--keep build/long_proof]
 
 Each round is a cluster of its own, of the next kind in KINDS. What failed is kept: a round's output with its seed, its logs,
 and its nodes' folders. A file `rounds` has the figures of each, so that a run that is ended, is told as well; with
@@ -21,6 +21,9 @@ import sys
 import threading
 import time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from operators import KINDS as OPERATOR_KINDS  # noqa: E402
+
 FAULTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults.py")
 KINDS = {
     "kills and pauses": ["--all"],
@@ -34,7 +37,7 @@ KINDS = {
 # What a round may take beyond its time: until the cluster is up, and is whole again.
 GRACE_S = 240
 COLUMNS = ("rounds", "hours", "writes", "reads", "unanswered", "kills", "stops", "wipes", "pauses", "cuts", "jumps",
-           "joins", "drains", "weights", "losses", "lost", "anomalies", "unfinished")
+           "joins", "drains", "weights", "losses", *OPERATOR_KINDS, "lost", "anomalies", "unfinished")
 
 
 class Proof:
@@ -59,7 +62,7 @@ class Proof:
             output = os.path.join(self.options.keep, f"{seed}.log")
             command = [sys.executable, FAULTS, "--server", self.options.server, "--seconds", str(self.options.round), "--seed",
                        str(seed), "--partitions", str(self.options.partitions), "--pause", str(self.options.pause),
-                       *KINDS[kind], *(f"--{flag}" for flag in ("members", "available") if getattr(self.options, flag))]
+                       *KINDS[kind], *(f"--{flag}" for flag in ("members", "available", "operators") if getattr(self.options, flag))]
             began = time.monotonic()
             with open(output, "w", encoding="utf-8") as file:
                 file.write(" ".join(command) + "\n")
@@ -121,6 +124,7 @@ def main():
     parser.add_argument("--partitions", type=int, default=1024, help="fewer take less of a busy machine")
     parser.add_argument("--members", action="store_true", help="nodes come and go in all rounds")
     parser.add_argument("--available", action="store_true", help="available keys in all rounds")
+    parser.add_argument("--operators", action="store_true", help="operators' faults in all rounds")
     parser.add_argument("--pause", type=float, default=0, help="as for faults.py: many clusters on few cores")
     parser.add_argument("--keep", default="build/long_proof", help="the folder for what failed, and for the figures")
     options = parser.parse_args()
