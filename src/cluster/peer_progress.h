@@ -33,6 +33,7 @@ struct PeerProgress {
   Round round;            // the latest it answered
   MonoUs heard_at;  // or given the benefit of the doubt: when a reign began or a silence ended
   MonoUs answered_at{INT64_MIN / 2};  // in this reign
+  MonoUs replied_at{INT64_MIN / 2};   // the same, but for answers to pulses
   MonoUs pulse_at{INT64_MIN / 2};     // when the latest pulse that it heard was sent
   MonoUs moved_at;                    // match grew, or sending began
   LogIndex state_sent;                // kSnapshot: where the state on its way stands
@@ -80,9 +81,12 @@ struct PeerProgress {
                             << std::min(repeats, kDoublingsMax);
     return in_flight == 0 || now >= moved_at + std::min(wait_us, kWaitMaxUs);
   }
-  // It answers what was sent behind the entries, so the way there is free.
-  void HearBeat(Round beat) {
-    if (beat > sent_in) repeats = 0;
+  // It answers what was sent behind the entries, so the way there is free. If it `was_away`, the long
+  // wait for this answer says nothing of the pace of the next ones.
+  void HearBeat(Round beat, bool was_away) {
+    if (beat <= sent_in) return;
+    repeats = 0;
+    if (was_away) pause_us = 0;
   }
   void SendAgain(LogIndex last) {
     const bool again = flow == Flow::kProbe && sent_before.next > next;

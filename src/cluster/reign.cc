@@ -125,7 +125,8 @@ LogIndex Reign::KnownToAll() const {
 void Reign::OnReply(const Message& message, MonoUs now) {
   PeerProgress* const peer = peers_.Find(message.from);
   if (peer == nullptr) return;
-  peer->heard_at = peer->answered_at = now;
+  const bool was_away = now >= peer->replied_at + state_->options.election_us;
+  peer->heard_at = peer->answered_at = peer->replied_at = now;
   peer->quiesced = message.quiesce;
   if (message.round > peer->round) {
     peer->round = message.round;
@@ -138,7 +139,7 @@ void Reign::OnReply(const Message& message, MonoUs now) {
   const LogIndex reached = std::min(message.index, state_->log.last_index());
   if (message.kind == Message::Kind::kHeartbeatReply) {
     peer->Advance(reached, now);
-    peer->HearBeat(message.round);
+    peer->HearBeat(message.round, was_away);
     if (!peer->quiesced || !MayQuiesce(now)) return;
     state_->quiescent = std::all_of(peers_.begin(), peers_.end(),
                                     [](const PeerProgress& other) { return other.quiesced; });

@@ -458,6 +458,38 @@ TEST_CASE("an owner counts only at its own level of durability") {
   CHECK(cluster.ResultOf(token) == Result::kNone);
 }
 
+TEST_CASE("a cut that swallowed an acknowledgement is not taken for a slow link afterwards") {
+  for (int64_t cut_us = 2'000'000; cut_us < 12'000'000; cut_us += 700'000) {
+    CAPTURE(cut_us);
+    TinyCluster cluster(3);
+    const uint64_t primary = cluster.RunUntilAnyPrimary();
+    const uint64_t away = primary % 3 + 1;
+    cluster.loses = [&](const Message& message) { return message.from.node == NodeId(away); };
+    cluster.Propose(primary, "arrives");
+    cluster.loses = nullptr;
+    cluster.Cut(primary, away);
+    for (int64_t passed_us = 0; passed_us < cut_us; passed_us += 100'000) {
+      cluster.Propose(primary, "missed");
+      cluster.Run(100'000);
+    }
+    cluster.Heal();
+    cluster.Run(900'000);
+    CHECK(cluster.at(away).log().last_index() == cluster.at(primary).log().last_index());
+  }
+}
+
+TEST_CASE("a member that starts from an old disk is filled again, though nothing is written") {
+  TinyCluster cluster(3);
+  const uint64_t primary = cluster.RunUntilAnyPrimary();
+  const uint64_t member = primary % 3 + 1;
+  const Recovered yesterday = cluster.DiskOf(member);
+  cluster.Propose(primary, "x");
+  cluster.Run(200'000);
+  cluster.RestartFrom(member, yesterday);
+  cluster.Run(3'000'000);
+  CHECK(cluster.at(member).committed() == cluster.at(primary).committed());
+}
+
 TEST_CASE("what survives a crash depends on the level and on what crashed") {
   CHECK_FALSE(SurvivesWhole(Durability::kMem, Demise::kProcess));
   CHECK(SurvivesWhole(Durability::kOs, Demise::kProcess));

@@ -110,8 +110,9 @@ class TinyCluster {
   }
   void Heal() { cut_.clear(); }
   // A process that ends and starts again with what its disk holds, or without.
-  void Restart(uint64_t node) {
-    const Recovered kept = nodes_.at(node).disk;
+  void Restart(uint64_t node) { RestartFrom(node, DiskOf(node)); }
+  Recovered DiskOf(uint64_t node) const { return nodes_.at(node).disk; }
+  void RestartFrom(uint64_t node, const Recovered& kept) {
     Boot(node, kept.self.incarnation);
     table(node).Restore(kGroup, kept, now_);
     nodes_.at(node).disk = kept;
