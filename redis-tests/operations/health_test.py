@@ -5,13 +5,14 @@ health_test.py --server PATH [unittest's arguments]
 """
 import json
 import os
+import resource
 import signal
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cluster_test  # noqa: E402
 import side_by_side  # noqa: E402
-from cluster_under_test import Cluster  # noqa: E402
+from cluster_under_test import Client, Cluster  # noqa: E402
 from disk_faults import SlowDisks, set_full  # noqa: E402
 from probes import get, health_of, open_probes, says_yes  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
@@ -127,6 +128,27 @@ class FiveNodes(Probed):
         set_full(full, False)
         self.wait(lambda: says_yes(full, "/readyz") and full.call("DBSIZE") > 0)
         self.check(self.client())
+
+
+class AvailableKeys(Probed):
+    lines = (*Probed.lines, "cluster-available-prefix cart:")
+
+    def test_a_node_that_cannot_write_them_down_sends_clients_on(self):
+        full = self.nodes[0]
+        resource.prlimit(full.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+        self.assertEqual(self.nodes[1].call("SADD", "cart:1", "book"), 1)
+
+        def is_sent_on():
+            link = Client(full.port, 2)
+            try:
+                link.send(("SMEMBERS", "cart:1"))
+                return str(link.read_item()).startswith("MOVED ")
+            except TimeoutError:  # it came between the write and its failure
+                return False
+            finally:
+                link.close()
+        self.wait(is_sent_on)
+        self.assertEqual(self.client([full]).call("SMEMBERS", "cart:1"), [b"book"])
 
 
 class Slow(Probed):

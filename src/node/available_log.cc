@@ -143,15 +143,24 @@ Status AvailableLog::Write(std::string_view bytes) {
 Status AvailableLog::Begin(std::string_view records) {
   older_bytes_ += std::exchange(segment_bytes_, 0);
   appended_bytes_ = 0;
-  const std::string path = PathOf(++number_);
+  const std::string path = PathOf(number_ + 1);
   auto file = disk_.Open(path, Disk::Mode::kReplace);
   if (!file.ok()) return file.status();
   file_ = std::move(file).value();
   auto sync_file = disk_.Open(path, Disk::Mode::kAppend);
   if (!sync_file.ok()) return sync_file.status();
-  unsynced_.push_back(std::move(sync_file).value());
-  TORC_RETURN_IF_ERROR(Write(MakeHead(boot_)));
-  return Append(records);
+  ++number_;
+  Status written = Write(MakeHead(boot_));
+  if (written.ok()) written = Append(records);
+  if (written.ok()) {
+    unsynced_.push_back(std::move(sync_file).value());
+    return written;
+  }
+  // A full disk is tried ten times a second: each try would leave a file, and an open descriptor.
+  (void)disk_.Remove(path);
+  --number_;
+  segment_bytes_ = 0;
+  return written;
 }
 
 StatusOr<bool> AvailableLog::AppendPart(std::string_view records, size_t part_bytes) {

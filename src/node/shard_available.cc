@@ -119,7 +119,7 @@ std::string_view ShardAvailable::Refuse(const Command& command, std::string_view
 std::string_view ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
                                                 int slot) {
   if (parts_.picture->primaries.empty()) return errors::kClusterDown;
-  if (command.Has(kWrite) && parts_.node->is_broken()) return kNotWritten;
+  if (parts_.node->is_broken()) return SendToPrimary(session, slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
   const ClusterNodeView* const owner =
@@ -128,6 +128,21 @@ std::string_view ShardAvailable::JudgeAvailable(Session& session, const Command&
     return reads_several ? AwaitCopies(session, command, argv) : ClusterFace::kAvailable;
   }
   WriteMoved(slot, *owner, session, parts_.picture->endpoint_type, &refusal_);
+  return refusal_;
+}
+
+// A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
+// nothing, as long as another can.
+std::string_view ShardAvailable::SendToPrimary(const Session& session, int slot) {
+  const ClusterPicture& picture = *parts_.picture;
+  const PartitionId partition =
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count);
+  const uint16_t place = picture.primaries[partition.value()];
+  if (place == ClusterPicture::kNobody || picture.nodes[place].myself ||
+      picture.nodes[place].failed) {
+    return kNotWritten;
+  }
+  WriteMoved(slot, picture.nodes[place], session, picture.endpoint_type, &refusal_);
   return refusal_;
 }
 

@@ -80,6 +80,7 @@ class ShardAvailable {
   std::string_view JudgeStrong(const Session& session, const Command& command);
   std::string_view JudgeAvailable(Session& session, const Command& command, Argv argv, int slot);
   // Null if this node serves the slot.
+  std::string_view SendToPrimary(const Session& session, int slot);
   const ClusterNodeView* OwnerElsewhere(int slot) const;
   std::string_view AwaitCopies(Session& session, const Command& command, Argv argv);
   std::string_view Refuse(const Command& command, std::string_view why);

@@ -55,6 +55,17 @@ TEST_CASE("the log of available keys has all batches of all lives, in order") {
   CHECK_FALSE(ReadLog(&disk, kBoot + 1).found.is_whole);
 }
 
+TEST_CASE("tries to begin a segment on a full disk leave no files behind") {
+  SimDisk disk;
+  AvailableLog log = OpenLog(&disk, "a");
+  disk.room_bytes = 0;
+  for (int i = 0; i < 10; ++i) CHECK_FALSE(log.Begin("b").ok());
+  CHECK(disk.Paths().size() == 1);
+  disk.room_bytes = 1 << 20;
+  REQUIRE(log.Begin("b").ok());
+  CHECK(ReadLog(&disk).batches == std::vector<std::string>{"a", "b"});
+}
+
 TEST_CASE("a torn or damaged log of available keys is read up to there, and later segments too") {
   SimDisk disk;
   REQUIRE(OpenLog(&disk, "first").Append("second").ok());
