@@ -130,6 +130,7 @@ void DeclareEngineOptions(ConfigRegistry& config, EngineOptions* options) {
                  &command.tracking_table_keys_max);
   config.Integer({.name = "long-command-slice-us", .min = 0, .max = kInt32Max},
                  &command.long_command_slice_us);
+  config.YesNo({.name = "cluster-read-lease"}, &options->reads_by_lease);
   config.YesNo({.name = "lazyfree-lazy-user-del"}, &command.lazyfree_user_del);
   config.YesNo({.name = "lazyfree-lazy-user-flush"}, &command.lazyfree_user_flush);
   config.YesNo({.name = "latency-tracking"}, &command.latency_tracking);

@@ -14,6 +14,7 @@
 #include "node/cluster_picture.h"
 #include "node/driver_bug.h"
 #include "node/messages.h"
+#include "node/shared_seed.h"
 
 namespace torc::cluster {
 namespace {
@@ -86,7 +87,9 @@ void Consensus::Turn() {
   Drain();
   if (receiver_->Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
+  checks_->set_read_by(parts_.board->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
   while (has_all_units && checks_->busy() && checks_->Look(BootNow())) Drain();
+  tick_at_ = std::min(tick_at_, flushes_->Look(now.mono));
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
   PublishRoutes(now.mono);
@@ -247,6 +250,9 @@ void Consensus::TakeMade(ToConsensus& letter, size_t shard) {
   if (letter.kind == ToConsensus::Kind::kSurveyed) {
     policy_change_.OnSurveyed(letter.number, std::move(letter.payload));
   }
+  if (letter.kind == ToConsensus::Kind::kFlush || letter.kind == ToConsensus::Kind::kFlushed) {
+    flushes_->Take(letter, BootNow());
+  }
   if (letter.kind == ToConsensus::Kind::kWish) Do(*letter.wish);
   if (letter.kind == ToConsensus::Kind::kText) {
     texts_.Change(std::move(*letter.change), {shard, letter.number}, BootNow());
@@ -275,8 +281,8 @@ void Consensus::Propose(ToConsensus& letter, Replica* replica, MonoUs now) {
 }
 
 void Consensus::Read(const ToConsensus& letter, Replica* replica) {
-  replica->Read(Token(letter.number << 1 | kIsRead), {}, ReadBy::kLease, BootNow(),
-                node_->groups().output());
+  const ReadBy by = parts_.board->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
+  replica->Read(Token(letter.number << 1 | kIsRead), {}, by, BootNow(), node_->groups().output());
 }
 
 // --- What the node wants
@@ -298,6 +304,11 @@ void Consensus::DoOutput() {
     const Status saved = folder_->Save(std::move(state));
     TORC_CHECK(saved.ok(), "a promise is on disk before it is given");
     PublishClusterId();
+  }
+  if (node_->founded() && !std::exchange(has_told_seed_, true)) {
+    for (std::vector<ToShard>& letters : letters_) {
+      letters.push_back(SeedLetter(node_->topology().cluster_id(), parts_.options->secret));
+    }
   }
   for (const std::string& complaint : output_.complaints) {
     Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
@@ -520,6 +531,11 @@ void Consensus::Publish(ClusterPicture picture) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
   }
   const PlacementTable* const placement = node_->placement();
+  for (const GroupDesk& desk : desks_) {
+    const bool is_here =
+        placement != nullptr && placement->primary(desk.partition()) == node_->id();
+    parts_.board->former_leads.SetPlacedHere(desk.partition(), is_here);
+  }
   const bool has_witnesses = placement != nullptr && !placement->witnesses().empty();
   if (has_witnesses != std::exchange(has_witnesses_, has_witnesses)) {
     Log(LogLevel::kNotice, "Cluster: %s",

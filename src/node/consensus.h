@@ -43,6 +43,7 @@
 #include "node/move_progress.h"
 #include "node/node_board.h"
 #include "node/policy_change.h"
+#include "node/remote_flushes.h"
 #include "node/shard_link.h"
 #include "node/shared_texts.h"
 #include "node/state_receiver.h"
@@ -327,6 +328,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   uint64_t messages_dropped_ = 0;  // that other nodes have published
   MonoUs full_said_at_{INT64_MIN / 2};
   std::unique_ptr<CopyChecks> checks_;
+  std::unique_ptr<RemoteFlushes> flushes_;
+  bool has_told_seed_ = false;  // to the shards
   MovePace pace_;
   MoveProgress progress_;
   Epoch filled_epoch_;  // of the last topology whose copies for this node have all arrived

@@ -41,6 +41,7 @@ void Consensus::ForwardTo(NodeId to, std::string_view payload) {
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
   if (const auto word = DecodeTime(payload)) return OnTime(from, *word);
+  if (const auto flush = DecodeFlushWord(payload)) return flushes_->Receive(from, *flush);
   if (IsScanNotice(payload)) {
     return parts_.board->former_leads.ScannedElsewhere(parts_.clock->WallMs() / 1000);
   }

@@ -17,6 +17,7 @@
 #include "node/consensus.h"
 #include "node/driver_bug.h"
 #include "node/scout.h"
+#include "node/shared_seed.h"
 
 namespace torc::cluster {
 namespace {
@@ -140,6 +141,9 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   auto opened = OpenFolder(parts_.plain_disk, folder);
   if (!opened.ok()) return opened.status();
   folder_ = std::move(opened).value();
+  has_told_seed_ = folder_->state().cluster_id != 0;
+  parts_.board->awaits_seed = true;
+  if (has_told_seed_) restore(SeedLetter(folder_->state().cluster_id, parts_.options->secret));
   lost_ = std::make_unique<LostAndFound>(parts_.disk, log_queue_.get(), folder + "/lost-and-found");
   settings_ = parts_.board->settings.Get();
   parts_.board->changes.Configure(0, static_cast<size_t>(settings_.cluster.changes_memory_bytes));
@@ -436,6 +440,11 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   for (const SharedChange& text : BeginTexts(*heard)) follow(text);
   started_at_ = BootNow();
   SetUpTransfers();
+  flushes_ = std::make_unique<RemoteFlushes>(RemoteFlushes::Parts{
+      .node = node_.get(),
+      .desks = desks_,
+      .tell = [this](ToShard letter) { Letters(letter.partition)->push_back(std::move(letter)); },
+      .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
   checks_ = std::make_unique<CopyChecks>(CopyChecks::Parts{
       .node = node_.get(),
       .log = log_.get(),

@@ -31,6 +31,12 @@ bool IsDrained(const ClusterPicture& picture) {
          std::ranges::count(picture.primaries, self - picture.nodes.begin()) == 0;
 }
 
+bool IsFlushCall(const Command& command, Argv argv) {
+  const bool fits = argv.size() == 1 || (argv.size() == 2 && (EqualsIgnoreCase(argv[1], "SYNC") ||
+                                                              EqualsIgnoreCase(argv[1], "ASYNC")));
+  return IsFlush(command.full_name) && fits;
+}
+
 }  // namespace
 
 // A client that has said READONLY and asks only leaders would never learn that the slot has moved. It
@@ -49,7 +55,7 @@ CopyReads::Verdict ShardGroups::JudgeFormerLead(const CopyReads::Read& read) {
 std::string_view ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv argv,
                                              std::optional<int64_t> came_us) {
   const bool is_scan = command.full_name == "scan";
-  if (!is_scan) return {};
+  if (!is_scan && !IsFlushCall(command, argv)) return {};
   ClusterSession& client = SessionOf(session);
   if (!came_us) {
     client.flush.reset();
