@@ -21,6 +21,9 @@ TopologyCommand ShowCard(NodeId id, const NodeCard& card) {
   writer.Blob(card.client_ipv6);
   writer.U16(card.client_port);
   writer.U16(card.client_tls_port);
+  if (card.replica_port == 0 && card.replica_tls_port == 0) return command;
+  writer.U16(card.replica_port);
+  writer.U16(card.replica_tls_port);
   return command;
 }
 
@@ -34,7 +37,14 @@ std::optional<NodeCard> DecodeCard(std::string_view bytes) {
   card.client_ipv6 = reader.Blob(NodeCard::kTextBytesMax);
   card.client_port = reader.U16();
   card.client_tls_port = reader.U16();
-  return reader.ok() ? std::optional(card) : std::nullopt;
+  if (!reader.ok()) return std::nullopt;
+  const uint16_t replica_port = reader.U16();
+  const uint16_t replica_tls_port = reader.U16();
+  if (reader.ok()) {
+    card.replica_port = replica_port;
+    card.replica_tls_port = replica_tls_port;
+  }
+  return card;
 }
 
 NodeCard CardOf(const TopologyState& topology, NodeId id) {

@@ -24,6 +24,9 @@ struct NodeCard {
   std::string client_ipv6{};
   uint16_t client_port = 0;
   uint16_t client_tls_port = 0;
+  // Where clients know it as a replica; 0: nowhere.
+  uint16_t replica_port = 0;
+  uint16_t replica_tls_port = 0;
   bool operator==(const NodeCard&) const = default;
 };
 

@@ -249,11 +249,12 @@ class StatusWriter {
     return out;
   }
 
-  // "slots", [first, last, …], "nodes", [[name, value, …]]: of Torc's there is one node in each.
+  // "slots", [first, last, …], "nodes", [[name, value, …]]: the first is the primary, which alone is shown.
   void Shard(const std::vector<Reply>& shard,
              const std::map<std::string_view, std::string_view>& flags) {
     if (shard.size() < 4) return;
     for (const Reply& node : shard[3].elements) {
+      if (&node != &shard[3].elements.front()) break;
       out_.Open('{');
       for (size_t i = 0; i + 1 < node.elements.size(); i += 2) {
         const std::string& name = node.elements[i].text;

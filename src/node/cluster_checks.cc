@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/text.h"
 #include "bus/exposure.h"
@@ -53,13 +54,27 @@ void AddListMistakes(const ClusterOptions& options, std::span<const std::string>
 
 }  // namespace
 
-Status CheckBusPort(const ClusterOptions& options, const ClientPorts& ports) {
+Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports) {
   const int64_t beside_clients = (ports.port != 0 ? ports.port : ports.tls_port) + kBusPortOffset;
   const int64_t port = options.port != 0 ? options.port : beside_clients;
   if (port > UINT16_MAX) {
     return Status::InvalidArgument(
         "port + 10000, where nodes talk to one another, is above 65535: choose a lower port, or "
         "set cluster-port");
+  }
+  if (options.replica_tls_port != 0 && ports.tls_port == 0) {
+    return Status::InvalidArgument("cluster-replica-tls-port needs a tls-port as well");
+  }
+  const std::array<int64_t, 6> all = {port,
+                                      ports.port,
+                                      ports.tls_port,
+                                      ports.http_port,
+                                      options.replica_port,
+                                      options.replica_tls_port};
+  for (const int64_t own : {options.replica_port, options.replica_tls_port}) {
+    if (own == 0 || std::ranges::count(all, own) == 1) continue;
+    return Status::InvalidArgument(
+        "cluster-replica-port and cluster-replica-tls-port need ports of their own");
   }
   if (port != ports.port && port != ports.tls_port && port != ports.http_port) return Status::Ok();
   return Status::InvalidArgument(

@@ -19,8 +19,8 @@ struct ClientPorts {
   int64_t tls_port = 0;
   int64_t http_port = 0;
 };
-// Whether the bus has a port that it can listen on.
-Status CheckBusPort(const ClusterOptions& options, const ClientPorts& ports);
+// Whether the cluster's own ports can be listened on beside these.
+Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports);
 
 // Lines for the operator: what the server can start with, but is hardly meant.
 std::vector<std::string> LikelyMistakes(const ClusterOptions& options,

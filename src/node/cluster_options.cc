@@ -154,6 +154,8 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Text({.name = "cluster-announce-client-ipv6"}, &card.client_ipv6, {}, CheckIp<AF_INET6>);
   config.Integer(port("cluster-announce-client-port"), &card.client_port);
   config.Integer(port("cluster-announce-client-tls-port"), &card.client_tls_port);
+  config.Integer(port("cluster-announce-replica-port"), &card.replica_port);
+  config.Integer(port("cluster-announce-replica-tls-port"), &card.replica_tls_port);
   config.Integer(port("cluster-announce-bus-port"), &options->announce_bus_port);
   config.Integer(port("cluster-announce-tls-port"), &options->announce_tls_port);
   config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);
@@ -246,6 +248,8 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
       &options->replace_after_s);
   config.Integer({.name = "cluster-port", .min = 0, .max = kMaxPort, .immutable = true},
                  &options->port);
+  config.Integer(immutable("cluster-replica-port"), &options->replica_port);
+  config.Integer(immutable("cluster-replica-tls-port"), &options->replica_tls_port);
   config.Enum(immutable("cluster-durability"), kDurabilities, &options->durability);
   config.Text({.name = "cluster-secret", .immutable = true, .sensitive = true}, &options->secret);
   config.Text(immutable("cluster-announce-ip"), &options->announce_host, {}, CheckAnnouncedHost);

@@ -55,6 +55,9 @@ struct ClusterOptions {
   int64_t databases = 1;
   int64_t replace_after_s = 30;  // so long gone, a node's copies are made anew elsewhere
   int64_t port = 0;              // of the bus; 0: the clients' port + 10000
+  // Further ports for clients, under which the node is shown as a replica; 0: none.
+  uint16_t replica_port = 0;
+  uint16_t replica_tls_port = 0;
   Durability durability = Durability::kOs;
   std::string secret{};
   std::string announce_host{};  // cluster-announce-ip

@@ -122,7 +122,9 @@ ClusterPicture DrawPicture(const Node& node) {
                              .client_ipv4 = card.client_ipv4,
                              .client_ipv6 = card.client_ipv6,
                              .client_port = card.client_port,
-                             .client_tls_port = card.client_tls_port});
+                             .client_tls_port = card.client_tls_port,
+                             .replica_port = card.replica_port,
+                             .replica_tls_port = card.replica_tls_port});
   }
   const PlacementTable* const placement = node.placement();
   if (placement == nullptr) return picture;

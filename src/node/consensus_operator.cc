@@ -207,6 +207,8 @@ void Consensus::DescribeSelf(GossipNow now) {
   if (address != known) node_->SetAddress(address, now);
   node_->SetZone(settings_.cluster.zone, now);
   NodeCard card = settings_.cluster.card;
+  if (card.replica_port == 0) card.replica_port = parts_.options->replica_port;
+  if (card.replica_tls_port == 0) card.replica_tls_port = parts_.options->replica_tls_port;
   const size_t limit = settings_.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : settings_.machine_memory_bytes;
   card.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "config/server_options.h"
@@ -20,6 +21,8 @@ class Listeners {
   using OnAccept = std::function<void(Stream, Kind)>;
   Listeners(EventLoop* loop, OnAccept on_accept) : loop_(loop), on_accept_(std::move(on_accept)) {}
 
+  // A further port for clients, from the next Open on; 0: none.
+  void AddPort(uint16_t port, Kind kind) { further_.emplace_back(port, kind); }
   // Opens all, or none and says why.
   Status Open(const ServerOptions& options, int64_t tls_port);
   // Whether Open could, but for ports and sockets that are taken: perhaps by this very server.
@@ -39,6 +42,7 @@ class Listeners {
 
   EventLoop* loop_;
   OnAccept on_accept_;
+  std::vector<std::pair<uint16_t, Kind>> further_;
   std::vector<Listener> tcp_;
   std::vector<Listener> unix_;
 };

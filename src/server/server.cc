@@ -249,6 +249,10 @@ Status Server::Start() {
   listeners_ = std::make_unique<Listeners>(
       loop_.get(),
       [this](Stream stream, Listeners::Kind kind) { Accept(std::move(stream), kind); });
+  if (cluster_options_.enabled) {
+    listeners_->AddPort(cluster_options_.replica_port, Listeners::Kind::kPlain);
+    listeners_->AddPort(cluster_options_.replica_tls_port, Listeners::Kind::kTls);
+  }
   TORC_RETURN_IF_ERROR(listeners_->Open(options_, tls_.port()));
   supervision_.Started();
   TORC_RETURN_IF_ERROR(WatchSignals());

@@ -42,7 +42,7 @@ Status Server::PrepareCluster() {
         "cluster-forward takes a cluster-secret, with tls-cluster as well: by it nodes let one "
         "another speak for their clients");
   }
-  TORC_RETURN_IF_ERROR(cluster::CheckBusPort(
+  TORC_RETURN_IF_ERROR(cluster::CheckClusterPorts(
       cluster_options_,
       {.port = options_.port, .tls_port = tls_.port(), .http_port = options_.http_port}));
   TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());

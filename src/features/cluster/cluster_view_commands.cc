@@ -1,11 +1,13 @@
 // What CLUSTER tells of a cluster. Each node leads some slots and has copies of others; Redis's
 // words know nodes only as masters or as replicas of one, so all nodes are shown as masters of what
-// they lead.
+// they lead. Clients give each address one role, so SLOTS and SHARDS show a node as a replica only
+// at a second port, cluster-replica-port.
 
 #include "features/cluster/cluster_view_commands.h"
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "base/key_slot.h"
@@ -98,37 +100,107 @@ void WriteSlotNode(ReplyWriter& reply, const ClusterNodeView& node, const Sessio
   reply.Bulk(node.zone);
 }
 
-void Slots(CommandContext& context, ArgCursor args) {
-  if (!args.Done(context.reply)) return;
-  const ClusterPicture& picture = PictureOf(context);
+// The node as clients reach it at its replica ports, under a name of its own.
+ClusterNodeView AsReplica(ClusterNodeView node) {
+  std::ranges::reverse(node.name);
+  node.port = node.replica_port;
+  node.tls_port = node.replica_tls_port;
+  node.client_port = node.client_tls_port = 0;
+  return node;
+}
+
+// With only those replicas that this client can read from.
+std::vector<ClusterSlotRun> RunsFor(const ClusterPicture& picture, const Session& client) {
   std::vector<ClusterSlotRun> runs;
   for (ClusterSlotRun& run : SlotRunsOf(picture)) {
-    const bool goes_on =
-        !runs.empty() && runs.back().primary == run.primary && runs.back().last + 1 == run.first;
+    std::erase_if(run.replicas, [&](uint16_t place) {
+      const ClusterNodeView& node = picture.nodes[place];
+      return node.failed || (client.encrypted ? node.replica_tls_port : node.replica_port) == 0;
+    });
+    const bool goes_on = !runs.empty() && runs.back().primary == run.primary &&
+                         runs.back().last + 1 == run.first && runs.back().replicas == run.replicas;
     if (goes_on) {
       runs.back().last = run.last;
     } else {
       runs.push_back(std::move(run));
     }
   }
+  return runs;
+}
+
+void Slots(CommandContext& context, ArgCursor args) {
+  if (!args.Done(context.reply)) return;
+  const ClusterPicture& picture = PictureOf(context);
+  const std::vector<ClusterSlotRun> runs = RunsFor(picture, context.session);
   context.reply.Array(runs.size());
   for (const ClusterSlotRun& run : runs) {
-    context.reply.Array(3);
+    context.reply.Array(3 + run.replicas.size());
     context.reply.Integer(run.first);
     context.reply.Integer(run.last);
     WriteSlotNode(context.reply, picture.nodes[run.primary], context.session,
                   picture.endpoint_type);
+    for (const uint16_t replica : run.replicas) {
+      WriteSlotNode(context.reply, AsReplica(picture.nodes[replica]), context.session,
+                    picture.endpoint_type);
+    }
   }
+}
+
+void WriteShardNode(ReplyWriter& reply, const ClusterPicture& picture, const ClusterNodeView& node,
+                    std::string_view role, const Session& client) {
+  const uint16_t port = ClientPort(node, false);
+  const uint16_t tls_port = ClientPort(node, true);
+  reply.Map(6 + (port != 0 ? 1 : 0) + (tls_port != 0 ? 1 : 0) + (node.hostname.empty() ? 0 : 1) +
+            (node.zone.empty() ? 0 : 1));
+  reply.Bulk("id");
+  reply.Bulk(node.name);
+  if (port != 0) {
+    reply.Bulk("port");
+    reply.Integer(port);
+  }
+  if (tls_port != 0) {
+    reply.Bulk("tls-port");
+    reply.Integer(tls_port);
+  }
+  reply.Bulk("ip");
+  reply.Bulk(IpFor(node, client));
+  reply.Bulk("endpoint");
+  reply.Bulk(EndpointFor(node, client, picture.endpoint_type));
+  if (!node.hostname.empty()) {
+    reply.Bulk("hostname");
+    reply.Bulk(node.hostname);
+  }
+  reply.Bulk("role");
+  reply.Bulk(role);
+  reply.Bulk("replication-offset");
+  reply.Integer(static_cast<int64_t>(picture.epoch));
+  reply.Bulk("health");
+  reply.Bulk(node.failed ? "fail" : "online");
+  if (node.zone.empty()) return;
+  reply.Bulk("availability-zone");
+  reply.Bulk(node.zone);
+}
+
+// The replicas of a shard have a copy of all its slots.
+std::vector<uint16_t> ReplicasOfShard(const std::vector<ClusterSlotRun>& runs, size_t primary) {
+  std::optional<std::vector<uint16_t>> common;
+  for (const ClusterSlotRun& run : runs) {
+    if (run.primary != primary) continue;
+    if (!common.has_value()) common = run.replicas;
+    std::erase_if(*common,
+                  [&](uint16_t place) { return std::ranges::count(run.replicas, place) == 0; });
+  }
+  return common.value_or(std::vector<uint16_t>());
 }
 
 void Shards(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   const ClusterPicture& picture = PictureOf(context);
   const auto runs = SlotRunsOf(picture);
+  const auto readable = RunsFor(picture, context.session);
   ReplyWriter& reply = context.reply;
   reply.Array(picture.nodes.size());
   for (size_t i = 0; i < picture.nodes.size(); ++i) {
-    const ClusterNodeView& node = picture.nodes[i];
     reply.Map(2);
     reply.Bulk("slots");
     const size_t mark = reply.ArrayLater();
@@ -141,38 +213,12 @@ void Shards(CommandContext& context, ArgCursor args) {
     }
     reply.CloseArray(mark, count);
     reply.Bulk("nodes");
-    reply.Array(1);
-    const uint16_t port = ClientPort(node, false);
-    const uint16_t tls_port = ClientPort(node, true);
-    reply.Map(6 + (port != 0 ? 1 : 0) + (tls_port != 0 ? 1 : 0) + (node.hostname.empty() ? 0 : 1) +
-              (node.zone.empty() ? 0 : 1));
-    reply.Bulk("id");
-    reply.Bulk(node.name);
-    if (port != 0) {
-      reply.Bulk("port");
-      reply.Integer(port);
+    const std::vector<uint16_t> replicas = ReplicasOfShard(readable, i);
+    reply.Array(1 + replicas.size());
+    WriteShardNode(reply, picture, picture.nodes[i], "master", context.session);
+    for (const uint16_t replica : replicas) {
+      WriteShardNode(reply, picture, AsReplica(picture.nodes[replica]), "replica", context.session);
     }
-    if (tls_port != 0) {
-      reply.Bulk("tls-port");
-      reply.Integer(tls_port);
-    }
-    reply.Bulk("ip");
-    reply.Bulk(IpFor(node, context.session));
-    reply.Bulk("endpoint");
-    reply.Bulk(EndpointFor(node, context.session, picture.endpoint_type));
-    if (!node.hostname.empty()) {
-      reply.Bulk("hostname");
-      reply.Bulk(node.hostname);
-    }
-    reply.Bulk("role");
-    reply.Bulk("master");
-    reply.Bulk("replication-offset");
-    reply.Integer(static_cast<int64_t>(picture.epoch));
-    reply.Bulk("health");
-    reply.Bulk(node.failed ? "fail" : "online");
-    if (node.zone.empty()) continue;
-    reply.Bulk("availability-zone");
-    reply.Bulk(node.zone);
   }
 }
 
