@@ -54,13 +54,6 @@
 
 namespace torc::cluster {
 
-// A shard as this thread reaches it.
-struct ShardPort {
-  Mailbox<ToShard> to_shard;
-  Mailbox<ToConsensus> from_shard;
-  std::function<void()> wake;  // any thread
-};
-
 class Consensus final : private BusHandler, private RecoverySink {
  public:
   struct Parts {

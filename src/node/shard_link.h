@@ -19,6 +19,7 @@
 //   kApply …        ──▶
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -150,6 +151,13 @@ class Mailbox {
  private:
   std::mutex mutex_;
   std::vector<Letter> letters_;
+};
+
+// A shard as the consensus thread reaches it.
+struct ShardPort {
+  Mailbox<ToShard> to_shard;
+  Mailbox<ToConsensus> from_shard;
+  std::function<void()> wake;  // any thread
 };
 
 }  // namespace torc::cluster

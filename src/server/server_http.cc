@@ -13,7 +13,7 @@ void Server::AcceptHttp(Stream stream) {
   if (IsProtectedFrom(stream)) {
     const HttpReply refusal = HttpReply::Text(403, errors::kProtectedMode);
     if (!tls_.for_http()) {
-      stream.TryWrite(HttpReplyBytes(refusal, HttpBody::kSent, HttpEnd::kClose));
+      stream.TryWrite(HttpReplyBytes(refusal, HttpBody::kSent, HttpEnd::kClose, clock_.WallMs()));
     }
     return;
   }
