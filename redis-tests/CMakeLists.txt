@@ -258,6 +258,10 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 10
     --partitions 64 --cuts)
   set_tests_properties(redis_cluster_cuts PROPERTIES SKIP_RETURN_CODE 77)
+  add_test(NAME redis_cluster_operators COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 20
+    --partitions 16 --threads 1 2 --pause 0.02 --operators)
+  set_tests_properties(redis_cluster_operators PROPERTIES TIMEOUT 300)
   # The same server with one bug of five in it, for cluster/planted.py. Only the room that has them is compiled again.
   file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cc)
   add_executable(torc-server-planted EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/main.cc ${node_sources})
@@ -296,7 +300,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   foreach(file ${operation_tests})
     string(REGEX REPLACE ".*/(.*)_test.py" "redis_operations_\\1" name ${file})
     add_test(NAME ${name} COMMAND python3 ${file} --server $<TARGET_FILE:torc-server>)
-    set_tests_properties(${name} PROPERTIES TIMEOUT 300
+    set_tests_properties(${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
       ENVIRONMENT TORC_DIFFERENTIAL=$<TARGET_FILE:differential>)
   endforeach()
   # Shops on both sides of a cut.

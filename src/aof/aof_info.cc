@@ -21,7 +21,7 @@ void Aof::WriteInfo(InfoWriter& out) const {
   out.Field("aof_rewrites_consecutive_failures", failures_in_row_);
   // A cluster's log takes the place of this one, also for whoever watches this field.
   const ClusterFace* const cluster = parts_.shard->services().cluster;
-  const bool fails = cluster != nullptr && cluster->figures().health->own_state == "failing";
+  const bool fails = cluster != nullptr && cluster->figures().health->is_disk_failing;
   out.Field("aof_last_write_status", trouble || fails ? "err" : "ok");
   out.Field("aof_last_cow_size", 0);
   out.Field("module_fork_in_progress", 0);

@@ -137,6 +137,11 @@ size_t Bus::WaitingBytes(NodeId peer) const {
   return known == nullptr ? 0 : known->waiting_bytes();
 }
 
+bool Bus::FailsToReach(NodeId peer) const {
+  const Peer* const known = state_->FindKnown(peer);
+  return known != nullptr && known->talk == nullptr && known->dial_failures > 1;
+}
+
 bool Bus::Connected(NodeId peer) const {
   const Peer* const known = state_->FindKnown(peer);
   return known != nullptr && known->talk != nullptr;

@@ -149,6 +149,8 @@ class Bus {
   size_t WaitingBytes(NodeId peer) const;
   // Whether frames can be exchanged right now.
   bool Connected(NodeId peer) const;
+  // Not connected, and the last dials have failed.
+  bool FailsToReach(NodeId peer) const;
   // Who has answered a frame for node 0 at the address, while it is connected; this node, too.
   std::optional<NodeId> NodeAt(const NodeAddress& address) const;
   // The version of payloads agreed on with the peer; 0 without a connection.

@@ -13,7 +13,7 @@
 
 namespace torc::cluster {
 
-enum class Ailment : uint8_t { kNone, kSlowDisk, kFullDisk, kFailedDisk };
+enum class Ailment : uint8_t { kNone, kSlowDisk, kCutLink, kFullDisk, kFailedDisk };
 // A failing node keeps no writes.
 constexpr bool IsFailing(Ailment ailment) {
   return ailment >= Ailment::kFullDisk;

@@ -37,7 +37,9 @@ struct ClusterHealth {
   std::vector<NodeLine> nodes;
   std::vector<Finding> findings;  // the worst first
 
-  std::string_view own_state = "well";  // of this node
+  // Of this node.
+  bool is_disk_slow = false;
+  bool is_disk_failing = false;
   // Why this node is not ready, and why it may not be stopped now; empty if it is, or may.
   std::string unready = "This node is starting.";
   std::string indispensable;

@@ -280,6 +280,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   ClusterPicture picture_;  // the last that shards were given
   bool in_doubt_ = false;   // some replica may lack what it has acknowledged
   DiskWatch disk_watch_;
+  std::optional<MonoUs> cut_since_;  // from a node that others reach
   HealthLog health_log_;
   bool recovers_unasked_ = false;  // by --unsafe-recover, until there is a plan
   bool has_witnesses_ = false;

@@ -10,15 +10,32 @@
 
 namespace torc::cluster {
 
+namespace {
+
+// Longer than it takes to connect to a node that has come back.
+constexpr int64_t kCutLinkUs = 1'500'000;
+
+}  // namespace
+
 Ailment Consensus::OwnAilment(MonoUs now) const {
   if (log_->state() == WriteAheadLog::State::kFailed) return Ailment::kFailedDisk;
   if (log_->state() == WriteAheadLog::State::kFull || parts_.available->is_broken()) {
     return Ailment::kFullDisk;
   }
-  return disk_watch_.IsSlow(now) ? Ailment::kSlowDisk : Ailment::kNone;
+  if (disk_watch_.IsSlow(now)) return Ailment::kSlowDisk;
+  const bool is_cut = cut_since_.has_value() && now >= *cut_since_ + kCutLinkUs;
+  return is_cut ? Ailment::kCutLink : Ailment::kNone;
 }
 
 void Consensus::LookAtHealth(GossipNow now) {
+  // Commands cannot be forwarded over a link that is cut, so a third node is to lead for both its ends.
+  const auto is_cut_off = [this](const GossipMember& member) {
+    return member.record.state == MemberState::kAlive && bus_->FailsToReach(member.record.id) &&
+           node_->topology().Find(member.record.id) != nullptr;
+  };
+  const bool has_cut_link =
+      parts_.options->forwards && std::ranges::any_of(node_->gossip().members().all(), is_cut_off);
+  cut_since_ = has_cut_link ? std::optional(cut_since_.value_or(now.mono)) : std::nullopt;
   node_->SetCondition({.ailment = OwnAilment(now.mono),
                        .may_serve = clock_is_set_,
                        .has_applied = !started_at_.has_value()});

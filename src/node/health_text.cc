@@ -53,6 +53,9 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
   if (report->ailment == Ailment::kSlowDisk) {
     add(state, "has a slow disk, and lets others lead its partitions",
         "Find what else uses the disk, or replace it");
+  } else if (report->ailment == Ailment::kCutLink) {
+    add(state, "cannot connect to a node that others reach, and lets others lead its partitions",
+        "Mend the network between the two; its log says which does not answer");
   } else if (report->ailment == Ailment::kFullDisk) {
     add(state, "has a full disk, and keeps no writes",
         "Make room in its dir. After cluster-replace-after its copies are made anew on other "
@@ -201,7 +204,8 @@ std::string TokenText(const RecoveryPlan& plan) {
 
 ClusterHealth DescribeHealth(const Node& node, const ClusterPicture& picture) {
   ClusterHealth health;
-  health.own_state = ClusterHealth::kNodeStates[static_cast<size_t>(node.health().Of(node.id()))];
+  health.is_disk_slow = node.health().condition().ailment == Ailment::kSlowDisk;
+  health.is_disk_failing = IsFailing(node.health().condition().ailment);
   health.unready = UnreadyText(node.health());
   health.indispensable = IndispensableText(node.health());
   if (!node.founded()) {

@@ -74,8 +74,8 @@ std::string HealthInfo(const ClusterHealth& health) {
   for (size_t i = 0; i < health.node_counts.size(); ++i) {
     line("cluster_nodes_" + std::string(ClusterHealth::kNodeStates[i]), health.node_counts[i]);
   }
-  line("cluster_disk_slow", health.own_state == "slow" ? 1 : 0);
-  line("cluster_disk_failing", health.own_state == "failing" ? 1 : 0);
+  line("cluster_disk_slow", health.is_disk_slow ? 1 : 0);
+  line("cluster_disk_failing", health.is_disk_failing ? 1 : 0);
   line("cluster_ready", health.unready.empty() ? 1 : 0);
   line("cluster_may_stop", health.indispensable.empty() ? 1 : 0);
   return text;

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""With cluster-forward yes, the link between two of three nodes is cut. Needs network namespaces.
+
+cut_link_test.py --server PATH [unittest's arguments]
+"""
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
+import cluster_test  # noqa: E402
+from cluster_under_test import Cluster  # noqa: E402
+from network_hosts import Hosts, run_in_own_network  # noqa: E402
+from probes import health_of  # noqa: E402
+from server_under_test import take_flags  # noqa: E402
+
+
+class CutLink(cluster_test.ClusterTest):
+    def setUp(self):
+        self.hosts = Hosts(3)
+        self.addCleanup(self.hosts.close)
+        self.cluster = Cluster(cluster_test.SERVER, 3, ["cluster-partitions 16", "cluster-forward yes"], (1,), hosts=self.hosts)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start()
+        self.cluster.wait_placed()
+
+    def test_the_third_node_leads_for_both_until_the_link_is_back(self):
+        first, second, third = self.cluster.nodes
+        client = self.client([third])
+        self.fill(client)
+        for link in ((0, 1), (1, 0)):
+            self.hosts.cut(*link)
+        self.until(lambda: third.call("DBSIZE") == cluster_test.KEYS, 60, self.cluster.logs)
+        self.until(lambda: all(node.figures()["cluster_size"] == "1" for node in (first, second)), 60, self.cluster.logs)
+        for node in (first, second):
+            self.check(self.client([node]))
+        self.assertEqual(sorted(node["state"] for node in health_of(third)["nodes"]), ["slow", "slow", "well"])
+        for link in ((0, 1), (1, 0)):
+            self.hosts.heal(*link)
+        self.cluster.wait_placed()
+
+
+if __name__ == "__main__":
+    if not run_in_own_network():
+        print("no network namespaces here")
+        sys.exit(77)
+    cluster_test.SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [cluster_test.SERVER])[0])
+    unittest.main(verbosity=2)
