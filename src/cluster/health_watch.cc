@@ -27,6 +27,11 @@ void SortOnce(std::vector<NodeId>* nodes) {
   nodes->erase(std::unique(nodes->begin(), nodes->end()), nodes->end());
 }
 
+NodeHealth HealthBy(Ailment ailment) {
+  if (ailment == Ailment::kNone) return NodeHealth::kWell;
+  return IsFailing(ailment) ? NodeHealth::kFailing : NodeHealth::kSlow;
+}
+
 bool HasKnownLoss(const Replica& replica) {
   return replica.state().doubt.has_value() && replica.state().doubt->is_known_loss();
 }
@@ -57,10 +62,31 @@ const NodeReport* HealthWatch::ReportOf(NodeId node) const {
 }
 
 NodeHealth HealthWatch::Of(NodeId node) const {
-  if (node != view_->self() && !view_->IsAlive(node)) return NodeHealth::kGone;
-  const NodeReport* const report = ReportOf(node);
-  if (report == nullptr || report->ailment == Ailment::kNone) return NodeHealth::kWell;
-  return IsFailing(report->ailment) ? NodeHealth::kFailing : NodeHealth::kSlow;
+  const auto found = std::lower_bound(live_.begin(), live_.end(), node);
+  if (found == live_.end() || *found != node) return NodeHealth::kGone;
+  return live_health_[static_cast<size_t>(found - live_.begin())];
+}
+
+std::optional<NodeId> HealthWatch::TakeUnannounced(MonoUs now) {
+  if (now < search_at_) return std::nullopt;
+  // Longer than a report takes to follow a hand-over.
+  search_at_ = now + 2 * (kLookUs + ReportExchange::IntervalUs(live_.size()));
+  const auto before = std::exchange(unannounced_, std::nullopt);
+  for (const NodeId id : live_) {
+    const NodeReport* const report = id == view_->self() ? nullptr : ReportOf(id);
+    if (report == nullptr) continue;
+    for (const std::vector<GroupId>* led : {&report->safe, &report->at_risk}) {
+      for (const GroupId group : *led) {
+        const bool is_partition = PlaceOf(group) + 1 < watched_.size();
+        if (!is_partition || view_->PrimaryOf(PartitionOfGroup(group)) == id) continue;
+        unannounced_ = {id, group};
+        if (unannounced_ != before) return std::nullopt;
+        unannounced_.reset();
+        return id;
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 bool HealthWatch::MayBeVoter(NodeId node) const {
@@ -85,6 +111,12 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   }
   SortOnce(&live_);
   if (live_ != before) changed_at_ = now;
+  live_health_.clear();
+  for (const NodeId id : live_) {
+    const NodeReport* const told = ReportOf(id);
+    const Ailment ailment = told == nullptr ? Ailment::kNone : told->ailment;
+    live_health_.push_back(HealthBy(id == view_->self() ? condition_.ailment : ailment));
+  }
   NodeReport report{.ailment = condition_.ailment};
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);

@@ -61,6 +61,10 @@ class HealthWatch {
   // Whether a group may still count on the node: one has it as a voter, or is down and cannot say.
   bool MayBeVoter(NodeId node) const;
 
+  // A node that has reported a group for some time, while this one takes another for its primary: gossip
+  // has lost the announcement. Told once.
+  std::optional<NodeId> TakeUnannounced(MonoUs now);
+
   // Why this node is not ready for clients, and for the next step of a rollout.
   enum class Unready : uint8_t {
     kNone,
@@ -104,6 +108,9 @@ class HealthWatch {
   ReportExchange reports_;
   NodeCondition condition_;
   std::vector<NodeId> live_;
+  std::vector<NodeHealth> live_health_;                    // of each of them
+  std::optional<std::pair<NodeId, GroupId>> unannounced_;  // at the last search
+  MonoUs search_at_{INT64_MIN};
   std::vector<Watched> watched_;        // by PlaceOf
   MonoUs silent_since_{INT64_MIN / 2};  // the last look at which all live members had reported
   MonoUs changed_at_{INT64_MIN / 2};    // for is_steady_

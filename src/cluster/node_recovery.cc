@@ -25,6 +25,9 @@ void Node::LookAtHealth() {
     EncodeReport(message, &payload);
     SendTo(to, std::move(payload));
   }
+  if (const std::optional<NodeId> primary = health_.TakeUnannounced(now_.mono)) {
+    Feed(GossipMeet{AddressOf(*primary).value_or(NodeAddress())});
+  }
   std::erase_if(ordered_, [&](const RecoveryPlan::Step& step) {
     return now_.mono >= ordered_until_ || health_.Of(step.order.from.group) != GroupHealth::kDown;
   });
