@@ -50,10 +50,13 @@ bool RdbReader::Refill(size_t size_bytes) {
   if (!window_.empty()) window_.Consume(window_.size() - static_cast<size_t>(end_ - at_));
   while (window_.size() < size_bytes) {
     // What is claimed to follow gets memory as it arrives, not before.
+    // Room that is there is filled first: a source that gives little at a time would otherwise
+    // have the window grown, and perhaps copied, for every read.
     const size_t wanted = std::max(kWindowBytes, window_.size());
-    const uint64_t left = total_bytes_ - end_offset_;
-    char* const to = window_.Reserve(static_cast<size_t>(std::min<uint64_t>(wanted, left)));
-    auto count = source_->Read(to, static_cast<size_t>(std::min<uint64_t>(wanted, left)));
+    const bool has_room = window_.free_bytes() >= kWindowBytes;
+    const auto room = static_cast<size_t>(std::min<uint64_t>(
+        has_room ? std::min(wanted, window_.free_bytes()) : wanted, total_bytes_ - end_offset_));
+    auto count = source_->Read(window_.Reserve(room), room);
     if (count.ok()) {
       window_.Commit(*count);
       end_offset_ += *count;
