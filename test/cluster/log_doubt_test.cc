@@ -37,7 +37,7 @@ TEST_CASE("a replica in doubt votes for the longest log, once it has heard of al
   }
 }
 
-TEST_CASE("only a suspected loss is doubted no longer after a while") {
+TEST_CASE("doubt ends after a while only for a loss that is merely suspected") {
   const Doubting suspected(MonoUs(100));
   CHECK(suspected.Vouches(suspected.of_short, MonoUs(100)));
   const Doubting known(LogDoubt::kKnownLoss);
