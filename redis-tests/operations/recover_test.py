@@ -10,6 +10,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cluster_test  # noqa: E402
+import shifted_clock  # noqa: E402
 import side_by_side  # noqa: E402
 from cluster_under_test import ReplyError  # noqa: E402
 from probes import recovery_plan  # noqa: E402
@@ -100,6 +101,22 @@ class Recovery(Lost):
         self.cluster.wait_up()
         self.cluster.wait_placed()
         self.check(self.client())
+
+
+class LastNode(cluster_test.ClusterTest):
+    """A cluster of one, as a recovery may leave it."""
+    count = 1
+    lines = ("cluster-partitions 8",)
+
+    def test_a_node_that_joins_with_a_wrong_clock_goes_by_the_cluster_s_time(self):
+        first, joiner = self.cluster.nodes[0], self.cluster.add()
+        clock = shifted_clock.ShiftedClock(shifted_clock.build(self.cluster.folder), os.path.join(joiner.folder, "clock"))
+        clock.set(3600)
+        joiner.environment = clock.environment
+        joiner.start()
+        self.cluster.wait_up()
+        self.until(lambda: joiner.figures()["cluster_size"] == "2" and self.cluster.is_ok(joiner), 60, self.cluster.logs)
+        self.assertAlmostEqual(int(joiner.call("TIME")[0]), int(first.call("TIME")[0]), delta=60)
 
 
 if __name__ == "__main__":

@@ -64,11 +64,12 @@ void Consensus::LookAtClocks(GossipNow now) {
   if (now.mono < clocks_at_ || !node_->founded()) return;
   clocks_at_ = now.mono + kClockLookUs;
   const bool was_known = clock_is_set_;
-  // Those out of reach count as well: a node that is cut off is no majority of clocks.
-  const auto members =
-      static_cast<size_t>(std::ranges::count_if(node_->topology().nodes(), [](const auto& member) {
-        return member.second.status != NodeStatus::kDead;
-      }));
+  // Those out of reach count as well: a node that is cut off is no majority of clocks. So does this
+  // one before it has joined, or its own clock would be all clocks of a cluster of one.
+  const auto others = std::ranges::count_if(node_->topology().nodes(), [this](const auto& member) {
+    return member.first != node_->id() && member.second.status != NodeStatus::kDead;
+  });
+  const size_t members = static_cast<size_t>(others) + 1;
   if (time_.Look(node_->gossip().ClocksMs(now), members, now.mono) && was_known) {
     Log(LogLevel::kWarning, "Cluster: the clocks of most nodes were set: keys expire by them");
   }
