@@ -356,6 +356,7 @@ TEST_CASE("the table holds no name that means something: whoever declares one ta
 
 TEST_CASE("every name is one of Redis's, or one of the few of our own") {
   const std::set<std::string_view> own = {"busy-poll-us",
+                                          "cluster-read-lease",
                                           "commandlog-large-reply-max-len",
                                           "commandlog-large-request-max-len",
                                           "commandlog-reply-larger-than",

@@ -78,7 +78,8 @@ TEST_CASE("nodes of a cluster have their slots and flags") {
                                                  Text("nodes"), Array({node})})})},
                 {"CONFIG GET cluster-zone", Array({Text("cluster-zone"), Text("a")})}});
   Contains(text, R"("cluster":{"info":{"cluster_state":"ok"},"nodes":[{"id":"abc",)"
-                 R"("flags":["myself","master"],"tls_port":7,"slots":[[0,5]]}],"zone":"a"})");
+                 R"("flags":["myself","master"],"tls_port":7,"slots":[[0,5]]}],)"
+                 R"("health":null,"zone":"a"})");
 }
 
 }  // namespace
