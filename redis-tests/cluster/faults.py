@@ -119,7 +119,7 @@ def main():
     chance, more = random.Random(options.seed), (clocks, options.all, spares)
     strikes = Operators(cluster, chance, load, *more) if options.operators else Strikes(cluster, chance, *more)
     if options.operators:
-        load.threads.append(HealthAudit(load))
+        load.threads.append(HealthAudit(load, cluster.nodes + spares))
     strikes.before = load.hurry
     strikes.wipes = not options.available
     failed = True

@@ -3,7 +3,7 @@ import signal
 import threading
 import time
 
-from cluster_under_test import Client, Cluster, ClusterClient, ReplyError
+from cluster_under_test import Cluster, ClusterClient, ReplyError
 from disk_faults import DAMAGES, SlowDisks, damage, files_of, keep_old, set_full
 from probes import open_probes, recovery_plan, says_yes
 from strikes import PATIENCE_S, Strikes
@@ -153,9 +153,9 @@ class Operators(Strikes):
 class HealthAudit(threading.Thread):
     """Reads keys of many slots. While one is not served, every node that answers must come to say so."""
 
-    def __init__(self, load):
+    def __init__(self, load, nodes):
         super().__init__()
-        self.load = load
+        self.load, self.nodes = load, nodes
 
     def run(self):
         client = ClusterClient(self.load.ports, timeout_s=0.5)
@@ -168,21 +168,11 @@ class HealthAudit(threading.Thread):
                 continue
             except (OSError, ReplyError):
                 pass
-            for port in self.load.ports:
-                if not self.says_ok(port):
+            for node in self.nodes:
+                port = node.port
+                if not Cluster.is_ok(node):
                     ok_since.pop(port, None)
                 elif time.monotonic() > ok_since.setdefault(port, time.monotonic()) + UNSERVED_S:
                     self.load.anomalies.append(f"{port} has said ok for {UNSERVED_S} s while audit:{number} was not served")
                     return
         client.close()
-
-    @staticmethod
-    def says_ok(port):
-        try:
-            link = Client(port, 1)
-            try:
-                return b"cluster_state:ok" in link.call("CLUSTER", "INFO")
-            finally:
-                link.close()
-        except (OSError, ReplyError):
-            return False
