@@ -25,7 +25,7 @@ from redis_cluster import RedisCluster  # noqa: E402
 from replicas import NodesTest, await_that, run_tests  # noqa: E402
 
 BACKUP = os.path.join(HERE, "..", "..", "utils", "backup")
-MANUAL = os.path.join(HERE, "..", "..", "utils", "BACKUP.md")
+MANUAL = os.path.join(HERE, "..", "..", "conf", "manual", "BACKUP.md")
 # In place of the client of an object storage, whose bucket is a folder.
 FAKE_AWS = '''#!/bin/bash
 from=${3/s3:\\/\\//} to=${4/s3:\\/\\//}

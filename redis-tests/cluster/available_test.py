@@ -278,7 +278,7 @@ class Cut(ClusterTest):
             self.until(lambda link=link: link.call("GET", "count:items") == b"102", 30)
 
     def test_strong_keys_keep_the_promises_of_the_table(self):
-        """That of conf/CONSISTENCY.md; moves_test.py has the writes with W 1 that are undone."""
+        """That of conf/manual/CONSISTENCY.md; moves_test.py has the writes with W 1 that are undone."""
         self.cluster.wait_placed()
         client = self.client()
         client.call("QUORUM", "k", "W", "all", "SET", "k", "before")

@@ -22,7 +22,7 @@ from server_under_test import Server, take_flags  # noqa: E402
 
 SERVER = "redis-server"
 SERVER_ARGS = []
-EXAMPLES = os.path.join(HERE, "..", "..", "conf", "start")  # what conf/START.md shows
+EXAMPLES = os.path.join(HERE, "..", "..", "conf", "start")  # what conf/manual/START.md shows
 TIMEOUT_S = 180
 LACKING = set()  # what skipped tasks said they need
 

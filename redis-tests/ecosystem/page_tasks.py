@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An example of conf/START.md, as its readers run it, with the server that listens at TORC_TEST_PORT.
+"""An example of conf/manual/START.md, as its readers run it, with the server that listens at TORC_TEST_PORT.
 
 page_tasks.py COMMAND [ARGUMENT]…   starts the example; {port} among the arguments is where it has to listen, and so is PORT.
 Started by ecosystem_test.py. Only the standard library is used.

@@ -21,6 +21,7 @@ from server_under_test import Server, take_flags  # noqa: E402
 
 SERVER = ""
 FOLDER = os.path.join(HERE, "..", "..", "utils", "monitoring")
+MANUAL = os.path.join(HERE, "..", "..", "conf", "manual", "MONITORING.md")
 TIMEOUT_S = 30
 METRIC = re.compile(r"\b(?:redis|torc)_[a-z_]+\b")
 
@@ -85,7 +86,7 @@ class Monitoring(unittest.TestCase):
 
     def test_the_page_says_what_to_do_for_each_alert(self):
         alerts = re.findall(r"alert: (\w+)", read("torc.rules.yml"))
-        self.assertEqual(re.findall(r"^\| `(Torc\w+)`", read("README.md"), re.M), alerts)
+        self.assertEqual(re.findall(r"^\| `(Torc\w+)`", read(MANUAL), re.M), alerts)
         tested = read("torc.rules_test.yml")
         self.assertEqual([name for name in alerts if not re.search(rf"alertname: {name}\n\s+exp_alerts", tested)], [])
 

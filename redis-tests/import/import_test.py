@@ -26,7 +26,7 @@ from redis_cluster import RedisCluster  # noqa: E402
 from replicas import NodesTest, await_that, run_tests  # noqa: E402
 
 IMPORT = os.path.join(HERE, "..", "..", "utils", "import")
-MANUAL = os.path.join(HERE, "..", "..", "utils", "IMPORT.md")
+MANUAL = os.path.join(HERE, "..", "..", "conf", "manual", "IMPORT.md")
 
 # Servers that are newer than Debian's, where the environment names them.
 NEWER = [os.environ[name] for name in ("TORC_REDIS_8_8", "TORC_VALKEY_9_1") if name in os.environ]

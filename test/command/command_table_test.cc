@@ -1,5 +1,5 @@
 // Our command specs beside what Redis 7.2 says of its commands. Facts of commands that both have
-// must be equal; none is missing but those that conf/REDIS.md lists with the reason.
+// must be equal; none is missing but those that conf/manual/REDIS.md lists with the reason.
 
 #include <doctest/doctest.h>
 
@@ -45,7 +45,7 @@ std::map<std::string, Facts, std::less<>> ReadTable() {
   return table;
 }
 
-// What Redis 7.2 has and Torc has not, subcommands included; conf/REDIS.md says why. A command leaves
+// What Redis 7.2 has and Torc has not, subcommands included; conf/manual/REDIS.md says why. A command leaves
 // this list in the commit that brings it.
 constexpr std::string_view kAbsent[] = {
     // Modules are C libraries for Redis's own inside.

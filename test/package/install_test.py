@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What `cmake --install` leaves: a server that runs, and an engine that other programs can be built with. The programs are
-the examples of utils/package/README.md, in a folder of their own.
+the examples of conf/manual/INSTALL.md, in a folder of their own.
 
     install_test.py --build build/dev [--whole] [unittest's arguments]
 
@@ -40,7 +40,7 @@ def cached(name):
 
 
 def examples(language):
-    with open(os.path.join(ROOT, "utils", "package", "README.md"), encoding="utf-8") as page:
+    with open(os.path.join(ROOT, "conf", "manual", "INSTALL.md"), encoding="utf-8") as page:
         return re.findall(rf"^```{language}\n(.*?)^```$", page.read(), re.M | re.S)
 
 
@@ -73,7 +73,7 @@ class Installed(unittest.TestCase):
         self.assertTrue(server.answers())
 
     def test_the_manual_and_the_programs_for_moving_data_are_there(self):
-        self.assertTrue(glob.glob(os.path.join(self.prefix, "share", "doc", "*", "manual", "conf", "START.md")))
+        self.assertTrue(glob.glob(os.path.join(self.prefix, "share", "doc", "*", "manual", "conf", "manual", "START.md")))
         for program in ("import", "backup"):
             self.assertIn("usage:", run(os.path.join(self.prefix, "share", "torc", program), "--help"))
 

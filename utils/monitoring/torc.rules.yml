@@ -1,4 +1,4 @@
-# Prometheus alerts for Torc: README.md says what to do for each. They expect a job whose name begins with "torc".
+# Prometheus alerts for Torc: conf/manual/MONITORING.md says what to do for each. They expect a job whose name begins with "torc".
 groups:
   - name: torc
     rules:
