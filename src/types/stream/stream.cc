@@ -273,9 +273,9 @@ void StreamValue::PrefetchTail() const {
 bool StreamValue::FreeSome(size_t budget) {
   constexpr size_t kEntriesABlock = 16;
   if (closed_.FreeSome(budget / kEntriesABlock + 1)) return true;
-  if (groups_ && groups_.Write().FreeSome(budget)) return true;
+  if (groups_.is_own() && groups_.Write().FreeSome(budget)) return true;
   groups_ = {};
-  if (producers_ && producers_.Write().FreeSome(budget)) return true;
+  if (producers_.is_own() && producers_.Write().FreeSome(budget)) return true;
   producers_ = {};
   return false;
 }

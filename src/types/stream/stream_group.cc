@@ -23,8 +23,11 @@ ConsumerGroup::ConsumerGroup(const ConsumerGroup& other)
       consumers_(other.consumers_),
       consumer_bytes_(other.consumer_bytes_),
       by_name_(other.by_name_),
+      free_numbers_(other.free_numbers_),
       returned_count_(other.returned_count_),
-      returned_last_(other.returned_last_) {}
+      returned_last_(other.returned_last_),
+      by_age_(other.by_age_),
+      sorted_to_ms_(other.sorted_to_ms_) {}
 
 namespace {
 
@@ -35,31 +38,27 @@ size_t BytesOf(const Consumer& consumer) {
 
 }  // namespace
 
-std::vector<uint32_t>::const_iterator ConsumerGroup::PlaceOf(std::string_view name) const {
-  return std::partition_point(by_name_.begin(), by_name_.end(),
-                              [&](uint32_t number) { return consumers_[number]->name < name; });
+size_t ConsumerGroup::PlaceOf(std::string_view name) const {
+  return by_name_.PartitionPoint([&](uint32_t number) { return consumers_[number]->name < name; });
 }
 
 std::optional<uint32_t> ConsumerGroup::FindConsumer(std::string_view name) const {
-  const auto place = PlaceOf(name);
-  if (place == by_name_.end() || consumers_[*place]->name != name) return std::nullopt;
-  return *place;
+  const size_t place = PlaceOf(name);
+  if (place == by_name_.size()) return std::nullopt;
+  const uint32_t number = by_name_[place];
+  return consumers_[number]->name == name ? std::optional(number) : std::nullopt;
 }
 
 uint32_t ConsumerGroup::AddConsumer(std::string_view name, int64_t now_ms) {
-  // Numbers of consumers that are gone are given out again, so there are none free while all are
-  // in use.
   auto number = static_cast<uint32_t>(consumers_.size());
-  if (by_name_.size() < consumers_.size()) {
-    const auto free = std::find_if(consumers_.begin(), consumers_.end(),
-                                   [](const Shared<Consumer>& one) { return !one; });
-    number = static_cast<uint32_t>(free - consumers_.begin());
+  if (free_numbers_.empty()) {
+    consumers_.PushBack({});
   } else {
-    consumers_.emplace_back();
+    number = free_numbers_.back();
+    free_numbers_.PopBack();
   }
-  const auto place = PlaceOf(name);
-  by_name_.insert(place, number);
-  consumers_[number] = Shared<Consumer>::Make(name, now_ms);
+  by_name_.Insert(PlaceOf(name), number);
+  consumers_.Write(number) = Shared<Consumer>::Make(name, now_ms);
   consumer_bytes_ += BytesOf(*consumers_[number]);
   return number;
 }
@@ -72,9 +71,10 @@ void ConsumerGroup::RemoveConsumer(uint32_t number, Pace& pace) {
     pending_.Erase(at);
     pace.Step(kUnits);
   });
-  by_name_.erase(PlaceOf(consumers_[number]->name));
+  by_name_.Erase(PlaceOf(consumers_[number]->name));
   consumer_bytes_ -= BytesOf(*consumers_[number]);
-  consumers_[number] = {};
+  consumers_.Write(number) = {};
+  free_numbers_.PushBack(number);
 }
 
 PendingTree::Cursor ConsumerGroup::SeekPending(StreamId id) const {
@@ -153,19 +153,22 @@ PendingEntry ConsumerGroup::Return(StreamId id, uint64_t deliveries) {
 }
 
 void ConsumerGroup::SortByAge() {
-  by_age_.clear();
-  by_age_.reserve(pending_count());
-  pending_.ForEach([this](const PendingEntry& entry) {
-    by_age_.push_back({entry.delivered_ms, entry.id});
+  std::vector<Delivered> all;
+  all.reserve(pending_count());
+  pending_.ForEach([&](const PendingEntry& entry) {
+    all.push_back({entry.delivered_ms, entry.id});
   });
-  std::sort(by_age_.begin(), by_age_.end(), std::greater<>());
-  sorted_to_ms_ = by_age_.empty() ? INT64_MIN : by_age_.front().ms + 1;
+  std::sort(all.begin(), all.end(), std::greater<>());
+  by_age_ = {};
+  for (const Delivered& delivered : all) by_age_.PushBack(delivered);
+  sorted_to_ms_ = all.empty() ? INT64_MIN : all.front().ms + 1;
 }
 
 void ConsumerGroup::NoteAge(const PendingEntry& entry) {
   const Delivered delivered = {entry.delivered_ms, entry.id};
-  const auto place = std::lower_bound(by_age_.begin(), by_age_.end(), delivered, std::greater<>());
-  if (place == by_age_.end() || *place != delivered) by_age_.insert(place, delivered);
+  const size_t place =
+      by_age_.PartitionPoint([&](const Delivered& other) { return other > delivered; });
+  if (place == by_age_.size() || by_age_[place] != delivered) by_age_.Insert(place, delivered);
 }
 
 std::vector<PendingEntry> ConsumerGroup::PendingSince(int64_t delivered_ms, uint64_t count_max) {
@@ -174,7 +177,7 @@ std::vector<PendingEntry> ConsumerGroup::PendingSince(int64_t delivered_ms, uint
     if (entry && entry->delivered_ms != delivered.ms) entry.reset();
     return entry;
   };
-  while (!by_age_.empty() && !find(by_age_.back())) by_age_.pop_back();
+  while (!by_age_.empty() && !find(by_age_.back())) by_age_.PopBack();
   std::vector<PendingEntry> found;
   const auto look = [&] {
     found.clear();
@@ -193,17 +196,20 @@ std::vector<PendingEntry> ConsumerGroup::PendingSince(int64_t delivered_ms, uint
 
 size_t ConsumerGroup::size_bytes() const {
   static const size_t kBoxBytes = AllocationSize(Shared<ConsumerGroup>::kBytes);
-  return kBoxBytes + pending_.size_bytes() + name_.capacity() +
-         consumers_.capacity() * sizeof(consumers_[0]) + by_name_.capacity() * sizeof(by_name_[0]) +
-         consumer_bytes_;
+  return kBoxBytes + pending_.size_bytes() + name_.capacity() + consumers_.size_bytes() +
+         by_name_.size_bytes() + free_numbers_.size_bytes() + consumer_bytes_;
 }
 
 bool ConsumerGroup::FreeSome(size_t budget) {
   if (pending_.FreeSome(budget)) return true;
-  while (!consumers_.empty()) {
-    if (consumers_.back() && consumers_.back().Write().pending.FreeSome(budget)) return true;
-    consumers_.pop_back();
-    by_name_.clear();
+  for (size_t freed = 0; by_age_.DropSharedTail() != nullptr; ++freed) {
+    if (freed > budget) return true;
+    by_age_.PopBack();
+  }
+  by_name_ = {};
+  while (Shared<Consumer>* const last = consumers_.DropSharedTail()) {
+    if (last->is_own() && last->Write().pending.FreeSome(budget)) return true;
+    consumers_.PopBack();
   }
   return false;
 }
@@ -228,24 +234,23 @@ void ConsumerGroup::CheckInvariants() const {
              "each pending entry is some consumer's, or was given back");
 }
 
-std::optional<size_t> ConsumerGroups::Find(std::string_view name) const {
-  const auto place = std::partition_point(
-      groups_.begin(), groups_.end(),
+size_t ConsumerGroups::PlaceOf(std::string_view name) const {
+  return groups_.PartitionPoint(
       [&](const Shared<ConsumerGroup>& group) { return group->name() < name; });
-  if (place == groups_.end() || (*place)->name() != name) return std::nullopt;
-  return static_cast<size_t>(place - groups_.begin());
+}
+
+std::optional<size_t> ConsumerGroups::Find(std::string_view name) const {
+  const size_t place = PlaceOf(name);
+  if (place == groups_.size() || groups_[place]->name() != name) return std::nullopt;
+  return place;
 }
 
 bool ConsumerGroups::Add(std::string_view name, StreamId last_id, int64_t entries_read) {
-  const auto place = std::partition_point(
-      groups_.begin(), groups_.end(),
-      [&](const Shared<ConsumerGroup>& group) { return group->name() < name; });
-  if (place != groups_.end() && (*place)->name() == name) return false;
+  if (Find(name)) return false;
   auto group = Shared<ConsumerGroup>::Make(name, last_id, entries_read);
-  const ptrdiff_t index = place - groups_.begin();
   CountWritten();
   counted_bytes_ += group->size_bytes();
-  groups_.insert(groups_.begin() + index, std::move(group));
+  groups_.Insert(PlaceOf(name), std::move(group));
   return true;
 }
 
@@ -261,17 +266,17 @@ ConsumerGroup& ConsumerGroups::Write(size_t index) {
     counted_bytes_ -= groups_[index]->size_bytes();
     written_ = index;
   }
-  return groups_[index].Write();
+  return groups_.Write(index).Write();
 }
 
 void ConsumerGroups::Remove(size_t index) {
   CountWritten();
   counted_bytes_ -= groups_[index]->size_bytes();
-  groups_.erase(groups_.begin() + static_cast<ptrdiff_t>(index));
+  groups_.Erase(index);
 }
 
 size_t ConsumerGroups::size_bytes() const {
-  return groups_.capacity() * sizeof(groups_[0]) + counted_bytes_ +
+  return groups_.size_bytes() + counted_bytes_ +
          (written_ == kNone ? 0 : groups_[written_]->size_bytes());
 }
 
@@ -285,9 +290,9 @@ void ConsumerGroups::CheckInvariants() const {
 }
 
 bool ConsumerGroups::FreeSome(size_t budget) {
-  while (!groups_.empty()) {
-    if (groups_.back().Write().FreeSome(budget)) return true;
-    groups_.pop_back();
+  while (Shared<ConsumerGroup>* const last = groups_.DropSharedTail()) {
+    if (last->is_own() && last->Write().FreeSome(budget)) return true;
+    groups_.PopBack();
   }
   return false;
 }

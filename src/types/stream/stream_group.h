@@ -7,7 +7,7 @@
 //
 // About 60 bytes a pending entry, both trees together. Trees, consumers and groups are shared
 // between copies until one is written, so holding a stream still for a snapshot is O(1), and a
-// write to what is held copies a node of a tree and the two or three records above it.
+// write to what is held copies the nodes on the way to it and two or three records.
 //
 // What was given back (XNACK) is pending for nobody. It is the first to be claimed, in the order in
 // which it came back: its time of delivery is a number in that order, so that it seems to wait since
@@ -24,6 +24,7 @@
 #include "ds/cow_tree.h"
 #include "types/stream/stream_id.h"
 #include "types/stream/stream_shared.h"
+#include "types/stream/stream_shared_vector.h"
 
 namespace torc {
 
@@ -99,9 +100,9 @@ class ConsumerGroup {
     RemoveConsumer(number, pace);
   }
   const Consumer& consumer(uint32_t number) const { return *consumers_[number]; }
-  Consumer& WriteConsumer(uint32_t number) { return consumers_[number].Write(); }
+  Consumer& WriteConsumer(uint32_t number) { return consumers_.Write(number).Write(); }
   // Their numbers, ordered by name.
-  const std::vector<uint32_t>& consumers_by_name() const { return by_name_; }
+  const SharedVector<uint32_t>& consumers_by_name() const { return by_name_; }
 
   // --- What is pending
   const PendingTree& pending() const { return pending_; }
@@ -134,7 +135,7 @@ class ConsumerGroup {
   void CheckInvariants() const;
 
  private:
-  std::vector<uint32_t>::const_iterator PlaceOf(std::string_view name) const;
+  size_t PlaceOf(std::string_view name) const;  // in by_name_
   void AddPendingOf(uint32_t consumer, StreamId id);
   void RemovePendingOf(uint32_t consumer, StreamId id);
   void SortByAge();
@@ -142,9 +143,10 @@ class ConsumerGroup {
 
   std::string name_;
   PendingTree pending_;
-  std::vector<Shared<Consumer>> consumers_;  // by number; null where it is free
-  size_t consumer_bytes_ = 0;                // of all consumers
-  std::vector<uint32_t> by_name_;
+  SharedVector<Shared<Consumer>> consumers_;  // by number; null where it is free
+  size_t consumer_bytes_ = 0;                 // of all consumers
+  SharedVector<uint32_t> by_name_;
+  SharedVector<uint32_t> free_numbers_;
   uint64_t returned_count_ = 0;
   int64_t returned_last_ = 0;  // the last number given to what came back
 
@@ -155,8 +157,8 @@ class ConsumerGroup {
     auto operator<=>(const Delivered&) const = default;
   };
   // Of all that is pending since before `sorted_to_ms_`, the oldest last. Made for those who claim by
-  // age, so neither copied nor counted as the group's.
-  std::vector<Delivered> by_age_;
+  // age, and not counted as the group's.
+  SharedVector<Delivered> by_age_;
   int64_t sorted_to_ms_ = INT64_MIN;
 };
 
@@ -181,8 +183,9 @@ class ConsumerGroups {
   static constexpr size_t kNone = SIZE_MAX;
   // Counts what the group that was written takes now.
   void CountWritten();
+  size_t PlaceOf(std::string_view name) const;
 
-  std::vector<Shared<ConsumerGroup>> groups_;
+  SharedVector<Shared<ConsumerGroup>> groups_;
   size_t counted_bytes_ = 0;  // of all groups but the one that is written
   size_t written_ = kNone;    // its index
 };

@@ -8,66 +8,63 @@
 namespace torc {
 namespace {
 
-// A node of a std::map has three pointers and a colour beside its pair.
-constexpr size_t kNodeHeadBytes = 4 * sizeof(void*);
-
-// What a string holds outside itself.
+// What a string holds outside itself. By its length, because a copy may have another capacity.
 size_t HeapBytes(const std::string& text) {
-  const bool inside = text.capacity() <= std::string().capacity();
-  return inside ? 0 : AllocationSize(text.capacity() + 1);
+  const bool inside = text.size() <= std::string().capacity();
+  return inside ? 0 : AllocationSize(text.size() + 1);
 }
 
 }  // namespace
 
 // --- One producer
 
-ProducerIds::ProducerIds(const ProducerIds& other) : ids_(other.ids_) {
-  for (const Ids::iterator at : other.by_age_) by_age_.push_back(ids_.find(at->first));
-  for (const auto& [id, entry] : ids_) text_bytes_ += HeapBytes(id);
+size_t ProducerIds::PlaceOf(std::string_view id) const {
+  return by_id_.PartitionPoint([id](const Shared<Known>& known) { return known->id < id; });
 }
 
 std::optional<StreamId> ProducerIds::Find(std::string_view id) const {
-  const auto at = ids_.find(id);
-  return at == ids_.end() ? std::nullopt : std::optional(at->second);
+  const size_t place = PlaceOf(id);
+  if (place == size() || by_id_[place]->id != id) return std::nullopt;
+  return by_id_[place]->entry;
 }
 
 bool ProducerIds::Add(std::string_view id, StreamId entry) {
-  const auto [at, added] = ids_.emplace(id, entry);
-  if (!added) return false;
-  text_bytes_ += HeapBytes(at->first);
-  by_age_.push_back(at);
+  const size_t place = PlaceOf(id);
+  if (place < size() && by_id_[place]->id == id) return false;
+  auto known = Shared<Known>::Make(Known{std::string(id), entry});
+  text_bytes_ += HeapBytes(known->id);
+  by_id_.Insert(place, known);
+  by_age_.PushBack(std::move(known));
   return true;
 }
 
+void ProducerIds::RemoveAt(size_t age_index) {
+  const std::string& id = by_age_[age_index]->id;
+  text_bytes_ -= HeapBytes(id);
+  by_id_.Erase(PlaceOf(id));
+  by_age_.Erase(age_index);
+}
+
 void ProducerIds::Remove(std::string_view id) {
-  const auto at = ids_.find(id);
-  if (at == ids_.end()) return;
-  by_age_.erase(std::find(by_age_.begin(), by_age_.end(), at));
-  text_bytes_ -= HeapBytes(at->first);
-  ids_.erase(at);
+  if (!Find(id)) return;
+  size_t index = 0;
+  while (by_age_[index]->id != id) ++index;
+  RemoveAt(index);
 }
 
 void ProducerIds::Forget(uint64_t ms, size_t count_max) {
-  while (!by_age_.empty()) {
-    const Ids::iterator oldest = by_age_.front();
-    if (oldest->second.ms > ms && ids_.size() <= count_max) return;
-    by_age_.pop_front();
-    text_bytes_ -= HeapBytes(oldest->first);
-    ids_.erase(oldest);
-  }
+  while (size() > 0 && (by_age_[0]->entry.ms <= ms || size() > count_max)) RemoveAt(0);
 }
 
 size_t ProducerIds::CountBehind(uint64_t ms) const {
-  const auto first = std::find_if(by_age_.begin(), by_age_.end(),
-                                  [ms](Ids::iterator at) { return at->second.ms > ms; });
-  return static_cast<size_t>(by_age_.end() - first);
+  size_t first = 0;
+  while (first < size() && by_age_[first]->entry.ms <= ms) ++first;
+  return size() - first;
 }
 
 size_t ProducerIds::size_bytes() const {
-  static const size_t kNodeBytes = AllocationSize(kNodeHeadBytes + sizeof(Ids::value_type));
-  // An empty deque has room for some dozens.
-  constexpr size_t kOrderBytes = 640;
-  return kOrderBytes + text_bytes_ + ids_.size() * (kNodeBytes + sizeof(Ids::iterator));
+  static const size_t kBoxBytes = AllocationSize(Shared<Known>::kBytes);
+  return text_bytes_ + size() * kBoxBytes + by_id_.size_bytes() + by_age_.size_bytes();
 }
 
 // --- All of a stream's
@@ -75,7 +72,7 @@ size_t ProducerIds::size_bytes() const {
 void StreamProducers::Configure(const Settings& settings) {
   if (settings == settings_) return;
   settings_ = settings;
-  producers_.clear();
+  producers_ = {};
   size_bytes_ = 0;
 }
 
@@ -86,9 +83,9 @@ uint64_t StreamProducers::OverMs(int64_t now_ms) const {
 
 std::optional<StreamId> StreamProducers::Find(std::string_view producer, std::string_view id,
                                               int64_t now_ms) const {
-  const auto at = producers_.find(producer);
-  if (at == producers_.end()) return std::nullopt;
-  const std::optional<StreamId> entry = at->second->Find(id);
+  const size_t place = PlaceOf(producer);
+  if (place == producers_.size() || producers_[place].name != producer) return std::nullopt;
+  const std::optional<StreamId> entry = producers_[place].ids->Find(id);
   return entry && entry->ms > OverMs(now_ms) ? entry : std::nullopt;
 }
 
@@ -127,44 +124,50 @@ StreamProducers::Tracked StreamProducers::CountTracked(int64_t now_ms) const {
 
 bool StreamProducers::FreeSome(size_t budget) {
   size_t freed = 0;
-  while (!producers_.empty() && freed < budget) {
-    freed += producers_.begin()->second->size() + 1;
-    Drop(producers_.begin());
+  while (const Producer* const last = producers_.DropSharedTail()) {
+    if (freed >= budget) return true;
+    freed += last->ids->size() + 1;
+    producers_.PopBack();
   }
-  return !producers_.empty();
+  size_bytes_ = 0;
+  return false;
 }
 
 namespace {
 
-size_t BytesOfProducer(const std::string& name) {
-  static const size_t kNodeBytes =
-      AllocationSize(kNodeHeadBytes + sizeof(std::string) + sizeof(void*));
+size_t BytesOfProducer(const StreamProducers::Producer& producer) {
   static const size_t kBoxBytes = AllocationSize(Shared<ProducerIds>::kBytes);
-  return kNodeBytes + kBoxBytes + HeapBytes(name);
+  return kBoxBytes + HeapBytes(producer.name) + producer.ids->size_bytes();
 }
 
 }  // namespace
 
-Shared<ProducerIds>& StreamProducers::Of(std::string_view producer) {
-  const auto found = producers_.find(producer);
-  if (found != producers_.end()) return found->second;
-  const auto at = producers_.emplace(producer, Shared<ProducerIds>::Make()).first;
-  size_bytes_ += BytesOfProducer(at->first) + at->second->size_bytes();
-  return at->second;
+size_t StreamProducers::PlaceOf(std::string_view producer) const {
+  return producers_.PartitionPoint([&](const Producer& other) { return other.name < producer; });
 }
 
-void StreamProducers::Drop(Producers::iterator at) {
-  size_bytes_ -= BytesOfProducer(at->first) + at->second->size_bytes();
-  producers_.erase(at);
+Shared<ProducerIds>& StreamProducers::Of(std::string_view producer) {
+  const size_t place = PlaceOf(producer);
+  if (place == producers_.size() || producers_[place].name != producer) {
+    producers_.Insert(place, {std::string(producer), Shared<ProducerIds>::Make()});
+    size_bytes_ += BytesOfProducer(producers_[place]);
+  }
+  return producers_.Write(place).ids;
+}
+
+void StreamProducers::Drop(size_t index) {
+  size_bytes_ -= BytesOfProducer(producers_[index]);
+  producers_.Erase(index);
 }
 
 void StreamProducers::Sweep(uint64_t over_ms) {
   constexpr int kProducersAtOnce = 2;
   for (int i = 0; i < kProducersAtOnce && !producers_.empty(); ++i) {
-    auto at = producers_.upper_bound(swept_);
-    if (at == producers_.end()) at = producers_.begin();
-    swept_ = at->first;
-    if (at->second->CountBehind(over_ms) == 0) Drop(at);
+    size_t next =
+        producers_.PartitionPoint([&](const Producer& one) { return one.name <= swept_; });
+    if (next == producers_.size()) next = 0;
+    swept_ = producers_[next].name;
+    if (producers_[next].ids->CountBehind(over_ms) == 0) Drop(next);
   }
 }
 

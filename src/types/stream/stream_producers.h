@@ -8,48 +8,49 @@
 // as many later ones. Nothing runs by a clock: whoever adds also lets go of what is over, of its own
 // producer and of a few others, so that producers which never come back leave no memory behind.
 //
-// A copy shares each producer until one of the two writes it (Shared).
+// A copy is O(1), and a write to one of two copies O(log n) (SharedVector).
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "types/stream/stream_id.h"
 #include "types/stream/stream_shared.h"
+#include "types/stream/stream_shared_vector.h"
 
 namespace torc {
 
 // The ids of one producer.
 class ProducerIds {
  public:
-  ProducerIds() = default;
-  ProducerIds(const ProducerIds& other);
-  ProducerIds& operator=(const ProducerIds&) = delete;
-
   std::optional<StreamId> Find(std::string_view id) const;
   // False if the id is there.
   bool Add(std::string_view id, StreamId entry);
   void Remove(std::string_view id);
   // Lets go of the oldest ones: those of entries up to this time, and what is more than so many.
   void Forget(uint64_t ms, size_t count_max);
-  size_t size() const { return ids_.size(); }
+  size_t size() const { return by_id_.size(); }
   // How many are of entries behind this time.
   size_t CountBehind(uint64_t ms) const;
   size_t size_bytes() const;
   // fn(std::string_view id, StreamId entry), the oldest first.
   template <class Fn>
   void ForEach(Fn&& fn) const {
-    for (const Ids::iterator at : by_age_) fn(std::string_view(at->first), at->second);
+    for (const Shared<Known>& known : by_age_) fn(std::string_view(known->id), known->entry);
   }
 
  private:
-  using Ids = std::map<std::string, StreamId, std::less<>>;
-  Ids ids_;
-  std::deque<Ids::iterator> by_age_;  // in the order in which they came
+  struct Known {
+    std::string id;
+    StreamId entry;
+  };
+  size_t PlaceOf(std::string_view id) const;  // in by_id_
+  void RemoveAt(size_t age_index);
+
+  SharedVector<Shared<Known>> by_id_;
+  SharedVector<Shared<Known>> by_age_;  // in the order in which they came
   size_t text_bytes_ = 0;
 };
 
@@ -89,24 +90,29 @@ class StreamProducers {
   uint64_t ids_added = 0;   // ever
   uint64_t duplicates = 0;  // entries that were not added again
 
-  using Producers = std::map<std::string, Shared<ProducerIds>, std::less<>>;
+  struct Producer {
+    std::string name;
+    Shared<ProducerIds> ids;
+  };
+  using Producers = SharedVector<Producer>;
   const Producers& by_name() const { return producers_; }
-  size_t size_bytes() const { return size_bytes_; }
+  size_t size_bytes() const { return size_bytes_ + producers_.size_bytes(); }
   // Lets go of about `budget` ids; whether any are left.
   bool FreeSome(size_t budget);
 
  private:
   // Entries up to this time are older than the duration.
   uint64_t OverMs(int64_t now_ms) const;
+  size_t PlaceOf(std::string_view producer) const;
   Shared<ProducerIds>& Of(std::string_view producer);
-  void Drop(Producers::iterator at);
+  void Drop(size_t index);
   // Looks at the next few producers, whoever they are.
   void Sweep(uint64_t over_ms);
 
   Settings settings_;
   Producers producers_;
-  std::string swept_;  // the last one that a sweep looked at
-  size_t size_bytes_ = 0;
+  std::string swept_;      // the last one that a sweep looked at
+  size_t size_bytes_ = 0;  // of what the producers hold
 };
 
 }  // namespace torc

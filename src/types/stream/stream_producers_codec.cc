@@ -1,7 +1,5 @@
 #include "types/stream/stream_producers_codec.h"
 
-#include <iterator>
-
 #include "base/buffer.h"
 #include "persist/rdb_format.h"
 #include "persist/rdb_reader.h"
@@ -10,17 +8,15 @@
 namespace torc {
 namespace {
 
-using ProducerAt = StreamProducers::Producers::const_iterator;
-
-void SaveRange(const StreamProducers& producers, ProducerAt from, ProducerAt to,
-               RdbWriter& writer) {
+void SaveRange(const StreamProducers& producers, size_t from, size_t to, RdbWriter& writer) {
   writer.Length(producers.settings().duration_s);
   writer.Length(producers.settings().ids_max);
-  writer.Length(static_cast<uint64_t>(std::distance(from, to)));
+  writer.Length(to - from);
   for (; from != to; ++from) {
-    writer.String(from->first);
-    writer.Length(from->second->size());
-    from->second->ForEach([&](std::string_view id, StreamId entry) {
+    const auto& [name, ids] = producers.by_name()[from];
+    writer.String(name);
+    writer.Length(ids->size());
+    ids->ForEach([&](std::string_view id, StreamId entry) {
       writer.String(id);
       writer.Length(entry.ms);
       writer.Length(entry.seq);
@@ -33,26 +29,24 @@ void SaveRange(const StreamProducers& producers, ProducerAt from, ProducerAt to,
 }  // namespace
 
 void SaveProducers(const StreamProducers& producers, RdbWriter& writer) {
-  SaveRange(producers, producers.by_name().begin(), producers.by_name().end(), writer);
+  SaveRange(producers, 0, producers.by_name().size(), writer);
 }
 
 bool ProducersSaver::SaveSome(RdbWriter& writer) {
   constexpr size_t kIdsAField = 1000;
   if (producers_ == nullptr) return false;
   const StreamProducers::Producers& all = producers_->by_name();
-  const ProducerAt from = begun_ ? all.upper_bound(after_) : all.begin();
-  ProducerAt to = from;
-  for (size_t ids = 0; to != all.end() && ids < kIdsAField; ++to) ids += to->second->size() + 1;
+  const size_t from = next_;
+  for (size_t ids = 0; next_ < all.size() && ids < kIdsAField; ++next_) {
+    ids += all[next_].ids->size() + 1;
+  }
   Buffer field;
   RdbWriter inner(&field, writer.options());
-  SaveRange(*producers_, from, to, inner);
+  SaveRange(*producers_, from, next_, inner);
   writer.U8(static_cast<uint8_t>(RdbOpcode::kAux));
   writer.String(kStreamProducersField);
   writer.RawString(field.view());
-  begun_ = true;
-  if (to == all.end()) return false;
-  after_ = std::prev(to)->first;
-  return true;
+  return next_ < all.size();
 }
 
 void LoadProducers(RdbReader& reader, StreamValue* stream) {

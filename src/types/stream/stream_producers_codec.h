@@ -9,7 +9,7 @@
 // Version 10 has no word for it: in a file the same stands behind the stream as AUX fields, each with
 // some of the producers, which older servers pass over (persist/RDB_FORMAT.md).
 
-#include <string>
+#include <cstddef>
 #include <string_view>
 
 #include "types/stream/stream.h"
@@ -34,8 +34,7 @@ class ProducersSaver {
 
  private:
   const StreamProducers* producers_;
-  std::string after_;  // the name of the last one written
-  bool begun_ = false;
+  size_t next_ = 0;  // the first producer that is not written yet
 };
 
 }  // namespace torc

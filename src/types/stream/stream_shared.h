@@ -34,6 +34,8 @@ class Shared {
   explicit operator bool() const { return box_ != nullptr; }
   const T& operator*() const { return box_->value; }
   const T* operator->() const { return &box_->value; }
+  // Whether there is a value, and nobody else uses it.
+  bool is_own() const { return box_ != nullptr && ShareCount::IsOne(box_->refs); }
   // The value to write: a copy, if others use it.
   T& Write() {
     if (!ShareCount::IsOne(box_->refs)) *this = Make(std::as_const(box_->value));
