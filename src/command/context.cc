@@ -47,6 +47,12 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   return found;
 }
 
+Keyspace::Found CommandContext::WritePart(const KeyRef& key) {
+  const Keyspace::Found found = Find(key);
+  if (found && !session.no_touch) Owner(key).access_clock().Touch(found.entry);
+  return found;
+}
+
 [[gnu::noinline]] void CommandContext::AddEvent(DbIndex db, EventClass event_class,
                                                 std::string_view event, std::string_view key) {
   changes_->events.push_back({event_class, event, std::string(key), db});

@@ -114,6 +114,9 @@ class CommandContext {
   Keyspace::Found Find(const KeyRef& key) { return Owner(key).Find(session.db, key, now); }
   // For writing: touches the clock, counts nothing.
   Keyspace::Found Write(const KeyRef& key);
+  // The same without Keyspace::BeforeWrite, so without an undo image of the whole key: for commands
+  // that change it only through functions which call that themselves, or leave a patch.
+  Keyspace::Found WritePart(const KeyRef& key);
 
   // --- What changed
   // The command changed something; `count` is what Redis adds to its dirty counter.

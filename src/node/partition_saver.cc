@@ -10,6 +10,7 @@
 #include "persist/rdb_format.h"
 #include "persist/rdb_frame.h"
 #include "persist/snapshot_producer.h"
+#include "store/undo_copies.h"
 
 namespace torc::cluster {
 namespace {
@@ -76,15 +77,18 @@ void PartitionSaver::Begin(PartitionId partition, UnitNumber number) {
 void PartitionSaver::NoteUnit(PartitionId partition, std::span<const UndoImage> images) {
   for (const auto& save : saves_) {
     if (save->partition != partition) continue;
+    KeySet patched;
     for (const UndoImage& image : images) {
       const auto db = save->left.find(image.db);
       if (db == save->left.end()) continue;
       if (image.kind == UndoImage::Kind::kTable) return GiveUp(partition);
-      const std::string_view key = image.entry != nullptr ? image.entry->key() : image.key;
+      const std::string_view key = image.key_text();
       const bool is_passed = db == save->left.begin() && served_->HashOf(key) < save->hash;
       if (is_passed || !db->second.emplace(key).second) continue;
       if (image.entry != nullptr) save->records.Visit(image.db, *image.entry);
+      if (image.patch != nullptr) patched.emplace(image.db, key);
     }
+    VisitAsBefore(served_, images, patched, &save->records);
   }
 }
 

@@ -288,6 +288,15 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
 [[gnu::noinline]] Entry* Keyspace::SetExpiry(DbIndex db, const KeyRef& key, Found found,
                                              int64_t expiry_ms) {
   Entry* entry = found.entry;
+  if (undo_ != nullptr && entry->boxed() && !undo_->Covers(entry)) [[unlikely]] {
+    UndoLog* const undo = std::exchange(undo_, nullptr);
+    undo->AddPatch(UndoImage::Kind::kExpiry, db, key.partition, key.text)->expiry_ms =
+        entry->expiry_ms();
+    entry = SetExpiry(db, key, found, expiry_ms);
+    undo->Uncover(entry);
+    undo_ = undo;
+    return entry;
+  }
   if (entry->has_expiry() && expiry_ms != Entry::kNoExpiry) {
     BeforeWrite(db, key.partition, entry);
     entry->set_expiry_ms(expiry_ms);

@@ -209,13 +209,14 @@ class Keyspace {
   // The visitor is shown nothing any more. AdvanceSnapshot must still be called until it is false.
   void AbandonSnapshot() { snapshot_.visitor = nullptr; }
   bool snapshot_under_way() const { return snapshot_.under_way; }
-  // To be called before an entry's value is changed in place: CommandContext::Write does, and so do
-  // all functions above that change or remove an entry.
+  // Call before a value is changed in place. CommandContext::Write and the functions above do.
   void BeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
     if (entry->boxed()) NoteWriting(db, partition, *entry);
     if (writes_are_shown_) [[unlikely]]
       ShowBeforeWrite(db, partition, entry);
   }
+  // The same without an undo image. Returns the log that needs a patch from the caller, if any.
+  UndoLog* BeforePatch(DbIndex db, PartitionId partition, Entry* entry);
 
   // --- Partitions as a whole, and changes that are taken back (keyspace_partitions.cc)
   // All that a partition holds, in no keyspace; ends in one's PutPartition or DropPartition.
@@ -229,8 +230,7 @@ class Keyspace {
   size_t KeyCount(DbIndex db, PartitionId partition) const;
   PartitionTable* TableOf(DbIndex db, PartitionId partition) const;  // null: an unused database
   uint64_t flush_count() const { return flush_count_; }  // each may be the end of such tables
-  // From now on `undo` gets an image of whatever changes; null: not any more.
-  void SetUndo(UndoLog* undo);
+  void SetUndo(UndoLog* undo);  // it gets an image of whatever changes from now on; null: none
   // Takes changes back, the last first, without an effect; or frees the images: they stay.
   void Undo(std::vector<UndoImage> images);
   void Forget(std::vector<UndoImage> images);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "store/keyspace.h"
+#include "store/undo_copies.h"
 
 namespace torc {
 
@@ -84,16 +85,14 @@ void Keyspace::ImageOf(DbIndex db, PartitionId partition, const Entry& entry) {
   if (entry.has_parts_deadline() && ops(entry).length(entry) == 0) {
     return undo_->AddAbsent(db, partition, entry.key(), &entry);
   }
-  Entry* const copy = Entry::New(entry.key(), {.type = entry.type(),
-                                               .encoding = entry.encoding(),
-                                               .boxed = entry.boxed(),
-                                               .inline_bytes = entry.inline_bytes(),
-                                               .expiry_ms = entry.expiry_ms(),
-                                               .clock = entry.clock()});
-  const std::string_view value = entry.inline_value();
-  std::memcpy(copy->mutable_inline_value(), value.data(), value.size());
-  if (entry.boxed()) ops(entry).copy_value(entry, copy);
-  undo_->AddEntry(db, partition, &entry, copy);
+  undo_->AddEntry(db, partition, &entry, SharingCopy(*this, entry, entry.expiry_ms()));
+}
+
+UndoLog* Keyspace::BeforePatch(DbIndex db, PartitionId partition, Entry* entry) {
+  UndoLog* const undo = std::exchange(undo_, nullptr);
+  BeforeWrite(db, partition, entry);
+  undo_ = undo;
+  return undo != nullptr && !undo->Covers(entry) ? undo : nullptr;
 }
 
 void Keyspace::Flush(DbIndex db, PartitionId partition) {
@@ -137,11 +136,18 @@ void Keyspace::UndoOne(UndoImage& image) {
     data.emplace_back(image.db, std::move(*image.table));
     return PutPartition(image.partition, std::move(data));
   }
-  const bool existed = image.kind == UndoImage::Kind::kEntry;
-  const std::string_view text = existed ? image.entry->key() : std::string_view(image.key);
-  const KeyRef key = Ref(text);
-  if (const Found found = Peek(image.db, key)) Remove(image.db, key, found);
-  if (existed) Adopt(image.db, key, std::exchange(image.entry, nullptr));
+  const KeyRef key = Ref(image.key_text());
+  const Found found = Peek(image.db, key);
+  TORC_CHECK(image.patch == nullptr || found, "a patch has its key");
+  if (image.kind == UndoImage::Kind::kExpiry) {
+    SetExpiry(image.db, key, found, image.patch->expiry_ms);
+  } else if (image.kind == UndoImage::Kind::kBytes) {
+    BeforeWrite(image.db, key.partition, found.entry);
+    ops(*found.entry).restore_bytes(found.entry, *image.patch);
+  } else {
+    if (found) Remove(image.db, key, found);
+    if (image.entry != nullptr) Adopt(image.db, key, std::exchange(image.entry, nullptr));
+  }
   EndWrites();
 }
 

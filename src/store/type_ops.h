@@ -18,8 +18,9 @@ namespace torc {
 
 class BlockMover;  // base/memory.h
 class Entry;
-class RdbReader;  // persist/rdb_reader.h
-class RdbWriter;  // persist/rdb_writer.h
+class RdbReader;   // persist/rdb_reader.h
+class RdbWriter;   // persist/rdb_writer.h
+struct UndoPatch;  // store/undo_log.h
 
 // Redis's type numbers; the low four bits of an entry's first byte.
 enum class ValueType : uint8_t {
@@ -90,6 +91,13 @@ struct TypeOps {
   // Asks for the memory in which a part (field, member; empty: none is named) of a boxed value is, or
   // would be. The box's first two lines are on their way. Null: that is not worth it.
   void (*prefetch_part)(const Entry& entry, std::string_view part) = nullptr;
+
+  // --- For undo images of strings; null for other types, whose copy_value is O(1).
+
+  // Like copy_value for a boxed value, but O(1): the two share it until one is written.
+  void (*share_value)(const Entry& from, Entry* to) = nullptr;
+  // Takes back a write in place.
+  void (*restore_bytes)(Entry* entry, const UndoPatch& patch) = nullptr;
 
   // --- Of a type whose parts may have deadlines (Entry::has_parts_deadline); else null.
 

@@ -38,6 +38,22 @@ void UndoLog::AddTable(DbIndex db, PartitionId partition, PartitionTable table) 
                      .table = std::make_unique<PartitionTable>(std::move(table))});
 }
 
+UndoPatch* UndoLog::AddPatch(UndoImage::Kind kind, DbIndex db, PartitionId partition,
+                             std::string_view key) {
+  images_.push_back({.kind = kind,
+                     .db = db,
+                     .partition = partition,
+                     .key = std::string(key),
+                     .patch = std::make_unique<UndoPatch>()});
+  return images_.back().patch.get();
+}
+
+void UndoLog::Uncover(const Entry* entry) {
+  if (!Covers(entry)) return;
+  std::erase(seen_, entry);
+  many_seen_.erase(entry);
+}
+
 std::vector<UndoImage> UndoLog::TakeAll() {
   seen_.clear();
   if (!many_seen_.empty()) many_seen_.clear();
@@ -46,8 +62,7 @@ std::vector<UndoImage> UndoLog::TakeAll() {
 
 std::vector<UndoImage> UndoLog::TakeOf(DbIndex db, std::string_view key, Rest rest) {
   const auto belongs = [&](const UndoImage& image) {
-    if (image.kind == UndoImage::Kind::kTable || image.db != db) return false;
-    return image.kind == UndoImage::Kind::kEntry ? image.entry->key() == key : image.key == key;
+    return image.kind != UndoImage::Kind::kTable && image.db == db && image.key_text() == key;
   };
   const auto first = std::stable_partition(images_.begin(), images_.end(),
                                            [&](const UndoImage& image) { return !belongs(image); });
@@ -55,10 +70,7 @@ std::vector<UndoImage> UndoLog::TakeOf(DbIndex db, std::string_view key, Rest re
                                std::make_move_iterator(images_.end()));
   images_.erase(first, images_.end());
   if (rest == Rest::kNothing) return taken;
-  for (const UndoImage& image : taken) {
-    std::erase(seen_, image.original);
-    many_seen_.erase(image.original);
-  }
+  for (const UndoImage& image : taken) Uncover(image.original);
   return taken;
 }
 

@@ -9,8 +9,12 @@
 // made; applied from the last to the first (Keyspace::Undo) they give the state before the unit.
 // So an image too many is harmless, one too few is not.
 //
-// An image is a copy of the entry: of a large value it shares the nodes.
+// An image costs what the change costs, whatever the size of the value. Most are copies of the entry,
+// which share a boxed value until it is written; a collection then copies only the nodes on the way.
+// A string has no nodes, so where some of its bytes are written, or only a key's deadline changes, the
+// image is a patch: what was overwritten, and no reference to the value.
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -22,16 +26,30 @@
 
 namespace torc {
 
+// What a change in place has overwritten. It applies to the key as that change left it.
+struct UndoPatch {
+  struct Range {
+    size_t offset;
+    std::string bytes;
+  };
+  int64_t expiry_ms = Entry::kNoExpiry;  // kExpiry
+  size_t size_bytes = 0;                 // kBytes: the string's length, which can only have grown
+  std::vector<Range> ranges{};           // kBytes: in the order in which they were overwritten
+};
+
 // One key, or all of one table, as it was.
 struct UndoImage {
-  enum class Kind : uint8_t { kEntry, kAbsent, kTable };
+  enum class Kind : uint8_t { kEntry, kAbsent, kTable, kExpiry, kBytes };
   Kind kind = Kind::kAbsent;
   DbIndex db{};
   PartitionId partition{};
   Entry* entry = nullptr;                   // kEntry: owned; Keyspace::Forget frees it
   const Entry* original = nullptr;          // kEntry: where it was
-  std::string key{};                        // kAbsent
+  std::string key{};                        // kAbsent, kExpiry, kBytes
   std::unique_ptr<PartitionTable> table{};  // kTable: it was emptied by a flush
+  std::unique_ptr<UndoPatch> patch{};       // kExpiry, kBytes
+
+  std::string_view key_text() const { return entry != nullptr ? entry->key() : key; }
 };
 
 class UndoLog {
@@ -41,8 +59,13 @@ class UndoLog {
   // `entry` has just come into being.
   void AddAbsent(DbIndex db, PartitionId partition, std::string_view key, const Entry* entry);
   void AddTable(DbIndex db, PartitionId partition, PartitionTable table);
+  // Returns the patch, to be filled in before the unit ends. It does not cover the entry.
+  UndoPatch* AddPatch(UndoImage::Kind kind, DbIndex db, PartitionId partition,
+                      std::string_view key);
   // Whether the entry at this address needs no image: it has one, or came into being since.
   bool Covers(const Entry* entry) const;
+  // An entry without an image has moved to this address, which a covered one may have had.
+  void Uncover(const Entry* entry);
 
   bool empty() const { return seen_.empty() && images_.empty(); }
   // All images since the last unit's end. Those of commands that changed nothing are among them.

@@ -4,10 +4,13 @@
 
 #include <doctest/doctest.h>
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/memory.h"
+#include "store/undo_copies.h"
 #include "support/command_stream.h"
 #include "support/fake_clock.h"
 #include "support/test_shard.h"
@@ -19,11 +22,14 @@ class Client {
  public:
   explicit Client(Shard* shard) : shard_(shard) { shard->Welcome(session_, ClientId(1)); }
   ~Client() { shard_->Farewell(session_); }
-  void Run(const std::vector<std::string>& words) {
+  // Returns whether the reply is no error.
+  bool Run(const std::vector<std::string>& words) {
     const std::vector<std::string_view> argv(words.begin(), words.end());
     shard_->BeginTurn();
     shard_->Execute(session_, argv);
+    const bool is_error = session_.replies.bytes().view().starts_with('-');
     session_.replies.bytes().Clear();
+    return !is_error;
   }
 
  private:
@@ -139,6 +145,183 @@ TEST_CASE("a snapshot keeps its instant while partitions move, change there, and
         saved.Reclaim(100);
       } while (saved.AdvanceSnapshot(stream.Below(2)));
       CHECK(shown.digest == digest);
+    }
+  }
+}
+
+using Words = std::vector<std::string>;
+
+// Writes to a few strings of 0 to 300 kB and to a stream, and whatever else may happen to such keys.
+Words NextPartialWrite(CommandStream& random) {
+  const auto number = [&](uint64_t bound) { return std::to_string(random.Below(bound)); };
+  const std::string key = "s" + number(3);
+  const uint64_t bytes = std::vector<uint64_t>{900, 3000, 3000, 300'000}[random.Below(4)];
+  const std::string text(random.Below(40), static_cast<char>('a' + random.Below(26)));
+  const std::string group = "g" + number(2);
+  const std::vector<Words> commands = {
+      {"SETBIT", key, number(8 * bytes), number(2)},
+      {"SETRANGE", key, number(bytes), text},
+      {"SETRANGE", key, number(50), text},
+      {"APPEND", key, text},
+      {"BITFIELD", key, "SET", "i64", number(400), "-" + number(99), "INCRBY", "u13", number(400),
+       "4321", "SET", "u9", number(8 * bytes), "511"},
+      {"PEXPIRE", key, number(3000)},
+      {"PERSIST", key},
+      {"GETEX", key, "PX", "5000"},
+      {"PFADD", "hll", number(1'000'000), number(1'000'000)},
+      {"PFCOUNT", "hll"},
+      {"XADD", "x", "IDMP", "p" + number(50), number(200), "*", "f", "v"},
+      {"XREADGROUP", "GROUP", group, "c" + number(80), "COUNT", "1", "STREAMS", "x", ">"}};
+  const std::vector<Words> rare = {{"SET", key, std::string(bytes, 'v')},
+                                   {"DEL", key},
+                                   {"RENAME", key, "s" + number(3)},
+                                   {"COPY", key, "s" + number(3), "REPLACE"},
+                                   {"PEXPIRE", "x", "100000" + number(9)},
+                                   {"PERSIST", "x"},
+                                   {"XGROUP", "CREATE", "x", "g" + number(60), "0"},
+                                   {"XGROUP", "DELCONSUMER", "x", group, "c" + number(80)}};
+  const std::vector<Words>& from = random.Below(6) == 0 ? rare : commands;
+  return from[random.Below(from.size())];
+}
+
+// The digest of the keys that `images` are of, as VisitAsBefore shows them, and of all others.
+uint64_t DigestAsBefore(Keyspace* keyspace, const std::vector<UndoImage>& images) {
+  KeySet keys;
+  for (const UndoImage& image : images) keys.emplace(image.db, image.key_text());
+  DigestOfShown shown(keyspace);
+  VisitAsBefore(keyspace, images, keys, &shown);
+  keyspace->ForEach(DbIndex(0), [&](const Entry& entry) {
+    if (!keys.contains({DbIndex(0), entry.key()})) shown.Visit(DbIndex(0), entry);
+  });
+  return shown.digest;
+}
+
+TEST_CASE("writes in place are taken back exactly, unit by unit, also under a snapshot") {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    CAPTURE(seed);
+    FakeClock clock;
+    TestShard test({.partition_count = 1, .hash_seed = seed}, &clock);
+    Client client(&test.shard());
+    Keyspace& keyspace = test.shard().keyspace();
+    REQUIRE(client.Run({"XGROUP", "CREATE", "x", "g0", "0", "MKSTREAM"}));
+    REQUIRE(client.Run({"PFADD", "hll", "a"}));
+    REQUIRE(client.Run({"PFDEBUG", "TODENSE", "hll"}));
+    CommandStream random(seed);
+    UndoLog undo;
+    keyspace.SetUndo(&undo);
+    for (int round = 0; round < 25; ++round) {
+      std::vector<std::pair<uint64_t, std::vector<UndoImage>>> units;  // with the digest before
+      for (uint64_t i = 1 + random.Below(10); i > 0; --i) {
+        const uint64_t before = keyspace.Digest();
+        for (uint64_t j = 1 + random.Below(6); j > 0; --j) client.Run(NextPartialWrite(random));
+        units.emplace_back(before, undo.TakeAll());
+        REQUIRE(DigestAsBefore(&keyspace, units.back().second) == before);
+        clock.AdvanceMs(50);
+      }
+      const uint64_t saved = keyspace.Digest();
+      DigestOfShown shown(&keyspace);
+      keyspace.BeginSnapshot(&shown);
+      for (const uint64_t agreed = random.Below(units.size()); units.size() > agreed;) {
+        keyspace.Undo(std::move(units.back().second));
+        REQUIRE(keyspace.Digest() == units.back().first);
+        units.pop_back();
+      }
+      while (keyspace.AdvanceSnapshot(100)) {
+      }
+      CHECK(shown.digest == saved);
+      for (auto& unit : units) keyspace.Forget(std::move(unit.second));
+      const FiguresByType kept = keyspace.Figures(DbIndex(0));
+      const FiguresByType counted = keyspace.CountFigures(DbIndex(0));
+      for (size_t type = 0; type < kept.size(); ++type) {
+        CHECK(kept[type].value_bytes == counted[type].value_bytes);
+      }
+    }
+    keyspace.SetUndo(nullptr);
+  }
+}
+
+// Commands, separated by `;`, in which each `#` stands for a number.
+void RunNumbered(Client& client, std::string_view script, size_t number) {
+  Words words(1);
+  for (const char letter : std::string(script) + ';') {
+    if (letter == ' ') {
+      words.emplace_back();
+    } else if (letter != ';') {
+      words.back() += letter == '#' ? std::to_string(number) : std::string(1, letter);
+    } else if (!words[0].empty()) {
+      if (!client.Run(words)) FAIL(script);
+      words = Words(1);
+    }
+  }
+}
+
+struct LargeValue {
+  std::string_view once;  // makes the key
+  std::string_view each;  // then adds one of many parts
+  std::vector<std::string_view> changes;
+};
+
+TEST_CASE("an undo image takes memory for the change, not for the value") {
+  constexpr size_t kParts = 4000;
+  constexpr size_t kChanges = 20;
+  const std::vector<std::string_view> of_strings = {"SETBIT k # 1",
+                                                    "SETRANGE k # text",
+                                                    "APPEND k text",
+                                                    "BITFIELD k SET u8 # 7 INCRBY i64 9# 1",
+                                                    "EXPIRE k 9#;SETBIT k 1# 1",
+                                                    "PERSIST k;APPEND k text;EXPIRE k 9#",
+                                                    "RENAME k other;RENAME other k"};
+  const std::string long_element = "RPUSH k " + std::string(200'000, 'v');
+  const std::vector<LargeValue> values = {
+      {long_element, "", {"RPUSH k v;RPOP k", "LPUSH k v;LPOP k"}},
+      {"SETRANGE k 100000 v", "", of_strings},
+      {"SETRANGE k 2000000 v", "", of_strings},
+      {"PFADD k a;PFDEBUG TODENSE k", "", {"PFADD k new#", "PFADD k other#;PFCOUNT k"}},
+      {"", "RPUSH k an-element-of-some-length-#", {"RPUSH k #", "LPOP k", "LSET k # v"}},
+      {"", "SADD k member#", {"SADD k new#", "SPOP k", "RENAME k other;RENAME other k"}},
+      {"", "HSET k field# value#", {"HSET k new# v", "HEXPIRE k 99 FIELDS 1 new#", "HDEL k new#"}},
+      {"", "ZADD k # member#", {"ZADD k # new#", "ZPOPMIN k", "EXPIRE k 9#"}},
+      {"", "ARSET k # value#", {"ARSET k # new", "ARDEL k #"}},
+      {"XADD k * f v", "XGROUP CREATE k g# 0", {"XREADGROUP GROUP g# c STREAMS k >"}},
+      {"XGROUP CREATE k g 0 MKSTREAM",
+       "XADD k 1-# f v;XREADGROUP GROUP g c# STREAMS k >",
+       {"XADD k * f v", "XACK k g 1-#", "XREADGROUP GROUP g c# COUNT 1 CLAIM 0 STREAMS k >"}},
+      {"", "XADD k IDMP p# id * f v", {"XADD k IDMP p# new * f v"}},
+      {"XADD k * f v;XCFGSET k IDMP-MAXSIZE 10000",
+       "XADD k IDMP p # * f v",
+       {"XADD k IDMP p new# * f v"}}};
+  for (const LargeValue& value : values) {
+    FakeClock clock;
+    TestShard test({.partition_count = 1}, &clock);
+    Client client(&test.shard());
+    Keyspace& keyspace = test.shard().keyspace();
+    RunNumbered(client, value.once, 0);
+    for (size_t i = 1; i <= kParts && !value.each.empty(); ++i) RunNumbered(client, value.each, i);
+    // A patch, or the nodes on the way to what has changed.
+    const size_t image_bytes_max =
+        value.each.empty() && value.once != long_element ? 2'000 : 16'000;
+    for (const std::string_view change : value.changes) {
+      CAPTURE(std::string(change));
+      RunNumbered(client, change, kChanges + 1);  // with what is made once
+      const uint64_t digest = keyspace.Digest();
+      UndoLog undo;
+      keyspace.SetUndo(&undo);
+      std::vector<std::vector<UndoImage>> units;
+      MemoryMeter meter;
+      meter.CountThisThread();
+      const size_t before_bytes = meter.thread_bytes();
+      for (size_t i = 1; i <= kChanges; ++i) {
+        RunNumbered(client, change, i);
+        units.push_back(undo.TakeAll());
+      }
+      const auto held_bytes = static_cast<int64_t>(meter.thread_bytes() - before_bytes);
+      CHECK(held_bytes > 0);
+      CHECK(held_bytes < static_cast<int64_t>(kChanges * image_bytes_max));
+      for (; !units.empty(); units.pop_back()) keyspace.Undo(std::move(units.back()));
+      keyspace.SetUndo(nullptr);
+      CHECK(keyspace.Digest() == digest);
+      while (keyspace.Reclaim(1000)) {
+      }
     }
   }
 }

@@ -74,7 +74,7 @@ void ExpireKey(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   if (!deadline_ms) {
     return context.reply.Error(errors::InvalidExpireTime(context.command.spec.name));
   }
-  const Keyspace::Found found = context.Write(key);
+  const Keyspace::Found found = context.WritePart(key);
   if (!found || !ConditionsHold(*conditions, *found.entry, *deadline_ms)) {
     return context.reply.Integer(0);
   }
@@ -178,7 +178,7 @@ constexpr CommandSpec kPexpiretime = TtlSpec(
 
 void Persist(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
-  const Keyspace::Found found = context.Write(key);
+  const Keyspace::Found found = context.WritePart(key);
   if (!found || !found.entry->has_expiry()) return context.reply.Integer(0);
   context.Owner(key).SetExpiry(context.session.db, key, found, Entry::kNoExpiry);
   context.Changed(EventClass::kGeneric, "persist", key.text);

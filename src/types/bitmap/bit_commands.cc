@@ -27,7 +27,7 @@ void Setbit(CommandContext& context, ArgCursor args) {
   const auto string = GrownForBits(context, key, *offset + 1);
   if (!string) return;
   const bool old = BitAt(StringView(*context.Find(key).entry).text(), *offset);
-  SetBitAt(string->bytes, *offset, *value == 1);
+  SetBitAt(string->edit.Write(*offset / 8, 1), *offset, *value == 1);
   if (string->grown || old != (*value == 1)) {
     context.Changed(EventClass::kString, "setbit", key.text);
   }

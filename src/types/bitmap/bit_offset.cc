@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "types/string/string.h"
-
 namespace torc {
 
 std::optional<uint64_t> ParseBitOffset(CommandContext& context, std::string_view text,
@@ -25,7 +23,7 @@ std::optional<uint64_t> ParseBitOffset(CommandContext& context, std::string_view
 }
 
 std::optional<GrownString> GrownForBits(CommandContext& context, const KeyRef& key, uint64_t bits) {
-  WritableString string = WriteString(context, key);
+  WritableString string = WriteStringPart(context, key);
   if (string.wrong_type) return std::nullopt;
   const size_t needed_bytes = (bits + 7) / 8;
   size_t old_bytes = 0;
@@ -37,8 +35,8 @@ std::optional<GrownString> GrownForBits(CommandContext& context, const KeyRef& k
     old_bytes = StringBytes(*string.entry());
   }
   MakeRoomInSlices(context, &string, std::max(old_bytes, needed_bytes));
-  char* bytes = ResizeString(string.place, std::max(old_bytes, needed_bytes));
-  return GrownString{bytes, is_new || needed_bytes > old_bytes};
+  const StringEdit edit = ResizeString(string.place, std::max(old_bytes, needed_bytes));
+  return GrownString{edit, is_new || needed_bytes > old_bytes};
 }
 
 }  // namespace torc

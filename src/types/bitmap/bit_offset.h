@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "command/context.h"
+#include "types/string/string.h"
 
 namespace torc {
 
@@ -16,7 +17,7 @@ std::optional<uint64_t> ParseBitOffset(CommandContext& context, std::string_view
                                        unsigned field_bits = 0);
 
 struct GrownString {
-  char* bytes;
+  StringEdit edit;
   bool grown;  // longer than before, or new
 };
 // The key's string, made if absent and extended with zeros to hold `bits` bits. Replies WRONGTYPE

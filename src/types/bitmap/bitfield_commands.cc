@@ -101,9 +101,9 @@ void RunReads(CommandContext& context, const KeyRef& key,
 
 // Runs one operation on a string that is long enough for every write.
 enum class Outcome : uint8_t { kRead, kRefused, kSame, kChanged };
-Outcome RunOne(ReplyWriter& reply, char* bytes, size_t size_bytes,
+Outcome RunOne(ReplyWriter& reply, const StringEdit& edit, size_t size_bytes,
                const FieldOperation& operation) {
-  const int64_t old = ReadField({bytes, size_bytes}, operation.offset, operation.type);
+  const int64_t old = ReadField({edit.bytes(), size_bytes}, operation.offset, operation.type);
   if (operation.kind == FieldOperation::Kind::kGet) {
     reply.Integer(old);
     return Outcome::kRead;
@@ -115,7 +115,9 @@ Outcome RunOne(ReplyWriter& reply, char* bytes, size_t size_bytes,
     reply.Null();
     return Outcome::kRefused;
   }
-  WriteField(bytes, operation.offset, operation.type, *fitted);
+  const size_t touched_bytes = (operation.offset % 8 + operation.type.bits + 7) / 8;
+  WriteField(edit.Write(operation.offset / 8, touched_bytes), operation.offset, operation.type,
+             *fitted);
   reply.Integer(set ? old : *fitted);
   return old == *fitted ? Outcome::kSame : Outcome::kChanged;
 }
@@ -133,7 +135,7 @@ void RunWrites(CommandContext& context, const KeyRef& key,
   uint64_t changes = 0;
   context.reply.Array(operations.size());
   for (const FieldOperation& operation : operations) {
-    const Outcome outcome = RunOne(context.reply, string->bytes, size_bytes, operation);
+    const Outcome outcome = RunOne(context.reply, string->edit, size_bytes, operation);
     if (outcome == Outcome::kChanged || (outcome == Outcome::kSame && string->grown)) ++changes;
   }
   if (changes > 0) return context.Changed(EventClass::kString, "setbit", key.text, changes);

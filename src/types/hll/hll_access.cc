@@ -9,7 +9,7 @@ bool CheckHyperLogLog(CommandContext& context, const Entry* entry) {
 }
 
 bool OpenHyperLogLog(CommandContext& context, const KeyRef& key, WritableString* string) {
-  *string = WriteString(context, key);
+  *string = WriteStringPart(context, key);
   if (string->wrong_type || !CheckHyperLogLog(context, string->entry())) return false;
   const Entry* const entry = string->entry();
   if (entry == nullptr || entry->encoding() == static_cast<uint8_t>(StringEncoding::kRaw)) {

@@ -30,12 +30,14 @@ void ReplayForCopies(CommandContext& context, const KeyRef& key) {
 
 // Adds the elements to a dense value where it stands; returns whether any of them changed it.
 bool AddInPlace(const WritableString& string, Argv elements) {
-  char* bytes = ResizeString(string.place, kHllDenseBytes);
+  const StringEdit edit = ResizeString(string.place, kHllDenseBytes);
   bool changed = false;
   for (const std::string_view element : elements) {
-    changed |= ObserveDense(bytes, ObserveElement(element)) == HllResult::kChanged;
+    const HllObservation observation = ObserveElement(element);
+    char* const bytes = edit.Write(DenseRegisterOffset(observation.index), 2);
+    changed |= ObserveDense(bytes, observation) == HllResult::kChanged;
   }
-  if (changed) InvalidateCardinality(bytes);
+  if (changed) InvalidateCardinality(edit.Write(0, kHllHeaderBytes));
   return changed;
 }
 
@@ -125,9 +127,10 @@ void CountOne(CommandContext& context, const KeyRef& key) {
     // Only its leader changes a copy.
     if (context.session.reads_copy)
       return context.reply.Integer(static_cast<int64_t>(*cardinality));
-    const WritableString string = WriteString(context, key);
+    const WritableString string = WriteStringPart(context, key);
     const size_t size_bytes = StringBytes(*string.entry());
-    SetCachedCardinality(ResizeString(string.place, size_bytes), *cardinality);
+    const StringEdit edit = ResizeString(string.place, size_bytes);
+    SetCachedCardinality(edit.Write(0, kHllHeaderBytes), *cardinality);
     context.Changed(EventClass::kUnannounced, "pfcount", key.text);
   }
   context.reply.Integer(static_cast<int64_t>(*cardinality));

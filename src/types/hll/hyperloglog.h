@@ -50,6 +50,10 @@ HllEncoding HllEncodingOf(std::string_view bytes);
 std::string NewHyperLogLog();
 
 enum class HllResult : uint8_t { kSame, kChanged, kCorrupt };
+// Where a register of a dense one begins: it lies within that byte and the next.
+inline size_t DenseRegisterOffset(uint32_t index) {
+  return kHllHeaderBytes + size_t{index} * 6 / 8;
+}
 // Raises a register of a dense one.
 HllResult ObserveDense(char* bytes, HllObservation observation);
 // Raises a register of either; a sparse one that would pass `sparse_bytes_max` becomes dense. The

@@ -159,12 +159,14 @@ ListBlock* SplitBlock(ListBlock** box, uint32_t index) {
   return right;
 }
 
+bool CanTrim(const ListBlock& block) {
+  return AllocationSize(sizeof(ListBlock) + block.used_bytes()) < BlockBytes(block);
+}
+
 void TrimBlock(ListBlock** box) {
   ListBlock* const block = *box;
-  const size_t capacity =
-      AllocationSize(sizeof(ListBlock) + block->used_bytes()) - sizeof(ListBlock);
-  if (capacity >= block->capacity) return;
-  *box = CopyBlock(*block, capacity, 0);
+  if (!CanTrim(*block)) return;
+  *box = CopyBlock(*block, block->used_bytes(), 0);
   UnrefBlock(block);
 }
 

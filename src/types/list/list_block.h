@@ -59,5 +59,7 @@ void AppendBlock(ListBlock** block, const ListBlock& other);
 ListBlock* SplitBlock(ListBlock** block, uint32_t index);
 // Gives back room that the block does not need while nothing is written to it.
 void TrimBlock(ListBlock** block);
+// Whether TrimBlock would give back anything.
+bool CanTrim(const ListBlock& block);
 
 }  // namespace torc

@@ -60,13 +60,16 @@ void List::PushLarge(ListEnd end, std::string_view text) {
   if (!tree().empty()) {
     ListTree::Cursor at = tree().At(at_head ? 0 : tree().weight() - 1);
     const bool takes = BlockTakes(*at.item().block, text.size());
-    ListBlock* own = OwnAt(at);
-    if (takes) {
-      InsertInBlock(&own, at_head ? 0 : own->used_bytes(), form);
-    } else {
-      TrimBlock(&own);
+    // A full block that a copy shares is left alone if possible: its one element may be very long.
+    if (takes || CanTrim(*at.item().block)) {
+      ListBlock* own = OwnAt(at);
+      if (takes) {
+        InsertInBlock(&own, at_head ? 0 : own->used_bytes(), form);
+      } else {
+        TrimBlock(&own);
+      }
+      Update(at, own);
     }
-    Update(at, own);
     if (takes) return;
   }
   ListBlock* fresh = NewBlock(form.size_bytes());

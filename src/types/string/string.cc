@@ -15,7 +15,7 @@
 namespace torc {
 namespace {
 
-// A large string outside its entry. A snapshot that holds it and copies of a very long one have
+// A large string outside its entry. Snapshots, undo images and copies of a very long one have
 // references of their own; who writes to one with several references copies it first.
 struct Blob {
   size_t size_bytes;
@@ -278,19 +278,26 @@ bool ResizeCopies(const Entry& entry, size_t size_bytes) {
   return size_bytes > blob->capacity_bytes() || !ShareCount::IsOne(blob->refs);
 }
 
-char* ResizeString(const StringPlace& place, size_t size_bytes) {
+StringEdit ResizeString(const StringPlace& place, size_t size_bytes) {
   Entry* entry = place.found.entry;
   TORC_DCHECK(entry != nullptr, "only an existing string is resized");
-  place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
+  TORC_DCHECK(size_bytes >= StringBytes(*entry), "a string is never cut");
   if (entry->boxed() && EncodingOf(*entry) != StringEncoding::kPacked) {
-    if (GrowsFar(entry, size_bytes)) return Lengthen(entry, size_bytes);
+    UndoPatch* patch = nullptr;
+    if (UndoLog* const undo = place.keyspace->BeforePatch(place.db, place.key.partition, entry)) {
+      patch =
+          undo->AddPatch(UndoImage::Kind::kBytes, place.db, place.key.partition, place.key.text);
+      patch->size_bytes = BlobOf(*entry)->size_bytes;
+    }
+    if (GrowsFar(entry, size_bytes)) return StringEdit(Lengthen(entry, size_bytes), patch);
     Blob* blob = GrowBlob(entry, size_bytes);
     if (size_bytes > blob->size_bytes) {
       ClearBytes(blob->data() + blob->size_bytes, size_bytes - blob->size_bytes);
     }
     blob->size_bytes = size_bytes;
-    return blob->data();
+    return StringEdit(blob->data(), patch);
   }
+  place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
   const StringView old(*entry);
   const size_t kept = std::min(old.text().size(), size_bytes);
   const int64_t expiry_ms = entry->expiry_ms();
@@ -298,11 +305,12 @@ char* ResizeString(const StringPlace& place, size_t size_bytes) {
     Blob* blob = NewBlob(size_bytes, CapacityToGrow(size_bytes), Content::kZeros);
     std::memcpy(blob->data(), old.text().data(), kept);
     PutBlob(place, blob, StringEncoding::kRaw, expiry_ms);
-    return blob->data();
+    return StringEdit(blob->data());
   }
   std::string bytes(old.text().substr(0, kept));
   bytes.resize(size_bytes, '\0');
-  return PutInline(place, bytes, StringEncoding::kRaw, expiry_ms)->mutable_inline_value();
+  return StringEdit(
+      PutInline(place, bytes, StringEncoding::kRaw, expiry_ms)->mutable_inline_value());
 }
 
 namespace {
@@ -356,20 +364,33 @@ class ClonedBlob final : public ClonedValue {
   char* end_ = blob_->data() + blob_->capacity_bytes();  // of what is left, while it is being freed
 };
 
+void ShareBlob(const Entry& from, Entry* to) {
+  Blob* const blob = BlobOf(from);
+  if (ShareCount::Owners(blob->refs) >= kCopiesMax) {
+    return to->set_value_box(NewStringBox(RawText(from)));
+  }
+  ShareCount::Add(blob->refs);
+  to->set_value_box(blob);
+}
+
+void RestoreBytes(Entry* entry, const UndoPatch& patch) {
+  TORC_CHECK(entry->boxed() && BlobOf(*entry)->size_bytes >= patch.size_bytes,
+             "a patch applies to the string that it was made of");
+  Blob* const blob = OwnBlob(entry);
+  for (auto range = patch.ranges.rbegin(); range != patch.ranges.rend(); ++range) {
+    std::memcpy(blob->data() + range->offset, range->bytes.data(), range->bytes.size());
+  }
+  blob->size_bytes = patch.size_bytes;
+}
+
 void CopyValue(const Entry& from, Entry* to) {
   if (!from.boxed()) {
     const std::string_view bytes = from.inline_value();
     if (!bytes.empty()) std::memcpy(to->mutable_inline_value(), bytes.data(), bytes.size());
     return;
   }
-  Blob* const old = BlobOf(from);
-  if (old->size_bytes >= kSharedCopyBytesMin && ShareCount::Owners(old->refs) < kCopiesMax) {
-    ShareCount::Add(old->refs);
-    return to->set_value_box(old);
-  }
-  Blob* blob = NewBlob(old->size_bytes, old->size_bytes);
-  std::memcpy(blob->data(), old->data(), old->size_bytes);
-  to->set_value_box(blob);
+  if (BlobOf(from)->size_bytes >= kSharedCopyBytesMin) return ShareBlob(from, to);
+  to->set_value_box(NewStringBox(RawText(from)));
 }
 
 bool Relocate(Entry* entry, BlockMover& mover, uint64_t* /*place*/, size_t /*items_max*/) {
@@ -418,6 +439,8 @@ const TypeOps kStringType = {.name = "string",
                              .length = Length,
                              .reference_count = ReferenceCount,
                              .digest = DigestValue,
+                             .share_value = ShareBlob,
+                             .restore_bytes = RestoreBytes,
                              .relocate = Relocate,
                              .rdb_types = RdbTypes({RdbType::kString}),
                              .rdb_type = StringRdbType,

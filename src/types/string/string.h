@@ -13,11 +13,13 @@
 //
 // The names and the boundary of 44 are Redis's: OBJECT ENCODING shows them.
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/text.h"
@@ -68,10 +70,29 @@ Entry* SetString(const StringPlace& place, std::string_view text, int64_t expiry
                  StringForm form = StringForm::kAsSet);
 // Sets an integer, in place where the entry holds one already.
 Entry* SetInteger(const StringPlace& place, int64_t value, int64_t expiry_ms);
-// Gives the value `size_bytes` bytes (more: filled with zeros; fewer: cut), raw, keeping its
-// content and expiry, and returns the bytes for writing. Amortised O(added bytes) for growing
-// values.
-char* ResizeString(const StringPlace& place, size_t size_bytes);
+
+// The bytes of a string, for writing within one command.
+class StringEdit {
+ public:
+  explicit StringEdit(char* bytes, UndoPatch* patch = nullptr) : bytes_(bytes), patch_(patch) {}
+  const char* bytes() const { return bytes_; }
+  // Returns the string's first byte. The caller may write `count` bytes from `offset` on.
+  char* Write(size_t offset, size_t count) const {
+    if (patch_ != nullptr && offset < patch_->size_bytes) [[unlikely]] {
+      count = std::min(count, patch_->size_bytes - offset);
+      patch_->ranges.push_back({offset, std::string(bytes_ + offset, count)});
+    }
+    return bytes_;
+  }
+
+ private:
+  char* bytes_;
+  UndoPatch* patch_;  // null: nothing will be taken back, or the key has a whole image
+};
+
+// Gives the value `size_bytes` bytes, no fewer than it has (the new ones are zeros), raw, keeping its
+// content and expiry. Amortised O(added bytes) for growing values.
+StringEdit ResizeString(const StringPlace& place, size_t size_bytes);
 // Whether making it so long, or writing to it at all, would copy bytes that are outside the entry.
 bool ResizeCopies(const Entry& entry, size_t size_bytes);
 // What stands in the entry of a string longer than Entry::kInlineBytesMax; the entry will own it.
@@ -110,6 +131,8 @@ struct WritableString {
 };
 
 WritableString WriteString(CommandContext& context, const KeyRef& key);
+// The same for commands that go on with ResizeString (CommandContext::WritePart).
+WritableString WriteStringPart(CommandContext& context, const KeyRef& key);
 // To be called before ResizeString where that may be asked for much: if many bytes would be copied,
 // they are now, and others run meanwhile (command/yielder.h). The place may be another then.
 void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t size_bytes);

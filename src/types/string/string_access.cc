@@ -24,6 +24,12 @@ WritableString WriteString(CommandContext& context, const KeyRef& key) {
   return out;
 }
 
+WritableString WriteStringPart(CommandContext& context, const KeyRef& key) {
+  const Keyspace::Found found = context.WritePart(key);
+  return {.wrong_type = RefuseOtherType(context, found.entry, ValueType::kString),
+          .place = {&context.Owner(key), context.session.db, key, found}};
+}
+
 void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t size_bytes) {
   constexpr size_t kBytesPerElement = 64;
   const Entry* const entry = string->entry();

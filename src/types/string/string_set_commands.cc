@@ -363,7 +363,7 @@ constexpr CommandSpec kGetex = {.name = "getex",
 void Append(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const std::string_view tail = args.Next();
-  WritableString string = WriteString(context, key);
+  WritableString string = WriteStringPart(context, key);
   if (string.wrong_type) return;
   size_t size_bytes = tail.size();
   if (string.entry() == nullptr) {
@@ -373,7 +373,7 @@ void Append(CommandContext& context, ArgCursor args) {
     if (!CheckStringSize(context, old_bytes, tail.size())) return;
     size_bytes += old_bytes;
     MakeRoomInSlices(context, &string, size_bytes);
-    char* bytes = ResizeString(string.place, size_bytes);
+    char* bytes = ResizeString(string.place, size_bytes).Write(old_bytes, tail.size());
     if (!tail.empty()) std::memcpy(bytes + old_bytes, tail.data(), tail.size());
   }
   context.Changed(EventClass::kString, "append", key.text);
@@ -405,7 +405,7 @@ void Setrange(CommandContext& context, ArgCursor args) {
   const std::string_view bytes = args.Next();
   if (!args.Done(context.reply)) return;
   if (offset < 0) return context.reply.Error(errors::kOffsetOutOfRange);
-  const WritableString string = WriteString(context, key);
+  const WritableString string = WriteStringPart(context, key);
   if (string.wrong_type) return;
   const size_t old_bytes = string.entry() == nullptr ? 0 : StringBytes(*string.entry());
   if (bytes.empty()) return context.reply.Integer(static_cast<int64_t>(old_bytes));
@@ -418,7 +418,8 @@ void Setrange(CommandContext& context, ArgCursor args) {
     target = WriteString(context, key);
   }
   MakeRoomInSlices(context, &target, size_bytes);
-  std::memcpy(ResizeString(target.place, size_bytes) + at, bytes.data(), bytes.size());
+  const StringEdit edit = ResizeString(target.place, size_bytes);
+  std::memcpy(edit.Write(at, bytes.size()) + at, bytes.data(), bytes.size());
   context.Changed(EventClass::kString, "setrange", key.text);
   context.reply.Integer(static_cast<int64_t>(size_bytes));
 }
