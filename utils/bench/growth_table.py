@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """What grows with the job, beside redis-server: each row at two sizes, ten times apart or nearly so.
 
-utils/bench/growth_table.py [--ours SERVER] [--peer SERVER] [--only N,N] [--limit SECONDS]
+utils/bench/growth_table.py [--ours SERVER] [--peer SERVER] [--cluster] [--only N,N] [--limit SECONDS]
 
 A cell is "Torc / redis-server" in milliseconds of the server's CPU time, on all its threads; with "stall" the longest that
 another client's PING took meanwhile, with "MB" what the peak of memory grew by. `growth` is the larger size's figure over the
 smaller's: much more than the ratio of the sizes is more than the job. Servers run on free ports of this machine and end with
 their row.
+
+With --cluster Torc is three nodes with one partition, and the figures are its leader's. A job that a cluster refuses (keys of several
+slots, SWAPDB) shows the error; the starts are left out.
 """
 import argparse
 import itertools
@@ -26,6 +29,7 @@ from suite.cpu_time import threads_cpu_ns
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 sys.path.insert(0, os.path.join(ROOT, "redis-tests", "support"))
+from cluster_under_test import Cluster  # noqa: E402
 from link import Link  # noqa: E402
 from server_under_test import Server  # noqa: E402
 
@@ -64,11 +68,36 @@ class Pinger(threading.Thread):
             self.longest_ms = max(self.longest_ms, (time.monotonic() - asked) * 1000)
 
 
+class Leader:
+    """In place of a Server: the node that leads the only partition of a cluster of three."""
+
+    def __init__(self, binary: str, *args: str) -> None:
+        self.cluster = Cluster(binary, lines=("cluster-partitions 1",), threads=(1,))
+        try:
+            for node in self.cluster.nodes:
+                node.start(*args)
+            self.cluster.wait_ok()
+            self.port = self.cluster.nodes[0].call("CLUSTER", "SLOTS")[0][2][1]
+            self.process = next(node.process for node in self.cluster.nodes if node.port == self.port)
+        except BaseException:
+            self.stop()
+            raise
+
+    def stop(self) -> None:
+        self.cluster.stop()
+
+
+@dataclass
+class Program:
+    binary: str
+    kind: type[Server] | type[Leader] = Server
+
+
 class Contestant:
     """A server with its figures."""
 
-    def __init__(self, binary: str, *args: str) -> None:
-        self.server = Server(binary, "--maxclients", "12000", *args)
+    def __init__(self, program: Program, *args: str) -> None:
+        self.server = program.kind(program.binary, "--maxclients", "12000", *args)
         self.pid = self.server.process.pid
         self.link = Link(self.server.port)
         self.link.socket.settimeout(600)
@@ -138,14 +167,14 @@ class Contestant:
 
 # --- The rows: each prepares a server and has it do the job, of this size.
 
-Job = Callable[[str, int], Figure]
+Job = Callable[[Program, int], Figure]
 
 
 def job(prepare: Callable[[Contestant, int], object], work: Callable[[Contestant, int], object],
         *args: str) -> Job:
     """What `prepare` returns lives as long as the work goes on."""
-    def run(binary: str, size: int) -> Figure:
-        server = Contestant(binary, *args)
+    def run(program: Program, size: int) -> Figure:
+        server = Contestant(program, *args)
         try:
             kept = prepare(server, size)
             with server.measured() as figure:
@@ -163,11 +192,11 @@ def nothing(_server: Contestant, _size: int) -> None:
 
 def start_with(option: str, lines: Callable[[int], Iterable[str]]) -> Job:
     """Up to the first answer of a server that reads this file."""
-    def run(binary: str, size: int) -> Figure:
+    def run(program: Program, size: int) -> Figure:
         with tempfile.NamedTemporaryFile("w", prefix="growth-") as file:
             file.writelines(lines(size))
             file.flush()
-            server = Contestant(binary, option, file.name)
+            server = Contestant(program, option, file.name)
             figure = Figure()
             figure.cpu_ms = server.cpu_ms()
             server.close()
@@ -290,6 +319,30 @@ def read_all(*words: object) -> Callable[[Contestant, int], object]:
     return work
 
 
+def long_string(server: Contestant, size: int) -> None:
+    server.link.ask("SETRANGE", "k", size, "v")
+
+
+def filled(command: str, of_one: Callable[[int], Words]) -> Callable[[Contestant, int], object]:
+    return lambda server, size: fill(server, size, command, "k", of_one)
+
+
+def with_long_part(*words: object) -> Callable[[Contestant, int], object]:
+    return lambda server, size: server.link.ask(*words, b"v" * size)
+
+
+def stream_of(script: str) -> Callable[[Contestant, int], object]:
+    def prepare(server: Contestant, size: int) -> None:
+        server.link.ask("XGROUP", "CREATE", "k", "g", 0, "MKSTREAM")
+        server.pipeline(numbered(script, size))
+    return prepare
+
+
+def numbered(script: str, times: int) -> Iterator[Words]:
+    """Commands, separated by `;`, so many times; `#` counts from 1."""
+    return (tuple(words.replace("#", str(i + 1)).split()) for i in range(times) for words in script.split(";"))
+
+
 @dataclass
 class Row:
     number: int
@@ -297,10 +350,18 @@ class Row:
     sizes: tuple[int, int]
     job: Job
     figure: str = "cpu_ms"
+    in_cluster: bool = True
+
+
+def small_changes(of: str, size: int, prepare: Callable[[Contestant, int], object], script: str) -> Row:
+    """The job is the same at both sizes, so its growth should be 1."""
+    names = ", ".join(dict.fromkeys(words.split()[0] for words in script.split(";")))
+    return Row(17, f"500 × {names}; {of}", (size, 10 * size),
+               job(prepare, lambda server, _size: server.pipeline(numbered(script, 500), 10)))
 
 
 ROWS = [
-    Row(1, "start with an ACL file of N users", (20_000, 200_000), start_with("--aclfile", users)),
+    Row(1, "start with an ACL file of N users", (20_000, 200_000), start_with("--aclfile", users), in_cluster=False),
     Row(2, "N connections: 20 × CLIENT INFO, LIST ID, KILL, INFO, MEMORY STATS, ACL SETUSER", (1_000, 10_000),
         job(lambda server, size: server.connect(size), ask_about_clients)),
     Row(3, "N clients wait for one list, then N RPUSH", (1_000, 10_000),
@@ -338,7 +399,7 @@ ROWS = [
         job(libraries, lambda server, size: server.link.ask("FUNCTION", "RESTORE", server.dump, "FLUSH"))),
     Row(11, "a library of N functions", (1_000, 10_000), job(nothing, one_library)),
     Row(12, "start with N user lines in the config", (3_000, 30_000),
-        start_with("--include", lambda size: itertools.islice(users(size), 1, None))),
+        start_with("--include", lambda size: itertools.islice(users(size), 1, None)), in_cluster=False),
     Row(13, "table.sort of N in a script", (100_000, 1_000_000),
         job(nothing, lambda server, size: server.link.ask("EVAL", SORT_SCRIPT, 0, size))),
     Row(14, "100 × SPOP s 1000 of N", (200_000, 2_000_000),
@@ -364,11 +425,29 @@ ROWS = [
     Row(16, "N pipelined scripts of half a millisecond: stall", (100, 1_000),
         job(nothing, lambda server, size: server.pipeline((("EVAL", SLOW_SCRIPT, 0) for _ in range(size)), size)),
         "stall_ms"),
+    small_changes("a string of N bytes", 1_600_000, long_string, "SETBIT k # 1;SETRANGE k # v;APPEND k v;BITFIELD k INCRBY u8 # 1"),
+    small_changes("a string of N bytes", 1_600_000, long_string, "EXPIRE k 999#;APPEND k v;PERSIST k"),
+    small_changes("a list of N", 50_000, filled("RPUSH", lambda i: (f"e{i}",)), "RPUSH k v;LPOP k;LSET k # v"),
+    small_changes("a set of N", 50_000, filled("SADD", lambda i: (f"m{i}",)), "SADD k new#;SPOP k"),
+    small_changes("a hash of N", 50_000, filled("HSET", lambda i: (f"f{i}", i)), "HSET k new# v;HDEL k f#"),
+    small_changes("a sorted set of N", 50_000, filled("ZADD", lambda i: (i, f"m{i}")), "ZADD k # new#;ZPOPMIN k"),
+    small_changes("a stream of N pending entries", 10_000, stream_of("XADD k 1-# f v;XREADGROUP GROUP g c STREAMS k >"),
+                  "XADD k * f v;XREADGROUP GROUP g c STREAMS k >;XACK k g 1-#"),
+    small_changes("a stream of N groups", 2_000, stream_of("XGROUP CREATE k g# 0"), "XGROUP CREATECONSUMER k g# c"),
+    small_changes("a group of N consumers", 2_000, stream_of("XGROUP CREATECONSUMER k g c#"),
+                  "XADD k * f v;XREADGROUP GROUP g c# STREAMS k >"),
+    small_changes("a list with an element of N bytes", 1_600_000, with_long_part("RPUSH", "k"), "RPUSH k v;RPOP k"),
+    small_changes("a set with a member of N bytes", 1_600_000, with_long_part("SADD", "k"), "SADD k new#;SREM k new#"),
+    small_changes("a hash with a value of N bytes", 1_600_000, with_long_part("HSET", "k", "long"), "HSET k new# v;HDEL k new#"),
+    small_changes("a sorted set with a member of N bytes", 1_600_000, with_long_part("ZADD", "k", 0), "ZADD k # new#;ZPOPMAX k"),
+    small_changes("a stream with an entry of N bytes", 1_600_000, with_long_part("XADD", "k", "1-0", "f"),
+                  "XADD k 1-# f v;XDEL k 1-#"),
 ]
 
 
 def cell(row: Row, size: int, options: argparse.Namespace) -> tuple[float, float]:
-    ours, peer = (getattr(row.job(binary, size), row.figure) for binary in (options.ours, options.peer))
+    programs = Program(options.ours, Leader if options.cluster else Server), Program(options.peer)
+    ours, peer = (getattr(row.job(program, size), row.figure) for program in programs)
     return ours, peer
 
 
@@ -390,6 +469,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--ours", default=os.path.normpath(os.path.join(ROOT, "build", "release", "src", "torc-server")))
     parser.add_argument("--peer", default="redis-server")
+    parser.add_argument("--cluster", action="store_true", help="Torc is the leader in a cluster of three nodes")
     parser.add_argument("--only", type=lambda text: {int(number) for number in text.split(",")}, metavar="N,N",
                         help="these rows only")
     parser.add_argument("--limit", type=int, default=3600, help="the whole run ends after so many seconds")
@@ -411,7 +491,7 @@ def main(arguments: list[str]) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     print("| # | job | Torc / redis-server | ten times as much | growth |\n|---|---|---|---|---|")
     for row in ROWS:
-        if options.only is None or row.number in options.only:
+        if (options.only is None or row.number in options.only) and (row.in_cluster or not options.cluster):
             print_row(row, options)
 
 
