@@ -1,7 +1,7 @@
 #pragma once
 
-// Generations of a group. A group that has lost its quorum is continued from one copy, by an operator's
-// order, in a term far above all earlier ones: the high bits of a term count such recoveries.
+// Generations of a group. A group that has lost its quorum is continued from one copy, or empty,
+// in a term far above all earlier ones: the high bits of a term count such recoveries.
 // Elections never get there, so a replica can tell that a message, or its own log, is from before.
 
 #include <cstdint>

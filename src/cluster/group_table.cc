@@ -130,7 +130,7 @@ void GroupTable::Tick(MonoUs now) {
     if (replica == nullptr) return;
     due_at_ = std::min(due_at_, replica->Tick(now, heartbeat_due, &output_));
   };
-  std::ranges::for_each(by_number_, tick);
+  if (!is_fenced_) std::ranges::for_each(by_number_, tick);
   const auto others = replicas_.lower_bound(GroupId(kSlotCount));
   std::for_each(others, replicas_.end(), [&](const auto& other) { tick(other.second.get()); });
   due_at_ = std::max(due_at_, now + kTickUs);
@@ -145,6 +145,16 @@ void GroupTable::PeerLost(NodeId node, MonoUs now) {
   for (auto& [group, replica] : replicas_) {
     replica->PeerLost(node, now);
     replica->Flush(now, &output_);
+  }
+}
+
+void GroupTable::SetFenced(bool is_fenced, MonoUs now) {
+  is_fenced_ = is_fenced;
+  if (!is_fenced) return;
+  for (Replica* replica : by_number_) {
+    if (replica == nullptr || replica->role() != Role::kPrimary) continue;
+    replica->BecomeFollower(std::nullopt, now, &output_);
+    Flush(replica, now);
   }
 }
 

@@ -52,6 +52,9 @@ class GroupTable {
   MonoUs due_at() const { return due_at_; }
   void Persisted(GroupId group, WriteSeq seq, Durability level, MonoUs now);
   void PeerLost(NodeId node, MonoUs now);
+  // While it is fenced, replicas of partitions neither lead nor stand for election. They still vote.
+  void SetFenced(bool is_fenced, MonoUs now);
+  bool is_fenced() const { return is_fenced_; }
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
 
@@ -95,6 +98,7 @@ class GroupTable {
   Incarnation incarnation_;
   ReplicaOptions options_;
   Rng rng_;
+  bool is_fenced_ = false;
   MonoUs due_at_{INT64_MIN};
   MonoUs heartbeat_at_{INT64_MIN};
   std::map<GroupId, std::unique_ptr<Replica>> replicas_;

@@ -117,7 +117,9 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
     const Ailment ailment = told == nullptr ? Ailment::kNone : told->ailment;
     live_health_.push_back(HealthBy(id == view_->self() ? condition_.ailment : ailment));
   }
-  NodeReport report{.ailment = condition_.ailment};
+  NodeReport report{.ailment = condition_.ailment,
+                    .is_diskless = condition_.is_diskless,
+                    .on_quorum_loss = condition_.on_quorum_loss};
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);
     const bool serves = condition_.may_serve || group == kTopologyGroup;

@@ -24,6 +24,8 @@ struct NodeCondition {
   Ailment ailment = Ailment::kNone;
   bool may_serve = true;    // it serves what its replicas lead
   bool has_applied = true;  // its stores have what its replicas had missed
+  bool is_diskless = false;
+  OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
 };
 
 class HealthWatch {
@@ -49,10 +51,12 @@ class HealthWatch {
   // --- The judgement, as of the last look
   // A change of primary that takes less than a second does not show.
   GroupHealth Of(GroupId group) const { return watched_[PlaceOf(group)].health; }
+  bool IsServed(GroupId group) const { return !watched_[PlaceOf(group)].unserved_since; }
   // For how long no node has reported the group; 0 while one does.
   int64_t UnservedUs(GroupId group, MonoUs now) const;
   // For some seconds no node has come or gone, and no group has gone down or come up.
   bool is_steady() const { return is_steady_; }
+  int64_t SteadyUs(MonoUs now) const { return now - changed_at_; }
   NodeHealth Of(NodeId node) const;
   // This node's too. Null: it is gone, or has sent none.
   const NodeReport* ReportOf(NodeId node) const;

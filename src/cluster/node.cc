@@ -346,7 +346,7 @@ void Node::LookAgain(int64_t in_us) {
 void Node::Look() {
   look_at_ = now_.mono + kIdleLookUs;
   ReadCopy();
-  Take(bootstrap_.Tick(now_.mono));
+  if (now_.mono >= settings_.founds_from) Take(bootstrap_.Tick(now_.mono));
   if (bootstrap_.IsUnderWay()) LookAgain(Bootstrap::Options().retry_us);
   AskForTopology();
   LookForPlace();

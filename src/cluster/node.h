@@ -47,6 +47,7 @@
 #include "cluster/placement_of_topology.h"
 #include "cluster/pulse.h"
 #include "cluster/recovery_plan.h"
+#include "cluster/self_healing.h"
 #include "cluster/topology_bootstrap.h"
 #include "cluster/topology_copy.h"
 #include "cluster/topology_follower.h"
@@ -119,6 +120,12 @@ class Node {
   bool has_unwanted() const { return !doubted_.empty(); }
   const HealthWatch& health() const { return health_; }
   RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
+  const RecoveryCounts& recovered() const { return recovered_; }
+  // Between the arrival of clients' requests and their turn at the replicas: a process that was
+  // suspended must not answer them for partitions that have gone on without it.
+  void CheckFence(MonoUs now) {
+    if (now >= healing_.fenced_from() && !groups_.is_fenced()) groups_.SetFenced(true, now);
+  }
   // The same as topology(), or the end of the own log of it if that is newer.
   TopologyState NewestTopology() const;
   // Null before there is one. Valid until the next event.
@@ -192,6 +199,7 @@ class Node {
 
   // node_recovery.cc
   void LookAtHealth();
+  void Heal();
   void OnReport(NodeId from, const NodeAddress& source, ReportMessage message);
   void Obey(const std::vector<RecoveryOrder>& orders);
   void RetireSuperseded();
@@ -213,7 +221,9 @@ class Node {
   GroupLeader leader_{&view_, &gossip_, &groups_};
   TopologyKeeper keeper_;
   HealthWatch health_{&view_, &gossip_, &groups_, settings_.partition_count, settings_.seed | 1};
-  std::vector<RecoveryPlan::Step> ordered_;  // by an operator here, and not yet seen to be done
+  SelfHealing healing_{&view_, &groups_, &health_, settings_.keeper.replace_after_us};
+  RecoveryCounts recovered_;
+  std::vector<RecoveryPlan::Step> ordered_;  // from here, and not yet seen to be done
   MonoUs ordered_until_;
 
   std::vector<TopologyCommand> wishes_;  // for the topology's primary, which we are

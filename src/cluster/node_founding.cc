@@ -92,7 +92,12 @@ void Node::Take(BootstrapOutput output) {
     Send(NodeId(), settings_.initial[message.to], std::move(payload));
   }
   for (std::string& complaint : output.complaints) Complain(std::move(complaint));
-  if (output.founded.has_value()) BeginGroups(*output.founded, true);
+  if (!output.founded.has_value()) return;
+  BeginGroups(*output.founded, true);
+  if (!health_.condition().is_diskless) return;
+  Complain(
+      "created anew, EMPTY: no node of an earlier cluster runs, and with cluster-durability none "
+      "no key outlives the nodes");
 }
 
 // Attempts are repeated; what is wrong is said once.

@@ -17,6 +17,8 @@ constexpr int64_t kOrderUs = 10'000'000;
 void Node::LookAtHealth() {
   health_at_ = now_.mono + HealthWatch::kLookUs;
   RetireSuperseded();
+  const bool was_suspended = healing_.WasSuspended(now_.mono);
+  if (was_suspended) health_.reports().ForgetAll();
   const bool has_no_topology = health_.UnservedUs(kTopologyGroup, now_.mono) > 0;
   const HealthWatch::Known known{follower_.IsBehind(),
                                  has_no_topology ? NewestTopology().epoch() : epoch()};
@@ -31,6 +33,10 @@ void Node::LookAtHealth() {
   std::erase_if(ordered_, [&](const RecoveryPlan::Step& step) {
     return now_.mono >= ordered_until_ || health_.Of(step.order.from.group) != GroupHealth::kDown;
   });
+  healing_.Look(was_suspended, now_.mono);
+  if (groups_.is_fenced()) groups_at_ = std::min(groups_at_, now_.mono + GroupTable::kTickUs);
+  groups_.SetFenced(healing_.is_fenced(), now_.mono);
+  if (ordered_.empty()) Heal();
   std::map<NodeId, std::vector<RecoveryOrder>> orders;
   for (const RecoveryPlan::Step& step : ordered_) orders[step.node].push_back(step.order);
   for (const auto& [to, of_node] : orders) {
@@ -39,6 +45,13 @@ void Node::LookAtHealth() {
     EncodeRecoveryOrders(of_node, &payload);
     SendTo(to, std::move(payload));
   }
+}
+
+void Node::Heal() {
+  ordered_ = healing_.Plan(now_.mono);
+  if (ordered_.empty()) return;
+  ordered_until_ = now_.mono + kOrderUs;
+  output_.complaints.push_back(HealingText(ordered_));
 }
 
 void Node::OnReport(NodeId from, const NodeAddress& source, ReportMessage message) {
@@ -69,23 +82,24 @@ void Node::Recover(const RecoveryPlan& plan, GossipNow now) {
   }
 }
 
-// An order holds only for the copy that the operator was shown, and only while the group is down.
+// An order holds only for the copy that it was planned with, and only while the group is down.
 void Node::Obey(const std::vector<RecoveryOrder>& orders) {
-  const std::vector<UnservedGroup>& unserved = health_.reports().own().unserved;
   for (const RecoveryOrder& order : orders) {
     const GroupId group = order.from.group;
-    const auto found = std::ranges::lower_bound(unserved, group, {}, &UnservedGroup::group);
-    if (found == unserved.end() || *found != order.from) continue;
+    const UnservedGroup* const found = FindUnserved(health_.reports().own(), group);
+    if (found == nullptr || *found != order.from) continue;
     const Term term = FirstTermOf(order.generation);
     Replica* replica = groups_.Find(group);
     if (replica != nullptr && (replica->term() >= term || replica->Established())) continue;
-    if (replica == nullptr || IsWitness(*replica)) {
+    if (replica == nullptr || IsWitness(*replica) || order.drops_copy) {
+      DrainGroups();
       replica = groups_.Bear(group, FirstVersionOf(term), now_.mono);
       // The state of the topology is written behind the birth, when the order comes again.
       if (replica == nullptr || group == kTopologyGroup) continue;
     }
     if (group != kTopologyGroup) {
       replica->ContinueAlone(term, Replica::Log::kKept, now_.mono, groups_.output());
+      ++(BeginsEmpty(order) ? recovered_.empty : recovered_.from_copy);
       continue;
     }
     DrainGroups();

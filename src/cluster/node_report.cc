@@ -14,6 +14,9 @@ namespace {
 constexpr size_t kReportedGroupsMax = kSlotCount + 1;
 constexpr uint8_t kReportIsWhole = 1;
 constexpr uint8_t kReportIsDamaged = 2;
+constexpr uint8_t kReportIsDiskless = 4;
+constexpr uint8_t kReportHealsEmpty = 8;
+constexpr uint8_t kReportHealsFromCopy = 16;
 
 template <typename Item, typename WriteItem>
 void WriteList(const std::vector<Item>& items, ByteWriter* writer, const WriteItem& write) {
@@ -78,6 +81,9 @@ NodeReport ReadNodeReport(ByteReader* reader) {
   const uint8_t flags = reader->U8();
   report.is_whole = (flags & kReportIsWhole) != 0;
   report.is_damaged = (flags & kReportIsDamaged) != 0;
+  report.is_diskless = (flags & kReportIsDiskless) != 0;
+  if ((flags & kReportHealsFromCopy) != 0) report.on_quorum_loss = OnQuorumLoss::kBestCopy;
+  if ((flags & kReportHealsEmpty) != 0) report.on_quorum_loss = OnQuorumLoss::kEmpty;
   report.safe = ReadList(reader, kReportedGroupsMax, ReadReportedGroup);
   report.at_risk = ReadList(reader, kReportedGroupsMax, ReadReportedGroup);
   report.voters = ReadList(reader, TopologyState::kNodesMax, ReadReportedNode);
@@ -89,6 +95,11 @@ NodeReport ReadNodeReport(ByteReader* reader) {
 
 }  // namespace
 
+const UnservedGroup* FindUnserved(const NodeReport& report, GroupId group) {
+  const auto found = std::ranges::lower_bound(report.unserved, group, {}, &UnservedGroup::group);
+  return found == report.unserved.end() || found->group != group ? nullptr : &*found;
+}
+
 void EncodeReport(const ReportMessage& message, std::string* out) {
   ByteWriter writer(out);
   writer.U8(static_cast<uint8_t>(PayloadContent::kReport));
@@ -99,8 +110,11 @@ void EncodeReport(const ReportMessage& message, std::string* out) {
   if (!message.report.has_value()) return;
   const NodeReport& report = *message.report;
   writer.Varint(static_cast<uint64_t>(report.ailment));
-  writer.U8(static_cast<uint8_t>((report.is_whole ? kReportIsWhole : 0) |
-                                 (report.is_damaged ? kReportIsDamaged : 0)));
+  writer.U8(static_cast<uint8_t>(
+      (report.is_whole ? kReportIsWhole : 0) | (report.is_damaged ? kReportIsDamaged : 0) |
+      (report.is_diskless ? kReportIsDiskless : 0) |
+      (report.on_quorum_loss == OnQuorumLoss::kEmpty ? kReportHealsEmpty : 0) |
+      (report.on_quorum_loss == OnQuorumLoss::kBestCopy ? kReportHealsFromCopy : 0)));
   WriteList(report.safe, &writer, WriteReportedGroup);
   WriteList(report.at_risk, &writer, WriteReportedGroup);
   WriteList(report.voters, &writer, WriteReportedNode);
@@ -129,6 +143,8 @@ void EncodeRecoveryOrders(const std::vector<RecoveryOrder>& orders, std::string*
     WriteUnserved(order.from, to);
     to->Varint(order.generation);
   });
+  if (std::ranges::none_of(orders, &RecoveryOrder::drops_copy)) return;
+  for (const RecoveryOrder& order : orders) writer.U8(order.drops_copy ? 1 : 0);
 }
 
 std::optional<std::vector<RecoveryOrder>> DecodeRecoveryOrders(std::string_view bytes) {
@@ -139,6 +155,9 @@ std::optional<std::vector<RecoveryOrder>> DecodeRecoveryOrders(std::string_view 
     if (order.generation <= order.from.generation) from->Invalidate();
     return order;
   });
+  if (reader.remaining() > 0) {
+    for (RecoveryOrder& order : orders) order.drops_copy = ReadUpTo(&reader, 1) == 1;
+  }
   if (!reader.done()) return std::nullopt;
   return orders;
 }

@@ -19,6 +19,9 @@ constexpr bool IsFailing(Ailment ailment) {
   return ailment >= Ailment::kFullDisk;
 }
 
+// What becomes of a partition that has lost its quorum (self_healing.h); the most careful choice first.
+enum class OnQuorumLoss : uint8_t { kWait, kEmpty, kBestCopy };
+
 // A group that no node leads, as far as the reporting node knows, and what that node has of it.
 struct UnservedGroup {
   enum class Copy : uint8_t { kNone, kSound, kDamaged };
@@ -36,6 +39,8 @@ struct NodeReport {
   Ailment ailment = Ailment::kNone;
   bool is_whole = false;    // it has had all its copies since it started
   bool is_damaged = false;  // some replica has lost entries, and has not got them back yet
+  bool is_diskless = false;
+  OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   // The groups that it leads with a quorum: those with all their copies, and the others.
   std::vector<GroupId> safe{};
   std::vector<GroupId> at_risk{};
@@ -44,6 +49,9 @@ struct NodeReport {
   std::vector<UnservedGroup> unserved{};
   bool operator==(const NodeReport&) const = default;
 };
+
+// Null if the node does not find the group unserved.
+const UnservedGroup* FindUnserved(const NodeReport& report, GroupId group);
 
 // Names one report of one process.
 struct ReportStamp {
@@ -61,12 +69,17 @@ struct ReportMessage {
 void EncodeReport(const ReportMessage& message, std::string* out);
 std::optional<ReportMessage> DecodeReport(std::string_view bytes);
 
-// An operator has confirmed that the receiver continues a group alone, from what it had reported.
+// The receiver is to continue a group alone, from what it had reported.
 struct RecoveryOrder {
   UnservedGroup from;
   uint64_t generation = 0;  // that it begins
+  bool drops_copy = false;  // it begins empty, whatever it has
   bool operator==(const RecoveryOrder&) const = default;
 };
+
+inline bool BeginsEmpty(const RecoveryOrder& order) {
+  return order.drops_copy || order.from.copy == UnservedGroup::Copy::kNone;
+}
 
 void EncodeRecoveryOrders(const std::vector<RecoveryOrder>& orders, std::string* out);
 std::optional<std::vector<RecoveryOrder>> DecodeRecoveryOrders(std::string_view bytes);

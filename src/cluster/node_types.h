@@ -27,6 +27,7 @@ struct NodeSettings {
   // seeds. Without any the node only listens.
   std::vector<NodeAddress> initial{};
   std::optional<size_t> place{};  // ours in `initial`; nothing: not in it, or not known yet
+  MonoUs founds_from{INT64_MIN};  // until then it begins no founding, and may only join
   NodeAddress address{};          // where others reach us
   std::string zone{};
   uint32_t weight = 1;
@@ -85,6 +86,12 @@ struct NodeOutput {
     complaints.clear();
     next_tick = MonoUs(INT64_MAX);
   }
+};
+
+// Partitions that this process has continued without their quorum.
+struct RecoveryCounts {
+  uint64_t from_copy = 0;
+  uint64_t empty = 0;
 };
 
 // A line of CLUSTER NODES.

@@ -20,22 +20,29 @@ uint64_t NextGeneration(uint64_t highest, NodeId node, const TopologyState& topo
   return highest + 1 + static_cast<uint64_t>(place) % kPlaces;
 }
 
-// A node whose disk takes no writes cannot lead, however good its copy is. It must be mended or stopped.
+bool IsPlacedToLead(GroupId group, NodeId node, const ClusterView& view) {
+  return group != kTopologyGroup && view.placement() != nullptr &&
+         view.placement()->primary(PartitionOfGroup(group)) == node;
+}
+
+}  // namespace
+
 std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& view,
-                                            const HealthWatch& health) {
+                                            const HealthWatch& health, FailingNodes failing) {
   std::optional<RecoveryPlan::Step> best;
   uint64_t highest = 0;
   const auto rank = [&](NodeId node, const UnservedGroup& found) {
     return std::tuple(found.copy != UnservedGroup::Copy::kNone, found.last_term, found.last_index,
-                      health.Of(node) < NodeHealth::kFailing,
-                      view.topology().Find(node) != nullptr);
+                      health.Of(node) < NodeHealth::kFailing, view.topology().Find(node) != nullptr,
+                      failing == FailingNodes::kPassedOver && IsPlacedToLead(group, node, view));
   };
   for (const NodeId id : health.live()) {
     const NodeReport* const report = health.ReportOf(id);
     if (report == nullptr) continue;
-    const auto found = std::ranges::lower_bound(report->unserved, group, {}, &UnservedGroup::group);
-    if (found == report->unserved.end() || found->group != group) return std::nullopt;
+    const UnservedGroup* const found = FindUnserved(*report, group);
+    if (found == nullptr) return std::nullopt;
     highest = std::max(highest, found->generation);
+    if (failing == FailingNodes::kPassedOver && IsFailing(report->ailment)) continue;
     if (!best.has_value() || rank(id, *found) > rank(best->node, best->order.from)) {
       best = {id, {.from = *found}};
     }
@@ -44,8 +51,6 @@ std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& vi
   best->order.generation = NextGeneration(highest, best->node, view.topology());
   return best->order.generation <= kGenerationMax ? best : std::nullopt;
 }
-
-}  // namespace
 
 RecoveryPlan PlanRecovery(const ClusterView& view, const HealthWatch& health) {
   RecoveryPlan plan;
@@ -63,7 +68,8 @@ RecoveryPlan PlanRecovery(const ClusterView& view, const HealthWatch& health) {
   for (uint32_t i = 0; i <= partition_count; ++i) {
     const GroupId group = i == partition_count ? kTopologyGroup : GroupId(i);
     if (health.Of(group) != GroupHealth::kDown) continue;
-    const std::optional<RecoveryPlan::Step> step = PlanGroup(group, view, health);
+    const std::optional<RecoveryPlan::Step> step =
+        PlanGroup(group, view, health, FailingNodes::kChosen);
     plan.is_complete &= step.has_value();
     if (!step.has_value()) continue;
     plan.steps.push_back(*step);

@@ -3,9 +3,11 @@
 // RecoveryPlan: how groups that have lost their quorum for good would go on. Each continues from its best
 // surviving copy, alone and in a new generation (generation.h), and gets other members as after any
 // failure. Groups that some node serves are not touched. Writes that only the lost copies had are
-// lost, so nothing of it happens until an operator confirms it.
+// lost, so nothing of it happens until an operator confirms it, or has asked for it beforehand
+// (self_healing.h).
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "cluster/health_watch.h"
@@ -26,5 +28,11 @@ struct RecoveryPlan {
 };
 
 RecoveryPlan PlanRecovery(const ClusterView& view, const HealthWatch& health);
+
+// A node whose disk takes no writes cannot lead, however good its copy is. An operator can mend it first.
+enum class FailingNodes : uint8_t { kChosen, kPassedOver };
+// Nothing unless all live nodes find the group unserved.
+std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& view,
+                                            const HealthWatch& health, FailingNodes failing);
 
 }  // namespace torc::cluster

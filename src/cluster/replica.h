@@ -55,6 +55,8 @@ class Replica {
   // its only voter. `term` begins a new generation. kReplaced: a state of the driver takes the place of the log.
   enum class Log : uint8_t { kKept, kReplaced };
   void ContinueAlone(Term term, Log log, MonoUs now, Output* out);
+  // Also how a primary is made to step down. Followed by Flush.
+  void BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out);
   // Its disk is known to have lost entries, of this group or of others.
   void DoubtLog();
 
@@ -128,7 +130,6 @@ class Replica {
  private:
   bool IsPrimary() const { return state_.role == Role::kPrimary; }
   void AdoptTerm(Term term);
-  void BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out);
   // Of a member, to the primary that this replica is, or was.
   void OnReply(const Message& message, MonoUs now, Output* out);
 

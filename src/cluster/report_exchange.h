@@ -28,6 +28,7 @@ class ReportExchange {
   std::optional<ReportMessage> Receive(NodeId from, ReportMessage message);
   // The peer's process may have ended: what it said holds no more.
   void Forget(NodeId peer) { peers_.erase(peer); }
+  void ForgetAll() { peers_.clear(); }
   // What is due for `peers`, which ascend. All others are forgotten.
   std::vector<std::pair<NodeId, ReportMessage>> Due(std::span<const NodeId> peers, MonoUs now);
 

@@ -38,8 +38,12 @@ struct ClusterHealth {
   std::vector<Finding> findings;  // the worst first
 
   // Of this node.
+  bool is_diskless = false;
   bool is_disk_slow = false;
   bool is_disk_failing = false;
+  // Partitions that it has continued without their quorum.
+  uint64_t recovered_from_copy = 0;
+  uint64_t recovered_empty = 0;
   // Why this node is not ready, and why it may not be stopped now; empty if it is, or may.
   std::string unready = "This node is starting.";
   std::string indispensable;

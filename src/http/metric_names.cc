@@ -183,6 +183,8 @@ constexpr MetricName kCounters[] = {
     {"aof_fsyncs", "torc_aof_fsyncs_total"},
     {"aof_writes", "torc_aof_writes_total"},
     {"cluster_stats_elections_won", "torc_cluster_elections_won_total"},
+    {"cluster_stats_partitions_recovered", "torc_cluster_partitions_recovered_total"},
+    {"cluster_stats_partitions_emptied", "torc_cluster_partitions_emptied_total"},
     {"cluster_stats_bytes_moved", "torc_cluster_moved_bytes_total"},
     {"available_items_received", "torc_available_items_received_total"},
     {"available_items_repaired", "torc_available_items_repaired_total"},

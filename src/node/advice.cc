@@ -1,5 +1,6 @@
 #include "node/advice.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -77,6 +78,28 @@ std::string Amiss(const Node& node, const Advice::Configured& configured) {
         "cluster-copies is %u here, but has no effect: the cluster was created with %u, and keeps "
         "that number",
         configured.copies, node.topology().copies());
+  }
+  const auto differs = [&](const auto& field) {
+    const NodeReport* const own = node.health().ReportOf(node.id());
+    return std::ranges::any_of(node.health().live(), [&](NodeId id) {
+      const NodeReport* const report = node.health().ReportOf(id);
+      return report != nullptr && report->*field != own->*field;
+    });
+  };
+  if (differs(&NodeReport::is_diskless)) {
+    return "some nodes have cluster-durability none, and others have disks. A partition survives "
+           "the restart of all nodes only if most of its copies are on disks: give all the same";
+  }
+  if (differs(&NodeReport::on_quorum_loss)) {
+    return "cluster-on-quorum-loss differs between the nodes, so the most careful choice holds "
+           "(wait, then empty): give all the same";
+  }
+  const size_t listed = configured.seeds.size();
+  if (node.health().condition().is_diskless && configured.founds && !configured.has_joins &&
+      listed == FounderCount(listed) && node.health().live().size() > listed) {
+    return "the cluster has nodes that cluster-nodes does not name, and a node without a disk "
+           "forgets them: if all of that list restart at once, they create a second cluster. Name "
+           "the other nodes in cluster-join";
   }
   return "";
 }

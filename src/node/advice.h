@@ -20,6 +20,7 @@ class Advice {
   struct Configured {
     std::vector<Seed> seeds;
     bool founds = false;  // they are those of cluster-nodes
+    bool has_joins = false;
     uint32_t copies = 0;
   };
 

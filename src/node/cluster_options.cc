@@ -19,9 +19,14 @@ constexpr size_t kZoneBytesMax = 512;  // as the topology takes
 constexpr int64_t kDatabasesMax = 10'000;
 constexpr int64_t kReplaceAfterMax = 365 * 86'400;
 
-constexpr ConfigChoice kDurabilities[] = {{"os", static_cast<int>(Durability::kOs)},
-                                          {"disk", static_cast<int>(Durability::kDisk)},
-                                          {"mem", static_cast<int>(Durability::kMem)}};
+constexpr ConfigChoice kDurabilities[] = {{"os", static_cast<int>(DurabilitySetting::kOs)},
+                                          {"disk", static_cast<int>(DurabilitySetting::kDisk)},
+                                          {"mem", static_cast<int>(DurabilitySetting::kMem)},
+                                          {"none", static_cast<int>(DurabilitySetting::kNone)}};
+
+constexpr ConfigChoice kOnQuorumLoss[] = {{"wait", static_cast<int>(OnQuorumLoss::kWait)},
+                                          {"best-copy", static_cast<int>(OnQuorumLoss::kBestCopy)},
+                                          {"empty", static_cast<int>(OnQuorumLoss::kEmpty)}};
 
 constexpr ConfigChoice kWriteCopies[] = {{"majority", static_cast<int>(WriteCopies::kMost)},
                                          {"all", static_cast<int>(WriteCopies::kAll)},
@@ -159,6 +164,7 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Integer(port("cluster-announce-bus-port"), &options->announce_bus_port);
   config.Integer(port("cluster-announce-tls-port"), &options->announce_tls_port);
   config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);
+  config.Enum({.name = "cluster-on-quorum-loss"}, kOnQuorumLoss, &options->on_quorum_loss);
   config.Enum({.name = "read-copies"}, kReadCopies, &options->reads.copies);
   config.Integer({.name = "read-max-age", .min = ReadLevel::kAnyAge, .max = INT32_MAX},
                  &options->reads.age_ms_max);
@@ -214,6 +220,11 @@ void NormalizeClusterOptions(ClusterOptions* options) {
 
 bool CountsSlots(const ClusterOptions& options) {
   return !EqualsIgnoreCase(options.slot_stats.at(0), "no");
+}
+
+Durability DurabilityOf(const ClusterOptions& options) {
+  if (options.durability == DurabilitySetting::kDisk) return Durability::kDisk;
+  return options.durability == DurabilitySetting::kOs ? Durability::kOs : Durability::kMem;
 }
 
 void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {

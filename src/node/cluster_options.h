@@ -9,6 +9,7 @@
 #include "base/config.h"
 #include "cluster/gossip_types.h"
 #include "cluster/node_card.h"
+#include "cluster/node_report.h"
 #include "cluster/replica_storage.h"
 #include "command/cluster_face.h"
 #include "command/quorum.h"
@@ -21,6 +22,9 @@ inline constexpr int kBusPortOffset = 10000;
 // Within the server's working directory.
 inline constexpr const char* kDataFolder = "clusterdir";
 
+// cluster-durability. kNone acknowledges as kMem does, and writes nothing at all.
+enum class DurabilitySetting : uint8_t { kNone, kMem, kOs, kDisk };
+
 // Those that CONFIG SET may change. The consensus thread reads a copy of them (NodeBoard).
 struct LiveOptions {
   ReadLevel reads{ReadCopies::kMost};
@@ -30,6 +34,7 @@ struct LiveOptions {
   uint16_t announce_bus_port = 0;
   uint16_t announce_tls_port = 0;
   EndpointType endpoint_type = EndpointType::kIp;
+  OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   int64_t move_partitions = 8;
   int64_t move_bytes_per_s = 0;        // 0: no limit
   int64_t move_slowdown_percent = 50;  // of writes; 0: no limit
@@ -58,7 +63,7 @@ struct ClusterOptions {
   // Further ports for clients, under which the node is shown as a replica; 0: none.
   uint16_t replica_port = 0;
   uint16_t replica_tls_port = 0;
-  Durability durability = Durability::kOs;
+  DurabilitySetting durability = DurabilitySetting::kOs;
   std::string secret{};
   std::string announce_host{};  // cluster-announce-ip
   int64_t announce_port = 0;
@@ -71,6 +76,11 @@ struct ClusterOptions {
 };
 
 bool CountsSlots(const ClusterOptions& options);
+inline bool IsDiskless(const ClusterOptions& options) {
+  return options.durability == DurabilitySetting::kNone;
+}
+// How far a write has come when a replica acknowledges it.
+Durability DurabilityOf(const ClusterOptions& options);
 
 // `options` must outlive the registry.
 void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options);

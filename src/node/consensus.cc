@@ -183,6 +183,7 @@ bool Consensus::TakeLetters() {
       incoming.letters.clear();
       incoming.taken = 0;
       parts_.shards[shard]->from_shard.Take(&incoming.letters);
+      if (!incoming.letters.empty()) node_->CheckFence(BootNow());
     } else {
       has_all = false;  // more may have come behind these
     }
@@ -447,7 +448,7 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
   const GossipNow now = Now();
   disk_watch_.NoteAppend(log_->position() - position, began, now.mono);
   for (const Write& write : *writes) {
-    node_->Persisted(write.group, write.seq, Durability::kOs, now);
+    node_->Persisted(write.group, write.seq, log_->appended_level(), now);
   }
 }
 

@@ -189,6 +189,7 @@ class Consensus final : private BusHandler, private RecoverySink {
 
   // --- consensus_health.cc
   Ailment OwnAilment(MonoUs now) const;
+  NodeCondition PresentCondition(MonoUs now) const;
   void LookAtHealth(GossipNow now);
   void PublishHealth();
   void ConfirmRecovery(const std::string& token);

@@ -110,14 +110,15 @@ std::vector<TopologyCommand> Consensus::LookAtAbsentNodes() {
 }
 
 Status Consensus::RecoverAvailable(const TopologyState& newest) {
-  return parts_.available->Recover({.disk = parts_.disk,
-                                    .directory = folder_->directory() + "/available",
-                                    .boot = boot_,
-                                    .queue = log_queue_.get(),
-                                    .syncs_first = parts_.options->durability == Durability::kDisk,
-                                    .log_bytes_min = available_bytes_min_,
-                                    .policy = AvailablePolicyOf(newest)},
-                                   node_->id(), parts_.entropy->Seed());
+  return parts_.available->Recover(
+      {.disk = parts_.disk,
+       .directory = folder_->directory() + "/available",
+       .boot = boot_,
+       .queue = log_queue_.get(),
+       .syncs_first = DurabilityOf(*parts_.options) == Durability::kDisk,
+       .log_bytes_min = available_bytes_min_,
+       .policy = AvailablePolicyOf(newest)},
+      node_->id(), parts_.entropy->Seed());
 }
 
 }  // namespace torc::cluster

@@ -27,6 +27,14 @@ Ailment Consensus::OwnAilment(MonoUs now) const {
   return is_cut ? Ailment::kCutLink : Ailment::kNone;
 }
 
+NodeCondition Consensus::PresentCondition(MonoUs now) const {
+  return {.ailment = OwnAilment(now),
+          .may_serve = clock_is_set_,
+          .has_applied = !started_at_.has_value(),
+          .is_diskless = IsDiskless(*parts_.options),
+          .on_quorum_loss = settings_.cluster.on_quorum_loss};
+}
+
 void Consensus::LookAtHealth(GossipNow now) {
   // Commands cannot be forwarded over a link that is cut, so a third node is to lead for both its ends.
   const auto is_cut_off = [this](const GossipMember& member) {
@@ -36,9 +44,7 @@ void Consensus::LookAtHealth(GossipNow now) {
   const bool has_cut_link =
       parts_.options->forwards && std::ranges::any_of(node_->gossip().members().all(), is_cut_off);
   cut_since_ = has_cut_link ? std::optional(cut_since_.value_or(now.mono)) : std::nullopt;
-  node_->SetCondition({.ailment = OwnAilment(now.mono),
-                       .may_serve = clock_is_set_,
-                       .has_applied = !started_at_.has_value()});
+  node_->SetCondition(PresentCondition(now.mono));
   const NodeReport& own = *node_->health().ReportOf(node_->id());
   parts_.board->partitions_lacking =
       own.at_risk.size() - static_cast<size_t>(std::ranges::count(own.at_risk, kTopologyGroup));

@@ -94,6 +94,7 @@ bool Consensus::FoundsByClaims() const {
 void Consensus::Advise(MonoUs now) {
   Advice::Configured configured{.seeds = {},
                                 .founds = !listed_.empty(),
+                                .has_joins = !joined_.empty(),
                                 .copies = static_cast<uint32_t>(parts_.options->copies)};
   for (const NodeAddress& seed : configured.founds ? listed_ : joined_) {
     configured.seeds.push_back({seed, bus_->NodeAt(seed)});

@@ -23,6 +23,8 @@ namespace torc::cluster {
 namespace {
 
 constexpr int64_t kFormerProcessUs = 3'000'000;
+// How long a founder without a disk looks for its cluster before it founds another.
+constexpr int64_t kJoinFirstUs = 3'000'000;
 
 // Tells one run of the machine from the next; empty where the kernel does not say.
 std::string BootId() {
@@ -133,18 +135,25 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   loop_ = std::move(loop).value();
-  log_queue_ = parts_.options->durability == Durability::kDisk
+  log_queue_ = DurabilityOf(*parts_.options) == Durability::kDisk
                    ? std::make_unique<WorkThread>(loop_.get(), WorkThread::Awaited())
                    : std::make_unique<WorkThread>(loop_.get());
   vote_queue_ = std::make_unique<WorkThread>(loop_.get(), WorkThread::Awaited());
   const std::string folder = parts_.directory + "/" + kDataFolder;
   auto opened = OpenFolder(parts_.plain_disk, folder);
+  if (const StatusCode code = opened.status().code();
+      code == StatusCode::kIoError || code == StatusCode::kNotFound) {
+    return Status::IoError(opened.status().message() +
+                           ". A node needs a dir that it can write to, also with "
+                           "cluster-durability mem; with cluster-durability none it uses no disk");
+  }
   if (!opened.ok()) return opened.status();
   folder_ = std::move(opened).value();
   has_told_seed_ = folder_->state().cluster_id != 0;
   parts_.board->awaits_seed = true;
   if (has_told_seed_) restore(SeedLetter(folder_->state().cluster_id, parts_.options->secret));
-  lost_ = std::make_unique<LostAndFound>(parts_.disk, log_queue_.get(), folder + "/lost-and-found");
+  lost_ = std::make_unique<LostAndFound>(
+      parts_.disk, log_queue_.get(), IsDiskless(*parts_.options) ? "" : folder + "/lost-and-found");
   settings_ = parts_.board->settings.Get();
   parts_.board->changes.Configure(0, static_cast<size_t>(settings_.cluster.changes_memory_bytes));
   boot_id_ = BootId();
@@ -195,7 +204,8 @@ bool Consensus::HasOtherCopies() const {
 StatusOr<RecoveredLog> Consensus::ReadLog(const LoadBase& load,
                                           const std::optional<EndMark>& mark) {
   WriteAheadLog::Options options{.directory = folder_->directory(),
-                                 .durability = parts_.options->durability,
+                                 .durability = DurabilityOf(*parts_.options),
+                                 .keeps_nothing = IsDiskless(*parts_.options),
                                  .boot_id = boot_id_,
                                  .log_id = parts_.entropy->Seed() | 1,
                                  .mark = mark,
@@ -346,7 +356,7 @@ NodeAddress Consensus::OwnAddress() const {
 NodeSettings Consensus::Settings() const {
   const ClusterOptions& options = *parts_.options;
   NodeSettings settings;
-  settings.replica.durability = options.durability;
+  settings.replica.durability = DurabilityOf(options);
   settings.replica.pause_first = true;
   // Where pulses are understood a group that is awake costs a byte in each; to wake it costs more.
   settings.replica.quiesce_us = 10'000'000;
@@ -360,6 +370,7 @@ NodeSettings Consensus::Settings() const {
   if (options.databases != 1) {
     settings.section["cluster-databases"] = std::to_string(options.databases);
   }
+  if (IsDiskless(options)) settings.section["cluster-durability"] = "none";
   for (const std::string& prefix : options.available_prefixes) {
     if (prefix.empty()) continue;
     std::string& all = settings.section["cluster-available-prefix"];
@@ -431,7 +442,13 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
       BusOptions{.bind = parts_.bind, .port = static_cast<uint16_t>(port), .tls = parts_.tls},
       identity_, static_cast<BusHandler*>(this));
   TORC_RETURN_IF_ERROR(bus_->Listen());
-  node_ = std::make_unique<Node>(Settings(), std::move(recovered_), Now());
+  NodeSettings settings = Settings();
+  // All founders may have restarted while other nodes have not: their cluster comes first.
+  const bool knows_others = !joined_.empty() || listed_.size() > FounderCount(listed_.size());
+  if (IsDiskless(*parts_.options) && (heard->founded() || knows_others)) {
+    settings.founds_from = BootNow() + kJoinFirstUs;
+  }
+  node_ = std::make_unique<Node>(std::move(settings), std::move(recovered_), Now());
   PublishClusterId();
   recovers_unasked_ = parts_.options->recovers_unsafely;
   const TopologyState own = node_->NewestTopology();
@@ -439,6 +456,7 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   DialListed();
   for (const SharedChange& text : BeginTexts(*heard)) follow(text);
   started_at_ = BootNow();
+  node_->SetCondition(PresentCondition(*started_at_));
   SetUpTransfers();
   flushes_ = std::make_unique<RemoteFlushes>(RemoteFlushes::Parts{
       .node = node_.get(),

@@ -102,6 +102,7 @@ bool CopyChecks::AnswerKept(Open* open, MonoUs now) {
   if (replica == nullptr) return true;
   if (current_[partition.value()] < open->since) return false;
   if (open->word.kind == CopyWord::Kind::kAskSynced) {
+    if (parts_.node->health().condition().is_diskless) return true;
     if (open->position == 0) open->position = parts_.log->data_position();
     if (parts_.log->synced_position() < open->position) {
       parts_.log->SyncSoon();

@@ -95,6 +95,13 @@ void AddPartitions(const Node& node, const ClusterPicture& picture, ClusterHealt
   constexpr const char* kBringBack =
       "Bring the missing nodes back. If they are lost for good, CLUSTER RECOVER continues from the "
       "copies that are left";
+  if (node.groups().is_fenced()) {
+    health->findings.push_back(
+        {StateName(GroupHealth::kDown),
+         "this node is out of touch with the topology's majority, which may go on without it "
+         "(cluster-on-quorum-loss), so it leads no partition",
+         kBringBack});
+  }
   if (down > 0) {
     health->findings.push_back(
         {StateName(GroupHealth::kDown),
@@ -204,8 +211,11 @@ std::string TokenText(const RecoveryPlan& plan) {
 
 ClusterHealth DescribeHealth(const Node& node, const ClusterPicture& picture) {
   ClusterHealth health;
+  health.is_diskless = node.health().condition().is_diskless;
   health.is_disk_slow = node.health().condition().ailment == Ailment::kSlowDisk;
   health.is_disk_failing = IsFailing(node.health().condition().ailment);
+  health.recovered_from_copy = node.recovered().from_copy;
+  health.recovered_empty = node.recovered().empty;
   health.unready = UnreadyText(node.health());
   health.indispensable = IndispensableText(node.health());
   if (!node.founded()) {

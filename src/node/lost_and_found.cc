@@ -28,6 +28,7 @@ void LostAndFound::Add(std::string_view payload) {
   UnitView view;
   if (!unit.has_value() || !view.Decode(*unit)) return;
   ++count_;
+  if (path_.empty()) return;
   std::optional<DbIndex> selected;
   for (const UnitEffect& effect : view.effects) {
     // It concerned one partition: sent again it would empty all of them.
@@ -42,7 +43,7 @@ void LostAndFound::Add(std::string_view payload) {
 
 uint64_t LostAndFound::Flush() {
   parts_.Clear();
-  if (count_ == 0) return 0;
+  if (count_ == 0 || path_.empty()) return std::exchange(count_, 0);
   queue_->Run(
       [disk = disk_, path = path_, count = count_, bytes = std::string(commands_.view())] {
         const Status kept = AppendLost(disk, path, bytes);

@@ -20,7 +20,7 @@ class LostAndFound {
   // Beyond it the file is renamed to `path`.old, and another begins.
   static constexpr uint64_t kFileBytesMax = uint64_t{64} << 20;
 
-  // Disk and queue must outlive it.
+  // Disk and queue must outlive it. Without a path the writes are only counted.
   LostAndFound(Disk* disk, WorkQueue* queue, std::string path)
       : disk_(disk), queue_(queue), path_(std::move(path)) {}
 

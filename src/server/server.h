@@ -47,6 +47,7 @@
 #include "server/listeners.h"
 #include "server/user_record.h"
 #include "torc/system_env.h"
+#include "wal/null_disk.h"
 
 namespace torc {
 
@@ -134,6 +135,7 @@ class Server final : public ServerControl {
   std::unique_ptr<cluster::ClusterClock> cluster_clock_;  // null: this is no cluster's node
   SystemEntropy entropy_;
   SystemDisk system_disk_;
+  cluster::NullDisk null_disk_;  // for the files of a node that keeps none
   EncryptedDisk disk_{&system_disk_};
   ServerOptions options_;
   EngineOptions engine_options_;

@@ -45,7 +45,7 @@ Status Server::PrepareCluster() {
   TORC_RETURN_IF_ERROR(cluster::CheckClusterPorts(
       cluster_options_,
       {.port = options_.port, .tls_port = tls_.port(), .http_port = options_.http_port}));
-  TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
+  if (!cluster::IsDiskless(cluster_options_)) TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);
   engine_options_.command.databases = cluster_options_.databases;
@@ -108,6 +108,7 @@ Status Server::StartCluster() {
   };
   parts.disk = &disk_;
   parts.plain_disk = &system_disk_;
+  if (cluster::IsDiskless(cluster_options_)) parts.disk = parts.plain_disk = &null_disk_;
   parts.entropy = &entropy_;
   parts.clock = cluster_clock_.get();
   parts.directory = options_.working_directory;
@@ -118,8 +119,9 @@ Status Server::StartCluster() {
   if (!tls.ok()) return Status(tls.status()).WithContext("tls-cluster");
   parts.tls = *tls;
   const bool encrypts = parts.tls != nullptr;
-  user_record_ = std::make_unique<UserRecord>(&disk_, parts.directory + "/" + cluster::kDataFolder,
-                                              engine_options_.access.users, &commands_);
+  user_record_ =
+      std::make_unique<UserRecord>(parts.disk, parts.directory + "/" + cluster::kDataFolder,
+                                   engine_options_.access.users, &commands_);
   users_.OnFilesInForce(
       [this](const AclUsers& users, bool but_default) { user_record_->Keep(users, but_default); });
   parts.user_edits = user_record_->edits();

@@ -36,7 +36,7 @@ WriteAheadLog::~WriteAheadLog() {
 bool WriteAheadLog::Append(std::span<const Write> writes) {
   TORC_CHECK(file_ != nullptr, "Recover or StartOver comes first");
   if (state_ == State::kFailed) return false;
-  if (writes.empty()) return state_ == State::kWriting;
+  if (writes.empty() || options_.keeps_nothing) return state_ == State::kWriting;
   const uint64_t begin = position_;
   RecordWriter writer = Writer();
   for (const Write& write : writes) writer.Add(write);
@@ -54,6 +54,7 @@ bool WriteAheadLog::Append(std::span<const Write> writes) {
 bool WriteAheadLog::AppendState(GroupId group, std::string_view bytes) {
   TORC_CHECK(file_ != nullptr, "Recover or StartOver comes first");
   if (state_ == State::kFailed) return false;
+  if (options_.keeps_nothing) return true;
   states_.Received(group, position_);
   RecordWriter writer = Writer();
   writer.AddState(group, bytes);
@@ -62,7 +63,7 @@ bool WriteAheadLog::AppendState(GroupId group, std::string_view bytes) {
 }
 
 void WriteAheadLog::DropState(GroupId group) {
-  if (state_ == State::kFailed) return;
+  if (state_ == State::kFailed || options_.keeps_nothing) return;
   states_.Dropped(group);
   RecordWriter writer = Writer();
   writer.AddMark(RecordKind::kDropState, group);

@@ -61,6 +61,8 @@ class WriteAheadLog {
     // kDisk: the log is synced as soon as there is something, one sync for all that gathered while
     // the last one ran. Else every `sync_us`, and nobody waits for it.
     Durability durability = Durability::kOs;
+    // For a node without a disk, which never comes back: what is appended is dropped, and counts as kept.
+    bool keeps_nothing = false;
     int64_t sync_us = 1'000'000;
     std::string boot_id;  // tells one run of the machine from the next
     uint64_t log_id = 1;  // random, not 0: the identity of a log that begins here
@@ -105,8 +107,8 @@ class WriteAheadLog {
   Status StartOver();
 
   // --- Work ---
-  // One buffer, one write(2), in order. True: all of it has reached kOs, and the caller reports
-  // Persisted(group, seq, kOs) itself. False: not yet (kFull; OnKept will tell) or never (kFailed).
+  // One buffer, one write(2), in order. True: all of it has reached appended_level(), and the
+  // caller reports that itself. False: not yet (kFull; OnKept will tell) or never (kFailed).
   // Nothing is to be appended again in either case.
   bool Append(std::span<const Write> writes);
   // The next bytes of a state that `group` receives. They count only with the kInstall that
@@ -123,6 +125,9 @@ class WriteAheadLog {
   void EndDoubt();
 
   uint64_t id() const { return manifest_.log_id; }
+  Durability appended_level() const {
+    return options_.keeps_nothing ? Durability::kDisk : Durability::kOs;
+  }
   State state() const { return state_; }
   const Status& trouble() const { return trouble_; }  // why state() is not kWriting
   // Bytes behind the base: when to make the next one.

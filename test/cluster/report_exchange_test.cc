@@ -13,6 +13,8 @@ constexpr std::array<NodeId, 1> kOnlySecond = {NodeId(2)};
 NodeReport SomeReport() {
   return {.ailment = Ailment::kFullDisk,
           .is_whole = true,
+          .is_diskless = true,
+          .on_quorum_loss = OnQuorumLoss::kEmpty,
           .safe = {GroupId(0), GroupId(16383)},
           .at_risk = {kTopologyGroup},
           .voters = {NodeId(1), NodeId(UINT64_MAX)},
@@ -49,6 +51,18 @@ TEST_CASE("reports and orders survive their bytes, and no part of them is taken 
   CHECK(!DecodeRecoveryOrders(bytes + "x").has_value());
   bytes.back() = 2;  // no new generation
   CHECK(!DecodeRecoveryOrders(bytes).has_value());
+}
+
+TEST_CASE("only orders that drop a copy are longer than earlier releases expect") {
+  std::vector<RecoveryOrder> orders(2, {SomeReport().unserved[0], 3});
+  std::string plain;
+  EncodeRecoveryOrders(orders, &plain);
+  orders[1].drops_copy = true;
+  std::string bytes;
+  EncodeRecoveryOrders(orders, &bytes);
+  CHECK(bytes == plain + '\0' + '\1');
+  CHECK(DecodeRecoveryOrders(bytes) == orders);
+  CHECK(!DecodeRecoveryOrders(plain + '\1').has_value());
 }
 
 TEST_CASE("a report is sent when it changes, and again to a peer that has lost it") {

@@ -269,6 +269,8 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_stats_bytes_moved", figures.move.bytes_sent);
   line("cluster_stats_elections_won", figures.elections_won);
   line("cluster_stats_writes_given_up", figures.writes_given_up);
+  line("cluster_stats_partitions_recovered", figures.health->recovered_from_copy);
+  line("cluster_stats_partitions_emptied", figures.health->recovered_empty);
   line("cluster_log_memory_bytes", figures.log_memory_bytes);
   line("cluster_changes_memory_bytes", figures.changes_memory_bytes);
   context.reply.Verbatim("txt", text);

@@ -15,6 +15,7 @@
 
 #include "base/ids.h"
 #include "base/text.h"
+#include "command/cluster_health.h"
 #include "command/context.h"
 #include "command/persistence.h"
 #include "command/replication.h"
@@ -181,7 +182,13 @@ void WaitForLog(CommandContext& context, ArgCursor args) {
   if (!again && !MayCountReplicas(context, "WAITAOF")) return;
   const auto wait = WaitOrReply(context, args, timeout);
   if (!wait) return;
-  if (context.services.cluster != nullptr) return WaitInCluster(context, *wait, local, *replicas);
+  if (const ClusterFace* const cluster = context.services.cluster) {
+    if (*local > 0 && !again && cluster->figures().health->is_diskless) {
+      return context.reply.Error(
+          "ERR WAITAOF cannot be used when numlocal is set but cluster-durability is none.");
+    }
+    return WaitInCluster(context, *wait, local, *replicas);
+  }
   if (*local > 0 && !enabled) {
     return context.reply.Error(
         "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
