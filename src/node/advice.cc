@@ -56,7 +56,7 @@ std::string SharedAddress(const Node& node, const std::vector<NodeView>& nodes) 
   for (const NodeView& view : nodes) {
     const bool is_alive = view.status.has_value() && view.state == MemberState::kAlive;
     const NodeCard card = CardOf(node.topology(), view.id);
-    const std::string text = AddressAsListed(view.address);
+    std::string text = AddressAsListed(view.address);
     const std::string seen_by_clients = Format("%s %d %d %d ", text.c_str(), view.address.tls_port,
                                                card.client_port, card.client_tls_port) +
                                         card.hostname + " " + card.client_ipv4 + " " +

@@ -15,6 +15,7 @@
 
 #include "base/ids.h"
 #include "base/text.h"
+#include "command/cluster_face.h"
 #include "command/cluster_health.h"
 #include "command/context.h"
 #include "command/persistence.h"
