@@ -28,9 +28,10 @@ class LocalClusterTest(unittest.TestCase):
         for name in ("utils", "conf"):
             os.mkdir(os.path.join(self.folder, name))
         shutil.copy(os.path.join(UTILS, "cluster"), os.path.join(self.folder, "utils"))
-        config = shutil.copy(os.path.join(UTILS, "..", "conf", "cluster.conf"), os.path.join(self.folder, "conf"))
-        with open(config, "a", encoding="utf-8") as file:
-            file.write("cluster-partitions 16\nthreads 1\n")
+        for name in ("cluster.conf", "cache.conf"):
+            config = shutil.copy(os.path.join(UTILS, "..", "conf", name), os.path.join(self.folder, "conf"))
+            with open(config, "a", encoding="utf-8") as file:
+                file.write("cluster-partitions 16\nthreads 1\n")
         self.addCleanup(self.run_tool, "clear")
 
     def run_tool(self, *words):
@@ -56,6 +57,19 @@ class LocalClusterTest(unittest.TestCase):
         self.assertIn("node 4", self.run_tool("add"))
         self.run_tool("start")
         self.assertEqual(self.call(1, "GET", "k"), b"v")
+
+    def test_a_cache_keeps_no_files_and_begins_empty_after_a_stop(self):
+        self.run_tool("start", "--cache", "--nodes", "2")
+        self.call(1, "SET", "k", "v")
+        self.run_tool("add")
+        self.run_tool("drain", "1")
+        self.assertEqual(self.call(3, "GET", "k"), b"v")
+        self.run_tool("stop")
+        self.assertEqual(sorted(os.listdir(os.path.join(self.folder, "data", "3"))), ["log", "pid"])
+        self.run_tool("start")
+        self.assertIsNone(self.call(1, "GET", "k"))
+        self.run_tool("clear")
+        self.assertFalse(os.path.exists(os.path.join(self.folder, "data")))
 
     def test_the_only_founder_is_drained(self):
         self.run_tool("start", "--nodes", "1")
