@@ -109,8 +109,10 @@ bool SelfHealing::IsDue(GroupId group, const Census& census, MonoUs now) const {
   }));
   // So many may yet elect a leader: they may have come back, or have been fenced, until just now.
   if (copies * 2 >= view_->topology().copies()) return health_->SteadyUs(now) >= replace_after_us_;
-  return (census.gone > 0 && !census.may_return) ||
-         health_->UnservedUs(group, now) >= replace_after_us_;
+  if (census.gone > 0 && !census.may_return) return true;
+  // The node that led it may have been in touch with others until it was found gone here.
+  const bool is_fenced_there = census.gone == 0 || health_->SteadyUs(now) >= FenceAfterUs() * 3 / 2;
+  return is_fenced_there && health_->UnservedUs(group, now) >= replace_after_us_;
 }
 
 std::vector<RecoveryPlan::Step> SelfHealing::PlanPartitions(const Census& census,
