@@ -201,7 +201,7 @@ void SimClient::Receive(const Response& response) {
 void SimClient::Check(const Response& response) {
   if (request_.consistency != Consistency::kSession) return;
   const Access& read = response.accesses[0];
-  if (world_->generations[read.key / kKeysPerGroup] > 0) return;
+  if (!world_->breaks[read.key / kKeysPerGroup].empty()) return;
   uint32_t own = 0;
   for (const uint32_t value : read.list) {
     const uint32_t writer = (value - 1) / 4;

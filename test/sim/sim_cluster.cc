@@ -1,9 +1,9 @@
 #include "sim/sim_cluster.h"
 
 #include <algorithm>
+#include <map>
 
-#include "sim/check_linearizable.h"
-#include "sim/check_list_append.h"
+#include "sim/check_losses.h"
 
 namespace torc::cluster::sim {
 
@@ -113,7 +113,7 @@ void SimCluster::Handle(const Event& event) {
 bool SimCluster::IsLostOnTheWay(const Event& event) const {
   if (!world_.options.cuts_lose_sent || event.kind != EventKind::kDeliver) return false;
   const NodeId from = world_.parcels.At(event.arg).from;
-  return world_.network.IsCut(static_cast<uint32_t>(from.value() - 1), event.node);
+  return world_.network.IsCut(IndexOf(from), event.node);
 }
 
 void SimCluster::HandleNode(const Event& event, SimNode* node) {
@@ -199,12 +199,12 @@ std::string SimCluster::DescribeGroup(uint32_t group) const {
             std::to_string(node->Store(group)->applied.value()) +
             (replica->quiescent() ? " quiescent" : "") + "; voters";
     for (const Member& voter : replica->membership().voters) {
-      text += " " + std::to_string(voter.node.value() - 1) + "." +
+      text += " " + std::to_string(IndexOf(voter.node)) + "." +
               std::to_string(voter.incarnation.value()) + "." + std::to_string(voter.birth) +
               (replica->membership().IsWitness(voter) ? "w" : "");
     }
     for (const Member& learner : replica->membership().learners) {
-      text += " (" + std::to_string(learner.node.value() - 1) + "." +
+      text += " (" + std::to_string(IndexOf(learner.node)) + "." +
               std::to_string(learner.incarnation.value()) + "." + std::to_string(learner.birth) +
               ")";
     }
@@ -242,7 +242,7 @@ void SimCluster::Operate() {
     for (uint32_t group = 0; group < world_.options.groups; ++group) {
       wanted_[group].clear();
       for (const WantedOwner& owner : truth_->Wanted(group)) {
-        wanted_[group].push_back(static_cast<uint32_t>(owner.node.value() - 1));
+        wanted_[group].push_back(IndexOf(owner.node));
       }
     }
     return;
@@ -264,7 +264,7 @@ std::vector<NodeId> SimCluster::GoneOf(const Replica* replica) const {
   std::vector<NodeId> gone;
   if (replica == nullptr || !world_.options.has_witness) return gone;
   for (const Member& voter : replica->membership().voters) {
-    const SimNode& node = *nodes_[voter.node.value() - 1];
+    const SimNode& node = *nodes_[IndexOf(voter.node)];
     if (node.incarnation() > voter.incarnation) gone.push_back(voter.node);
   }
   return gone;
@@ -312,6 +312,7 @@ RunResult SimCluster::Run() {
   result.operations = history_.size();
   result.committed = watch_.CommittedCount();
   result.ended = world_.now;
+  for (const auto& of_group : world_.breaks) result.breaks += of_group.size();
   for (const Operation& op : history_) result.operations_ok += op.ending == Ending::kOk ? 1 : 0;
   return result;
 }
@@ -380,18 +381,19 @@ void SimCluster::CheckHistory() {
     if (!missing.empty()) world_.Violate(missing);
     return;
   }
-  History registers;
-  History lists;
+  History unbroken;
+  std::map<uint32_t, History> broken;
   for (const Operation& op : history_) {
-    // Its loss was confirmed; recovery_test.cc says what holds for it.
-    if (!op.accesses.empty() && world_.generations[op.accesses[0].key / kKeysPerGroup] > 0)
-      continue;
-    const bool is_register =
-        !op.accesses.empty() && op.accesses[0].key % kKeysPerGroup < kRegistersPerGroup;
-    (is_register ? registers : lists).push_back(op);
+    if (op.accesses.empty()) continue;
+    const uint32_t group = op.accesses[0].key / kKeysPerGroup;
+    // An operator has confirmed its loss; recovery_test.cc says what holds for it.
+    if (world_.generations[group] > 0 && !world_.options.heals()) continue;
+    (world_.breaks[group].empty() ? unbroken : broken[group]).push_back(op);
   }
-  Verdict verdict = CheckLinearizable(registers);
-  if (verdict.ok()) verdict = CheckListAppend(lists);
+  Verdict verdict = CheckWithoutLoss(unbroken);
+  for (const auto& [group, of_group] : broken) {
+    if (verdict.ok()) verdict = CheckLosses(of_group, world_.breaks[group]);
+  }
   if (!verdict.ok()) world_.Violate(verdict.violation);
 }
 

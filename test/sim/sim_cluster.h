@@ -25,6 +25,7 @@ struct RunResult {
   uint64_t operations = 0;
   uint64_t operations_ok = 0;
   uint64_t committed = 0;
+  uint64_t breaks = 0;  // of all groups (check_losses.h)
   SimTime ended;
 };
 

@@ -199,7 +199,7 @@ void SimCluster::CutFault(const Fault& fault, bool begins) {
 bool SimCluster::RemembersWithout(uint32_t node, uint32_t group,
                                   const std::vector<Member>& voters) const {
   const auto remembers = [&](const Member& voter) {
-    const auto owner = static_cast<uint32_t>(voter.node.value() - 1);
+    const auto owner = IndexOf(voter.node);
     const Replica* copy = nodes_[owner]->Find(group);
     const bool is_down_but_whole =
         !nodes_[owner]->alive() && nodes_[owner]->incarnation() == voter.incarnation;
@@ -213,11 +213,11 @@ bool SimCluster::RemembersWithout(uint32_t node, uint32_t group,
 // for long may need what the witness has dropped.
 bool SimCluster::HasDataWithout(uint32_t node, uint32_t group, const Membership& members) const {
   if (members.witnesses.empty() || members.witnesses[0].node == nodes_[node]->id()) return true;
-  const Replica* tail = nodes_[members.witnesses[0].node.value() - 1]->Find(group);
+  const Replica* tail = nodes_[IndexOf(members.witnesses[0].node)]->Find(group);
   if (tail == nullptr) return false;
   const LogIndex base = tail->log().base_index();
   return std::ranges::any_of(members.voters, [&](const Member& voter) {
-    const auto owner = static_cast<uint32_t>(voter.node.value() - 1);
+    const auto owner = IndexOf(voter.node);
     const Replica* copy = nodes_[owner]->Find(group);
     if (owner == node || members.IsWitness(voter) || copy == nullptr) return false;
     return copy->self() == voter &&
@@ -245,9 +245,13 @@ bool SimCluster::IsAtRest(uint32_t group, const Membership& membership) const {
 bool SimCluster::IsSafeToForget(uint32_t node, Demise demise) const {
   if (!nodes_[node]->alive()) return false;
   if (!nodes_[node]->ForgetsAfter(demise)) return true;
+  // A cache heals its partitions, and without disks its topology too.
+  const SimOptions& options = world_.options;
+  if (options.heals() && options.is_diskless) return true;
+  const uint32_t first_group = options.heals() ? options.data_groups() : 0;
   // A whole cluster's groups change by themselves: each loss is known before the next one comes.
   if (truth_ != nullptr && world_.now < forgot_at_ + 2'000'000) return false;
-  for (uint32_t group = 0; group < world_.options.groups; ++group) {
+  for (uint32_t group = first_group; group < options.groups; ++group) {
     // Who has promised to found something is counted on before there is anything.
     if (truth_ != nullptr && watch_.LastCommitted(group) == LogIndex(0)) return false;
     for (const auto& witness : nodes_) {
@@ -264,7 +268,8 @@ bool SimCluster::IsSafeToForget(uint32_t node, Demise demise) const {
   }
   // Who is down acts on what it knew, when it is back.
   return std::ranges::all_of(known_when_down_, [&](const KnownVoters& known) {
-    return nodes_[known.node]->alive() || RemembersWithout(node, known.group, known.voters);
+    return nodes_[known.node]->alive() || known.group < first_group ||
+           RemembersWithout(node, known.group, known.voters);
   });
 }
 
@@ -277,7 +282,7 @@ void SimCluster::NoteKnownVoters(uint32_t node, bool forgets) {
 }
 
 bool SimCluster::IsSafeToForgetAll(Demise demise) const {
-  return !nodes_[0]->ForgetsAfter(demise);
+  return world_.options.is_diskless || !nodes_[0]->ForgetsAfter(demise);
 }
 
 void SimCluster::Crash(uint32_t index, Demise demise, bool wipe) {
@@ -305,6 +310,10 @@ void SimCluster::Crash(uint32_t index, Demise demise, bool wipe) {
   } else {
     node.PowerLoss();
   }
+  const auto remembers = [](const auto& other) {
+    return other->alive() && other->machine()->founded();
+  };
+  if (world_.options.is_diskless && std::ranges::none_of(nodes_, remembers)) watch_.BeginAnew();
   for (const auto& [kind, event] : waiting) HandleNode(event, &node);
   // A process's connections are reset by its kernel; a machine just falls silent.
   if (demise == Demise::kProcess) ResetAll(index);

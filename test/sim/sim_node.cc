@@ -213,7 +213,7 @@ void SimNode::ThroughBytes(Parcel* parcel) {
 void SimNode::DrainMessages(std::vector<Message>* messages) {
   if (messages->empty()) return;
   for (Parcel& parcel : Bundle(messages)) {
-    const auto to = static_cast<uint32_t>(parcel.to.value() - 1);
+    const auto to = IndexOf(parcel.to);
     ++world_->messages;
     if (world_->options.encodes) ThroughBytes(&parcel);
     const Deliveries deliveries = world_->network.Send(index_, to, &world_->rng);
@@ -263,7 +263,7 @@ void SimNode::CheckKept(GroupId group) {
 
 void SimNode::SendStates(const std::vector<SnapshotSend>& sends) {
   for (const SnapshotSend& send : sends) {
-    const auto to = static_cast<uint32_t>(send.to.node.value() - 1);
+    const auto to = IndexOf(send.to.node);
     const Deliveries deliveries = world_->network.Send(index_, to, &world_->rng);
     if (deliveries.count == 0) {
       table_->Find(send.group)->SnapshotFailed(send.to, Now(), table_->output());
@@ -359,6 +359,7 @@ void SimNode::EndLife(bool forgets) {
   watch_->Ended(index_, id());
   if (!forgets) return;
   disk_.Wipe();
+  if (world_->options.is_diskless) bootstrap_.clear();
   if (!world_->options.replica.planted.Has(PlantedBug::kRejoinAsVoter)) NewIncarnation();
 }
 

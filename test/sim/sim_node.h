@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <unordered_map>
 #include <vector>
@@ -29,7 +30,7 @@ class SimNode {
   SimNode(uint32_t index, World* world, Watch* watch);
 
   uint32_t index() const { return index_; }
-  NodeId id() const { return NodeId(index_ + 1); }
+  NodeId id() const { return id_; }
   Incarnation incarnation() const { return incarnation_; }
   bool alive() const { return table_ != nullptr; }
   // Null unless it runs and the cluster is a whole one.
@@ -54,6 +55,8 @@ class SimNode {
   void OnPeerReset(uint32_t peer);
   void Ask(const TopologyCommand& wish);
   void ConfirmRecovery(const RecoveryPlan& plan);
+  // The elements that are agreed on in its copy of the group's lists, by key.
+  std::map<uint32_t, std::set<uint32_t>> AgreedElements(uint32_t group) const;
   void SetCondition(const NodeCondition& condition) { machine_->SetCondition(condition); }
   void DeliverState(StateTransfer transfer);
   void OnTick(uint32_t generation);
@@ -127,6 +130,7 @@ class SimNode {
   Token Hold(Request request, std::vector<Access> results, std::string effects);
 
   uint32_t index_;
+  NodeId id_{index_ + 1};
   World* world_;  // outlives it, as does watch_
   Watch* watch_;
   NodeClock clock_;

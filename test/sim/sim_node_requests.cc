@@ -23,6 +23,10 @@ std::vector<uint64_t> KeyHashes(const std::vector<Access>& accesses) {
 }  // namespace
 
 void SimNode::OnRequest(Request request) {
+  if (world_->options.heals()) {
+    machine_->CheckFence(Now());
+    Drain();
+  }
   Replica* replica = Find(request.group);
   if (replica == nullptr) {
     Answer(request, Result::kNotPrimary, {});
@@ -121,12 +125,12 @@ void SimNode::Answer(const Request& request, Result result, std::vector<Access> 
   if (const Replica* replica = Find(request.group); replica != nullptr) {
     response.known = replica->committed();
     if (replica->primary().has_value()) {
-      response.hint = static_cast<uint32_t>(replica->primary()->node.value() - 1);
+      response.hint = IndexOf(replica->primary()->node);
     }
   }
   if (response.hint == UINT32_MAX && machine_ != nullptr) {
     const auto primary = machine_->PrimaryOf(PartitionId(static_cast<uint16_t>(request.group)));
-    if (primary.has_value()) response.hint = static_cast<uint32_t>(primary->value() - 1);
+    if (primary.has_value()) response.hint = IndexOf(*primary);
   }
   const uint32_t slot = world_->responses.Put(std::move(response));
   world_->After(world_->network.Delay(&world_->rng), EventKind::kReply, request.client, slot, 0);

@@ -25,7 +25,7 @@ void SimNode::StartMachine() {
   const SimOptions& options = world_->options;
   NodeSettings settings;
   settings.replica = options.replica;
-  settings.keeper.replace_after_us = 3'000'000;
+  settings.keeper.replace_after_us = options.replace_after_us;
   settings.partition_count = options.data_groups();
   settings.copies = options.copies;
   settings.section = {{"cluster-copies", std::to_string(options.copies)}};
@@ -35,6 +35,7 @@ void SimNode::StartMachine() {
   settings.zone = "zone " + std::to_string(index_ % kZones);
   settings.seed = world_->rng.Next();
 
+  if (options.is_diskless) id_ = NodeId(index_ + 1 + life_ * kNodeIdStride);
   NodeRecovered recovered;
   recovered.id = id();
   recovered.incarnation = incarnation_;
@@ -44,19 +45,24 @@ void SimNode::StartMachine() {
     if (group == kTopologyGroup) recovered.topology = image.store;
   }
   machine_ = std::make_unique<Node>(std::move(settings), std::move(recovered), NowOfMachine());
+  machine_->SetCondition(
+      {.is_diskless = options.is_diskless, .on_quorum_loss = options.on_quorum_loss});
   if (options.paces_moves && index_ % 2 == 1) machine_->LimitLearners(index_);
   table_ = &machine_->groups();
   Drain();
 }
 
+// As on the bus, nothing arrives that is meant for a predecessor, or comes from another cluster.
 void SimNode::DeliverFrame(const SimFrame& frame) {
-  machine_->Receive(NodeId(frame.from + 1), AddressOfNode(frame.from), frame.kind, frame.payload,
+  const bool is_meant = frame.to == NodeId() || frame.to == id();
+  if (!is_meant || frame.bootstrap_count != world_->bootstrap_count) return;
+  machine_->Receive(frame.from, AddressOfNode(IndexOf(frame.from)), frame.kind, frame.payload,
                     NowOfMachine());
   Drain();
 }
 
 void SimNode::OnPeerReset(uint32_t peer) {
-  machine_->PeerReset(NodeId(peer + 1), NowOfMachine());
+  machine_->PeerReset(world_->nodes[peer]->id(), NowOfMachine());
   Drain();
 }
 
@@ -68,6 +74,21 @@ void SimNode::Ask(const TopologyCommand& wish) {
 void SimNode::ConfirmRecovery(const RecoveryPlan& plan) {
   machine_->Recover(plan, NowOfMachine());
   Drain();
+}
+
+std::map<uint32_t, std::set<uint32_t>> SimNode::AgreedElements(uint32_t group) const {
+  std::map<uint32_t, std::set<uint32_t>> elements;
+  const Replica* const copy = Find(group);
+  if (copy == nullptr || IsWitness(*copy) || stores_[group].applied > copy->committed()) {
+    return elements;
+  }
+  SimStore store = stores_[group];
+  for (uint32_t i = kRegistersPerGroup; i < kKeysPerGroup; ++i) {
+    std::vector<Access> read = {{Access::Kind::kReadList, group * kKeysPerGroup + i, 0, {}}};
+    store.Execute(&read);
+    elements[read[0].key].insert(read[0].list.begin(), read[0].list.end());
+  }
+  return elements;
 }
 
 void SimNode::TickMachine() {
@@ -114,7 +135,8 @@ void SimNode::SendFrames() {
     if (frame.kind == FrameKind::kReplication) ++world_->messages;
     const Deliveries deliveries = world_->network.Send(index_, to, &world_->rng);
     for (int i = 0; i < deliveries.count; ++i) {
-      const uint32_t slot = world_->frames.Put({index_, frame.kind, frame.payload});
+      const uint32_t slot =
+          world_->frames.Put({id(), frame.to, world_->bootstrap_count, frame.kind, frame.payload});
       world_->After(deliveries.delay_us[static_cast<size_t>(i)], EventKind::kFrame, to, slot, 0);
     }
   }

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "cluster/generation.h"
+#include "sim/sim_node.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -29,12 +30,38 @@ void Watch::Elected(uint32_t node, const Replica& replica) {
   }
 }
 
+// The survivors are the nodes that the recovering one has reports of.
+void Watch::NoteRecovery(uint32_t node, uint32_t group) {
+  committed_[group].clear();
+  Break& noted = world_->breaks[group].emplace_back();
+  noted.at = world_->now;
+  noted.keeps_nothing = world_->options.on_quorum_loss == OnQuorumLoss::kEmpty;
+  if (noted.keeps_nothing || world_->IdOf(group) == kTopologyGroup) return;
+  for (const SimNode* other : world_->nodes) {
+    const NodeReport* const report = world_->nodes[node]->machine()->health().ReportOf(other->id());
+    const UnservedGroup* const found =
+        report == nullptr ? nullptr : FindUnserved(*report, GroupId(group));
+    if (found == nullptr || GenerationOf(found->last_term) != world_->generations[group]) continue;
+    for (auto& [key, elements] : other->AgreedElements(group)) noted.survivors[key].merge(elements);
+  }
+}
+
+void Watch::BeginAnew() {
+  ++world_->bootstrap_count;
+  primaries_.clear();
+  for (uint32_t group = 0; group < world_->options.groups; ++group) {
+    committed_[group].clear();
+    world_->generations[group] = 0;
+    world_->breaks[group].push_back({.at = world_->now, .keeps_nothing = true});
+  }
+}
+
 void Watch::Committed(uint32_t node, const Replica& replica) {
   const uint32_t group = world_->PlaceOf(replica.group());
   // A recovery gives up what only the lost copies had agreed on.
   uint64_t& generation = world_->generations[group];
   if (GenerationOf(replica.term()) < generation) return;
-  if (GenerationOf(replica.term()) > generation) committed_[group].clear();
+  if (GenerationOf(replica.term()) > generation) NoteRecovery(node, group);
   generation = GenerationOf(replica.term());
   LogIndex& checked = checked_[{group, replica.self()}];
   auto& places = committed_[group];

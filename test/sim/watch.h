@@ -30,6 +30,8 @@ class Watch {
   // The node's process ended: what it alone had acknowledged early is excused, and what it says is
   // committed is compared anew.
   void Ended(uint32_t node, NodeId id);
+  // No node remembers the cluster: what comes is another one.
+  void BeginAnew();
   // Of all early acknowledgements, those neither committed nor reported lost.
   std::string MissingEarly() const;
 
@@ -42,6 +44,7 @@ class Watch {
     bool known = false;
   };
   static uint64_t HashOf(const Entry& entry);
+  void NoteRecovery(uint32_t node, uint32_t group);
 
   World* world_;                                                 // outlives it
   std::map<std::pair<uint32_t, uint64_t>, uint32_t> primaries_;  // (group, term) -> node

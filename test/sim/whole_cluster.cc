@@ -7,6 +7,7 @@ namespace torc::cluster::sim {
 namespace {
 
 constexpr std::array<const char*, 3> kErrandNames = {"join", "drain", "lose"};
+constexpr std::array<const char*, 3> kChoiceNames = {"wait", "empty", "best-copy"};
 
 // Who is wanted where is the topology's business here.
 bool IsOfTheOutside(const Fault& fault) {
@@ -60,6 +61,31 @@ WholeCluster PlanWholeWitnessCluster(uint64_t seed) {
   return cluster;
 }
 
+WholeCluster PlanCacheCluster(uint64_t seed) {
+  Rng rng(~seed);
+  WholeCluster cluster = PlanWholeCluster(seed);
+  SimOptions& options = cluster.options;
+  options.on_quorum_loss = static_cast<OnQuorumLoss>(seed % 3);
+  options.is_diskless = !options.heals() || rng.Chance(0.5);
+  if (options.is_diskless) options.replica.durability = Durability::kMem;
+  // All are founders: no node is left in an old cluster when these create a new one.
+  options.nodes = options.founders = rng.Chance(0.3) ? 3 : 5;
+  options.copies = static_cast<uint32_t>(rng.Between(options.heals() ? 1 : 2, 3));
+  options.has_witness = options.copies == 2;
+  options.replace_after_us = 8'000'000;
+  options.faults_us = 40'000'000;
+  options.settle_us = 60'000'000;
+  options.think_us_mean *= 4;
+  cluster.errands.clear();
+  cluster.faults = PlanFaults(options, &rng);
+  std::erase_if(cluster.faults, IsOfTheOutside);
+  for (Fault& fault : cluster.faults) {
+    if (fault.duration_us > 0 && rng.Chance(0.15))
+      fault.duration_us += options.replace_after_us * 3 / 2;
+  }
+  return cluster;
+}
+
 RunResult RunWholeCluster(const WholeCluster& cluster) {
   return SimCluster(cluster.options, cluster.faults, cluster.seed, cluster.errands).Run();
 }
@@ -71,7 +97,9 @@ std::string Report(const WholeCluster& cluster, const RunResult& result) {
                      std::to_string(options.nodes) + " nodes found it, " +
                      std::to_string(options.data_groups()) + " groups of " +
                      std::to_string(options.copies) + ", durability " +
-                     std::to_string(static_cast<int>(options.replica.durability)) + "\n";
+                     std::to_string(static_cast<int>(options.replica.durability)) +
+                     (options.is_diskless ? " without disks" : "") + ", on quorum loss " +
+                     kChoiceNames[static_cast<size_t>(options.on_quorum_loss)] + "\n";
   for (const Errand& errand : cluster.errands) {
     text += "  " + std::to_string(errand.at.value()) +
             " us: " + kErrandNames[static_cast<size_t>(errand.kind)] + " " +

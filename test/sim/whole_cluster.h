@@ -21,6 +21,8 @@ struct WholeCluster {
 WholeCluster PlanWholeCluster(uint64_t seed);
 // The same with two copies and a witness.
 WholeCluster PlanWholeWitnessCluster(uint64_t seed);
+// A cache: without disks, or healing itself, or both. Its faults last longer, and no node joins or leaves.
+WholeCluster PlanCacheCluster(uint64_t seed);
 RunResult RunWholeCluster(const WholeCluster& cluster);
 std::string Report(const WholeCluster& cluster, const RunResult& result);
 

@@ -1,10 +1,10 @@
-// Whole clusters, one per seed: sim_whole [SEEDS [FIRST [witness]]]. One that fails is printed
+// Whole clusters, one per seed: sim_whole [SEEDS [FIRST [witness|cache]]]. One that fails is printed
 // without the faults and errands that it fails without, and makes the exit status 1.
 
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <ctime>
+#include <string_view>
 
 #include "sim/whole_cluster.h"
 
@@ -32,15 +32,17 @@ void Shorten(WholeCluster* failing, std::vector<T> WholeCluster::*list) {
 int main(int argc, char** argv) {
   const uint64_t seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 200;
   const uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 1;
-  const bool has_witnesses = argc > 3 && std::strcmp(argv[3], "witness") == 0;
+  const std::string_view kind = argc > 3 ? argv[3] : "";
+  auto* plan = torc::cluster::sim::PlanWholeCluster;
+  if (kind == "witness") plan = torc::cluster::sim::PlanWholeWitnessCluster;
+  if (kind == "cache") plan = torc::cluster::sim::PlanCacheCluster;
   uint64_t failures = 0;
   uint64_t operations = 0;
   uint64_t operations_ok = 0;
   double simulated_s = 0;
   const std::clock_t started = std::clock();
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
-    WholeCluster cluster = has_witnesses ? torc::cluster::sim::PlanWholeWitnessCluster(seed)
-                                         : torc::cluster::sim::PlanWholeCluster(seed);
+    WholeCluster cluster = plan(seed);
     const RunResult result = RunWholeCluster(cluster);
     operations += result.operations;
     operations_ok += result.operations_ok;

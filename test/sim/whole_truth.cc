@@ -8,10 +8,6 @@
 namespace torc::cluster::sim {
 namespace {
 
-uint32_t IndexOf(NodeId id) {
-  return static_cast<uint32_t>(id.value() - 1);
-}
-
 PartitionId PartitionOf(uint32_t group) {
   return PartitionId(static_cast<uint16_t>(group));
 }

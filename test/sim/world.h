@@ -9,7 +9,9 @@
 
 #include "base/rng.h"
 #include "cluster/group_table.h"
+#include "cluster/node_report.h"
 #include "cluster/wire_frame.h"
+#include "sim/check_losses.h"
 #include "sim/event_queue.h"
 #include "sim/history.h"
 #include "sim/sim_network.h"
@@ -19,6 +21,12 @@ namespace torc::cluster::sim {
 
 // A request of the cluster itself: nobody waits for its answer.
 inline constexpr uint32_t kNobody = UINT32_MAX;
+
+// A node without a disk has a new id in each life, this much above the last.
+inline constexpr uint32_t kNodeIdStride = 1024;
+inline uint32_t IndexOf(NodeId id) {
+  return static_cast<uint32_t>((id.value() - 1) % kNodeIdStride);
+}
 
 // How a client wants a read answered.
 enum class Consistency : uint8_t { kLease, kRound, kSession };
@@ -53,7 +61,9 @@ struct StateTransfer {
 
 // A payload of one node's machine on its way to another's.
 struct SimFrame {
-  uint32_t from = 0;
+  NodeId from;
+  NodeId to;                     // none: whoever is at the address
+  uint32_t bootstrap_count = 0;  // as in World
   FrameKind kind{};
   std::string payload;
 };
@@ -85,9 +95,14 @@ struct SimOptions {
   uint32_t founders = 0;
   uint32_t late_founders = 0;  // the last of them begin by errands, too
   bool paces_moves = false;    // every second node admits only a few learners at a time
+  // Of a whole cluster that is a cache. One that heals gets faults that take quorums away.
+  bool is_diskless = false;
+  OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
+  int64_t replace_after_us = 3'000'000;
   Weather weather;
   ReplicaOptions replica;
 
+  bool heals() const { return on_quorum_loss != OnQuorumLoss::kWait; }
   uint32_t data_groups() const { return whole ? groups - 1 : groups; }
 };
 
@@ -98,7 +113,8 @@ struct World {
       : options(sim_options),
         rng(seed),
         network(sim_options.nodes),
-        generations(sim_options.groups) {}
+        generations(sim_options.groups),
+        breaks(sim_options.groups) {}
 
   SimOptions options;
   Rng rng;
@@ -112,10 +128,12 @@ struct World {
   SlotPool<SimFrame> frames;
   std::vector<const SimNode*> nodes;
   std::vector<std::pair<uint32_t, uint32_t>> elected;  // (group, node) in the present event
-  std::vector<uint64_t> generations;  // [group]: the highest; above 0 a loss was confirmed
-  uint64_t trace = 0;                 // hash of everything that happened
-  uint64_t messages = 0;              // parcels sent
-  std::string violation;              // the first broken rule
+  std::vector<uint64_t> generations;       // [group]: the highest; above 0 a loss was confirmed
+  std::vector<std::vector<Break>> breaks;  // [group]
+  uint32_t bootstrap_count = 0;            // how often all nodes have forgotten their cluster
+  uint64_t trace = 0;                      // hash of everything that happened
+  uint64_t messages = 0;                   // parcels sent
+  std::string violation;                   // the first broken rule
 
   // The simulation numbers groups from 0; the topology's is the last of a whole cluster.
   GroupId IdOf(uint32_t group) const {

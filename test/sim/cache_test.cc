@@ -1,0 +1,42 @@
+// Clusters that are caches, without disks or healing themselves, under faults that take quorums away.
+// As many seeds as TORC_SIM_SEEDS says, else a few; the long run is `utils/sim cache`.
+#include <doctest/doctest.h>
+
+#include <cstdlib>
+
+#include "sim/whole_cluster.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+// Returns how many breaks the partitions had.
+uint64_t PlayCaches(OnQuorumLoss choice) {
+  const char* wanted = std::getenv("TORC_SIM_SEEDS");
+  const uint64_t count = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 2;
+  uint64_t breaks = 0;
+  for (uint64_t seed = 1, played = 0; played < count; ++seed) {
+    const WholeCluster cluster = PlanCacheCluster(seed);
+    if (cluster.options.on_quorum_loss != choice) continue;
+    const RunResult result = RunWholeCluster(cluster);
+    INFO(Report(cluster, result));
+    REQUIRE(result.violation.empty());
+    breaks += result.breaks;
+    ++played;
+  }
+  return breaks;
+}
+
+TEST_CASE("nodes without disks lose nothing until all of them restart") {
+  CHECK(PlayCaches(OnQuorumLoss::kWait) > 0);
+}
+
+TEST_CASE("a cache that heals from the best copy keeps what the survivors had") {
+  CHECK(PlayCaches(OnQuorumLoss::kBestCopy) > 0);
+}
+
+TEST_CASE("a cache that heals empty returns no stale value") {
+  CHECK(PlayCaches(OnQuorumLoss::kEmpty) > 0);
+}
+
+}  // namespace
+}  // namespace torc::cluster::sim
