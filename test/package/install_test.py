@@ -73,9 +73,25 @@ class Installed(unittest.TestCase):
         self.assertTrue(server.answers())
 
     def test_the_manual_and_the_programs_for_moving_data_are_there(self):
-        self.assertTrue(glob.glob(os.path.join(self.prefix, "share", "doc", "*", "manual", "conf", "manual", "START.md")))
+        self.assertTrue(glob.glob(os.path.join(self.prefix, "share", "doc", "*", "manual", "START.md")))
         for program in ("import", "backup"):
             self.assertIn("usage:", run(os.path.join(self.prefix, "share", "torc", program), "--help"))
+
+    def test_links_in_the_manual_and_between_all_pages_lead_to_installed_files(self):
+        manual, monitoring = (os.path.join(self.prefix, "share", *parts)
+                              for parts in (("doc", "torc", "manual"), ("torc", "monitoring")))
+        for page in [*glob.glob(manual + "/**/*.md", recursive=True), os.path.join(monitoring, "README.md")]:
+            folder = os.path.dirname(page)
+            with open(page, encoding="utf-8") as file:
+                targets = re.findall(r"\]\(([\w./-]+)[#)]", file.read())
+            is_for_operators = folder in (manual, monitoring) and page != os.path.join(manual, "README.md")
+            for target in targets:
+                if is_for_operators or target.endswith(".md"):
+                    self.assertTrue(os.path.exists(os.path.normpath(os.path.join(folder, target))), f"{page}: {target}")
+
+    def test_the_files_for_monitoring_are_there(self):
+        self.assertLessEqual({"README.md", "grafana-dashboard.json", "torc.rules.yml", "torc.rules_test.yml"},
+                             set(os.listdir(os.path.join(self.prefix, "share", "torc", "monitoring"))))
 
     @unittest.skipUnless(shutil.which("groff"), "groff is not installed")
     def test_manual_pages_have_no_errors(self):

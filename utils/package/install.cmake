@@ -17,17 +17,12 @@ if(TORC_SERVER)
   endforeach()
   install(FILES conf/torc.conf conf/cluster.conf conf/cache.conf DESTINATION ${CMAKE_INSTALL_SYSCONFDIR}/torc
     COMPONENT configuration)
-  # In the folders of the checkout: programs find lib/ beside themselves, and pages refer to one another.
+  # In the folders of the checkout: programs find lib/ beside themselves.
   install(DIRECTORY utils/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)
   install(PROGRAMS utils/import utils/backup DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)
   install(DIRECTORY utils/lib/copying utils/lib/backup DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/lib COMPONENT server
     PATTERN __pycache__ EXCLUDE)
-  file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} conf/* src/*.md test/*.md redis-tests/*.md utils/*.md
-    utils/package/container/*.yaml)
-  foreach(page README.md ${pages})
-    get_filename_component(folder ${page} DIRECTORY)
-    install(FILES ${page} DESTINATION ${CMAKE_INSTALL_DOCDIR}/manual/${folder} COMPONENT server)
-  endforeach()
+  include(${package_dir}/manual.cmake)
 endif()
 
 if(TORC_ENGINE)
