@@ -116,11 +116,17 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --peer $ENV{TORC_REDIS_8_8})
     set_tests_properties(redis_differential_redis_8 redis_differential_redis_8_events redis_versions_redis_8
       PROPERTIES TIMEOUT 300)
+  else()
+    torc_skipped_tests("TORC_REDIS_8_8 names no redis-server 8.8" redis_differential_redis_8
+      redis_differential_redis_8_events redis_versions_redis_8 redis_cluster_peer_redis_8 redis_import_from_redis_8)
   endif()
   if(DEFINED ENV{TORC_VALKEY_9_1})
     add_test(NAME redis_differential_valkey_9 COMMAND differential --ours $<TARGET_FILE:torc-server>
       --peer $ENV{TORC_VALKEY_9_1} --commands 50000 --epoch 10000 --groups valkey-9)
     set_tests_properties(redis_differential_valkey_9 PROPERTIES TIMEOUT 300)
+  else()
+    torc_skipped_tests("TORC_VALKEY_9_1 names no valkey-server 9.1" redis_differential_valkey_9
+      redis_cluster_peer_valkey_9 redis_import_from_valkey_9)
   endif()
   # Scripts' errors are worded as in 7.2, which no package of Debian 12 is: the variable names a binary of it.
   if(DEFINED ENV{TORC_REDIS_7_2})
@@ -132,6 +138,9 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --groups pubsub,pubsub-own,string,list,hash,zset,stream,generic,transaction)
     set_tests_properties(redis_differential_script redis_differential_pubsub_transactions
       PROPERTIES TIMEOUT 300)
+  else()
+    torc_skipped_tests("TORC_REDIS_7_2 names no redis-server 7.2" redis_differential_script
+      redis_differential_pubsub_transactions)
   endif()
   add_test(NAME redis_clients COMMAND client_tests --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_atomicity COMMAND python3
@@ -267,17 +276,22 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_executable(torc-server-planted EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/main.cc ${node_sources})
   target_compile_definitions(torc-server-planted PRIVATE TORC_PLANTED_DRIVER_BUGS)
   target_link_libraries(torc-server-planted PRIVATE torc_server)
-  # From one release to the next and back. Without a binary of a former one nodes are restarted with the same.
-  set(torc_former_server $<TARGET_FILE:torc-server>)
+  # From one release to the next and back.
   if(DEFINED ENV{TORC_FORMER_SERVER})
-    set(torc_former_server $ENV{TORC_FORMER_SERVER})
+    add_test(NAME redis_cluster_upgrade COMMAND python3
+      ${CMAKE_CURRENT_SOURCE_DIR}/cluster/upgrade_test.py --server $<TARGET_FILE:torc-server>
+      --former $ENV{TORC_FORMER_SERVER})
+  else()
+    torc_skipped_tests("TORC_FORMER_SERVER names no torc-server of the last release (utils/check full builds one)"
+      redis_cluster_upgrade)
   endif()
-  add_test(NAME redis_cluster_upgrade COMMAND python3
+  # The same steps with one binary: a rolling restart under load.
+  add_test(NAME redis_cluster_rolling_restart COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/upgrade_test.py --server $<TARGET_FILE:torc-server>
-    --former ${torc_former_server})
+    --former $<TARGET_FILE:torc-server>)
   add_test(NAME redis_cluster_former_data COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/former_data_test.py --server $<TARGET_FILE:torc-server>)
-  set_tests_properties(redis_cluster_upgrade redis_cluster_former_data PROPERTIES TIMEOUT 300)
+  set_tests_properties(redis_cluster_upgrade redis_cluster_rolling_restart redis_cluster_former_data PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster_members COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/members_test.py --server $<TARGET_FILE:torc-server>)
   foreach(what moves quorum trouble policy changes texts)
@@ -299,7 +313,11 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   file(GLOB operation_tests CONFIGURE_DEPENDS operations/*_test.py)
   foreach(file ${operation_tests})
     string(REGEX REPLACE ".*/(.*)_test.py" "redis_operations_\\1" name ${file})
-    add_test(NAME ${name} COMMAND python3 ${file} --server $<TARGET_FILE:torc-server>)
+    set(former)
+    if(name STREQUAL "redis_operations_identity" AND DEFINED ENV{TORC_FORMER_SERVER})
+      set(former --former $ENV{TORC_FORMER_SERVER})
+    endif()
+    add_test(NAME ${name} COMMAND python3 ${file} --server $<TARGET_FILE:torc-server> ${former})
     set_tests_properties(${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
       ENVIRONMENT TORC_DIFFERENTIAL=$<TARGET_FILE:differential>)
   endforeach()
@@ -358,6 +376,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --peer ${TORC_REDIS_SERVER} --interchange)
   set_tests_properties(redis_durability_kill_always redis_durability_kill_everysec redis_durability_kill_no
     redis_field_deadlines redis_durability_interchange PROPERTIES TIMEOUT 300)
+  include(costs.cmake)
 else()
-  message(STATUS "redis_* tests are not registered: they need the target torc-server and redis-server")
+  torc_skipped_tests("the redis_* tests need the target torc-server and redis-server" redis_all)
 endif()

@@ -23,6 +23,36 @@ if(TORC_TESTS)
   torc_compile_quickly(torc_fuzz_headers)
 endif()
 
+# torc_long_cases(<room> <name> CASES <doctest pattern>... [SAMPLES <VARIABLE=value>...]) takes these cases out of the room's
+# test and makes them the test <room>_<name>, for `utils/check full`. The default check runs them once with each of SAMPLES
+# in the environment, which chooses few seeds.
+function(torc_long_cases room name)
+  cmake_parse_arguments(L "" "" "CASES;SAMPLES" ${ARGN})
+  set(long_cases_${room} ${long_cases_${room}} ${L_CASES} PARENT_SCOPE)
+  list(JOIN L_CASES "," cases)
+  set(tests ${room}_${name})
+  add_test(NAME ${tests} COMMAND test_${room} "--test-case=${cases}")
+  torc_full_only(${tests})
+  foreach(sample ${L_SAMPLES})
+    string(REGEX REPLACE ".*=" "${room}_${name}_sample_" test ${sample})
+    add_test(NAME ${test} COMMAND test_${room} "--test-case=${cases}")
+    set_tests_properties(${test} PROPERTIES ENVIRONMENT ${sample})
+    list(APPEND tests ${test})
+  endforeach()
+  # Patterns that match no case are a failure.
+  set_tests_properties(${tests} PROPERTIES TIMEOUT 600 COST 30 FAIL_REGULAR_EXPRESSION "test cases: +0 ")
+endfunction()
+if(TORC_TESTS)
+  torc_long_cases(engine snapshot_streams CASES "a snapshot holds what was there when it began*"
+    SAMPLES TORC_SEED=1 TORC_SEED=2)
+  torc_long_cases(cluster placement_sweeps CASES "loads stay below the cap and zones apart*"
+    "a join*a leave and a change of weight move at most*" "growing from 3 to 60 nodes and shrinking back*")
+  torc_long_cases(sim swarms CASES "no rule is broken under random faults" "nor where each group has two copies*"
+    SAMPLES TORC_SIM_SEEDS=40)
+  torc_long_cases(sim whole_clusters CASES "nodes join*drain and are replaced under faults*" "so it is with two copies*"
+    SAMPLES TORC_SIM_SEEDS=4)
+endif()
+
 # One test binary per room, test/<room>/*_test.cc, linked with nothing above the room it tests.
 # test/support holds what several rooms' tests share; test/sim the cluster simulator; test/e2e needs sockets.
 function(torc_tests dir)
@@ -46,7 +76,12 @@ function(torc_tests dir)
       target_link_libraries(test_${name} PRIVATE ${dep})
     endif()
   endforeach()
-  add_test(NAME ${name} COMMAND test_${name})
+  list(JOIN long_cases_${name} "," long_cases)
+  if(long_cases)
+    add_test(NAME ${name} COMMAND test_${name} "--test-case-exclude=${long_cases}")
+  else()
+    add_test(NAME ${name} COMMAND test_${name})
+  endif()
   set_tests_properties(${name} PROPERTIES TIMEOUT 600
     ENVIRONMENT TORC_SOURCE_DIR=${PROJECT_SOURCE_DIR})
 endfunction()
@@ -118,8 +153,10 @@ foreach(room ${rooms})
 endforeach()
 if(TORC_TESTS)
   torc_tests(sim DEPS torc_cluster torc_base)
-  # The longest begin first, so that no core waits for the last.
-  set_tests_properties(sim engine cluster wal available persist PROPERTIES COST 100)
+  torc_test_costs(engine 120  sim 110  wal 95  available 60  cluster 50  persist 45)
+  if(TORC_SANITIZE)
+    torc_skipped_tests("too slow with sanitizers; utils/check fast runs it" sim_planted_bugs available_planted_bugs)
+  endif()
   add_subdirectory(sim)
   add_subdirectory(cluster)
   add_subdirectory(available)
@@ -132,7 +169,7 @@ if(TORC_TESTS)
   if(TARGET torc AND TARGET torc-server)
     add_test(NAME package_install COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/package/install_test.py
       --build ${PROJECT_BINARY_DIR})
-    set_tests_properties(package_install PROPERTIES TIMEOUT 300)
+    set_tests_properties(package_install PROPERTIES TIMEOUT 300 COST 45)
   endif()
 
   # Each public header compiles alone, twice in one file: it includes what it uses and has its guard.

@@ -142,6 +142,45 @@ class Steps(Sandbox):
         done = self.steps("run_tests asan; finish")
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "0 passed, 1 failed"))
 
+    def project(self, tests):
+        """Configures build/p, a CMake project of nothing but these tests."""
+        with open(os.path.join(self.folder.name, "CMakeLists.txt"), "w", encoding="utf-8") as file:
+            file.write(f"cmake_minimum_required(VERSION 3.25)\nproject(p NONE)\nenable_testing()\n"
+                       f"include({ROOT}/utils/lib/tests.cmake)\n{tests}")
+        done = self.bash("cmake -G Ninja -B build/p")
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_what_did_not_run_is_listed_and_is_not_counted_as_passed(self):
+        self.project(r"""
+            add_test(NAME good COMMAND true)
+            add_test(NAME long COMMAND false)
+            torc_full_only(long)
+            torc_skipped_tests("no peer" compared)
+            add_test(NAME partly COMMAND printf "%2000s\na ... skipped 'no tool'\nOK (skipped=1)\n" x)
+            add_test(NAME unit COMMAND echo "a.cc:1: MESSAGE: not checked: no file")""")
+        done = self.steps("ctest_label_left_out=full; run_tests p; finish")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-5:]), (0, [
+            "skipped: long: left to utils/check full", "skipped: compared: no peer",
+            "skipped: partly, 1 of its cases: no tool", "skipped: unit, one of its cases: no file", "3 passed, 0 failed"]))
+        done = self.steps("run_tests p; finish")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-2:]), (1, ["failed: tests (p): long", "3 passed, 1 failed"]))
+
+    def lint(self, tidy, seconds="", files="a.cc"):
+        self.fake("cmake", "true")
+        self.fake("clang-tidy-14", tidy)
+        done = self.steps(f"changed_files() {{ printf '%s\\n' {files}; }}; jobs=1; start_lint asan; "
+                          f"step tidy finish_lint {seconds}; finish")
+        return done.returncode, [line for line in done.stdout.splitlines() if line.startswith("skipped: ")]
+
+    def test_a_finding_of_clang_tidy_fails_and_its_crash_is_listed(self):
+        self.assertEqual(self.lint("true"), (0, []))
+        self.assertEqual(self.lint("exit 1"), (1, []))
+        self.assertEqual(self.lint("exit 139"), (0, ["skipped: clang-tidy a.cc: clang-tidy itself crashed"]))
+
+    def test_files_that_clang_tidy_had_no_time_for_are_listed(self):
+        status, skipped = self.lint("until [[ -s build/lint.deadline ]]; do sleep 0.01; done", seconds=0, files="a.cc b.cc")
+        self.assertEqual((status, skipped[-1]), (0, "skipped: clang-tidy b.cc: out of time (TORC_LINT_SECONDS)"))
+
     def test_changed_files_are_those_since_the_last_commit_and_headers_stand_for_their_source(self):
         done = self.steps("""
             export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a

@@ -1,11 +1,19 @@
 # shellcheck shell=bash
 # The steps of utils/check. Each prints a heading, does one thing and is counted; none stops the others, except
-# that tests need a build. The caller sets $root (the repository) and $jobs (how much to do at once).
+# that tests need a build. The caller sets $root (the repository) and $jobs (how much to do at once),
+# and has made $root/build.
 # shellcheck disable=SC2154
 
 passed=0
 failed=0
 failures=()
+# What was not checked, one `name: reason` a line. A file, because steps also run in subshells.
+skipped_list=$root/build/skipped.txt
+: >"$skipped_list"
+ctest_label_left_out=
+
+# skip NAME REASON
+skip() { echo "$1: $2" >>"$skipped_list"; }
 
 heading() { printf '\n== %s (%ds)\n' "$1" "$SECONDS"; }
 
@@ -26,6 +34,7 @@ step() {
 finish() {
   local name
   echo
+  awk '!seen[$0]++ { print "skipped: " $0 }' "$skipped_list"
   for name in "${failures[@]}"; do echo "failed: $name"; done
   echo "$passed passed, $failed failed"
   exit $((failed > 0))
@@ -57,13 +66,25 @@ build() {
   cmake --build --preset "$preset" -j "$jobs" "$@"
 }
 
+# build_former_server COMMIT: builds that commit's server from git, and names it to the tests of upgrades.
+build_former_server() {
+  local folder=$root/build/former/$1
+  if [[ ! -d $folder ]]; then
+    mkdir -p "$folder.part/build" && git_here archive "$1" | tar -x -C "$folder.part" && mv "$folder.part" "$folder" || return
+  fi
+  (cd "$folder" && build release --target torc-server) || return
+  export TORC_FORMER_SERVER=$folder/build/release/src/torc-server
+}
+
 # in_idle_time LOG COMMAND...: starts it, to run whenever a core has nothing else to do.
 in_idle_time() {
   idle_log=$1
   shift
-  local lowly=(chrt --idle 0)
-  "${lowly[@]}" true 2>/dev/null || lowly=(nice -n 19) # some containers refuse it
-  "${lowly[@]}" "$@" >"$idle_log" 2>&1 &
+  (
+    self=$BASHPID
+    chrt --idle --pid 0 "$self" 2>/dev/null || renice -n 19 -p "$self" >/dev/null # some containers refuse the first
+    "$@"
+  ) >"$idle_log" 2>&1 &
   idle_pid=$!
 }
 
@@ -75,26 +96,39 @@ finish_idle_work() {
   return "$result"
 }
 
-# run_tests PRESET[/FOLDER] CTEST_ARGUMENT...: each test of ctest counts as one; its own summary stays visible.
+# run_tests PRESET[/FOLDER] CTEST_ARGUMENT...: each test of ctest that ran counts as one; ctest's own summary stays visible.
+# Tests with the label $ctest_label_left_out are listed as skipped, as are tests and cases that skip themselves.
 run_tests() {
-  local preset=$1 log=build/${1//\//.}.ctest.log bad total
+  local preset=$1 log=build/${1//\//.}.ctest.log bad total name
+  local report=$root/${log%.log}.xml
   shift
   heading "tests ($preset)"
-  ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$jobs" "$@" 2>&1 | tee "$log"
+  if [[ -n $ctest_label_left_out ]]; then
+    while read -r name; do
+      skip "$name" "left to utils/check $ctest_label_left_out"
+    done < <(ctest --test-dir "build/$preset" -N -L "^$ctest_label_left_out\$" "$@" | sed -nE 's/^ *Test +#[0-9]+: //p')
+    set -- "$@" -LE "^$ctest_label_left_out\$"
+  fi
+  rm -f "$report"
+  ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$jobs" \
+    --output-junit "$report" --test-output-size-passed 1000000 "$@" 2>&1 | tee "$log"
   read -r bad total < <(sed -nE 's/.*, ([0-9]+) tests failed out of ([0-9]+).*/\1 \2/p' "$log") || true
   if [[ -z ${total:-} ]]; then
     failed=$((failed + 1))
     failures+=("tests ($preset): ctest gave no summary")
     return 1
   fi
-  passed=$((passed + total - bad))
+  python3 "${BASH_SOURCE[0]%/*}/skipped_tests.py" "$report" >>"$skipped_list" 2>/dev/null ||
+    skip "tests ($preset)" "$report cannot be read, so it is unknown which of them skipped themselves"
+  # ctest's summary counts a skipped test as passed.
+  passed=$((passed + total - bad - $(grep -cE '^[[:space:]]+[0-9]+ - [^ ]+ \(Skipped\)' "$log")))
   failed=$((failed + bad))
   ((bad == 0)) || failures+=("tests ($preset): $(failed_tests "$log")")
   ((bad == 0))
 }
 
 failed_tests() {
-  sed -nE 's/^[[:space:]]+[0-9]+ - ([^ ]+) \(.*/\1/p' "$1" | sort -u | paste -sd ' '
+  sed -nE '/\(Skipped\)/d; s/^[[:space:]]+[0-9]+ - ([^ ]+) \(.*/\1/p' "$1" | sort -u | paste -sd ' '
 }
 
 # changed_files: .cc files of the source touched since this branch left its origin (or by the last commit), with
@@ -110,7 +144,19 @@ changed_files() {
     while read -r file; do [[ -f $file ]] && echo "$file"; done
 }
 
-# lint PRESET: clang-tidy over changed files, within a bound of time so that a large change stays checkable.
+# start_lint PRESET: clang-tidy over changed files, in idle time.
+start_lint() {
+  rm -f build/lint.deadline
+  in_idle_time build/lint.idle.log lint "$1"
+}
+
+# finish_lint [SECONDS]: waits for it. Files that it has not begun within SECONDS from now are skipped, so that a large
+# change stays checkable.
+finish_lint() {
+  [[ -z ${1:-} ]] || echo $((EPOCHSECONDS + $1)) >build/lint.deadline
+  finish_idle_work
+}
+
 lint() {
   local files looked_at=build/lint.log result=0
   mapfile -t files < <(changed_files)
@@ -122,8 +168,8 @@ lint() {
   # The build compiles files together; here each is looked at by itself.
   cmake --preset "$1" -B build/lint -DTORC_TOGETHER=OFF >build/lint.configure.log 2>&1 ||
     { cat build/lint.configure.log; return 1; }
-  export lint_build=build/lint looked_at lint_until=$((EPOCHSECONDS + ${TORC_LINT_SECONDS:-300}))
-  export -f lint_one
+  export lint_build=build/lint looked_at skipped_list
+  export -f lint_one skip
   # shellcheck disable=SC2016  # $1 is the inner shell's
   printf '%s\n' "${files[@]}" | xargs -d '\n' -n 1 -P "$jobs" bash -c 'lint_one "$1"' lint || result=1
   echo "clang-tidy: $(wc -l <"$looked_at") of ${#files[@]} changed files looked at"
@@ -132,11 +178,14 @@ lint() {
 
 lint_one() {
   local output result=0
-  ((EPOCHSECONDS < lint_until)) || return 0
+  if [[ -s build/lint.deadline ]] && ((EPOCHSECONDS >= $(<build/lint.deadline))); then
+    skip "clang-tidy $1" "out of time (TORC_LINT_SECONDS)"
+    return 0
+  fi
   output=$(clang-tidy-14 -p "$lint_build" --quiet --extra-arg=-Wno-unknown-warning-option \
     --extra-arg=-Wno-unused-command-line-argument "$1" 2>&1) || result=$?
   if ((result > 128)); then
-    echo "$1: clang-tidy itself crashed, so nothing is said about this file"
+    skip "clang-tidy $1" "clang-tidy itself crashed"
     return 0
   fi
   grep -vE '^[0-9]+ warnings?( and [0-9]+ errors?)? generated\.$|^$' <<<"$output"

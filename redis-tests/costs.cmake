@@ -1,0 +1,23 @@
+# Which black-box tests the default check leaves to `utils/check full`, and the times of those that take over 20 seconds.
+
+# Repeats of a test of the default check with another number of threads.
+torc_full_only(redis_clients_threads redis_ecosystem_threads redis_differential_threads_2 redis_differential_containers_threads
+  redis_differential_log_1 redis_differential_hash_deadline_1 redis_differential_pauses_1 redis_long_commands_1
+  redis_atomicity redis_atomicity_threads_2 redis_held_replies_1)
+# Repeats with another fsync policy.
+torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_answered_writes_everysec)
+# redis_cluster_operators restarts nodes one after the other too.
+torc_full_only(redis_cluster_rolling_restart)
+# These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
+torc_full_only(redis_interchange redis_import_trouble)
+
+torc_test_costs(
+  redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
+  redis_backup_single 115  redis_cluster 105  redis_cli 105  redis_operations_damaged_files 100  redis_cluster_upgrade 70
+  redis_cluster_moves 65  redis_backup_cluster 60  redis_cluster_members 60  redis_tls 55  redis_cluster_available 50
+  redis_ecosystem 45  redis_cluster_forward 45  redis_import_single 45  redis_ecosystem_threads 45  redis_versions 45
+  redis_replication_threads 45  redis_http 40  redis_cluster_trouble 40  redis_memory_soak 35  redis_import_cluster 35
+  redis_operations_health 30  redis_migrate 30  redis_long_commands_4 30  redis_cluster_texts 30  redis_field_deadlines 25
+  redis_cluster_operators 25  redis_cluster_policy 25  redis_monitoring 25  redis_encryption 25  redis_operations_effects 25
+  redis_operations_identity 25  redis_last_snapshot 25  redis_durability_interchange 25  redis_sentinel 20
+  redis_cluster_rolling_restart 70)
