@@ -199,6 +199,30 @@ class Steps(Sandbox):
         self.assertIn("--fix", done.stdout)
 
 
+class Linters(Sandbox):
+    def findings(self, files, exempt=""):
+        """The linters that fail in a repository of these files."""
+        for name, text in {**files, "utils/lib/unlinted_files.txt": exempt}.items():
+            path = os.path.join(self.folder.name, name)
+            os.makedirs(os.path.dirname(path), exist_ok=True)
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(text)
+        done = self.bash(f'git init -q .; mkdir build; root=$PWD; source {ROOT}/utils/lib/steps.sh; '
+                         f'source {ROOT}/utils/lib/linters.sh; '
+                         'for name in flake8 mypy shellcheck; do step $name check_$name; done; finish')
+        return [line.removeprefix("failed: ") for line in done.stdout.splitlines() if line.startswith("failed: ")]
+
+    def test_new_files_are_linted_also_without_an_ending(self):
+        self.assertEqual(self.findings({"test/a_test.py": "import os\n", "utils/b": "#!/bin/sh\necho $1\n",
+                                        "utils/c": "#!/usr/bin/env python3\ndef f(x):\n    return x\n"}),
+                         ["flake8", "mypy", "shellcheck"])
+
+    def test_listed_files_are_exempt_and_tests_need_no_annotations(self):
+        self.assertEqual(self.findings({"utils/old.py": "import os\n", "utils/old.sh": "echo $1\n",
+                                        "test/a_test.py": f"def f(x):\n    return x + '{'x' * 113}'\n"},
+                                       exempt="utils/old.py\nutils/old.sh\n"), [])
+
+
 class Arguments(unittest.TestCase):
     def test_an_unknown_mode_is_refused_before_anything_is_done(self):
         done = subprocess.run([os.path.join(ROOT, "utils", "check"), "nonsense"], capture_output=True, text=True,

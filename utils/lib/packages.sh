@@ -15,7 +15,7 @@ check_packages=(
   git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools
   python3-redis python3-rq python3-django-redis php-cli php-redis php-predis php-symfony-cache
   php-illuminate-redis php-illuminate-cache php-illuminate-queue prometheus-redis-exporter prometheus
-  clang-format-14 clang-tidy-14 clang-16 libclang-rt-16-dev llvm-16 mold
+  clang-format-14 clang-tidy-14 clang-16 libclang-rt-16-dev llvm-16 mold flake8 mypy shellcheck
 )
 
 # To look at the server's page in a browser, which takes half a gigabyte: utils/check full.
