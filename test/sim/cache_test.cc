@@ -2,8 +2,7 @@
 // As many seeds as TORC_SIM_SEEDS says, else a few; the long run is `utils/sim cache`.
 #include <doctest/doctest.h>
 
-#include <cstdlib>
-
+#include "sim/seed_count.h"
 #include "sim/whole_cluster.h"
 
 namespace torc::cluster::sim {
@@ -11,8 +10,7 @@ namespace {
 
 // Returns how many breaks the partitions had.
 uint64_t PlayCaches(OnQuorumLoss choice) {
-  const char* wanted = std::getenv("TORC_SIM_SEEDS");
-  const uint64_t count = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 2;
+  const uint64_t count = SeedCount(2);
   uint64_t breaks = 0;
   for (uint64_t seed = 1, played = 0; played < count; ++seed) {
     const WholeCluster cluster = PlanCacheCluster(seed);

@@ -17,7 +17,7 @@ bool IsStruck(int node, const std::vector<uint32_t>& struck) {
 bool KeepsQuorum(const Replica& primary, const std::vector<uint32_t>& struck) {
   const std::vector<Member>& voters = primary.membership().voters;
   const auto alive = std::count_if(voters.begin(), voters.end(), [&](const Member& voter) {
-    return !IsStruck(static_cast<int>(voter.node.value() - 1), struck);
+    return !IsStruck(static_cast<int>(IndexOf(voter.node)), struck);
   });
   return static_cast<size_t>(alive) >= MajorityOf(voters.size());
 }

@@ -3,20 +3,17 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <functional>
 #include <set>
 
 #include "cluster/generation.h"
+#include "sim/seed_count.h"
 #include "sim/sim_cluster.h"
 
 namespace torc::cluster::sim {
 namespace {
 
-uint64_t RecoverySeedCount() {
-  const char* wanted = std::getenv("TORC_SIM_SEEDS");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 8;
-}
+constexpr uint64_t kRecoverySeeds = 8;
 
 class Operated {
  public:
@@ -129,7 +126,7 @@ std::map<uint32_t, std::set<uint32_t>> AgreedValues(Operated* it) {
 
 TEST_CASE("groups without a quorum go on from their best copy, and returning nodes do no harm") {
   size_t recovered = 0;
-  for (uint64_t seed = 1; seed <= RecoverySeedCount(); ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(kRecoverySeeds); ++seed) {
     CAPTURE(seed);
     Rng rng(seed);
     const auto nodes = static_cast<uint32_t>(rng.Between(3, 8));
@@ -187,7 +184,7 @@ TEST_CASE("every node finds the same groups down, and none that is served") {
 }
 
 TEST_CASE("a rollout with empty disks that waits for readiness alone loses nothing") {
-  for (uint64_t seed = 1; seed <= RecoverySeedCount() / 2; ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(kRecoverySeeds) / 2; ++seed) {
     CAPTURE(seed);
     const auto nodes = static_cast<uint32_t>(3 + seed % 3);
     Operated it(nodes, 3, seed);

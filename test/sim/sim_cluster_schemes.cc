@@ -148,7 +148,7 @@ bool SimCluster::HasGrown(uint32_t group, const Replica& primary) const {
   const Membership& membership = primary.membership();
   if (membership.voters.size() <= world_.options.copies) return false;
   return std::all_of(membership.voters.begin(), membership.voters.end(), [&](const Member& voter) {
-    const Replica* replica = nodes_[voter.node.value() - 1]->Find(group);
+    const Replica* replica = nodes_[IndexOf(voter.node)]->Find(group);
     return replica != nullptr && replica->committed() >= primary.log().membership_index();
   });
 }

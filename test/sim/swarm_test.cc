@@ -4,26 +4,20 @@
 
 #include <doctest/doctest.h>
 
-#include <cstdlib>
-
 #include "base/sanitizers.h"
+#include "sim/seed_count.h"
 
 namespace torc::cluster::sim {
 namespace {
 
-uint64_t SeedCount() {
-  if (const char* wanted = std::getenv("TORC_SIM_SEEDS"); wanted != nullptr) {
-    return std::strtoull(wanted, nullptr, 10);
-  }
 #ifdef TORC_TSAN
-  return 15;
+constexpr uint64_t kSwarmSeeds = 15;
 #else
-  return 200;
+constexpr uint64_t kSwarmSeeds = 200;
 #endif
-}
 
 TEST_CASE("no rule is broken under random faults") {
-  for (uint64_t seed = 1; seed <= SeedCount(); ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(kSwarmSeeds); ++seed) {
     const Swarm swarm = PlanSwarm(seed, {});
     const RunResult result = RunSwarm(swarm);
     INFO(Report(swarm, result));
@@ -32,7 +26,7 @@ TEST_CASE("no rule is broken under random faults") {
 }
 
 TEST_CASE("nor where each group has two copies and a witness") {
-  for (uint64_t seed = 1; seed <= SeedCount() / 2; ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(kSwarmSeeds) / 2; ++seed) {
     const Swarm swarm = PlanWitnessSwarm(seed, {});
     const RunResult result = RunSwarm(swarm);
     INFO(Report(swarm, result));

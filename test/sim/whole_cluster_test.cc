@@ -4,18 +4,15 @@
 
 #include <doctest/doctest.h>
 
-#include <cstdlib>
+#include "sim/seed_count.h"
 
 namespace torc::cluster::sim {
 namespace {
 
-uint64_t WholeSeedCount() {
-  const char* wanted = std::getenv("TORC_SIM_SEEDS");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 20;
-}
+constexpr uint64_t kWholeSeeds = 20;
 
 TEST_CASE("nodes join, drain and are replaced under faults, and nothing acknowledged is lost") {
-  for (uint64_t seed = 1; seed <= WholeSeedCount(); ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(kWholeSeeds); ++seed) {
     const WholeCluster cluster = PlanWholeCluster(seed);
     const RunResult result = RunWholeCluster(cluster);
     INFO(Report(cluster, result));
@@ -24,7 +21,7 @@ TEST_CASE("nodes join, drain and are replaced under faults, and nothing acknowle
 }
 
 TEST_CASE("so it is with two copies and a witness") {
-  for (uint64_t seed = 1; seed <= WholeSeedCount() / 2; ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(kWholeSeeds) / 2; ++seed) {
     const WholeCluster cluster = PlanWholeWitnessCluster(seed);
     const RunResult result = RunWholeCluster(cluster);
     INFO(Report(cluster, result));
