@@ -3,7 +3,8 @@
 
 identity_test.py --server PATH [--former PATH] [unittest's arguments]
 
-`--former` is a torc-server whose hellos have no cluster id; without it the tests that need one are skipped.
+`--former`, or else TORC_FORMER_SERVER, is a torc-server whose hellos have no cluster id; without it
+the tests that need one are skipped.
 """
 import os
 import signal
@@ -131,5 +132,5 @@ class TwoClusters(cluster_test.ClusterTest):
 
 if __name__ == "__main__":
     cluster_test.SERVER = os.path.abspath(take_flags(sys.argv, "--server")[0])
-    FORMER = next(map(os.path.abspath, take_flags(sys.argv, "--former")), None)
+    FORMER = next(map(os.path.abspath, take_flags(sys.argv, "--former")), os.environ.get("TORC_FORMER_SERVER"))
     unittest.main(verbosity=2)
