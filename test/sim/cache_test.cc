@@ -9,16 +9,20 @@ namespace torc::cluster::sim {
 namespace {
 
 // Returns how many breaks the partitions had.
+uint64_t Play(const WholeCluster& cluster) {
+  const RunResult result = RunWholeCluster(cluster);
+  INFO(Report(cluster, result));
+  REQUIRE(result.violation.empty());
+  return result.breaks;
+}
+
 uint64_t PlayCaches(OnQuorumLoss choice) {
   const uint64_t count = SeedCount(2);
   uint64_t breaks = 0;
   for (uint64_t seed = 1, played = 0; played < count; ++seed) {
     const WholeCluster cluster = PlanCacheCluster(seed);
     if (cluster.options.on_quorum_loss != choice) continue;
-    const RunResult result = RunWholeCluster(cluster);
-    INFO(Report(cluster, result));
-    REQUIRE(result.violation.empty());
-    breaks += result.breaks;
+    breaks += Play(cluster);
     ++played;
   }
   return breaks;
@@ -34,6 +38,10 @@ TEST_CASE("a cache that heals from the best copy keeps what the survivors had") 
 
 TEST_CASE("a cache that heals empty returns no stale value") {
   CHECK(PlayCaches(OnQuorumLoss::kEmpty) > 0);
+}
+
+TEST_CASE("the seeds that tell a wrong way of healing from the right one") {
+  for (const uint64_t seed : {19U, 20U, 26U}) CHECK(Play(PlanCacheCluster(seed)) > 0);
 }
 
 }  // namespace

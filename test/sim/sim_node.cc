@@ -68,6 +68,9 @@ void SimNode::OnTick(uint32_t generation) {
   timer_runs_ = false;
   if (machine_ != nullptr) {
     TickMachine();
+    // As in the server, a node that wakes from a suspension is fenced before its leases count.
+    Drain();
+    watch_->Reported(*this);
   } else {
     table_->Tick(Now());
   }

@@ -30,6 +30,15 @@ void Watch::Elected(uint32_t node, const Replica& replica) {
   }
 }
 
+void Watch::Reported(const SimNode& node) {
+  if (world_->options.on_quorum_loss != OnQuorumLoss::kBestCopy) return;
+  for (const UnservedGroup& found : node.machine()->health().ReportOf(node.id())->unserved) {
+    if (found.group == kTopologyGroup) continue;
+    Survivor& survivor = survivors_[{node.id(), found.group}];
+    if (survivor.reported != found) survivor = {found, node.AgreedElements(found.group.value())};
+  }
+}
+
 // The survivors are the nodes that the recovering one has reports of.
 void Watch::NoteRecovery(uint32_t node, uint32_t group) {
   committed_[group].clear();
@@ -42,7 +51,11 @@ void Watch::NoteRecovery(uint32_t node, uint32_t group) {
     const UnservedGroup* const found =
         report == nullptr ? nullptr : FindUnserved(*report, GroupId(group));
     if (found == nullptr || GenerationOf(found->last_term) != world_->generations[group]) continue;
-    for (auto& [key, elements] : other->AgreedElements(group)) noted.survivors[key].merge(elements);
+    const Survivor& survivor = survivors_[{other->id(), found->group}];
+    if (survivor.reported != *found) continue;
+    for (const auto& [key, elements] : survivor.elements) {
+      noted.survivors[key].insert(elements.begin(), elements.end());
+    }
   }
 }
 

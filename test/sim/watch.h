@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,8 @@ class Watch {
   // The node's process ended: what it alone had acknowledged early is excused, and what it says is
   // committed is compared anew.
   void Ended(uint32_t node, NodeId id);
+  // Notes what the node has of the partitions that it reports as unserved.
+  void Reported(const SimNode& node);
   // No node remembers the cluster: what comes is another one.
   void BeginAnew();
   // Of all early acknowledgements, those neither committed nor reported lost.
@@ -43,10 +46,16 @@ class Watch {
     uint64_t hash = 0;
     bool known = false;
   };
+  // A copy as it was before a recovery could change it.
+  struct Survivor {
+    UnservedGroup reported;
+    std::map<uint32_t, std::set<uint32_t>> elements{};  // of lists, by key
+  };
   static uint64_t HashOf(const Entry& entry);
   void NoteRecovery(uint32_t node, uint32_t group);
 
-  World* world_;                                                 // outlives it
+  World* world_;  // outlives it
+  std::map<std::pair<NodeId, GroupId>, Survivor> survivors_;
   std::map<std::pair<uint32_t, uint64_t>, uint32_t> primaries_;  // (group, term) -> node
   std::vector<std::vector<Place>> committed_;                    // [group][index - 1]
   std::map<std::pair<uint32_t, Member>, LogIndex> checked_;      // compared up to here
