@@ -53,8 +53,7 @@ void Bus::State::Send(NodeId to, const NodeAddress& address, FrameKind kind,
     ++counters.frames_dropped;
     return;
   }
-  FrameQueue& others = lane == Lane::kBulk ? peer->bulk : peer->frames;
-  FrameQueue& queue = kind == FrameKind::kTransfer ? peer->transfers : others;
+  FrameQueue& queue = peer->QueueFor(kind, lane);
   queue.Add(kind, payload, tag_bytes, &spares);
   const size_t bytes_max =
       kind == FrameKind::kTransfer ? kPeerTransferBytesMax : kPeerWaitingBytesMax;

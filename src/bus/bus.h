@@ -15,7 +15,7 @@
 //              on its way, so a snapshot is best sent in pieces of 256 KB: beside one that fills a
 //              link of 1 Gbit/s a ping takes 4 ms, with pieces of 1 MB 9. Frames of Lane::kBulk,
 //              in order among themselves too, take turns with the usual ones, and have a limit of
-//              their own: clients decide how many there are.
+//              their own: clients decide how many there are. Those of Lane::kUrgent overtake all.
 //   Losses     The protocols above repeat what is lost, so the bus may lose frames: those that were
 //              on their way when a connection ended, those that waited for a dial that failed, and
 //              the oldest ones for a peer that reads too slowly. Losses are counted.
@@ -112,7 +112,7 @@ struct BusLink {
   size_t send_buffer_used_bytes = 0;
 };
 
-enum class Lane : uint8_t { kUsual, kBulk };
+enum class Lane : uint8_t { kUsual, kBulk, kUrgent };
 
 // What waits for one peer in one lane, at most. Beyond it the oldest frames are dropped.
 inline constexpr size_t kPeerWaitingBytesMax = size_t{32} << 20;

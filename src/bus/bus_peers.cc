@@ -129,8 +129,8 @@ void Bus::State::DialFailed(Peer* peer, const Status& why) {
 }
 
 void Bus::State::DropFrames(Peer* peer) {
-  counters.frames_dropped +=
-      peer->frames.Clear(&spares) + peer->bulk.Clear(&spares) + peer->transfers.Clear(&spares);
+  counters.frames_dropped += peer->urgent.Clear(&spares) + peer->frames.Clear(&spares) +
+                             peer->bulk.Clear(&spares) + peer->transfers.Clear(&spares);
 }
 
 void Bus::State::Accept(Stream stream) {
@@ -149,6 +149,7 @@ void Bus::State::Accept(Stream stream) {
 
 void Bus::State::Identify(Peer* stranger, Peer* peer) {
   if (peer->address.bus_port == 0) peer->address = stranger->address;
+  peer->urgent.Append(&stranger->urgent);
   peer->frames.Append(&stranger->frames);
   peer->bulk.Append(&stranger->bulk);
   peer->transfers.Append(&stranger->transfers);

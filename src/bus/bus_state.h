@@ -21,6 +21,7 @@ namespace torc::cluster {
 struct Peer {
   NodeId id{};                       // 0: whoever answers at the address
   NodeAddress address{};             // where to dial; bus_port 0: not known
+  FrameQueue urgent{};               // go first
   FrameQueue frames{};               // the usual ones
   FrameQueue bulk{};                 // takes turns with them
   FrameQueue transfers{};            // go last
@@ -38,12 +39,20 @@ struct Peer {
   bool bulk_is_next = false;
 
   bool dialling() const { return connector.active() || greeting != nullptr; }
-  bool has_frames() const { return !frames.empty() || !bulk.empty() || !transfers.empty(); }
-  size_t queued_bytes() const { return frames.bytes() + bulk.bytes() + transfers.bytes(); }
+  bool has_frames() const { return queued_bytes() > 0; }
+  size_t queued_bytes() const {
+    return urgent.bytes() + frames.bytes() + bulk.bytes() + transfers.bytes();
+  }
   size_t waiting_bytes() const {
     return queued_bytes() + (talk == nullptr ? 0 : talk->pending_bytes());
   }
+  FrameQueue& QueueFor(FrameKind kind, Lane lane) {
+    if (kind == FrameKind::kTransfer) return transfers;
+    if (lane == Lane::kUrgent) return urgent;
+    return lane == Lane::kBulk ? bulk : frames;
+  }
   FrameBlock TakeBlock() {
+    if (!urgent.empty()) return urgent.Take();
     const bool is_bulk = !bulk.empty() && (bulk_is_next || frames.empty());
     bulk_is_next = !is_bulk;
     if (is_bulk) return bulk.Take();

@@ -102,6 +102,15 @@ TEST_CASE("a heartbeat overtakes a transfer, whose frames stay in order and are 
   CHECK(heartbeat_after < kParts / 4);
 }
 
+TEST_CASE("an urgent frame overtakes the usual ones") {
+  SlowPair pair;
+  const std::string entries(kPeerWaitingBytesMax / 200, 'x');
+  for (int i = 0; i < 10; ++i) pair.a.SendTo(*pair.slow.node, entries, FrameKind::kReplication);
+  pair.a.bus.Send(NodeId(2), pair.slow.node->address(), FrameKind::kGossip, "probe", Lane::kUrgent);
+  REQUIRE(pair.RunBoth([&] { return pair.slow.node->heard.size() == 11; }));
+  CHECK(pair.slow.node->heard.front().payload == "probe");
+}
+
 TEST_CASE("a flood in bulk neither delays nor drops a heartbeat, and is not starved itself") {
   SlowPair pair;
   const auto send = [&](size_t count, FrameKind kind, Lane lane) {
