@@ -14,6 +14,8 @@ constexpr size_t kEasedPercent = 80;
 }  // namespace
 
 std::optional<CapacityWatch::News> CapacityWatch::Look(const Figures& figures) {
+  // A node that joins has no share yet to judge by.
+  if (figures.node_bytes_max > 0 && figures.data_bytes_max == 0) return std::nullopt;
   std::string capacity = "maxmemory is not set: the machines' memory limits what the cluster holds";
   if (figures.node_bytes_max > 0) {
     capacity = Format("the cluster can hold %s of data: %d copies of each key, maxmemory %s here",

@@ -25,6 +25,10 @@ TEST_CASE(
   CHECK(watch.Look(figures)->text.find("maxmemory is not set") == 0);
 }
 
+TEST_CASE("a node without a share says nothing of what the cluster can hold") {
+  CHECK_FALSE(CapacityWatch().Look({.node_bytes_max = kGib, .copies = 3}).has_value());
+}
+
 TEST_CASE("a node that is almost full says so once, unless it evicts") {
   CapacityWatch watch;
   CapacityWatch::Figures figures{
