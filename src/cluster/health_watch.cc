@@ -199,7 +199,7 @@ UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) con
   if (const auto announced = gossip_->board().Of(PartitionOfGroup(group))) {
     unserved.generation = std::max(unserved.generation, GenerationOf(announced->term));
   }
-  if (replica == nullptr || IsWitness(*replica) || replica->log().last_index() == LogIndex(0)) {
+  if (replica == nullptr || !HasCopy(*replica) || replica->log().last_index() == LogIndex(0)) {
     return unserved;
   }
   unserved.copy =

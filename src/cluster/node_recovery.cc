@@ -91,7 +91,7 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     const Term term = FirstTermOf(order.generation);
     Replica* replica = groups_.Find(group);
     if (replica != nullptr && (replica->term() >= term || replica->Established())) continue;
-    if (replica == nullptr || IsWitness(*replica) || order.drops_copy) {
+    if (replica == nullptr || !HasCopy(*replica) || order.drops_copy) {
       DrainGroups();
       replica = groups_.Bear(group, FirstVersionOf(term), now_.mono);
       // The state of the topology is written behind the birth, when the order comes again.

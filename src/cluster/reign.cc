@@ -120,6 +120,12 @@ LogIndex Reign::KnownToAll() const {
   return index;
 }
 
+bool Reign::HasUntoldCommit(MonoUs now) const {
+  return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
+    return peer.told < std::min(peer.match, state_->committed) && Reachable(peer.member, now);
+  });
+}
+
 // --- Replies
 
 void Reign::OnReply(const Message& message, MonoUs now) {

@@ -65,6 +65,8 @@ class Reign {
   LogIndex NeededFrom(LogIndex index, MonoUs now) const;
   // Up to here all members have what is agreed on, whether or not they can be reached now.
   LogIndex KnownToAll() const;
+  // Some member that can be reached has entries that are agreed on, and does not know it.
+  bool HasUntoldCommit(MonoUs now) const;
   void CheckInvariants() const;
   // See PrefetchReplica.
   void Prefetch(int depth) const;

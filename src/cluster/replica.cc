@@ -213,7 +213,9 @@ void Replica::PeerLost(NodeId node, MonoUs now) {
 }
 
 void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
-  if (index <= state_.checkpoint.index || state_.IsWitness()) return;
+  // A witness has no state: it records where its log begins, if it has forgotten entries since.
+  if (state_.IsWitness()) index = state_.checkpoint.index;
+  if (index <= state_.recorded || index < state_.checkpoint.index) return;
   if (!state_.Has(PlantedBug::kCheckpointOfUncommitted)) {
     TORC_CHECK(index <= state_.committed, "a checkpoint of committed entries");
   }
@@ -233,13 +235,18 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
 }
 
 void Replica::ForgetShared(LogIndex applied) {
+  // A witness is not told of members that are away. In a silent group none is.
+  if (state_.IsWitness()) return state_.quiescent ? Forget(applied) : void();
   const LogIndex shared = std::min({applied, state_.committed, state_.disk.written(),
                                     IsPrimary() ? reign_.KnownToAll() : state_.needed});
   if (shared > state_.log.base_index()) Forget(shared);
 }
 
 void Replica::Forget(LogIndex applied) {
-  if (state_.IsWitness()) return;
+  if (state_.IsWitness()) {
+    if (IsPrimary() || !membership().Contains(self())) return;
+    applied = state_.needed;
+  }
   const LogIndex last = std::min({applied, state_.committed, state_.disk.written()});
   if (last > state_.checkpoint.index) state_.MoveCheckpoint(last);
   state_.log.TrimTo(last);

@@ -59,6 +59,10 @@ class Replica {
   void BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out);
   // Its disk is known to have lost entries, of this group or of others.
   void DoubtLog();
+  // Makes room for a whole state: a copy that lacks committed entries leaves the store, with a
+  // kClear. The replica votes by its log as before, but takes no entries and does not come to lead
+  // until that state is here. The disk keeps the copy. False if it is no such copy.
+  bool DropStaleCopy(Output* out);
 
   // Events.
   void Receive(const Message& message, MonoUs now, Output* out);
@@ -76,10 +80,11 @@ class Replica {
   // A state of the partition at `index` <= committed() is durable: the log before it may go.
   void CheckpointTaken(LogIndex index, MonoUs now, Output* out);
   // Entries that are agreed on and that all members have are dropped from memory; the disk keeps
-  // them until the next CheckpointTaken. For a driver that can give the partition's present state to
+  // them until the next checkpoint. For a driver that can give the partition's present state to
   // who needs it. It looks up no entry up to `applied` again.
   void ForgetShared(LogIndex applied);
-  // The same whoever lacks them, who then gets the whole state: memory is short.
+  // The same whoever lacks them, who then gets the whole state: memory is short. A witness keeps
+  // what members that can be reached lack: it has no state to give them.
   void Forget(LogIndex applied);
   // A whole state sent by `from` in `term` is here, not yet installed.
   void SnapshotArrived(const Member& from, Term term, const Checkpoint& checkpoint, MonoUs now,
@@ -149,7 +154,6 @@ class Replica {
   void OnHeartbeat(const Message& message, MonoUs now, Output* out);
   bool AcceptPrimary(const Message& message, MonoUs now, Output* out);
   void HearPrimary(MonoUs now);
-  void Acknowledge(const Message& message, Output* out);
 
   ReplicaState state_;
   Rng rng_;
@@ -175,6 +179,9 @@ void PrefetchReplica(const Replica& replica, int depth);
 // It has no data, and gives no StoreStep but kClear. Its checkpoints are its own affair.
 inline bool IsWitness(const Replica& replica) {
   return replica.log().IsWitness(replica.self());
+}
+inline bool HasCopy(const Replica& replica) {
+  return !IsWitness(replica) && !replica.state().is_dropped;
 }
 
 }  // namespace torc::cluster

@@ -165,7 +165,7 @@ void Replica::CountVotes(MonoUs now, Output* out) {
   for (const Member& voter : votes_) votes += now_in_force.IsVoter(voter) ? 1 : 0;
   size_t needed = MajorityOf(now_in_force.voters.size());
   if (state_.Has(PlantedBug::kQuorumOfHalf)) needed = (now_in_force.voters.size() + 1) / 2;
-  if (votes < needed) return;
+  if (votes < needed || state_.is_dropped) return;
   if (is_pre) {
     Stand(false, now, out);
   } else {
@@ -205,6 +205,7 @@ void Replica::Stand(bool is_transfer, MonoUs now, Output* out) {
 void Replica::BecomePrimary(MonoUs now, Output* out) {
   state_.role = Role::kPrimary;
   state_.doubt.reset();
+  state_.patience = ReplicaState::kPatience;
   state_.primary = state_.self;
   primary_lost_ = false;
   candidacies_ = pre_votes_ = 0;

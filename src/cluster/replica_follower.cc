@@ -14,6 +14,7 @@ Message RefusalOf(const ReplicaState& state, const Message& message) {
   Message reply = state.Reply(message, Message::Kind::kAppendReply);
   reply.index = message.index;
   reply.hint = message.index > state.log.last_index() ? state.log.last_index() : state.committed;
+  if (state.is_dropped) reply.hint = LogIndex(0);
   return reply;
 }
 
@@ -23,6 +24,34 @@ void NoteCaughtUp(const Message& message, ReplicaState* state) {
   if (state->verified < message.commit || !state->log.Matches(state->verified, state->term)) return;
   state->has_caught_up = true;
   state->doubt.reset();
+}
+
+void NoteLack(const Message& message, ReplicaState* state) {
+  if (message.commit > state->log.last_index() && state->patience > 0) --state->patience;
+}
+
+// A new primary may have applied no more than this log has. Then the log and the disk stay as they
+// are, and the store goes on from the primary's state.
+void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out) {
+  state->is_dropped = false;
+  state->patience = ReplicaState::kPatience;
+  state->applied = checkpoint.index;
+  out->store_steps.push_back({StoreStep::Kind::kInstall, state->group, {}, {}, checkpoint});
+}
+
+// Entries are acknowledged when they are kept; what needs no disk is answered at once.
+void Acknowledge(const ReplicaState& state, const Message& message, std::optional<Message>* owed,
+                 Output* out) {
+  Message reply = state.Reply(message, Message::Kind::kAppendReply);
+  reply.yes = true;
+  reply.index = state.Kept();
+  if (state.Has(PlantedBug::kAckBeforeDurable)) reply.index = state.verified;
+  const bool waits = !message.entries.empty() && reply.index < state.verified;
+  if (waits) {
+    *owed = std::move(reply);
+  } else {
+    out->messages.push_back(std::move(reply));
+  }
 }
 
 }  // namespace
@@ -72,35 +101,35 @@ void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
   state_.needed = message.hint;
   // What this log has trimmed was committed, so it is the primary's too.
   const bool precedes_base = message.index < state_.log.base_index();
-  if (!precedes_base && !state_.log.Matches(message.index, message.index_term)) {
+  if (state_.is_dropped ||
+      (!precedes_base && !state_.log.Matches(message.index, message.index_term))) {
+    NoteLack(message, &state_);
     out->messages.push_back(RefusalOf(state_, message));
     return;
   }
+  state_.patience = ReplicaState::kPatience;
   state_.TakeEntries(message.index, message.entries, out);
   state_.Verified(message.index + message.entries.size(), message.commit, out);
   NoteCaughtUp(message, &state_);
   state_.FlushVote(out);
   state_.FlushEntries(out);
-  Acknowledge(message, out);
+  Acknowledge(state_, message, &ack_owed_, out);
 }
 
-// Entries are acknowledged when they are kept; what needs no disk is answered at once.
-void Replica::Acknowledge(const Message& message, Output* out) {
-  Message reply = state_.Reply(message, Message::Kind::kAppendReply);
-  reply.yes = true;
-  reply.index = state_.Kept();
-  if (state_.Has(PlantedBug::kAckBeforeDurable)) reply.index = state_.verified;
-  const bool waits = !message.entries.empty() && reply.index < state_.verified;
-  if (waits) {
-    ack_owed_ = std::move(reply);
-  } else {
-    out->messages.push_back(std::move(reply));
-  }
+bool Replica::DropStaleCopy(Output* out) {
+  // Of a log that begins at 0 the primary may have all, too, and would never send a state.
+  const bool may_drop = state_.IsStale() && !state_.is_dropped && !IsPrimary() &&
+                        !state_.IsWitness() && state_.log.base_index() > LogIndex(0);
+  if (!may_drop) return false;
+  state_.is_dropped = true;
+  out->store_steps.push_back({StoreStep::Kind::kClear, state_.group, {}, {}, {}});
+  return true;
 }
 
 void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
   if (!AcceptPrimary(message, now, out)) return;
   state_.needed = message.hint;
+  NoteLack(message, &state_);
   const bool matches = state_.log.Matches(message.index, message.index_term);
   state_.Verified(matches ? message.index : state_.verified, message.commit, out);
   if (!matches && message.index > state_.log.base_index()) {
@@ -131,8 +160,11 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
   state_.quiescent = false;
   if (checkpoint.index <= state_.committed ||
       state_.log.Matches(checkpoint.index, checkpoint.term)) {
+    if (state_.is_dropped && checkpoint.index >= state_.log.base_index()) {
+      RestoreCopy(checkpoint, &state_, out);
+    }
     state_.Verified(std::max(checkpoint.index, state_.committed), checkpoint.index, out);
-    Acknowledge(arrival, out);
+    Acknowledge(state_, arrival, &ack_owed_, out);
     Flush(now, out);
     return;
   }

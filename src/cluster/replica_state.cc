@@ -141,6 +141,8 @@ void ReplicaState::TakeCheckpoint(LogIndex index, Output* out) {
 
 bool ReplicaState::Install(const Checkpoint& state, Output* out) {
   checkpoint = state;
+  patience = kPatience;
+  is_dropped = false;
   recorded = verified = committed = applied = state.index;
   if (!IsWitness()) out->store_steps.push_back({StoreStep::Kind::kInstall, group, {}, {}, state});
   out->commits.push_back({group, committed});

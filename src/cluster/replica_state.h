@@ -58,6 +58,11 @@ struct ReplicaState {
   std::optional<Member> primary;
   bool quiescent = false;
   bool has_caught_up = false;  // with a primary, at some moment since it started
+  // So many more messages may tell of committed entries behind this log's end, with none that adds
+  // to it, before the copy is stale. After a start the first one is enough.
+  static constexpr uint8_t kPatience = 20;
+  uint8_t patience = 1;
+  bool is_dropped = false;  // the store has let go of the copy: only a whole state helps
   std::optional<LogDoubt> doubt;
 
   // Durable, once `disk` says so.
@@ -80,6 +85,7 @@ struct ReplicaState {
 
   const Membership& membership() const { return log.membership(); }
   bool IsVoter() const { return membership().IsVoter(self); }
+  bool IsStale() const { return patience == 0; }
   bool IsWitness() const { return log.IsWitness(self); }
   bool Has(PlantedBug bug) const { return options.planted.Has(bug); }
   // A new term begins without a vote; how much of the log its primary shares is not known.

@@ -151,10 +151,11 @@ class Connection final : public StreamHandler, public ClientSocket {
   bool killed() const { return killed_; }
 
   // For the owner's lists.
-  bool queued = false;    // in the list of the ready
-  bool deferred = false;  // a command waits for the end of a pause
-  bool held = false;      // replies wait for the disk
-  bool backlog = false;   // more commands have arrived than a turn takes
+  bool queued = false;     // in the list of the ready
+  bool deferred = false;   // a command waits for the end of a pause
+  bool held = false;       // replies wait for the disk
+  bool throttled = false;  // deferred, and not read from until then
+  bool backlog = false;    // more commands have arrived than a turn takes
   Waiting waiting = Waiting::kNothing;
   size_t counted_bytes = 0;  // in the sum of all clients' memory
   bool closing = false;      // its end waits until it may concern other shards

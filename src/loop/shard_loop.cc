@@ -56,6 +56,14 @@ void AnswerBroken(Connection& connection, CommandStats* stats) {
       connection.stream().PeerAddress().c_str(), ShownRequest(connection.input().bytes()).c_str());
 }
 
+// The rest of a pipeline that waits for a cluster's write window takes no memory in the kernel's hands.
+void Throttle(Connection& connection) {
+  const bool has_enough = connection.input().size() >= InputBuffer::kLargeBytesMin;
+  if (!has_enough || !connection.stream().reading()) return;
+  connection.stream().PauseReading();
+  connection.throttled = true;
+}
+
 // tls-auth-clients-user: the client is whom its certificate names.
 void NameByCertificate(CertificateUser by, const Services& services, Connection& connection) {
   if (by == CertificateUser::kOff) return;
@@ -382,6 +390,7 @@ void ShardLoop::Finish(const Work& work) {
   connection.input().Settle(limited ? 0 : connection.parser().wanted_bytes());
   if (!has_more && limits_.IsOverInput(connection)) return Close(&connection);
   clients_.Count(&connection);
+  if (connection.deferred && groups_ != nullptr && groups_->holds_writers()) Throttle(connection);
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
 }
@@ -402,6 +411,8 @@ void ShardLoop::RetryDeferred() {
   deferred.swap(deferred_);
   for (Connection* connection : deferred) {
     connection->deferred = false;
+    const bool reads_again = std::exchange(connection->throttled, false) && !connection->ended();
+    if (reads_again) connection->stream().StartReading();
     Ready(connection);
   }
 }

@@ -19,11 +19,11 @@
 namespace torc::cluster {
 namespace {
 
-// So many entries behind the last checkpoint a replica's log in memory is cut.
-constexpr uint64_t kCheckpointEntries = 256;
-// What a turn takes of each shard's units: heartbeats wait for its end.
-constexpr size_t kTurnBytesMax = size_t{2} << 20;
-constexpr size_t kCheckpointBytes = size_t{8} << 20;
+// A restart holds the entries behind each group's last checkpoint record in memory: of all groups
+// together so many bytes, or this part of maxmemory.
+constexpr size_t kUnrecordedBytesMax = size_t{32} << 20;
+constexpr size_t kUnrecordedParts = 32;
+constexpr size_t kUnrecordedGroupBytesMin = size_t{4} << 10;
 constexpr size_t kWaitingLettersMax = 128;
 constexpr size_t kWaitingUnitBytesMax = 2048;
 constexpr int64_t kLettersWaitUs = 3'000;
@@ -87,6 +87,9 @@ void Consensus::Turn() {
   Drain();
   if (receiver_->Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
+  // While a base is asked for, the log in memory must reach back to where that will begin.
+  if (memory_->Look(checkpoint_.phase != Checkpointing::Phase::kAsked, now.mono)) Drain();
+  tick_at_ = std::min(tick_at_, memory_->due_at());
   checks_->set_read_by(parts_.board->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
   while (has_all_units && checks_->busy() && checks_->Look(BootNow())) Drain();
   tick_at_ = std::min(tick_at_, flushes_->Look(now.mono));
@@ -103,7 +106,7 @@ void Consensus::Turn() {
   if (now.mono < release_room_at_) return;
   release_room_at_ = now.mono + kReleaseRoomUs;
   for (std::vector<ToShard>& letters : letters_) ReleaseRoom(&letters);
-  for (Incoming& incoming : incoming_) ReleaseRoom(&incoming.letters);
+  for (IncomingLetters& incoming : incoming_) incoming.ReleaseRoom();
   ReleaseRoom(&touched_);
   output_ = {};
   bus_->ReleaseRoom();
@@ -126,9 +129,10 @@ void Consensus::PostLetters(MonoUs now) {
     if (letters_[shard].empty()) continue;
     if (now < post_at_ && may_wait(letters_[shard])) {
       any_waits = true;
-    } else if (parts_.shards[shard]->to_shard.Put(&letters_[shard])) {
-      parts_.shards[shard]->wake();
+      continue;
     }
+    memory_->NotePosted(shard, letters_[shard]);
+    if (parts_.shards[shard]->to_shard.Put(&letters_[shard])) parts_.shards[shard]->wake();
   }
   post_at_ = any_waits ? std::min(post_at_, now + kLettersWaitUs) : MonoUs(INT64_MAX);
   tick_at_ = std::min(tick_at_, post_at_);
@@ -178,28 +182,18 @@ bool Consensus::TakeLetters() {
   const MonoUs began = BootNow();
   bool has_all = true;
   for (size_t shard = 0; shard < parts_.shards.size(); ++shard) {
-    Incoming& incoming = incoming_[shard];
-    if (incoming.taken == incoming.letters.size()) {
-      incoming.letters.clear();
-      incoming.taken = 0;
-      parts_.shards[shard]->from_shard.Take(&incoming.letters);
-      if (!incoming.letters.empty()) node_->CheckFence(BootNow());
-    } else {
-      has_all = false;  // more may have come behind these
-    }
-    size_t bytes = 0;
-    for (size_t fetched = incoming.taken;
-         incoming.taken < incoming.letters.size() && bytes < kTurnBytesMax;) {
-      if (incoming.taken == fetched) {
-        fetched += node_->groups().Prefetch(
-            std::span(incoming.letters).subspan(fetched), [this](const ToConsensus& next) {
+    const std::span<ToConsensus> letters = incoming_[shard].Take(&parts_.shards[shard]->from_shard);
+    if (!letters.empty()) node_->CheckFence(BootNow());
+    for (size_t taken = 0, fetched = 0; taken < letters.size();) {
+      if (taken == fetched) {
+        fetched +=
+            node_->groups().Prefetch(letters.subspan(fetched), [this](const ToConsensus& next) {
               PrefetchBytes(&desks_[next.partition.value()], sizeof(GroupDesk));
               next.unit.Prefetch();
               return GroupId(next.partition.value());
             });
       }
-      ToConsensus& letter = incoming.letters[incoming.taken++];
-      bytes += letter.payload.size() + letter.unit.size();
+      ToConsensus& letter = letters[taken++];
       GroupDesk& desk = desks_[letter.partition.value()];
       if (letter.kind == ToConsensus::Kind::kStopped) {
         desk.Stopped(Letters(letter.partition));
@@ -229,7 +223,7 @@ bool Consensus::TakeLetters() {
       }
       touched_.push_back(replica);
     }
-    has_all &= incoming.taken == incoming.letters.size();
+    has_all &= !incoming_[shard].has_more();
   }
   if (!has_all) loop_->Wake();
   std::sort(touched_.begin(), touched_.end());
@@ -324,7 +318,9 @@ void Consensus::DoOutput() {
   DoRoles(groups);
   DoWrites(&groups.writes);
   for (const NodeFrame& frame : output_.frames) {
-    bus_->Send(frame.to, frame.address, frame.kind, frame.payload);
+    // A probe behind megabytes of entries would make its node seem dead.
+    const Lane lane = frame.kind == FrameKind::kGossip ? Lane::kUrgent : Lane::kUsual;
+    bus_->Send(frame.to, frame.address, frame.kind, frame.payload, lane);
   }
   DoOutcomes(groups.outcomes);
   for (const SnapshotSend& send : groups.snapshot_sends) sender_->Want(send);
@@ -408,6 +404,10 @@ void Consensus::DoRoles(const Output& output) {
     Desk(group).Yield(Letters(PartitionOfGroup(group)));
   }
   const MonoUs now = BootNow();
+  const size_t limit = settings_.memory_limit_bytes == 0 ? SIZE_MAX : settings_.memory_limit_bytes;
+  const size_t unrecorded_bytes_max =
+      std::max(kUnrecordedGroupBytesMin,
+               std::min(kUnrecordedBytesMax, limit / kUnrecordedParts) / desks_.size());
   for (const CommitAdvance& advance : output.commits) {
     Replica* const replica = node_->groups().Find(advance.group);
     if (replica == nullptr) continue;
@@ -416,10 +416,8 @@ void Consensus::DoRoles(const Output& output) {
     // While it is asked for a base the log in memory must reach back to where that will begin.
     const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
     if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index());
-    const bool is_long = replica->committed() >= replica->state().recorded + kCheckpointEntries ||
-                         (replica->log().size_bytes() >= kCheckpointBytes &&
-                          replica->committed() > replica->checkpoint().index);
-    if (may_cut && is_long && !sender_->Pins(advance.group)) {
+    if (may_cut && !sender_->Pins(advance.group) &&
+        Desk(advance.group).TakeUnrecorded(*replica, unrecorded_bytes_max)) {
       // The log on disk has all of it.
       replica->CheckpointTaken(replica->committed(), now, node_->groups().output());
     }
@@ -435,6 +433,11 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
     if (write.group == kTopologyGroup) {
       if (write.kind != Write::Kind::kInstall) continue;
       log_->AppendState(write.group, node_->topology_checkpoint());
+    } else if (write.kind == Write::Kind::kEntries) {
+      size_t bytes = 0;
+      for (const Entry& entry : write.entries) bytes += sizeof(Entry) + entry.payload.size();
+      Desk(write.group).NoteWritten(bytes);
+      memory_->NoteAppended(bytes);
     } else if (write.kind == Write::Kind::kRetire && node_->groups().Find(write.group) == nullptr) {
       // The copy has moved to another node.
       Desk(write.group)
@@ -557,6 +560,7 @@ void Consensus::Publish(ClusterPicture picture) {
 
 void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind,
                            std::string_view payload) {
+  memory_->NoteHeard(from);
   if (kind == FrameKind::kTransfer) return OnTransfer(payload);
   if (kind == FrameKind::kForward) return OnForwarded(from, payload);
   node_->Receive(from, source, kind, payload, Now());
@@ -564,6 +568,7 @@ void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kin
 
 void Consensus::OnPeerReset(NodeId peer) {
   sender_->PeerReset(peer);
+  memory_->NoteGone(peer);
   node_->PeerReset(peer, Now());
 }
 

@@ -36,9 +36,11 @@
 #include "node/disk_watch.h"
 #include "node/group_desk.h"
 #include "node/health_text.h"
+#include "node/incoming_letters.h"
 #include "node/link_proof.h"
 #include "node/log_damage.h"
 #include "node/lost_and_found.h"
+#include "node/memory_keeper.h"
 #include "node/move_pace.h"
 #include "node/move_progress.h"
 #include "node/node_board.h"
@@ -207,8 +209,6 @@ class Consensus final : private BusHandler, private RecoverySink {
   void OnTransfer(std::string_view payload);
   void PumpTransfers(MonoUs now);
   void PublishMoves(MonoUs now);
-  // Keeps the logs of all replicas together within their bound in memory.
-  void LimitLogs();
 
   // --- consensus_checkpoint.cc
   void LookAtLog(MonoUs now);
@@ -269,11 +269,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   bool routes_changed_ = false;                // since the last picture
   std::vector<GroupId> rerouted_;              // likewise
   MonoUs redraw_at_{INT64_MAX};                // of the whole picture, after parts of it
-  struct Incoming {
-    std::vector<ToConsensus> letters;
-    size_t taken = 0;
-  };
-  std::vector<Incoming> incoming_;  // by shard
+  std::vector<IncomingLetters> incoming_;      // by shard
   std::vector<Replica*> touched_;
   NodeOutput output_;
   Checkpointing checkpoint_;
@@ -319,6 +315,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::unique_ptr<WorkThread> load_queue_;
   std::unique_ptr<StateSender> sender_;
   std::unique_ptr<StateReceiver> receiver_;
+  std::unique_ptr<MemoryKeeper> memory_;
   uint64_t received_bytes_ = 0;    // of states, since the log's base
   uint64_t messages_dropped_ = 0;  // that other nodes have published
   MonoUs full_said_at_{INT64_MIN / 2};

@@ -22,6 +22,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr uint64_t kLogBytesMin = uint64_t{64} << 20;
+constexpr uint64_t kLongUnitBytes = uint64_t{512} << 20;
 constexpr int64_t kRetryUs = 5'000'000;
 
 bool GoesOn(const GroupDesk& desk, Term term) {
@@ -39,10 +40,14 @@ void Consensus::LookAtLog(MonoUs now) {
   uint64_t limit = std::max(kLogBytesMin, base_bytes_);
   // A move takes enough of the machine, and what it takes away need not be saved.
   if (node_->MovingCount() > 0 || node_->has_unwanted()) limit += limit / 2;
+  // All later writes would wait behind the long unit, with the shard's answer.
+  if (std::ranges::any_of(incoming_, &IncomingLetters::has_long_unit)) limit += kLongUnitBytes;
   const bool is_due = checkpoint_.phase == Checkpointing::Phase::kNone &&
                       now >= checkpoint_.retry_at && log_->log_bytes() >= limit &&
                       log_->state() == WriteAheadLog::State::kWriting;
   if (!is_due) return;
+  // The disk alone has such a copy.
+  if (std::ranges::any_of(desks_, &GroupDesk::is_dropped)) return;
   // Partitions that have come whole are as good as a base, unless they came again and again.
   if (log_->log_bytes() < limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes())) return;
   checkpoint_ = {.phase = Checkpointing::Phase::kAsked, .number = checkpoint_.number + 1};

@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "node/boot_clock.h"
 #include "node/consensus.h"
-#include "node/eviction_wishes.h"
 #include "node/messages.h"
 
 namespace torc::cluster {
@@ -45,9 +45,8 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   if (IsScanNotice(payload)) {
     return parts_.board->former_leads.ScannedElsewhere(parts_.clock->WallMs() / 1000);
   }
-  if (const auto bytes = DecodeEviction(payload)) {
-    return DealEviction(*bytes, desks_, *parts_.board, letters_);
-  }
+  if (const auto bytes = DecodeRoom(payload)) return memory_->OnRoom(from, *bytes);
+  if (const auto holds = DecodeHold(payload)) return memory_->OnHold(from, *holds, BootNow());
   if (const auto keys = DecodeAvailable(payload)) {
     if (parts_.available->policy() == nullptr) return;
     return parts_.available->Receive(from, *keys);

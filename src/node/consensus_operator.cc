@@ -13,7 +13,6 @@
 #include "node/boot_clock.h"
 #include "node/cluster_picture.h"
 #include "node/consensus.h"
-#include "node/eviction_wishes.h"
 #include "node/messages.h"
 
 namespace torc::cluster {
@@ -65,16 +64,12 @@ bool Consensus::LookAtOperators(GossipNow now) {
   PublishClusterId();
   PublishMoves(now.mono);
   KeepChanges();
-  LimitLogs();
   // Its available keys go to their new owners by themselves.
   if (has_left_ && !said_left_ && !parts_.available->has_items()) {
     said_left_ = true;
     Log(LogLevel::kNotice,
         "Cluster: this node was drained and has left the cluster: it may be stopped. It stays out "
         "while it runs; to add it again, start it without its clusterdir");
-  }
-  for (const auto& [primary, bytes] : WantedEvictions(node_->groups(), *parts_.board, settings_)) {
-    ForwardTo(primary, EncodeEviction(bytes));
   }
   LookAtHealth(now);
   if (FoundsByClaims()) node_->FoundAlone(now);

@@ -1,5 +1,5 @@
-// Consensus: what is kept and sent for replicas that are behind: the end of the log, within one bound
-// for all groups, and else whole states (state_sender.h, state_receiver.h).
+// Consensus: whole states for replicas that are too far behind the log (state_sender.h,
+// state_receiver.h).
 
 #include <algorithm>
 #include <utility>
@@ -13,13 +13,6 @@
 
 namespace torc::cluster {
 namespace {
-
-// What is kept for others counts as memory: it must not take the place of many keys.
-size_t LogMemoryBound(const LiveSettings& settings) {
-  const auto bound = static_cast<size_t>(settings.cluster.log_memory_bytes);
-  return settings.memory_limit_bytes == 0 ? bound
-                                          : std::min(bound, settings.memory_limit_bytes / 10);
-}
 
 // 0: there is no limit.
 uint64_t MoveRate(const LiveSettings& settings, const MovePace& pace) {
@@ -35,10 +28,6 @@ int64_t LearnersFor(uint64_t bytes_per_s, size_t partition_count) {
   if (bytes_per_s == 0) return GroupLeader::kTaughtMax;
   const uint64_t partition_bytes = 1 + AllocatedBytes() / std::max<size_t>(partition_count, 1);
   return static_cast<int64_t>(kLearnersMin + bytes_per_s / kStepsInSecond / partition_bytes);
-}
-
-size_t MemoryOf(const ReplicatedLog& log) {
-  return log.size_bytes() + (log.last_index() - log.base_index()) * sizeof(Entry);
 }
 
 bool VotesOn(const Replica& replica, NodeId node) {
@@ -66,12 +55,23 @@ void Consensus::SetUpTransfers() {
       .desks = desks_,
       .tell = [this](ToShard letter) { Letters(letter.partition)->push_back(std::move(letter)); },
       .waiting_bytes = [this](NodeId to) { return bus_->WaitingBytes(to); },
+      .takes_streams = [this](NodeId to) { return memory_->TakesStreams(to); },
       .send =
           [this](NodeId to, std::string_view payload) {
             bus_->Send(to, node_->AddressOf(to).value_or(NodeAddress()), FrameKind::kTransfer,
                        payload);
           }});
   load_queue_ = std::make_unique<WorkThread>(loop_.get());
+  memory_ = std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{
+      .groups = &node_->groups(),
+      .desks = desks_,
+      .board = parts_.board,
+      .settings = &settings_,
+      .sender = sender_.get(),
+      .queue = load_queue_.get(),
+      .shards = parts_.shards,
+      .letters = letters_,
+      .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
   receiver_ = std::make_unique<StateReceiver>(StateReceiver::Parts{
       .groups = &node_->groups(),
       .log = log_.get(),
@@ -95,6 +95,7 @@ void Consensus::OnTransfer(std::string_view payload) {
                        !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
   if (!is_full) {
     received_bytes_ += piece->bytes.size();
+    memory_->NoteArrived(piece->bytes.size(), now);
     return receiver_->OnPiece(*piece, now);
   }
   if (now < full_said_at_ + kSayFullUs) return;
@@ -111,6 +112,7 @@ void Consensus::PumpTransfers(MonoUs now) {
                      .held_bytes = LogMemoryBound(settings_) / 4,
                      .bytes_per_s = MoveRate(settings_, pace_)},
                     now);
+  if (next != MonoUs(INT64_MAX)) memory_->NoteMove(now);
   if (next <= now) return loop_->Wake();
   tick_at_ = std::min(tick_at_, next);
 }
@@ -144,34 +146,6 @@ void Consensus::PublishMoves(MonoUs now) {
     if (view.sources.empty() && picture_.SlotsWithoutPrimary() == 0) filled_epoch_ = node_->epoch();
   }
   parts_.board->move.Set(std::move(view));
-}
-
-void Consensus::LimitLogs() {
-  // While a base is asked for, the log in memory must reach back to where that will begin.
-  if (checkpoint_.phase == Checkpointing::Phase::kAsked) return;
-  size_t bytes = 0;
-  std::vector<Replica*> keeping;
-  for (const auto& [group, replica] : node_->groups().replicas()) {
-    if (group == kTopologyGroup || MemoryOf(replica->log()) == 0) continue;
-    // No later commit comes by to drop the last few entries.
-    if (replica->quiescent()) replica->ForgetShared(Desk(group).whole_index());
-    bytes += MemoryOf(replica->log());
-    keeping.push_back(replica.get());
-  }
-  const size_t bound = LogMemoryBound(settings_);
-  if (bytes > bound) {
-    // First what is kept in case this node comes to lead, last what a state on its way needs.
-    std::ranges::sort(keeping, {}, [this](const Replica* replica) {
-      return std::tuple(sender_->Pins(replica->group()), replica->role() == Role::kPrimary,
-                        SIZE_MAX - MemoryOf(replica->log()));
-    });
-  }
-  for (size_t i = 0; i < keeping.size() && bytes > bound; ++i) {
-    bytes -= MemoryOf(keeping[i]->log());
-    keeping[i]->Forget(Desk(keeping[i]->group()).whole_index());
-    bytes += MemoryOf(keeping[i]->log());
-  }
-  parts_.board->log_memory_bytes = bytes;
 }
 
 }  // namespace torc::cluster

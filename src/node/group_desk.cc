@@ -33,11 +33,13 @@ void GroupDesk::StoreStep(const cluster::StoreStep& step, const Replica* replica
     case Kind::kClear:
       units_.clear();
       is_whole_ = false;
+      is_dropped_ = replica != nullptr && replica->state().is_dropped;
       store_index_ = LogIndex(0);
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kClear}, out);
     case Kind::kInstall:
       units_.clear();
+      is_dropped_ = false;
       store_index_ = step.checkpoint.index;
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
@@ -49,6 +51,7 @@ void GroupDesk::StoreStep(const cluster::StoreStep& step, const Replica* replica
     case Kind::kApply:
       break;
   }
+  if (is_dropped_) return;
   for (LogIndex i = std::max(step.first, store_index_ + 1); i <= step.last; ++i) {
     if (!replica->log().Has(i)) continue;
     const Entry& entry = replica->log().At(i);
@@ -89,7 +92,7 @@ void GroupDesk::Yield(std::vector<ToShard>* out) {
 }
 
 void GroupDesk::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {
-  if (is_whole_ || IsWitness(replica) || !replica.membership().IsVoter(replica.self())) return;
+  if (is_whole_ || !HasCopy(replica) || !replica.membership().IsVoter(replica.self())) return;
   is_whole_ = true;
   Send({.kind = ToShard::Kind::kCurrent}, out);
 }
@@ -97,6 +100,19 @@ void GroupDesk::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {
 void GroupDesk::Current(MonoUs as_of, std::vector<ToShard>* out) {
   if (leading_ || !is_whole_) return;
   Send({.kind = ToShard::Kind::kCurrent, .number = static_cast<uint64_t>(as_of.value())}, out);
+}
+
+bool GroupDesk::TakeUnrecorded(const Replica& replica, size_t bytes_max) {
+  constexpr uint64_t kEntriesMax = 256;
+  constexpr size_t kMuchBytes = size_t{4} << 10;
+  const bool has_many = replica.committed() >= replica.state().recorded + kEntriesMax;
+  if (unrecorded_bytes_ < bytes_max && !has_many) return false;
+  const ReplicatedLog& log = replica.log();
+  // The record leaves out what is not agreed on. If that is much, the next commit brings another.
+  const bool leaves_much = replica.committed() < log.last_index() &&
+                           log.At(log.last_index()).payload.size() >= kMuchBytes;
+  if (!leaves_much) unrecorded_bytes_ = 0;
+  return true;
 }
 
 void GroupDesk::AwaitAll(UnitNumber number, LogIndex committed) {

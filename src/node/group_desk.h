@@ -43,6 +43,11 @@ class GroupDesk {
   // With what the shard was told so far, it has all that was acknowledged before that moment.
   void Current(MonoUs as_of, std::vector<ToShard>* out);
 
+  // Entries of so many bytes went to the disk.
+  void NoteWritten(size_t bytes) { unrecorded_bytes_ += bytes; }
+  // Whether a checkpoint record is due, which is then taken to be written.
+  bool TakeUnrecorded(const Replica& replica, size_t bytes_max);
+
   // --- What the shard said
   // Whether a unit belongs to the present reign: then it is proposed, and Appended says where.
   bool Accepts(Term term) const { return leading_ && term == term_; }
@@ -56,6 +61,8 @@ class GroupDesk {
 
   PartitionId partition() const { return partition_; }
   bool leading() const { return leading_; }
+  // See Replica::DropStaleCopy.
+  bool is_dropped() const { return is_dropped_; }
   // The shard has been told all there is for its store.
   bool is_told_all() const { return !stopping_; }
   // All units are agreed on, or given up.
@@ -77,11 +84,13 @@ class GroupDesk {
   PartitionId partition_;
   bool leading_ = false;
   bool is_whole_ = false;
+  bool is_dropped_ = false;
   bool stopping_ = false;  // the shard has not said yet that it has stopped
   Term term_;
   LeanDeque<Unit, 2> units_;  // appended by us, not known to be agreed on
   LeanDeque<Unit> awaited_by_all_;
   UnitNumber appended_ = 0;
+  size_t unrecorded_bytes_ = 0;
   LogIndex store_index_;
   LogIndex whole_index_;    // while has_parts_: the last entry before the unit's first part
   bool has_parts_ = false;  // what was applied last has more behind it

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/shard_link.h"
+#include "node/write_window.h"
 #include "store/keyspace.h"
 #include "store/memory_budget.h"
 
@@ -22,18 +23,25 @@ struct GroupWait {
 
 class GroupTail {
  public:
-  // It must outlive the tail.
-  void set_budget(MemoryBudget* budget) { budget_ = budget; }
+  // Both must outlive the tail.
+  void Attach(MemoryBudget* budget, WriteWindow* window) {
+    budget_ = budget;
+    window_ = window;
+  }
   // A unit was executed. Numbers grow. `leaving_bytes`: of an eviction, what it frees in the end.
-  void Add(UnitNumber number, std::vector<UndoImage> images, int64_t leaving_bytes) {
-    units_.push_back({number, std::move(images), leaving_bytes});
+  // `written_bytes`: of a command, the size of its unit.
+  void Add(UnitNumber number, std::vector<UndoImage> images, int64_t leaving_bytes,
+           size_t written_bytes) {
+    units_.push_back({number, std::move(images), leaving_bytes, written_bytes});
     budget_->AddLeavingBytes(leaving_bytes);
+    if (written_bytes > 0) window_->Add(written_bytes);
   }
   // All units up to `number` are agreed on. `keyspace` frees their images.
   void Agree(UnitNumber number, Keyspace* keyspace) {
     size_t count = 0;
     for (; count < units_.size() && units_[count].number <= number; ++count) {
       budget_->AddLeavingBytes(-units_[count].leaving_bytes);
+      LeaveWindow(&units_[count]);
       keyspace->Forget(std::move(units_[count].images));
     }
     units_.erase(units_.begin(), units_.begin() + static_cast<ptrdiff_t>(count));
@@ -42,6 +50,7 @@ class GroupTail {
   void UndoAfter(UnitNumber number, Keyspace* keyspace) {
     for (; !units_.empty() && units_.back().number > number; units_.pop_back()) {
       budget_->AddLeavingBytes(-units_.back().leaving_bytes);
+      LeaveWindow(&units_.back());
       keyspace->Undo(std::move(units_.back().images));
     }
   }
@@ -73,6 +82,7 @@ class GroupTail {
   // The reign is over: nobody will know.
   template <typename Failed>
   void FailAll(const Failed& failed) {
+    for (Unit& unit : units_) LeaveWindow(&unit);
     for (auto* list : {&unit_waits_, &all_waits_, &read_waits_}) {
       for (const Waiting& waiting : *list) failed(waiting.wait);
       list->clear();
@@ -84,11 +94,15 @@ class GroupTail {
     UnitNumber number;
     std::vector<UndoImage> images;
     int64_t leaving_bytes;
+    size_t written_bytes;
   };
   struct Waiting {
     UnitNumber number;
     GroupWait wait;
   };
+  void LeaveWindow(Unit* unit) {
+    if (unit->written_bytes > 0) window_->Remove(std::exchange(unit->written_bytes, 0));
+  }
   template <typename Met>
   static void Release(std::vector<Waiting>* list, UnitNumber number, const Met& met) {
     size_t count = 0;
@@ -99,6 +113,7 @@ class GroupTail {
   }
 
   MemoryBudget* budget_ = nullptr;
+  WriteWindow* window_ = nullptr;
   std::vector<Unit> units_;          // ascending
   std::vector<Waiting> unit_waits_;  // ascending
   std::vector<Waiting> all_waits_;   // ascending

@@ -23,7 +23,7 @@ Status AppendLost(Disk* disk, const std::string& path, std::string_view bytes) {
 
 }  // namespace
 
-void LostAndFound::Add(std::string_view payload) {
+void LostAndFound::Add(const SharedBytes& payload) {
   const std::optional<std::string_view> unit = parts_.Add(payload);
   UnitView view;
   if (!unit.has_value() || !view.Decode(*unit)) return;

@@ -25,7 +25,7 @@ class LostAndFound {
       : disk_(disk), queue_(queue), path_(std::move(path)) {}
 
   // The payload of an entry; those of one group in their order.
-  void Add(std::string_view payload);
+  void Add(const SharedBytes& payload);
   // Has them written, and returns how many units they were.
   uint64_t Flush();
 

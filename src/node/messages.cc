@@ -1,5 +1,7 @@
 #include "node/messages.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 
 namespace torc::cluster {
@@ -12,6 +14,8 @@ constexpr uint8_t kCopyWords = 4;
 constexpr uint8_t kTimeWord = 5;
 constexpr char kScanNotice = 16;
 constexpr uint8_t kFlushWord = 17;
+constexpr uint8_t kRoomLeft = 18;
+constexpr uint8_t kHold = 19;
 
 }  // namespace
 
@@ -44,19 +48,31 @@ std::optional<std::string_view> DecodeAvailable(std::string_view bytes) {
   return bytes.substr(1);
 }
 
-std::string EncodeEviction(uint64_t wanted_bytes) {
+std::string EncodeRoom(int64_t room_bytes) {
   std::string bytes;
   ByteWriter writer(&bytes);
-  writer.U8(kEvictionWanted);
-  writer.Varint(wanted_bytes);
+  writer.U8(room_bytes < 0 ? kEvictionWanted : kRoomLeft);
+  writer.Varint(static_cast<uint64_t>(room_bytes < 0 ? -room_bytes : room_bytes));
   return bytes;
 }
 
-std::optional<uint64_t> DecodeEviction(std::string_view bytes) {
+std::optional<int64_t> DecodeRoom(std::string_view bytes) {
+  constexpr uint64_t kBytesMax = uint64_t{1} << 47;
   ByteReader reader(bytes);
-  if (reader.U8() != kEvictionWanted) return std::nullopt;
-  const uint64_t wanted_bytes = reader.Varint();
-  return reader.done() ? std::optional(wanted_bytes) : std::nullopt;
+  const uint8_t kind = reader.U8();
+  if (kind != kEvictionWanted && kind != kRoomLeft) return std::nullopt;
+  const auto room_bytes = static_cast<int64_t>(std::min(reader.Varint(), kBytesMax));
+  if (!reader.done()) return std::nullopt;
+  return kind == kRoomLeft ? room_bytes : -room_bytes;
+}
+
+std::string EncodeHold(bool holds) {
+  return {static_cast<char>(kHold), holds ? '\1' : '\0'};
+}
+
+std::optional<bool> DecodeHold(std::string_view bytes) {
+  if (bytes.size() != 2 || bytes[0] != kHold) return std::nullopt;
+  return bytes[1] != 0;
 }
 
 std::string EncodeTime(const TimeWord& word) {

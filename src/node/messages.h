@@ -24,9 +24,13 @@ std::optional<std::pair<std::string_view, std::string_view>> DecodeMessage(std::
 std::string EncodeAvailable(std::string_view message);
 std::optional<std::string_view> DecodeAvailable(std::string_view bytes);
 
-// A node that is nearly full asks a primary to evict so many bytes (shared_eviction.h).
-std::string EncodeEviction(uint64_t wanted_bytes);
-std::optional<uint64_t> DecodeEviction(std::string_view bytes);
+// A node that is nearly full tells a primary by how much its keys may grow; negative: they must
+// shrink (shared_eviction.h).
+std::string EncodeRoom(int64_t room_bytes);
+std::optional<int64_t> DecodeRoom(std::string_view bytes);
+// One that is above its maxmemory asks that writers wait, or lets them go on.
+std::string EncodeHold(bool holds);
+std::optional<bool> DecodeHold(std::string_view bytes);
 
 // A node that has just started asks by what time keys expire, and is told.
 struct TimeWord {

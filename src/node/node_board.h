@@ -18,6 +18,7 @@
 #include "node/former_leads.h"
 #include "node/message_backlog.h"
 #include "node/partition_state.h"
+#include "node/write_window.h"
 
 namespace torc::cluster {
 
@@ -81,6 +82,9 @@ class NodeBoard {
   Posted<ClusterMoveView> move;
   Posted<std::shared_ptr<const ClusterHealth>> health;
   std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
+  std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, and more recent
+  std::atomic<bool> rations_keys = false;  // eviction goes by kRoom alone, not by maxmemory
+  SharedWindow window;
   std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog
   std::atomic<bool> has_redirected = false;  // by the shards; taken back by a node that leaves
   Posted<LiveSettings> settings;             // by the first shard

@@ -18,15 +18,25 @@ namespace {
 constexpr size_t kSavedPieceBytes = size_t{64} << 10;
 // Into memory that may be new to the process: a virtual machine can take 50 µs for a page.
 constexpr size_t kCopiedStepBytes = size_t{16} << 10;
+constexpr size_t kStretchBytes = size_t{512} << 10;
 constexpr size_t kSavedStepBytesMax = size_t{512} << 10;
 // Of a large value: its members are small, and each takes its time.
 constexpr size_t kClonedStepBytes = size_t{32} << 10;
 
+// Without it the receiver would take all keys for new, and evict them in any order.
+RdbAccess AccessOf(EvictionPolicy policy) {
+  if (policy == EvictionPolicy::kNoEviction) return RdbAccess::kNone;
+  if (ClockKindOf(policy) == ClockKind::kLfu) return RdbAccess::kFrequency;
+  return ClockKindOf(policy) == ClockKind::kS3Fifo ? RdbAccess::kNone : RdbAccess::kIdleTime;
+}
+
 }  // namespace
 
 struct PartitionSaver::Save {
-  Save(Keyspace* keyspace, PartitionId of, UnitNumber asked_as)
-      : partition(of), number(asked_as), records(keyspace, {.compress = false, .walks = false}) {}
+  Save(Keyspace* keyspace, PartitionId of, UnitNumber asked_as, RdbAccess access)
+      : partition(of),
+        number(asked_as),
+        records(keyspace, {.compress = false, .access = access, .walks = false}) {}
 
   PartitionId partition;
   UnitNumber number;
@@ -37,6 +47,8 @@ struct PartitionSaver::Save {
   uint64_t hash = 0;     // in the first of them, all keys below it are saved
   Buffer made;           // on its way into the state's last piece
   bool is_made = false;  // all of it
+  bool in_stretches = false;
+  bool waits = false;  // until the next stretch is asked for
 };
 
 PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
@@ -52,8 +64,26 @@ const PartitionTable* PartitionSaver::TableOf(DbIndex db, PartitionId partition)
   return nullptr;
 }
 
-void PartitionSaver::Begin(PartitionId partition, UnitNumber number) {
-  Save& save = *saves_.emplace_back(std::make_unique<Save>(served_, partition, number));
+bool PartitionSaver::has_work() const {
+  return !std::ranges::all_of(saves_, &Save::waits);
+}
+
+void PartitionSaver::Handle(const ToShard& letter, EvictionPolicy policy) {
+  if (letter.number > last_number_) return Begin(letter, policy);
+  const auto save = std::ranges::find(saves_, letter.number, &Save::number);
+  if (save == saves_.end()) return;
+  (*save)->waits = false;
+  if (letter.kind != ToShard::Kind::kSaveNoMore) return;
+  (*save)->records.Abandon();
+  saves_.erase(save);
+}
+
+void PartitionSaver::Begin(const ToShard& letter, EvictionPolicy policy) {
+  const PartitionId partition = letter.partition;
+  const UnitNumber number = last_number_ = letter.number;
+  Save& save =
+      *saves_.emplace_back(std::make_unique<Save>(served_, partition, number, AccessOf(policy)));
+  save.in_stretches = letter.kind == ToShard::Kind::kSaveSome;
   Buffer head;
   WriteRdbHeader({}, {}, &head);
   RdbWriter writer(&head, {.compress = false});
@@ -99,6 +129,7 @@ void PartitionSaver::GiveUp(PartitionId partition) {
     save->state.reset();
     save->left.clear();
     save->made.Clear();
+    save->waits = false;
   }
 }
 
@@ -152,14 +183,19 @@ void PartitionSaver::Copy(Save* save) {
 }
 
 void PartitionSaver::Step() {
-  Save& save = *saves_.front();
+  const auto oldest = std::ranges::find(saves_, false, &Save::waits);
+  Save& save = **oldest;
   save.made.empty() ? Make(&save) : Copy(&save);
-  if (!save.is_made || !save.made.empty()) return;
+  if (!save.made.empty()) return;
+  save.waits = !save.is_made && save.in_stretches && save.state != nullptr &&
+               save.state->size_bytes >= kStretchBytes;
+  if (!save.is_made && !save.waits) return;
+  if (save.waits) save.state->has_more = true;
   out_->push_back({.kind = ToConsensus::Kind::kSaved,
                    .partition = save.partition,
                    .number = save.number,
-                   .state = std::move(save.state)});
-  saves_.pop_front();
+                   .state = std::exchange(save.state, std::make_unique<PartitionState>())});
+  if (save.is_made) saves_.erase(oldest);
 }
 
 }  // namespace torc::cluster

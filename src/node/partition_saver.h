@@ -27,8 +27,9 @@ class PartitionSaver {
   PartitionSaver(const PartitionSaver&) = delete;
   PartitionSaver& operator=(const PartitionSaver&) = delete;
 
-  // This is the instant, as a kSaveBegan says. A kSaved of the same number follows.
-  void Begin(PartitionId partition, UnitNumber number);
+  // A kSave, kSaveSome or kSaveNoMore. A new number marks the instant, as a kSaveBegan says; one
+  // kSaved follows each letter that asks.
+  void Handle(const ToShard& letter, EvictionPolicy policy);
   // A unit has changed the partition. A flush ends its saves without a state.
   void NoteUnit(PartitionId partition, std::span<const UndoImage> images);
   // It changes in some other way: its saves end without a state.
@@ -37,11 +38,14 @@ class PartitionSaver {
   void ReleaseRoom() { room_.Release(); }
 
   bool busy() const { return !saves_.empty(); }
-  // About 0.1 ms of the oldest save; only while no command is in the middle of its changes.
+  bool has_work() const;
+  // About 0.1 ms of the oldest save that does not wait; only while no command is in the middle of
+  // its changes.
   void Step();
 
  private:
   struct Save;
+  void Begin(const ToShard& letter, EvictionPolicy policy);
   const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
   void Walk(Save* save);
   // Records, until there are enough for a piece of the state; and a part of these into the piece.
@@ -52,6 +56,7 @@ class PartitionSaver {
   Keyspace* copies_;
   std::vector<ToConsensus>* out_;
   std::deque<std::unique_ptr<Save>> saves_;
+  UnitNumber last_number_ = 0;
   // Used again.
   std::vector<const torc::Entry*> segment_;
   Buffer room_;  // for records

@@ -21,6 +21,7 @@ struct PartitionState {
 
   std::deque<Buffer> pieces{};
   uint64_t size_bytes = 0;  // of all that were added
+  bool has_more = false;    // the saver waits until the next stretch is asked for
   bool has_time = false;    // its load leaves the core to others for most of the time
 };
 

@@ -31,6 +31,16 @@ void ShardGroups::ReleaseSpareRoom() {
   ReleaseThreadCache();
 }
 
+bool ShardGroups::TakeResumed() {
+  if (!paused_.empty()) paused_.ResumeLate(parts_.now());
+  if (copy_reads_.waiting()) copy_reads_.NoteTime(parts_.now().value());
+  const bool has_news = copy_reads_.TakeNews();
+  const bool has_fetched = available_.TakeFetched();
+  const bool may_publish = std::exchange(may_publish_, false);
+  const bool may_write = window_.TakeOpened();
+  return paused_.TakeResumed() || has_news || has_fetched || may_publish || may_write;
+}
+
 bool ShardGroups::WorkBetweenTurns() {
   const MonoUs now = parts_.now();
   if (now >= release_room_at_) {
@@ -38,24 +48,23 @@ bool ShardGroups::WorkBetweenTurns() {
     ReleaseSpareRoom();
   }
   const Eviction& eviction = parts_.shard->eviction();
-  if (eviction.limited() && eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
-  // A unit in the middle of a hand-over would end the reign before its time.
-  if (shared_eviction_.owes() && !pausing()) shared_eviction_.Step();
+  const bool owes = shared_eviction_.Step(now);
+  if (eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
   if (available_.survey() && Survey()) return true;
-  const bool has_work = saver_.busy() || copies().has_garbage();
-  if (!move_slices_.Begin(has_work, last_number_, now)) return shared_eviction_.owes();
+  const bool has_work = saver_.has_work() || copies().has_garbage();
+  if (!move_slices_.Begin(has_work, last_number_, now)) return owes;
   const MonoUs end = now + parts_.live->move_slice_us;
   // A command that has yielded may have changed keys whose images are yet to come.
   const bool may_save = !parts_.shard->keyspace().locks_keys();
   bool goes_on = true;
   do {
     goes_on = copies().Reclaim(kReclaimItems);
-    if (!may_save || !saver_.busy()) continue;
+    if (!may_save || !saver_.has_work()) continue;
     saver_.Step();
     goes_on = true;
   } while (goes_on && parts_.now() < end);
   move_slices_.End(now, parts_.now());
-  return copies().has_garbage() && !move_slices_.is_spread();
+  return owes || (copies().has_garbage() && !move_slices_.is_spread());
 }
 
 bool ShardGroups::Survey() {

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "node/partition_state.h"
 #include "node/shard_groups.h"
+#include "store/request_block.h"
 
 namespace torc::cluster {
 namespace {
@@ -34,8 +35,14 @@ void ShardGroups::Install(PartitionId partition, LoadedPartition* loaded) {
 
 void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
   if (saver_.busy()) saver_.GiveUp(partition);
-  const std::optional<std::string_view> unit = GroupOf(partition).units.Add(payload);
+  UnitAssembly& assembly = GroupOf(partition).units;
+  const std::optional<std::string_view> unit = assembly.Add(payload);
   if (!unit.has_value()) return;
+  std::optional<RequestBlock> block;
+  if (assembly.block() != nullptr) {
+    Replay();
+    copies().OfferRequest(&block.emplace(assembly.block()));
+  }
   TORC_CHECK(view_.Decode(*unit), "an entry that the group agreed on can be read");
   for (const UnitEffect& effect : view_.effects) {
     const auto args = view_.Args(effect);
@@ -53,11 +60,15 @@ void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
     batch_.args.insert(batch_.args.end(), args.begin(), args.end());
     if (batch_.commands.size() == kReplayedTogether) Replay();
   }
-  if (batch_.empty()) return;
-  // What was put together from parts stays only until the next one, and what is long does not wait.
-  const bool stays = unit->data() == payload.view().data() && unit->size() <= kReplayedBytesMax;
-  if (stays) return batch_units_.push_back(std::move(payload));
+  // What is long does not wait for more.
+  if (unit->size() <= kReplayedBytesMax && !block.has_value()) {
+    if (!batch_.empty()) batch_units_.push_back(std::move(payload));
+    return;
+  }
   Replay();
+  copies().OfferRequest(nullptr);
+  block.reset();
+  assembly.Clear();
 }
 
 void ShardGroups::Recover(ToShard letter) {

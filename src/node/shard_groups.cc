@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/key_slot.h"
 #include "base/prefetch.h"
-#include "command/key_extraction.h"
 #include "command/process_totals.h"
 #include "host/scheduling.h"
 #include "node/driver_bug.h"
@@ -31,16 +30,6 @@ constexpr size_t kLettersPerLook = 16;
 constexpr size_t kLettersAhead = 8;
 constexpr size_t kBacklogLetters = 5'000;
 
-// What an eviction holds until its group has agreed: the key's image, and the unit on its way.
-int64_t LeavingBytes(const Keyspace& keyspace, std::string_view unit,
-                     std::span<const UndoImage> images) {
-  size_t bytes = unit.size() + sizeof(ToConsensus);
-  for (const UndoImage& image : images) {
-    bytes += sizeof(image) + (image.entry == nullptr ? 0 : keyspace.EntryBytes(*image.entry));
-  }
-  return static_cast<int64_t>(bytes);
-}
-
 }  // namespace
 
 ShardGroups::ShardGroups(Parts parts)
@@ -55,7 +44,10 @@ ShardGroups::ShardGroups(Parts parts)
   TrackingTable* const tracking = parts_.shard->services().process->tracking;
   copies_->services().process->tracking = tracking;
   tracking->AddFeed(&copies_ear_);
-  for (Group& group : groups_) group.tail.set_budget(&parts_.shard->eviction().budget());
+  Eviction& eviction = parts_.shard->eviction();
+  for (Group& group : groups_) group.tail.Attach(&eviction.budget(), &window_);
+  // A unit in the middle of a hand-over would end the reign before its time.
+  eviction.set_spared([this](PartitionId partition) { return paused_.Has(partition); });
   copies_->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
   replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // commands tell a copy by it
@@ -71,6 +63,7 @@ ShardGroups::ShardGroups(Parts parts)
 
 ShardGroups::~ShardGroups() {
   parts_.shard->RemoveBackground(this);
+  parts_.shard->eviction().set_spared(nullptr);
   parts_.shard->services().cluster = nullptr;
   parts_.shard->feed().Remove(this);
   Keyspace& keyspace = parts_.shard->keyspace();
@@ -131,15 +124,18 @@ void ShardGroups::HandleLetters() {
   copies_->keyspace().SuspendExpiry(true);
   const MonoUs began = parts_.now();
   const MonoUs end = began + LettersSliceUs();
+  uint64_t taken_bytes = 0;
   while (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) {
     if (handled_ + kLettersAhead < letters_.size()) Prefetch(letters_[handled_ + kLettersAhead]);
     const ToShard::Kind kind = letters_[handled_].kind;
     at_checkpoint_ = kind == ToShard::Kind::kCheckpoint;
+    taken_bytes += BacklogBytesOf(letters_[handled_]);
     if (!at_checkpoint_) Handle(letters_[handled_++]);
     const bool is_quick = kind == ToShard::Kind::kApply || kind == ToShard::Kind::kCommitted;
     if ((!is_quick || handled_ % kLettersPerLook == 0) && parts_.now() > end) break;
   }
   Replay();
+  parts_.in->taken_bytes += taken_bytes;
   if (letters_.size() > handled_ + kBacklogLetters) parts_.board->behind_at_us = began.value();
   const bool is_behind = handled_ < letters_.size() && letters_.size() > kBacklogLetters;
   letters_cut_at_cpu_us_ = is_behind ? ThreadCpuUs() : 0;
@@ -224,7 +220,9 @@ void ShardGroups::Handle(ToShard& letter) {
     case ToShard::Kind::kReadsDone:
       return group.tail.ReleaseReads(letter.number, [this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kSave:
-      return saver_.Begin(partition, letter.number);
+    case ToShard::Kind::kSaveSome:
+    case ToShard::Kind::kSaveNoMore:
+      return saver_.Handle(letter, parts_.options->eviction.policy);
     case ToShard::Kind::kCurrent:
       return copy_reads_.SetCurrent(partition, letter.number == 0
                                                    ? CopyReads::kAgeUnknown
@@ -239,8 +237,9 @@ void ShardGroups::Handle(ToShard& letter) {
 
 void ShardGroups::HandleForNode(ToShard& letter) {
   switch (letter.kind) {
-    case ToShard::Kind::kEvict:
-      return shared_eviction_.Owe(letter.number);
+    case ToShard::Kind::kRoom:
+      return shared_eviction_.Allow(NodeId(letter.term.value()),
+                                    static_cast<int64_t>(letter.number), parts_.now());
     case ToShard::Kind::kMessage:
       return TakeMessage(letter.payloads);
     case ToShard::Kind::kText:
@@ -250,6 +249,7 @@ void ShardGroups::HandleForNode(ToShard& letter) {
       return EndTexts(letter.number, true);
     case ToShard::Kind::kTextFailed:
       return EndTexts(letter.number, false);
+    case ToShard::Kind::kMayWrite:
     case ToShard::Kind::kMayPublish:
       may_publish_ = true;
       return;
@@ -283,7 +283,11 @@ Status ShardGroups::LoadBase(const std::string& path) {
 void ShardGroups::Lead(PartitionId partition, Term term) {
   Group& group = GroupOf(partition);
   TORC_CHECK(!group.leading && group.tail.empty(), "a reign begins with what is agreed on");
-  parts_.shard->keyspace().PutPartition(partition, copies_->keyspace().TakePartition(partition));
+  Keyspace& served = parts_.shard->keyspace();
+  const size_t before_bytes = served.data_bytes();
+  served.PutPartition(partition, copies_->keyspace().TakePartition(partition));
+  shared_eviction_.NoteServed(static_cast<int64_t>(served.data_bytes() - before_bytes));
+  parts_.shard->eviction().NoteInherited(partition);
   group.leading = true;
   ++role_changes_;
   group.term = term;
@@ -296,7 +300,10 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
 void ShardGroups::Follow(PartitionId partition) {
   Group& group = GroupOf(partition);
   if (group.leading) {
-    Keyspace::PartitionData data = parts_.shard->keyspace().TakePartition(partition);
+    Keyspace& served = parts_.shard->keyspace();
+    const size_t before_bytes = served.data_bytes();
+    Keyspace::PartitionData data = served.TakePartition(partition);
+    shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.data_bytes()));
     parts_.board->former_leads.Lost(
         partition, data.empty() ? FormerLeads::Keys::kNone : FormerLeads::Keys::kSome, NowS());
     copies_->keyspace().PutPartition(partition, std::move(data));
@@ -329,117 +336,6 @@ void ShardGroups::Agree(PartitionId partition, UnitNumber number) {
   group.agreed = std::max(group.agreed, number);
   group.tail.Agree(number, &parts_.shard->keyspace());
   group.tail.ReleaseUnits(number, [this](GroupWait wait) { Met(wait); });
-}
-
-// --- What is done here
-
-// Nothing for an effect on functions, which the topology brings to all nodes.
-std::optional<PartitionId> ShardGroups::PartitionOfEffect(const Effect& effect) const {
-  const Keyspace& keyspace = parts_.shard->keyspace();
-  if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
-    return keyspace.Ref(effect.events.front().key).partition;
-  }
-  const Command* command = parts_.commands->FindOwn(effect.args[0]);
-  if (command != nullptr && command->spec.group == torc::Group::kScripting) return std::nullopt;
-  if (command != nullptr && !command->subcommands.empty() && effect.args.size() > 1) {
-    command = CommandRegistry::FindSub(*command, effect.args[1]);
-  }
-  const auto keys = command == nullptr ? std::nullopt : KeysOf(*command, effect.args);
-  TORC_CHECK(keys && !keys->empty(), "an effect names its key, or it would reach no copy");
-  return keyspace.Ref(effect.args[keys->front().position]).partition;
-}
-
-// A unit is one group's, but for FLUSHALL and FLUSHDB, which are everybody's.
-ShardGroups::UnitPart& ShardGroups::PartOf(PartitionId partition) {
-  for (UnitPart& part : unit_) {
-    if (part.partition == partition) return part;
-  }
-  return unit_.emplace_back(UnitPart{partition, std::exchange(spare_encoder_, {})});
-}
-
-void ShardGroups::OnEffect(const Effect& effect) {
-  if (effect.args.empty() || effect.is_message) return;
-  // A unit in which more happens than that one key expires is a command's, with all its images.
-  const bool is_of_one_key =
-      effect.cause != Cause::kCommand &&
-      (unit_.empty() ||
-       (unit_cause_ == effect.cause && unit_db_ == effect.db && unit_key_ == effect.args[1]));
-  unit_cause_ = is_of_one_key ? effect.cause : Cause::kCommand;
-  if (is_of_one_key) {
-    unit_db_ = effect.db;
-    unit_key_ = effect.args[1];
-    unit_rest_ = effect.args[0] == "DEL" ? UndoLog::Rest::kNothing : UndoLog::Rest::kValue;
-  }
-  if (IsFlush(effect.args[0])) {
-    if (flushed_alone_) return PartOf(*flushed_alone_).encoder.Add(effect.db, effect.args);
-    for (size_t i = 0; i < groups_.size(); ++i) {
-      const PartitionId partition(static_cast<uint16_t>(i));
-      if (GroupOf(partition).leading) PartOf(partition).encoder.Add(effect.db, effect.args);
-    }
-  } else if (const std::optional<PartitionId> partition = PartitionOfEffect(effect)) {
-    UnitPart& part = PartOf(*partition);
-    part.encoder.Add(effect.db, effect.args);
-    part.has_keys = true;
-  }
-}
-
-void ShardGroups::OnUnitEnd(uint64_t /*unit*/) {
-  if (unit_.empty()) return;
-  // Commands that changed nothing leave images, too, also of other partitions.
-  ForEachHeld([this](ShardGroups& shard) {
-    auto images = unit_cause_ == Cause::kCommand
-                      ? shard.undo_.TakeAll()
-                      : shard.undo_.TakeOf(unit_db_, unit_key_, unit_rest_);
-    for (auto& [partition, part, has_keys] : unit_) {
-      if (&Of(partition) != &shard) continue;
-      const auto is_own = [of = partition](const UndoImage& image) {
-        return image.partition == of;
-      };
-      std::vector<UndoImage> own;
-      if (std::all_of(images.begin(), images.end(), is_own)) own.swap(images);
-      for (UndoImage& image : images) {
-        if (is_own(image)) own.push_back(std::move(image));
-      }
-      std::erase_if(images, is_own);
-      // A flush changes nothing where nothing was.
-      if (unit_.size() > 1 && !has_keys && own.empty()) continue;
-      Propose(partition, part.bytes(), std::move(own));
-    }
-    shard.parts_.shard->keyspace().Forget(std::move(images));
-  });
-  spare_encoder_ = std::move(unit_.front().encoder);
-  spare_encoder_.Clear();
-  unit_.clear();
-}
-
-void ShardGroups::Propose(PartitionId partition, std::string_view unit,
-                          std::vector<UndoImage> images) {
-  ShardGroups& shard = Of(partition);
-  Group& group = GroupOf(partition);
-  TORC_CHECK(group.leading, "only a primary changes keys");
-  const auto propose = [&](SharedBytes payload) {
-    group.proposed = ++shard.last_number_;
-    shard.outgoing_.push_back(
-        {ToConsensus::Kind::kPropose, partition, group.term, group.proposed, std::move(payload)});
-  };
-  if (unit.size() <= kWholeUnitBytesMax) [[likely]] {
-    propose(unit);
-  } else {
-    for (SharedBytes& part : CutUnit(unit)) propose(std::move(part));
-  }
-  if (shard.saver_.busy()) shard.saver_.NoteUnit(partition, images);
-  const int64_t leaving_bytes =
-      unit_cause_ == Cause::kEviction ? LeavingBytes(parts_.shard->keyspace(), unit, images) : 0;
-  group.tail.Add(group.proposed, std::move(images), leaving_bytes);
-  if (!std::exchange(group.listed, true)) shard.unsettled_.push_back(partition);
-  last_changed_ = partition;
-  // An expiry or an eviction is nobody's: a command that sees it has touched the partition.
-  if (unit_cause_ == Cause::kCommand) touched_.Add(partition, write_copies_);
-}
-
-void ShardGroups::HandOver() {
-  if (outgoing_.empty()) return;
-  if (parts_.out->Put(&outgoing_)) parts_.wake_consensus();
 }
 
 // --- Several shards

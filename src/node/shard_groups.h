@@ -90,14 +90,9 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   // Whether held replies should be looked at; tells it once.
   bool TakeRelease() { return std::exchange(release_, false); }
   // Whether requests that waited for a hand-over, a copy or room are tried again, on all shards.
-  bool TakeResumed() {
-    if (!paused_.empty()) paused_.ResumeLate(parts_.now());
-    if (copy_reads_.waiting()) copy_reads_.NoteTime(parts_.now().value());
-    const bool has_news = copy_reads_.TakeNews();
-    const bool has_fetched = available_.TakeFetched();
-    const bool may_publish = std::exchange(may_publish_, false);
-    return paused_.TakeResumed() || has_news || has_fetched || may_publish;
-  }
+  bool TakeResumed();
+  // Some wait for room in the write window.
+  bool holds_writers() const { return window_.is_awaited(); }
   const CopyReads& copy_reads() const { return copy_reads_; }
   bool pausing() const { return !paused_.empty(); }
   // Another shard's client asks for a partition that waits for a hand-over.
@@ -239,7 +234,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void Apply(PartitionId partition, SharedBytes payload);
   void Replay();
   void FlushCopies(PartitionId partition, DbIndex db, bool all);
-  void Propose(PartitionId partition, std::string_view unit, std::vector<UndoImage> images);
+  void Propose(PartitionId partition, UnitEncoder* unit, std::vector<UndoImage> images);
   UnitPart& PartOf(PartitionId partition);
   std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
   bool SlotOfQueue(const Session& session, int* slot) const;
@@ -302,6 +297,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   MoveSlices move_slices_;
   SharedEviction shared_eviction_{&parts_.shard->eviction(), &parts_.shard->keyspace(), &copies(),
                                   parts_.board};
+  WriteWindow window_{&parts_.board->window};
   CopyReads copy_reads_{groups_.size(), parts_.forwards, &outgoing_};
   CommitWaits waits_;
   UndoLog undo_;

@@ -18,6 +18,7 @@
 //   kUndoAfter      ──▶    units beyond this number were given up: their changes are taken back
 //   kApply …        ──▶
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -32,6 +33,7 @@
 #include "cluster/ids.h"
 #include "command/cluster_face.h"
 #include "node/partition_state.h"
+#include "node/unit_codec.h"
 
 namespace torc::cluster {
 
@@ -58,6 +60,8 @@ struct ToShard {
     kKeptByAll,   // number: units up to it have come to all copies
     kReadsDone,   // number: reads up to it may be answered
     kSave,        // number: names the request; the partition's state is wanted, as it is now
+    kSaveSome,    // the same, a stretch at a time; with the number again: the next stretch
+    kSaveNoMore,  // number
     kCheckpoint,  // payloads[0]: path; all partitions as they are now go there
     kMessage,     // payloads: a channel, and what somebody published there on another node
     kText,        // change: of another node's client, or of before this process began
@@ -66,7 +70,8 @@ struct ToShard {
     kPicture,     // picture
     kKeysKept,    // more batches of available keys are safe, or answered
     kMayPublish,  // NodeBoard::messages_out has room again
-    kEvict,       // number: bytes of keys that are to go, because some node with copies is full
+    kMayWrite,    // NodeBoard::window has room again
+    kRoom,  // term: a node; number, signed: its room for the keys served here (shared_eviction.h)
     kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
     kSeed,       // number: the cluster's hash seed, which the node has just learned
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
@@ -84,9 +89,14 @@ struct ToShard {
   std::optional<DbIndex> db{};  // nothing: all
 };
 
+// What a letter holds until the shard has handled it, if there may be many like it.
+inline uint64_t BacklogBytesOf(const ToShard& letter) {
+  return letter.kind == ToShard::Kind::kApply ? sizeof(ToShard) + letter.unit.size() : 0;
+}
+
 struct ToConsensus {
   enum class Kind : uint8_t {
-    kPropose,   // term, number, unit
+    kPropose,   // term, number; unit, or uncut, which IncomingLetters makes parts of
     kRead,      // term, number: is this still the primary?
     kAwaitAll,  // term, number: of a unit that all copies are to have, as far as they can be reached
     kPublish,   // payload: EncodeMessage
@@ -113,6 +123,7 @@ struct ToConsensus {
   std::unique_ptr<ClusterWish> wish{};
   std::unique_ptr<PartitionState> state{};
   std::shared_ptr<RemoteFlush> flush{};
+  std::unique_ptr<UncutValue> uncut{};
 };
 
 // Lists that are used again keep the room of the largest burst: now and then they give it back.
@@ -147,6 +158,8 @@ class Mailbox {
     const std::lock_guard lock(mutex_);
     cluster::ReleaseRoom(&letters_);
   }
+
+  std::atomic<uint64_t> taken_bytes = 0;  // BacklogBytesOf all letters that were handled
 
  private:
   std::mutex mutex_;

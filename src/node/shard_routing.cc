@@ -34,6 +34,22 @@ ClusterSession& ClusterPartOf(Session& session, const ShardGroups::Parts& parts)
   return *session.cluster;
 }
 
+size_t BytesOf(Argv argv) {
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += arg.size();
+  return bytes;
+}
+
+// Whether the call may bring data, now and not at a later EXEC.
+bool MayGrow(const Session& session, const Command& command) {
+  if (session.transaction != nullptr) {
+    return command.Has(kRunsQueue) &&
+           (session.transaction->flags() & (kWrite | kMayReplicate)) != 0;
+  }
+  return command.Has(kDenyOom) ||
+         (command.spec.group == torc::Group::kScripting && !command.Has(kReadonly));
+}
+
 // For WAIT and WAITAOF. Without a partition it may concern any.
 void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopies copies,
                const ShardGroups::Parts& parts) {
@@ -124,6 +140,13 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
     if (GroupOf(partition).leading || session.forward_round != 0) return kLater;
     const std::string_view verdict = JudgeElsewhere(session, command, came_us);
     return session.reads_copy ? verdict : kLater;
+  }
+  // A visitor's was let in where its client is.
+  if (MayGrow(session, command) && !session.visiting && GroupOf(partition).leading) {
+    const size_t bytes = runs_queue ? session.transaction->allocated_bytes() : BytesOf(argv);
+    const size_t limit_bytes = parts_.shard->eviction().budget().limit_bytes();
+    if (limit_bytes != 0 && bytes > limit_bytes && command.Has(kDenyOom)) return errors::kOom;
+    if (!window_.Admits(bytes)) return kLater;
   }
   if (!command.Has(kReadonly)) NoteWrite(session, partition, write_copies_, parts_);
   if (GroupOf(partition).leading) {

@@ -2,13 +2,14 @@
 
 // Eviction in a cluster. Most of a node's memory holds copies, which only their primaries may evict.
 // If each node evicted its own keys when it is full, the one that is full first would evict all of
-// them while the others go on writing. So a node that is nearly full asks those primaries for room,
-// itself among them, whose partitions are the largest there.
+// them while the others go on writing. So a node that is nearly full tells each of its primaries,
+// itself among them, by how much their keys may grow or must shrink (memory_account.h). A shard
+// keeps to the lowest of these limits, and evicts as it writes.
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <map>
+#include <span>
+#include <vector>
 
 #include "cluster/ids.h"
 #include "node/node_board.h"
@@ -16,17 +17,14 @@
 
 namespace torc::cluster {
 
-// From so many hundredths of maxmemory on; the rest is for what is written until the others hear.
-inline constexpr size_t kNearlyFullPercent = 97;
-
-// The partitions on one node that have the same primary.
+// Partitions that are evicted together: those of one primary on a node, or of one shard.
 struct Holding {
   uint64_t bytes = 0;
   uint64_t partition_count = 0;
 };
-// Who evicts how much, so that `bytes` go in all and the largest partitions come down to one level.
-std::map<NodeId, uint64_t> ShareOutEviction(const std::map<NodeId, Holding>& holdings,
-                                            uint64_t bytes);
+// By how much each holding may grow; negative: it must shrink. What is missing comes from those with
+// the largest partitions, down to one level. The others may grow towards it.
+std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t room_bytes);
 
 // A shard's part in it.
 class SharedEviction {
@@ -36,20 +34,30 @@ class SharedEviction {
                  NodeBoard* board)
       : eviction_(eviction), served_(served), copies_(copies), board_(board) {}
 
-  // What goes, goes on all nodes with a copy: the largest wish meets the others.
-  void Owe(size_t bytes) { owed_bytes_ = std::max(owed_bytes_, bytes); }
-  bool owes() const { return owed_bytes_ > 0; }
-  // Evicts a slice of what is owed.
-  void Step();
-  // Now and then it shows the consensus thread how large the shard's partitions are.
+  // That node has room for so many more bytes of this shard's keys. Its word lapses unless repeated.
+  void Allow(NodeId node, int64_t room_bytes, MonoUs now);
+  // Partitions with so many bytes are served from now on; negative: no more.
+  void NoteServed(int64_t bytes);
+  // A slice of what is above the limit; true if there is more.
+  bool Step(MonoUs now);
+  // Shows the consensus thread how large the shard's partitions are.
   void Weigh(size_t shard_count, MonoUs now);
 
  private:
+  struct Limit {
+    NodeId node;
+    int64_t bytes = 0;  // of the keys that are served
+    MonoUs until;
+  };
+  void PassOnLimit();
+
   Eviction* eviction_;
   const Keyspace* served_;
   const Keyspace* copies_;
   NodeBoard* board_;
-  size_t owed_bytes_ = 0;
+  std::vector<Limit> limits_;
+  size_t published_bytes_ = 0;
+  size_t weighed_bytes_ = 0;
   MonoUs weigh_at_{INT64_MIN};
 };
 

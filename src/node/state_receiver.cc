@@ -37,14 +37,15 @@ void StateReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
   }
   if (found == arrivals_.end() || !is_of_reign()) return;
   const std::shared_ptr<Arrival> arrival = found->second;
-  const bool follows = piece.checkpoint == arrival->first.checkpoint &&
-                       piece.total_bytes == arrival->first.total_bytes &&
-                       piece.offset == arrival->state.size_bytes;
+  const bool follows =
+      piece.checkpoint == arrival->first.checkpoint &&
+      (arrival->first.total_bytes == 0 || piece.total_bytes == arrival->first.total_bytes) &&
+      piece.offset == arrival->state.size_bytes;
   if (!follows) return;
   arrival->heard_at = now;
   arrival->state.Add(piece.bytes);
   parts_.log->AppendState(piece.group, piece.bytes);
-  if (arrival->state.size_bytes < piece.total_bytes) return;
+  if (arrival->state.size_bytes != piece.total_bytes) return;
   const auto is_loading = [](const auto& item) { return item.second->is_whole; };
   arrival->state.has_time = !replica->membership().IsVoter(piece.to) &&
                             piece.total_bytes <= kSmallStateBytesMax &&
@@ -79,8 +80,12 @@ bool StateReceiver::Install(Arrival* arrival, MonoUs now) {
   Replica* const replica = parts_.groups->Find(first.group);
   if (replica == nullptr || replica->self() != first.to) return false;
   const LogIndex before = replica->checkpoint().index;
+  const bool had_copy = HasCopy(*replica);
   replica->SnapshotArrived(first.from, first.term, first.checkpoint, now, parts_.groups->output());
-  if (replica->checkpoint().index == before) return false;
+  if (replica->checkpoint().index == before) {
+    if (HasCopy(*replica) == had_copy) return false;
+    parts_.log->DropState(first.group);  // only the store had dropped the copy
+  }
   installed_[first.group] = std::move(*arrival->loaded);
   return true;
 }

@@ -26,12 +26,26 @@ bool MakeMajority(const Replica& replica, const Member& other, LogIndex index) {
 
 }  // namespace
 
+void StateSender::Tell(const Job& job, ToShard::Kind kind) const {
+  parts_.tell({.kind = kind, .partition = PartitionOfGroup(job.send.group), .number = job.number});
+}
+
+template <typename IsOver>
+void StateSender::EndIf(const IsOver& is_over) {
+  jobs_.remove_if([&](Job& job) {
+    if (!is_over(job)) return false;
+    const bool may_be_saving = job.number != 0 && job.phase != Phase::kCatchingUp;
+    if (may_be_saving) Tell(job, ToShard::Kind::kSaveNoMore);
+    return true;
+  });
+}
+
 void StateSender::Want(const SnapshotSend& send) {
   const auto is_same = [&](const Job& job) {
     return job.send.group == send.group && job.send.to == send.to;
   };
   queued_.remove_if(is_same);
-  jobs_.remove_if(is_same);
+  EndIf(is_same);
   // A voter that is behind is a copy that is missing now; a learner is one to come.
   const Replica* const replica = parts_.groups->Find(send.group);
   const bool is_urgent = replica != nullptr && replica->membership().IsVoter(send.to);
@@ -40,8 +54,16 @@ void StateSender::Want(const SnapshotSend& send) {
 
 void StateSender::Take(ToConsensus& letter, MonoUs now) {
   const auto job = std::ranges::find(jobs_, letter.number, &Job::number);
-  if (job == jobs_.end() || job->phase != Phase::kSaving) return;
-  if (letter.kind == ToConsensus::Kind::kSaved) {
+  if (job == jobs_.end() || job->phase == Phase::kFailed) return;
+  if (job->phase != Phase::kSaving) {
+    job->has_asked = false;
+    if (letter.state == nullptr || job->state == nullptr) {
+      job->phase = Phase::kFailed;
+      return;
+    }
+    job->state->has_more = letter.state->has_more;
+    for (Buffer& piece : letter.state->pieces) job->state->Add(std::move(piece));
+  } else if (letter.kind == ToConsensus::Kind::kSaved) {
     job->state = std::move(letter.state);
     job->phase = job->state == nullptr ? Phase::kFailed : Phase::kSaved;
     job->give_up_at = now + kSenderPatienceUs;
@@ -105,7 +127,8 @@ void StateSender::BeginNext(const Limits& limits) {
     if (job.phase == Phase::kFailed) continue;
     job.number = ++saves_;
     if (!desk.leading()) job.index = desk.whole_index();
-    parts_.tell({.kind = ToShard::Kind::kSave, .partition = desk.partition(), .number = saves_});
+    const bool streams = parts_.takes_streams(job.send.to.node);
+    Tell(job, streams ? ToShard::Kind::kSaveSome : ToShard::Kind::kSave);
   }
 }
 
@@ -138,6 +161,11 @@ bool StateSender::SendPieces(const Limits& limits, MonoUs now) {
   for (Job& job : jobs_) {
     const SnapshotSend& send = job.send;
     if (job.phase != Phase::kSending) continue;
+    const bool runs_low = job.state->size_bytes - job.offset < kUnsentStateBytesMax;
+    if (job.state->has_more && runs_low && !std::exchange(job.has_asked, true)) {
+      Tell(job, ToShard::Kind::kSaveSome);
+    }
+    if (job.state->pieces.empty()) continue;
     if (parts_.waiting_bytes(send.to.node) >= kUnsentStateBytesMax) continue;
     has_more = true;
     if (now < send_at_ || std::ranges::find(served, send.to.node) != served.end()) continue;
@@ -148,7 +176,7 @@ bool StateSender::SendPieces(const Limits& limits, MonoUs now) {
     const std::string_view bytes = piece.view().substr(0, bytes_max);
     payload_.clear();
     EncodeTransferPiece({send.group, send.from, send.to, send.term, send.checkpoint,
-                         job.state->size_bytes, job.offset, bytes},
+                         job.state->has_more ? 0 : job.state->size_bytes, job.offset, bytes},
                         &payload_);
     parts_.send(send.to.node, payload_);
     job.offset += bytes.size();
@@ -159,7 +187,7 @@ bool StateSender::SendPieces(const Limits& limits, MonoUs now) {
     }
     piece.Consume(bytes.size());
     if (piece.empty()) job.state->pieces.pop_front();
-    if (!job.state->pieces.empty()) continue;
+    if (!job.state->pieces.empty() || job.state->has_more) continue;
     job.phase = Phase::kSent;
     job.give_up_at = now + kSenderPatienceUs + static_cast<int64_t>(job.offset);
   }
@@ -172,7 +200,7 @@ MonoUs StateSender::Pump(const Limits& limits, MonoUs now) {
     queue_at_ = now + kSenderLookUs;
     queued_.remove_if([&](const Job& job) { return SenderOf(job, now) == nullptr; });
   }
-  jobs_.remove_if([&](Job& job) { return !Advance(&job, now); });
+  EndIf([&](Job& job) { return !Advance(&job, now); });
   BeginNext(limits);
   return SendPieces(limits, now) ? std::clamp(send_at_, now, queue_at_) : queue_at_;
 }

@@ -6,8 +6,10 @@
 //   queued ──▶ saving ──▶ saved ──▶ sending ──▶ sent ──▶ catching up
 //              └──── these count as under way ─────┘
 //
-// The shard saves the partition as it is at the end of the log. That state leaves once the group has
-// agreed on its last entry. A new primary may need others to agree on anything who need the state
+// The shard saves the partition as it is at the end of the log, a stretch ahead of what is sent.
+// That state leaves once the group has agreed on its last entry.
+//
+// A new primary may need others to agree on anything who need the state
 // first: one was gone for long, and another has lost its disk. Then it leaves before, to a voter that
 // makes a majority with this node: what both have is agreed on.
 
@@ -32,6 +34,7 @@ class StateSender {
     std::span<const GroupDesk> desks{};                       // by partition
     std::function<void(ToShard)> tell = {};                   // the shard of the letter's partition
     std::function<size_t(NodeId)> waiting_bytes = {};         // on the connection to that node
+    std::function<bool(NodeId)> takes_streams = {};           // else a state is saved whole
     std::function<void(NodeId, std::string_view)> send = {};  // the payload of a transfer frame
   };
   struct Limits {
@@ -65,8 +68,12 @@ class StateSender {
     LogIndex index{};  // of the state, 0 while unknown; kCatchingUp: what the receiver is to reach
     std::unique_ptr<PartitionState> state{};
     uint64_t offset = 0;
+    bool has_asked = false;  // for the state's next stretch
     MonoUs give_up_at{INT64_MAX};
   };
+  void Tell(const Job& job, ToShard::Kind kind) const;
+  template <typename IsOver>
+  void EndIf(const IsOver& is_over);
   Replica* SenderOf(const Job& job, MonoUs now) const;
   void BeginNext(const Limits& limits);
   bool Advance(Job* job, MonoUs now);

@@ -36,8 +36,9 @@ std::optional<TransferPiece> DecodeTransferPiece(std::string_view payload) {
   piece.total_bytes = reader.Varint();
   piece.offset = reader.Varint();
   piece.bytes = reader.Blob(kTransferPieceBytes);
-  const bool fits = piece.total_bytes <= kTransferBytesMax && piece.offset <= piece.total_bytes &&
-                    piece.bytes.size() <= piece.total_bytes - piece.offset;
+  const uint64_t end = piece.total_bytes == 0 ? kTransferBytesMax : piece.total_bytes;
+  const bool fits =
+      end <= kTransferBytesMax && piece.offset <= end && piece.bytes.size() <= end - piece.offset;
   if (!reader.done() || !membership.has_value() || !fits) return std::nullopt;
   piece.checkpoint.membership = *membership;
   return piece;

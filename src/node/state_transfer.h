@@ -23,7 +23,7 @@ struct TransferPiece {
   Member to;
   Term term;
   Checkpoint checkpoint;
-  uint64_t total_bytes = 0;
+  uint64_t total_bytes = 0;  // 0 with bytes: not known yet, and more follows
   uint64_t offset = 0;
   std::string_view bytes{};
 };

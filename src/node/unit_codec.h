@@ -13,12 +13,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "base/buffer.h"
 #include "base/ids.h"
 #include "base/shared_bytes.h"
 
@@ -29,8 +32,6 @@ inline constexpr uint8_t kUnitFormat = 1;
 inline constexpr size_t kWholeUnitBytesMax = size_t{1} << 20;
 inline constexpr size_t kUnitPartBytes = size_t{256} << 10;
 
-// The parts of a unit that is longer than that.
-std::vector<SharedBytes> CutUnit(std::string_view unit);
 // Whether the payload is a part with others behind it.
 bool HasMoreParts(std::string_view payload);
 // The same with others before it.
@@ -42,27 +43,66 @@ class UnitAssembly {
  public:
   // The unit that is complete with this payload: a view into it, or into the assembly until the next
   // call. Nothing if there is more to come.
-  std::optional<std::string_view> Add(std::string_view payload);
-  void Clear() { parts_ = {}; }
+  std::optional<std::string_view> Add(const SharedBytes& payload);
+  // The block of a unit that was just put together, for a value to keep (RequestBlock); else null.
+  Buffer* block() { return whole_.empty() ? nullptr : &whole_; }
+  void Clear() {
+    if (parts_.capacity() > 0) parts_ = std::vector<SharedBytes>();
+    whole_.Release();
+    is_open_ = false;
+  }
 
  private:
-  std::string parts_;
-  bool done_ = false;
+  Buffer whole_;
+  std::vector<SharedBytes> parts_;  // that whole_ has no room for; shared with the log
+  bool is_open_ = false;
 };
 
 // Whether an effect of this name is about all keys of the partition, or of one of its databases.
 bool IsFlush(std::string_view name);
 
+// A long value in the middle of a unit, still in the memory of its key: to copy it at once would
+// hold up all other clients.
+class UncutValue {
+ public:
+  UncutValue(std::shared_ptr<const char> text, size_t size_bytes)
+      : text_(std::move(text)), rest_(text_.get(), size_bytes) {}
+  bool empty() const { return rest_.empty(); }
+  // The payload of the next part.
+  SharedBytes Cut();
+
+ private:
+  std::shared_ptr<const char> text_;
+  std::string_view rest_;
+};
+
 class UnitEncoder {
  public:
-  void Add(DbIndex db, std::span<const std::string_view> args);
-  // The unit so far.
+  // One of the two.
+  struct Part {
+    SharedBytes payload{};
+    std::unique_ptr<UncutValue> uncut{};
+  };
+
+  // `kept`: the bytes of an argument longer than kWholeUnitBytesMax, which is then not copied.
+  void Add(DbIndex db, std::span<const std::string_view> args,
+           const std::shared_ptr<const char>& kept = nullptr);
+  size_t size_bytes() const { return parts_bytes_ + bytes_.size(); }
+  // The unit so far, if it has at most kWholeUnitBytesMax.
   std::string_view bytes() const { return bytes_; }
+  // A longer one.
+  std::vector<Part> TakeParts();
   // It is over: the next begins.
   void Clear();
 
  private:
-  std::string bytes_;
+  void AddLong(std::string_view bytes);
+  // Makes parts of the bytes, while more than so many are left.
+  void CutDownTo(size_t left_bytes);
+
+  std::vector<Part> parts_;  // cut as the unit grows: a large value is copied once
+  size_t parts_bytes_ = 0;
+  std::string bytes_;  // behind them
 };
 
 // One effect of a unit: views into the payload.

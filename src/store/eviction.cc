@@ -35,6 +35,13 @@ void Eviction::NoteExceeded(bool exceeded) {
 
 Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   behind_ = false;
+  if (ration_.has_value() && may_evict()) [[unlikely]] {
+    const Outcome outcome = MeetRation();
+    if (ration_->replaces_budget) {
+      NoteExceeded(outcome == Outcome::kBehind);
+      return Outcome::kFits;
+    }
+  }
   budget_->RefreshLease();
   if (budget_->ExcessBytes(wanted_bytes) == 0 || suspended_) [[likely]] {
     NoteExceeded(budget_->ExcessBytes() > 0);
@@ -59,6 +66,32 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   const bool every_key = ScopeOf(options_->policy) == KeyScope::kAll;
   const bool later = answer == Asked::kWill || (answer == Asked::kHasNone && every_key);
   return later ? Outcome::kLater : Outcome::kFull;
+}
+
+Eviction::Outcome Eviction::MeetRation() {
+  constexpr int kEvictionsPerLook = 8;
+  constexpr size_t kReclaimEntries = 64;
+  const auto is_above = [this] { return keyspace_->data_bytes() > ration_->key_bytes_max; };
+  if (!ration_.has_value() || !is_above() || suspended_ || !may_evict()) return Outcome::kFits;
+  int64_t begin_ns = 0;  // most writes evict a key or two
+  while (true) {
+    const size_t before = keyspace_->data_bytes();
+    for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
+      if (keyspace_->has_garbage()) keyspace_->Reclaim(kReclaimEntries);
+      is_sparing_ = spares_ != nullptr;
+      const bool has_any = EvictOne();
+      is_sparing_ = false;
+      if (!has_any) return Outcome::kFull;
+    }
+    if (!is_above()) return Outcome::kFits;
+    if (keyspace_->data_bytes() == before) return Outcome::kLater;  // all were spared
+    if (begin_ns == 0) begin_ns = clock_->MonoNs();
+    if (clock_->MonoNs() - begin_ns >= SliceNs()) return Outcome::kBehind;
+  }
+}
+
+void Eviction::Evict(const SampledKey& key, uint64_t hash) {
+  if (!is_sparing_ || !spares_(key.partition)) keyspace_->Evict(key, hash);
 }
 
 bool Eviction::Shed(size_t bytes) {
@@ -102,18 +135,32 @@ Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
   return budget_->ExcessBytes(wanted_bytes) > 0 ? Outcome::kBehind : Outcome::kFits;
 }
 
-uint64_t Eviction::Score(const Entry& entry) const {
+void Eviction::NoteInherited(PartitionId partition) {
+  if (inherited_at_.size() <= partition.value()) inherited_at_.resize(partition.value() + 1);
+  inherited_at_[partition.value()] = keyspace_->now();
+}
+
+uint64_t Eviction::Score(const SampledKey& key) const {
+  const Entry& entry = *key.entry;
   if (options_->policy == EvictionPolicy::kVolatileTtl) {
     return std::numeric_limits<uint64_t>::max() - static_cast<uint64_t>(entry.expiry_ms());
   }
   if (options_->policy == EvictionPolicy::kAllkeysS3Fifo) {
     return keyspace_->s3_fifo().Age(entry.clock());
   }
-  return keyspace_->access_clock().Dispensability(entry);
+  const AccessClock& clock = keyspace_->access_clock();
+  const uint64_t score = clock.Dispensability(entry);
+  if (inherited_at_.empty() || clock.kind() != ClockKind::kLru) return score;
+  const size_t i = key.partition.value();
+  const int64_t led_ms =
+      keyspace_->now() - (i < inherited_at_.size() ? inherited_at_[i] : UnixMs(0));
+  const int64_t idle_ms = std::clamp<int64_t>(led_ms, 0, clock.IdleMs(entry));
+  // Among the keys of one takeover, the oldest write goes first.
+  return static_cast<uint64_t>(idle_ms) * (AccessClock::kMask + 1) + score;
 }
 
 void Eviction::Offer(const SampledKey& key) {
-  const uint64_t score = Score(*key.entry);
+  const uint64_t score = Score(key);
   if (pool_count_ == kPoolSize && pool_[kPoolSize - 1].score >= score) return;
   const auto end = pool_.begin() + static_cast<ptrdiff_t>(pool_count_);
   const auto same = std::find_if(
@@ -144,7 +191,7 @@ bool Eviction::FillPool() {
 bool Eviction::EvictAny() {
   SampledKey key;
   if (keyspace_->Sample(ScopeOf(options_->policy), {&key, 1}) == 0) return false;
-  keyspace_->Evict(key, keyspace_->HashOf(key.entry->key()));
+  Evict(key, keyspace_->HashOf(key.entry->key()));
   return true;
 }
 
@@ -165,7 +212,7 @@ bool Eviction::TakeBest(Candidate* best) {
               pool_.begin());
     if (!keyspace_->StillThere(best->key, best->hash)) continue;
     if (ScopeOf(policy) == KeyScope::kVolatile && !best->key.entry->has_expiry()) continue;
-    if (Score(*best->key.entry) >= best->score) return true;
+    if (Score(best->key) >= best->score) return true;
   }
   return false;
 }
@@ -182,7 +229,7 @@ bool Eviction::EvictOne() {
   }
   Candidate best;
   if (!TakeBest(&best)) return EvictAny();
-  keyspace_->Evict(best.key, best.hash);
+  Evict(best.key, best.hash);
   return true;
 }
 
@@ -197,7 +244,7 @@ bool Eviction::EndTrial() {
     return false;
   }
   s3_fifo.Remember(arrival->hash);
-  keyspace_->Evict(key, arrival->hash);
+  Evict(key, arrival->hash);
   return true;
 }
 
@@ -215,7 +262,7 @@ bool Eviction::EvictS3Fifo() {
     if (!TakeBest(&best)) break;
     Entry* const entry = best.key.entry;
     if (S3Fifo::Uses(entry->clock()) == 0) {
-      keyspace_->Evict(best.key, best.hash);
+      Evict(best.key, best.hash);
       return true;
     }
     entry->set_clock(s3_fifo.PassOver(entry->clock()));

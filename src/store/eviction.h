@@ -21,6 +21,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
 
 #include "base/ids.h"
 #include "store/eviction_policy.h"
@@ -75,6 +79,19 @@ class Eviction {
   bool may_evict() const { return options_->policy != EvictionPolicy::kNoEviction; }
   // Evicts until `wanted_bytes` more would fit, or the slice is over.
   Outcome MakeRoom(size_t wanted_bytes);
+  // In a cluster the nodes that hold copies of the shard's keys say how many bytes these may take.
+  struct KeyRation {
+    size_t key_bytes_max = SIZE_MAX;
+    bool replaces_budget = false;  // while keys may be evicted, none is for the budget's sake
+  };
+  void Ration(KeyRation ration) { ration_ = ration; }
+  // Evicts until the keys are within their ration, or the slice is over.
+  Outcome MeetRation();
+  // MeetRation passes over partitions for which `spares` is true at the moment.
+  void set_spared(std::function<bool(PartitionId)> spares) { spares_ = std::move(spares); }
+  // Another node has served the partition until now, and nobody knows which of its keys were read
+  // there. Under LRU all count as used now: else the ones that are read most would seem the oldest.
+  void NoteInherited(PartitionId partition);
   // After each command: see MemoryBudget.
   void EndCommand() {
     if (budget_->limited()) budget_->SettleOverdraft();
@@ -118,6 +135,7 @@ class Eviction {
   // Evicts while there is an excess, within a slice.
   Outcome Work(size_t wanted_bytes);
   Outcome WorkSlice(size_t wanted_bytes, int64_t begin_ns);
+  void Evict(const SampledKey& key, uint64_t hash);
   bool EvictOne();
   bool EvictAny();
   bool EvictS3Fifo();
@@ -127,7 +145,7 @@ class Eviction {
   bool TakeBest(Candidate* best);
   bool FillPool();
   void Offer(const SampledKey& key);
-  uint64_t Score(const Entry& entry) const;
+  uint64_t Score(const SampledKey& key) const;
   int64_t SliceNs() const;
   void NoteExceeded(bool exceeded);
 
@@ -140,6 +158,10 @@ class Eviction {
   EvictionPolicy pool_policy_ = EvictionPolicy::kNoEviction;
   EvictionPeers* peers_ = nullptr;  // null: there is one shard
   std::atomic<size_t> weight_bytes_{0};
+  std::optional<KeyRation> ration_;
+  std::function<bool(PartitionId)> spares_;
+  std::vector<UnixMs> inherited_at_;  // by partition
+  bool is_sparing_ = false;
   bool behind_ = false;
   bool suspended_ = false;
   int64_t exceeded_since_ns_ = 0;

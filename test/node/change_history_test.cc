@@ -103,7 +103,10 @@ TEST_CASE("whoever comes too late, or from another history, is told of a gap") {
 
 TEST_CASE("a long unit comes whole, and one without its beginning is a gap") {
   const std::string key(2 * kWholeUnitBytesMax, 'k');
-  const std::vector<SharedBytes> parts = CutUnit(History::UnitOf({"DEL", key}));
+  UnitEncoder unit;
+  unit.Add(DbIndex(), std::vector<std::string_view>{"DEL", key});
+  std::vector<SharedBytes> parts;
+  for (UnitEncoder::Part& part : unit.TakeParts()) parts.push_back(std::move(part.payload));
   History whole;
   std::string place = "$";
   whole.Del(0, "-");

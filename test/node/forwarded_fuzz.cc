@@ -17,8 +17,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto words = DecodeCopyWords(bytes)) {
     TORC_CHECK(DecodeCopyWords(EncodeCopyWords(*words)) == words, "words about copies come back");
   }
-  if (const auto wanted = DecodeEviction(bytes)) {
-    TORC_CHECK(DecodeEviction(EncodeEviction(*wanted)) == wanted, "a wish for room comes back");
+  if (const auto holds = DecodeHold(bytes)) {
+    TORC_CHECK(DecodeHold(EncodeHold(*holds)) == holds, "a hold comes back");
+  }
+  if (const auto wanted = DecodeRoom(bytes)) {
+    TORC_CHECK(DecodeRoom(EncodeRoom(*wanted)) == wanted, "a wish for room comes back");
   }
   if (const auto word = DecodeTime(bytes))
     TORC_CHECK(EncodeTime(*word) == bytes, "a time comes back");

@@ -5,15 +5,20 @@
 namespace torc::cluster {
 namespace {
 
+using Shares = std::vector<int64_t>;
+constexpr Holding kHoldings[] = {{1000, 10}, {1600, 20}, {100, 10}};
+
 TEST_CASE("those whose partitions are largest evict, down to one level") {
-  using Shares = std::map<NodeId, uint64_t>;
-  const std::map<NodeId, Holding> holdings = {
-      {NodeId(1), {1000, 10}}, {NodeId(2), {1600, 20}}, {NodeId(3), {100, 10}}};
-  CHECK(ShareOutEviction(holdings, 0).empty());
-  CHECK(ShareOutEviction(holdings, 100) == Shares{{NodeId(1), 100}});
-  CHECK(ShareOutEviction(holdings, 500) == Shares{{NodeId(1), 300}, {NodeId(2), 200}});
-  CHECK(ShareOutEviction(holdings, 9999) ==
-        Shares{{NodeId(1), 1000}, {NodeId(2), 1600}, {NodeId(3), 100}});
+  CHECK(ShareOutRoom(kHoldings, -100) == Shares{-100, 100, 400});
+  CHECK(ShareOutRoom(kHoldings, -500) == Shares{-300, -200, 300});
+  CHECK(ShareOutRoom(kHoldings, -9999) == Shares{-1000, -1600, -100});
+}
+
+TEST_CASE("room is shared by partitions, and who is below the level may rise towards it") {
+  CHECK(ShareOutRoom(kHoldings, 0) == Shares{0, 190, 445});
+  CHECK(ShareOutRoom(kHoldings, 400) == Shares{100, 390, 545});
+  const Holding empty[] = {{0, 3}, {0, 1}, {0, 0}};
+  CHECK(ShareOutRoom(empty, 400) == Shares{300, 100, 0});
 }
 
 }  // namespace

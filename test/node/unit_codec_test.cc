@@ -42,13 +42,38 @@ TEST_CASE("what is cut short or continued is no unit") {
   CHECK_FALSE(view.Decode(std::string_view("\x01\x00\xff\xff\xff\xff\x0f", 7)));
 }
 
+std::vector<SharedBytes> PayloadsOf(UnitEncoder* encoder) {
+  std::vector<SharedBytes> payloads;
+  for (UnitEncoder::Part& part : encoder->TakeParts()) {
+    if (part.uncut == nullptr) payloads.push_back(std::move(part.payload));
+    while (part.uncut != nullptr && !part.uncut->empty()) payloads.push_back(part.uncut->Cut());
+  }
+  return payloads;
+}
+
+TEST_CASE("a value that its key keeps is copied only when its parts are cut") {
+  const auto value = std::make_shared<std::string>(kWholeUnitBytesMax + 7, 'v');
+  UnitEncoder encoder;
+  encoder.Add(DbIndex(0), std::vector<std::string_view>{"SET", "k", *value, "KEEPTTL"},
+              {value, value->data()});
+  CHECK(value.use_count() == 2);
+  UnitAssembly assembly;
+  std::optional<std::string_view> unit;
+  for (const SharedBytes& payload : PayloadsOf(&encoder)) unit = assembly.Add(payload);
+  CHECK(value.use_count() == 1);
+  UnitView view;
+  REQUIRE(view.Decode(unit.value_or("")));
+  CHECK((view.args == std::vector<std::string_view>{"SET", "k", *value, "KEEPTTL"}));
+}
+
 TEST_CASE("a long unit travels in parts, and one that never ends is forgotten") {
   const std::string value(3 * kWholeUnitBytesMax, 'v');
   UnitEncoder encoder;
   encoder.Add(DbIndex(0), std::vector<std::string_view>{"SET", "k", value});
-  const std::string unit(encoder.bytes());
-  const std::vector<SharedBytes> parts = CutUnit(unit);
-  REQUIRE(parts.size() > 2);
+  const std::string unit = std::string("\1\0\3\3SET\1k\x80\x80\xc0\1", 13) + value;
+  CHECK(encoder.size_bytes() == unit.size());
+  const std::vector<SharedBytes> parts = PayloadsOf(&encoder);
+  REQUIRE(parts.size() == unit.size() / kUnitPartBytes + 1);
   UnitAssembly assembly;
   const auto feed = [&](size_t count) {
     for (size_t i = 0; i < count; ++i) {
@@ -64,6 +89,28 @@ TEST_CASE("a long unit travels in parts, and one that never ends is forgotten") 
   feed(1);
   feed(parts.size() - 1);
   CHECK(assembly.Add(parts.back()) == unit);
+}
+
+TEST_CASE("a unit is cut when it is longer than the limit, wherever its effects end") {
+  for (const size_t first_bytes : {size_t{0}, kUnitPartBytes, kWholeUnitBytesMax - 100}) {
+    for (size_t more = 0; more < 40; ++more) {
+      const std::string first(first_bytes, 'a');
+      const std::string second(kWholeUnitBytesMax - first_bytes - 30 + more, 'b');
+      UnitEncoder encoder;
+      encoder.Add(DbIndex(0), std::vector<std::string_view>{"A", first});
+      encoder.Add(DbIndex(1), std::vector<std::string_view>{"B", second});
+      const bool is_long = encoder.size_bytes() > kWholeUnitBytesMax;
+      const auto payloads =
+          is_long ? PayloadsOf(&encoder) : std::vector<SharedBytes>{encoder.bytes()};
+      UnitAssembly assembly;
+      std::optional<std::string_view> unit;
+      for (const SharedBytes& payload : payloads) unit = assembly.Add(payload);
+      UnitView view;
+      REQUIRE(view.Decode(unit.value_or("")));
+      CHECK((assembly.block() != nullptr) == is_long);
+      CHECK((view.args == std::vector<std::string_view>{"A", first, "B", second}));
+    }
+  }
 }
 
 }  // namespace

@@ -128,6 +128,26 @@ TEST_CASE("the keys used last stay under LRU") {
   CHECK(kept > 1980);
 }
 
+TEST_CASE("under LRU the keys of a partition count as used when it was taken over") {
+  EvictionFixture f(EvictionPolicy::kAllkeysLru);
+  const auto is_inherited = [&](int i) {
+    return f.keyspace().Ref("key:" + std::to_string(i)).partition == PartitionId(1);
+  };
+  for (int i = 0; i < 8000; ++i) f.Put(i);
+  f.AdvanceMs(1000);
+  for (int i = 0; i < 8000; ++i) {
+    if (!is_inherited(i)) f.Use(i);
+  }
+  f.AdvanceMs(1000);
+  f.eviction().NoteInherited(PartitionId(1));
+  f.LimitHere();
+  for (int i = 8000; i < 10'000; ++i) f.Put(i);
+  int gone = 0;
+  for (int i = 0; i < 8000; ++i) gone += is_inherited(i) && !f.Has(i) ? 1 : 0;
+  CHECK(f.evicted() > 1500);
+  CHECK(gone < 200);
+}
+
 TEST_CASE("the earliest deadlines go first under volatile-ttl") {
   EvictionFixture f(EvictionPolicy::kVolatileTtl);
   const int64_t now_ms = f.clock().WallMs();

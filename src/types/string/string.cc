@@ -212,6 +212,14 @@ std::optional<int64_t> IntegerOf(const Entry& entry) {
   return ParseInt64(RawText(entry));
 }
 
+std::shared_ptr<const char> ShareText(const Entry& entry, std::string_view text) {
+  if (entry.type() != ValueType::kString || !entry.boxed()) return nullptr;
+  Blob* const blob = BlobOf(entry);
+  if (blob->data() != text.data() || ShareCount::Owners(blob->refs) >= kCopiesMax) return nullptr;
+  ShareCount::Add(blob->refs);
+  return {blob->data(), [blob](const char*) { Unref(blob); }};
+}
+
 size_t StringBytes(const Entry& entry) {
   if (EncodingOf(entry) == StringEncoding::kInt) return StringView(entry).text().size();
   const std::string_view bytes = RawText(entry);

@@ -51,6 +51,10 @@ class StringView {
 std::optional<int64_t> IntegerOf(const Entry& entry);
 size_t StringBytes(const Entry& entry);
 
+// If `text` is the very bytes that the entry holds outside itself: a pointer that keeps them as they
+// are, on whatever thread. Else null.
+std::shared_ptr<const char> ShareText(const Entry& entry, std::string_view text);
+
 enum class StringForm : uint8_t {
   kAsSet,  // int if canonical, embstr if short, else raw
   kText,   // never int: what INCRBYFLOAT leaves behind

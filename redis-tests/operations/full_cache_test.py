@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""A cluster whose memory is full: writers wait, keys stay when nodes come and go, and maxmemory holds.
+
+full_cache_test.py --server PATH [unittest's arguments]
+"""
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
+import cache_case  # noqa: E402
+from cache_load import MB, Pipelines, UsedMemory, key_count, used_bytes, write  # noqa: E402
+
+LIMIT = 48 * MB
+VALUE_BYTES = 30_000
+
+
+class Full(cache_case.CacheTest):
+    def begin(self, *lines, policy="allkeys-lru"):
+        self.make(f"maxmemory {LIMIT}", f"maxmemory-policy {policy}", *lines)
+        self.cluster.start()
+        self.wait_whole()
+
+    def write(self, share, prefix="key:", clients=2, size=VALUE_BYTES):
+        return set(write(self.cluster, share * LIMIT, lambda: size, clients, prefix=prefix))
+
+    def call(self, *words):
+        pipelines = Pipelines(self.cluster)
+        self.addCleanup(pipelines.close)
+        return pipelines.call([words])[0]
+
+    def wait_within(self, *limits):
+        self.wait(lambda: all(used_bytes(node) <= limit for node, limit in zip(self.cluster.running(), limits)))
+
+    def test_many_writers_wait_and_none_is_refused(self):
+        self.begin("cluster-durability none")
+        self.assertEqual(self.write(2, clients=48, size=100_000), {"OK"})
+        self.wait_within(*[LIMIT] * 3)
+        self.assertGreater(key_count(self.cluster), LIMIT / 100_000 / 2)
+
+    def test_keys_stay_when_a_node_returns_whose_copies_have_moved_to_one_partition(self):
+        self.begin("cluster-move-rate 40mb")
+        self.assertEqual(self.write(1.1), {"OK"})
+        last = self.nodes[2]
+        last.kill()
+        for node in self.nodes[:2]:
+            self.wait(lambda: self.cluster.is_ok(node))
+        self.wait(lambda: all(node.call("FLUSHALL", "SYNC") == "OK" for node in self.nodes[:2]))
+        self.assertEqual(self.write(1.1, prefix="{one}"), {"OK"})
+        self.wait_within(LIMIT, LIMIT)
+        before = key_count(self.cluster)
+        self.assertGreater(before, LIMIT / VALUE_BYTES / 2)
+        with UsedMemory(self.cluster) as used:
+            last.start()
+            self.wait_whole()
+        self.assertGreaterEqual(key_count(self.cluster), 0.98 * before)
+        self.assertLess(used.peak_bytes, 1.25 * LIMIT, "the partition was held twice, or beside the stale copies")
+        # The copy that came in stretches is whole, in memory and on the disk.
+        count = key_count(self.cluster)
+        self.restart(self.nodes)
+        self.wait_whole()
+        self.assertGreaterEqual(key_count(self.cluster), 0.98 * count)
+        self.wait(lambda: used_bytes(last) > count * VALUE_BYTES)
+
+    def test_the_smallest_node_decides_and_a_halved_maxmemory_is_met(self):
+        self.begin("cluster-durability none", "cluster-weight 2")
+        self.assertEqual(self.write(1.1), {"OK"})
+        before = key_count(self.cluster)
+        self.nodes[1].call("CONFIG", "SET", "maxmemory", LIMIT // 2)
+        self.assertEqual(self.write(0.3), {"OK"})
+        self.wait_within(LIMIT, LIMIT // 2, LIMIT)
+        self.assertGreater(key_count(self.cluster), before / 4)
+
+    def test_a_value_larger_than_maxmemory_is_refused_and_evicts_nothing(self):
+        self.begin("cluster-durability none")
+        self.assertEqual(self.write(0.2), {"OK"})
+        before = key_count(self.cluster)
+        self.assertRegex(str(self.call("SET", "large", bytes(LIMIT + MB))), "^OOM")
+        self.assertEqual((self.call("SET", "small", 1), key_count(self.cluster)), ("OK", before + 1))
+
+    def test_writes_are_refused_when_nothing_may_be_evicted(self):
+        self.begin("cluster-durability none", policy="volatile-lru")
+        self.assertEqual(self.write(1.3), {"OK", "OOM"})
+        self.assertEqual(sum(int(node.figures("INFO", "stats")["evicted_keys"]) for node in self.nodes), 0)
+        for node in self.nodes:
+            node.call("FLUSHALL", "SYNC")
+        self.wait(lambda: self.write(0.05) == {"OK"})
+
+
+if __name__ == "__main__":
+    cache_case.main()
