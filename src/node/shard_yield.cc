@@ -41,8 +41,9 @@ void ShardGroups::DropTouches() {
 
 bool ShardGroups::MustWait(const ToShard& letter) const {
   if (awaits_seed_) return true;
-  const bool moves = letter.kind == ToShard::Kind::kSave || letter.kind == ToShard::Kind::kPause ||
-                     letter.kind == ToShard::Kind::kFollow;
+  const bool moves = letter.kind == ToShard::Kind::kSave ||
+                     letter.kind == ToShard::Kind::kSaveSome ||
+                     letter.kind == ToShard::Kind::kPause || letter.kind == ToShard::Kind::kFollow;
   return moves && GroupOf(letter.partition).leading && parts_.shard->keyspace().locks_keys();
 }
 
