@@ -224,6 +224,7 @@ void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_h
     ++holding.partition_count;
   }
   std::vector<Holding> holdings;
+  holdings.reserve(by_primary.size());
   for (const auto& [primary, holding] : by_primary) holdings.push_back(holding);
   const std::vector<int64_t> shares = ShareOutRoom(holdings, room_bytes.value_or(0));
   auto share = shares.begin();

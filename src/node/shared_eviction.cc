@@ -31,6 +31,7 @@ std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t roo
     partition_count += static_cast<int64_t>(holding.partition_count);
   }
   std::vector<int64_t> shares;
+  shares.reserve(holdings.size());
   for (const Holding& holding : holdings) {
     const auto count = static_cast<int64_t>(holding.partition_count);
     const int64_t below = static_cast<int64_t>(level) * count - static_cast<int64_t>(holding.bytes);
