@@ -42,6 +42,12 @@ void Remember(const NodeAddress& address, NodeAddress* known) {
   if (!IsSamePlace(address, *known)) *known = address;
 }
 
+// From the connection that stays: one that is dropped may have the peer's word from before it had an
+// id, and never gets the next.
+void NoteClusterId(Peer* peer) {
+  if (peer->talk != nullptr) peer->cluster_id = peer->talk->peer_cluster_id();
+}
+
 bool IsUnknown(const Conversation& talk) {
   return talk.open() && !talk.introduced() && talk.dialled() == Dialled::kByPeer;
 }
@@ -168,14 +174,14 @@ void Bus::State::OnIntroduced(Conversation* talk) {
   peer->said_reset = false;
   peer->dial_failures = 0;
   peer->unexplained_ends = 0;
-  peer->cluster_id = talk->peer_cluster_id();
   peer->dial_again = MonoUs();
   talk->dialled() == Dialled::kByUs ? BeginDialled(talk, peer) : BeginAccepted(talk, peer);
+  NoteClusterId(peer);
   if (peer->talk != nullptr) Write(peer);
 }
 
 void Bus::State::OnClusterId(Conversation* talk) {
-  if (talk->peer != nullptr) talk->peer->cluster_id = talk->peer_cluster_id();
+  if (talk->peer != nullptr) NoteClusterId(talk->peer);
 }
 
 void Bus::State::BeginDialled(Conversation* talk, Peer* peer) {
@@ -226,6 +232,7 @@ void Bus::State::Detach(Conversation* talk) {
     return each->open() && each->introduced() && each->peer == peer;
   });
   peer->talk = other == talks.end() ? nullptr : other->get();
+  NoteClusterId(peer);
   if (peer->talk == nullptr)
     std::erase_if(known_at, [peer](const auto& each) { return each.second == peer->id; });
   if (peer->has_frames() && !std::exchange(peer->to_flush, true)) to_flush.push_back(peer);

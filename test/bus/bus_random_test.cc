@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "bus/bus_support.h"
 #include "cluster/fake_authenticator.h"
+#include "net/clock.h"
 
 namespace torc::cluster {
 namespace {
@@ -82,6 +83,40 @@ TEST_CASE("whoever is left after much coming and going hears everybody") {
     RandomNodes nodes(seed);
     for (int i = 0; i < 500; ++i) nodes.Step();
     REQUIRE(nodes.AllHearAll());
+  }
+}
+
+TEST_CASE("nodes that get their cluster id while they dial each other learn the other's") {
+  constexpr uint64_t kClusterId = 77;
+  for (uint64_t seed = 1; seed <= 1000; ++seed) {
+    CAPTURE(seed);
+    Rng rng(seed);
+    std::array<BusLoop, 2> loops;  // one each, so that a node can lag behind the other
+    BusNode a(loops[0].loop.get(), 1);
+    BusNode b(loops[1].loop.get(), 2);
+    const std::array nodes = {&a, &b};
+    const auto turn = [&](size_t at) {
+      nodes[at]->bus.Flush();
+      loops[at].loop->RunOnce(EventLoop::Wait::kDontWait);
+      loops[at].loop->EndTurn();
+    };
+    for (int i = 0; i < 20; ++i) {
+      const size_t at = rng.Below(2);
+      // As to a seed: by the address alone.
+      if (rng.Chance(0.3))
+        nodes[at]->bus.Send({}, nodes[1 - at]->address(), FrameKind::kGossip, "");
+      rng.Chance(0.15) ? nodes[at]->bus.SetClusterId(kClusterId) : turn(at);
+    }
+    for (BusNode* node : nodes) node->bus.SetClusterId(kClusterId);
+    a.SendTo(b, "has its id");
+    b.SendTo(a, "has its id");
+    const auto knows = [&](const BusNode& node, const BusNode& other) {
+      return node.heard_bytes > 0 && node.bus.PeerClusterId(other.id) == kClusterId;
+    };
+    const MonoUs end = MonotonicNow() + 10'000'000;
+    for (size_t at = 0; !(knows(a, b) && knows(b, a)) && MonotonicNow() < end; at ^= 1) turn(at);
+    REQUIRE(knows(a, b));
+    REQUIRE(knows(b, a));
   }
 }
 

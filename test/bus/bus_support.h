@@ -34,6 +34,7 @@ class BusNode final : public BusHandler {
             {.cluster = ClusterTag(cluster),
              .self = NodeId(number),
              .session = {},
+             .versions = {.min = 1, .max = kVersionWithClusterId},
              .authenticator = secret},
             this),
         id(number) {
