@@ -30,7 +30,7 @@ class MemoryAccount {
     int64_t limit_bytes = 0;  // maxmemory, not 0
     int64_t used_bytes = 0;
     int64_t data_bytes = 0;     // keys and copies
-    int64_t stale_bytes = 0;    // of these, copies that have not caught up since the node started
+    int64_t stale_bytes = 0;    // of these, copies that are dropped, or have not caught up
     int64_t transit_bytes = 0;  // entries that are kept for others, or are yet to be applied
     int64_t backlog_bytes = 0;  // of these, the latter
     bool moves = false;         // whole partitions come or go

@@ -195,6 +195,7 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
       .limit_bytes = static_cast<int64_t>(parts_.settings->memory_limit_bytes),
       .used_bytes = used_bytes,
       .data_bytes = static_cast<int64_t>(parts_.board->data_bytes.load()),
+      .stale_bytes = static_cast<int64_t>(parts_.board->garbage_bytes.load()),
       .moves = now < moves_until_};
   int64_t backlog_bytes = 0;
   for (size_t i = 0; i < shards_.size(); ++i) {

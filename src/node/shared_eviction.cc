@@ -82,13 +82,17 @@ void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
   weighed_bytes_ = all;
   const std::vector<DbIndex> served = served_->NonEmptyDatabases();
   const std::vector<DbIndex> copied = copies_->NonEmptyDatabases();
+  size_t garbage = all;
   for (size_t i = served_->shard_index(); i < board_->partition_bytes.size(); i += shard_count) {
     const PartitionId partition(static_cast<uint16_t>(i));
     size_t bytes = 0;
     for (const DbIndex db : served) bytes += served_->TableOf(db, partition)->data_bytes();
     for (const DbIndex db : copied) bytes += copies_->TableOf(db, partition)->data_bytes();
     board_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
+    garbage -= std::min(garbage, bytes);
   }
+  if (!copies_->has_garbage()) garbage = 0;
+  board_->garbage_bytes += garbage - std::exchange(garbage_bytes_, garbage);
 }
 
 }  // namespace torc::cluster

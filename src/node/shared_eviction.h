@@ -58,6 +58,7 @@ class SharedEviction {
   std::vector<Limit> limits_;
   size_t published_bytes_ = 0;
   size_t weighed_bytes_ = 0;
+  size_t garbage_bytes_ = 0;
   MonoUs weigh_at_{INT64_MIN};
 };
 
