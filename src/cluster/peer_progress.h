@@ -27,10 +27,11 @@ struct PeerProgress {
   LogIndex match;  // kept there, and the same as here
   LogIndex next;   // to send
   Flow flow = Flow::kProbe;
-  size_t in_flight = 0;   // messages with entries, not acknowledged; 0 while kSnapshot
-  size_t stride = 0;      // 0: it has not been away, or has caught up since
-  bool quiesced = false;  // it knows that the group is silent; ends with the next entry
-  Round round;            // the latest it answered
+  size_t in_flight = 0;      // messages with entries, not acknowledged; 0 while kSnapshot
+  size_t stride = 0;         // 0: it has not been away, or has caught up since
+  bool quiesced = false;     // it knows that the group is silent; ends with the next entry
+  bool wants_state = false;  // it has dropped its copy, so entries are of no use to it
+  Round round;               // the latest it answered
   MonoUs heard_at;  // or given the benefit of the doubt: when a reign began or a silence ended
   MonoUs answered_at{INT64_MIN / 2};  // in this reign
   MonoUs replied_at{INT64_MIN / 2};   // the same, but for answers to pulses
@@ -72,6 +73,7 @@ struct PeerProgress {
     if (index == match) match = LogIndex(0);
     ProbeFrom(std::max(match + 1, std::min(hint, index) + 1));
   }
+  void WantState() { wants_state = flow != Flow::kSnapshot; }
   // What was sent may be lost, or still on its way over a slow link or through a busy machine. There
   // each repetition comes on top, so the wait follows the pace of the answers.
   bool SeemsLost(MonoUs now, int64_t retransmit_us) const {
@@ -127,6 +129,7 @@ struct PeerProgress {
   }
   void BeginSnapshot(LogIndex state, MonoUs now) {
     flow = Flow::kSnapshot;
+    wants_state = false;
     in_flight = 0;
     moved_at = now;
     state_sent = state;

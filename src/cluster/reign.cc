@@ -154,6 +154,7 @@ void Reign::OnReply(const Message& message, MonoUs now) {
     }
     return;
   }
+  if (!message.yes && message.transfer) return peer->WantState();
   if (!message.yes) {
     peer->Refuse(message.index, message.hint);
     // What others would replace by a state a witness has to try: it may well be the same.
@@ -242,20 +243,21 @@ void Reign::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* 
 
 void Reign::SendAppends(MonoUs now, Output* out) {
   for (PeerProgress& peer : peers_) {
+    const bool needs_state = peer.wants_state || peer.next <= state_->log.base_index();
     if (state_->membership().IsWitness(peer.member)) {
       const LogIndex begin = state_->log.AdmissionOf(peer.member);
       if (peer.next <= begin) {
         SendBeginTo(&peer, begin, now, out);
         continue;
       }
-    } else if (state_->IsWitness() && peer.next <= state_->log.base_index()) {
+    } else if (state_->IsWitness() && needs_state) {
       continue;  // only another member with data can help it
     }
     if (peer.flow == PeerProgress::Flow::kSnapshot) {
       if (peer.AwaitsState(now, state_->options.snapshot_us)) continue;
       peer.GiveUpState();
     }
-    if (peer.next <= state_->log.base_index()) {
+    if (needs_state) {
       // A whole state only for who answers: a newcomer may not have begun yet.
       if (peer.round == Round(0) || !Reachable(peer.member, now)) continue;
       peer.BeginSnapshot(state_->checkpoint.index, now);

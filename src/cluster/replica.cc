@@ -148,6 +148,14 @@ void Replica::Flush(MonoUs now, Output* out) {
   if (state_.IsWitness()) state_.TrimWitness(out);
 }
 
+bool MaySendState(const Replica& primary, const Member& to, LogIndex index) {
+  const Membership& members = primary.membership();
+  const bool make_majority = MajorityOf(members.voters.size()) <= 2 &&
+                             members.IsVoter(primary.self()) && members.IsVoter(to);
+  return primary.committed() >= index || (make_majority && primary.durable() >= index &&
+                                          primary.log().TermAt(index) == primary.term());
+}
+
 void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out) {
   state_.disk.Persisted(seq, level);
   // Tells how far the log is kept by now; the rest is still owed.

@@ -14,7 +14,8 @@ Message RefusalOf(const ReplicaState& state, const Message& message) {
   Message reply = state.Reply(message, Message::Kind::kAppendReply);
   reply.index = message.index;
   reply.hint = message.index > state.log.last_index() ? state.log.last_index() : state.committed;
-  if (state.is_dropped) reply.hint = LogIndex(0);
+  reply.transfer = state.is_dropped;
+  if (state.is_dropped) reply.hint = LogIndex(0);  // for a primary that does not read the flag
   return reply;
 }
 
@@ -40,14 +41,13 @@ void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out)
 }
 
 // Entries are acknowledged when they are kept; what needs no disk is answered at once.
-void Acknowledge(const ReplicaState& state, const Message& message, std::optional<Message>* owed,
-                 Output* out) {
+void Acknowledge(const ReplicaState& state, const Message& message, bool needs_disk,
+                 std::optional<Message>* owed, Output* out) {
   Message reply = state.Reply(message, Message::Kind::kAppendReply);
   reply.yes = true;
   reply.index = state.Kept();
   if (state.Has(PlantedBug::kAckBeforeDurable)) reply.index = state.verified;
-  const bool waits = !message.entries.empty() && reply.index < state.verified;
-  if (waits) {
+  if (needs_disk && reply.index < state.verified) {
     *owed = std::move(reply);
   } else {
     out->messages.push_back(std::move(reply));
@@ -113,11 +113,11 @@ void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
   NoteCaughtUp(message, &state_);
   state_.FlushVote(out);
   state_.FlushEntries(out);
-  Acknowledge(state_, message, &ack_owed_, out);
+  Acknowledge(state_, message, !message.entries.empty(), &ack_owed_, out);
 }
 
 bool Replica::DropStaleCopy(Output* out) {
-  // Of a log that begins at 0 the primary may have all, too, and would never send a state.
+  // Of a log that begins at 0 the primary may have all, too: earlier releases then send no state.
   const bool may_drop = state_.IsStale() && !state_.is_dropped && !IsPrimary() &&
                         !state_.IsWitness() && state_.log.base_index() > LogIndex(0);
   if (!may_drop) return false;
@@ -164,7 +164,7 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
       RestoreCopy(checkpoint, &state_, out);
     }
     state_.Verified(std::max(checkpoint.index, state_.committed), checkpoint.index, out);
-    Acknowledge(state_, arrival, &ack_owed_, out);
+    Acknowledge(state_, arrival, state_.Kept() < checkpoint.index, &ack_owed_, out);
     Flush(now, out);
     return;
   }

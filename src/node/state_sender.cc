@@ -17,13 +17,6 @@ constexpr int64_t kSenderLookUs = 100'000;
 // For a commit, and for the receiver's word; the latter gets a second more for each megabyte.
 constexpr int64_t kSenderPatienceUs = 5'000'000;
 
-// Whether what this node and that one have is agreed on.
-bool MakeMajority(const Replica& replica, const Member& other, LogIndex index) {
-  const Membership& members = replica.membership();
-  return MajorityOf(members.voters.size()) <= 2 && members.IsVoter(replica.self()) &&
-         members.IsVoter(other) && replica.log().TermAt(index) == replica.term();
-}
-
 }  // namespace
 
 void StateSender::Tell(const Job& job, ToShard::Kind kind) const {
@@ -137,8 +130,7 @@ bool StateSender::Advance(Job* job, MonoUs now) {
   const Replica* const replica = SenderOf(*job, now);
   if (replica == nullptr) return false;
   const ReplicatedLog& log = replica->log();
-  if (job->phase == Phase::kSaved &&
-      (replica->committed() >= job->index || MakeMajority(*replica, job->send.to, job->index))) {
+  if (job->phase == Phase::kSaved && MaySendState(*replica, job->send.to, job->index)) {
     job->send.checkpoint = {job->index, log.TermAt(job->index), log.MembershipAt(job->index)};
     job->phase = Phase::kSending;
     job->give_up_at = MonoUs(INT64_MAX);

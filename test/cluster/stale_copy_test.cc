@@ -67,5 +67,17 @@ TEST_CASE_FIXTURE(StaleCopy, "a dropped copy votes, and takes a state where entr
   CHECK(cluster.ResultOf(cluster.Propose(third, "y")) == Result::kOk);
 }
 
+TEST_CASE_FIXTURE(StaleCopy, "a state that only its receiver would keep is not sent") {
+  cluster.stopped = {third};
+  const Replica& sender = cluster.at(primary);
+  const Member to = cluster.at(stale).self();
+  cluster.Propose(primary, "kept");
+  REQUIRE(sender.committed() < sender.log().last_index());
+  CHECK(MaySendState(sender, to, sender.log().last_index()));
+  cluster.slow_disks = {primary};
+  cluster.Propose(primary, "in memory only");
+  CHECK(!MaySendState(sender, to, sender.log().last_index()));
+}
+
 }  // namespace
 }  // namespace torc::cluster

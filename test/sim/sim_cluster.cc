@@ -308,6 +308,7 @@ RunResult SimCluster::Run() {
   RunResult result;
   result.violation = world_.violation;
   result.trace = world_.trace;
+  result.copies_dropped = world_.copies_dropped;
   result.events = events_;
   result.operations = history_.size();
   result.committed = watch_.CommittedCount();

@@ -26,6 +26,7 @@ struct RunResult {
   uint64_t operations_ok = 0;
   uint64_t committed = 0;
   uint64_t breaks = 0;  // of all groups (check_losses.h)
+  uint64_t copies_dropped = 0;
   SimTime ended;
 };
 

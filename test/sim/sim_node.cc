@@ -6,6 +6,18 @@
 #include "cluster/replication_codec.h"
 
 namespace torc::cluster::sim {
+namespace {
+
+void ApplyEntries(const ReplicatedLog& log, LogIndex first, LogIndex last, SimStore* store) {
+  for (LogIndex i = first; i <= last; ++i) {
+    if (!log.Has(i)) continue;
+    const Entry& entry = log.At(i);
+    if (entry.kind == Entry::Kind::kEffects) store->Apply(entry.payload);
+    store->applied = i;
+  }
+}
+
+}  // namespace
 
 SimNode::SimNode(uint32_t index, World* world, Watch* watch)
     : index_(index),
@@ -76,6 +88,9 @@ void SimNode::OnTick(uint32_t generation) {
   }
   for (const auto& [group, replica] : table_->replicas()) {
     if (replica->role() == Role::kPrimary) CheckLease(*replica);
+    if (world_->options.drops_stale_copies && group != kTopologyGroup && world_->rng.Chance(0.3)) {
+      world_->copies_dropped += replica->DropStaleCopy(table_->output()) ? 1 : 0;
+    }
   }
   Drain();
 }
@@ -118,9 +133,8 @@ void SimNode::DeliverState(StateTransfer transfer) {
   if (replica == nullptr || replica->self() != send.to) return;
   const LogIndex before = replica->checkpoint().index;
   replica->SnapshotArrived(send.from, send.term, send.checkpoint, Now(), table_->output());
-  if (replica->checkpoint().index != before) {
-    checkpoints_[send.group.value()] = std::move(transfer.store);
-  }
+  if (replica->checkpoint().index != before) checkpoints_[send.group.value()] = transfer.store;
+  arrived_ = std::move(transfer.store);
   Drain();
 }
 
@@ -184,21 +198,23 @@ void SimNode::DrainStoreSteps(const std::vector<StoreStep>& steps) {
   for (const StoreStep& step : steps) {
     const uint32_t group = step.group.value();
     SimStore& store = stores_[group];
+    const Replica* const replica = table_->Find(step.group);
+    if (replica != nullptr && replica->state().is_dropped) {
+      store = SimStore();  // the checkpoint stays
+      pending_checkpoints_.erase(group);
+      continue;
+    }
     if (step.kind == StoreStep::Kind::kClear) checkpoints_[group].clear();
     if (step.kind != StoreStep::Kind::kApply) {
-      store = SimStore::Decode(checkpoints_[group]);
+      const bool is_restored = step.kind == StoreStep::Kind::kInstall && replica != nullptr &&
+                               step.checkpoint.index != replica->checkpoint().index;
+      store = SimStore::Decode(is_restored ? arrived_ : checkpoints_[group]);
       store.applied = step.checkpoint.index;
       pending_checkpoints_.erase(group);
       continue;
     }
-    if (IsWitness(*table_->Find(step.group))) world_->Violate("a witness is given data");
-    const ReplicatedLog& log = table_->Find(step.group)->log();
-    for (LogIndex i = step.first; i <= step.last; ++i) {
-      if (!log.Has(i)) continue;
-      const Entry& entry = log.At(i);
-      if (entry.kind == Entry::Kind::kEffects) store.Apply(entry.payload);
-      store.applied = i;
-    }
+    if (IsWitness(*replica)) world_->Violate("a witness is given data");
+    ApplyEntries(replica->log(), step.first, step.last, &store);
   }
 }
 
@@ -264,6 +280,18 @@ void SimNode::CheckKept(GroupId group) {
   }
 }
 
+StateTransfer SimNode::StateFor(SnapshotSend send) const {
+  const std::string& checkpoint = checkpoints_[send.group.value()];
+  if (!world_->options.drops_stale_copies) return {send, checkpoint};
+  const Replica& replica = *table_->Find(send.group);
+  const LogIndex last = replica.log().last_index();
+  const LogIndex index = MaySendState(replica, send.to, last) ? last : replica.committed();
+  SimStore store = SimStore::Decode(checkpoint);
+  ApplyEntries(replica.log(), replica.checkpoint().index + 1, index, &store);
+  send.checkpoint = {index, replica.log().TermAt(index), replica.log().MembershipAt(index)};
+  return {send, store.Encode()};
+}
+
 void SimNode::SendStates(const std::vector<SnapshotSend>& sends) {
   for (const SnapshotSend& send : sends) {
     const auto to = IndexOf(send.to.node);
@@ -272,7 +300,7 @@ void SimNode::SendStates(const std::vector<SnapshotSend>& sends) {
       table_->Find(send.group)->SnapshotFailed(send.to, Now(), table_->output());
       continue;
     }
-    const uint32_t slot = world_->transfers.Put({send, checkpoints_[send.group.value()]});
+    const uint32_t slot = world_->transfers.Put(StateFor(send));
     const int64_t duration_us = deliveries.delay_us[0] + world_->rng.Between(1'000, 50'000);
     world_->After(duration_us, EventKind::kSnapshot, to, slot, 0);
   }

@@ -119,6 +119,7 @@ class SimNode {
   void ThroughBytes(Parcel* parcel);
   void DrainMessages(std::vector<Message>* messages);
   void DrainOutcomes(const std::vector<Outcome>& outcomes);
+  StateTransfer StateFor(SnapshotSend send) const;
   void SendStates(const std::vector<SnapshotSend>& sends);
   void MaybeCheckpoint(uint32_t group);
   void CheckLease(const Replica& replica);
@@ -156,6 +157,7 @@ class SimNode {
   bool has_left_ = false;
   std::vector<SimStore> stores_;
   std::vector<std::string> checkpoints_;  // bytes of each replica's checkpoint
+  std::string arrived_;                   // bytes of the state that came last
   std::map<uint32_t, PendingCheckpoint> pending_checkpoints_;
   std::unordered_map<uint64_t, HeldReply> held_;
   uint64_t last_token_ = 0;

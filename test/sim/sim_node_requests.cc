@@ -53,7 +53,7 @@ Token SimNode::Hold(Request request, std::vector<Access> results, std::string ef
 void SimNode::ExecuteRead(Replica* replica, Request request, ReadBy by, MonoUs now) {
   if (request.consistency == Consistency::kSession) {
     const bool is_fresh = replica->committed() >= request.known && !replica->Dirty() &&
-                          replica->role() == Role::kFollower && !IsWitness(*replica);
+                          replica->role() == Role::kFollower && HasCopy(*replica);
     std::vector<Access> results = request.accesses;
     if (is_fresh) stores_[request.group].Execute(&results);
     Answer(request, is_fresh ? Result::kOk : Result::kNotReady, std::move(results));

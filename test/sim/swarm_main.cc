@@ -1,4 +1,4 @@
-// The long run: swarm_main [--first SEED] [--seeds COUNT] [--no-shrink] [--verbose] [--witness]
+// The long run: swarm_main [--first SEED] [--seeds COUNT] [--no-shrink] [--verbose] [--witness] [--full]
 // Plays one simulation per seed; a failing one is shrunk, printed, and makes the exit status 1.
 
 #include <cstdio>
@@ -41,9 +41,9 @@ int main(int argc, char** argv) {
   double five_nodes_simulated_s = 0;
   double five_nodes_took_s = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
-    const Swarm swarm = HasFlag("--witness", argc, argv)
-                            ? torc::cluster::sim::PlanWitnessSwarm(seed, {})
-                            : torc::cluster::sim::PlanSwarm(seed, {});
+    Swarm swarm = HasFlag("--witness", argc, argv) ? torc::cluster::sim::PlanWitnessSwarm(seed, {})
+                                                   : torc::cluster::sim::PlanSwarm(seed, {});
+    swarm.options.drops_stale_copies = HasFlag("--full", argc, argv);
     const std::clock_t begun = std::clock();
     const RunResult result = torc::cluster::sim::RunSwarm(swarm);
     if (swarm.options.nodes == 5) {

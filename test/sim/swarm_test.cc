@@ -34,6 +34,19 @@ TEST_CASE("nor where each group has two copies and a witness") {
   }
 }
 
+TEST_CASE("nor where stale copies are dropped before their successors come") {
+  uint64_t copies_dropped = 0;
+  for (uint64_t seed = 1; seed <= SeedCount(kSwarmSeeds) / 5; ++seed) {
+    Swarm swarm = seed % 2 == 0 ? PlanSwarm(seed, {}) : PlanWitnessSwarm(seed, {});
+    swarm.options.drops_stale_copies = true;
+    const RunResult result = RunSwarm(swarm);
+    INFO(Report(swarm, result));
+    REQUIRE(result.violation.empty());
+    copies_dropped += result.copies_dropped;
+  }
+  CHECK(copies_dropped > 0);
+}
+
 TEST_CASE("the same seed gives the same trace, another seed another one") {
   const RunResult first = RunSwarm(PlanSwarm(7, {}));
   const RunResult again = RunSwarm(PlanSwarm(7, {}));

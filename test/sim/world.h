@@ -86,6 +86,9 @@ struct SimOptions {
   uint64_t events_max = UINT64_MAX;    // more is a storm of messages, which is a violation
   bool cuts_lose_sent = false;         // a cut takes along what is on its way
   bool encodes = false;                // messages between nodes go through their bytes
+  // As a full node does: it drops stale copies before their successors come, and sends its present
+  // state, not its checkpoint.
+  bool drops_stale_copies = false;
   // One of the copies is a witness; in a whole cluster it comes on top.
   bool has_witness = false;
   // A whole cluster: each node runs the machine that a server runs (cluster/node.h). The last group
@@ -133,7 +136,8 @@ struct World {
   uint32_t bootstrap_count = 0;            // how often all nodes have forgotten their cluster
   uint64_t trace = 0;                      // hash of everything that happened
   uint64_t messages = 0;                   // parcels sent
-  std::string violation;                   // the first broken rule
+  uint64_t copies_dropped = 0;
+  std::string violation;  // the first broken rule
 
   // The simulation numbers groups from 0; the topology's is the last of a whole cluster.
   GroupId IdOf(uint32_t group) const {
