@@ -61,6 +61,15 @@ class Full(cache_case.CacheTest):
         self.assertGreaterEqual(key_count(self.cluster), 0.98 * count)
         self.wait(lambda: used_bytes(last) > count * VALUE_BYTES)
 
+    def test_a_restart_loads_no_keys_that_were_evicted(self):
+        self.begin("cluster-partitions 1024")
+        self.assertEqual(self.write(2.2, size=200_000), {"OK"})
+        for node in self.nodes:
+            node.kill()
+        self.nodes[0].start()  # alone, so it has only its log's word
+        self.cluster.wait_up()
+        self.assertTrue(LIMIT / 3 < used_bytes(self.nodes[0]) < 1.1 * LIMIT, used_bytes(self.nodes[0]) / LIMIT)
+
     def test_the_smallest_node_decides_and_a_halved_maxmemory_is_met(self):
         self.begin("cluster-durability none", "cluster-weight 2")
         self.assertEqual(self.write(1.1), {"OK"})

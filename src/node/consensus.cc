@@ -24,6 +24,7 @@ namespace {
 constexpr size_t kUnrecordedBytesMax = size_t{32} << 20;
 constexpr size_t kUnrecordedParts = 32;
 constexpr size_t kUnrecordedGroupBytesMin = size_t{4} << 10;
+constexpr size_t kBetweenAllRecordsBytesMin = size_t{1} << 20;
 constexpr size_t kWaitingLettersMax = 128;
 constexpr size_t kWaitingUnitBytesMax = 2048;
 constexpr int64_t kLettersWaitUs = 3'000;
@@ -405,22 +406,31 @@ void Consensus::DoRoles(const Output& output) {
   }
   const MonoUs now = BootNow();
   const size_t limit = settings_.memory_limit_bytes == 0 ? SIZE_MAX : settings_.memory_limit_bytes;
+  const size_t all_unrecorded_bytes_max = std::min(kUnrecordedBytesMax, limit / kUnrecordedParts);
   const size_t unrecorded_bytes_max =
-      std::max(kUnrecordedGroupBytesMin,
-               std::min(kUnrecordedBytesMax, limit / kUnrecordedParts) / desks_.size());
+      std::max(kUnrecordedGroupBytesMin, all_unrecorded_bytes_max / desks_.size());
+  // While it is asked for a base the log in memory must reach back to where that will begin.
+  const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
   for (const CommitAdvance& advance : output.commits) {
     Replica* const replica = node_->groups().Find(advance.group);
     if (replica == nullptr) continue;
     Desk(advance.group).NoteMembers(*replica, Letters(PartitionOfGroup(advance.group)));
     BeginReign(*replica, &Desk(advance.group));
-    // While it is asked for a base the log in memory must reach back to where that will begin.
-    const bool may_cut = checkpoint_.phase != Checkpointing::Phase::kAsked;
     if (may_cut) replica->ForgetShared(Desk(advance.group).whole_index());
     if (may_cut && !sender_->Pins(advance.group) &&
         Desk(advance.group).TakeUnrecorded(*replica, unrecorded_bytes_max)) {
       // The log on disk has all of it.
       replica->CheckpointTaken(replica->committed(), now, node_->groups().output());
     }
+  }
+  // An eviction is a short entry. Without a record behind it a restart would have the key beside
+  // those that took its place.
+  const size_t between_bytes = std::max(all_unrecorded_bytes_max, kBetweenAllRecordsBytesMin);
+  if (limit == SIZE_MAX || !may_cut || log_->position() < all_recorded_at_ + between_bytes) return;
+  all_recorded_at_ = log_->position();
+  for (const auto& [group, replica] : node_->groups().replicas()) {
+    if (group == kTopologyGroup || sender_->Pins(group)) continue;
+    replica->CheckpointTaken(replica->committed(), now, node_->groups().output());
   }
 }
 

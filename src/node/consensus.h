@@ -316,7 +316,8 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::unique_ptr<StateSender> sender_;
   std::unique_ptr<StateReceiver> receiver_;
   std::unique_ptr<MemoryKeeper> memory_;
-  uint64_t received_bytes_ = 0;    // of states, since the log's base
+  uint64_t received_bytes_ = 0;   // of states, since the log's base
+  uint64_t all_recorded_at_ = 0;  // the log's position when all groups last got a checkpoint record
   uint64_t messages_dropped_ = 0;  // that other nodes have published
   MonoUs full_said_at_{INT64_MIN / 2};
   std::unique_ptr<CopyChecks> checks_;

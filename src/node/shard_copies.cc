@@ -72,7 +72,13 @@ void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
 }
 
 void ShardGroups::Recover(ToShard letter) {
-  if (letter.kind != ToShard::Kind::kSeed) return Of(letter.partition).Handle(letter);
+  if (letter.kind != ToShard::Kind::kSeed) {
+    ShardGroups& owner = Of(letter.partition);
+    owner.Handle(letter);
+    // Nothing else frees what the log has dropped or replaced until the node serves.
+    owner.copies().Reclaim(SIZE_MAX);
+    return;
+  }
   parts_.board->former_leads.Recovered();  // only a member knows the seed from its disk
   AdoptSeed(letter.number);
 }
