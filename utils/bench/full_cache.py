@@ -242,7 +242,14 @@ def strike(run: Run, chance: random.Random, start: Callable[[Node], None]) -> st
             node.wipe()
         time.sleep(chance.uniform(0, 10))  # for so long it is away
         node.start()
-    run.cluster.wait_placed(PATIENCE_S)
+    end, is_placed = time.monotonic() + PATIENCE_S, False
+    while not is_placed:
+        is_placed = run.cluster.is_placed()
+        for gone in run.cluster.nodes:
+            if gone.process is not None and gone.process.poll() is not None:
+                raise RuntimeError(f"{kind}: a node has ended by itself, with {gone.process.returncode}\n{gone.log()[-4000:]}")
+        if time.monotonic() > end:
+            raise TimeoutError(f"{kind}: the copies do not come to rest\n{run.cluster.states()}")
     return kind
 
 
@@ -274,9 +281,6 @@ def soak(options: argparse.Namespace) -> None:
             while time.monotonic() < end:
                 time.sleep(chance.uniform(5, 15))  # between two events
                 kind = strike(run, chance, start)
-                gone = [node for node in run.cluster.nodes if node.process is not None and node.process.poll() is not None]
-                if gone:
-                    raise RuntimeError(f"a node has ended by itself, with {gone[0].process.returncode}\n{gone[0].log()[-4000:]}")
                 run.resident = max(run.resident, *(peak_resident_bytes(node) for node in run.cluster.running()))
                 print(f"{time.strftime('%T')} {kind}: {sum(node.call('DBSIZE') for node in run.cluster.running())} keys, "
                       f"used {run.used.peak_bytes / run.limit:.3f}, resident {run.resident / run.limit:.2f}", flush=True)
