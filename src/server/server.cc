@@ -58,7 +58,12 @@ Server::Server() : types_(AllTypes()) {
                             }});
   DeclareAofOptions(
       config_, &append_log_options_,
-      {.switched = [this] { return append_log_ ? append_log_->Switch() : Status::Ok(); },
+      {.switched =
+           [this] {
+             // A cluster has its own log.
+             if (cluster_clock_ != nullptr) append_log_options_.enabled = false;
+             return append_log_ ? append_log_->Switch() : Status::Ok();
+           },
        .policy_changed =
            [this] { return append_log_ ? append_log_->ApplyPolicy() : Status::Ok(); }});
   DeclareReplicationOptions(config_, &replication_options_, [this] {
