@@ -27,6 +27,14 @@ int64_t MemoryAccount::Reserve(int64_t burst_bytes, MonoUs now) {
   return reserve_bytes_;
 }
 
+// A burst that has lasted is overhead now, and does not count twice.
+void MemoryAccount::Settle(int64_t growth_bytes) {
+  if (growth_bytes <= 0) return;
+  for (int64_t* bytes : {&reserve_bytes_, &most_burst_[0], &most_burst_[1]}) {
+    *bytes = std::max<int64_t>(*bytes - growth_bytes, 0);
+  }
+}
+
 MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   constexpr int64_t kPatienceUs = 1'000'000;
   const int64_t limit = figures.limit_bytes;
@@ -40,13 +48,15 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   // A partition on its way is in memory twice for a moment, which is worth no key.
   const int64_t counted = data + std::max(overhead, rest - (figures.moves ? limit / 6 : 0));
   const int64_t burst = figures.moves ? 0 : rest - overhead + figures.backlog_bytes;
-  const int64_t mark =
-      std::min(limit / 100 * kKeysPercent, limit - Reserve(std::min(burst, limit / 6), now));
+  Settle(overhead - std::exchange(last_overhead_bytes_, overhead));
+  const int64_t reserve = Reserve(std::min(burst, limit / 6), now) * 3 / 2;
+  const int64_t mark = std::min(limit / 100 * kKeysPercent, limit - reserve);
   int64_t room = std::min(mark - data - overhead, limit - counted);
 
   const int64_t all = counted + figures.transit_bytes;
   ceiling_bytes_ = std::max(limit, std::min(ceiling_bytes_, all + 4 * StepBytes(limit)));
-  const bool is_over = all > ceiling_bytes_;
+  // What is on its way when writers stop still arrives.
+  const bool is_over = all > ceiling_bytes_ - reserve / 6;
   const bool has_shrunk = data < std::exchange(last_data_bytes_, data);
   if (!is_over || has_shrunk || !figures.is_current) helped_at_ = now;
   is_stuck_ = is_stuck_ ? room < 0 : now >= helped_at_ + kPatienceUs;

@@ -7,8 +7,8 @@
 //
 // Overhead is what lasts and is no key: tables, replicas, clients. It is the least that was seen of
 // such memory in the last seconds, so a burst costs no key. Keys are evicted to keep both below the
-// mark, or lower while what clients have in flight needs more than the rest. Log tails get what is
-// left, and are cut before a key goes for them. Above maxmemory writers wait,
+// mark, or lower while what clients have in flight needs more than the rest: the reserve. Log tails
+// get what is left beside it, and are cut before a key goes for them. Near maxmemory writers wait,
 // unless waiting has not helped for a second.
 //
 // Pure: the figures and the time come in.
@@ -45,6 +45,9 @@ class MemoryAccount {
   };
   Verdict Look(const Figures& figures, MonoUs now);
 
+  // What writes in flight have taken of late; half as much again is kept free.
+  int64_t reserve_bytes() const { return reserve_bytes_; }
+
   // What log tails may take beside `other_bytes`, of `bytes_max` if memory is not short.
   static int64_t LogBytes(int64_t limit_bytes, int64_t other_bytes, int64_t bytes_max) {
     const int64_t least = limit_bytes / 100;
@@ -57,10 +60,12 @@ class MemoryAccount {
 
  private:
   int64_t Overhead(int64_t rest_bytes, bool moves, MonoUs now);
+  void Settle(int64_t growth_bytes);
   int64_t Reserve(int64_t burst_bytes, MonoUs now);
 
   std::array<int64_t, 2> least_rest_{INT64_MAX, INT64_MAX};  // in this period, and in the last
   MonoUs period_began_{INT64_MIN / 2};
+  int64_t last_overhead_bytes_ = 0;
   std::array<int64_t, 2> most_burst_{};  // likewise
   MonoUs bursts_began_{INT64_MIN / 2};
   int64_t reserve_bytes_ = 0;

@@ -18,6 +18,8 @@ constexpr int64_t kHoldingTellUs = 25'000;
 constexpr int64_t kSoonUs = 3'000;
 // A node that is silent for so long keeps nobody waiting.
 constexpr int64_t kSilenceUs = 300'000;
+// More than a checkpoint has on its way when nobody writes.
+constexpr int64_t kCheckpointBacklogBytes = int64_t{4} << 20;
 
 int64_t MemoryOf(const ReplicatedLog& log) {
   return static_cast<int64_t>(log.size_bytes() +
@@ -127,8 +129,9 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
   }
   const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
   const auto bytes_max = static_cast<int64_t>(LogMemoryBound(*parts_.settings));
+  const int64_t other_bytes = used_bytes - bytes + account_.reserve_bytes();
   const int64_t bound =
-      limit == 0 ? bytes_max : MemoryAccount::LogBytes(limit, used_bytes - bytes, bytes_max);
+      limit == 0 ? bytes_max : MemoryAccount::LogBytes(limit, other_bytes, bytes_max);
   for (auto& [need, size, replica] : keeping) {
     // No later commit comes by to drop the last few entries.
     if (may_cut && (replica->quiescent() || (bytes > bound && !IsWitness(*replica)))) {
@@ -206,6 +209,10 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
   // A letter and a log share the bytes of an entry.
   figures.transit_bytes = std::max(log_bytes, backlog_bytes);
   figures.backlog_bytes = backlog_bytes;
+  // A key that is evicted ahead of a checkpoint waits for the disk: to evict more would not help.
+  const auto unsaved_bytes = static_cast<int64_t>(parts_.board->checkpoint_backlog_bytes.load());
+  figures.transit_bytes += unsaved_bytes;
+  figures.is_current &= unsaved_bytes < kCheckpointBacklogBytes;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
     const bool is_stale = group != kTopologyGroup && replica->role() != Role::kPrimary &&
                           replica->state().IsVoter() &&

@@ -90,6 +90,7 @@ bool ShardGroups::Step() {
                          .number = checkpoint_number_,
                          .payload = result->ok() ? "" : result->status().message()});
   }
+  parts_.board->checkpoint_backlog_bytes = checkpoint_.backlog_bytes();
   return more;
 }
 

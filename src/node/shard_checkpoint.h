@@ -33,6 +33,7 @@ class ShardCheckpoint {
   // This is the instant. False if another snapshot is under way.
   bool Begin(std::span<Keyspace* const> all, const std::string& path);
   bool under_way() const { return job_ != nullptr; }
+  size_t backlog_bytes() const { return job_ == nullptr ? 0 : job_->backlog_bytes(); }
   // A slice; true if the next may follow at once.
   bool Step();
   // Once, when it is done: the file's size, or what failed.

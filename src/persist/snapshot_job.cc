@@ -37,6 +37,12 @@ uint64_t SnapshotJob::key_count() const {
   return count;
 }
 
+size_t SnapshotJob::backlog_bytes() const {
+  size_t bytes = unwritten_bytes_ + gathered_.size();
+  for (const auto& producer : producers_) bytes += producer->pending_bytes();
+  return bytes;
+}
+
 uint64_t SnapshotJob::EstimatedBytes() const {
   const uint64_t keys = key_count();
   if (keys == 0) return 0;

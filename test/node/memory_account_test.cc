@@ -42,6 +42,18 @@ TEST_CASE("a burst of other memory costs no key, and one that lasts does") {
   CHECK(node.Look(2000).room_bytes == -25 * kMb);
 }
 
+TEST_CASE("bursts that come again get room of their own, and writers wait before it is used up") {
+  FullNode node;
+  node.figures.data_bytes = 830 * kMb;
+  for (int i = 0; i < 40; ++i) {
+    node.other_bytes = (i % 2 == 0 ? 120 : 20) * kMb;
+    CHECK_FALSE(node.Look().holds_writers);
+  }
+  CHECK(node.Look().room_bytes == 0);
+  node.figures.transit_bytes = 130 * kMb;  // 20 MB are still free
+  CHECK(node.Look().holds_writers);
+}
+
 TEST_CASE("a request larger than maxmemory costs no key, however long it takes to come") {
   FullNode node;
   node.other_bytes += 1001 * kMb;
