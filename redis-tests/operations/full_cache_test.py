@@ -9,6 +9,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cache_case  # noqa: E402
 from cache_load import MB, Pipelines, UsedMemory, key_count, used_bytes, write  # noqa: E402
+from cluster_under_test import Client  # noqa: E402
 
 LIMIT = 48 * MB
 VALUE_BYTES = 30_000
@@ -85,6 +86,18 @@ class Full(cache_case.CacheTest):
         before = key_count(self.cluster)
         self.assertRegex(str(self.call("SET", "large", bytes(LIMIT + MB))), "^OOM")
         self.assertEqual((self.call("SET", "small", 1), key_count(self.cluster)), ("OK", before + 1))
+
+    def test_a_value_larger_than_maxmemory_is_not_kept_while_it_arrives(self):
+        self.begin("cluster-durability none", "cluster-forward yes")
+        large = bytes(3 * LIMIT)
+        for node in self.nodes:
+            client = Client(node.port, 60)
+            self.addCleanup(client.close)
+            client.send(("SET", "k", 1), ("SET", "k", large, "EX", 100), ("GET", "k"),
+                        ("MULTI",), ("RPUSH", "list", bytes(MB), large, "last"), ("EXEC",), ("EXISTS", "list"))
+            replies = [str(client.read_item()).split(" ")[0] for _ in range(7)]
+            self.assertEqual(replies, ["OK", "OOM", "b'1'", "OK", "OOM", "EXECABORT", "0"])
+            self.assertLess(int(node.figures("INFO", "memory")["used_memory_peak"]), LIMIT)
 
     def test_writes_are_refused_when_nothing_may_be_evicted(self):
         self.begin("cluster-durability none", policy="volatile-lru")

@@ -61,6 +61,17 @@ void Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, cons
     ServeReady();
 }
 
+bool Dispatcher::RefuseForMemory(Session& session, std::string_view name) {
+  const Command* const command = FindCalled(*services_, session, name);
+  if (command == nullptr || !command->Has(kDenyOom)) return false;
+  const size_t reply_from = session.replies.bytes().size();
+  ReplyWriter reply(&session.replies.bytes(), session.protocol);
+  const ReplyMode mode = BeginReply(session);
+  Refuse(session, command, reply, errors::kOom);
+  Finish(session, reply_from, nullptr, mode);
+  return true;
+}
+
 // What CLIENT CACHING said holds for one command that is not CLIENT's, or one transaction.
 void Dispatcher::EndCaching(Session& session, const Command& command) {
   const bool client = command.container != nullptr && command.container->spec.name == "client";

@@ -50,6 +50,9 @@ class Dispatcher final : public NewKeyListener {
   Outcome ExecuteAs(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
   // Runs a command that a client of another shard sent, as `visitor`: it was admitted there.
   void Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint, UnixMs now);
+  // Replies OOM to a request that is still arriving, if its command is one that needs memory.
+  // Returns whether it did; the caller then discards the request.
+  bool RefuseForMemory(Session& session, std::string_view name);
   // Runs a command inside another one, which has changed nothing itself: one of EXEC's queue, a
   // script's. Over the data the outer command was given, at its time, with effects, figures and
   // reply of its own; what the caller may not run is answered with an error instead. `hint`: the

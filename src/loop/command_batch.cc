@@ -34,6 +34,10 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, siz
   if (!session.authenticated) commands_max = 1;
   if (session.cluster != nullptr && !session.cluster->again.empty()) [[unlikely]]
     connection->RepeatCommand();
+  if (connection->parser().discarding()) [[unlikely]] {
+    connection->Discard();
+    if (connection->parser().discarding()) return work;
+  }
   const std::string_view bytes = connection->Requests();
   if (bytes.empty()) return work;
   const auto result = connection->Parse(bytes, commands_max, limits, &requests_, &work.wire_bytes);

@@ -93,6 +93,21 @@ void Connection::PutAside() {
   aside_->args_left = parser_.args_left();
 }
 
+size_t Connection::unfinished_bytes() const {
+  return (aside_ == nullptr ? 0 : aside_->bytes) + input_.bytes().size() + parser_.wanted_bytes();
+}
+
+std::string_view Connection::unfinished_name() const {
+  return RequestParser::NameOf(aside_ == nullptr ? input_.bytes() : aside_->blocks[0].view());
+}
+
+void Connection::Discard() {
+  aside_.reset();
+  do {
+    input_.Consume(parser_.Discard(Requests()));
+  } while (parser_.discarding() && input_.has_put_off());
+}
+
 std::vector<Buffer*> Connection::AsideBlocks() {
   std::vector<Buffer*> blocks;
   for (Buffer& block : aside_->blocks) blocks.push_back(&block);

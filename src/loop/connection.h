@@ -89,6 +89,12 @@ class Connection final : public StreamHandler, public ClientSocket {
   [[gnu::cold]] void RepeatCommand();
   // Whole arguments of a large request that is not complete go into blocks of their own.
   void PutAside();
+  // The unfinished array request: its size with the rest of the value being read, and its command.
+  size_t unfinished_bytes() const;
+  std::string_view unfinished_name() const;
+  // Drops what has arrived of that request. To be repeated before Requests() while
+  // parser().discarding().
+  [[gnu::cold]] void Discard();
   // What was put aside of the request that comes first; it does not count as input any more.
   bool has_put_aside() const { return aside_ != nullptr; }
   // The blocks that the first request fills, from which its values may be taken.

@@ -56,6 +56,20 @@ void AnswerBroken(Connection& connection, CommandStats* stats) {
       connection.stream().PeerAddress().c_str(), ShownRequest(connection.input().bytes()).c_str());
 }
 
+// A cluster node refuses a write that is larger than maxmemory. It does so as soon as a header
+// shows the size, since reading the request first could get the process killed.
+[[gnu::cold]] void RefuseOversized(Connection& connection, Shard& shard) {
+  const size_t limit_bytes = shard.eviction().budget().limit_bytes();
+  const RequestParser& parser = connection.parser();
+  if (limit_bytes == 0 || connection.unfinished_bytes() <= limit_bytes) return;
+  if (parser.args_left() <= 0 || parser.discarding() || !connection.session().authenticated) return;
+  if (connection.deferred || connection.waiting != Waiting::kNothing) return;
+  Dispatcher& dispatcher = *shard.services().dispatcher;
+  if (dispatcher.RefuseForMemory(connection.session(), connection.unfinished_name())) {
+    connection.Discard();
+  }
+}
+
 // The rest of a pipeline that waits for a cluster's write window takes no memory in the kernel's hands.
 void Throttle(Connection& connection) {
   const bool has_enough = connection.input().size() >= InputBuffer::kLargeBytesMin;
@@ -351,6 +365,8 @@ void ShardLoop::Execute() {
   connection.Consume(work.wire_bytes, run);
   if (work.broken && !session.close_after_reply) {
     AnswerBroken(connection, shard_->services().stats);
+  } else if (groups_ != nullptr && !connection.parser().idle() && !session.close_after_reply) {
+    RefuseOversized(connection, *shard_);
   }
   // The parser stopped because it had parsed enough, not because there is no more.
   batch_.current().has_more |=

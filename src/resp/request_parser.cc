@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <utility>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -292,8 +293,30 @@ void RequestParser::Collect(std::string_view input, std::span<const Buffer> asid
              "a resumed request is given from its first byte, unchanged");
 }
 
+std::string_view RequestParser::NameOf(std::string_view request) {
+  constexpr size_t kHeadBytes = 128;
+  Args args;
+  RequestParser().Multibulk(request.substr(0, kHeadBytes), {}, &args);
+  return args.empty() ? std::string_view() : args[0];
+}
+
+size_t RequestParser::Discard(std::string_view input) {
+  constexpr ParseLimits kAnyLength{.bulk_bytes_max = std::numeric_limits<int64_t>::max()};
+  TORC_DCHECK(args_left_ > 0, "an array request is unfinished");
+  const Result result = Multibulk(input, kAnyLength, nullptr);
+  discarding_ = result == Result::kNeedMore;
+  if (result == Result::kError) return 0;
+  if (result == Result::kComplete) args_left_ = -1;
+  if (discarding_ && bulk_bytes_ != kUnknown) {
+    const size_t arrived_bytes = std::min<size_t>(input.size() - at_, bulk_bytes_);
+    bulk_bytes_ -= arrived_bytes;
+    at_ += arrived_bytes;
+  }
+  return std::exchange(at_, 0);
+}
+
 size_t RequestParser::whole_bytes() const {
-  if (args_left_ < 0 || fault_ != Fault::kNone) return 0;
+  if (args_left_ < 0 || fault_ != Fault::kNone || discarding_) return 0;
   if (bulk_bytes_ == kUnknown) return at_;
   // Lengths have one form only, so the header of the bulk that is awaited can be told from it.
   size_t header_bytes = sizeof("$0\r\n") - 1;

@@ -83,9 +83,9 @@ class RequestParser {
   // After kNeedMore within a bulk string: how many bytes behind the input complete that bulk, so
   // that the caller can size its buffer once. It is the client's claim, up to the bulk limit: grow
   // towards it with what arrives, do not trust it with memory. 0 elsewhere.
-  size_t wanted_bytes() const { return bulk_bytes_ == kUnknown ? 0 : pending_bytes_; }
+  size_t wanted_bytes() const { return awaits_bulk() ? pending_bytes_ : 0; }
   // That bulk's size.
-  size_t wanted_bulk_bytes() const { return bulk_bytes_ == kUnknown ? 0 : bulk_bytes_; }
+  size_t wanted_bulk_bytes() const { return awaits_bulk() ? bulk_bytes_ : 0; }
   // Neither within a request nor after an error.
   bool idle() const {
     return at_ == 0 && pending_bytes_ == 0 && args_left_ < 0 && fault_ == Fault::kNone;
@@ -97,6 +97,14 @@ class RequestParser {
   void PutAside() { at_ -= whole_bytes(); }
   // Of an unfinished request: arguments that are not whole yet; -1 while their number is awaited.
   int32_t args_left() const { return args_left_; }
+  // The first argument of an unfinished array request; empty if it has not arrived, or is too long
+  // for the name of a command.
+  static std::string_view NameOf(std::string_view request);
+  // Gives up the unfinished array request: returns how many of its bytes the caller must drop from
+  // the front of `input`. While discarding(), further input goes here and not to Take. The request's
+  // last byte ends that; so does a malformed header, which is left for Take to report.
+  size_t Discard(std::string_view input);
+  bool discarding() const { return discarding_; }
   // Forgets an unfinished request or an error.
   void Reset() { *this = RequestParser(); }
 
@@ -116,6 +124,7 @@ class RequestParser {
   using Args = std::vector<std::string_view>;
   static constexpr uint64_t kUnknown = std::numeric_limits<uint64_t>::max();
 
+  bool awaits_bulk() const { return bulk_bytes_ != kUnknown && !discarding_; }
   // One request, for all that is not plain or not whole.
   Result NextCarefully(std::string_view input, const ParseLimits& limits, RequestBatch* batch,
                        size_t* consumed);
@@ -143,6 +152,7 @@ class RequestParser {
   int32_t args_left_ = -1;  // bulks still to come; -1 while the count is awaited
   Fault fault_ = Fault::kNone;
   uint8_t not_dollar_ = 0;  // with kNoDollar: what stood there
+  bool discarding_ = false;
 };
 
 static_assert(sizeof(RequestParser) <= 32);

@@ -66,6 +66,43 @@ TEST_CASE("no more requests are taken than asked for") {
   CHECK(consumed == rest.size());
 }
 
+TEST_CASE("a discarded request is dropped as it arrives, however it is cut") {
+  const std::string request = Bulks({"MSET", "a", std::string(100, '$'), "", "*1\r\n"});
+  const std::string wire = request + Bulks({"PING"});
+  for (size_t first = request.find("$1"); first < request.size(); ++first) {
+    for (const size_t step : {size_t{1}, size_t{7}, wire.size()}) {
+      RequestParser parser;
+      RequestBatch batch;
+      size_t consumed = 0;
+      std::string input = wire.substr(0, first);
+      REQUIRE(parser.Next(input, {}, &batch, &consumed) == Result::kNeedMore);
+      CHECK(RequestParser::NameOf(input) == "MSET");
+      input.erase(0, parser.Discard(input));
+      size_t at = first;
+      for (; parser.discarding(); at += step) {
+        CHECK(parser.wanted_bytes() + parser.whole_bytes() == 0);
+        input += wire.substr(at, step);
+        input.erase(0, parser.Discard(input));
+        if (parser.discarding()) CHECK(input.size() < sizeof("$100\r\n"));
+      }
+      CHECK(parser.idle());
+      CHECK(input + wire.substr(std::min(at, wire.size())) == Bulks({"PING"}));
+    }
+  }
+}
+
+TEST_CASE("a malformed header in a discarded request is reported") {
+  RequestParser parser;
+  RequestBatch batch;
+  size_t consumed = 0;
+  const std::string input = "*3\r\n$3\r\nSET\r\n$x\r\n";
+  REQUIRE(parser.Next(input.substr(0, 13), {}, &batch, &consumed) == Result::kNeedMore);
+  CHECK(parser.Discard(input) == 0);
+  CHECK_FALSE(parser.discarding());
+  CHECK(parser.Next(input, {}, &batch, &consumed) == Result::kError);
+  CHECK(parser.error() == "ERR Protocol error: invalid bulk length");
+}
+
 TEST_CASE("arguments of a whole request are views into the input") {
   const std::string input = Bulks({"GET", "some key"});
   RequestParser parser;
