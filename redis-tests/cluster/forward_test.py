@@ -57,6 +57,13 @@ class Forward(ClusterTest):
         self.assertEqual(self.links[0].call("SET", key, value), "OK")
         self.assertEqual(self.links[2].call("GET", key), value)
 
+    def test_himport_runs_behind_a_forwarded_command_and_is_not_forwarded_itself(self):
+        first, own, other = self.links[0], self.key_of(0), self.key_of(1)
+        first.call("HIMPORT", "PREPARE", "fields", "a")
+        first.send(("SET", other, 1), ("HIMPORT", "SET", own, "fields", 2), ("HGET", own, "a"))
+        self.assertEqual([first.read_item() for _ in range(3)], ["OK", "OK", b"2"])
+        self.assertRegex(self.error_of(first, "HIMPORT", "SET", other, "fields", 2), "^MOVED")
+
     def test_what_a_session_says_goes_along(self):
         first, key = self.links[0], self.key_of(1)
         first.send(("SET", key, 0), ("SELECT", 1), ("SET", key, 1), ("GET", key), ("SELECT", 0), ("GET", key))

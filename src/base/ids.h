@@ -69,6 +69,7 @@ using ClientId = StrongId<struct ClientIdTag, uint64_t>;
 using NodeId = StrongId<struct NodeIdTag, uint64_t>;
 
 inline constexpr int kSlotCount = 16384;
+inline constexpr int kNoSlot = -1;  // of a command without keys
 
 }  // namespace torc
 

@@ -19,6 +19,7 @@
 #include "command/available_policy.h"
 #include "command/cluster_session.h"
 #include "command/quorum.h"
+#include "command/route.h"
 #include "store/database.h"
 
 namespace torc {
@@ -180,22 +181,14 @@ enum class ClusterText : uint8_t { kUser, kLibrary };
 
 class ClusterFace {
  public:
-  // Not a refusal for the client: the call may run soon, here or elsewhere, and is tried again.
-  static constexpr std::string_view kLater = "later";
-  // Nor is this one: the call's keys are available ones, and it runs in its AvailableForm.
-  static constexpr std::string_view kAvailable = "available";
-  // Another node leads the call's slot. What is forwarded needs no more; for others see Redirection.
-  static constexpr std::string_view kMoved = "MOVED ";
-
   virtual ~ClusterFace() = default;
-  // Why the call may not run here, as the client is told, or one of the three above; empty if it
-  // may. The view lives until the next call. `hint`: its first key, if that is known.
-  virtual std::string_view Refusal(Session& session, const Command& command, Argv argv,
-                                   const KeyRef& hint) = 0;
-  // Behind kMoved: "MOVED 42 10.0.0.1:6379".
-  virtual std::string_view Redirection(const Session& /*session*/) { return kMoved; }
-  // The quick way for most calls, which read one key of this partition: true if Refusal would have
-  // nothing against it, and need not be asked.
+  // Which node runs the call. `hint`: its first key, if that is known.
+  virtual Route RouteOf(Session& session, const Command& command, Argv argv,
+                        const KeyRef& hint) = 0;
+  // The error for a route of kRedirect: "MOVED 42 10.0.0.1:6379". Valid until the next call.
+  virtual std::string_view Redirection(const Session& session, const Route& route) = 0;
+  // The quick way for most calls, which read one key of this partition: true if the route is local,
+  // and RouteOf need not be asked.
   virtual bool AdmitsRead(Session& /*session*/, PartitionId /*partition*/) { return false; }
   virtual const Command& AvailableForm(const Command& command) const { return command; }
   // Appends the available keys of whole slots from `slot` on, until it has looked at about so many.
@@ -205,7 +198,7 @@ class ClusterFace {
   // Visits changes behind `*place`, "$" for now, of the partitions of which this node has a copy, and
   // moves the place on.
   virtual ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const = 0;
-  // Reads a copy of what another node leads, where Refusal has set Session::reads_copy; false if the copy is not here.
+  // Reads a copy of what another node leads, where RouteOf has set Session::reads_copy; false if the copy is not here.
   virtual bool ReadCopy(Session& session, Argv argv) = 0;
   // Where a SCAN that began at this Unix time finds the keys of a partition.
   struct Scanned {

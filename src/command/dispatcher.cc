@@ -32,33 +32,36 @@ Outcome Dispatcher::Execute(Session& session, Argv argv, const PreparedCommand& 
   return ExecuteAs<false>(session, argv, prepared, now);
 }
 
-void Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint,
-                       UnixMs now) {
+int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint,
+                      UnixMs now) {
   const size_t reply_from = visitor.replies.bytes().size();
   ReplyWriter reply(&visitor.replies.bytes(), visitor.protocol);
   if (services_->cluster != nullptr) [[unlikely]] {
     // Another node may lead the key by now.
-    const Place place = PlaceInCluster(visitor, command, argv, hint, reply);
-    TORC_CHECK(place != Place::kUndecided, "who serves others' clients lets such requests wait");
-    if (place == Place::kElsewhere) return Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
+    const Route route = RouteInCluster(visitor, command, argv, hint, reply);
+    TORC_CHECK(route.kind != Route::Kind::kRetry,
+               "who serves others' clients lets such requests wait");
+    if (!route.is_local()) {
+      Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
+      return route.kind == Route::Kind::kRedirect ? route.slot : kNoSlot;
+    }
   }
-  if (services_->process->gate.has_ended) [[unlikely]] {
+  const CommandGate& gate = services_->process->gate;
+  if (gate.has_ended) [[unlikely]] {
     // It was on its way when the last snapshot was made.
     Refuse(visitor, &command, reply, "ERR The server is ending: the command did not run");
-    return Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
+  } else if (!gate.busy.empty() && !command.Has(kAllowBusy)) [[unlikely]] {
+    Refuse(visitor, &command, reply, gate.busy);
+  } else if (!services_->eviction->limited() || RoomFor(visitor, command, argv, reply)) {
+    CommandContext context(command, argv, visitor, reply, now, *services_, &changes_);
+    RunAs<false>(context, hint, reply_from);
+    Finish(visitor, reply_from, &command, ReplyMode::kOn);
+    if (services_->process->blocking->any_ready()) [[unlikely]]
+      ServeReady();
+    return kNoSlot;
   }
-  if (!services_->process->gate.busy.empty() && !command.Has(kAllowBusy)) [[unlikely]] {
-    Refuse(visitor, &command, reply, services_->process->gate.busy);
-    return Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
-  }
-  if (services_->eviction->limited() && !RoomFor(visitor, command, argv, reply)) {
-    return Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
-  }
-  CommandContext context(command, argv, visitor, reply, now, *services_, &changes_);
-  RunAs<false>(context, hint, reply_from);
-  Finish(visitor, reply_from, &command, ReplyMode::kOn);
-  if (services_->process->blocking->any_ready()) [[unlikely]]
-    ServeReady();
+  Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
+  return kNoSlot;
 }
 
 bool Dispatcher::RefuseForMemory(Session& session, std::string_view name) {

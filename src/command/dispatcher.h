@@ -49,7 +49,8 @@ class Dispatcher final : public NewKeyListener {
   template <bool kCalm>
   Outcome ExecuteAs(Session& session, Argv argv, const PreparedCommand& prepared, UnixMs now);
   // Runs a command that a client of another shard sent, as `visitor`: it was admitted there.
-  void Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint, UnixMs now);
+  // Returns the slot if the reply is a redirect to another node, else kNoSlot.
+  int Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint, UnixMs now);
   // Replies OOM to a request that is still arriving, if its command is one that needs memory.
   // Returns whether it did; the caller then discards the request.
   bool RefuseForMemory(Session& session, std::string_view name);
@@ -109,15 +110,14 @@ class Dispatcher final : public NewKeyListener {
                      ReplyWriter& reply);
   bool Admit(Session& session, const Command& command, Argv argv, const KeyRef& key,
              ReplyWriter& reply);
-  // Which node of the cluster has the call's keys. If another has, the client was told where to go,
-  // or got what a copy says; or the call was sent there, or has to wait for those sent before it;
-  // or all nodes have them, and it runs here in another form.
-  enum class Place : uint8_t { kHere, kElsewhere, kUndecided, kAway, kBehindReplies, kAvailable };
-  Place PlaceInCluster(Session& session, const Command& command, Argv argv, const KeyRef& key,
+  // Which node of the cluster runs the call. If it is to get an error, that has been replied.
+  Route RouteInCluster(Session& session, const Command& command, Argv argv, const KeyRef& key,
                        ReplyWriter& reply);
-  // The rest of that; the refusal may be empty for a session that has forwarded commands.
-  Place PlaceRefused(Session& session, const Command& command, Argv argv, std::string_view refusal,
-                     ReplyWriter& reply);
+  // The rest of that, for a route that is not local or a session with forwarded commands.
+  Route FollowRoute(Session& session, const Command& command, Argv argv, Route route,
+                    ReplyWriter& reply);
+  void ReplyNotRun(Session& session, const Command& command, const Route& route,
+                   ReplyWriter& reply);
   Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.
   bool Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
@@ -148,7 +148,7 @@ class Dispatcher final : public NewKeyListener {
   static void CountCall(CommandStats& stats, const CommandContext& context, int64_t duration_ns);
   static int64_t BytesOf(Argv argv);
   template <bool kCalm>
-  bool NeedsPlace(Session& session, const Command& command, const KeyRef& key);
+  bool NeedsRoute(Session& session, const Command& command, const KeyRef& key);
   void NoteNotable(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) const;
   // Of a command whose wait has ended.
   void AccountWaited(const CommandContext& context, int64_t duration_ns);

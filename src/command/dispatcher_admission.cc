@@ -199,28 +199,24 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
   return true;
 }
 
-Dispatcher::Place Dispatcher::PlaceRefused(Session& session, const Command& command, Argv argv,
-                                           std::string_view refusal, ReplyWriter& reply) {
-  if (refusal == ClusterFace::kAvailable) return Place::kAvailable;
-  if (!refusal.empty() && session.reads_copy && services_->cluster->ReadCopy(session, argv)) {
-    return Place::kElsewhere;
+Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv argv, Route route,
+                              ReplyWriter& reply) {
+  if (route.kind == Route::Kind::kAvailable) return route;
+  if (!route.is_local() && session.reads_copy && services_->cluster->ReadCopy(session, argv)) {
+    return {.kind = Route::Kind::kAnswered};
   }
-  if (refusal == ClusterFace::kLater) return Place::kUndecided;
-  // Another node would know nothing of the session.
-  const bool stays = command.Has(kOwnSession) && command.Has(kWrite);
-  if (services_->forwarder != nullptr && !session.visiting && !stays) {
-    switch (services_->forwarder->Place(session, command, argv, &refusal)) {
-      case Forwarder::Placement::kUsual:
-        if (refusal.empty()) return Place::kHere;
-        break;
-      case Forwarder::Placement::kQueued:
-        return Place::kHere;
-      case Forwarder::Placement::kAway:
-        return Place::kAway;
-      case Forwarder::Placement::kWait:
-        return Place::kBehindReplies;
-    }
+  if (route.kind == Route::Kind::kRetry) return route;
+  if (services_->forwarder != nullptr && !session.visiting) {
+    route = services_->forwarder->Reroute(session, command, argv, route);
   }
+  if (route.is_for_another_node() || route.kind == Route::Kind::kRefused) {
+    ReplyNotRun(session, command, route, reply);
+  }
+  return route;
+}
+
+void Dispatcher::ReplyNotRun(Session& session, const Command& command, const Route& route,
+                             ReplyWriter& reply) {
   if (services_->stats != nullptr) ++services_->stats->by_command[command.index].rejected_calls;
   if (command.Has(kRunsQueue)) {
     // Unlike other refusals of EXEC this one says where to go: clients look for its first word.
@@ -229,13 +225,14 @@ Dispatcher::Place Dispatcher::PlaceRefused(Session& session, const Command& comm
   } else if (session.transaction != nullptr) {
     session.transaction->aborted = true;
   }
-  if (refusal == ClusterFace::kMoved) refusal = services_->cluster->Redirection(session);
+  std::string_view error = route.error;
+  if (route.kind == Route::Kind::kRedirect) error = services_->cluster->Redirection(session, route);
+  if (route.kind == Route::Kind::kNoLeader) error = errors::kSlotNotServed;
   if (session.forward_round == 0) {
-    reply.Error(refusal);
+    reply.Error(error);
   } else {
-    reply.Error(std::string(errors::kNotRun).append(refusal));
+    reply.Error(std::string(errors::kNotRun).append(error));
   }
-  return Place::kElsewhere;
 }
 
 // Whether a pause, or a slow disk, holds the command back.

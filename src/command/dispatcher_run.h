@@ -89,19 +89,21 @@ template <bool kCalm>
   }
 }
 
-[[gnu::always_inline]] inline Dispatcher::Place Dispatcher::PlaceInCluster(
-    Session& session, const Command& command, Argv argv, const KeyRef& key, ReplyWriter& reply) {
-  if (session.internal) return Place::kHere;
-  const std::string_view refusal = services_->cluster->Refusal(session, command, argv, key);
-  if (refusal.empty() && !session.forwards) [[likely]]
-    return Place::kHere;
-  return PlaceRefused(session, command, argv, refusal, reply);
+[[gnu::always_inline]] inline Route Dispatcher::RouteInCluster(Session& session,
+                                                               const Command& command, Argv argv,
+                                                               const KeyRef& key,
+                                                               ReplyWriter& reply) {
+  if (session.internal) return {};
+  const Route route = services_->cluster->RouteOf(session, command, argv, key);
+  if (route.is_local() && !session.forwards) [[likely]]
+    return route;
+  return FollowRoute(session, command, argv, route, reply);
 }
 
 // On a cluster's node all calls do but the usual reads. With kCalm the command has its key, and the
 // session is a client's.
 template <bool kCalm>
-[[gnu::always_inline]] inline bool Dispatcher::NeedsPlace(Session& session, const Command& command,
+[[gnu::always_inline]] inline bool Dispatcher::NeedsRoute(Session& session, const Command& command,
                                                           const KeyRef& key) {
   if (services_->cluster == nullptr) [[likely]]
     return false;
@@ -116,9 +118,12 @@ inline ReplyMode Dispatcher::BeginReply(Session& session) {
   return session.reply_mode;
 }
 
-// What Execute returns, by Place.
-inline constexpr Outcome kOutcomeOfPlace[] = {Outcome::kDone, Outcome::kDone, Outcome::kDeferred,
-                                              Outcome::kAway, Outcome::kMustBorrow};
+// What Execute returns for a command that does not run here and now.
+constexpr Outcome OutcomeOf(Route::Kind route) {
+  if (route == Route::Kind::kSent) return Outcome::kAway;
+  if (route == Route::Kind::kRetry) return Outcome::kDeferred;
+  return route == Route::Kind::kWait ? Outcome::kMustBorrow : Outcome::kDone;
+}
 
 // With kCalm the compiler leaves out what IsCalm and PreparedCommand::is_plain have ruled out.
 template <bool kCalm>
@@ -143,15 +148,15 @@ template <bool kCalm>
     Finish(session, reply_from, nullptr, mode);
     return Outcome::kDone;
   }
-  if (NeedsPlace<kCalm>(session, *command, prepared.key)) [[unlikely]] {
+  if (NeedsRoute<kCalm>(session, *command, prepared.key)) [[unlikely]] {
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
-    const Place place = PlaceInCluster(session, *command, argv, prepared.key, reply);
-    if (place == Place::kElsewhere) Finish(session, reply_from, nullptr, mode);
-    if (place == Place::kBehindReplies) session.last_command = command_before;  // not done yet
-    if (place == Place::kAvailable) {
+    const Route::Kind route = RouteInCluster(session, *command, argv, prepared.key, reply).kind;
+    if (route == Route::Kind::kAvailable) {
       command = &services_->cluster->AvailableForm(*command);
-    } else if (place != Place::kHere) {
-      return kOutcomeOfPlace[static_cast<size_t>(place)];
+    } else if (route != Route::Kind::kLocal) {
+      if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
+      if (OutcomeOf(route) == Outcome::kDone) Finish(session, reply_from, nullptr, mode);
+      return OutcomeOf(route);
     }
   }
   if (!kCalm && MustWait(session, *command, argv, now)) return Outcome::kDeferred;
@@ -164,13 +169,12 @@ template <bool kCalm>
     return Outcome::kDone;
   }
   if (services_->router != nullptr && !session.internal) [[unlikely]] {
-    const Router::Placement placement =
-        services_->router->Place(session, *command, argv, prepared.key);
-    if (placement == Router::Placement::kWait) {
+    const Route::Kind route = services_->router->RouteOf(session, *command, argv, prepared.key);
+    if (route == Route::Kind::kWait) {
       session.last_command = command_before;  // nobody may take it for done
       return Outcome::kMustBorrow;
     }
-    if (placement == Router::Placement::kAway) return Outcome::kAway;
+    if (route == Route::Kind::kSent) return Outcome::kAway;
   }
   // Its keys are this thread's now. In the middle of a long command some of them may be held.
   if (services_->keyspace->keys_are_locked() && MustStandBack(session, *command, argv))

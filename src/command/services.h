@@ -20,6 +20,7 @@
 #include "command/outbox.h"
 #include "command/peer_talk.h"
 #include "command/persistence.h"
+#include "command/route.h"
 #include "command/session.h"
 #include "store/eviction.h"
 #include "store/keyspace.h"
@@ -155,13 +156,9 @@ class AclFile;
 class Router {
  public:
   virtual ~Router() = default;
-  enum class Placement : uint8_t {
-    kHere,  // run it now
-    kAway,  // it was sent to another shard; its reply's slot is open
-    kWait,  // nothing happened: the same command must be tried again, when the router says so
-  };
-  virtual Placement Place(Session& session, const Command& command, Argv argv,
-                          const KeyRef& hint) = 0;
+  // Which shard runs the command: kLocal, kSent, or kWait until the router wakes the connection.
+  virtual Route::Kind RouteOf(Session& session, const Command& command, Argv argv,
+                              const KeyRef& hint) = 0;
   // Runs `notice` on another shard's thread, soon and between commands.
   virtual void Notify(size_t shard, std::function<void()> notice) = 0;
 };

@@ -59,6 +59,7 @@ class Parcel {
     bool encrypted = false;
     bool ipv6 = false;
     uint32_t forward_round = 0;
+    int16_t moved_slot = kNoSlot;  // set by who serves it, if the reply is a redirect
     bool wants_reply = true;
     bool late = false;   // it is answered later, by a parcel of its own
     bool whole = false;  // its arguments lie in the parcel's request_block

@@ -114,9 +114,9 @@ class Shard {
   }
 
   // Runs a command that a client of another shard sent. `visitor`: a session of the shard's that
-  // stands in for that client's.
-  void Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint) {
-    dispatcher_.Serve(visitor, command, argv, hint, now_);
+  // stands in for that client's. Returns what Dispatcher::Serve does.
+  int Serve(Session& visitor, const Command& command, Argv argv, const KeyRef& hint) {
+    return dispatcher_.Serve(visitor, command, argv, hint, now_);
   }
 
   // --- Long commands: see Dispatcher

@@ -5,9 +5,8 @@
 
 namespace torc {
 
-[[gnu::flatten]] Router::Placement CommandRouter::Place(Session& /*session*/,
-                                                        const Command& command, Argv argv,
-                                                        const KeyRef& hint) {
+[[gnu::flatten]] Route::Kind CommandRouter::RouteOf(Session& /*session*/, const Command& command,
+                                                    Argv argv, const KeyRef& hint) {
   Connection& connection = *batch_->current().connection;
   const Services& services = shard_->services();
   const bool one_key =
@@ -18,17 +17,17 @@ namespace torc {
     if (!borrower_->Has(ShardSet::One(owner))) {
       return Send(connection, owner, command, argv, hint);
     }
-    if (!keeps_order()) return Placement::kHere;
+    if (!keeps_order()) return Route::Kind::kLocal;
   }
-  return PlaceAny(connection, command, argv, hint);
+  return RouteAny(connection, command, argv, hint);
 }
 
-[[gnu::noinline]] Router::Placement CommandRouter::PlaceAny(Connection& connection,
-                                                            const Command& command, Argv argv,
-                                                            const KeyRef& hint) {
+[[gnu::noinline]] Route::Kind CommandRouter::RouteAny(Connection& connection,
+                                                      const Command& command, Argv argv,
+                                                      const KeyRef& hint) {
   Session& session = connection.session();
   const bool awaits = session.replies.awaited() > 0;
-  if (shard_->exclusive() && !awaits) return Placement::kHere;
+  if (shard_->exclusive() && !awaits) return Route::Kind::kLocal;
   const Services& services = shard_->services();
   ShardSet shards = borrower_->all();
   if (shard_->has_pending_news() && !shard_->exclusive()) [[unlikely]] {
@@ -42,36 +41,36 @@ namespace torc {
   }
   if (command.reach == Reach::kKeys && alone && shards.count() <= 1) {
     if (borrower_->Has(shards)) {
-      return awaits && keeps_order() ? AwaitReplies(connection) : Placement::kHere;
+      return awaits && keeps_order() ? AwaitReplies(connection) : Route::Kind::kLocal;
     }
     return Send(connection, shards.front(), command, argv, hint);
   }
   if (awaits) return AwaitReplies(connection);
   // Scripts share what they run in: they have their turn, whatever they touch.
   const bool may_run = command.reach != Reach::kProcess || borrower_->in_turn();
-  if (borrower_->Has(shards) && alone && may_run) return Placement::kHere;
+  if (borrower_->Has(shards) && alone && may_run) return Route::Kind::kLocal;
   return AwaitShards(connection, shards);
 }
 
-Router::Placement CommandRouter::Send(Connection& connection, size_t shard, const Command& command,
-                                      Argv argv, const KeyRef& hint) {
+Route::Kind CommandRouter::Send(Connection& connection, size_t shard, const Command& command,
+                                Argv argv, const KeyRef& hint) {
   if (keeps_order() && connection.sent_to != shard && connection.session().replies.awaited() > 0) {
     return AwaitReplies(connection);
   }
   Buffer* const block = CommandBatch::BlockOf(batch_->current());
-  if (remote_->Send(connection, shard, command, argv, hint, block)) return Placement::kAway;
+  if (remote_->Send(connection, shard, command, argv, hint, block)) return Route::Kind::kSent;
   remote_->AwaitRoom(connection, shard);
-  return Placement::kWait;
+  return Route::Kind::kWait;
 }
 
-Router::Placement CommandRouter::AwaitShards(Connection& connection, ShardSet shards) {
+Route::Kind CommandRouter::AwaitShards(Connection& connection, ShardSet shards) {
   borrower_->Await(connection, shards);
-  return Placement::kWait;
+  return Route::Kind::kWait;
 }
 
-Router::Placement CommandRouter::AwaitReplies(Connection& connection) {
+Route::Kind CommandRouter::AwaitReplies(Connection& connection) {
   connection.waiting = Waiting::kReplies;
-  return Placement::kWait;
+  return Route::Kind::kWait;
 }
 
 }  // namespace torc

@@ -22,17 +22,19 @@ class CommandRouter final : public Router {
                 ShardBorrower* borrower, RemoteRequests* remote)
       : shard_(shard), options_(options), batch_(batch), borrower_(borrower), remote_(remote) {}
 
-  Placement Place(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
+  Route::Kind RouteOf(Session& session, const Command& command, Argv argv,
+                      const KeyRef& hint) override;
   void Notify(size_t shard, std::function<void()> notice) override {
     remote_->exchange()->Notify(shard, std::move(notice));
   }
 
  private:
-  Placement PlaceAny(Connection& connection, const Command& command, Argv argv, const KeyRef& hint);
-  Placement Send(Connection& connection, size_t shard, const Command& command, Argv argv,
-                 const KeyRef& hint);
-  Placement AwaitShards(Connection& connection, ShardSet shards);
-  static Placement AwaitReplies(Connection& connection);
+  Route::Kind RouteAny(Connection& connection, const Command& command, Argv argv,
+                       const KeyRef& hint);
+  Route::Kind Send(Connection& connection, size_t shard, const Command& command, Argv argv,
+                   const KeyRef& hint);
+  Route::Kind AwaitShards(Connection& connection, ShardSet shards);
+  static Route::Kind AwaitReplies(Connection& connection);
   bool keeps_order() const { return options_->pipeline_order == PipelineOrder::kStrict; }
 
   Shard* shard_;

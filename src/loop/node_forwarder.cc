@@ -6,7 +6,6 @@
 
 #include "base/key_slot.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "command/acl_user.h"
 #include "engine/shard.h"
 #include "loop/forwarded_scripts.h"
@@ -64,12 +63,14 @@ int64_t NodeForwarder::NowNs() const {
 // --- Where a command goes
 
 bool NodeForwarder::MayForward(const Session& session, const Command& command) {
-  return session.forward_round == 0 && session.tracking == nullptr && !command.SpeaksByPushes();
+  const bool needs_session = command.Has(kOwnSession) && command.Has(kWrite);
+  return session.forward_round == 0 && session.tracking == nullptr && !command.SpeaksByPushes() &&
+         !needs_session;
 }
 
-Forwarder::Placement NodeForwarder::AwaitReplies(Connection& connection) {
+Route NodeForwarder::AwaitReplies(Connection& connection) {
   connection.waiting = Waiting::kReplies;
-  return Placement::kWait;
+  return {.kind = Route::Kind::kWait};
 }
 
 bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
@@ -87,30 +88,29 @@ bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) c
          calls.roles != parts_.groups->role_changes();
 }
 
-Forwarder::Placement NodeForwarder::PlaceHere(Connection& connection, const Command& command) {
+Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, Route route) {
   const ForwardedCalls& calls = connection.forwarded;
   const bool ends_watch =
       command.Has(kOwnSession) && (command.full_name == "unwatch" ||
                                    command.full_name == "discard" || command.full_name == "reset");
   if (ends_watch && calls.awaited > 0) return AwaitReplies(connection);
   if (ends_watch) EndWatch(connection);
-  if (calls.awaited == 0 || command.Has(kOwnSession)) return Placement::kUsual;
+  if (calls.awaited == 0 || (command.Has(kOwnSession) && !command.Has(kWrite))) return route;
   // Its keys are others than those of the commands before it.
-  const bool is_independent = command.reach == Reach::kKeys &&
-                              parts_.groups->called_slot() != cluster::kNoSlot &&
+  const bool is_independent = command.reach == Reach::kKeys && route.slot != kNoSlot &&
                               !MustAwait(connection, NodeLink::Use::kShares);
-  return is_independent ? Placement::kUsual : AwaitReplies(connection);
+  return is_independent ? route : AwaitReplies(connection);
 }
 
-bool NodeForwarder::HasWatchMoved(const Connection& connection) const {
+bool NodeForwarder::HasWatchMoved(const Connection& connection, int called_slot) const {
   const cluster::ShardGroups& groups = *parts_.groups;
   const ForwardedCalls& calls = connection.forwarded;
   const auto has_left_here = [&](const auto& watched) {
     const int slot = KeySlot(watched.second.record->key).value();
-    return slot == groups.called_slot() || !groups.picture().IsLedHere(slot);
+    return slot == called_slot || !groups.picture().IsLedHere(slot);
   };
   const auto has_left_there = [&](int slot) {
-    return slot == groups.called_slot() || !Leads(*calls.own, slot);
+    return slot == called_slot || !Leads(*calls.own, slot);
   };
   return std::ranges::any_of(connection.session().watches, has_left_here) ||
          std::ranges::any_of(calls.watched_slots, has_left_there);
@@ -130,26 +130,22 @@ void NodeForwarder::LoseWatch(Connection& connection) {
   NoteForwards(connection);
 }
 
-Forwarder::Placement NodeForwarder::PlaceWatch(Connection& connection, Argv argv, bool is_elsewhere,
-                                               std::string_view* refusal) {
+Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) {
   const ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited > 0) return AwaitReplies(connection);
   // What is watched must be in one place.
-  const bool is_split =
-      is_elsewhere ? !connection.session().watches.empty() ||
-                         (calls.watches && !Leads(*calls.own, parts_.groups->called_slot()))
-                   : calls.watches;
-  if (is_split && !HasWatchMoved(connection)) {
-    *refusal = errors::kCrossSlot;
-    return Placement::kUsual;
-  }
+  const bool is_split = route.is_local() ? calls.watches
+                                         : !connection.session().watches.empty() ||
+                                               (calls.watches && !Leads(*calls.own, route.slot));
+  if (is_split && !HasWatchMoved(connection, route.slot)) return Route::Refused(errors::kCrossSlot);
   if (is_split) LoseWatch(connection);
-  if (!is_elsewhere) return Placement::kUsual;
-  return Send(connection, {.use = NodeLink::Use::kWatches, .only_reads = true},
+  if (route.is_local()) return route;
+  return Send(connection,
+              {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
               [&](Buffer* out) { AppendAofCommand(out, argv); });
 }
 
-Forwarder::Placement NodeForwarder::FailTransaction(Connection& connection) {
+Route NodeForwarder::FailTransaction(Connection& connection) {
   LoseWatch(connection);  // whatever is watched by now
   EndWatch(connection);
   Session& session = connection.session();
@@ -157,7 +153,7 @@ Forwarder::Placement NodeForwarder::FailTransaction(Connection& connection) {
   ++session.commands;
   if (session.reply_mode == ReplyMode::kOn) session.replies.bytes().Append(NothingFor(session));
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
-  return Placement::kAway;
+  return {.kind = Route::Kind::kSent};
 }
 
 bool NodeForwarder::KeepScripts(Session& session, const Command& command, Argv argv) {
@@ -165,7 +161,7 @@ bool NodeForwarder::KeepScripts(Session& session, const Command& command, Argv a
   const auto keep = [&](const Command& inner, Argv inner_argv) {
     if (!BringsScript(services, inner, inner_argv)) return true;
     if (services.router != nullptr &&
-        services.router->Place(session, command, argv, {}) != Router::Placement::kHere) {
+        services.router->RouteOf(session, command, argv, {}) != Route::Kind::kLocal) {
       return false;
     }
     if (parts_.shard->exclusive()) KeepScript(services, inner, inner_argv);
@@ -181,89 +177,79 @@ bool NodeForwarder::KeepScripts(Session& session, const Command& command, Argv a
   return true;
 }
 
-Forwarder::Placement NodeForwarder::PlaceTransaction(Connection& connection, const Command& command,
-                                                     Argv argv, bool is_elsewhere,
-                                                     std::string_view* refusal) {
+Route NodeForwarder::RouteTransaction(Connection& connection, const Command& command, Argv argv,
+                                      Route route) {
   Session& session = connection.session();
   const ForwardedCalls& calls = connection.forwarded;
   if ((calls.watches || calls.has_lost_watch) && calls.awaited > 0) return AwaitReplies(connection);
   if (session.transaction->aborted) {
     EndWatch(connection);
-    *refusal = {};
-    return Placement::kUsual;
+    return {};
   }
-  const bool is_here = refusal->empty() && parts_.groups->called_slot() != cluster::kNoSlot;
+  const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
+  const bool is_here = route.is_local() && route.slot != kNoSlot;
   const bool is_split = (calls.watches && is_here) || (is_elsewhere && !session.watches.empty());
-  if (calls.has_lost_watch || (is_split && HasWatchMoved(connection))) {
+  if (calls.has_lost_watch || (is_split && HasWatchMoved(connection, route.slot))) {
     return FailTransaction(connection);
   }
   if (is_split) {
     // What was watched and what is changed are in two places.
     EndWatch(connection);
-    *refusal = errors::kCrossSlot;
-    return Placement::kUsual;
+    return Route::Refused(errors::kCrossSlot);
   }
   if (!is_elsewhere && !calls.watches) {
-    if (!refusal->empty()) return Placement::kUsual;
-    return calls.awaited == 0 ? Placement::kUsual : AwaitReplies(connection);
+    return !route.is_local() || calls.awaited == 0 ? route : AwaitReplies(connection);
   }
-  if (!KeepScripts(session, command, argv)) return Placement::kWait;
+  if (!KeepScripts(session, command, argv)) return {.kind = Route::Kind::kWait};
   const Transaction& queue = *session.transaction;
   const Call call = {
       .use = calls.watches ? NodeLink::Use::kUsesWatch : NodeLink::Use::kShares,
+      .hash_slot = route.slot,
       .reply_count = static_cast<uint32_t>(queue.size() + 2),
       .only_reads = OnlyReads(queue),
   };
-  const Placement placement = Send(connection, call, [&](Buffer* out) {
-    AppendTransaction(out, parts_.shard->services(), queue);
-  });
-  if (placement == Placement::kAway) session.transaction.reset();
-  return placement;
+  route = Send(connection, call,
+               [&](Buffer* out) { AppendTransaction(out, parts_.shard->services(), queue); });
+  if (route.kind == Route::Kind::kSent) session.transaction.reset();
+  return route;
 }
 
-Forwarder::Placement NodeForwarder::Place(Session& session, const Command& command, Argv argv,
-                                          std::string_view* refusal) {
+Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv, Route route) {
   Connection& connection = *parts_.batch->current().connection;
   if (connection.forwarded.blocks) return AwaitReplies(connection);
-  const bool is_elsewhere =
-      (StartsWith(*refusal, ClusterFace::kMoved) || *refusal == errors::kSlotNotServed) &&
-      MayForward(session, command);
+  const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
-    return is_elsewhere ? Placement::kQueued : Placement::kUsual;
+    return is_elsewhere ? Route() : route;  // queued here; EXEC is routed for all
   }
   if (session.transaction != nullptr && command.Has(kRunsQueue)) {
-    return PlaceTransaction(connection, command, argv, is_elsewhere, refusal);
+    return RouteTransaction(connection, command, argv, route);
   }
-  if (command.full_name == "watch" && (is_elsewhere || refusal->empty())) {
-    return PlaceWatch(connection, argv, is_elsewhere, refusal);
-  }
-  if (!is_elsewhere) {
-    return refusal->empty() ? PlaceHere(connection, command) : Placement::kUsual;
-  }
+  if (!is_elsewhere && !route.is_local()) return route;
+  if (command.full_name == "watch") return RouteWatch(connection, argv, route);
+  if (route.is_local()) return RouteLocal(connection, command, route);
   // It would need a second link of its own.
-  if (command.Has(kBlocking) && connection.forwarded.watches) return Placement::kUsual;
+  if (command.Has(kBlocking) && connection.forwarded.watches) return route;
   const Call call = {
       .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
+      .hash_slot = route.slot,
       .only_reads = command.Has(kReadonly),
   };
   if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
-    return Placement::kWait;
+    return {.kind = Route::Kind::kWait};
   }
   return Send(connection, call,
               [&](Buffer* out) { AppendForwarded(out, parts_.shard->services(), command, argv); });
 }
 
-bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& request,
-                              std::string_view reply) {
+bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& request) {
   Session& session = connection.session();
-  if (!StartsWith(reply, "-MOVED ") || !MayForward(session, *request.command)) return false;
-  const std::vector<std::string_view> words = Split(reply, ' ');
+  if (!MayForward(session, *request.command)) return false;
   if (session.cluster != nullptr)
     session.cluster->seen_elsewhere[request.key.partition.value()] = true;
   Call call = {
       .client = &connection,
       .caller = CallerOf(session, request.write_copies),
-      .hash_slot = static_cast<int>(ParseInt64(words[1]).value_or(0)),
+      .hash_slot = request.moved_slot,
       .reply_slot = request.slot,
       .wants_reply = request.wants_reply,
       .only_reads = request.command->Has(kReadonly),
@@ -304,13 +290,12 @@ void NodeForwarder::NoteAwaited(Connection& connection) {
 }
 
 template <typename Write>
-Forwarder::Placement NodeForwarder::Send(Connection& connection, Call call, const Write& write) {
+Route NodeForwarder::Send(Connection& connection, Call call, const Write& write) {
   if (MustAwait(connection, call.use)) return AwaitReplies(connection);
   Session& session = connection.session();
   ForwardedCalls& calls = connection.forwarded;
   call.client = &connection;
   call.caller = CallerOf(session, session.write_copies);
-  call.hash_slot = parts_.groups->called_slot();
   NodeLink* const link = LinkFor(call);
   const bool is_behind = link != nullptr && link->waiting_bytes() > kWaitingBytesMax;
   if (is_behind && calls.awaited > 0) return AwaitReplies(connection);
@@ -328,7 +313,7 @@ Forwarder::Placement NodeForwarder::Send(Connection& connection, Call call, cons
     link->Add(call);
     if (filled_.empty() || filled_.back() != link) filled_.push_back(link);
   }
-  return Placement::kAway;
+  return {.kind = Route::Kind::kSent};
 }
 
 NodeLink* NodeForwarder::LinkFor(const Call& call) {

@@ -55,11 +55,10 @@ class NodeForwarder final : public Forwarder {
   // All parts must outlive it.
   explicit NodeForwarder(Parts parts);
 
-  Placement Place(Session& session, const Command& command, Argv argv,
-                  std::string_view* refusal) override;
-  // The reply of another shard to one of our clients' commands says that a node leads the slot by
-  // now: true if the command goes there, and its reply comes later.
-  bool TakesOver(Connection& connection, const Parcel::Request& request, std::string_view reply);
+  Route Reroute(Session& session, const Command& command, Argv argv, Route route) override;
+  // Another shard found that the slot of our client's request has moved to another node: true if
+  // the command goes there, and its reply comes later.
+  bool TakesOver(Connection& connection, const Parcel::Request& request);
 
   // Between the event loop and the execute phase: replies that have come.
   void TakeReplies();
@@ -80,29 +79,27 @@ class NodeForwarder final : public Forwarder {
   // Its clients' commands may go on to other nodes: not what another node has sent, nor what needs
   // more of the session than goes along.
   static bool MayForward(const Session& session, const Command& command);
-  Placement PlaceHere(Connection& connection, const Command& command);
-  Placement PlaceTransaction(Connection& connection, const Command& command, Argv argv,
-                             bool is_elsewhere, std::string_view* refusal);
-  Placement PlaceWatch(Connection& connection, Argv argv, bool is_elsewhere,
-                       std::string_view* refusal);
-  static Placement AwaitReplies(Connection& connection);
+  Route RouteLocal(Connection& connection, const Command& command, Route route);
+  Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
+  Route RouteWatch(Connection& connection, Argv argv, Route route);
+  static Route AwaitReplies(Connection& connection);
   bool Leads(const NodeLink& link, int slot) const;
-  // The call that was judged last belongs to another node than the connection's watched keys: is
-  // that because these have moved?
-  bool HasWatchMoved(const Connection& connection) const;
+  // A call for `called_slot` belongs to another node than the connection's watched keys: is that
+  // because these have moved?
+  bool HasWatchMoved(const Connection& connection, int called_slot) const;
   // The connection watches nothing at another node, and its next EXEC may run.
   void EndWatch(Connection& connection);
   // It watches nothing anywhere, and its next EXEC returns nil.
   void LoseWatch(Connection& connection);
   // EXEC returns nil.
-  Placement FailTransaction(Connection& connection);
+  Route FailTransaction(Connection& connection);
   // Keeps the scripts that a call brings (forwarded_scripts.h). False: it has to wait for the shards.
   bool KeepScripts(Session& session, const Command& command, Argv argv);
   // Whether a command with this use would overtake others of the connection.
   bool MustAwait(const Connection& connection, NodeLink::Use use) const;
   // `write`: puts the command into a buffer.
   template <typename Write>
-  Placement Send(Connection& connection, Call call, const Write& write);
+  Route Send(Connection& connection, Call call, const Write& write);
   // One more reply of the connection's comes from another node.
   void NoteAwaited(Connection& connection);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);

@@ -179,7 +179,8 @@ void RemoteRequests::HoldServed(Parcel& parcel) {
     auto& connection = *static_cast<Connection*>(request.origin);
     if (parcel.in_doubt) [[unlikely]]
       connection.Kill();
-    if (forwarder_ != nullptr && forwarder_->TakesOver(connection, request, reply)) continue;
+    const bool has_moved = request.moved_slot != kNoSlot;
+    if (has_moved && forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
     Answer(connection, request.slot, reply);
   }
   const Services& services = shard_->services();
@@ -251,7 +252,7 @@ bool RemoteRequests::RunNextLate() {
   // Within a command that yields they wait for its end.
   if (late_.empty() || shard_->yielding() || running_late_) return false;
   Parcel& parcel = *late_.front();
-  const Parcel::Request& request = *parcel.begin();
+  Parcel::Request& request = *parcel.begin();
   // A command of another shard's that has borrowed this one may have locked its keys.
   late_visitor_.db = request.db;
   if (shard_->MustStandBack(late_visitor_, *request.command, request.args)) return false;

@@ -75,7 +75,7 @@ class RemoteRequests final : private Exchange::Handler {
   bool Serve(Parcel& parcel) override;
   void Deliver(Parcel& parcel) override;
   // Runs one request of a parcel as `visitor`; its reply goes behind those before it.
-  void ServeOne(Session& visitor, Parcel& parcel, const Parcel::Request& request) {
+  void ServeOne(Session& visitor, Parcel& parcel, Parcel::Request& request) {
     visitor.db = request.db;
     visitor.id = request.client;
     visitor.protocol = request.protocol;
@@ -87,7 +87,9 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.forward_round = request.forward_round;
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(parcel.request_block());
-    shard_->Serve(visitor, *request.command, request.args, request.key);
+    const int moved_slot = shard_->Serve(visitor, *request.command, request.args, request.key);
+    if (moved_slot != kNoSlot) [[unlikely]]
+      request.moved_slot = static_cast<int16_t>(moved_slot);
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(nullptr);
     if (!visitor.noted.empty()) [[unlikely]]

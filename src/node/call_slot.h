@@ -2,13 +2,12 @@
 
 // The slot that a call belongs to.
 
+#include "base/ids.h"
 #include "command/arg_cursor.h"
 #include "command/command_registry.h"
 #include "store/database.h"
 
 namespace torc::cluster {
-
-inline constexpr int kNoSlot = -1;
 
 // Sets `*slot` if it is kNoSlot and the call has keys; false if these are in several slots, or in
 // another. `hint`: its first key, if that is known.

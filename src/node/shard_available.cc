@@ -73,33 +73,36 @@ bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv)
   return ModeOf(db, command, argv, {}) == KeyMode::kStrong;
 }
 
-std::string_view ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
-                                       const KeyRef& hint, int* slot) {
+Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint,
+                            int* slot) {
   const std::optional<KeyMode> mode = ModeOf(session.db, command, argv, hint);
   if (mode == KeyMode::kStrong) return JudgeStrong(session, command);
-  if (!mode) return kMixed;
+  if (!mode) return Route::Refused(kMixed);
   // A visitor's shard has taken the key for a strong one.
-  if (mode == KeyMode::kChanging || session.visiting) return kModeChanges;
+  if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
   *slot = kNoSlot;
-  if (session.transaction != nullptr) return kInTransaction;
+  if (session.transaction != nullptr) return Route::Refused(kInTransaction);
   if (parts_.node->FormOf(command) == nullptr) {
     return Refuse(command,
                   " does not work on available keys, which nodes change without agreement "
                   "(cluster-available-prefix)");
   }
-  if (!SlotOfCall(command, argv, hint, slot)) return errors::kCrossSlot;
-  const std::string_view verdict = JudgeAvailable(session, command, argv, *slot);
-  if (verdict != ClusterFace::kLater && verdict != ClusterFace::kAvailable) session.fetch_batch = 0;
-  return verdict;
+  if (!SlotOfCall(command, argv, hint, slot)) return Route::Refused(errors::kCrossSlot);
+  const Route route = JudgeAvailable(session, command, argv, *slot);
+  if (route.kind != Route::Kind::kRetry && route.kind != Route::Kind::kAvailable) {
+    session.fetch_batch = 0;
+  }
+  return route;
 }
 
-std::string_view ShardAvailable::JudgeStrong(const Session& session, const Command& command) {
+Route ShardAvailable::JudgeStrong(const Session& session, const Command& command) {
   if (command.Has(kRunsQueue) && session.transaction != nullptr) {
     // The policy may have changed since they were queued.
     std::vector<std::string_view> views;
     for (size_t i = 0; i < session.transaction->size(); ++i) {
       const Argv queued = session.transaction->Args(i, &views);
-      if (!AreAllStrong(session.db, session.transaction->command(i), queued)) return kInTransaction;
+      if (!AreAllStrong(session.db, session.transaction->command(i), queued))
+        return Route::Refused(kInTransaction);
     }
   }
   constexpr std::string_view kOfAllKeys[] = {"scan", "keys", "dbsize", "randomkey", "flushdb"};
@@ -110,67 +113,63 @@ std::string_view ShardAvailable::JudgeStrong(const Session& session, const Comma
   return Refuse(command, " does not see available keys: CLUSTER SCANAVAILABLE lists them");
 }
 
-std::string_view ShardAvailable::Refuse(const Command& command, std::string_view why) {
+Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
   refusal_ = "ERR ";
   for (const char c : command.full_name) refusal_ += c == '|' ? ' ' : ToUpper(c);
-  return refusal_ += why;
+  return Route::Refused(refusal_ += why);
 }
 
-std::string_view ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
-                                                int slot) {
-  if (parts_.picture->primaries.empty()) return errors::kClusterDown;
-  if (parts_.node->is_broken()) return SendToPrimary(session, slot);
+Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
+                                     int slot) {
+  if (parts_.picture->primaries.empty()) return Route::Refused(errors::kClusterDown);
+  if (parts_.node->is_broken()) return SendToPrimary(slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
-  const ClusterNodeView* const owner =
-      reads_several && parts_.forwards ? nullptr : OwnerElsewhere(slot);
-  if (owner == nullptr) {
-    return reads_several ? AwaitCopies(session, command, argv) : ClusterFace::kAvailable;
-  }
-  WriteMoved(slot, *owner, session, parts_.picture->endpoint_type, &refusal_);
-  return refusal_;
+  const auto owner = reads_several && parts_.forwards ? std::nullopt : OwnerElsewhere(slot);
+  if (owner) return Route::Redirect(*owner);
+  if (reads_several) return AwaitCopies(session, command, argv);
+  return {.kind = Route::Kind::kAvailable};
 }
 
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
 // nothing, as long as another can.
-std::string_view ShardAvailable::SendToPrimary(const Session& session, int slot) {
+Route ShardAvailable::SendToPrimary(int slot) const {
   const ClusterPicture& picture = *parts_.picture;
   const PartitionId partition =
       PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count);
   const uint16_t place = picture.primaries[partition.value()];
   if (place == ClusterPicture::kNobody || picture.nodes[place].myself ||
       picture.nodes[place].failed) {
-    return kNotWritten;
+    return Route::Refused(kNotWritten);
   }
-  WriteMoved(slot, picture.nodes[place], session, picture.endpoint_type, &refusal_);
-  return refusal_;
+  return Route::Redirect(place);
 }
 
 // One that can be reached. If there is none this node takes the owners' place, until they are back.
-const ClusterNodeView* ShardAvailable::OwnerElsewhere(int slot) const {
+std::optional<uint16_t> ShardAvailable::OwnerElsewhere(int slot) const {
   const ClusterPicture& picture = *parts_.picture;
   const size_t partition =
       PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count).value();
-  const ClusterNodeView* target = nullptr;
+  std::optional<uint16_t> target;
   const auto is_here = [&](uint16_t place) {
     if (place == ClusterPicture::kNobody) return false;
     const ClusterNodeView& node = picture.nodes[place];
-    if (target == nullptr && !node.failed && !node.suspect) target = &node;
+    if (!target && !node.failed && !node.suspect) target = place;
     return node.myself;
   };
   const bool is_own = is_here(picture.primaries[partition]) ||
                       std::ranges::any_of(picture.replicas[partition], is_here);
-  return is_own ? nullptr : target;
+  return is_own ? std::nullopt : target;
 }
 
-std::string_view ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv argv) {
+Route ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv argv) {
   if (session.fetch_batch == 0) {
     session.fetch_batch = parts_.node->Fetch(session.db, command, argv);
     parts_.wake_consensus();
   }
-  if (session.fetch_batch <= parts_.node->fetched()) return ClusterFace::kAvailable;
+  if (session.fetch_batch <= parts_.node->fetched()) return {.kind = Route::Kind::kAvailable};
   asked_ = std::max(asked_, session.fetch_batch);
-  return ClusterFace::kLater;
+  return kRetryRoute;
 }
 
 // --- Running it

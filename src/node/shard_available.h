@@ -43,9 +43,8 @@ class ShardAvailable {
 
   // Else all keys are strong, and nothing below is called for a command.
   bool in_use() const { return parts_.picture->policy != nullptr; }
-  // As ClusterFace::Refusal; empty if the call's keys are strong. Else `*slot` is theirs.
-  std::string_view Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint,
-                         int* slot);
+  // As ClusterFace::RouteOf; local if the call's keys are strong. Else `*slot` is theirs.
+  Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint, int* slot);
   bool AreAllStrong(DbIndex db, const Command& command, Argv argv) const;
   // Brings the available strings that these commands name towards the cache.
   void Prefetch(DbIndex db, std::span<const PreparedCommand> commands);
@@ -77,13 +76,13 @@ class ShardAvailable {
   // Nothing if some keys are strong and some available.
   std::optional<KeyMode> ModeOf(DbIndex db, const Command& command, Argv argv,
                                 const KeyRef& hint) const;
-  std::string_view JudgeStrong(const Session& session, const Command& command);
-  std::string_view JudgeAvailable(Session& session, const Command& command, Argv argv, int slot);
-  // Null if this node serves the slot.
-  std::string_view SendToPrimary(const Session& session, int slot);
-  const ClusterNodeView* OwnerElsewhere(int slot) const;
-  std::string_view AwaitCopies(Session& session, const Command& command, Argv argv);
-  std::string_view Refuse(const Command& command, std::string_view why);
+  Route JudgeStrong(const Session& session, const Command& command);
+  Route JudgeAvailable(Session& session, const Command& command, Argv argv, int slot);
+  Route SendToPrimary(int slot) const;
+  // An index into the nodes; nothing if this node serves the slot.
+  std::optional<uint16_t> OwnerElsewhere(int slot) const;
+  Route AwaitCopies(Session& session, const Command& command, Argv argv);
+  Route Refuse(const Command& command, std::string_view why);
 
   Parts parts_;
   Awaited awaited_;  // since the last TakeAwaited

@@ -52,8 +52,8 @@ CopyReads::Verdict ShardGroups::JudgeFormerLead(const CopyReads::Read& read) {
   return copy_reads_.Await(read, read.came_us);
 }
 
-std::string_view ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv argv,
-                                             std::optional<int64_t> came_us) {
+Route ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv argv,
+                                  std::optional<int64_t> came_us) {
   const bool is_scan = command.full_name == "scan";
   if (!is_scan && !IsFlushCall(command, argv)) return {};
   ClusterSession& client = SessionOf(session);
@@ -65,25 +65,26 @@ std::string_view ShardGroups::JudgeWholeNode(Session& session, const Command& co
   if (!is_scan && parts_.shard->services().process->pause.ActiveAt(parts_.shard->now())) return {};
   const int64_t now_us = parts_.now().value();
   const int64_t since_us = came_us.value_or(now_us);
-  std::string_view verdict;
+  Route route;
   if (picture_.primaries.empty() && parts_.board->former_leads.has_recovered()) {
-    verdict = now_us < since_us + kFlushPatienceUs ? kLater : errors::kClusterDown;
+    route =
+        now_us < since_us + kFlushPatienceUs ? kRetryRoute : Route::Refused(errors::kClusterDown);
   } else if (is_scan) {
-    verdict = JudgeScan(argv, since_us);
+    route = JudgeScan(argv, since_us);
   } else {
     const bool is_of_one = command.full_name == "flushdb";
-    verdict = JudgeFlush(client, is_of_one ? std::optional(session.db) : std::nullopt, since_us);
+    route = JudgeFlush(client, is_of_one ? std::optional(session.db) : std::nullopt, since_us);
   }
-  if (verdict == kLater) copy_reads_.RetryAt(now_us + kLookAgainUs);
+  if (route.kind == Route::Kind::kRetry) copy_reads_.RetryAt(now_us + kLookAgainUs);
   // It is judged again when all shards are borrowed.
-  if (verdict == kLater || (verdict.empty() && !parts_.shard->exclusive())) {
+  if (route.kind == Route::Kind::kRetry || (route.is_local() && !parts_.shard->exclusive())) {
     client.waits_since_us = since_us;
   }
-  return verdict;
+  return route;
 }
 
 // The copies that the scan reads have all that was acknowledged before it began.
-std::string_view ShardGroups::JudgeScan(Argv argv, int64_t came_us) {
+Route ShardGroups::JudgeScan(Argv argv, int64_t came_us) {
   const std::optional<uint64_t> cursor = ParseScanCursor(argv[1]);
   if (!cursor || picture_.primaries.empty()) return {};
   FormerLeads& former = parts_.board->former_leads;
@@ -95,17 +96,17 @@ std::string_view ShardGroups::JudgeScan(Argv argv, int64_t came_us) {
   const NodeCursor at(*cursor, static_cast<int>(groups_.size()), now_ms / 1000);
   const int64_t now_us = parts_.now().value();
   const int64_t needed_us = std::min(came_us, now_us + ((at.began_s + 1) * 1000 - now_ms) * 1000);
-  std::string_view verdict;
+  Route route;
   for (uint64_t i = at.partition; i < groups_.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (GroupOf(partition).leading || !former.IsScanned(partition, at.began_s)) continue;
     const int64_t current_us = Of(partition).copy_reads_.current_us(partition);
     if (current_us == CopyReads::kNoCopy) continue;
     const auto copy = copy_reads_.Await({partition, {}, current_us, came_us, now_us}, needed_us);
-    if (copy == CopyReads::Verdict::kPrimary) return kScanUnconfirmed;
-    if (copy == CopyReads::Verdict::kLater) verdict = kLater;
+    if (copy == CopyReads::Verdict::kPrimary) return Route::Refused(kScanUnconfirmed);
+    if (copy == CopyReads::Verdict::kLater) route = kRetryRoute;
   }
-  return verdict;
+  return route;
 }
 
 ClusterFace::Scanned ShardGroups::ScanOf(PartitionId partition, int64_t began_s) const {
@@ -120,12 +121,11 @@ ClusterFace::Scanned ShardGroups::ScanOf(PartitionId partition, int64_t began_s)
 }
 
 // What the node has handed over is flushed first, where it is now; then what it leads.
-std::string_view ShardGroups::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db,
-                                         int64_t came_us) {
+Route ShardGroups::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us) {
   const int64_t until_us = came_us + kFlushPatienceUs;
   const bool is_late = parts_.now().value() >= until_us;
   if (client.flush != nullptr && !client.flush->is_done) {
-    return is_late ? kFlushUnconfirmed : kLater;
+    return is_late ? Route::Refused(kFlushUnconfirmed) : kRetryRoute;
   }
   client.flushed.resize(groups_.size());
   const int64_t now_s = NowS();
@@ -140,17 +140,17 @@ std::string_view ShardGroups::JudgeFlush(ClusterSession& client, std::optional<D
     }
   }
   // A unit in the middle of a hand-over would end the reign, and the client's connection.
-  if (handed_over.empty()) return hands_over && !is_late ? kLater : std::string_view();
+  if (handed_over.empty()) return hands_over && !is_late ? kRetryRoute : Route();
   // Who tidies up such a node does not mean the cluster's keys.
-  if (IsDrained(picture_)) return kFlushAfterDrain;
-  if (is_late) return kFlushUnconfirmed;
+  if (IsDrained(picture_)) return Route::Refused(kFlushAfterDrain);
+  if (is_late) return Route::Refused(kFlushUnconfirmed);
   for (const PartitionId partition : handed_over) client.flushed[partition.value()] = true;
   client.flush = std::make_shared<RemoteFlush>();
   client.flush->partitions = std::move(handed_over);
   client.flush->db = db;
   client.flush->until_us = until_us;
   outgoing_.push_back({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
-  return kLater;
+  return kRetryRoute;
 }
 
 // With all shards.

@@ -118,7 +118,6 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   ShardAvailable& available() { return available_; }
 
   // --- For commands that other nodes have to run (loop/node_forwarder.h)
-  int called_slot() const { return slot_; }  // of the call that was judged last; kNoSlot: any
   // Who leads a slot, as a place in the picture's nodes; kNobody: that is not known.
   uint16_t PrimaryOf(int slot) const { return PrimaryOf(PartitionOfSlot(slot)); }
   uint64_t role_changes() const { return role_changes_; }  // counts changes in who leads what
@@ -132,9 +131,8 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void FollowText(const SharedChange& change);
 
   // --- ClusterFace
-  std::string_view Refusal(Session& session, const Command& command, Argv argv,
-                           const KeyRef& hint) override;
-  std::string_view Redirection(const Session& session) override;
+  Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
+  std::string_view Redirection(const Session& session, const Route& route) override;
   bool AdmitsRead(Session& session, PartitionId partition) override;
   const Command& AvailableForm(const Command& command) const override {
     return available_.FormOf(command);
@@ -239,14 +237,15 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
   bool SlotOfQueue(const Session& session, int* slot) const;
   PartitionId PartitionOfSlot(int slot) const;
-  // Why a call for this partition, which is not led here, is refused.
-  std::string_view Elsewhere(PartitionId partition) const;
+  // RouteOf but for the slot, which it leaves in slot_.
+  Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  // The route to the leader of a partition that is not led here.
+  Route Elsewhere(PartitionId partition) const;
   // Another node's clients sent a command over `session` whose slot is not served here.
   bool HasRefused(const Session& session) const;
   void NoteRefused(const Session& session);
-  // Refusal, of a partition that is not led here. `came_us`: of a read that has waited.
-  std::string_view JudgeElsewhere(Session& session, const Command& command,
-                                  std::optional<int64_t> came_us);
+  // The route for a partition that is not led here. `came_us`: of a read that has waited.
+  Route JudgeElsewhere(Session& session, const Command& command, std::optional<int64_t> came_us);
   uint16_t PrimaryOf(PartitionId partition) const;
   bool PrimaryElsewhere(PartitionId partition) const;
   // Clients that wait for keys of the partition, watch them, keep copies of them or listen to its
@@ -260,11 +259,11 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void ReleaseSpareRoom();
   // A slice of the look that a change of the policy takes. True if there is more.
   bool Survey();
-  // --- shard_former_leads.cc. The Judge… return what Refusal does.
-  std::string_view JudgeWholeNode(Session& session, const Command& command, Argv argv,
-                                  std::optional<int64_t> came_us);
-  std::string_view JudgeScan(Argv argv, int64_t came_us);
-  std::string_view JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us);
+  // --- shard_former_leads.cc. The Judge… return a local route if the call may run.
+  Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
+                       std::optional<int64_t> came_us);
+  Route JudgeScan(Argv argv, int64_t came_us);
+  Route JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us);
   CopyReads::Verdict JudgeFormerLead(const CopyReads::Read& read);
   void FlushForOther(PartitionId partition, Term term, UnitNumber number,
                      std::optional<DbIndex> db);

@@ -98,18 +98,25 @@ bool ShardGroups::AdmitsRead(Session& session, PartitionId partition) {
   return true;
 }
 
-std::string_view ShardGroups::Refusal(Session& session, const Command& command, Argv argv,
-                                      const KeyRef& hint) {
+Route ShardGroups::RouteOf(Session& session, const Command& command, Argv argv,
+                           const KeyRef& hint) {
+  Route route = Judge(session, command, argv, hint);
+  route.slot = slot_;
+  return route;
+}
+
+[[gnu::always_inline]] inline Route ShardGroups::Judge(Session& session, const Command& command,
+                                                       Argv argv, const KeyRef& hint) {
   // A visitor's was decided where its client is.
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;
   if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
   if (available_.in_use()) [[unlikely]] {
-    const std::string_view verdict = available_.Judge(session, command, argv, hint, &slot_);
-    if (!verdict.empty() && command.Has(kWrite) && !session.visiting) {
+    const Route route = available_.Judge(session, command, argv, hint, &slot_);
+    if (!route.is_local() && command.Has(kWrite) && !session.visiting) {
       for (auto& writes : ClusterPartOf(session, parts_).writes) writes.has_available = true;
     }
-    if (!verdict.empty()) return verdict;
+    if (!route.is_local()) return route;
   }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
@@ -118,14 +125,14 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   slot_ = slot;
   write_copies_ = session.write_copies == WriteCopies::kConfigured ? *parts_.write_copies
                                                                    : session.write_copies;
-  if (!fits) return errors::kCrossSlot;
+  if (!fits) return Route::Refused(errors::kCrossSlot);
   if (slot == kNoSlot) {
     const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate);
-    if (publishes && !session.visiting && parts_.board->messages_out.is_full()) return kLater;
+    if (publishes && !session.visiting && parts_.board->messages_out.is_full()) return kRetryRoute;
     if (command.spec.name == "readonly") ClusterPartOf(session, parts_).said_readonly = true;
     if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
-      const std::string_view verdict = JudgeWholeNode(session, command, argv, came_us);
-      if (!verdict.empty()) return verdict;
+      const Route route = JudgeWholeNode(session, command, argv, came_us);
+      if (!route.is_local()) return route;
     }
     const bool may_write =
         command.Has(kWrite) || runs_queue || command.spec.group == torc::Group::kScripting;
@@ -133,20 +140,21 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
     return {};
   }
   if (session.forward_round != 0 && HasRefused(session)) [[unlikely]]
-    return kBehindRefused;
+    return Route::Refused(kBehindRefused);
   const PartitionId partition = PartitionOfSlot(slot);
   if (Of(partition).paused_.Has(partition)) {
     // A copy needs no primary.
-    if (GroupOf(partition).leading || session.forward_round != 0) return kLater;
-    const std::string_view verdict = JudgeElsewhere(session, command, came_us);
-    return session.reads_copy ? verdict : kLater;
+    if (GroupOf(partition).leading || session.forward_round != 0) return kRetryRoute;
+    const Route route = JudgeElsewhere(session, command, came_us);
+    return session.reads_copy ? route : kRetryRoute;
   }
   // A visitor's was let in where its client is.
   if (MayGrow(session, command) && !session.visiting && GroupOf(partition).leading) {
     const size_t bytes = runs_queue ? session.transaction->allocated_bytes() : BytesOf(argv);
     const size_t limit_bytes = parts_.shard->eviction().budget().limit_bytes();
-    if (limit_bytes != 0 && bytes > limit_bytes && command.Has(kDenyOom)) return errors::kOom;
-    if (!window_.Admits(bytes)) return kLater;
+    if (limit_bytes != 0 && bytes > limit_bytes && command.Has(kDenyOom))
+      return Route::Refused(errors::kOom);
+    if (!window_.Admits(bytes)) return kRetryRoute;
   }
   if (!command.Has(kReadonly)) NoteWrite(session, partition, write_copies_, parts_);
   if (GroupOf(partition).leading) {
@@ -161,15 +169,15 @@ std::string_view ShardGroups::Refusal(Session& session, const Command& command, 
   if (!PrimaryElsewhere(partition) && picture_count_ < Of(partition).picture_count_) {
     // The partition's shard has heard who leads now, and this one is about to.
     copy_reads_.RetryAt(parts_.now().value() + CopyReads::kPatienceUs);
-    return kLater;
+    return kRetryRoute;
   }
   // Any node begins a walk.
   if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
   return JudgeElsewhere(session, command, came_us);
 }
 
-std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& command,
-                                             std::optional<int64_t> came_us) {
+Route ShardGroups::JudgeElsewhere(Session& session, const Command& command,
+                                  std::optional<int64_t> came_us) {
   if (session.forward_round != 0) NoteRefused(session);
   const PartitionId partition = PartitionOfSlot(slot_);
   if (session.forward_round != 0 || session.visiting) return Elsewhere(partition);
@@ -179,7 +187,7 @@ std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& co
     if (!shared_.empty() || !text_waits_.empty() ||
         now_us < parts_.board->text_kept_at_us + kTextSpreadsUs) {
       copy_reads_.RetryAt(now_us + kTextSpreadsUs / 10);
-      return kLater;
+      return kRetryRoute;
     }
   }
   ReadLevel level = session.reads;
@@ -202,11 +210,11 @@ std::string_view ShardGroups::JudgeElsewhere(Session& session, const Command& co
     session.reads_copy = verdict == CopyReads::Verdict::kHere;
     if (verdict == CopyReads::Verdict::kLater) {
       client.waits_since_us = read.came_us;
-      return kLater;
+      return kRetryRoute;
     }
   }
   if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
-  return session.reads_copy && !Holds(partition) ? "" : Elsewhere(partition);
+  return session.reads_copy && !Holds(partition) ? Route() : Elsewhere(partition);
 }
 
 std::string_view ShardGroups::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
@@ -289,14 +297,14 @@ bool ShardGroups::PrimaryElsewhere(PartitionId partition) const {
   return primary != ClusterPicture::kNobody && !picture_.nodes[primary].myself;
 }
 
-std::string_view ShardGroups::Elsewhere(PartitionId partition) const {
-  if (picture_.primaries.empty()) return errors::kClusterDown;
-  return PrimaryElsewhere(partition) ? kMoved : errors::kSlotNotServed;
+Route ShardGroups::Elsewhere(PartitionId partition) const {
+  if (picture_.primaries.empty()) return Route::Refused(errors::kClusterDown);
+  return PrimaryElsewhere(partition) ? Route::Redirect(PrimaryOf(partition))
+                                     : Route{.kind = Route::Kind::kNoLeader};
 }
 
-std::string_view ShardGroups::Redirection(const Session& session) {
-  const ClusterNodeView& node = picture_.nodes[picture_.primaries[PartitionOfSlot(slot_).value()]];
-  WriteMoved(slot_, node, session, picture_.endpoint_type, &redirect_);
+std::string_view ShardGroups::Redirection(const Session& session, const Route& route) {
+  WriteMoved(route.slot, picture_.nodes[route.node], session, picture_.endpoint_type, &redirect_);
   // Seldom written: all shards share the line.
   if (!parts_.board->has_redirected) parts_.board->has_redirected = true;
   return redirect_;

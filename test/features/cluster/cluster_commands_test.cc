@@ -34,8 +34,11 @@ class FakeCluster final : public ClusterFace {
     picture_.primaries = {0, 0, 1, 0};
     picture_.replicas = {{1}, {1}, {0}, {1}};
   }
-  std::string_view Refusal(Session&, const Command&, Argv argv, const KeyRef&) override {
-    return argv.size() > 1 && argv[1] == "elsewhere" ? "MOVED 1 10.0.0.2:6379" : "";
+  Route RouteOf(Session&, const Command&, Argv argv, const KeyRef&) override {
+    return argv.size() > 1 && argv[1] == "elsewhere" ? Route::Redirect(1) : Route();
+  }
+  std::string_view Redirection(const Session&, const Route&) override {
+    return "MOVED 1 10.0.0.2:6379";
   }
   bool ReadCopy(Session&, Argv) override { return false; }
   std::string_view RefusalInScript(DbIndex, const Command&, Argv) override { return {}; }

@@ -1,0 +1,43 @@
+#pragma once
+
+// Route: where a command runs. Three parties decide in turn, each refining the route so far: the
+// cluster (which node serves the keys), the forwarder (cluster-forward), and the router of a process
+// with several shards.
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/ids.h"
+
+namespace torc {
+
+struct Route {
+  enum class Kind : uint8_t {
+    kLocal,      // runs on this shard, now
+    kAvailable,  // likewise, in its form for available keys
+    kSent,       // went to another shard or node; the reply comes later
+    kRetry,      // nothing happened; tried again when a transfer, a copy or memory is ready
+    kWait,       // nothing happened; tried again when earlier replies or other shards are there
+    kAnswered,   // needs no run: a follower's copy has replied
+    kRedirect,   // `node` serves the slot: MOVED, unless it is forwarded
+    kNoLeader,   // no leader of the slot is known: an error, unless it is forwarded
+    kRefused,    // the client gets `error`
+  };
+
+  static constexpr Route Refused(std::string_view error) {
+    return {.kind = Kind::kRefused, .error = error};
+  }
+  static constexpr Route Redirect(uint16_t node) { return {.kind = Kind::kRedirect, .node = node}; }
+
+  bool is_local() const { return kind == Kind::kLocal; }
+  bool is_for_another_node() const { return kind == Kind::kRedirect || kind == Kind::kNoLeader; }
+
+  Kind kind = Kind::kLocal;
+  uint16_t node = 0;         // of kRedirect: an index into the cluster map's nodes
+  int slot = kNoSlot;        // of the command's keys
+  std::string_view error{};  // of kRefused; valid until the next command is routed
+};
+
+inline constexpr Route kRetryRoute{.kind = Route::Kind::kRetry};
+
+}  // namespace torc
