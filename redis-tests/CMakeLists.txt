@@ -272,7 +272,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --partitions 16 --threads 1 2 --pause 0.02 --operators)
   set_tests_properties(redis_cluster_operators PROPERTIES TIMEOUT 300)
   # The same server with one bug of five in it, for cluster/planted.py. Only the room that has them is compiled again.
-  file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cc)
+  file(GLOB_RECURSE node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cc)
   add_executable(torc-server-planted EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/main.cc ${node_sources})
   target_compile_definitions(torc-server-planted PRIVATE TORC_PLANTED_DRIVER_BUGS)
   target_link_libraries(torc-server-planted PRIVATE torc_server)

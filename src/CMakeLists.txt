@@ -1,8 +1,8 @@
-# torc_room(<dir> DEPS <rooms and packages>): the static library torc_<name> of all .cc files of a room.
+# torc_room(<dir> DEPS <rooms and packages>): the static library torc_<name> of all .cc files of a room and its folders.
 function(torc_room dir)
   cmake_parse_arguments(ROOM "" "" "DEPS" ${ARGN})
   string(REPLACE "/" "_" name ${dir})
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*.cc)
   if(NOT sources)
     return()
   endif()

@@ -4,15 +4,16 @@
 - Rooms: the table in src/README.md says which room lies on which floor; an include goes to a lower floor.
 - Packages: who alone may name libuv, jemalloc, Abseil's text functions, Lua.
 - Calls that make behaviour depend on the machine (clocks, randomness, files, sockets, threads) stay at the edge.
-- The files of a folder are compiled together, so functions in their unnamed namespaces have different names: another
+- The files of a room are compiled together, so functions in their unnamed namespaces have different names: another
   file's would be called where it fits better, without a word from the compiler.
-- Length of files and functions, functions of a class; `#pragma once`; no postponed work in comments.
+- Length of files and functions, functions of a class, files of a folder; `#pragma once`; no postponed work in comments.
 - Pages: links within the repository lead somewhere; directives, commands and messages in tables are the server's.
 
 Prints one line per finding, `path:line: rule: what`, and exits 1 if there was any. An exception is a line in
 EXCEPTIONS with its reason; one that is no longer needed is a finding itself, so the list only gets shorter.
 """
 
+import collections
 import os
 import re
 import subprocess
@@ -25,8 +26,8 @@ import pages  # noqa: E402
 # (rule, path): the reason why this file of this repository may break this rule.
 EXCEPTIONS = {
     ("class-size", "src/cluster/node.h"): "how a cluster is founded is to be a type of its own",
-    ("class-size", "src/node/consensus.h"): "what operators ask for is to be a type of its own",
-    ("class-size", "src/node/shard_groups.h"): "what nodes share of users and functions is to be a type of its own",
+    ("class-size", "src/node/driver/consensus.h"): "what operators ask for is to be a type of its own",
+    ("class-size", "src/node/shard/shard_groups.h"): "what nodes share of users and functions is to be a type of its own",
     ("class-size", "src/store/keyspace.h"): "is divided when partitions become objects of the store",
 }
 
@@ -35,6 +36,7 @@ LINES_MAX_HEADER = 350
 LINES_MAX_TEST = 800
 LINES_MAX_FUNCTION = 70
 FUNCTIONS_MAX_CLASS = 60  # declared: beyond, nobody knows what all of them may rely on
+FILES_MAX_FOLDER = 60  # of C++
 LINES_MAX_TEST_CASE = 100  # a list of expectations reads straight down
 
 # What an include of it proves, and the rooms that may.
@@ -138,7 +140,7 @@ class Tidy:
         self.root = root
         self.exceptions = exceptions
         self.used = set()
-        self.unnamed = {}  # (folder, function in an unnamed namespace) → the file that has it
+        self.unnamed = {}  # (room, function in an unnamed namespace) → the file that has it
         self.findings = []
         self.rooms = Rooms(self.read("src/README.md"))
 
@@ -162,6 +164,9 @@ class Tidy:
                 self.check_text(path)
             if path.endswith(CXX):
                 self.check_cxx(path)
+        for folder, count in collections.Counter(os.path.dirname(path) for path in paths if path.endswith(CXX)).items():
+            if count > FILES_MAX_FOLDER:
+                self.report(folder, 1, "folder-size", f"{count} files, at most {FILES_MAX_FOLDER}: give its parts folders")
         for finding in pages.findings(self.root, paths, self.read):
             self.report(*finding)
         if not self.rooms.floors:
@@ -236,8 +241,10 @@ class Tidy:
     def check_unnamed(self, path, text):
         if not path.endswith(".cc") or path.endswith(("_main.cc", "_fuzz.cc")):
             return
+        top, below = path.split("/", 1)
+        room = f"{top}/{self.rooms.of(below) or os.path.dirname(below)}"
         for line, name in cxx_text.unnamed_names(text):
-            other = self.unnamed.setdefault((os.path.dirname(path), name), path)
+            other = self.unnamed.setdefault((room, name), path)
             if other != path:
                 self.report(path, line, "shared-name", f"{name} is in {other} too, and they are compiled together")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes down what the nodes of a cluster say to one another, for test/cluster/former_frames_test.cc: today's server has to
+"""Writes down what the nodes of a cluster say to one another, for test/cluster/wire/former_frames_test.cc: today's server has to
 understand it.
 
 record_frames.py --server PATH --write former/NAME/frames

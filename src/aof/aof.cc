@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "command/latency_monitor.h"
+#include "command/stats/latency_monitor.h"
 #include "features/scripting/scripting.h"
 #include "resp/errors.h"
 

@@ -1,8 +1,8 @@
 // What INFO says about the append-only log.
 
 #include "aof/aof.h"
-#include "command/cluster_face.h"
-#include "command/cluster_health.h"
+#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_health.h"
 
 namespace torc {
 

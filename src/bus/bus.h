@@ -19,7 +19,7 @@
 //   Losses     The protocols above repeat what is lost, so the bus may lose frames: those that were
 //              on their way when a connection ended, those that waited for a dial that failed, and
 //              the oldest ones for a peer that reads too slowly. Losses are counted.
-//   Protection Every connection begins with hellos (cluster/wire_frame.h) and draws session numbers
+//   Protection Every connection begins with hellos (cluster/wire/wire_frame.h) and draws session numbers
 //              of its own, so what was recorded on one is worth nothing on another. Without a
 //              secret and without TLS there is nothing but loopback: see exposure.h.
 //              Hellos carry the cluster id, and nodes with different ones refuse each other. A
@@ -34,9 +34,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/gossip_types.h"
+#include "cluster/gossip/gossip_types.h"
 #include "cluster/ids.h"
-#include "cluster/wire_frame.h"
+#include "cluster/wire/wire_frame.h"
 #include "torc/status.h"
 
 namespace torc {

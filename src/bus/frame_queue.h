@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "cluster/wire_frame.h"
+#include "cluster/wire/wire_frame.h"
 
 namespace torc::cluster {
 

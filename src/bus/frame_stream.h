@@ -10,7 +10,7 @@
 #include <span>
 #include <string_view>
 
-#include "cluster/wire_frame.h"
+#include "cluster/wire/wire_frame.h"
 #include "net/input_buffer.h"
 
 namespace torc::cluster {

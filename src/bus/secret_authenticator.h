@@ -16,7 +16,7 @@
 #include <memory>
 #include <string_view>
 
-#include "cluster/wire_frame.h"
+#include "cluster/wire/wire_frame.h"
 
 struct evp_cipher_ctx_st;
 

@@ -4,10 +4,10 @@
 #include <map>
 #include <utility>
 
-#include "cluster/address_text.h"
-#include "cluster/generation.h"
-#include "cluster/placement_codec.h"
-#include "cluster/topology_voters.h"
+#include "cluster/placement/placement_codec.h"
+#include "cluster/raft/generation.h"
+#include "cluster/topology/topology_voters.h"
+#include "cluster/wire/address_text.h"
 
 namespace torc::cluster {
 

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "cluster/gossip.h"
-#include "cluster/group_table.h"
-#include "cluster/node_codec.h"
+#include "cluster/gossip/gossip.h"
 #include "cluster/node_types.h"
-#include "cluster/placement_of_topology.h"
-#include "cluster/topology_follower.h"
+#include "cluster/placement/placement_of_topology.h"
+#include "cluster/raft/group_table.h"
+#include "cluster/topology/topology_follower.h"
+#include "cluster/wire/node_codec.h"
 
 namespace torc::cluster {
 

@@ -4,10 +4,10 @@
 #include <iterator>
 
 #include "base/check.h"
-#include "cluster/address_text.h"
-#include "cluster/generation.h"
-#include "cluster/gossip_codec.h"
-#include "cluster/topology_codec.h"
+#include "cluster/gossip/gossip_codec.h"
+#include "cluster/raft/generation.h"
+#include "cluster/topology/topology_codec.h"
+#include "cluster/wire/address_text.h"
 
 namespace torc::cluster {
 namespace {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "cluster/address_text.h"
 #include "cluster/node.h"
-#include "cluster/placement_codec.h"
-#include "cluster/placement_witnesses.h"
-#include "cluster/topology_codec.h"
+#include "cluster/placement/placement_codec.h"
+#include "cluster/placement/placement_witnesses.h"
+#include "cluster/topology/topology_codec.h"
+#include "cluster/wire/address_text.h"
 
 namespace torc::cluster {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "cluster/generation.h"
 #include "cluster/node.h"
+#include "cluster/raft/generation.h"
 
 namespace torc::cluster {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "cluster/node.h"
-#include "cluster/pulse.h"
+#include "cluster/raft/pulse.h"
 
 namespace torc::cluster {
 

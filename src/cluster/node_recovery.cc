@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "cluster/generation.h"
 #include "cluster/node.h"
+#include "cluster/raft/generation.h"
 
 namespace torc::cluster {
 namespace {

@@ -4,8 +4,8 @@
 #include <iterator>
 
 #include "cluster/node.h"
-#include "cluster/shared_text.h"
-#include "cluster/topology_codec.h"
+#include "cluster/topology/shared_text.h"
+#include "cluster/topology/topology_codec.h"
 
 namespace torc::cluster {
 namespace {

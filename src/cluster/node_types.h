@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "cluster/gossip_types.h"
-#include "cluster/replica.h"
-#include "cluster/topology_bootstrap.h"
-#include "cluster/topology_keeper.h"
-#include "cluster/wire_frame.h"
+#include "cluster/gossip/gossip_types.h"
+#include "cluster/raft/replica.h"
+#include "cluster/topology/topology_bootstrap.h"
+#include "cluster/topology/topology_keeper.h"
+#include "cluster/wire/wire_frame.h"
 
 namespace torc::cluster {
 

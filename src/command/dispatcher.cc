@@ -6,13 +6,13 @@
 
 #include "base/check.h"
 #include "base/ids.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/dispatcher_run.h"
-#include "command/latency_monitor.h"
-#include "command/monitors.h"
-#include "command/process_totals.h"
+#include "command/stats/latency_monitor.h"
+#include "command/stats/monitors.h"
+#include "command/stats/process_totals.h"
 #include "command/tracking.h"
 #include "resp/errors.h"
 

@@ -6,11 +6,11 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "command/access.h"
-#include "command/cluster_face.h"
+#include "command/acl/access.h"
+#include "command/cluster/cluster_face.h"
+#include "command/cluster/forwarder.h"
 #include "command/dispatcher.h"
-#include "command/forwarder.h"
-#include "command/process_totals.h"
+#include "command/stats/process_totals.h"
 #include "resp/errors.h"
 
 namespace torc {

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/dispatcher.h"
 
 namespace torc {

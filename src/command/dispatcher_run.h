@@ -6,11 +6,11 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/dispatcher.h"
-#include "command/monitors.h"
+#include "command/stats/monitors.h"
 #include "command/tracking.h"
 
 namespace torc {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "command/info.h"
+#include "command/stats/info.h"
 #include "torc/status.h"
 
 namespace torc {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "command/info.h"
+#include "command/stats/info.h"
 #include "torc/env.h"
 
 namespace torc {

@@ -21,7 +21,7 @@
 
 #include "base/buffer.h"
 #include "base/check.h"
-#include "command/commit_waits.h"
+#include "command/cluster/commit_waits.h"
 
 namespace torc {
 

@@ -14,8 +14,8 @@
 #include "command/arg_cursor.h"
 #include "command/blocking.h"
 #include "command/command_registry.h"
-#include "command/monitors.h"
 #include "command/services.h"
+#include "command/stats/monitors.h"
 #include "command/tracking.h"
 
 namespace torc {

@@ -11,9 +11,9 @@
 
 #include "base/ids.h"
 #include "command/blocked_command.h"
-#include "command/cluster_session.h"
+#include "command/cluster/cluster_session.h"
+#include "command/cluster/quorum.h"
 #include "command/field_sets.h"
-#include "command/quorum.h"
 #include "command/replication.h"
 #include "command/reply_queue.h"
 #include "command/subscriptions.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/config.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "config/config_file.h"
 #include "torc/status.h"
 

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "base/spsc_ring.h"
-#include "command/commit_waits.h"
+#include "command/cluster/commit_waits.h"
 #include "engine/parcel.h"
 #include "engine/world.h"
 

@@ -27,8 +27,8 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "command/arg_cursor.h"
+#include "command/cluster/quorum.h"
 #include "command/command_registry.h"
-#include "command/quorum.h"
 #include "store/keyspace.h"
 #include "store/request_block.h"
 

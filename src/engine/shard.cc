@@ -4,7 +4,7 @@
 
 #include "base/ids.h"
 #include "base/memory.h"
-#include "command/process_totals.h"
+#include "command/stats/process_totals.h"
 #include "engine/all_rooms.h"
 
 namespace torc {

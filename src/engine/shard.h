@@ -10,14 +10,14 @@
 #include <span>
 #include <vector>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/blocking.h"
 #include "command/dispatcher.h"
-#include "command/latency_monitor.h"
-#include "command/monitors.h"
 #include "command/pubsub.h"
 #include "command/services.h"
 #include "command/session.h"
+#include "command/stats/latency_monitor.h"
+#include "command/stats/monitors.h"
 #include "command/tracking.h"
 #include "engine/background_work.h"
 #include "engine/defrag.h"

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "command/cluster_health.h"
+#include "command/cluster/cluster_health.h"
 #include "http/http_keys.h"
 #include "http/http_reply.h"
 #include "http/http_request.h"

@@ -4,7 +4,7 @@
 #include <span>
 
 #include "engine/shard.h"
-#include "node/shard_available.h"
+#include "node/available/shard_available.h"
 
 namespace torc {
 

@@ -6,7 +6,7 @@
 
 #include "command/key_extraction.h"
 #include "command/routing.h"
-#include "loop/node_forwarder.h"
+#include "loop/forward/node_forwarder.h"
 #include "store/part_prefetcher.h"
 
 namespace torc {

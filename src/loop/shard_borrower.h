@@ -16,7 +16,7 @@
 #include "engine/shard.h"
 #include "engine/world.h"
 #include "loop/connection.h"
-#include "node/shard_groups.h"
+#include "node/shard/shard_groups.h"
 
 namespace torc {
 

@@ -27,10 +27,10 @@
 #include "loop/command_batch.h"
 #include "loop/command_router.h"
 #include "loop/deadline_timer.h"
+#include "loop/forward/node_forwarder.h"
 #include "loop/idle_spin.h"
 #include "loop/long_command.h"
 #include "loop/loop_stats.h"
-#include "loop/node_forwarder.h"
 #include "loop/remote_requests.h"
 #include "loop/reply_sender.h"
 #include "loop/shard_borrower.h"
@@ -38,7 +38,7 @@
 #include "loop/tick_timer.h"
 #include "loop/turn_slices.h"
 #include "net/event_loop.h"
-#include "node/shard_groups.h"
+#include "node/shard/shard_groups.h"
 
 namespace torc {
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "base/text.h"
-#include "node/boot_clock.h"
+#include "node/driver/boot_clock.h"
 
 namespace torc::cluster {
 

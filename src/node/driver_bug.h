@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 
 namespace torc::cluster {
 

@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "command/cluster_face.h"
-#include "command/cluster_health.h"
-#include "node/change_history.h"
-#include "node/cluster_options.h"
-#include "node/former_leads.h"
-#include "node/message_backlog.h"
-#include "node/partition_state.h"
-#include "node/write_window.h"
+#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_health.h"
+#include "node/admin/cluster_options.h"
+#include "node/memory/message_backlog.h"
+#include "node/memory/write_window.h"
+#include "node/shard/change_history.h"
+#include "node/shard/former_leads.h"
+#include "node/transfer/partition_state.h"
 
 namespace torc::cluster {
 

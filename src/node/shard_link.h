@@ -31,9 +31,9 @@
 #include "base/ids.h"
 #include "base/shared_bytes.h"
 #include "cluster/ids.h"
-#include "command/cluster_face.h"
-#include "node/partition_state.h"
-#include "node/unit_codec.h"
+#include "command/cluster/cluster_face.h"
+#include "node/shard/unit_codec.h"
+#include "node/transfer/partition_state.h"
 
 namespace torc::cluster {
 

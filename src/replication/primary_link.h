@@ -18,9 +18,9 @@
 
 #include "base/buffer.h"
 #include "base/progress.h"
-#include "command/info.h"
 #include "command/persistence.h"
 #include "command/session.h"
+#include "command/stats/info.h"
 #include "engine/shard.h"
 #include "engine/snapshots.h"
 #include "net/connector.h"

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "command/info.h"
 #include "command/replication.h"
 #include "command/services.h"
+#include "command/stats/info.h"
 #include "config/config_values.h"
 #include "engine/snapshots.h"
 #include "persist/snapshot_job.h"

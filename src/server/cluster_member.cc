@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/boot_clock.h"
+#include "node/driver/boot_clock.h"
 
 namespace torc {
 

@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
-#include "node/available_node.h"
-#include "node/cluster_options.h"
-#include "node/consensus.h"
+#include "node/admin/cluster_options.h"
+#include "node/available/available_node.h"
+#include "node/driver/consensus.h"
 #include "node/link_proof.h"
 #include "node/node_board.h"
-#include "node/shard_groups.h"
+#include "node/shard/shard_groups.h"
 #include "node/shard_link.h"
 
 namespace torc {

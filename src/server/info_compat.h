@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "command/info.h"
+#include "command/stats/info.h"
 #include "config/server_options.h"
 
 namespace torc {

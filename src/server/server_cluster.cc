@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "bus/exposure.h"
-#include "node/cluster_checks.h"
+#include "node/admin/cluster_checks.h"
 #include "server/server.h"
 
 namespace torc {

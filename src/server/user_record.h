@@ -1,15 +1,15 @@
 #pragma once
 
 // UserRecord: the file clusterdir/users, which has the configured users as this node last took them in.
-// A start compares the configuration with it to find what was edited (node/user_edits.h). It is an ACL
+// A start compares the configuration with it to find what was edited (node/admin/user_edits.h). It is an ACL
 // file and a line with its CRC32C; one that is missing or damaged makes nothing count as edited.
 
 #include <mutex>
 #include <optional>
 #include <string>
 
-#include "command/acl_users.h"
-#include "node/user_edits.h"
+#include "command/acl/acl_users.h"
+#include "node/admin/user_edits.h"
 #include "torc/env.h"
 
 namespace torc {

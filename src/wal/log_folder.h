@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 #include "torc/env.h"
 #include "torc/status.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 #include "torc/status.h"
 #include "wal/log_reader.h"
 #include "wal/received_states.h"

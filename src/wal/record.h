@@ -11,7 +11,7 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 
 namespace torc::cluster {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/buffer.h"
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 #include "wal/batch.h"
 #include "wal/record.h"
 

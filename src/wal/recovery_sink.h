@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 #include "torc/status.h"
 
 namespace torc::cluster {

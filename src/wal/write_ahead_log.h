@@ -31,7 +31,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 #include "persist/work_queue.h"
 #include "torc/env.h"
 #include "torc/status.h"

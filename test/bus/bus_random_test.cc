@@ -7,7 +7,7 @@
 
 #include "base/rng.h"
 #include "bus/bus_support.h"
-#include "cluster/fake_authenticator.h"
+#include "cluster/wire/fake_authenticator.h"
 #include "net/clock.h"
 
 namespace torc::cluster {

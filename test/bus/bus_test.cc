@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "bus/bus_support.h"
-#include "cluster/fake_authenticator.h"
+#include "cluster/wire/fake_authenticator.h"
 
 namespace torc::cluster {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "bus/bus_support.h"
 #include "bus/frame_queue.h"
-#include "cluster/fake_authenticator.h"
+#include "cluster/wire/fake_authenticator.h"
 #include "net/net_support.h"
 
 namespace torc::cluster {

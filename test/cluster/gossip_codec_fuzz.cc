@@ -2,7 +2,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "cluster/gossip_codec.h"
+#include "cluster/gossip/gossip_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   const auto message = torc::cluster::DecodeGossip(

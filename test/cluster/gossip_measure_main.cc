@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "cluster/gossip_sim.h"
+#include "cluster/gossip/gossip_sim.h"
 
 namespace torc::cluster {
 namespace {

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "base/check.h"
-#include "cluster/gossip.h"
-#include "cluster/gossip_codec.h"
+#include "cluster/gossip/gossip.h"
+#include "cluster/gossip/gossip_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

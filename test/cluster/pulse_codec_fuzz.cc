@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "cluster/pulse.h"
+#include "cluster/raft/pulse.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "cluster/replication_codec.h"
+#include "cluster/wire/replication_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

@@ -6,10 +6,10 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "cluster/node_codec.h"
-#include "cluster/node_report.h"
-#include "cluster/placement_codec.h"
-#include "cluster/topology_codec.h"
+#include "cluster/health/node_report.h"
+#include "cluster/placement/placement_codec.h"
+#include "cluster/topology/topology_codec.h"
+#include "cluster/wire/node_codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

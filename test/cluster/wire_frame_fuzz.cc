@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/crc.h"
-#include "cluster/fake_authenticator.h"
+#include "cluster/wire/fake_authenticator.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

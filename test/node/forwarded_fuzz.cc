@@ -6,10 +6,10 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "cluster/node_card.h"
-#include "command/available_policy.h"
-#include "node/messages.h"
-#include "node/state_transfer.h"
+#include "cluster/topology/node_card.h"
+#include "command/cluster/available_policy.h"
+#include "node/driver/messages.h"
+#include "node/transfer/state_transfer.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/topology_state.h"
+#include "cluster/topology/topology_state.h"
 
 namespace torc::cluster {
 

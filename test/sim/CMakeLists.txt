@@ -17,7 +17,7 @@ add_executable(sim_failover EXCLUDE_FROM_ALL ${sim_sources} failover_main.cc)
 target_include_directories(sim_failover PRIVATE ${PROJECT_SOURCE_DIR}/test)
 target_link_libraries(sim_failover PRIVATE torc_cluster torc_base)
 
-file(GLOB core_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cluster/*.cc)
+file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cluster/*.cc)
 add_executable(sim_planted_bugs ${core_sources} ${sim_sources} planted_bugs_main.cc)
 target_compile_definitions(sim_planted_bugs PRIVATE TORC_PLANTED_BUGS)
 target_include_directories(sim_planted_bugs PRIVATE ${PROJECT_SOURCE_DIR}/test)

@@ -6,7 +6,7 @@
 #include <functional>
 #include <set>
 
-#include "cluster/generation.h"
+#include "cluster/raft/generation.h"
 #include "sim/seed_count.h"
 #include "sim/sim_cluster.h"
 

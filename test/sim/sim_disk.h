@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/rng.h"
-#include "cluster/replica_storage.h"
+#include "cluster/raft/replica_storage.h"
 
 namespace torc::cluster::sim {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
-#include "cluster/replication_codec.h"
+#include "cluster/wire/replication_codec.h"
 
 namespace torc::cluster::sim {
 namespace {

@@ -12,9 +12,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "cluster/group_table.h"
-#include "cluster/membership_plan.h"
 #include "cluster/node.h"
+#include "cluster/raft/group_table.h"
+#include "cluster/raft/membership_plan.h"
 #include "sim/sim_disk.h"
 #include "sim/sim_store.h"
 #include "sim/watch.h"

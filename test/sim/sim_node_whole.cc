@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "cluster/topology_codec.h"
+#include "cluster/topology/topology_codec.h"
 #include "sim/sim_node.h"
 
 namespace torc::cluster::sim {

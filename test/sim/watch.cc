@@ -1,7 +1,7 @@
 #include "sim/watch.h"
 
 #include "base/hash.h"
-#include "cluster/generation.h"
+#include "cluster/raft/generation.h"
 #include "sim/sim_node.h"
 
 namespace torc::cluster::sim {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/replica.h"
+#include "cluster/raft/replica.h"
 #include "sim/world.h"
 
 namespace torc::cluster::sim {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cluster/placement_codec.h"
-#include "cluster/placement_of_topology.h"
+#include "cluster/placement/placement_codec.h"
+#include "cluster/placement/placement_of_topology.h"
 
 namespace torc::cluster::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/placement_codec.h"
+#include "cluster/placement/placement_codec.h"
 #include "sim/sim_node.h"
 
 namespace torc::cluster::sim {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "cluster/group_table.h"
-#include "cluster/node_report.h"
-#include "cluster/wire_frame.h"
+#include "cluster/health/node_report.h"
+#include "cluster/raft/group_table.h"
+#include "cluster/wire/wire_frame.h"
 #include "sim/check_losses.h"
 #include "sim/event_queue.h"
 #include "sim/history.h"

@@ -104,6 +104,18 @@ class OneBrokenRule(unittest.TestCase):
                 pragma = "#pragma once\n" if path.endswith(".h") else "\n"
                 self.expect("include", path, f'{pragma}#include "{included}"\n', line=2)
 
+    def test_files_of_a_folder(self):
+        files = {f"src/ds/part/f{i}.cc": "" for i in range(tidy.FILES_MAX_FOLDER)}
+        self.assertEqual(findings_of(files), [])
+        found = findings_of({**files, "src/ds/part/more.cc": ""})
+        self.assertEqual([finding.split(": ")[:2] for finding in found], [["src/ds/part:1", "folder-size"]])
+
+    def test_folders_of_a_room_share_their_unnamed_names(self):
+        text = "namespace {\nint Twice() { return 1; }\n}  // namespace\n"
+        self.assertEqual(findings_of({"src/ds/a/a.cc": text, "src/base/b/b.cc": text}), [])
+        found = findings_of({"src/ds/a/a.cc": text, "src/ds/b/b.cc": text})
+        self.assertEqual([finding.split(": ")[:2] for finding in found], [["src/ds/b/b.cc:2", "shared-name"]])
+
     def test_links_of_pages(self):
         self.expect("dead-link", "conf/A.md", "# A\n[B](B.md)\n", line=2)
         self.expect("dead-link", "conf/A.md", "# A\n[the map](../src/README.md#rooms)\n", line=2)

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 #include "features/acl/acl_commands.h"
 #include "resp/errors.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "command/access.h"
-#include "command/cluster_face.h"
+#include "command/acl/access.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
 #include "features/acl/acl_commands.h"
 #include "features/acl/user_sessions.h"

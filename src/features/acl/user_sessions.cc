@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 
 namespace torc {

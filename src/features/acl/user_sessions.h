@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "command/acl_user.h"
+#include "command/acl/acl_user.h"
 #include "command/session.h"
 
 namespace torc {

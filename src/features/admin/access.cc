@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "command/client_line.h"
 #include "command/context.h"
+#include "command/stats/client_line.h"
 
 namespace torc {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/process_totals.h"
-#include "command/slot_figures.h"
+#include "command/stats/process_totals.h"
+#include "command/stats/slot_figures.h"
 
 namespace torc {
 namespace {

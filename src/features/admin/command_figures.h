@@ -2,8 +2,8 @@
 
 // INFO's sections about commands: calls, errors, latencies.
 
-#include "command/info.h"
 #include "command/services.h"
+#include "command/stats/info.h"
 
 namespace torc {
 

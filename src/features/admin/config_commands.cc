@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 #include "command/tracking.h"
 #include "features/admin/access.h"

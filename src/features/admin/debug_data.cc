@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
 #include "features/admin/debug_commands.h"
 #include "persist/rdb_writer.h"

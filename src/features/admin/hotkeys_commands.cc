@@ -10,9 +10,9 @@
 
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
-#include "command/hot_keys.h"
+#include "command/stats/hot_keys.h"
 #include "features/admin/admin_commands.h"
 
 namespace torc {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "command/latency_monitor.h"
+#include "command/stats/latency_monitor.h"
 
 namespace torc {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 
 namespace torc {
 

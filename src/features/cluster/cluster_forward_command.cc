@@ -1,9 +1,9 @@
 #include "features/cluster/cluster_forward_command.h"
 
-#include "command/access.h"
-#include "command/client_line.h"
-#include "command/cluster_face.h"
+#include "command/acl/access.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
+#include "command/stats/client_line.h"
 #include "resp/errors.h"
 
 namespace torc {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 
 namespace torc {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "command/cluster_health.h"
+#include "command/cluster/cluster_health.h"
 #include "command/context.h"
 
 namespace torc {

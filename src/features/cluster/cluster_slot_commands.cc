@@ -11,7 +11,7 @@
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "command/scan_args.h"
-#include "command/slot_figures.h"
+#include "command/stats/slot_figures.h"
 #include "command/yielder.h"
 #include "features/cluster/cluster_view_commands.h"
 #include "resp/errors.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "command/arg_cursor.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
 
 namespace torc {

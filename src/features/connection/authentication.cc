@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 #include "resp/errors.h"
 

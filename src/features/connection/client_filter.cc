@@ -4,7 +4,7 @@
 #include <limits>
 #include <string>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "resp/errors.h"
 
 namespace torc {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "command/client_line.h"
 #include "command/context.h"
+#include "command/stats/client_line.h"
 
 namespace torc {
 

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "command/client_line.h"
 #include "command/context.h"
+#include "command/stats/client_line.h"
 #include "features/connection/client_filter.h"
 #include "features/connection/connection_commands.h"
 

@@ -8,10 +8,10 @@
 
 #include "base/config.h"
 #include "base/text.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
-#include "command/monitors.h"
 #include "command/pubsub.h"
+#include "command/stats/monitors.h"
 #include "command/tracking.h"
 #include "features/connection/authentication.h"
 #include "features/connection/connection_commands.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
 #include "command/reply_room.h"
 #include "command/scan_args.h"

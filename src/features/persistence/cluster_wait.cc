@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 
 namespace torc {
 namespace {

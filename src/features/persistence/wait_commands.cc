@@ -15,8 +15,8 @@
 
 #include "base/ids.h"
 #include "base/text.h"
-#include "command/cluster_face.h"
-#include "command/cluster_health.h"
+#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_health.h"
 #include "command/context.h"
 #include "command/persistence.h"
 #include "command/replication.h"

@@ -1,7 +1,7 @@
 #include "features/pubsub/keyspace_notifier.h"
 
 #include "base/text.h"
-#include "command/process_totals.h"
+#include "command/stats/process_totals.h"
 
 namespace torc {
 namespace {

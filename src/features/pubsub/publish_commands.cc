@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
-#include "command/process_totals.h"
 #include "command/pubsub.h"
 #include "command/replication.h"
+#include "command/stats/process_totals.h"
 #include "features/pubsub/pubsub_commands.h"
 
 namespace torc {

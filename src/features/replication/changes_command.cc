@@ -4,7 +4,7 @@
 // Whoever comes too late is told so.
 //
 // A place is "history:position:database". The reply ends where the last transaction or script does.
-// In a cluster, node/change_history.h has the changes and says what a place is.
+// In a cluster, node/shard/change_history.h has the changes and says what a place is.
 
 #include <algorithm>
 #include <optional>
@@ -16,7 +16,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "base/text.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
 #include "command/key_extraction.h"
 #include "command/replication.h"

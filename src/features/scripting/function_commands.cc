@@ -8,7 +8,7 @@
 
 #include "base/glob.h"
 #include "base/text.h"
-#include "command/cluster_face.h"
+#include "command/cluster/cluster_face.h"
 #include "command/context.h"
 #include "command/dispatcher.h"
 #include "features/scripting/running_commands.h"

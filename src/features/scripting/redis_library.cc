@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 #include "command/key_extraction.h"
 #include "features/scripting/function_library.h"

@@ -4,8 +4,8 @@
 
 #include "base/ids.h"
 #include "base/log.h"
-#include "command/access.h"
-#include "command/cluster_face.h"
+#include "command/acl/access.h"
+#include "command/cluster/cluster_face.h"
 #include "command/dispatcher.h"
 #include "command/key_extraction.h"
 #include "features/scripting/function_library.h"

@@ -14,7 +14,7 @@
 
 #include "base/config.h"
 #include "command/context.h"
-#include "command/info.h"
+#include "command/stats/info.h"
 #include "features/scripting/function_library.h"
 #include "features/scripting/lua_vm.h"
 #include "features/scripting/script_cache.h"

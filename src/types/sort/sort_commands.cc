@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 #include "command/yielder.h"
 #include "resp/errors.h"

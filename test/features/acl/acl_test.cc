@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "command/access.h"
+#include "command/acl/access.h"
 #include "support/engine_harness.h"
 
 namespace torc {

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "command/cluster_face.h"
-#include "command/cluster_health.h"
-#include "command/slot_figures.h"
+#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_health.h"
+#include "command/stats/slot_figures.h"
 #include "support/engine_harness.h"
 
 namespace torc {

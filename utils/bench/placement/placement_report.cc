@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "base/rng.h"
-#include "cluster/placement_measure.h"
-#include "cluster/placement_shares.h"
-#include "cluster/ring.h"
+#include "cluster/placement/placement_measure.h"
+#include "cluster/placement/placement_shares.h"
+#include "cluster/placement/ring.h"
 
 namespace torc {
 namespace {

@@ -1,0 +1,319 @@
+#include "cluster/health/health_watch.h"
+
+#include <absl/container/inlined_vector.h>
+
+#include <algorithm>
+
+#include "cluster/raft/generation.h"
+#include "cluster/topology/topology_keeper.h"
+
+namespace torc::cluster {
+namespace {
+
+// Entries that a copy may lack under load.
+constexpr uint64_t kInSyncLagMax = 256;
+// Until a new primary knows where its members are.
+constexpr int64_t kFirstRepliesUs = 500'000;
+// Longer than a change of primary takes, beside the reports of it.
+constexpr int64_t kDownUs = 900'000;
+// After a failure, until all groups that it takes down are known, and all others have a primary again.
+constexpr int64_t kSteadyUs = 3'000'000;
+// From then on a starting node does not wait for a group that is down: at a cold start it may be the
+// first, and others may be started only when it is ready.
+constexpr int64_t kStartAloneUs = 5'000'000;
+
+void SortOnce(std::vector<NodeId>* nodes) {
+  std::ranges::sort(*nodes);
+  nodes->erase(std::unique(nodes->begin(), nodes->end()), nodes->end());
+}
+
+NodeHealth HealthBy(Ailment ailment) {
+  if (ailment == Ailment::kNone) return NodeHealth::kWell;
+  return IsFailing(ailment) ? NodeHealth::kFailing : NodeHealth::kSlow;
+}
+
+bool HasKnownLoss(const Replica& replica) {
+  return replica.state().doubt.has_value() && replica.state().doubt->is_known_loss();
+}
+
+}  // namespace
+
+HealthWatch::HealthWatch(const ClusterView* view, const Gossip* gossip, const GroupTable* groups,
+                         uint32_t partition_count, uint64_t run)
+    : view_(view), gossip_(gossip), groups_(groups), reports_(run), watched_(partition_count + 1) {}
+
+size_t HealthWatch::PlaceOf(GroupId group) const {
+  if (group == kTopologyGroup) return watched_.size() - 1;
+  return group.value() < watched_.size() - 1 ? group.value() : watched_.size();
+}
+
+GroupId HealthWatch::GroupAt(size_t place) const {
+  return place + 1 == watched_.size() ? kTopologyGroup : GroupId(static_cast<uint32_t>(place));
+}
+
+int64_t HealthWatch::UnservedUs(GroupId group, MonoUs now) const {
+  const std::optional<MonoUs>& since = watched_[PlaceOf(group)].unserved_since;
+  return since.has_value() ? now - *since : 0;
+}
+
+const NodeReport* HealthWatch::ReportOf(NodeId node) const {
+  if (node == view_->self()) return &reports_.own();
+  return view_->IsAlive(node) ? reports_.Of(node) : nullptr;
+}
+
+NodeHealth HealthWatch::Of(NodeId node) const {
+  const auto found = std::lower_bound(live_.begin(), live_.end(), node);
+  if (found == live_.end() || *found != node) return NodeHealth::kGone;
+  return live_health_[static_cast<size_t>(found - live_.begin())];
+}
+
+std::optional<NodeId> HealthWatch::TakeUnannounced(MonoUs now) {
+  if (now < search_at_) return std::nullopt;
+  // Longer than a report takes to follow a hand-over.
+  search_at_ = now + 2 * (kLookUs + ReportExchange::IntervalUs(live_.size()));
+  const auto before = std::exchange(unannounced_, std::nullopt);
+  for (const NodeId id : live_) {
+    const NodeReport* const report = id == view_->self() ? nullptr : ReportOf(id);
+    if (report == nullptr) continue;
+    for (const std::vector<GroupId>* led : {&report->safe, &report->at_risk}) {
+      for (const GroupId group : *led) {
+        const bool is_partition = PlaceOf(group) + 1 < watched_.size();
+        if (!is_partition || view_->PrimaryOf(PartitionOfGroup(group)) == id) continue;
+        unannounced_ = {id, group};
+        if (unannounced_ != before) return std::nullopt;
+        unannounced_.reset();
+        return id;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+bool HealthWatch::MayBeVoter(NodeId node) const {
+  const auto is_unserved = [](const Watched& group) {
+    return group.unserved_since.has_value() || group.health == GroupHealth::kDown;
+  };
+  return std::ranges::any_of(watched_, is_unserved) || std::ranges::any_of(live_, [&](NodeId id) {
+           const NodeReport* const report = ReportOf(id);
+           return report != nullptr && std::ranges::count(report->voters, node) > 0;
+         });
+}
+
+HealthWatch::Unready HealthWatch::unready() const {
+  return IsFailing(condition_.ailment) ? Unready::kFailing : unready_;
+}
+
+std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& known, MonoUs now) {
+  if (!began_empty_.has_value()) began_empty_ = groups_->replicas().empty();
+  const std::vector<NodeId> before = std::exchange(live_, {view_->self()});
+  for (const GossipMember& member : gossip_->members().all()) {
+    if (member.record.state < MemberState::kDead) live_.push_back(member.record.id);
+  }
+  SortOnce(&live_);
+  if (live_ != before) changed_at_ = now;
+  live_health_.clear();
+  for (const NodeId id : live_) {
+    const NodeReport* const told = ReportOf(id);
+    const Ailment ailment = told == nullptr ? Ailment::kNone : told->ailment;
+    live_health_.push_back(HealthBy(id == view_->self() ? condition_.ailment : ailment));
+  }
+  NodeReport report{.ailment = condition_.ailment,
+                    .is_diskless = condition_.is_diskless,
+                    .on_quorum_loss = condition_.on_quorum_loss};
+  for (const auto& [group, replica] : groups_->replicas()) {
+    report.is_damaged |= HasKnownLoss(*replica);
+    const bool serves = condition_.may_serve || group == kTopologyGroup;
+    if (serves && replica->Established() && !IsWitness(*replica)) ReportLed(*replica, now, &report);
+  }
+  SortOnce(&report.voters);
+  SortOnce(&report.needed);
+  JudgeGroups(report, now);
+  is_steady_ = now >= changed_at_ + kSteadyUs;
+  for (size_t i = 0; i < watched_.size(); ++i) {
+    if (UnservedUs(GroupAt(i), now) < kDownUs) continue;
+    report.unserved.push_back(ReportUnserved(GroupAt(i), known));
+  }
+  if (unready_ != Unready::kNone || report.is_damaged) unready_ = JudgeReadiness(known, now);
+  report.is_whole = unready_ == Unready::kNone;
+  reports_.SetOwn(std::move(report));
+  indispensable_ = JudgeStop();
+  std::vector<NodeId> peers = live_;
+  std::erase(peers, view_->self());
+  return reports_.Due(peers, now);
+}
+
+// --- This node's report
+
+bool HealthWatch::IsInSync(const Replica& primary, const Member& voter, MonoUs now) const {
+  if (Of(voter.node) >= NodeHealth::kFailing) return false;
+  if (voter == primary.self()) return true;
+  const Reign& reign = primary.reign();
+  if (!reign.Reachable(voter, now)) return false;
+  const LogIndex match = reign.MatchOf(voter).value_or(LogIndex(0));
+  if (match < reign.start()) return now < reign.began_at() + kFirstRepliesUs;
+  if (match < primary.log().base_index()) return false;  // it waits for a whole state
+  // Of two copies one that is behind is no second one: the witness may lack what it needs.
+  return primary.membership().witnesses.empty() || match + kInSyncLagMax >= primary.committed();
+}
+
+void HealthWatch::ReportLed(const Replica& primary, MonoUs now, NodeReport* report) const {
+  const Membership& members = primary.membership();
+  size_t alive = 0;
+  size_t copies = 0;
+  absl::InlinedVector<Member, 8> in_sync;
+  for (const Member& voter : members.voters) {
+    alive += Of(voter.node) < NodeHealth::kFailing ? 1 : 0;
+    if (std::ranges::count(report->voters, voter.node) == 0) report->voters.push_back(voter.node);
+    if (!IsInSync(primary, voter, now)) continue;
+    in_sync.push_back(voter);
+    copies += members.IsWitness(voter) ? 0 : 1;
+  }
+  const size_t quorum = MajorityOf(members.voters.size());
+  if (alive < quorum) return;
+  const TopologyState& topology = view_->topology();
+  const size_t wanted = primary.group() == kTopologyGroup
+                            ? WantedTopologyVoters(topology, members).size()
+                            : topology.copies();
+  // With two copies and a witness, a missing witness makes each copy a needed one.
+  const bool is_safe = copies >= wanted && (in_sync.size() == members.voters.size() ||
+                                            (in_sync.size() > quorum && members.witnesses.empty()));
+  (is_safe ? report->safe : report->at_risk).push_back(primary.group());
+  // No wait makes it safer to stop a node of such a group, or of a cluster that has no other.
+  if (is_safe || topology.nodes().size() <= 1) return;
+  for (const Member& voter : in_sync) {
+    const bool is_last_copy = copies == 1 && !members.IsWitness(voter);
+    if (in_sync.size() <= quorum || is_last_copy) report->needed.push_back(voter.node);
+  }
+}
+
+UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) const {
+  UnservedGroup unserved{.group = group};
+  const Replica* const replica = groups_->Find(group);
+  if (replica != nullptr) unserved.generation = GenerationOf(replica->term());
+  if (group == kTopologyGroup) {
+    unserved.generation = std::max(unserved.generation, view_->topology().generation());
+    if (known.newest > Epoch(0)) unserved.copy = UnservedGroup::Copy::kSound;
+    unserved.last_index = LogIndex(known.newest.value());
+    return unserved;
+  }
+  if (const auto announced = gossip_->board().Of(PartitionOfGroup(group))) {
+    unserved.generation = std::max(unserved.generation, GenerationOf(announced->term));
+  }
+  if (replica == nullptr || !HasCopy(*replica) || replica->log().last_index() == LogIndex(0)) {
+    return unserved;
+  }
+  unserved.copy =
+      HasKnownLoss(*replica) ? UnservedGroup::Copy::kDamaged : UnservedGroup::Copy::kSound;
+  unserved.last_term = replica->log().last_term();
+  unserved.last_index = replica->log().last_index();
+  return unserved;
+}
+
+// --- The judgement
+
+void HealthWatch::JudgeGroups(const NodeReport& own, MonoUs now) {
+  std::vector<GroupHealth> reported(watched_.size() + 1, GroupHealth::kDown);
+  bool is_any_silent = false;
+  for (const NodeId id : live_) {
+    const NodeReport* const report = id == view_->self() ? &own : ReportOf(id);
+    is_any_silent |= report == nullptr && view_->topology().Find(id) != nullptr;
+    if (report == nullptr) continue;
+    for (const GroupId group : report->at_risk) reported[PlaceOf(group)] = GroupHealth::kAtRisk;
+    for (const GroupId group : report->safe) {
+      reported[PlaceOf(group)] = std::min(reported[PlaceOf(group)], GroupHealth::kSafe);
+    }
+  }
+  const bool is_any_gone = std::ranges::any_of(view_->topology().nodes(), [&](const auto& node) {
+    return Of(node.first) == NodeHealth::kGone;
+  });
+  const auto is_led_silently = [&](GroupId group) {
+    if (group == kTopologyGroup) return true;
+    const std::optional<NodeId> primary = view_->PrimaryOf(PartitionOfGroup(group));
+    return primary.has_value() && view_->IsAlive(*primary) && ReportOf(*primary) == nullptr;
+  };
+  const int64_t down_us = kDownUs + 2 * ReportExchange::IntervalUs(live_.size());
+  for (size_t i = 0; i < watched_.size(); ++i) {
+    Watched& group = watched_[i];
+    const bool was_down = group.health == GroupHealth::kDown;
+    // A node that does report needs a moment for it, and a group that is down stays so meanwhile.
+    const bool trusts = is_any_silent && now >= silent_since_ + down_us;
+    if (reported[i] != GroupHealth::kDown) {
+      group = {reported[i], std::nullopt};
+    } else if (trusts && is_led_silently(GroupAt(i))) {
+      group = {is_any_gone ? GroupHealth::kAtRisk : GroupHealth::kSafe, std::nullopt};
+    } else if (!group.unserved_since.has_value()) {
+      group.unserved_since = now;
+    } else if (now >= *group.unserved_since + down_us) {
+      group.health = GroupHealth::kDown;
+    }
+    if (was_down != (group.health == GroupHealth::kDown)) changed_at_ = now;
+  }
+  if (!is_any_silent) silent_since_ = now;
+}
+
+bool HealthWatch::IsWholeHere(GroupId group, MonoUs now) const {
+  const Replica* const replica = groups_->Find(group);
+  if (replica == nullptr || HasKnownLoss(*replica)) return false;
+  if (UnservedUs(group, now) >= kStartAloneUs) return replica->state().IsVoter();
+  return (replica->state().has_caught_up || replica->Established()) &&
+         replica->log().MembershipAt(replica->committed()).IsVoter(replica->self());
+}
+
+HealthWatch::Unready HealthWatch::JudgeReadiness(const Known& known, MonoUs now) {
+  lacking_ = 0;
+  // Without a quorum of the topology nothing is placed: the node's share is what its disk has.
+  if (!*began_empty_ && UnservedUs(kTopologyGroup, now) >= kStartAloneUs) {
+    for (const auto& [group, replica] : groups_->replicas()) {
+      const bool counts = replica->state().IsVoter() || HasKnownLoss(*replica);
+      lacking_ += counts && !IsWholeHere(group, now) ? 1 : 0;
+    }
+    return lacking_ == 0 ? Unready::kNone : Unready::kFilling;
+  }
+  const TopologyState& topology = view_->topology();
+  if (!topology.founded() || view_->placement() == nullptr) return Unready::kNoCluster;
+  const TopologyNode* const self = topology.Find(view_->self());
+  const bool is_member = self != nullptr && self->incarnation == groups_->incarnation() &&
+                         self->status != NodeStatus::kJoining && self->status != NodeStatus::kDead;
+  if (!is_member || known.is_behind) return Unready::kNotPlaced;
+  for (size_t i = 0; i + 1 < watched_.size(); ++i) {
+    lacking_ += view_->IsWantedHere(GroupAt(i)) && !IsWholeHere(GroupAt(i), now) ? 1 : 0;
+  }
+  if (lacking_ > 0 || !condition_.has_applied) return Unready::kFilling;
+  const bool is_any_missed = std::ranges::any_of(topology.nodes(), [&](const auto& node) {
+    return node.second.status != NodeStatus::kDead && Of(node.first) >= NodeHealth::kFailing;
+  });
+  // An empty node may stand in the place of the missed one, and is then to get its share too.
+  const bool is_settled = is_any_missed ? !*began_empty_ && Of(kTopologyGroup) != GroupHealth::kDown
+                                        : Of(kTopologyGroup) == GroupHealth::kSafe;
+  if (!is_settled || unplaced_ == topology.epoch()) return Unready::kNotPlaced;
+  if (!NextPlacement(PolicyOf(topology), topology).has_value()) return Unready::kNone;
+  unplaced_ = topology.epoch();
+  return Unready::kNotPlaced;
+}
+
+HealthWatch::Indispensable HealthWatch::JudgeStop() const {
+  bool makes_quorum = false;
+  for (const auto& [group, replica] : groups_->replicas()) {
+    if (!replica->state().IsVoter() || PlaceOf(group) == watched_.size()) continue;
+    if (Of(group) == GroupHealth::kDown) return Indispensable::kHoldsDown;
+    // This node may know of a failure before the primary's report comes.
+    const std::vector<Member>& voters = replica->membership().voters;
+    const auto sound = static_cast<size_t>(std::ranges::count_if(
+        voters, [&](const Member& voter) { return Of(voter.node) < NodeHealth::kFailing; }));
+    makes_quorum |= sound < voters.size() && sound <= MajorityOf(voters.size());
+  }
+  if (IsFailing(condition_.ailment)) return Indispensable::kNo;
+  bool is_other_filling = false;
+  for (const NodeId id : live_) {
+    const NodeReport* const report = ReportOf(id);
+    if (report == nullptr) continue;
+    makes_quorum |= std::ranges::count(report->needed, view_->self()) > 0;
+    is_other_filling |= !report->is_whole && view_->topology().Find(id) != nullptr;
+  }
+  if (makes_quorum) return Indispensable::kMakesQuorum;
+  // Nodes that are all catching up must not wait for one another.
+  return is_other_filling && unready_ == Unready::kNone ? Indispensable::kOtherFilling
+                                                        : Indispensable::kNo;
+}
+
+}  // namespace torc::cluster

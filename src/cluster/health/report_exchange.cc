@@ -1,0 +1,55 @@
+#include "cluster/health/report_exchange.h"
+
+#include <algorithm>
+
+namespace torc::cluster {
+
+void ReportExchange::SetOwn(NodeReport report) {
+  if (report == own_) return;
+  own_ = std::move(report);
+  ++stamp_.number;
+}
+
+const NodeReport* ReportExchange::Of(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() || !found->second.report.has_value() ? nullptr
+                                                                    : &*found->second.report;
+}
+
+std::optional<ReportMessage> ReportExchange::Receive(NodeId from, ReportMessage message) {
+  Peer& peer = peers_[from];
+  peer.unanswered = 0;
+  peer.acknowledged = message.held;
+  if (!message.report.has_value()) return std::nullopt;
+  if (message.own.run != peer.held.run || message.own.number > peer.held.number) {
+    peer.held = message.own;
+    peer.report = std::move(message.report);
+  }
+  return ReportMessage{.own = stamp_, .held = peer.held};
+}
+
+int64_t ReportExchange::IntervalUs(size_t peer_count) {
+  constexpr int64_t kIntervalUsMin = 50'000;
+  constexpr int64_t kUsForPeer = 5'000;
+  return std::max(kIntervalUsMin, static_cast<int64_t>(peer_count) * kUsForPeer);
+}
+
+std::vector<std::pair<NodeId, ReportMessage>> ReportExchange::Due(std::span<const NodeId> peers,
+                                                                  MonoUs now) {
+  constexpr int kUnansweredDoublingsMax = 6;
+  std::erase_if(peers_,
+                [&](const auto& item) { return !std::ranges::binary_search(peers, item.first); });
+  std::vector<std::pair<NodeId, ReportMessage>> due;
+  for (const NodeId id : peers) {
+    Peer& peer = peers_[id];
+    // A message that shows the lack of the peer's report asks for it.
+    if (peer.acknowledged == stamp_ && peer.report.has_value()) continue;
+    if (now < peer.sent_at + (IntervalUs(peers.size()) << peer.unanswered)) continue;
+    peer.sent_at = now;
+    peer.unanswered = std::min(peer.unanswered + 1, kUnansweredDoublingsMax);
+    due.push_back({id, {.own = stamp_, .held = peer.held, .report = own_}});
+  }
+  return due;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,137 @@
+#include "cluster/placement/group_leader.h"
+
+#include <algorithm>
+
+#include "cluster/topology/node_card.h"
+#include "cluster/topology/topology_voters.h"
+
+namespace torc::cluster {
+
+std::vector<Announcement> GroupLeader::Lead(bool leaving, MonoUs now) {
+  CountLearners();
+  for (const auto& [group, awaited] : restless_) {
+    if (!awaited.has_value() || HasRoom(*awaited)) noticed_.push_back(group);
+  }
+  return LeadNoticed(leaving, now);
+}
+
+void GroupLeader::CountLearners() {
+  taught_ = 0;
+  learners_.clear();
+  for (const auto& [group, awaited] : restless_) {
+    const Replica* const replica = awaited.has_value() ? nullptr : groups_->Find(group);
+    if (replica == nullptr || replica->role() != Role::kPrimary || !Teaches(*replica)) continue;
+    ++taught_;
+    for (const Member& learner : replica->membership().learners) ++learners_[learner.node];
+  }
+}
+
+bool GroupLeader::HasRoom(NodeId learner) const {
+  const auto found = learners_.find(learner);
+  return taught_ < kTaughtMax && (found == learners_.end() || found->second < learners_max_);
+}
+
+std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
+  leaving |= CardOf(view_->topology(), view_->self()).rests;
+  std::ranges::sort(noticed_);
+  noticed_.erase(std::unique(noticed_.begin(), noticed_.end()), noticed_.end());
+  std::vector<Announcement> news;
+  for (const GroupId group : noticed_) {
+    std::optional<NodeId>& awaited = restless_[group];
+    if (awaited.has_value() && !HasRoom(*awaited)) continue;
+    awaited.reset();
+    if (!LeadGroup(group, leaving, now, &news)) restless_.erase(group);
+  }
+  noticed_.clear();
+  return news;
+}
+
+// False if the group is as it should be, or not led here.
+bool GroupLeader::LeadGroup(GroupId group, bool leaving, MonoUs now,
+                            std::vector<Announcement>* news) {
+  Replica* const replica = groups_->Find(group);
+  if (replica == nullptr || !replica->Established() || IsWitness(*replica)) return false;
+  const PartitionId partition = PartitionOfGroup(replica->group());
+  const bool goes_on = LeadToPlacement(replica, leaving, now);
+  const Announcement present{partition, replica->term(),
+                             ConfigVersion(replica->membership().version), view_->self()};
+  const std::optional<Announcement> said = gossip_->board().Of(partition);
+  // Who leads is told at once; with which members, when they are those that are wanted.
+  const bool is_known =
+      said.has_value() && said->term == present.term && (goes_on || said == present);
+  if (!is_known) news->push_back(present);
+  return goes_on;
+}
+
+bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
+  const PartitionId partition = PartitionOfGroup(replica->group());
+  const PlacementTable* const table = view_->placement();
+  if (table == nullptr || partition.value() >= table->partition_count()) return false;
+  const std::vector<WantedOwner> wanted = WantedOwners(*table, partition, view_->topology());
+  if (wanted.empty()) return false;
+  if (leaving) {
+    HandOn(replica, wanted, now);
+    return true;
+  }
+  if (Approach(replica, wanted, now)) return true;
+  const NodeId first = wanted.front().node;
+  const std::optional<Member> heir = replica->membership().OnNode(first);
+  if (first == view_->self() || !heir.has_value() || !MayLead(first)) return false;
+  if (replica->Transfer(*heir, now) == Result::kOk) groups_->Flush(replica, now);
+  return true;
+}
+
+void GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
+  for (const WantedOwner& owner : wanted) {
+    const std::optional<Member> heir = replica->membership().OnNode(owner.node);
+    const bool may = owner.node != view_->self() && heir.has_value() && MayLead(owner.node);
+    if (!may || replica->Transfer(*heir, now) != Result::kOk) continue;
+    return groups_->Flush(replica, now);
+  }
+}
+
+// Takes the next step from the members there are to those that are wanted. False if there is none.
+bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
+  const auto step = NextStep(replica->membership(), replica->self(), wanted, Gone(*replica, now),
+                             view_->topology().epoch());
+  if (!step.has_value()) return false;
+  if (step->transfer_to.has_value()) {
+    (void)replica->Transfer(*step->transfer_to, now);
+  } else {
+    // One that has begun goes on: it may need several newcomers.
+    const bool begins = step->change.kind == MembershipChange::Kind::kAddLearner &&
+                        replica->group() != kTopologyGroup && !Teaches(*replica);
+    if (begins && !HasRoom(step->change.node)) {
+      restless_[replica->group()] = step->change.node;
+      return true;
+    }
+    const bool is_done = replica->Change(step->change, now) == Result::kOk;
+    if (begins && is_done) {
+      ++taught_;
+      ++learners_[step->change.node];
+    }
+  }
+  groups_->Flush(replica, now);
+  return true;
+}
+
+bool GroupLeader::MayLead(NodeId node) const {
+  return view_->IsAlive(node) && !CardOf(view_->topology(), node).rests;
+}
+
+bool GroupLeader::Teaches(const Replica& replica) const {
+  return std::ranges::any_of(replica.membership().learners,
+                             [&](const Member& learner) { return view_->IsAlive(learner.node); });
+}
+
+// Somebody that still answers is not gone, whatever was declared.
+std::vector<NodeId> GroupLeader::Gone(const Replica& replica, MonoUs now) const {
+  std::vector<NodeId> gone = GoneVoters(replica.membership(), view_->topology());
+  std::erase_if(gone, [&](NodeId id) {
+    const std::optional<Member> member = replica.membership().OnNode(id);
+    return member.has_value() && replica.reign().Reachable(*member, now);
+  });
+  return gone;
+}
+
+}  // namespace torc::cluster

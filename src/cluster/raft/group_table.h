@@ -1,0 +1,111 @@
+#pragma once
+
+// All replicas of one node (or of one of its shards): routes events to them, lets all their
+// heartbeats fall due together, and gathers what they answer in one Output per turn, so that a turn
+// costs one append to the disk and one frame per peer however many groups were touched.
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/rng.h"
+#include "cluster/raft/replica.h"
+
+namespace torc::cluster {
+
+// What one node says to another in one frame.
+struct Parcel {
+  NodeId from;
+  NodeId to;
+  std::vector<Message> messages;
+};
+
+// Messages grouped by their destination, in order within each. What one parcel cannot hold
+// (kParcelMessagesMax, about kParcelBytesMax) goes into the next. Leaves `messages` empty.
+inline constexpr size_t kParcelMessagesMax = 16'384;
+inline constexpr size_t kParcelBytesMax = 1 << 20;
+std::vector<Parcel> Bundle(std::vector<Message>* messages);
+
+class GroupTable {
+ public:
+  static constexpr int64_t kTickUs = 10'000;
+
+  GroupTable(NodeId node, Incarnation incarnation, const ReplicaOptions& options, uint64_t seed);
+
+  // Puts a replica found on disk at start, or remembers that it was retired.
+  void Restore(GroupId group, Recovered recovered, MonoUs now);
+  // Begins a group whose founding members are in `membership`, this node among them.
+  void Found(GroupId group, const Membership& membership, MonoUs now);
+  // Begins an empty replica, in place of any that is here. Null if that birth, or a later one, is over.
+  Replica* Bear(GroupId group, uint64_t birth, MonoUs now);
+  // Drops a replica whose group has moved away. Its term and vote stay on record.
+  void Retire(GroupId group);
+
+  void Receive(const Message& message, MonoUs now);
+  // At due_at(), or more often, while AnyAwake(); may be left out otherwise.
+  void Tick(MonoUs now);
+  // With the next heartbeat, or sooner if a replica is about to stand; not before kTickUs are over.
+  MonoUs due_at() const { return due_at_; }
+  void Persisted(GroupId group, WriteSeq seq, Durability level, MonoUs now);
+  void PeerLost(NodeId node, MonoUs now);
+  // While it is fenced, replicas of partitions neither lead nor stand for election. They still vote.
+  void SetFenced(bool is_fenced, MonoUs now);
+  bool is_fenced() const { return is_fenced_; }
+  // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
+  void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
+
+  // Brings the replicas of the first items, by group_of(item), towards the cache: a thousand do not
+  // fit into it. Returns how many items it has looked at.
+  template <typename Item, typename GroupOf>
+  size_t Prefetch(std::span<Item> items, const GroupOf& group_of) const {
+    constexpr size_t kTogether = 16;
+    std::array<const Replica*, kTogether> replicas{};
+    const size_t count = std::min(items.size(), kTogether);
+    for (size_t i = 0; i < count; ++i) replicas[i] = Find(group_of(items[i]));
+    for (int depth = 0; depth < kReplicaPrefetchDepths; ++depth) {
+      for (size_t i = 0; i < count; ++i) {
+        const bool is_new = replicas[i] != nullptr && (i == 0 || replicas[i] != replicas[i - 1]);
+        if (is_new) PrefetchReplica(*replicas[i], depth);
+      }
+    }
+    return count;
+  }
+
+  // Null if there is none. Valid until the group is retired or born again.
+  Replica* Find(GroupId group) const {
+    if (group.value() < by_number_.size()) return by_number_[group.value()];
+    const auto found = replicas_.find(group);
+    return found == replicas_.end() ? nullptr : found->second.get();
+  }
+  // Whether there is a replica, or was one until it was retired.
+  bool Knows(GroupId group) const;
+  const std::map<GroupId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
+  bool AnyAwake() const;
+  // What has been answered since it was last cleared; the driver clears it when done.
+  Output* output() { return &output_; }
+  NodeId node() const { return node_; }
+  Incarnation incarnation() const { return incarnation_; }
+
+ private:
+  Replica* FindOrBear(const Message& message, MonoUs now);
+  Replica* Put(GroupId group, Recovered recovered, MonoUs now);
+
+  NodeId node_;
+  Incarnation incarnation_;
+  ReplicaOptions options_;
+  Rng rng_;
+  bool is_fenced_ = false;
+  MonoUs due_at_{INT64_MIN};
+  MonoUs heartbeat_at_{INT64_MIN};
+  std::map<GroupId, std::unique_ptr<Replica>> replicas_;
+  std::vector<Replica*>
+      by_number_;  // those of partitions again: each write looks its own up ten times
+  std::map<GroupId, Recovered> retired_;  // only self, term and vote
+  Output output_;
+};
+
+}  // namespace torc::cluster

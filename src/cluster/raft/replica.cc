@@ -1,0 +1,316 @@
+#include "cluster/raft/replica.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/prefetch.h"
+#include "cluster/raft/generation.h"
+
+namespace torc::cluster {
+namespace {
+
+// Voters go first. But a log may be the newest of all without knowing that its owner was made a
+// voter: the change went to others, whose logs are older, and they cannot win without its vote. So
+// whoever is no voter by its own log stands too, if all is silent for long (Ongaro 2014, 4.2.2); it
+// counts no vote and no copy of its own.
+//
+// A witness lets those with data go first: it could only hand over to them.
+int64_t PatienceOf(const ReplicaState& state) {
+  if (!state.IsVoter()) return 2 * state.options.election_us;
+  return state.IsWitness() ? 2 * state.options.stagger_us : 0;
+}
+
+bool MayStand(const ReplicaState& state) {
+  return state.IsVoter() || !state.Has(PlantedBug::kLearnerNeverStands);
+}
+
+// Where a log is to begin.
+Checkpoint BeginningOf(const Message& message) {
+  TORC_CHECK(message.entries.size() == 1, "a message that was checked when it was read");
+  return {message.index, message.index_term,
+          DecodeMembership(message.entries[0].payload).value_or(Membership())};
+}
+
+}  // namespace
+
+Replica::Replica(GroupId group, const ReplicaOptions& options, Recovered recovered, uint64_t seed,
+                 MonoUs now)
+    : state_(group, options, std::move(recovered)),
+      rng_(seed),
+      contact_at_(now),
+      doubted_at_(now - options.election_us) {
+  election_at_ = now + options.election_us + Stagger(options.stagger_us);
+  if (state_.Has(PlantedBug::kPromiseForgottenAtRestart)) contact_at_ = now - options.promise_us;
+}
+
+void Replica::RecordBirth(Output* out) {
+  state_.AddWrite(Write::Kind::kBirth, out);
+  state_.AddWrite(Write::Kind::kInstall, out).checkpoint = state_.checkpoint;
+}
+
+void Replica::ContinueAlone(Term term, Log log, MonoUs now, Output* out) {
+  BecomeFollower(std::nullopt, now, out);
+  AdoptTerm(term);
+  state_.doubt.reset();
+  state_.FlushVote(out);
+  Membership alone;
+  alone.version = FirstVersionOf(term);
+  alone.epoch = membership().epoch;
+  alone.voters = {state_.self};
+  if (log == Log::kReplaced) {
+    const Checkpoint checkpoint{state_.log.last_index() + 1, term, alone};
+    state_.log.Reset(checkpoint.index, term, alone);
+    state_.Install(checkpoint, out);
+  } else {
+    state_.log.Append({term, Entry::Kind::kMembership, alone.epoch, {}, EncodeMembership(alone)});
+  }
+  state_.FlushEntries(out);
+  Stand(false, now, out);
+  Flush(now, out);
+}
+
+void Replica::DoubtLog() {
+  if (!state_.has_caught_up && !IsPrimary()) state_.doubt.emplace(LogDoubt::kKnownLoss);
+}
+
+void Replica::RecordRetirement(Output* out) {
+  if (IsPrimary()) reign_.End(out);
+  state_.ReportLost(state_.committed + 1, false, out);
+  state_.AddWrite(Write::Kind::kRetire, out);
+}
+
+void Replica::Receive(const Message& message, MonoUs now, Output* out) {
+  if (message.to != state_.self || message.group != state_.group) return;
+  // An answer would bring the term of this generation to members that it has left behind.
+  if (GenerationOf(message.term) < GenerationOf(state_.term)) return;
+  using Kind = Message::Kind;
+  switch (message.kind) {
+    case Kind::kPreVoteRequest:
+      OnPreVoteRequest(message, now, out);
+      break;
+    case Kind::kVoteRequest:
+      OnVoteRequest(message, now, out);
+      break;
+    case Kind::kPreVoteReply:
+    case Kind::kVoteReply:
+      OnVoteReply(message, now, out);
+      break;
+    case Kind::kAppend:
+      OnAppend(message, now, out);
+      break;
+    case Kind::kHeartbeat:
+      OnHeartbeat(message, now, out);
+      break;
+    case Kind::kAppendReply:
+    case Kind::kHeartbeatReply:
+      OnReply(message, now, out);
+      break;
+    case Kind::kBegin:
+      // A witness has no state that another could take the place of: this is enough.
+      if (const auto begin = BeginningOf(message); begin.membership.IsWitness(state_.self)) {
+        SnapshotArrived(message.from, message.term, begin, now, out);
+      }
+      break;
+    case Kind::kTimeoutNow:
+      if (message.term == state_.term && !IsPrimary() && state_.IsVoter()) Stand(true, now, out);
+      break;
+  }
+  Flush(now, out);
+}
+
+MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
+  if (state_.quiescent) return MonoUs(INT64_MAX);
+  if (!IsPrimary() && now < election_at_) return election_at_;
+  if (IsPrimary()) {
+    if (!reign_.QuorumHeard(now)) {
+      BecomeFollower(std::nullopt, now, out);
+    } else if (heartbeat_due) {
+      reign_.OnHeartbeatDue(now, out);
+    }
+  } else if (now >= election_at_ + PatienceOf(state_) && MayStand(state_)) {
+    StandForPreVote(now, out);
+  }
+  Flush(now, out);
+  return IsPrimary() ? MonoUs(INT64_MAX) : election_at_;
+}
+
+void Replica::Flush(MonoUs now, Output* out) {
+  state_.FlushVote(out);
+  state_.FlushEntries(out);
+  if (IsPrimary()) reign_.Flush(now, out);
+  if (vote_owed_to_.has_value() && state_.disk.VoteIsOnDisk()) {
+    out->messages.push_back(state_.NewMessage(Message::Kind::kVoteReply, *vote_owed_to_));
+    out->messages.back().yes = true;
+    vote_owed_to_.reset();
+  }
+  state_.EmitApplies(out);
+  if (state_.IsWitness()) state_.TrimWitness(out);
+}
+
+bool MaySendState(const Replica& primary, const Member& to, LogIndex index) {
+  const Membership& members = primary.membership();
+  const bool make_majority = MajorityOf(members.voters.size()) <= 2 &&
+                             members.IsVoter(primary.self()) && members.IsVoter(to);
+  return primary.committed() >= index || (make_majority && primary.durable() >= index &&
+                                          primary.log().TermAt(index) == primary.term());
+}
+
+void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out) {
+  state_.disk.Persisted(seq, level);
+  // Tells how far the log is kept by now; the rest is still owed.
+  const LogIndex kept = state_.Kept();
+  if (ack_owed_.has_value() && kept > ack_owed_->index) {
+    ack_owed_->index = kept;
+    out->messages.push_back(*ack_owed_);
+    if (kept == state_.verified) ack_owed_.reset();
+  }
+  if (state_.role == Role::kCandidate) CountVotes(now, out);
+  Flush(now, out);
+}
+
+void Replica::AdoptTerm(Term term) {
+  state_.AdoptTerm(term);
+  vote_owed_to_.reset();
+  ack_owed_.reset();
+}
+
+void Replica::BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out) {
+  if (IsPrimary()) {
+    state_.has_caught_up |= Established();
+    reign_.End(out);
+    state_.verified = state_.committed;
+  }
+  if (state_.role != Role::kFollower || !primary.has_value()) {
+    election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
+  }
+  state_.role = Role::kFollower;
+  state_.quiescent = false;
+  state_.primary = primary;
+  if (primary.has_value()) {
+    primary_lost_ = false;
+    candidacies_ = pre_votes_ = 0;
+  }
+  votes_.clear();
+}
+
+void Replica::OnReply(const Message& message, MonoUs now, Output* out) {
+  if (message.term > state_.term) {
+    AdoptTerm(message.term);
+    BecomeFollower(std::nullopt, now, out);
+    return;
+  }
+  const bool is_current =
+      message.term == state_.term || state_.Has(PlantedBug::kOldTermReplyCounted);
+  if (IsPrimary() && is_current) reign_.OnReply(message, now);
+}
+
+void Replica::PeerLost(NodeId node, MonoUs now) {
+  if (IsPrimary()) {
+    if (state_.quiescent && state_.membership().OnNode(node).has_value()) reign_.Wake(now);
+    return;
+  }
+  if (!state_.primary.has_value() || state_.primary->node != node) return;
+  primary_lost_ = true;
+  doubted_at_ = now;
+  state_.quiescent = false;
+  // Not before its lease has surely lapsed, at every voter; then one after the other.
+  const MonoUs promise_over =
+      contact_at_ + state_.options.promise_us + state_.options.promise_us / 16;
+  election_at_ = std::max(now, promise_over) + Stagger(state_.options.stagger_us * 2 / 5);
+}
+
+void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
+  // A witness has no state: it records where its log begins, if it has forgotten entries since.
+  if (state_.IsWitness()) index = state_.checkpoint.index;
+  if (index <= state_.recorded || index < state_.checkpoint.index) return;
+  if (!state_.Has(PlantedBug::kCheckpointOfUncommitted)) {
+    TORC_CHECK(index <= state_.committed, "a checkpoint of committed entries");
+  }
+  state_.TakeCheckpoint(index, out);
+  const uint64_t taken = index.value();
+  LogIndex trimmed(taken - std::min(taken, state_.options.log_entries_kept));
+  const LogIndex lacking = reign_.NeededFrom(index, now);
+  ReplicatedLog& log = state_.log;
+  const size_t bytes_max = state_.options.log_bytes_kept_max;
+  if (log.size_bytes() <= bytes_max) trimmed = std::min(trimmed, lacking);
+  log.TrimTo(trimmed);
+  // A few long entries are many bytes.
+  while (log.size_bytes() > bytes_max && log.base_index() < lacking) {
+    log.TrimTo(log.base_index() + 1);
+  }
+  Flush(now, out);
+}
+
+void Replica::ForgetShared(LogIndex applied) {
+  // A witness is not told of members that are away. In a silent group none is.
+  if (state_.IsWitness()) return state_.quiescent ? Forget(applied) : void();
+  const LogIndex shared = std::min({applied, state_.committed, state_.disk.written(),
+                                    IsPrimary() ? reign_.KnownToAll() : state_.needed});
+  if (shared > state_.log.base_index()) Forget(shared);
+}
+
+void Replica::Forget(LogIndex applied) {
+  if (state_.IsWitness()) {
+    if (IsPrimary() || !membership().Contains(self())) return;
+    applied = state_.needed;
+  }
+  const LogIndex last = std::min({applied, state_.committed, state_.disk.written()});
+  if (last > state_.checkpoint.index) state_.MoveCheckpoint(last);
+  state_.log.TrimTo(last);
+}
+
+void Replica::CheckInvariants() const {
+  state_.CheckInvariants();
+  reign_.CheckInvariants();
+}
+
+void PrefetchReplica(const Replica& replica, int depth) {
+  if (depth == 0) {
+    TouchLine(&replica);
+    PrefetchBytes(&replica, sizeof(Replica) - sizeof(Reign));
+    return;
+  }
+  if (depth == 1) replica.log().Prefetch();
+  if (replica.role() == Role::kPrimary) replica.reign().Prefetch(depth - 1);
+}
+
+void Replica::SnapshotFailed(const Member& to, MonoUs now, Output* out) {
+  if (reign_.SnapshotFailed(to, now)) Flush(now, out);
+}
+
+// --- Requests
+
+Result Replica::CanPropose() const {
+  return IsPrimary() ? reign_.CanPropose() : Result::kNotPrimary;
+}
+
+void Replica::Propose(Proposal proposal, MonoUs now, Output* out) {
+  TORC_CHECK(CanPropose() == Result::kOk, "a proposal that was allowed");
+  reign_.Propose(std::move(proposal), now, out);
+}
+
+Result Replica::Retry(const UnitId& unit, LogIndex asked_at, Acks acks, Token token, Output* out) {
+  return IsPrimary() ? reign_.Retry(unit, asked_at, acks, token, out) : Result::kNotPrimary;
+}
+
+void Replica::Read(Token token, std::span<const uint64_t> key_hashes, ReadBy by, MonoUs now,
+                   Output* out) {
+  if (IsPrimary()) return reign_.Read(token, key_hashes, by, now, out);
+  out->outcomes.push_back({state_.group, token, Result::kNotPrimary, {}, state_.term});
+}
+
+bool Replica::LeaseStillHolds(Term term, MonoUs now) const {
+  if (state_.Has(PlantedBug::kLeaseNotRechecked)) return true;
+  return IsPrimary() && term == state_.term && reign_.lease().Holds(now);
+}
+
+Result Replica::Change(const MembershipChange& change, MonoUs now) {
+  return IsPrimary() ? reign_.Change(change, now) : Result::kNotPrimary;
+}
+
+Result Replica::Transfer(const Member& to, MonoUs now) {
+  return IsPrimary() ? reign_.Transfer(to, now) : Result::kNotPrimary;
+}
+
+}  // namespace torc::cluster

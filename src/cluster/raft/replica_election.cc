@@ -1,0 +1,217 @@
+// Replica: how a primary is found. Pre-vote asks whether an election could be won before the term
+// grows; promises to a living primary come before everything but that primary's own hand-over.
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "cluster/raft/replica.h"
+
+namespace torc::cluster {
+namespace {
+
+// How often a candidate's patience doubles: to some seconds.
+constexpr int kDoublingsMax = 4;
+// The first questions for pre-votes come as fast as they may, then half as often, then a quarter: where a node has a
+// thousand groups, and hardly a processor, the questions alone would keep it busy.
+constexpr int kEagerPreVotes = 5;
+constexpr int kPreVoteDoublingsMax = 2;
+
+bool LogIsCurrent(const ReplicaState& state, const Message& message) {
+  if (state.Has(PlantedBug::kVoteForStaleLog)) return true;
+  if (state.Has(PlantedBug::kWitnessVotesForStaleLog) && state.IsWitness()) return true;
+  if (message.index_term != state.log.last_term()) {
+    return message.index_term > state.log.last_term();
+  }
+  return message.index >= state.log.last_index();
+}
+
+bool Vouches(ReplicaState& state, const Message& request, MonoUs now) {
+  if (!state.doubt.has_value()) return true;
+  const LogDoubt::Candidacy candidacy{
+      request.term, {request.index_term, request.index}, request.hint.value()};
+  state.doubt->Hear(request.from, candidacy);
+  return state.doubt->Vouches(candidacy, state.membership(), state.self, now);
+}
+
+bool VouchesForItself(const ReplicaState& state, Term term, MonoUs now) {
+  const LogDoubt::Candidacy own{
+      term, {state.log.last_term(), state.log.last_index()}, state.membership().version};
+  return !state.doubt.has_value() || state.doubt->Vouches(own, state.membership(), state.self, now);
+}
+
+void AskForVotes(const ReplicaState& state, Message::Kind kind, Term term, bool is_transfer,
+                 Output* out) {
+  for (const Member& voter : state.membership().voters) {
+    if (voter == state.self) continue;
+    Message message = state.NewMessage(kind, voter);
+    message.term = term;
+    message.index = state.log.last_index();
+    message.index_term = state.log.last_term();
+    message.hint = LogIndex(state.membership().version);
+    message.transfer = is_transfer;
+    out->messages.push_back(std::move(message));
+  }
+}
+
+}  // namespace
+
+// Where this voter stands in the queue behind its last primary, so that voters doubt one after the
+// other.
+int64_t Replica::Stagger(int64_t step_us) {
+  const std::vector<Member>& voters = state_.membership().voters;
+  size_t own = 0;
+  size_t of_primary = 0;
+  for (size_t i = 0; i < voters.size(); ++i) {
+    if (voters[i] == state_.self) own = i;
+    if (state_.primary.has_value() && voters[i] == *state_.primary) of_primary = i;
+  }
+  const size_t count = std::max<size_t>(voters.size(), 1);
+  const size_t rank = (own + count - of_primary - 1) % count;
+  return static_cast<int64_t>(rank) * step_us + rng_.Between(0, step_us / 2);
+}
+
+void Replica::BeginAfresh(bool stands, MonoUs now, Output* out) {
+  contact_at_ = now - state_.options.promise_us;
+  if (stands) {
+    // Others may not have begun yet: the next try comes soon.
+    primary_lost_ = true;
+    StandForPreVote(now, out);
+  }
+  Flush(now, out);
+}
+
+bool Replica::PromiseHolds(MonoUs now) const {
+  if (IsPrimary()) {
+    if (reign_.lease().forfeited()) return false;
+    const MonoUs sent_at = reign_.lease().confirmed_sent_at();
+    return sent_at.value() != INT64_MIN && now < sent_at + state_.options.promise_us;
+  }
+  return now < contact_at_ + state_.options.promise_us;
+}
+
+void Replica::OnPreVoteRequest(const Message& message, MonoUs now, Output* out) {
+  Message reply = state_.Reply(message, Message::Kind::kPreVoteReply);
+  const bool primary_is_silent_by_agreement = state_.quiescent && !IsPrimary();
+  const bool primary_lives = IsPrimary() || primary_is_silent_by_agreement;
+  const bool vouches = Vouches(state_, message, now);
+  reply.yes = vouches && message.term > state_.term && LogIsCurrent(state_, message) &&
+              !primary_lives && !PromiseHolds(now);
+  if (reply.yes) reply.term = message.term;
+  // Who wants to lead lacks what this witness has: it cannot win, and the witness may not wait.
+  const bool is_needed = state_.IsWitness() && state_.IsVoter() && !LogIsCurrent(state_, message) &&
+                         state_.role == Role::kFollower && !primary_lives && !PromiseHolds(now);
+  // Somebody doubts a silent primary: let it speak. Whoever is no member (one that was removed and
+  // does not know) doubts in vain; all of a silent group know its members.
+  const bool is_member = state_.membership().Contains(message.from);
+  if (IsPrimary() && state_.quiescent && is_member) reign_.Wake(now);
+  if (primary_is_silent_by_agreement && is_member) {
+    state_.quiescent = false;
+    election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
+  }
+  out->messages.push_back(std::move(reply));
+  if (is_needed) StandForPreVote(now, out);
+}
+
+void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
+  if (message.term < state_.term) {
+    out->messages.push_back(state_.Reply(message, Message::Kind::kVoteReply));
+    return;
+  }
+  if (message.term > state_.term) {
+    if (!message.transfer && PromiseHolds(now)) return;
+    AdoptTerm(message.term);
+    BecomeFollower(std::nullopt, now, out);
+  }
+  const bool is_free = !state_.vote.has_value() || *state_.vote == message.from ||
+                       state_.Has(PlantedBug::kVoteTwice);
+  if (!is_free || state_.role != Role::kFollower || state_.primary.has_value() ||
+      !LogIsCurrent(state_, message) || !Vouches(state_, message, now)) {
+    out->messages.push_back(state_.Reply(message, Message::Kind::kVoteReply));
+    return;
+  }
+  if (state_.vote != message.from) {
+    state_.vote = message.from;
+    state_.disk.VoteChanged();
+  }
+  vote_owed_to_ = message.from;
+  election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
+}
+
+void Replica::OnVoteReply(const Message& message, MonoUs now, Output* out) {
+  const bool is_pre = message.kind == Message::Kind::kPreVoteReply;
+  if (!message.yes) {
+    if (message.term > state_.term) {
+      AdoptTerm(message.term);
+      BecomeFollower(std::nullopt, now, out);
+    }
+    return;
+  }
+  const Term asked = is_pre ? state_.term + 1 : state_.term;
+  if (state_.role != (is_pre ? Role::kPreCandidate : Role::kCandidate) || message.term != asked)
+    return;
+  if (std::find(votes_.begin(), votes_.end(), message.from) != votes_.end()) return;
+  votes_.push_back(message.from);
+  CountVotes(now, out);
+}
+
+void Replica::CountVotes(MonoUs now, Output* out) {
+  const Membership& now_in_force = state_.membership();
+  const bool is_pre = state_.role == Role::kPreCandidate;
+  // The own vote counts like any other: once it is on disk.
+  const bool own_counts = (is_pre || state_.disk.VoteIsOnDisk()) &&
+                          VouchesForItself(state_, state_.term + (is_pre ? 1 : 0), now);
+  size_t votes = own_counts && state_.IsVoter() ? 1 : 0;
+  for (const Member& voter : votes_) votes += now_in_force.IsVoter(voter) ? 1 : 0;
+  size_t needed = MajorityOf(now_in_force.voters.size());
+  if (state_.Has(PlantedBug::kQuorumOfHalf)) needed = (now_in_force.voters.size() + 1) / 2;
+  if (votes < needed || state_.is_dropped) return;
+  if (is_pre) {
+    Stand(false, now, out);
+  } else {
+    BecomePrimary(now, out);
+  }
+}
+
+void Replica::StandForPreVote(MonoUs now, Output* out) {
+  // The next try comes sooner when the primary is known to be gone.
+  const int64_t eager_us =
+      primary_lost_ ? state_.options.stagger_us * 2 / 5 : state_.options.stagger_us;
+  const int64_t step_us = eager_us << std::min(pre_votes_++ / kEagerPreVotes, kPreVoteDoublingsMax);
+  election_at_ = now + step_us + Stagger(step_us) + rng_.Between(0, step_us);
+  state_.role = Role::kPreCandidate;
+  state_.quiescent = false;
+  votes_.clear();
+  AskForVotes(state_, Message::Kind::kPreVoteRequest, state_.term + 1, false, out);
+  CountVotes(now, out);
+}
+
+void Replica::Stand(bool is_transfer, MonoUs now, Output* out) {
+  AdoptTerm(state_.term + 1);
+  state_.vote = state_.self;
+  state_.role = Role::kCandidate;
+  state_.primary.reset();
+  state_.quiescent = false;
+  votes_.clear();
+  // Votes may take longer than that: from machines that are overloaded, or disks that sync slowly. Who
+  // always gave up as soon would never lead.
+  const int64_t step_us = state_.options.stagger_us << std::min(candidacies_, kDoublingsMax);
+  election_at_ = now + step_us * 2 + Stagger(step_us / 2) + rng_.Between(0, step_us);
+  ++candidacies_;
+  AskForVotes(state_, Message::Kind::kVoteRequest, state_.term, is_transfer, out);
+  state_.FlushVote(out);
+}
+
+void Replica::BecomePrimary(MonoUs now, Output* out) {
+  state_.role = Role::kPrimary;
+  state_.doubt.reset();
+  state_.patience = ReplicaState::kPatience;
+  state_.primary = state_.self;
+  primary_lost_ = false;
+  candidacies_ = pre_votes_ = 0;
+  state_.quiescent = false;
+  ack_owed_.reset();
+  reign_.Begin(now, out);
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,191 @@
+// Replica: the follower's side of the log.
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "cluster/raft/generation.h"
+#include "cluster/raft/replica.h"
+
+namespace torc::cluster {
+namespace {
+
+// The log is not the primary's at the message's index.
+Message RefusalOf(const ReplicaState& state, const Message& message) {
+  Message reply = state.Reply(message, Message::Kind::kAppendReply);
+  reply.index = message.index;
+  reply.hint = message.index > state.log.last_index() ? state.log.last_index() : state.committed;
+  reply.transfer = state.is_dropped;
+  if (state.is_dropped) reply.hint = LogIndex(0);  // for a primary that does not read the flag
+  return reply;
+}
+
+// Once the log has all that was agreed on before the message, in this reign or an earlier one.
+void NoteCaughtUp(const Message& message, ReplicaState* state) {
+  if (state->has_caught_up && !state->doubt) return;
+  if (state->verified < message.commit || !state->log.Matches(state->verified, state->term)) return;
+  state->has_caught_up = true;
+  state->doubt.reset();
+}
+
+void NoteLack(const Message& message, ReplicaState* state) {
+  if (message.commit > state->log.last_index() && state->patience > 0) --state->patience;
+}
+
+// A new primary may have applied no more than this log has. Then the log and the disk stay as they
+// are, and the store goes on from the primary's state.
+void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out) {
+  state->is_dropped = false;
+  state->patience = ReplicaState::kPatience;
+  state->applied = checkpoint.index;
+  out->store_steps.push_back({StoreStep::Kind::kInstall, state->group, {}, {}, checkpoint});
+}
+
+// Entries are acknowledged when they are kept; what needs no disk is answered at once.
+void Acknowledge(const ReplicaState& state, const Message& message, bool needs_disk,
+                 std::optional<Message>* owed, Output* out) {
+  Message reply = state.Reply(message, Message::Kind::kAppendReply);
+  reply.yes = true;
+  reply.index = state.Kept();
+  if (state.Has(PlantedBug::kAckBeforeDurable)) reply.index = state.verified;
+  if (needs_disk && reply.index < state.verified) {
+    *owed = std::move(reply);
+  } else {
+    out->messages.push_back(std::move(reply));
+  }
+}
+
+}  // namespace
+
+// False if the sender is not the primary of the present term.
+bool Replica::AcceptPrimary(const Message& message, MonoUs now, Output* out) {
+  if (message.term < state_.term) {
+    // The round is of the sender's former reign. If it reigns again by now, with rounds counted
+    // anew, it must not take this for an answer to one of them.
+    Message reply = state_.Reply(message, Message::Kind::kAppendReply);
+    if (!state_.Has(PlantedBug::kRefusalEchoesRound)) reply.round = Round(0);
+    out->messages.push_back(std::move(reply));
+    return false;
+  }
+  TORC_CHECK(message.term > state_.term || !IsPrimary(), "one primary per term");
+  if (message.term > state_.term) AdoptTerm(message.term);
+  if (state_.role != Role::kFollower || state_.primary != message.from) {
+    BecomeFollower(message.from, now, out);
+  }
+  HearPrimary(now);
+  return true;
+}
+
+void Replica::HearPrimary(MonoUs now) {
+  primary_lost_ = false;
+  contact_at_ = now;
+  election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
+}
+
+bool Replica::HearPulse(NodeId node, Incarnation incarnation, Term term, MonoUs now) {
+  const bool follows = state_.role == Role::kFollower && state_.term == term &&
+                       state_.primary.has_value() && state_.primary->node == node &&
+                       state_.primary->incarnation == incarnation;
+  if (follows) HearPrimary(now);
+  // Only a heartbeat tells whether all is here again.
+  return follows && !state_.doubt;
+}
+
+void Replica::HearCommit(LogIndex committed, MonoUs now, Output* out) {
+  state_.Verified(state_.verified, committed, out);
+  Flush(now, out);
+}
+
+void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
+  if (!AcceptPrimary(message, now, out)) return;
+  state_.quiescent = false;
+  state_.needed = message.hint;
+  // What this log has trimmed was committed, so it is the primary's too.
+  const bool precedes_base = message.index < state_.log.base_index();
+  if (state_.is_dropped ||
+      (!precedes_base && !state_.log.Matches(message.index, message.index_term))) {
+    NoteLack(message, &state_);
+    out->messages.push_back(RefusalOf(state_, message));
+    return;
+  }
+  state_.patience = ReplicaState::kPatience;
+  state_.TakeEntries(message.index, message.entries, out);
+  state_.Verified(message.index + message.entries.size(), message.commit, out);
+  NoteCaughtUp(message, &state_);
+  state_.FlushVote(out);
+  state_.FlushEntries(out);
+  Acknowledge(state_, message, !message.entries.empty(), &ack_owed_, out);
+}
+
+bool Replica::DropStaleCopy(Output* out) {
+  // Of a log that begins at 0 the primary may have all, too: earlier releases then send no state.
+  const bool may_drop = state_.IsStale() && !state_.is_dropped && !IsPrimary() &&
+                        !state_.IsWitness() && state_.log.base_index() > LogIndex(0);
+  if (!may_drop) return false;
+  state_.is_dropped = true;
+  out->store_steps.push_back({StoreStep::Kind::kClear, state_.group, {}, {}, {}});
+  return true;
+}
+
+void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
+  if (!AcceptPrimary(message, now, out)) return;
+  state_.needed = message.hint;
+  NoteLack(message, &state_);
+  const bool matches = state_.log.Matches(message.index, message.index_term);
+  state_.Verified(matches ? message.index : state_.verified, message.commit, out);
+  if (!matches && message.index > state_.log.base_index()) {
+    // The primary counts on what is forgotten here.
+    out->has_forgotten |= !state_.doubt;
+    return out->messages.push_back(RefusalOf(state_, message));
+  }
+  NoteCaughtUp(message, &state_);
+  // Silence only with everything in hand: the same end of the log, all of it committed. And not on
+  // the word of a primary that was reported lost just now: that may be its last message, come late.
+  state_.quiescent = message.quiesce && now >= doubted_at_ + state_.options.election_us &&
+                     state_.verified == state_.log.last_index() &&
+                     state_.committed == state_.verified && state_.committed == message.commit;
+  Message reply = state_.Reply(message, Message::Kind::kHeartbeatReply);
+  reply.yes = true;
+  reply.index = state_.Kept();
+  reply.quiesce = state_.quiescent;
+  out->messages.push_back(std::move(reply));
+}
+
+void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& checkpoint,
+                              MonoUs now, Output* out) {
+  if (GenerationOf(term) < GenerationOf(state_.term)) return;
+  Message arrival;
+  arrival.from = from;
+  arrival.term = term;
+  if (!AcceptPrimary(arrival, now, out)) return;
+  state_.quiescent = false;
+  if (checkpoint.index <= state_.committed ||
+      state_.log.Matches(checkpoint.index, checkpoint.term)) {
+    if (state_.is_dropped && checkpoint.index >= state_.log.base_index()) {
+      RestoreCopy(checkpoint, &state_, out);
+    }
+    state_.Verified(std::max(checkpoint.index, state_.committed), checkpoint.index, out);
+    Acknowledge(state_, arrival, state_.Kept() < checkpoint.index, &ack_owed_, out);
+    Flush(now, out);
+    return;
+  }
+  state_.FlushVote(out);
+  state_.FlushEntries(out);
+  state_.ReportLost(state_.committed + 1, false, out);
+  if (!state_.Has(PlantedBug::kSnapshotKeepsLog)) {
+    const Term kept =
+        state_.Has(PlantedBug::kSnapshotTermLost) ? state_.log.last_term() : checkpoint.term;
+    state_.log.Reset(checkpoint.index, kept, checkpoint.membership);
+  } else {
+    while (state_.log.last_index() < checkpoint.index)
+      state_.log.Append(Entry{checkpoint.term, {}, {}, {}, {}});
+  }
+  if (checkpoint.term == state_.term) state_.doubt.reset();
+  const bool is_kept = state_.Install(checkpoint, out);
+  Message reply = state_.Reply(arrival, Message::Kind::kAppendReply);
+  reply.yes = true;
+  ack_owed_ = std::move(reply);
+  if (is_kept) Persisted(state_.disk.last_seq(), Durability::kMem, now, out);
+  Flush(now, out);
+}
+
+}  // namespace torc::cluster

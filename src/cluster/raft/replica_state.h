@@ -1,0 +1,124 @@
+#pragma once
+
+// ReplicaState: what a replica is in every role: its log, its term and vote, and how far each thing
+// has come. The follower's side, elections and the primary's reign (reign.h) work on it.
+
+#include <cstdint>
+#include <optional>
+
+#include "cluster/ids.h"
+#include "cluster/planted_bug.h"
+#include "cluster/raft/disk_progress.h"
+#include "cluster/raft/log_doubt.h"
+#include "cluster/raft/membership.h"
+#include "cluster/raft/replica_message.h"
+#include "cluster/raft/replica_output.h"
+#include "cluster/raft/replica_storage.h"
+#include "cluster/raft/replicated_log.h"
+
+namespace torc::cluster {
+
+struct ReplicaOptions {
+  Durability durability = Durability::kOs;
+  int64_t heartbeat_us = 50'000;
+  int64_t election_us = 1'000'000;  // silence after which a voter doubts its primary
+  int64_t stagger_us = 100'000;     // between the first doubts of two voters
+  int64_t lease_us = 300'000;
+  int64_t promise_us = 340'000;     // > lease_us by the largest ratio of two clocks' rates
+  int64_t quiesce_us = 1'000'000;   // without requests before the group falls silent
+  int64_t retransmit_us = 150'000;  // without progress before entries are sent again
+  int64_t snapshot_us = 5'000'000;  // before a state transfer is tried again
+  int64_t transfer_us = 600'000;    // before a hand-over is given up
+  bool pause_first = false;         // before a hand-over: Output::hand_overs
+  size_t append_entries_max = 256;  // in one message
+  size_t append_bytes_max = 256 * 1024;
+  size_t appends_in_flight_max = 16;  // per follower
+  size_t held_max = 16'384;           // proposals and reads that wait
+  uint64_t promotion_lag_max = 64;    // entries a learner may lack when it becomes a voter
+  uint64_t log_entries_kept = 256;    // behind a checkpoint, for followers slightly behind
+  // What a reachable member still lacks is kept as well, up to this much: one that is being sent a
+  // whole state would otherwise find, when it has it, that it needs the next one. A slow node may
+  // cost its primaries this much for each group, so it is small.
+  size_t log_bytes_kept_max = 4 * 1024 * 1024;
+  // The end of a witness's log that it keeps whether or not somebody needs it: whoever was away for
+  // a moment may, if the primary is lost just then.
+  size_t witness_bytes_kept = 64 * 1024;
+  PlantedBugs planted{};
+};
+
+enum class Role : uint8_t { kFollower, kPreCandidate, kCandidate, kPrimary };
+
+struct ReplicaState {
+  ReplicaState(GroupId group_id, const ReplicaOptions& settings, Recovered recovered);
+
+  const GroupId group;
+  const ReplicaOptions options;
+  const Member self;
+  Role role = Role::kFollower;
+  std::optional<Member> primary;
+  bool quiescent = false;
+  bool has_caught_up = false;  // with a primary, at some moment since it started
+  // So many more messages may tell of committed entries behind this log's end, with none that adds
+  // to it, before the copy is stale. After a start the first one is enough.
+  static constexpr uint8_t kPatience = 20;
+  uint8_t patience = 1;
+  bool is_dropped = false;  // the store has let go of the copy: only a whole state helps
+  std::optional<LogDoubt> doubt;
+
+  // Durable, once `disk` says so.
+  Term term;
+  std::optional<Member> vote;
+  ReplicatedLog log;
+  Checkpoint checkpoint;
+  LogIndex recorded;  // the last checkpoint that was written: the disk has all behind it
+  DiskProgress disk;
+
+  // log.base <= checkpoint <= committed <= log.last, and
+  // committed <= applied (a primary) or applied <= committed (others, unless they hold effects of a
+  // reign that ended before they were agreed on).
+  LogIndex committed;
+  LogIndex applied;
+  LogIndex verified;  // the log is the present primary's up to here
+  LogIndex needed;    // the primary's word: all members have the log up to here; for a witness,
+                      // all that can be reached
+  void CheckInvariants() const;
+
+  const Membership& membership() const { return log.membership(); }
+  bool IsVoter() const { return membership().IsVoter(self); }
+  bool IsStale() const { return patience == 0; }
+  bool IsWitness() const { return log.IsWitness(self); }
+  bool Has(PlantedBug bug) const { return options.planted.Has(bug); }
+  // A new term begins without a vote; how much of the log its primary shares is not known.
+  void AdoptTerm(Term next);
+  // How far this replica may say that its log is the primary's.
+  LogIndex Kept() const;
+  // From this replica, in its term.
+  Message NewMessage(Message::Kind kind, const Member& to) const;
+  // Of the same round.
+  Message Reply(const Message& to, Message::Kind kind) const;
+
+  // --- What is asked of the driver
+  // Valid until the next one.
+  Write& AddWrite(Write::Kind kind, Output* out);
+  void FlushVote(Output* out);
+  void FlushEntries(Output* out);
+  void EmitApplies(Output* out);
+  void Commit(LogIndex index, Output* out);
+  // In memory alone.
+  void MoveCheckpoint(LogIndex index);
+  // The log before `index`, which is committed, may go.
+  void TakeCheckpoint(LogIndex index, Output* out);
+  // The log was reset to a state, which takes the place of the store's. True if that is durable at once.
+  bool Install(const Checkpoint& state, Output* out);
+  // A witness forgets what nobody needs.
+  void TrimWitness(Output* out);
+  // The log is the primary's up to `index`.
+  void Verified(LogIndex index, LogIndex primary_committed, Output* out);
+  // The entries behind `before` are the primary's: they take the place of others.
+  void TakeEntries(LogIndex before, const std::vector<Entry>& entries, Output* out);
+  // Gives up `first` and all behind it.
+  void Truncate(LogIndex first, Output* out);
+  void ReportLost(LogIndex first, bool replaced, Output* out);
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,65 @@
+#pragma once
+
+// What a cluster's node remembers of a client that writes, or reads from copies.
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace torc {
+
+// WAIT and WAITAOF: how many copies of some partitions have all that was written to them before. The
+// client's shard asks, and the consensus thread counts until it is over.
+struct CopyCount {
+  std::vector<bool> partitions{};
+  bool on_disk = false;
+  // Of the first write that no majority had to confirm, by the clock of the leases.
+  std::optional<int64_t> unconfirmed_since_us{};
+
+  std::atomic<int> copies = 0;         // the least of any partition; 0 until the primaries' count
+  std::atomic<bool> in_doubt = false;  // another primary has taken over, perhaps without that write
+  std::atomic<bool> is_over = false;   // the client has its answer
+};
+
+// FLUSHALL and FLUSHDB: partitions that the nodes which lead them now are asked to flush. The client's
+// shard asks, and the consensus thread goes on until it is over (node/driver/remote_flushes.h).
+struct RemoteFlush {
+  std::vector<PartitionId> partitions{};
+  std::optional<DbIndex> db{};  // nothing: all
+  int64_t until_us = 0;         // by the clock of the leases
+  std::atomic<bool> is_done = false;
+};
+
+struct ClusterSession {
+  // Those since the last WAIT, or WAITAOF.
+  struct Writes {
+    std::vector<bool> partitions{};
+    std::optional<int64_t> unconfirmed_since_us{};
+    bool has_available = false;            // keys of which no copies are counted
+    std::shared_ptr<CopyCount> counted{};  // of those before
+  };
+  ClusterSession(size_t partition_count, int64_t now_us)
+      : seen_elsewhere(partition_count), began_us(now_us) {
+    for (Writes& of_kind : writes) of_kind.partitions.resize(partition_count);
+  }
+
+  std::array<Writes, 2> writes;      // by CopyCount::on_disk
+  std::vector<bool> seen_elsewhere;  // partitions of which it may know more than the copy here
+  int64_t began_us;
+  std::optional<int64_t> waits_since_us;  // its command, for a copy to catch up or for other nodes
+  bool said_readonly = false;
+  // Of the flush that waits: what was asked for last, and all partitions that were asked for.
+  std::shared_ptr<RemoteFlush> flush;
+  std::vector<bool> flushed;
+  // A command that was blocked when its slot moved. It runs again before the client's next one.
+  std::vector<std::string> again;
+};
+
+}  // namespace torc

@@ -1,0 +1,57 @@
+#include "loop/forward/forwarded_scripts.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "features/scripting/scripting.h"
+#include "persist/aof_encoder.h"
+
+namespace torc {
+namespace {
+
+constexpr std::string_view kShaOfNoScript = "0000000000000000000000000000000000000000";
+
+std::optional<std::string_view> ScriptTextOf(const Command& command, Argv argv) {
+  if (command.spec.group != Group::kScripting) return std::nullopt;
+  if (command.full_name == "eval" || command.full_name == "eval_ro") return argv[1];
+  if (command.full_name == "script|load") return argv[2];
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool BringsScript(const Services& services, const Command& command, Argv argv) {
+  const auto text = ScriptTextOf(command, argv);
+  return text && services.process->scripting->scripts().PeekText(*text) == nullptr;
+}
+
+void KeepScript(const Services& services, const Command& command, Argv argv) {
+  const auto text = ScriptTextOf(command, argv);
+  if (!text) return;
+  ScriptCache& scripts = services.process->scripting->scripts();
+  scripts.Trim();
+  const bool is_load = command.container != nullptr;
+  std::string error;  // the other node tells the client
+  scripts.Get(*text, is_load ? ScriptCache::Source::kLoad : ScriptCache::Source::kEval, &error);
+}
+
+void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv) {
+  const bool is_by_sha = command.spec.group == Group::kScripting &&
+                         (command.full_name == "evalsha" || command.full_name == "evalsha_ro");
+  if (!is_by_sha) return AppendAofCommand(out, argv);
+  const ScriptCache& scripts = services.process->scripting->scripts();
+  const Command& by_text =
+      *services.process->commands->FindOwn(command.full_name == "evalsha" ? "eval" : "eval_ro");
+  std::vector<std::string_view> words(argv.begin(), argv.end());
+  const CachedScript* const script = scripts.Peek(argv[1]);
+  if (script != nullptr && !by_text.hidden()) {
+    words[0] = by_text.called;
+    words[1] = script->body;
+  } else if (script == nullptr && scripts.WasFlushed(argv[1])) {
+    words[1] = kShaOfNoScript;  // the other node may still have it
+  }
+  AppendAofCommand(out, words);
+}
+
+}  // namespace torc

@@ -1,0 +1,533 @@
+#include "loop/forward/node_forwarder.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/key_slot.h"
+#include "base/log.h"
+#include "command/acl/acl_user.h"
+#include "engine/shard.h"
+#include "loop/forward/forwarded_scripts.h"
+#include "loop/remote_requests.h"
+#include "persist/aof_encoder.h"
+#include "resp/errors.h"
+
+namespace torc {
+namespace {
+
+constexpr uint64_t kRetryMs = 10;
+// So long a command waits for a node to take it: a failover takes a tenth of that.
+constexpr int64_t kGiveUpNs = 5000 * kNsPerMs;
+constexpr int64_t kConnectNs = 2000 * kNsPerMs;
+// A client sends no second command to a node that is so far behind.
+constexpr size_t kWaitingBytesMax = size_t{16} << 20;
+
+void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue) {
+  const std::array<std::string_view, 1> multi = {"MULTI"};
+  const std::array<std::string_view, 1> exec = {"EXEC"};
+  std::vector<std::string_view> views;
+  AppendAofCommand(out, multi);
+  for (size_t i = 0; i < queue.size(); ++i) {
+    AppendForwarded(out, services, queue.command(i), queue.Args(i, &views));
+  }
+  AppendAofCommand(out, exec);
+}
+
+bool OnlyReads(const Transaction& queue) {
+  for (size_t i = 0; i < queue.size(); ++i) {
+    if (!queue.command(i).Has(kReadonly)) return false;
+  }
+  return true;
+}
+
+std::string_view NothingFor(const Session& session) {
+  return session.protocol == 3 ? "_\r\n" : "*-1\r\n";
+}
+
+// Whether the forwarder is asked about all of the connection's commands.
+void NoteForwards(Connection& connection) {
+  const ForwardedCalls& calls = connection.forwarded;
+  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr || calls.has_lost_watch;
+}
+
+}  // namespace
+
+NodeForwarder::NodeForwarder(Parts parts)
+    : parts_(std::move(parts)), retry_(parts_.loop, [this] { retry_due_ = true; }) {}
+
+int64_t NodeForwarder::NowNs() const {
+  return parts_.shard->clock().MonoNs();
+}
+
+// --- Where a command goes
+
+bool NodeForwarder::MayForward(const Session& session, const Command& command) {
+  const bool needs_session = command.Has(kOwnSession) && command.Has(kWrite);
+  return session.forward_round == 0 && session.tracking == nullptr && !command.SpeaksByPushes() &&
+         !needs_session;
+}
+
+Route NodeForwarder::AwaitReplies(Connection& connection) {
+  connection.waiting = Waiting::kReplies;
+  return {.kind = Route::Kind::kWait};
+}
+
+bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
+  const uint16_t place = parts_.groups->PrimaryOf(slot);
+  return place != ClusterPicture::kNobody &&
+         parts_.groups->picture().nodes[place].name == link.node();
+}
+
+bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) const {
+  const ForwardedCalls& calls = connection.forwarded;
+  const size_t awaited = connection.session().replies.awaited();
+  if (awaited == 0) return false;
+  const bool is_strict = parts_.options->pipeline_order == PipelineOrder::kStrict;
+  return is_strict || use != NodeLink::Use::kShares || calls.own != nullptr || calls.parked > 0 ||
+         calls.roles != parts_.groups->role_changes();
+}
+
+Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, Route route) {
+  const ForwardedCalls& calls = connection.forwarded;
+  const bool ends_watch =
+      command.Has(kOwnSession) && (command.full_name == "unwatch" ||
+                                   command.full_name == "discard" || command.full_name == "reset");
+  if (ends_watch && calls.awaited > 0) return AwaitReplies(connection);
+  if (ends_watch) EndWatch(connection);
+  if (calls.awaited == 0 || (command.Has(kOwnSession) && !command.Has(kWrite))) return route;
+  // Its keys are others than those of the commands before it.
+  const bool is_independent = command.reach == Reach::kKeys && route.slot != kNoSlot &&
+                              !MustAwait(connection, NodeLink::Use::kShares);
+  return is_independent ? route : AwaitReplies(connection);
+}
+
+bool NodeForwarder::HasWatchMoved(const Connection& connection, int called_slot) const {
+  const cluster::ShardGroups& groups = *parts_.groups;
+  const ForwardedCalls& calls = connection.forwarded;
+  const auto has_left_here = [&](const auto& watched) {
+    const int slot = KeySlot(watched.second.record->key).value();
+    return slot == called_slot || !groups.picture().IsLedHere(slot);
+  };
+  const auto has_left_there = [&](int slot) {
+    return slot == called_slot || !Leads(*calls.own, slot);
+  };
+  return std::ranges::any_of(connection.session().watches, has_left_here) ||
+         std::ranges::any_of(calls.watched_slots, has_left_there);
+}
+
+void NodeForwarder::EndWatch(Connection& connection) {
+  Release(connection, Reuse::kNo);
+  connection.forwarded.has_lost_watch = false;
+  NoteForwards(connection);
+}
+
+void NodeForwarder::LoseWatch(Connection& connection) {
+  Release(connection, Reuse::kNo);
+  Session& session = connection.session();
+  parts_.shard->services().router == nullptr ? Unwatch(session) : DropWatches(session);
+  connection.forwarded.has_lost_watch = true;
+  NoteForwards(connection);
+}
+
+Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) {
+  const ForwardedCalls& calls = connection.forwarded;
+  if (calls.awaited > 0) return AwaitReplies(connection);
+  // What is watched must be in one place.
+  const bool is_split = route.is_local() ? calls.watches
+                                         : !connection.session().watches.empty() ||
+                                               (calls.watches && !Leads(*calls.own, route.slot));
+  if (is_split && !HasWatchMoved(connection, route.slot)) return Route::Refused(errors::kCrossSlot);
+  if (is_split) LoseWatch(connection);
+  if (route.is_local()) return route;
+  return Send(connection,
+              {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
+              [&](Buffer* out) { AppendAofCommand(out, argv); });
+}
+
+Route NodeForwarder::FailTransaction(Connection& connection) {
+  LoseWatch(connection);  // whatever is watched by now
+  EndWatch(connection);
+  Session& session = connection.session();
+  session.transaction.reset();
+  ++session.commands;
+  if (session.reply_mode == ReplyMode::kOn) session.replies.bytes().Append(NothingFor(session));
+  if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
+  return {.kind = Route::Kind::kSent};
+}
+
+bool NodeForwarder::KeepScripts(Session& session, const Command& command, Argv argv) {
+  const Services& services = parts_.shard->services();
+  const auto keep = [&](const Command& inner, Argv inner_argv) {
+    if (!BringsScript(services, inner, inner_argv)) return true;
+    if (services.router != nullptr &&
+        services.router->RouteOf(session, command, argv, {}) != Route::Kind::kLocal) {
+      return false;
+    }
+    if (parts_.shard->exclusive()) KeepScript(services, inner, inner_argv);
+    return true;
+  };
+  if (!command.Has(kRunsQueue)) return keep(command, argv);
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < session.transaction->size(); ++i) {
+    const Command& queued = session.transaction->command(i);
+    if (queued.spec.group != Group::kScripting) continue;
+    if (!keep(queued, session.transaction->Args(i, &views))) return false;
+  }
+  return true;
+}
+
+Route NodeForwarder::RouteTransaction(Connection& connection, const Command& command, Argv argv,
+                                      Route route) {
+  Session& session = connection.session();
+  const ForwardedCalls& calls = connection.forwarded;
+  if ((calls.watches || calls.has_lost_watch) && calls.awaited > 0) return AwaitReplies(connection);
+  if (session.transaction->aborted) {
+    EndWatch(connection);
+    return {};
+  }
+  const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
+  const bool is_here = route.is_local() && route.slot != kNoSlot;
+  const bool is_split = (calls.watches && is_here) || (is_elsewhere && !session.watches.empty());
+  if (calls.has_lost_watch || (is_split && HasWatchMoved(connection, route.slot))) {
+    return FailTransaction(connection);
+  }
+  if (is_split) {
+    // What was watched and what is changed are in two places.
+    EndWatch(connection);
+    return Route::Refused(errors::kCrossSlot);
+  }
+  if (!is_elsewhere && !calls.watches) {
+    return !route.is_local() || calls.awaited == 0 ? route : AwaitReplies(connection);
+  }
+  if (!KeepScripts(session, command, argv)) return {.kind = Route::Kind::kWait};
+  const Transaction& queue = *session.transaction;
+  const Call call = {
+      .use = calls.watches ? NodeLink::Use::kUsesWatch : NodeLink::Use::kShares,
+      .hash_slot = route.slot,
+      .reply_count = static_cast<uint32_t>(queue.size() + 2),
+      .only_reads = OnlyReads(queue),
+  };
+  route = Send(connection, call,
+               [&](Buffer* out) { AppendTransaction(out, parts_.shard->services(), queue); });
+  if (route.kind == Route::Kind::kSent) session.transaction.reset();
+  return route;
+}
+
+Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv, Route route) {
+  Connection& connection = *parts_.batch->current().connection;
+  if (connection.forwarded.blocks) return AwaitReplies(connection);
+  const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
+  if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
+    return is_elsewhere ? Route() : route;  // queued here; EXEC is routed for all
+  }
+  if (session.transaction != nullptr && command.Has(kRunsQueue)) {
+    return RouteTransaction(connection, command, argv, route);
+  }
+  if (!is_elsewhere && !route.is_local()) return route;
+  if (command.full_name == "watch") return RouteWatch(connection, argv, route);
+  if (route.is_local()) return RouteLocal(connection, command, route);
+  // It would need a second link of its own.
+  if (command.Has(kBlocking) && connection.forwarded.watches) return route;
+  const Call call = {
+      .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
+      .hash_slot = route.slot,
+      .only_reads = command.Has(kReadonly),
+  };
+  if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
+    return {.kind = Route::Kind::kWait};
+  }
+  return Send(connection, call,
+              [&](Buffer* out) { AppendForwarded(out, parts_.shard->services(), command, argv); });
+}
+
+bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& request) {
+  Session& session = connection.session();
+  if (!MayForward(session, *request.command)) return false;
+  if (session.cluster != nullptr)
+    session.cluster->seen_elsewhere[request.key.partition.value()] = true;
+  Call call = {
+      .client = &connection,
+      .caller = CallerOf(session, request.write_copies),
+      .hash_slot = request.moved_slot,
+      .reply_slot = request.slot,
+      .wants_reply = request.wants_reply,
+      .only_reads = request.command->Has(kReadonly),
+  };
+  Buffer command;
+  AppendAofCommand(&command, request.args);
+  NoteAwaited(connection);
+  Park(call, std::move(command));
+  return true;
+}
+
+// --- On its way
+
+const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCopies write_copies) {
+  const std::string_view user = session.user == nullptr ? std::string_view("default")
+                                                        : std::string_view(session.user->name());
+  const NodeLink::Caller* const last = last_caller_;
+  if (last != nullptr && last->user == user && last->db == session.db &&
+      last->protocol == session.protocol && last->write_copies == write_copies &&
+      last->no_touch == session.no_touch) {
+    return last;
+  }
+  last_caller_ = &*callers_
+                       .insert({.user = std::string(user),
+                                .db = session.db,
+                                .protocol = session.protocol,
+                                .write_copies = write_copies,
+                                .no_touch = session.no_touch})
+                       .first;
+  return last_caller_;
+}
+
+void NodeForwarder::NoteAwaited(Connection& connection) {
+  ForwardedCalls& calls = connection.forwarded;
+  if (calls.awaited++ == 0) calls.roles = parts_.groups->role_changes();
+  connection.session().forwards = true;
+  ++uncounted_;
+}
+
+template <typename Write>
+Route NodeForwarder::Send(Connection& connection, Call call, const Write& write) {
+  if (MustAwait(connection, call.use)) return AwaitReplies(connection);
+  Session& session = connection.session();
+  ForwardedCalls& calls = connection.forwarded;
+  call.client = &connection;
+  call.caller = CallerOf(session, session.write_copies);
+  NodeLink* const link = LinkFor(call);
+  const bool is_behind = link != nullptr && link->waiting_bytes() > kWaitingBytesMax;
+  if (is_behind && calls.awaited > 0) return AwaitReplies(connection);
+  call.wants_reply = session.reply_mode == ReplyMode::kOn;
+  if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
+  call.reply_slot = session.replies.OpenSlot(parts_.remote->spare_slots());
+  ++session.commands;
+  NoteAwaited(connection);
+  if (link == nullptr) {
+    Buffer command;
+    write(&command);
+    Park(call, std::move(command));
+  } else {
+    write(link->Begin(call.caller));
+    link->Add(call);
+    if (filled_.empty() || filled_.back() != link) filled_.push_back(link);
+  }
+  return {.kind = Route::Kind::kSent};
+}
+
+NodeLink* NodeForwarder::LinkFor(const Call& call) {
+  ForwardedCalls& calls = call.client->forwarded;
+  const bool is_shared = call.use == NodeLink::Use::kShares;
+  if (!is_shared && calls.own != nullptr) return calls.own;
+  const uint16_t place = parts_.groups->PrimaryOf(call.hash_slot);
+  if (place == ClusterPicture::kNobody) return nullptr;
+  NodeLink* const link = LinkTo(place, is_shared);
+  if (link == nullptr || link->settling()) return nullptr;
+  if (is_shared) return link;
+  calls.own = link;
+  link->holder = call.client;
+  (call.use == NodeLink::Use::kBlocks ? calls.blocks : calls.watches) = true;
+  return link;
+}
+
+NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
+  const std::vector<ClusterNodeView>& nodes = parts_.groups->picture().nodes;
+  shared_.resize(nodes.size());
+  if (is_shared && shared_[place] != nullptr) return shared_[place];
+  const ClusterNodeView& node = nodes[place];
+  const auto spare = std::find_if(spare_.begin(), spare_.end(),
+                                  [&](const NodeLink* link) { return link->node() == node.name; });
+  if (!is_shared && spare != spare_.end()) {
+    NodeLink* const link = *spare;
+    spare_.erase(spare);
+    return link;
+  }
+  const auto found = std::find_if(links_.begin(), links_.end(), [&](const auto& link) {
+    return link->is_shared && !link->ended() && link->node() == node.name;
+  });
+  if (is_shared && found != links_.end()) return shared_[place] = found->get();
+  NodeLink::Target target = {.node = node.name, .host = node.host, .port = node.port};
+  if (node.port == 0 || (parts_.access.encrypts && node.tls_port != 0)) {
+    const auto tls = parts_.access.tls();
+    if (!tls.ok()) return nullptr;
+    target.tls = *tls;
+    target.port = node.tls_port;
+  }
+  links_.push_back(std::make_unique<NodeLink>(parts_.loop, std::move(target), parts_.access.proof,
+                                              [this](NodeLink* link) { NoteNews(link); }));
+  NodeLink* const link = links_.back().get();
+  link->is_shared = is_shared;
+  link->began_ns = NowNs();
+  if (is_shared) shared_[place] = link;
+  retry_.StartOnce(kRetryMs);  // somebody looks whether it gets there
+  return link;
+}
+
+void NodeForwarder::Flush() {
+  if (uncounted_ != 0) *parts_.access.commands_forwarded += std::exchange(uncounted_, 0);
+  for (NodeLink* link : filled_) link->Flush();
+  filled_.clear();
+}
+
+// --- What comes back
+
+void NodeForwarder::TakeReplies() {
+  if (links_.empty() && parked_.empty()) [[likely]]
+    return;
+  if (seen_roles_ != parts_.groups->role_changes()) {
+    seen_roles_ = parts_.groups->role_changes();
+    shared_.clear();
+    retry_due_ = true;
+  }
+  const bool retries = std::exchange(retry_due_, false);
+  if (retries) EndHopeless();
+  bool any_ended = false;
+  while (!news_.empty()) {
+    for (NodeLink* link : std::exchange(news_, {})) {
+      NodeLink::Outcome outcome;
+      while (link->Next(&outcome)) Deliver(link, outcome);
+      link->Flush();
+      any_ended |= link->ended();
+    }
+  }
+  if (any_ended) RemoveEnded();
+  if (retries) RetryParked();
+}
+
+void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
+  const Call& call = outcome.call;
+  Connection& client = *call.client;
+  // The link is free again, but for who watches keys over it.
+  const bool keeps =
+      call.use == NodeLink::Use::kWatches && outcome.fate == NodeLink::Fate::kAnswered;
+  std::vector<int>& watched = client.forwarded.watched_slots;
+  if (keeps && std::ranges::count(watched, call.hash_slot) == 0) watched.push_back(call.hash_slot);
+  if (link->holder != nullptr && !keeps) {
+    // The WATCH is sent again, but not those before it.
+    client.forwarded.has_lost_watch |= call.use == NodeLink::Use::kWatches && !watched.empty();
+    Release(client, outcome.fate == NodeLink::Fate::kAnswered ? Reuse::kYes : Reuse::kNo);
+  }
+  if (client.killed()) return Finish(call, {});
+  switch (outcome.fate) {
+    case NodeLink::Fate::kAnswered:
+      return Finish(call, outcome.reply);
+    case NodeLink::Fate::kNotRun: {
+      // Nobody has watched the keys since.
+      if (call.use == NodeLink::Use::kUsesWatch) return Finish(call, NothingFor(client.session()));
+      Buffer command;
+      command.Append(outcome.command);
+      return Park(call, std::move(command));
+    }
+    case NodeLink::Fate::kUnknown:
+      client.Kill();
+      return Finish(call, {});
+  }
+}
+
+void NodeForwarder::Park(Call call, Buffer command) {
+  // Who has hung up may have said something else elsewhere by now: this must not come behind it.
+  if (call.client->ended()) {
+    call.client->Kill();
+    return Finish(call, {});
+  }
+  const int64_t now_ns = NowNs();
+  if (call.give_up_ns == 0) call.give_up_ns = now_ns + kGiveUpNs;
+  if (now_ns >= call.give_up_ns) return GiveUp(call);
+  ++call.client->forwarded.parked;
+  parked_.push_back({.call = call, .command = std::move(command)});
+  if (!retry_.active()) retry_.StartOnce(kRetryMs);
+}
+
+void NodeForwarder::GiveUp(const Call& call) {
+  const std::string reply = "-" + std::string(errors::kSlotNotServed) + "\r\n";
+  Finish(call, reply);
+}
+
+void NodeForwarder::RetryParked() {
+  for (Parked& parked : std::exchange(parked_, {})) {
+    const Call& call = parked.call;
+    --call.client->forwarded.parked;
+    NodeLink* const link = call.client->ended() ? nullptr : LinkFor(call);
+    if (link == nullptr) {
+      Park(call, std::move(parked.command));
+      continue;
+    }
+    link->Begin(call.caller)->Append(parked.command.view());
+    link->Add(call);
+    link->Flush();
+  }
+}
+
+void NodeForwarder::Finish(const Call& call, std::string_view reply) {
+  Connection& connection = *call.client;
+  ForwardedCalls& calls = connection.forwarded;
+  --calls.awaited;
+  NoteForwards(connection);
+  parts_.remote->Answer(connection, call.reply_slot, call.wants_reply ? reply : std::string_view());
+}
+
+// --- Links
+
+void NodeForwarder::Release(Connection& connection, Reuse reuse) {
+  constexpr size_t kSparesMax = 64;
+  ForwardedCalls& calls = connection.forwarded;
+  NodeLink* const link = std::exchange(calls.own, nullptr);
+  if (link == nullptr) return;
+  calls.blocks = calls.watches = false;
+  calls.watched_slots.clear();
+  NoteForwards(connection);
+  link->holder = nullptr;
+  if (reuse == Reuse::kYes && !link->ended() && spare_.size() < kSparesMax) {
+    spare_.push_back(link);
+  } else {
+    link->End("its client needs it no more");
+    NoteNews(link);  // it may have ended before
+  }
+}
+
+void NodeForwarder::Abandon(Connection& connection) {
+  NodeLink* const link = connection.forwarded.own;
+  if (link == nullptr) return;
+  link->End("its client has gone");
+  if (link->idle()) Release(connection, Reuse::kNo);
+}
+
+void NodeForwarder::RemoveEnded() {
+  const auto is_done = [](const NodeLink* link) {
+    if (link == nullptr || !link->ended()) return false;
+    // EXEC has yet to ask for it.
+    return link->holder == nullptr && link->idle();
+  };
+  for (auto* list : {&spare_, &filled_, &news_}) std::erase_if(*list, is_done);
+  std::replace_if(shared_.begin(), shared_.end(), is_done, nullptr);
+  std::erase_if(links_, [&](const auto& link) {
+    if (!is_done(link.get())) return false;
+    if (!link->serves()) Complain(*link);
+    return true;
+  });
+}
+
+void NodeForwarder::Complain(const NodeLink& link) {
+  constexpr int64_t kPauseNs = 60'000 * kNsPerMs;
+  if (complained_ns_ != 0 && NowNs() - complained_ns_ < kPauseNs) return;
+  complained_ns_ = NowNs();
+  Log(LogLevel::kWarning, "Commands can't be forwarded to node %s at %s: %s", link.node().c_str(),
+      link.address().c_str(), link.end().c_str());
+}
+
+void NodeForwarder::EndHopeless() {
+  const std::vector<ClusterNodeView>& nodes = parts_.groups->picture().nodes;
+  bool any_connects = false;
+  for (const auto& link : links_) {
+    const auto node = std::find_if(nodes.begin(), nodes.end(),
+                                   [&](const auto& one) { return one.name == link->node(); });
+    if (node == nodes.end() || (node->failed && !node->leaving)) link->End("the node has failed");
+    if (link->serves() || link->ended()) continue;
+    if (NowNs() - link->began_ns > kConnectNs) link->End("it does not answer");
+    any_connects = true;
+  }
+  if (any_connects) retry_.StartOnce(kRetryMs);
+}
+
+}  // namespace torc

@@ -1,0 +1,206 @@
+#include "loop/forward/node_link.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "persist/aof_encoder.h"
+#include "resp/errors.h"
+
+namespace torc {
+namespace {
+
+constexpr unsigned kKeepAliveS = 60;
+// What the network holds back must not arrive when clients have long given up on it, and have said
+// something else by another way.
+constexpr unsigned kSilenceMaxMs = 1500;
+
+// Whether the other node has not run a command, and nothing has come of it. A client that waited
+// for a key there had got nothing yet.
+bool SaysNotRun(std::string_view reply) {
+  return StartsWith(reply, "-") &&
+         (StartsWith(reply.substr(1), errors::kNotRun) || StartsWith(reply, "-UNBLOCKED force"));
+}
+
+}  // namespace
+
+NodeLink::NodeLink(EventLoop* loop, Target target, const cluster::LinkProof* proof,
+                   std::function<void(NodeLink*)> on_news)
+    : target_(std::move(target)), proof_(proof), on_news_(std::move(on_news)) {
+  auto dialled =
+      Connector::Dial(loop, target_.host, target_.port, Connector::Reach::kAnywhere,
+                      [this](StatusOr<Stream> stream) { OnConnected(std::move(stream)); });
+  if (dialled.ok()) {
+    connector_ = std::move(dialled).value();
+  } else {
+    End(dialled.status().message());
+  }
+}
+
+// --- The connection
+
+void NodeLink::Tell() {
+  if (!std::exchange(has_told_, true)) on_news_(this);
+}
+
+void NodeLink::End(std::string why) {
+  if (ended()) return;
+  end_ = why.empty() ? "it has ended" : std::move(why);
+  connector_.Cancel();
+  // A write that is in doubt must not take effect behind those that follow it by another way.
+  stream_.Reset();
+  Tell();
+}
+
+void NodeLink::OnConnected(StatusOr<Stream> stream) {
+  if (!stream.ok()) return End(stream.status().message());
+  stream_ = std::move(stream).value();
+  stream_.SetNoDelay();
+  stream_.SetKeepAlive(kKeepAliveS);
+  stream_.SetSilenceMax(kSilenceMaxMs);
+  stream_.Attach(this);
+  if (target_.tls != nullptr) stream_.ConnectTls(*target_.tls);
+  stream_.StartReading();
+  if (target_.tls == nullptr) Greet();
+}
+
+void NodeLink::OnRead(std::string_view bytes) {
+  input_.Append(bytes);
+  Tell();
+}
+
+void NodeLink::OnEnd(StreamEnd end) {
+  // What came before it still counts: Next looks at that first.
+  End(end.orderly() ? "it closed the connection" : std::string(end.error));
+}
+
+void NodeLink::Say(std::string_view word, std::string_view argument) {
+  if (ended()) return;  // behind the reply that this answers
+  std::vector<std::string_view> args = {"CLUSTER", "FORWARD", word};
+  if (!argument.empty()) args.push_back(argument);
+  Buffer command;
+  AppendAofCommand(&command, args);
+  stream_.Send(command.view());
+}
+
+void NodeLink::Greet() {
+  phase_ = Phase::kGreets;
+  Say("HELLO", {});
+}
+
+void NodeLink::ReadGreeting(std::string_view reply) {
+  if (StartsWith(reply, "-")) return End("it says " + Escaped(TrimBlanks(reply.substr(1))));
+  if (phase_ == Phase::kProves) {
+    phase_ = Phase::kServes;
+    return Flush();
+  }
+  const size_t challenge = reply.find("\r\n") + 2;
+  phase_ = Phase::kProves;
+  // Without a secret there is nothing to say, but it is asked.
+  const std::string answer = proof_->Answer(TrimBlanks(reply.substr(challenge)));
+  Say("PROOF", answer.empty() ? "none" : answer);
+}
+
+// --- Commands
+
+void NodeLink::Introduce(const Caller& caller) {
+  const size_t before = commands_.size();
+  const std::string db = std::to_string(caller.db.value());
+  const std::string protocol = std::to_string(caller.protocol);
+  const std::string write_copies = std::to_string(static_cast<int>(caller.write_copies));
+  const std::vector<std::string_view> args = {
+      "CLUSTER", "FORWARD", "FOR",        caller.user,
+      db,        protocol,  write_copies, caller.no_touch ? "1" : "0"};
+  AppendAofCommand(&commands_, args);
+  pending_.push_back({.call = {}, .size_bytes = commands_.size() - before});
+}
+
+Buffer* NodeLink::Begin(const Caller* caller) {
+  if (caller != caller_) Introduce(*caller);
+  caller_ = caller;
+  begun_ = commands_.size();
+  return &commands_;
+}
+
+void NodeLink::Add(const Call& call) {
+  pending_.push_back({.call = call, .size_bytes = commands_.size() - begun_});
+}
+
+void NodeLink::Flush() {
+  constexpr size_t kPieceBytes = size_t{1} << 20;
+  if (ended() && !pending_.empty()) return Tell();
+  while (serves() && !ended() && sent_ < commands_.size() && stream_.pending_bytes() == 0) {
+    const std::string_view piece = commands_.view().substr(sent_, kPieceBytes);
+    sent_ += piece.size();
+    stream_.Send(piece);
+  }
+}
+
+NodeLink::Fate NodeLink::FateOfFirst() const {
+  const Pending& first = pending_.front();
+  const bool ran = first.size_bytes <= sent_ && !first.refused && !refuses_all_;
+  return ran && !first.call.only_reads ? Fate::kUnknown : Fate::kNotRun;
+}
+
+void NodeLink::DropFirst() {
+  const size_t size_bytes = pending_.front().size_bytes;
+  sent_ -= std::min(sent_, size_bytes);
+  commands_.Consume(size_bytes);
+  input_.Consume(std::exchange(reply_bytes_, 0));
+  pending_.pop_front();
+  if (!pending_.empty() || !settling_) return;
+  // All that was sent before the refusal is back: what comes next is another round.
+  settling_ = false;
+  caller_ = nullptr;
+}
+
+bool NodeLink::Next(Outcome* outcome) {
+  if (std::exchange(drops_first_, false)) DropFirst();
+  while (const size_t size_bytes = scanner_.Find(input_.view())) {
+    const std::string_view reply = input_.view().substr(0, size_bytes);
+    if (!serves()) {
+      ReadGreeting(reply);
+      input_.Consume(size_bytes);
+      continue;
+    }
+    if (pending_.empty()) {
+      End("it answers what was not asked");
+      break;
+    }
+    Pending& first = pending_.front();
+    reply_bytes_ = size_bytes;
+    if (first.call.client == nullptr) {
+      refuses_all_ = StartsWith(reply, "-");
+      if (refuses_all_) End("it says " + Escaped(TrimBlanks(reply.substr(1))));
+      DropFirst();
+      continue;
+    }
+    first.refused |= SaysNotRun(reply);
+    if (++first.reply_count < first.call.reply_count) {
+      input_.Consume(std::exchange(reply_bytes_, 0));
+      continue;
+    }
+    settling_ |= first.refused;
+    drops_first_ = true;
+    *outcome = {.call = first.call,
+                .fate = first.refused ? Fate::kNotRun : Fate::kAnswered,
+                .command = commands_.view().substr(0, first.size_bytes),
+                .reply = reply};
+    return true;
+  }
+  if (scanner_.broken()) End("it does not answer in Redis's protocol");
+  while (ended() && !pending_.empty() && pending_.front().call.client == nullptr) DropFirst();
+  if (!ended() || pending_.empty()) {
+    has_told_ = false;
+    return false;
+  }
+  drops_first_ = true;
+  *outcome = {.call = pending_.front().call,
+              .fate = FateOfFirst(),
+              .command = commands_.view().substr(0, pending_.front().size_bytes),
+              .reply = {}};
+  return true;
+}
+
+}  // namespace torc

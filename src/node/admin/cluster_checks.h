@@ -1,0 +1,29 @@
+#pragma once
+
+// Checks of the cluster's directives against one another and the server's, for --check-config and
+// the start. Each directive by itself is checked where it is declared (cluster_options.h).
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "node/admin/cluster_options.h"
+#include "torc/status.h"
+
+namespace torc::cluster {
+
+// 0: not in use.
+struct ClientPorts {
+  int64_t port = 0;
+  int64_t tls_port = 0;
+  int64_t http_port = 0;
+};
+// Whether the cluster's own ports can be listened on beside these.
+Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports);
+
+// Lines for the operator: what the server can start with, but is hardly meant.
+std::vector<std::string> LikelyMistakes(const ClusterOptions& options,
+                                        std::span<const std::string> bind);
+
+}  // namespace torc::cluster

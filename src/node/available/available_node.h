@@ -1,0 +1,178 @@
+#pragma once
+
+// AvailableNode: this process's part in the available keys (available/README.md), between the shards,
+// whose clients use them, and the consensus thread, which has the disk and the way to other nodes.
+//
+// The keys belong to no shard: one lock guards them, and a command runs on its client's thread. What
+// has changed is taken by the consensus thread, once a turn for all shards: the log gets it, then
+// frames leave, and then replies, which have waited for the number of their batch. So nothing is
+// acknowledged, or told to another node, that this one may forget.
+//
+// The consensus thread has heartbeats to send, so it does not wait for a long command: what it has for
+// the keys is put by until a turn gets the lock. And a large batch is written and sent over several.
+//
+// Until there is a policy it has no table and no file, and other keys pay one test of a pointer.
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "available/coordinator.h"
+#include "command/cluster/cluster_face.h"
+#include "command/command_registry.h"
+#include "command/stats/info.h"
+#include "node/available/available_commands.h"
+#include "node/available/available_log.h"
+#include "persist/work_queue.h"
+#include "torc/env.h"
+#include "torc/status.h"
+
+namespace torc::cluster {
+
+class AvailableNode {
+ public:
+  // `prefixes` are as configured; they hold until CLUSTER POLICY changes something.
+  AvailableNode(const std::vector<std::string>& prefixes, std::string_view cluster_name,
+                const CommandRegistry& commands);
+  AvailableNode(const AvailableNode&) = delete;
+  AvailableNode& operator=(const AvailableNode&) = delete;
+
+  // --- Any thread
+  // The command as it runs on available keys; null: it needs agreement.
+  const Command* FormOf(const Command& command) const;
+  // Nothing can be written down just now.
+  bool is_broken() const { return broken_.load(std::memory_order_relaxed); }
+  // All batches up to this one are safe here, and at so many nodes as far as they wanted that.
+  uint64_t kept(available::Copies copies) const {
+    return kept_[static_cast<size_t>(copies)].load(std::memory_order_acquire);
+  }
+  // Other nodes have answered all Fetches up to this batch.
+  uint64_t fetched() const { return fetched_.load(std::memory_order_acquire); }
+  // INFO's section.
+  void Show(InfoWriter& out) const;
+
+  // --- Any thread that has been told of a policy
+  struct Ran {
+    uint64_t batch = 0;  // that the reply waits for
+    bool wakes = false;  // the consensus thread has to hear of it
+  };
+  // Runs a command that FormOf has returned.
+  Ran Run(CommandContext& context, ArgCursor args, available::Copies copies);
+  // As Table::Prefetch.
+  void Prefetch(std::span<const std::string_view> names) const;
+  // Asks the other copies for what the call will read. Returns the batch.
+  uint64_t Fetch(DbIndex db, const Command& command, Argv argv);
+  // As ClusterFace::ListAvailable.
+  int List(DbIndex db, int slot, size_t count_goal, UnixMs now, std::vector<std::string>* keys);
+
+  // --- The consensus thread's
+  struct Disks {
+    Disk* disk = nullptr;
+    std::string directory{};
+    uint64_t boot = 0;  // tells one run of the machine from the next; 0: not known
+    WorkQueue* queue = nullptr;
+    bool syncs_first = false;                 // replies wait for the disk
+    uint64_t log_bytes_min = 0;               // another file's word of the log's size
+    std::optional<AvailablePolicy> policy{};  // the topology's, should the file of it be lost
+  };
+  // Before clients and frames. The message of an error is for the operator.
+  Status Recover(const Disks& disks, NodeId self, uint64_t seed);
+  // Null: there has never been one, and nothing below but Adopt and Close may be called.
+  const std::shared_ptr<const AvailablePolicy>& policy() const { return policy_; }
+  // It is on the disk before it holds.
+  Status Adopt(const AvailablePolicy& policy);
+  // A slice of the look for keys that the policy's next rules would make strong, as ModeSurvey::Step.
+  // After its result it returns nothing until the next change.
+  std::optional<std::string> Survey();
+  // `keeps_deletions`: somebody whom the picture does not show may come back.
+  void Learn(const ClusterPicture& picture, bool keeps_deletions);
+  // For `retention`'s hints. Frames of the nodes `ignored` are dropped.
+  void Configure(const available::Retention& retention, std::set<NodeId> ignored);
+  uint64_t log_bytes() const;
+  void RepairNow();
+  // As Coordinator::DropBefore.
+  size_t DropBefore(UnixMs time);
+  bool has_items() const;
+  void Receive(NodeId from, std::string_view payload);
+  using Send = std::function<void(const available::Frame&)>;
+  // Once a turn. True if kept() or fetched() has grown.
+  bool Turn(UnixMs wall, const Send& send);
+  // When the next turn is due.
+  MonoUs next_tick() const { return is_behind_ || is_in_batch() ? MonoUs() : next_tick_; }
+  // Behind the last turn.
+  void Close(UnixMs wall);
+
+ private:
+  // --- available_node_files.cc
+  Status ReadPolicy();
+  Status Open();
+  Status CheckPrefixes() const;
+  // The batches that were taken. False: later.
+  bool WriteDown();
+  void Sync();
+  // With the lock.
+  void Snapshot();
+
+  // These two as well.
+  void TakeWhatWaits(available::Now now);
+  void LogRepair(MonoUs now);
+
+  // False if there is nothing to be written in this turn.
+  bool TakeBatch(UnixMs wall);
+  // False if some are left for the next turn.
+  bool SendFrames(const Send& send);
+  bool is_in_batch() const { return !is_broken() && !(unwritten_.empty() && unsent_.empty()); }
+
+  const uint64_t cluster_;
+  std::vector<std::unique_ptr<Command>> forms_;  // by the commands' index
+  std::vector<AvailableHandler> handlers_;       // likewise
+
+  mutable std::timed_mutex mutex_;
+  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next two
+  std::shared_ptr<const AvailablePolicy> policy_;        // which only the consensus thread changes
+  bool is_woken_ = false;                                // that thread, for what has changed
+  std::array<std::atomic<uint64_t>, available::kCopiesKinds> kept_{};
+  std::atomic<uint64_t> fetched_ = 0;
+  std::atomic<bool> broken_ = false;
+
+  // The consensus thread's own.
+  Disks disks_;
+  NodeId self_;
+  uint64_t seed_ = 0;
+  std::set<NodeId> ignored_;
+  // For the next turn that gets the lock.
+  std::deque<std::pair<NodeId, std::string>> inbox_;
+  size_t inbox_bytes_ = 0;
+  std::optional<available::Layout> layout_;
+  available::Retention retention_;
+  bool repairs_now_ = false;
+  bool is_behind_ = false;  // the last turn has left some of it
+  std::unique_ptr<AvailableLog> log_;
+  // The last batch, and those that other nodes had by then: as kept_.
+  std::array<uint64_t, available::kCopiesKinds> taken_{};
+  std::string unwritten_;  // of a large one, or after a failure
+  std::deque<available::Frame> unsent_;
+  std::deque<std::pair<uint64_t, available::Frame>> receipts_;  // until their batch is safe
+  uint64_t written_ = 0;  // the last batch that the log has …
+  uint64_t synced_ = 0;   // … and the disk
+  size_t syncs_ = 0;      // under way
+  MonoUs next_sync_{};
+  std::optional<available::Table::Cursor> snapshot_;  // while one is under way
+  std::optional<available::Table::Cursor> survey_;    // likewise
+  MonoUs next_tick_{};
+  ProgressLog repair_log_;
+  uint64_t repaired_slots_max_ = 0;  // of the repair under way
+};
+
+}  // namespace torc::cluster

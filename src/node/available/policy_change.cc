@@ -1,0 +1,88 @@
+#include "node/available/policy_change.h"
+
+#include <utility>
+
+#include "cluster/topology/shared_text.h"
+#include "node/driver/cluster_picture.h"
+
+namespace torc::cluster {
+namespace {
+
+std::string PolicyName() {
+  return std::string(SharedText::kRecordPrefix) + "policy";
+}
+
+std::string ReportName(NodeId node) {
+  return PolicyName() + "/" + std::to_string(node.value());
+}
+
+}  // namespace
+
+std::optional<AvailablePolicy> AvailablePolicyOf(const TopologyState& topology) {
+  const std::optional<SharedText> shared = FindSharedText(topology, PolicyName());
+  if (!shared || !shared->text) return std::nullopt;
+  return DecodePolicy(*shared->text, shared->version);
+}
+
+TopologyCommand WishFor(const AvailablePolicy& policy) {
+  return WishForText(PolicyName(), {policy.version, EncodePolicy(policy)});
+}
+
+void PolicyChange::Begin(uint64_t version) {
+  if (version <= version_) return;
+  version_ = version;
+  surveyed_ = 0;
+  objection_.clear();
+  began_.reset();
+}
+
+void PolicyChange::OnSurveyed(uint64_t version, std::string objection) {
+  Begin(version);
+  if (version != version_) return;
+  ++surveyed_;
+  if (objection_.empty()) objection_ = std::move(objection);
+}
+
+std::optional<std::string> PolicyChange::Objection(const TopologyState& topology,
+                                                   const Seen& seen) const {
+  bool has_all = true;
+  for (const auto& [id, node] : topology.nodes()) {
+    const std::string who = "node " + NameOf(id) + " ";
+    const std::optional<SharedText> report = FindSharedText(topology, ReportName(id));
+    if (report && report->version == version_) {
+      if (report->text) return who + *report->text;
+      continue;
+    }
+    if (seen.failed.contains(id)) return who + "is out of reach";
+    if (seen.now >= *began_ + kPatienceUs) {
+      return who + "does not answer. All nodes must run a release that has CLUSTER POLICY";
+    }
+    has_all = false;
+  }
+  return has_all ? std::optional<std::string>("") : std::nullopt;
+}
+
+std::vector<TopologyCommand> PolicyChange::Look(const TopologyState& topology,
+                                                const AvailablePolicy& policy, const Seen& seen) {
+  if (!policy.next) return {};
+  Begin(policy.version);
+  if (!began_) began_ = seen.now;
+  if (seen.lacks_copies && objection_.empty()) {
+    objection_ = "is still receiving partitions. Try again when nothing moves";
+  }
+  std::vector<TopologyCommand> wishes;
+  if (surveyed_ >= surveyors_ || !objection_.empty()) {
+    const auto text = objection_.empty() ? std::nullopt : std::optional(objection_);
+    wishes.push_back(WishForText(ReportName(seen.self), {version_, text}));
+  }
+  if (std::optional<std::string> objection = Objection(topology, seen)) {
+    wishes.push_back(WishFor({.version = version_ + 1,
+                              .rules = objection->empty() ? *policy.next : policy.rules,
+                              .change = policy.change,
+                              .objection = std::move(*objection)}));
+  }
+  std::erase_if(wishes, [&](const TopologyCommand& wish) { return !IsNews(topology, wish); });
+  return wishes;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,293 @@
+#include "node/memory/memory_keeper.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/memory.h"
+#include "node/driver/messages.h"
+#include "node/memory/shared_eviction.h"
+#include "node/shard/unit_codec.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr int64_t kTellUs = 100'000;
+// While writers wait, and once more behind a burst of writes.
+constexpr int64_t kHoldingTellUs = 25'000;
+constexpr int64_t kSoonUs = 3'000;
+// A node that is silent for so long keeps nobody waiting.
+constexpr int64_t kSilenceUs = 300'000;
+// More than a checkpoint has on its way when nobody writes.
+constexpr int64_t kCheckpointBacklogBytes = int64_t{4} << 20;
+
+int64_t MemoryOf(const ReplicatedLog& log) {
+  return static_cast<int64_t>(log.size_bytes() +
+                              (log.last_index() - log.base_index()) * sizeof(Entry));
+}
+
+// It has a long unit, which may be longer than any bound.
+bool BeginsWithPart(const ReplicatedLog& log) {
+  const Entry& first = log.At(log.base_index() + 1);
+  return first.kind == Entry::Kind::kEffects &&
+         (HasMoreParts(first.payload) || IsLaterPart(first.payload));
+}
+
+}  // namespace
+
+size_t LogMemoryBound(const LiveSettings& settings) {
+  const auto bound = static_cast<size_t>(settings.cluster.log_memory_bytes);
+  return settings.memory_limit_bytes == 0 ? bound
+                                          : std::min(bound, settings.memory_limit_bytes / 10);
+}
+
+void MemoryKeeper::NotePosted(size_t shard, std::span<const ToShard> letters) {
+  for (const ToShard& letter : letters) shards_[shard].posted_bytes += BacklogBytesOf(letter);
+}
+
+void MemoryKeeper::NoteMove(MonoUs now) {
+  constexpr int64_t kFreedWithinUs = 1'000'000;
+  moves_until_ = now + kFreedWithinUs;
+}
+
+void MemoryKeeper::NoteArrived(size_t bytes, MonoUs now) {
+  NoteMove(now);
+  NoteAppended(bytes);
+  has_arrivals_ = true;
+}
+
+// Earlier releases never speak of holds, so one such word tells the other that this is none.
+void MemoryKeeper::NoteHeard(NodeId node) {
+  Peer& peer = peers_[node];
+  peer.is_heard = true;
+  if (!std::exchange(peer.is_greeted, true)) parts_.send(node, EncodeHold(false));
+}
+
+bool MemoryKeeper::TakesStreams(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return peer != peers_.end() && peer->second.has_greeted;
+}
+
+void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
+  std::vector<Holding> served(shards_.size());
+  for (size_t i = 0; i < parts_.desks.size(); ++i) {
+    if (!parts_.desks[i].leading()) continue;
+    served[i % served.size()].bytes += parts_.board->partition_bytes[i];
+    ++served[i % served.size()].partition_count;
+  }
+  const std::vector<int64_t> shares = ShareOutRoom(served, room_bytes);
+  for (size_t shard = 0; shard < shares.size(); ++shard) {
+    parts_.letters[shard].push_back({.kind = ToShard::Kind::kRoom,
+                                     .term = Term(from.value()),
+                                     .number = static_cast<uint64_t>(shares[shard])});
+  }
+}
+
+void MemoryKeeper::OnHold(NodeId from, bool holds, MonoUs now) {
+  peers_[from].has_greeted = true;
+  peers_[from].holds_until = holds ? now + kSilenceUs : MonoUs(INT64_MIN);
+  SetWindow(now);
+}
+
+void MemoryKeeper::SetWindow(MonoUs now) {
+  const auto holds = [=](const auto& peer) { return now < peer.second.holds_until; };
+  is_held_ = is_far_ahead_ || std::ranges::any_of(peers_, holds);
+  if (is_held_) due_at_ = std::min(due_at_, now + kSoonUs);
+  // A byte in flight takes about four, and other nodes write, too.
+  const int64_t step =
+      MemoryAccount::StepBytes(static_cast<int64_t>(parts_.settings->memory_limit_bytes));
+  const int64_t bytes = is_held_ ? 0 : std::clamp(free_bytes_ / 16, step, SharedWindow::kBytesMax);
+  SharedWindow& window = parts_.board->window;
+  const bool has_grown = window.bytes_max.exchange(bytes) < bytes;
+  if (has_grown && (window.is_awaited[0] || window.is_awaited[1])) {
+    parts_.letters[0].push_back({ToShard::Kind::kMayWrite});
+  }
+}
+
+MemoryKeeper::Need MemoryKeeper::NeedOf(const Replica& replica, MonoUs now) const {
+  if (replica.role() != Role::kPrimary) return Need::kNextPrimary;
+  if (parts_.sender->Pins(replica.group())) return Need::kState;
+  const auto follows = [&](const Member& member) {
+    if (member == replica.self()) return true;
+    const auto peer = peers_.find(member.node);
+    return peer != peers_.end() && now < peer->second.heard_at + kSilenceUs &&
+           replica.reign().MatchOf(member) >= replica.log().base_index() &&
+           replica.reign().Reachable(member, now);
+  };
+  const bool all_follow = std::ranges::all_of(replica.membership().voters, follows) &&
+                          std::ranges::all_of(replica.membership().learners, follows);
+  return all_follow ? Need::kFollower : Need::kAbsent;
+}
+
+int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
+  std::vector<std::tuple<Need, int64_t, Replica*>> keeping;  // with the negative size
+  int64_t bytes = 0;
+  for (const auto& [group, replica] : parts_.groups->replicas()) {
+    if (group == kTopologyGroup || MemoryOf(replica->log()) == 0) continue;
+    bytes += MemoryOf(replica->log());
+    keeping.emplace_back(Need::kNextPrimary, 0, replica.get());
+  }
+  const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
+  const auto bytes_max = static_cast<int64_t>(LogMemoryBound(*parts_.settings));
+  const int64_t other_bytes = used_bytes - bytes + account_.reserve_bytes();
+  const int64_t bound =
+      limit == 0 ? bytes_max : MemoryAccount::LogBytes(limit, other_bytes, bytes_max);
+  for (auto& [need, size, replica] : keeping) {
+    // No later commit comes by to drop the last few entries.
+    if (may_cut && (replica->quiescent() || (bytes > bound && !IsWitness(*replica)))) {
+      bytes -= MemoryOf(replica->log());
+      replica->ForgetShared(parts_.desks[replica->group().value()].whole_index());
+      bytes += MemoryOf(replica->log());
+    }
+    size = -MemoryOf(replica->log());
+    if (bytes > bound) need = NeedOf(*replica, now);
+  }
+  if (bytes > bound) std::ranges::sort(keeping);
+  int64_t lacked = 0;
+  for (const auto& [need, size, replica] : keeping) {
+    if (bytes <= bound) break;
+    if (may_cut && (need < Need::kFollower || bytes > bytes_max)) {
+      replica->Forget(parts_.desks[replica->group().value()].whole_index());
+      bytes += size + MemoryOf(replica->log());
+    }
+    const int64_t left = MemoryOf(replica->log());
+    if (need == Need::kFollower && left > 0 && !BeginsWithPart(replica->log())) lacked += left;
+  }
+  is_far_ahead_ = limit != 0 && lacked > std::max(bound, 4 * MemoryAccount::StepBytes(limit));
+  parts_.board->log_memory_bytes = static_cast<uint64_t>(bytes);
+  return bytes;
+}
+
+// A follower applies an entry, and drops it, when it hears that it is committed. With writes to many
+// partitions that would be with the next heartbeat.
+bool MemoryKeeper::TellCommits(MonoUs now) {
+  bool has_told = false;
+  for (const auto& [group, replica] : parts_.groups->replicas()) {
+    if (replica->role() != Role::kPrimary || !replica->reign().HasUntoldCommit(now)) continue;
+    replica->reign().AskAll();
+    parts_.groups->Flush(replica.get(), now);
+    has_told = true;
+  }
+  return has_told;
+}
+
+// All of them: the partitions that come first may be the ones that have grown.
+bool MemoryKeeper::DropStaleCopies() {
+  bool has_dropped = false;
+  for (const auto& [group, replica] : parts_.groups->replicas()) {
+    if (group == kTopologyGroup || parts_.board->partition_bytes[group.value()] == 0) continue;
+    has_dropped |= replica->DropStaleCopy(parts_.groups->output());
+  }
+  return has_dropped;
+}
+
+// The allocator keeps freed pages for half a second, and each thread has its own: with values or
+// partitions that come and go quickly that is more than a container has to spare.
+void MemoryKeeper::ReturnFreePages() {
+  const size_t limit = parts_.settings->memory_limit_bytes;
+  const AllocatorStats stats = LastAllocatorStats();
+  const bool is_due = stats.resident_bytes > limit + limit / 8 &&
+                      stats.resident_bytes > stats.active_bytes + limit / 16 + (size_t{8} << 20);
+  if (!is_due || std::exchange(is_purging_, true)) return;
+  parts_.queue->Run(PurgeAllocator, [this] { is_purging_ = false; });
+}
+
+MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_bytes,
+                                             MonoUs now) const {
+  MemoryAccount::Figures figures{
+      .limit_bytes = static_cast<int64_t>(parts_.settings->memory_limit_bytes),
+      .used_bytes = used_bytes,
+      .data_bytes = static_cast<int64_t>(parts_.board->data_bytes.load()),
+      .stale_bytes = static_cast<int64_t>(parts_.board->garbage_bytes.load()),
+      .moves = now < moves_until_};
+  int64_t backlog_bytes = 0;
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    const uint64_t taken = parts_.shards[i]->to_shard.taken_bytes;
+    backlog_bytes += static_cast<int64_t>(shards_[i].posted_bytes - taken);
+    figures.is_current &= taken >= shards_[i].awaited_bytes;
+  }
+  // A letter and a log share the bytes of an entry.
+  figures.transit_bytes = std::max(log_bytes, backlog_bytes);
+  figures.backlog_bytes = backlog_bytes;
+  // A key that is evicted ahead of a checkpoint waits for the disk: to evict more would not help.
+  const auto unsaved_bytes = static_cast<int64_t>(parts_.board->checkpoint_backlog_bytes.load());
+  figures.transit_bytes += unsaved_bytes;
+  figures.is_current &= unsaved_bytes < kCheckpointBacklogBytes;
+  for (const auto& [group, replica] : parts_.groups->replicas()) {
+    const bool is_stale = group != kTopologyGroup && replica->role() != Role::kPrimary &&
+                          replica->state().IsVoter() &&
+                          (!replica->state().has_caught_up || replica->state().IsStale());
+    if (!is_stale) continue;
+    figures.stale_bytes += static_cast<int64_t>(parts_.board->partition_bytes[group.value()]);
+  }
+  return figures;
+}
+
+void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_hold) {
+  std::map<NodeId, Holding> by_primary;
+  for (const auto& [group, replica] : parts_.groups->replicas()) {
+    if (group == kTopologyGroup || IsWitness(*replica) || !replica->primary().has_value()) continue;
+    Holding& holding = by_primary[replica->primary()->node];
+    holding.bytes += parts_.board->partition_bytes[group.value()];
+    ++holding.partition_count;
+  }
+  std::vector<Holding> holdings;
+  holdings.reserve(by_primary.size());
+  for (const auto& [primary, holding] : by_primary) holdings.push_back(holding);
+  const std::vector<int64_t> shares = ShareOutRoom(holdings, room_bytes.value_or(0));
+  auto share = shares.begin();
+  for (const auto& [primary, holding] : by_primary) {
+    if (room_bytes.has_value()) parts_.send(primary, EncodeRoom(*share));
+    if (tells_hold) parts_.send(primary, EncodeHold(holds_));
+    ++share;
+  }
+}
+
+bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
+  const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
+  const bool is_step = limit != 0 && appended_bytes_ >= MemoryAccount::StepBytes(limit);
+  const bool is_time = now >= tell_at_;
+  const bool is_due = now >= due_at_;
+  if (!is_step && !is_time && !is_due) return false;
+  was_written_ |= appended_bytes_ > 0;
+  if (is_step || is_time) appended_bytes_ = 0;
+  for (auto& [node, peer] : peers_) {
+    if (std::exchange(peer.is_heard, false)) peer.heard_at = now;
+  }
+  const auto used = limit == 0 ? 0 : static_cast<int64_t>(AllocatedBytes());
+  const int64_t log_bytes = LimitLogs(used, may_cut, now);
+  const bool rations = limit != 0 && parts_.settings->may_evict;
+  MemoryAccount::Verdict verdict;
+  if (rations) {
+    // Anew: the logs are shorter.
+    verdict = account_.Look(Measure(static_cast<int64_t>(AllocatedBytes()), log_bytes, now), now);
+  } else {
+    account_ = {};
+  }
+  if (limit != 0) ReturnFreePages();
+  const bool has_dropped = std::exchange(has_arrivals_, false) && rations &&
+                           used > limit - limit / 16 && DropStaleCopies();
+  free_bytes_ = limit == 0 ? INT64_MAX : limit - used;
+  parts_.board->rations_keys = rations && !verdict.is_stuck;
+  const bool held = std::exchange(holds_, verdict.holds_writers);
+  std::optional<int64_t> room;
+  if (verdict.room_bytes.has_value() && (is_step || is_time || (holds_ && !held)) &&
+      (was_written_ || *verdict.room_bytes < 0)) {
+    // A part: what was allowed or asked for the last time may not show here yet.
+    room = std::max(*verdict.room_bytes / (is_time ? 2 : 4), -used / 50);
+    was_written_ = false;
+  }
+  if (is_time) {
+    tell_at_ = now + (holds_ ? kHoldingTellUs : kTellUs);
+    for (Shard& shard : shards_) shard.awaited_bytes = shard.posted_bytes;
+  }
+  if (holds_) tell_at_ = std::min(tell_at_, now + kHoldingTellUs);
+  const bool tells_hold = holds_ != held || (holds_ && is_time);
+  if (room.has_value() || tells_hold) TellPrimaries(room, tells_hold);
+  const bool is_short = free_bytes_ < limit / 4 && limit != 0;
+  due_at_ = holds_ || (is_step && is_short) ? now + kSoonUs : MonoUs(INT64_MAX);
+  SetWindow(now);
+  return ((is_held_ || (is_short && (is_step || is_due))) && TellCommits(now)) || has_dropped;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,98 @@
+#include "node/memory/shared_eviction.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace torc::cluster {
+namespace {
+
+uint64_t BytesAbove(const Holding& holding, uint64_t level) {
+  return holding.bytes - std::min(holding.bytes, level * holding.partition_count);
+}
+
+// The highest size of a partition that frees so many bytes, bit by bit; none has 2^48.
+uint64_t LevelThatFrees(std::span<const Holding> holdings, uint64_t bytes) {
+  uint64_t level = 0;
+  for (uint64_t bit = uint64_t{1} << 47; bit > 0; bit >>= 1) {
+    uint64_t freed = 0;
+    for (const Holding& holding : holdings) freed += BytesAbove(holding, level | bit);
+    if (freed >= bytes) level |= bit;
+  }
+  return level;
+}
+
+}  // namespace
+
+std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t room_bytes) {
+  const uint64_t level =
+      LevelThatFrees(holdings, static_cast<uint64_t>(std::max<int64_t>(-room_bytes, 1)));
+  int64_t partition_count = 0;
+  for (const Holding& holding : holdings) {
+    partition_count += static_cast<int64_t>(holding.partition_count);
+  }
+  std::vector<int64_t> shares;
+  shares.reserve(holdings.size());
+  for (const Holding& holding : holdings) {
+    const auto count = static_cast<int64_t>(holding.partition_count);
+    const int64_t below = static_cast<int64_t>(level) * count - static_cast<int64_t>(holding.bytes);
+    // Half of the way to the level: the sizes are some milliseconds old.
+    if (room_bytes < 0) {
+      shares.push_back(below < 0 ? below : below / 2);
+    } else {
+      const int64_t own = room_bytes * count / std::max<int64_t>(partition_count, 1);
+      shares.push_back(own + std::max<int64_t>(below, 0) / 2);
+    }
+  }
+  return shares;
+}
+
+void SharedEviction::Allow(NodeId node, int64_t room_bytes, MonoUs now) {
+  constexpr int64_t kLapseUs = 500'000;
+  std::erase_if(limits_, [=](const Limit& limit) { return limit.node == node; });
+  limits_.push_back(
+      {node, static_cast<int64_t>(served_->data_bytes()) + room_bytes, now + kLapseUs});
+  PassOnLimit();
+}
+
+void SharedEviction::NoteServed(int64_t bytes) {
+  for (Limit& limit : limits_) limit.bytes += bytes;
+  PassOnLimit();
+}
+
+void SharedEviction::PassOnLimit() {
+  int64_t bytes = INT64_MAX;
+  for (const Limit& limit : limits_) bytes = std::min(bytes, limit.bytes);
+  eviction_->Ration({.key_bytes_max = static_cast<size_t>(std::max<int64_t>(bytes, 0)),
+                     .replaces_budget = board_->rations_keys.load(std::memory_order_relaxed)});
+}
+
+bool SharedEviction::Step(MonoUs now) {
+  std::erase_if(limits_, [=](const Limit& limit) { return now >= limit.until; });
+  PassOnLimit();
+  return eviction_->MeetRation() == Eviction::Outcome::kBehind;
+}
+
+void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
+  constexpr int64_t kWeighUs = 50'000;
+  const size_t all = served_->data_bytes() + copies_->data_bytes();
+  if (all != published_bytes_) board_->data_bytes += all - std::exchange(published_bytes_, all);
+  const size_t change = std::max(all, weighed_bytes_) - std::min(all, weighed_bytes_);
+  if (now < weigh_at_ && change < std::max<size_t>(all / 128, size_t{256} << 10)) return;
+  weigh_at_ = now + kWeighUs;
+  weighed_bytes_ = all;
+  const std::vector<DbIndex> served = served_->NonEmptyDatabases();
+  const std::vector<DbIndex> copied = copies_->NonEmptyDatabases();
+  size_t garbage = all;
+  for (size_t i = served_->shard_index(); i < board_->partition_bytes.size(); i += shard_count) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    size_t bytes = 0;
+    for (const DbIndex db : served) bytes += served_->TableOf(db, partition)->data_bytes();
+    for (const DbIndex db : copied) bytes += copies_->TableOf(db, partition)->data_bytes();
+    board_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
+    garbage -= std::min(garbage, bytes);
+  }
+  if (!copies_->has_garbage()) garbage = 0;
+  board_->garbage_bytes += garbage - std::exchange(garbage_bytes_, garbage);
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,29 @@
+#include "node/shard/call_slot.h"
+
+#include "base/key_slot.h"
+#include "command/key_extraction.h"
+
+namespace torc::cluster {
+
+bool SlotOfCall(const Command& command, Argv argv, const KeyRef& hint, int* slot) {
+  const KeySpec* const specs = command.spec.keys.data();
+  const bool has_one_key =
+      hint.text.data() != nullptr && specs[0].last == 0 && specs[1].begin == KeySpec::Begin::kNone;
+  if (has_one_key) {
+    const int own = KeySlot(hint.text).value();
+    if (*slot != kNoSlot && *slot != own) return false;
+    *slot = own;
+    return true;
+  }
+  // What does not fit the specs is refused by the command itself.
+  const auto keys = KeysOf(command, argv);
+  if (!keys) return true;
+  for (const KeyArgument& key : *keys) {
+    const int own = KeySlot(argv[key.position]).value();
+    if (*slot != kNoSlot && *slot != own) return false;
+    *slot = own;
+  }
+  return true;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,219 @@
+#include "node/shard/change_history.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/crc.h"
+#include "base/key_slot.h"
+#include "base/parse_hex.h"
+#include "base/text.h"
+
+namespace torc::cluster {
+namespace {
+
+// What a unit takes beside its bytes.
+constexpr size_t kKeptUnitBytes = 64;
+// Of one partition in one call: the others have their turn, and the lock is held briefly.
+constexpr size_t kUnitsAtOnce = 1000;
+// A call ends when it has looked at so much, whether the client wanted it or not.
+constexpr size_t kReadBytesMax = size_t{8} << 20;
+
+// False if the visitor has enough.
+bool VisitUnit(std::string_view unit, const SlotRun& slots, const ChangeVisitor& visit) {
+  UnitView view;
+  if (!view.Decode(unit)) return true;
+  bool wants_more = true;
+  for (const UnitEffect& effect : view.effects) {
+    const auto args = view.Args(effect);
+    if (!IsFlush(args[0])) {
+      wants_more = visit(effect.db, args);
+      continue;
+    }
+    const std::string first = std::to_string(slots.first);
+    const std::string last = std::to_string(slots.end - 1);
+    const std::string_view words[] = {args[0], "SLOTS", first, last};
+    wants_more = visit(effect.db, words);
+  }
+  return wants_more;
+}
+
+}  // namespace
+
+// --- Keeping
+
+void ChangeHistory::Configure(uint64_t cluster_id, size_t bytes_max) {
+  if (cluster_id == cluster_id_ && bytes_max == bytes_max_) return;
+  const std::lock_guard lock(mutex_);
+  cluster_id_ = cluster_id;
+  bytes_max_ = bytes_max;
+  Trim();
+  if (is_on() == partitions_.empty()) {
+    partitions_ = std::vector<Partition>(is_on() ? partition_count_ : 0);
+    order_.clear();
+  }
+}
+
+void ChangeHistory::Restart(Partition* partition, Mark from) {
+  for (const Unit& unit : partition->units) size_bytes_ -= unit.bytes.size();
+  partition->forgotten += partition->units.size();
+  partition->units.clear();
+  partition->from = from;
+  partition->seen = from.index;
+  partition->is_in_unit = false;
+}
+
+void ChangeHistory::Add(PartitionId id, LogIndex index, const Entry& entry) {
+  Partition& partition = partitions_[id.value()];
+  partition.seen = index;
+  SharedBytes bytes;
+  if (entry.kind == Entry::Kind::kEffects) {
+    const bool goes_on = IsLaterPart(entry.payload);
+    if (goes_on && !partition.is_in_unit) return Restart(&partition, {index, entry.term});
+    const std::optional<std::string_view> unit = partition.parts.Add(entry.payload);
+    partition.is_in_unit = !unit.has_value();
+    if (unit) bytes = goes_on ? SharedBytes(*unit) : entry.payload;
+    if (unit) partition.parts.Clear();
+  }
+  if (bytes.empty() && entry.term == partition.last().term) return;
+  size_bytes_ += bytes.size() + kKeptUnitBytes;
+  partition.units.push_back({{index, entry.term}, std::move(bytes)});
+  order_.push_back(id);
+  Trim();
+}
+
+void ChangeHistory::Trim() {
+  for (; size_bytes_ > bytes_max_; order_.pop_front()) {
+    Partition& partition = partitions_[order_.front().value()];
+    size_bytes_ -= kKeptUnitBytes;
+    if (partition.forgotten > 0) {
+      --partition.forgotten;
+      continue;
+    }
+    size_bytes_ -= partition.units.front().bytes.size();
+    partition.from = partition.units.front().mark;
+    partition.units.pop_front();
+  }
+}
+
+void ChangeHistory::Follow(PartitionId id, const Replica* replica) {
+  if (!is_on()) return;
+  Partition& partition = partitions_[id.value()];
+  const bool has_copy = replica != nullptr && !IsWitness(*replica);
+  Hold(id, has_copy && replica->membership().IsVoter(replica->self()));
+  if (!has_copy || (partition.from && replica->committed() <= partition.seen)) return;
+  const std::lock_guard lock(mutex_);
+  const ReplicatedLog& log = replica->log();
+  if (!partition.from || log.base_index() > partition.seen) {
+    Restart(&partition, {log.base_index(), log.TermAt(log.base_index())});
+  }
+  for (LogIndex i = partition.seen + 1; i <= replica->committed(); ++i) Add(id, i, log.At(i));
+}
+
+void ChangeHistory::Hold(PartitionId id, bool is_held) {
+  Partition& partition = partitions_[id.value()];
+  if (is_held == partition.is_held) return;
+  const std::lock_guard lock(mutex_);
+  partition.is_held = is_held;
+}
+
+void ChangeHistory::Recover(PartitionId id, LogIndex index, const Entry& entry) {
+  if (!is_on()) return;
+  const std::lock_guard lock(mutex_);
+  Partition& partition = partitions_[id.value()];
+  // The term of the entry before is not known.
+  if (!partition.from || index != partition.seen + 1) Restart(&partition, {index - 1, Term()});
+  Add(id, index, entry);
+}
+
+size_t ChangeHistory::size_bytes() const {
+  const std::lock_guard lock(mutex_);
+  return size_bytes_;
+}
+
+// --- Reading
+
+bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mark,
+                            std::vector<Unit>* units) {
+  if (!partition.from) return true;
+  if (!mark->has_value()) {
+    if (partition.is_held) *mark = partition.end();
+    return true;
+  }
+  const auto [index, term] = **mark;
+  // Of a partition that is elsewhere by now, its owners say whether something is missing.
+  if (index < partition.from->index) return !partition.is_held;
+  const auto next = std::ranges::upper_bound(partition.units, index, {},
+                                             [](const Unit& unit) { return unit.mark.index; });
+  // Behind --unsafe-recover the same indexes have other entries.
+  const Term own = next == partition.units.begin() ? partition.from->term : (next - 1)->mark.term;
+  const bool is_other = index <= partition.seen ? own != term : own > term;
+  if (is_other && own != Term() && term != Term()) return !partition.is_held;
+  const auto count = std::min<ptrdiff_t>(partition.units.end() - next, kUnitsAtOnce);
+  units->insert(units->end(), next, next + count);
+  const bool has_all = next + count == partition.units.end();
+  if (has_all && partition.end().index > std::max(index, partition.last().index)) {
+    units->push_back({partition.end(), {}});
+  }
+  return true;
+}
+
+ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit) const {
+  std::unique_lock lock(mutex_);
+  if (!is_on()) return ChangesRead::kNotKept;
+  if (cluster_id_ == 0) return ChangesRead::kNoCluster;
+  std::optional<Place> place = Decode(*text);
+  if (!place) return ChangesRead::kNoPlace;
+  std::vector<Unit> units;
+  size_t read_bytes = 0;
+  bool wants_more = true;
+  for (size_t i = 0; i < partition_count_ && wants_more && is_on(); ++i) {
+    const PartitionId id(static_cast<uint16_t>(place->first));
+    std::optional<Mark>& mark = place->marks[id.value()];
+    place->first = (place->first + 1) % partition_count_;
+    if (!Collect(partitions_[id.value()], &mark, &units)) return ChangesRead::kGap;
+    if (units.empty()) continue;
+    lock.unlock();
+    const SlotRun slots = SlotsOf(id, static_cast<int>(partition_count_));
+    for (auto unit = units.begin(); unit != units.end() && wants_more; ++unit) {
+      read_bytes += unit->bytes.size();
+      wants_more = VisitUnit(unit->bytes, slots, visit) && read_bytes < kReadBytesMax;
+      mark = unit->mark;
+    }
+    units.clear();
+    lock.lock();
+  }
+  *text = Encode(*place);
+  return ChangesRead::kOk;
+}
+
+// In hexadecimal: u64 cluster · varint first · for each partition varint index + 1, or 0 if it has no
+// mark, and then varint term · u32 CRC32C.
+std::string ChangeHistory::Encode(const Place& place) const {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.U64(cluster_id_);
+  out.Varint(place.first);
+  for (const std::optional<Mark>& mark : place.marks) {
+    out.Varint(mark ? mark->index.value() + 1 : 0);
+    if (mark) out.Varint(mark->term.value());
+  }
+  out.U32(Crc32c(0, bytes));
+  return Hex(bytes);
+}
+
+std::optional<ChangeHistory::Place> ChangeHistory::Decode(std::string_view text) const {
+  Place place{.marks = std::vector<std::optional<Mark>>(partition_count_)};
+  if (text == "$") return place;
+  const std::string bytes = ParseHexBytes(text).value_or("");
+  ByteReader in(bytes);
+  if (in.U64() != cluster_id_) return std::nullopt;
+  place.first = in.Varint() % partition_count_;
+  for (std::optional<Mark>& mark : place.marks) {
+    if (const uint64_t behind = in.Varint()) mark = Mark{LogIndex(behind - 1), Term(in.Varint())};
+  }
+  const uint32_t crc = Crc32c(0, std::string_view(bytes).substr(0, bytes.size() - in.remaining()));
+  return in.U32() == crc && in.done() ? std::optional(std::move(place)) : std::nullopt;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,90 @@
+#pragma once
+
+// ChangeHistory: the latest units that the groups of this node have agreed on, for CHANGES. A unit has
+// the same index in the log at every copy, so a client's place, an index for each partition, is good
+// at any node that has kept enough: behind a failover, a move or a restart.
+//
+// The consensus thread adds, and any shard reads. The oldest units of all partitions go first.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/raft/replica.h"
+#include "command/cluster/cluster_face.h"
+#include "node/shard/unit_codec.h"
+
+namespace torc::cluster {
+
+class ChangeHistory {
+ public:
+  explicit ChangeHistory(size_t partition_count) : partition_count_(partition_count) {}
+
+  // --- The consensus thread's
+  // With no bytes nothing is kept, and nothing below takes time.
+  void Configure(uint64_t cluster_id, size_t bytes_max);
+  bool is_on() const { return bytes_max_ > 0; }
+  // Takes what the replica has committed since the last call; null: this node has no copy.
+  void Follow(PartitionId partition, const Replica* replica);
+  // Whether this node has a whole copy, and so will get what follows.
+  void Hold(PartitionId partition, bool is_held);
+  // A committed entry, as the log on disk has it at the start.
+  void Recover(PartitionId partition, LogIndex index, const Entry& entry);
+
+  // --- Any thread
+  // As ClusterFace::ReadChanges.
+  ChangesRead Read(std::string* place, const ChangeVisitor& visit) const;
+  size_t size_bytes() const;
+
+ private:
+  struct Mark {
+    LogIndex index;
+    Term term;
+  };
+  struct Unit {
+    Mark mark;          // of its last entry
+    SharedBytes bytes;  // none: it only says where a term begins
+  };
+  struct Partition {
+    std::optional<Mark> from;  // all units behind it are here; nothing: it has never been here
+    LogIndex seen;
+    bool is_held = false;
+    bool is_in_unit = false;
+    UnitAssembly parts;
+    std::deque<Unit> units;
+    size_t forgotten = 0;  // units that order_ still names
+
+    const Mark& last() const { return units.empty() ? *from : units.back().mark; }
+    // Also behind the entries that change no key: a new copy begins behind those that admit it.
+    Mark end() const { return is_in_unit ? last() : Mark{seen, last().term}; }
+  };
+  struct Place {
+    size_t first = 0;  // the partition that the next call begins with
+    std::vector<std::optional<Mark>> marks{};
+  };
+
+  void Add(PartitionId id, LogIndex index, const Entry& entry);
+  void Restart(Partition* partition, Mark from);
+  void Trim();
+  // Appends some of the units behind `*mark`, which it sets if it is not. False at a gap.
+  static bool Collect(const Partition& partition, std::optional<Mark>* mark,
+                      std::vector<Unit>* units);
+  std::string Encode(const Place& place) const;
+  std::optional<Place> Decode(std::string_view text) const;
+
+  const size_t partition_count_;
+  mutable std::mutex mutex_;
+  // By the lock; the consensus thread, which alone changes them, reads them without.
+  uint64_t cluster_id_ = 0;
+  size_t bytes_max_ = 0;
+  size_t size_bytes_ = 0;
+  std::vector<Partition> partitions_;  // none while nothing is kept
+  std::deque<PartitionId> order_;      // of all units
+};
+
+}  // namespace torc::cluster

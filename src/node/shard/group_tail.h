@@ -1,0 +1,123 @@
+#pragma once
+
+// What a shard keeps of one partition while its group has not agreed: units that were executed and
+// may yet be given up, each with the images that take it back, and the replies that wait for them.
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "node/memory/write_window.h"
+#include "node/shard_link.h"
+#include "store/keyspace.h"
+#include "store/memory_budget.h"
+
+namespace torc::cluster {
+
+// A ticket (CommitWaits) of a shard of this process: its client's command touched the partition.
+struct GroupWait {
+  size_t shard = 0;
+  uint64_t ticket = 0;
+};
+
+class GroupTail {
+ public:
+  // Both must outlive the tail.
+  void Attach(MemoryBudget* budget, WriteWindow* window) {
+    budget_ = budget;
+    window_ = window;
+  }
+  // A unit was executed. Numbers grow. `leaving_bytes`: of an eviction, what it frees in the end.
+  // `written_bytes`: of a command, the size of its unit.
+  void Add(UnitNumber number, std::vector<UndoImage> images, int64_t leaving_bytes,
+           size_t written_bytes) {
+    units_.push_back({number, std::move(images), leaving_bytes, written_bytes});
+    budget_->AddLeavingBytes(leaving_bytes);
+    if (written_bytes > 0) window_->Add(written_bytes);
+  }
+  // All units up to `number` are agreed on. `keyspace` frees their images.
+  void Agree(UnitNumber number, Keyspace* keyspace) {
+    size_t count = 0;
+    for (; count < units_.size() && units_[count].number <= number; ++count) {
+      budget_->AddLeavingBytes(-units_[count].leaving_bytes);
+      LeaveWindow(&units_[count]);
+      keyspace->Forget(std::move(units_[count].images));
+    }
+    units_.erase(units_.begin(), units_.begin() + static_cast<ptrdiff_t>(count));
+  }
+  // Takes back all units beyond `number`, the last first.
+  void UndoAfter(UnitNumber number, Keyspace* keyspace) {
+    for (; !units_.empty() && units_.back().number > number; units_.pop_back()) {
+      budget_->AddLeavingBytes(-units_.back().leaving_bytes);
+      LeaveWindow(&units_.back());
+      keyspace->Undo(std::move(units_.back().images));
+    }
+  }
+  void ReleaseRoom() {
+    cluster::ReleaseRoom(&units_);
+    for (auto* list : {&unit_waits_, &all_waits_, &read_waits_}) cluster::ReleaseRoom(list);
+  }
+  bool empty() const { return units_.empty(); }
+  UnitNumber last() const { return units_.empty() ? 0 : units_.back().number; }
+
+  // The wait is over when the number is agreed on, or all copies have it, or the read of that number
+  // is confirmed.
+  void AwaitUnit(UnitNumber number, GroupWait wait) { unit_waits_.push_back({number, wait}); }
+  void AwaitAll(UnitNumber number, GroupWait wait) { all_waits_.push_back({number, wait}); }
+  void AwaitRead(UnitNumber number, GroupWait wait) { read_waits_.push_back({number, wait}); }
+  // Calls `met` for each wait that is over.
+  template <typename Met>
+  void ReleaseUnits(UnitNumber number, const Met& met) {
+    Release(&unit_waits_, number, met);
+  }
+  template <typename Met>
+  void ReleaseAll(UnitNumber number, const Met& met) {
+    Release(&all_waits_, number, met);
+  }
+  template <typename Met>
+  void ReleaseReads(UnitNumber number, const Met& met) {
+    Release(&read_waits_, number, met);
+  }
+  // The reign is over: nobody will know.
+  template <typename Failed>
+  void FailAll(const Failed& failed) {
+    for (Unit& unit : units_) LeaveWindow(&unit);
+    for (auto* list : {&unit_waits_, &all_waits_, &read_waits_}) {
+      for (const Waiting& waiting : *list) failed(waiting.wait);
+      list->clear();
+    }
+  }
+
+ private:
+  struct Unit {
+    UnitNumber number;
+    std::vector<UndoImage> images;
+    int64_t leaving_bytes;
+    size_t written_bytes;
+  };
+  struct Waiting {
+    UnitNumber number;
+    GroupWait wait;
+  };
+  void LeaveWindow(Unit* unit) {
+    if (unit->written_bytes > 0) window_->Remove(std::exchange(unit->written_bytes, 0));
+  }
+  template <typename Met>
+  static void Release(std::vector<Waiting>* list, UnitNumber number, const Met& met) {
+    size_t count = 0;
+    for (; count < list->size() && (*list)[count].number <= number; ++count) {
+      met((*list)[count].wait);
+    }
+    list->erase(list->begin(), list->begin() + static_cast<ptrdiff_t>(count));
+  }
+
+  MemoryBudget* budget_ = nullptr;
+  WriteWindow* window_ = nullptr;
+  std::vector<Unit> units_;          // ascending
+  std::vector<Waiting> unit_waits_;  // ascending
+  std::vector<Waiting> all_waits_;   // ascending
+  std::vector<Waiting> read_waits_;  // ascending
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,81 @@
+#include "node/shard/shard_checkpoint.h"
+
+#include <utility>
+
+#include "base/progress.h"
+#include "command/services.h"
+#include "features/scripting/scripting.h"
+#include "node/driver/boot_clock.h"
+#include "persist/rdb_file.h"
+#include "persist/rdb_loader.h"
+#include "persist/rdb_reader.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr size_t kKeysAtATime = 4000;
+
+}  // namespace
+
+ShardCheckpoint::~ShardCheckpoint() {
+  if (job_ == nullptr) return;
+  job_->Cancel();
+  job_->StepToEnd();
+  End();
+}
+
+bool ShardCheckpoint::Begin(std::span<Keyspace* const> all, const std::string& path) {
+  if (job_ != nullptr || parts_.snapshots->save_in_progress()) return false;
+  const size_t slash = path.rfind('/');
+  SnapshotJob::Options options =
+      parts_.snapshots->JobOptions("temp-base", path.substr(slash + 1), false);
+  options.file.directory = path.substr(0, slash);
+  options.file.checksum = true;
+  // It is made again after each 64 MB of log: compressing it took 4 % of a busy node's time.
+  options.snapshot.compress = false;
+  job_ = std::make_unique<SnapshotJob>(all, parts_.disk, parts_.queue, std::move(options));
+  parts_.snapshots->set_other_job(job_.get());
+  return true;
+}
+
+bool ShardCheckpoint::Step() {
+  return job_ != nullptr && job_->Step();
+}
+
+void ShardCheckpoint::End() {
+  parts_.snapshots->set_other_job(nullptr);
+  job_.reset();
+}
+
+std::optional<StatusOr<uint64_t>> ShardCheckpoint::TakeResult() {
+  if (job_ == nullptr || !job_->done()) return std::nullopt;
+  StatusOr<uint64_t> result = job_->file_bytes();
+  if (!job_->status().ok()) result = job_->status();
+  End();
+  return result;
+}
+
+Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& services,
+                      const std::function<Keyspace&(PartitionId)>& owner) {
+  auto file = disk->Open(path, Disk::Mode::kRead);
+  if (!file.ok()) return file.status();
+  const auto size_bytes = (*file)->Size();
+  if (!size_bytes.ok()) return size_bytes.status();
+  RdbFileSource source(file->get());
+  RdbReader reader(&source, *size_bytes);
+  RdbLoader loader(&reader, services.process->types, &owner(PartitionId(0)), owner,
+                   {.keep_expired = true,
+                    .databases = services.process->options->databases,
+                    .now = UnixMs(services.process->clock->WallMs()),
+                    .add_function = FunctionAdder(services)});
+  const MonoUs began_at = BootNow();
+  ProgressLog log;
+  while (loader.Step(kKeysAtATime)) {
+    log.Note("Cluster: loading the checkpoint", {.done = reader.offset(),
+                                                 .total = *size_bytes,
+                                                 .elapsed_ms = (BootNow() - began_at) / 1000});
+  }
+  return Status(loader.status()).WithContext(path);
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,51 @@
+#pragma once
+
+// TouchedPartitions: the partitions that the replies of one shard have to wait for. It belongs to the
+// shard that executes the commands, also for partitions that it has borrowed.
+
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "command/cluster/quorum.h"
+
+namespace torc::cluster {
+
+class TouchedPartitions {
+ public:
+  explicit TouchedPartitions(size_t partition_count) : awaited_(partition_count, kUntouched) {}
+
+  // `awaited` is not kConfigured. The most that was asked for counts.
+  void Add(PartitionId partition, WriteCopies awaited = WriteCopies::kMost) {
+    if (awaited_[partition.value()] < awaited) Raise(partition, awaited);
+  }
+  const std::vector<PartitionId>& list() const { return list_; }
+  WriteCopies awaited(PartitionId partition) const { return awaited_[partition.value()]; }
+
+  template <typename Predicate>
+  void EraseIf(const Predicate& is_done) {
+    std::erase_if(list_, [&](PartitionId partition) {
+      if (!is_done(partition)) return false;
+      awaited_[partition.value()] = kUntouched;
+      return true;
+    });
+  }
+  void Clear() {
+    EraseIf([](PartitionId) { return true; });
+  }
+
+ private:
+  [[gnu::noinline]] void Raise(PartitionId partition, WriteCopies awaited) {
+    if (std::exchange(awaited_[partition.value()], awaited) == kUntouched) {
+      list_.push_back(partition);
+    }
+  }
+
+  static constexpr WriteCopies kUntouched = WriteCopies::kConfigured;
+  static_assert(kUntouched < WriteCopies::kOne);
+
+  std::vector<PartitionId> list_;
+  std::vector<WriteCopies> awaited_;  // by partition
+};
+
+}  // namespace torc::cluster

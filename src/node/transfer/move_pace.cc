@@ -1,0 +1,77 @@
+#include "node/transfer/move_pace.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace torc::cluster {
+namespace {
+
+constexpr uint64_t kFirstBytesPerS = 2 * MovePace::kBytesPerSMin;
+// Fewer writes than take so long together say nothing, and are hardly worth a slower move.
+constexpr double kTimedUsMin = 2'000;
+// No client notices so much more.
+constexpr double kUnnoticedUs = 200;
+// A write that takes longer may never end: its primary may have been deposed.
+constexpr int64_t kTimedUsMax = 100'000;
+// Of what is usual each look replaces such a part. More of what is quicker: a bulk load, or a bad
+// moment, must not excuse the next move. Less during a move that cannot be any slower: what clients
+// wait then is not the move's fault, and must not keep it crawling for hours.
+constexpr double kLearnedPart = 1.0 / 16;
+constexpr double kLearnedPartOfQuicker = 1.0 / 4;
+constexpr double kLearnedPartInMove = 1.0 / 128;
+// By such a part the rate grows with each look, until clients first notice. From then on it finds
+// their limit again and again, and each time they wait: that is to be rare.
+constexpr uint64_t kFirstGrowth = 8;
+constexpr uint64_t kLaterGrowth = 32;
+
+}  // namespace
+
+void MovePace::End(MonoUs now) {
+  const auto wait_us = static_cast<double>(now - timed_->since);
+  waits_us_ += wait_us;
+  squared_waits_ += wait_us * wait_us;
+  timed_.reset();
+}
+
+std::optional<double> MovePace::TakeWaitUs(MonoUs now) {
+  if (timed_.has_value() && now - timed_->since >= kTimedUsMax) End(now);
+  const double waits_us = std::exchange(waits_us_, 0);
+  const double squared_waits = std::exchange(squared_waits_, 0);
+  if (waits_us < kTimedUsMin) return std::nullopt;
+  return squared_waits / waits_us;
+}
+
+void MovePace::Learn(double wait_us, bool moves) {
+  if (moves && bytes_per_s_ != kBytesPerSMin) return;
+  const double usual_us = usual_us_.value_or(wait_us);
+  const double part_at_rest = wait_us < usual_us ? kLearnedPartOfQuicker : kLearnedPart;
+  usual_us_ = usual_us + (wait_us - usual_us) * (moves ? kLearnedPartInMove : part_at_rest);
+}
+
+void MovePace::Look(const Sight& sight, MonoUs now) {
+  const std::optional<double> wait_us = TakeWaitUs(now);
+  const auto elapsed_us = static_cast<uint64_t>(std::max<int64_t>(now - looked_at_, 1));
+  const uint64_t sent_per_s = (sight.bytes_sent - bytes_sent_) * 1'000'000 / elapsed_us;
+  looked_at_ = now;
+  bytes_sent_ = sight.bytes_sent;
+  was_noticed_ &= sight.moves;
+  if (wait_us.has_value()) Learn(*wait_us, sight.moves);
+  if (!wait_us.has_value() || !usual_us_.has_value() || sight.slowdown_percent == 0) {
+    bytes_per_s_ = 0;
+    return;
+  }
+  if (!sight.moves) {
+    bytes_per_s_ = kFirstBytesPerS;
+    return;
+  }
+  const double allowed_us =
+      *usual_us_ * static_cast<double>(100 + sight.slowdown_percent) / 100 + kUnnoticedUs;
+  // A limit far above what is sent would take long to be felt again.
+  const uint64_t present = bytes_per_s_ == 0 ? sent_per_s : std::min(bytes_per_s_, 2 * sent_per_s);
+  const bool is_noticed = *wait_us > allowed_us;
+  was_noticed_ |= is_noticed;
+  const uint64_t grown = present + present / (was_noticed_ ? kLaterGrowth : kFirstGrowth);
+  bytes_per_s_ = std::max(is_noticed ? present / 2 : grown, kBytesPerSMin);
+}
+
+}  // namespace torc::cluster

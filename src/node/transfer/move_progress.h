@@ -1,0 +1,34 @@
+#pragma once
+
+// MoveProgress: how far the partitions that this node leads have come on their way to where they
+// should be. A move lasts from when one is out of place until none is.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cluster/ids.h"
+#include "command/cluster/cluster_face.h"
+
+namespace torc::cluster {
+
+class MoveProgress {
+ public:
+  // A few times a second. `bytes_sent`: since the process began. Returns a line for the log, every
+  // few seconds and at the end of a move that had one.
+  std::optional<std::string> Look(uint64_t moving, uint64_t bytes_sent, MonoUs now);
+  // Without targets and sources.
+  const ClusterMoveView& view() const { return view_; }
+
+ private:
+  ClusterMoveView view_;
+  uint64_t moving_ = 0;
+  uint64_t total_ = 0;  // the most that were out of place at a time
+  MonoUs began_at_;
+  uint64_t began_bytes_ = 0;
+  MonoUs rate_at_;
+  uint64_t rate_bytes_ = 0;
+  MonoUs said_at_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,201 @@
+#include "node/transfer/partition_saver.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/prefetch.h"
+#include "persist/rdb_format.h"
+#include "persist/rdb_frame.h"
+#include "persist/snapshot_producer.h"
+#include "store/undo_copies.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr size_t kSavedPieceBytes = size_t{64} << 10;
+// Into memory that may be new to the process: a virtual machine can take 50 µs for a page.
+constexpr size_t kCopiedStepBytes = size_t{16} << 10;
+constexpr size_t kStretchBytes = size_t{512} << 10;
+constexpr size_t kSavedStepBytesMax = size_t{512} << 10;
+// Of a large value: its members are small, and each takes its time.
+constexpr size_t kClonedStepBytes = size_t{32} << 10;
+
+// Without it the receiver would take all keys for new, and evict them in any order.
+RdbAccess AccessOf(EvictionPolicy policy) {
+  if (policy == EvictionPolicy::kNoEviction) return RdbAccess::kNone;
+  if (ClockKindOf(policy) == ClockKind::kLfu) return RdbAccess::kFrequency;
+  return ClockKindOf(policy) == ClockKind::kS3Fifo ? RdbAccess::kNone : RdbAccess::kIdleTime;
+}
+
+}  // namespace
+
+struct PartitionSaver::Save {
+  Save(Keyspace* keyspace, PartitionId of, UnitNumber asked_as, RdbAccess access)
+      : partition(of),
+        number(asked_as),
+        records(keyspace, {.compress = false, .access = access, .walks = false}) {}
+
+  PartitionId partition;
+  UnitNumber number;
+  SnapshotProducer records;
+  std::unique_ptr<PartitionState> state = std::make_unique<PartitionState>();  // null: given up
+  // The databases that are left, each with its keys that the walk has to pass over.
+  std::map<DbIndex, std::set<std::string, std::less<>>> left;
+  uint64_t hash = 0;     // in the first of them, all keys below it are saved
+  Buffer made;           // on its way into the state's last piece
+  bool is_made = false;  // all of it
+  bool in_stretches = false;
+  bool waits = false;  // until the next stretch is asked for
+};
+
+PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
+    : served_(served), copies_(copies), out_(out) {}
+
+PartitionSaver::~PartitionSaver() = default;
+
+// Null if it has no keys there.
+const PartitionTable* PartitionSaver::TableOf(DbIndex db, PartitionId partition) const {
+  for (const Keyspace* keyspace : {served_, copies_}) {
+    if (keyspace->KeyCount(db, partition) > 0) return keyspace->TableOf(db, partition);
+  }
+  return nullptr;
+}
+
+bool PartitionSaver::has_work() const {
+  return !std::ranges::all_of(saves_, &Save::waits);
+}
+
+void PartitionSaver::Handle(const ToShard& letter, EvictionPolicy policy) {
+  if (letter.number > last_number_) return Begin(letter, policy);
+  const auto save = std::ranges::find(saves_, letter.number, &Save::number);
+  if (save == saves_.end()) return;
+  (*save)->waits = false;
+  if (letter.kind != ToShard::Kind::kSaveNoMore) return;
+  (*save)->records.Abandon();
+  saves_.erase(save);
+}
+
+void PartitionSaver::Begin(const ToShard& letter, EvictionPolicy policy) {
+  const PartitionId partition = letter.partition;
+  const UnitNumber number = last_number_ = letter.number;
+  Save& save =
+      *saves_.emplace_back(std::make_unique<Save>(served_, partition, number, AccessOf(policy)));
+  save.in_stretches = letter.kind == ToShard::Kind::kSaveSome;
+  Buffer head;
+  WriteRdbHeader({}, {}, &head);
+  RdbWriter writer(&head, {.compress = false});
+  for (const Keyspace* keyspace : {served_, copies_}) {
+    for (const DbIndex db : keyspace->NonEmptyDatabases()) {
+      const PartitionTable& table = *keyspace->TableOf(db, partition);
+      if (table.empty()) continue;
+      save.left[db];
+      writer.U8(static_cast<uint8_t>(RdbOpcode::kSelectDb));
+      writer.Length(db.value());
+      writer.U8(static_cast<uint8_t>(RdbOpcode::kResizeDb));
+      writer.Length(table.size());
+      writer.Length(table.expiry_count);
+    }
+  }
+  save.state->Add(std::move(head));
+  out_->push_back(
+      {.kind = ToConsensus::Kind::kSaveBegan, .partition = partition, .number = number});
+}
+
+void PartitionSaver::NoteUnit(PartitionId partition, std::span<const UndoImage> images) {
+  for (const auto& save : saves_) {
+    if (save->partition != partition) continue;
+    KeySet patched;
+    for (const UndoImage& image : images) {
+      const auto db = save->left.find(image.db);
+      if (db == save->left.end()) continue;
+      if (image.kind == UndoImage::Kind::kTable) return GiveUp(partition);
+      const std::string_view key = image.key_text();
+      const bool is_passed = db == save->left.begin() && served_->HashOf(key) < save->hash;
+      if (is_passed || !db->second.emplace(key).second) continue;
+      if (image.entry != nullptr) save->records.Visit(image.db, *image.entry);
+      if (image.patch != nullptr) patched.emplace(image.db, key);
+    }
+    VisitAsBefore(served_, images, patched, &save->records);
+  }
+}
+
+void PartitionSaver::GiveUp(PartitionId partition) {
+  for (const auto& save : saves_) {
+    if (save->partition != partition) continue;
+    save->records.Abandon();
+    save->state.reset();
+    save->left.clear();
+    save->made.Clear();
+    save->waits = false;
+  }
+}
+
+// One segment of the table, or as much of it as makes a step.
+void PartitionSaver::Walk(Save* save) {
+  constexpr size_t kTogether = 32;
+  auto& [db, done] = *save->left.begin();
+  uint64_t next = 0;
+  segment_.clear();
+  if (const PartitionTable* const table = TableOf(db, save->partition)) {
+    const auto segment = table->SegmentAt(save->hash);
+    // It may have been merged with one that the walk has passed.
+    const bool overlaps = segment.first_hash() < save->hash;
+    segment.ForEach([&](const torc::Entry* entry) {
+      if (!overlaps || served_->HashOf(entry->key()) >= save->hash) segment_.push_back(entry);
+    });
+    next = segment.last_hash() + 1;
+  }
+  for (size_t i = 0; i < segment_.size(); ++i) {
+    if (i % kTogether == 0) {
+      FetchBlocks<const torc::Entry>({&segment_[i], std::min(segment_.size() - i, kTogether)});
+    }
+    if (done.contains(segment_[i]->key())) continue;
+    save->records.Visit(db, *segment_[i]);
+    if (save->records.pending_bytes() < kSavedStepBytesMax) continue;
+    for (size_t saved = 0; saved <= i; ++saved) done.emplace(segment_[saved]->key());
+    return;
+  }
+  save->hash = next;
+  if (next == 0) save->left.erase(save->left.begin());
+}
+
+void PartitionSaver::Make(Save* save) {
+  if (room_.capacity() > 0) save->records.GiveRoom(std::exchange(room_, {}));
+  const bool had_clones = save->records.Step(kClonedStepBytes);
+  save->is_made = !had_clones && save->left.empty();
+  if (!save->is_made && !had_clones) Walk(save);
+  if (save->state == nullptr) return;
+  if (!save->is_made && save->records.pending_bytes() < kSavedPieceBytes) return;
+  save->made = save->records.TakeBytes();
+  if (save->is_made) WriteRdbFooter(nullptr, &save->made);
+  if (!save->made.empty()) save->state->pieces.emplace_back().ReserveLast(save->made.size());
+}
+
+void PartitionSaver::Copy(Save* save) {
+  const std::string_view bytes = save->made.view().substr(0, kCopiedStepBytes);
+  save->state->pieces.back().Append(bytes);
+  save->state->size_bytes += bytes.size();
+  save->made.Consume(bytes.size());
+  if (save->made.empty()) room_ = std::exchange(save->made, {});
+}
+
+void PartitionSaver::Step() {
+  const auto oldest = std::ranges::find(saves_, false, &Save::waits);
+  Save& save = **oldest;
+  save.made.empty() ? Make(&save) : Copy(&save);
+  if (!save.made.empty()) return;
+  save.waits = !save.is_made && save.in_stretches && save.state != nullptr &&
+               save.state->size_bytes >= kStretchBytes;
+  if (!save.is_made && !save.waits) return;
+  if (save.waits) save.state->has_more = true;
+  out_->push_back({.kind = ToConsensus::Kind::kSaved,
+                   .partition = save.partition,
+                   .number = save.number,
+                   .state = std::exchange(save.state, std::make_unique<PartitionState>())});
+  if (save.is_made) saves_.erase(oldest);
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,564 @@
+// Two shards in one group after another, with the test in the place of consensus: whatever clients
+// do, and wherever a reign ends, both have what was agreed on. TORC_SEED replays a seed,
+// TORC_SEEDS plays so many.
+
+#include "node/shard/shard_groups.h"
+
+#include <doctest/doctest.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "support/command_stream.h"
+#include "support/fake_clock.h"
+#include "support/test_shard.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr int kPartitions = 4;
+
+// A shard that is a cluster's, and a client.
+class Member {
+ public:
+  explicit Member(FakeClock* clock)
+      : clock_(clock),
+        board_(kPartitions),
+        test_({.partition_count = kPartitions, .hash_seed = 7}, clock) {
+    ShardGroups::Parts parts;
+    parts.shard = &test_.shard();
+    parts.options = &test_.options();
+    parts.commands = &test_.commands();
+    parts.types = test_.shard().services().process->types;
+    parts.config = &test_.config();
+    parts.live = &live_;
+    parts.clock = clock;
+    parts.in = &in_;
+    parts.out = &out_;
+    parts.wake_consensus = [] {};
+    parts.board = &board_;
+    parts.run_alone = [](const std::function<void()>& work) { work(); };
+    parts.now = [clock] { return MonoUs(clock->MonoNs() / 1000); };
+    groups_ = std::make_unique<ShardGroups>(std::move(parts));
+    test_.shard().Welcome(session_, ClientId(1));
+  }
+  ~Member() { test_.shard().Farewell(session_); }
+
+  std::string Run(const std::vector<std::string>& words) {
+    const std::vector<std::string_view> argv(words.begin(), words.end());
+    Buffer& replies = session_.replies.bytes();
+    replies.Clear();
+    test_.shard().BeginTurn();
+    test_.shard().Execute(session_, argv);
+    condition_ = groups_->EndRun(false);
+    std::string reply(replies.view());
+    replies.Clear();
+    return reply;
+  }
+  void Tell(ToShard letter) {
+    std::vector<ToShard> letters;
+    letters.push_back(std::move(letter));
+    TellAll(std::move(letters));
+  }
+  void TellAll(std::vector<ToShard> letters) {
+    in_.Put(&letters);
+    groups_->BeginTurn();
+  }
+  std::vector<ToConsensus> Letters() {
+    groups_->HandOver();
+    std::vector<ToConsensus> letters;
+    out_.Take(&letters);
+    return letters;
+  }
+  Session& session() { return session_; }
+  NodeBoard& board() { return board_; }
+  Shard& shard() { return test_.shard(); }
+  ShardGroups& groups() { return *groups_; }
+  // What the last command's reply waits for.
+  uint64_t condition() const { return condition_; }
+  bool Released() const { return ReplyGate(0, &groups_->waits()).Opens(condition_); }
+  uint64_t Digest() { return test_.shard().keyspace().Digest() + groups_->copies().Digest(); }
+
+ private:
+  FakeClock* clock_;
+  LiveOptions live_{.move_slice_us = 0};  // one step a turn
+  NodeBoard board_;
+  TestShard test_;
+  Mailbox<ToShard> in_;
+  Mailbox<ToConsensus> out_;
+  std::unique_ptr<ShardGroups> groups_;
+  Session session_;
+  uint64_t condition_ = 0;
+};
+
+// Agrees on what one member proposes, as late and as far as the test says.
+class FakeConsensus {
+ public:
+  FakeConsensus(Member* first, Member* second) : primary_(first), follower_(second) {
+    BeginReign();
+  }
+
+  void BeginReign() {
+    ++term_;
+    for (int i = 0; i < kPartitions; ++i) {
+      primary_->Tell(
+          {.kind = ToShard::Kind::kLead, .partition = Partition(i), .term = Term(term_)});
+    }
+  }
+  void Collect() {
+    for (ToConsensus& letter : primary_->Letters()) {
+      if (letter.kind == ToConsensus::Kind::kPropose) {
+        pending_.push_back(std::move(letter));
+      } else if (letter.kind == ToConsensus::Kind::kSaved) {
+        saved.push_back(std::move(letter.state));
+      }
+    }
+  }
+  // The first `count` units are agreed on.
+  void Agree(size_t count) {
+    Collect();
+    std::vector<ToShard> followed;
+    for (; count > 0 && !pending_.empty(); --count) {
+      ToConsensus& unit = pending_.front();
+      primary_->Tell(
+          {.kind = ToShard::Kind::kCommitted, .partition = unit.partition, .number = unit.number});
+      ToShard apply{.kind = ToShard::Kind::kApply, .partition = unit.partition};
+      apply.unit = std::move(unit.unit);
+      followed.push_back(std::move(apply));
+      pending_.pop_front();
+    }
+    follower_->TellAll(std::move(followed));
+  }
+  // What was not agreed on is given up, and the other one leads.
+  void Depose() {
+    Collect();
+    for (int i = 0; i < kPartitions; ++i) {
+      primary_->Tell({.kind = ToShard::Kind::kFollow, .partition = Partition(i)});
+      primary_->Tell({.kind = ToShard::Kind::kUndoAfter, .partition = Partition(i), .number = 0});
+    }
+    primary_->Letters();
+    pending_.clear();
+    std::swap(primary_, follower_);
+  }
+  size_t pending() const { return pending_.size(); }
+  Member& primary() { return *primary_; }
+  Member& follower() { return *follower_; }
+
+  std::vector<std::unique_ptr<PartitionState>> saved;  // in the order of the requests
+
+ private:
+  static PartitionId Partition(int i) { return PartitionId(static_cast<uint16_t>(i)); }
+  Member* primary_;
+  Member* follower_;
+  std::deque<ToConsensus> pending_;
+  uint64_t term_ = 0;
+};
+
+void PlayReigns(uint64_t seed) {
+  CAPTURE(seed);
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  CommandStream stream(seed);
+  for (int reign = 0; reign < 12; ++reign) {
+    const uint64_t steps = 50 + stream.Below(300);
+    for (uint64_t i = 0; i < steps; ++i) {
+      consensus.primary().Run(stream.Next());
+      if (stream.Below(200) == 0) consensus.primary().Run({"FLUSHALL"});
+      if (stream.Below(10) == 0) clock.AdvanceMs(static_cast<int64_t>(stream.Below(300)));
+      if (stream.Below(10) == 0) consensus.primary().shard().Tick();
+      if (stream.Below(4) == 0) consensus.Agree(stream.Below(10));
+    }
+    if (stream.Below(4) == 0) {
+      consensus.Agree(SIZE_MAX);
+      REQUIRE(one.Digest() == two.Digest());
+    }
+    consensus.Depose();
+    REQUIRE(one.Digest() == two.Digest());
+    consensus.BeginReign();
+  }
+}
+
+// As if the only other node led all partitions.
+ToShard PictureOfOther() {
+  auto picture = std::make_unique<ClusterPicture>();
+  picture->partition_count = kPartitions;
+  picture->nodes = {{.name = "a", .host = "10.0.0.1", .port = 6379}};
+  picture->primaries.assign(kPartitions, 0);
+  picture->replicas.resize(kPartitions);
+  return {.kind = ToShard::Kind::kPicture, .picture = std::move(picture)};
+}
+
+TEST_CASE("a deposed primary takes back what was not agreed on") {
+  const char* const given = std::getenv("TORC_SEED");
+  const uint64_t first = given == nullptr ? 1 : std::strtoull(given, nullptr, 10);
+  const char* const more = std::getenv("TORC_SEEDS");
+  const uint64_t count =
+      more == nullptr ? (given == nullptr ? 20 : 1) : std::strtoull(more, nullptr, 10);
+  for (uint64_t seed = first; seed < first + count; ++seed) PlayReigns(seed);
+}
+
+void SaveAll(Member* member) {
+  for (uint16_t i = 0; i < kPartitions; ++i) {
+    member->Tell({.kind = ToShard::Kind::kSave, .partition = PartitionId(i), .number = i + 1U});
+  }
+}
+
+void InstallAll(FakeConsensus* consensus, Member* member) {
+  REQUIRE(consensus->saved.size() == kPartitions);
+  for (uint16_t i = 0; i < kPartitions; ++i) {
+    REQUIRE(consensus->saved[i] != nullptr);
+    auto loaded = LoadedPartition::Load(std::move(*consensus->saved[i]),
+                                        member->board().settings.Get().store, UnixMs(0));
+    REQUIRE(loaded.ok());
+    member->Tell({.kind = ToShard::Kind::kInstall,
+                  .partition = PartitionId(i),
+                  .loaded = std::move(*loaded)});
+  }
+}
+
+TEST_CASE("partitions are saved in steps as they were when asked for, whatever comes between") {
+  constexpr uint64_t kKeys = 5000;
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    CAPTURE(seed);
+    FakeClock clock;
+    Member one(&clock);
+    Member two(&clock);
+    FakeConsensus consensus(&one, &two);
+    CommandStream stream(seed);
+    const auto run_any = [&] {
+      const std::vector<std::string> words = stream.Next();
+      if (!IsFlush(words[0])) one.Run(words);
+    };
+    std::vector<std::string> large = {"SADD", "large"};
+    for (uint64_t i = 0; i < kKeys; ++i) {
+      one.Run({"SET", std::to_string(i), std::string(seed == 1 ? 4000 : 10, 'v')});
+      large.push_back(std::string(40, 'm') + std::to_string(i));
+      if (i % 20 == 0) run_any();
+    }
+    one.Run(large);
+    const uint64_t digest = one.Digest();
+    SaveAll(&one);
+    int steps = 0;
+    for (; consensus.saved.size() < kPartitions; ++steps, consensus.Collect()) {
+      REQUIRE(steps < 100'000);
+      one.groups().WorkBetweenTurns();
+      // Tables shrink, or grow, under the walk.
+      for (int i = 0; i < (seed == 1 ? 20 : 400); ++i) {
+        seed % 2 == 0 ? one.Run({"DEL", std::to_string(stream.Below(kKeys))})
+                      : one.Run({"APPEND", std::to_string(stream.Below(4 * kKeys)), "more"});
+        if (i % 20 == 0) run_any();
+      }
+      one.Run({"SPOP", "large"});
+      clock.AdvanceMs(100);
+      one.shard().Tick();
+    }
+    CHECK(steps > 3 * kPartitions);
+    InstallAll(&consensus, &two);
+    CHECK(two.Digest() == digest);
+  }
+}
+
+TEST_CASE("a transaction that begins by expiring a key is taken back whole") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.Run({"SET", "{k}due", "v", "PX", "10"});
+  consensus.Agree(SIZE_MAX);
+  clock.AdvanceMs(20);
+  one.Run({"MULTI"});
+  one.Run({"GET", "{k}due"});
+  one.Run({"SET", "{k}new", "v"});
+  one.Run({"EXEC"});
+  consensus.Depose();
+  CHECK(one.Digest() == two.Digest());
+}
+
+TEST_CASE("a flush for another node is of one partition and one term, and can be taken back") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  for (int i = 0; i < 100; ++i) one.Run({"SET", "k" + std::to_string(i), "v", "EX", "100"});
+  consensus.Agree(SIZE_MAX);
+  const Keyspace& keyspace = one.shard().keyspace();
+  const size_t flushed = keyspace.KeyCount(DbIndex(0), PartitionId(1));
+  one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(2)});
+  CHECK(keyspace.KeyCount(DbIndex(0)) == 100);
+  one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(1)});
+  CHECK(keyspace.KeyCount(DbIndex(0)) == 100 - flushed);
+  CHECK(keyspace.ExpiryCount(DbIndex(0)) == 100 - flushed);
+  consensus.Agree(SIZE_MAX);
+  CHECK(one.Digest() == two.Digest());
+  one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(2), .term = Term(1)});
+  CHECK(one.Digest() != two.Digest());
+  consensus.Depose();
+  CHECK(one.Digest() == two.Digest());
+}
+
+TEST_CASE("a save is given up when its partition is flushed") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.Run({"SET", "k", "v"});
+  SaveAll(&one);
+  one.Run({"FLUSHALL"});
+  one.groups().WorkBetweenTurns();
+  clock.AdvanceMs(100);  // a save goes on by itself once clients have stopped writing
+  one.groups().WorkBetweenTurns();
+  while (one.groups().HasLetters()) one.groups().WorkBetweenTurns();
+  consensus.Collect();
+  REQUIRE(consensus.saved.size() == kPartitions);
+  CHECK(consensus.saved[one.shard().keyspace().Ref("k").partition.value()] == nullptr);
+}
+
+TEST_CASE("a load that has time rests, and brings the same keys") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const std::string value(size_t{1} << 20, 'v');
+  one.Run({"SET", "k", value});
+  SaveAll(&one);
+  for (int turn = 0; turn < 10'000 && consensus.saved.size() < kPartitions; ++turn) {
+    clock.AdvanceMs(100);
+    one.groups().WorkBetweenTurns();
+    consensus.Collect();
+  }
+  for (const auto& state : consensus.saved) state->has_time = true;
+  const auto began = std::chrono::steady_clock::now();
+  InstallAll(&consensus, &two);
+  CHECK(std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(20));
+  CHECK(two.Digest() == one.Digest());
+}
+
+TEST_CASE("a state that is cut short is refused") {
+  FakeClock clock;
+  Member one(&clock);
+  PartitionState state;
+  state.Add("REDIS0010\xfe");
+  CHECK_FALSE(
+      LoadedPartition::Load(std::move(state), one.board().settings.Get().store, UnixMs(0)).ok());
+}
+
+TEST_CASE("a write's reply waits until the group has agreed, a later read's as well") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.board().SetLease(one.shard().keyspace().Ref("k").partition, MonoUs(INT64_MAX));
+  CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
+  const uint64_t write = one.condition();
+  CHECK(write != 0);
+  CHECK(one.Run({"GET", "k"}) == "$1\r\nv\r\n");
+  CHECK_FALSE(one.Released());
+  CHECK_FALSE(ReplyGate(0, &one.groups().waits()).Opens(write));
+  consensus.Agree(1);
+  CHECK(one.Released());
+  CHECK(ReplyGate(0, &one.groups().waits()).Opens(write));
+}
+
+TEST_CASE("without a lease the agreement on an earlier write does not release a read") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.Run({"SET", "k", "v"});
+  one.Run({"GET", "k"});
+  const auto letters = one.Letters();
+  one.Tell(
+      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = letters[0].number});
+  CHECK_FALSE(one.Released());
+  REQUIRE(letters.back().kind == ToConsensus::Kind::kRead);
+  one.Tell(
+      {.kind = ToShard::Kind::kReadsDone, .partition = partition, .number = letters.back().number});
+  CHECK(one.Released());
+}
+
+TEST_CASE("a client that asks for one copy waits for no other while nobody else can lead") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.session().write_copies = WriteCopies::kOne;
+  one.Run({"SET", "k", "v"});
+  CHECK_FALSE(one.Released());  // no lease: it may be deposed
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.board().SetLease(partition, MonoUs(INT64_MAX));
+  one.Run({"SET", "k", "w"});
+  CHECK(one.condition() == 0);
+  SUBCASE("but what it reads is agreed on") {
+    one.Run({"GET", "k"});
+    CHECK_FALSE(one.Released());
+  }
+  SUBCASE("but a script may have read") {
+    one.Run({"EVAL", "return redis.call('INCR', KEYS[1])", "1", "k"});
+    CHECK_FALSE(one.Released());
+  }
+  consensus.Agree(2);
+  CHECK(one.Released());
+}
+
+TEST_CASE("a client that asks for all copies waits until they have its write") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.board().SetLease(partition, MonoUs(INT64_MAX));
+  one.session().write_copies = WriteCopies::kAll;
+  one.Run({"SET", "k", "v"});
+  auto letters = one.Letters();
+  REQUIRE(letters.size() == 2);
+  CHECK(letters[1].kind == ToConsensus::Kind::kAwaitAll);
+  CHECK(letters[1].number == letters[0].number);
+  one.Tell(
+      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = letters[0].number});
+  CHECK_FALSE(one.Released());
+  SUBCASE("they have") {
+    one.Tell(
+        {.kind = ToShard::Kind::kKeptByAll, .partition = partition, .number = letters[0].number});
+    CHECK(one.Released());
+  }
+  SUBCASE("it leads no more") {
+    one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
+    CHECK(one.groups().waits().Failed(one.condition() & ~CommitWaits::kTicketBit));
+  }
+}
+
+TEST_CASE("who leads again does not wait for what was given up") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.Run({"SET", "k", "v"});
+  for (int reign = 0; reign < 2; ++reign) {
+    consensus.Depose();
+    consensus.BeginReign();
+  }
+  CHECK(one.Run({"GET", "k"}) == "$-1\r\n");
+  const auto letters = one.Letters();
+  REQUIRE(letters.size() == 1);
+  CHECK(letters[0].kind == ToConsensus::Kind::kRead);
+  one.Tell({.kind = ToShard::Kind::kReadsDone,
+            .partition = letters[0].partition,
+            .number = letters[0].number});
+  CHECK(one.Released());
+}
+
+TEST_CASE("a node that leads nothing says where to go") {
+  FakeClock clock;
+  Member one(&clock);
+  CHECK(one.Run({"SET", "k", "v"}) == "-CLUSTERDOWN The cluster is down\r\n");
+  one.Tell(PictureOfOther());
+  CHECK(one.Run({"SET", "k", "v"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
+  CHECK(one.Run({"MGET", "k", "l"}) ==
+        "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
+  CHECK(one.Run({"PING"}) == "+PONG\r\n");
+}
+
+TEST_CASE("requests wait while another node takes over, and then hear where to go") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.Tell({.kind = ToShard::Kind::kPause, .partition = partition});
+  const auto letters = one.Letters();
+  REQUIRE(letters.size() == 1);
+  CHECK(letters[0].kind == ToConsensus::Kind::kPaused);
+  CHECK(one.Run({"SET", "k", "v"}).empty());
+  CHECK(one.Run({"GET", "k"}).empty());
+  SUBCASE("it is done") {
+    one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
+    CHECK(one.Run({"GET", "k"}).empty());
+    CHECK_FALSE(one.groups().TakeResumed());
+    one.Tell(PictureOfOther());
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
+  }
+  SUBCASE("the heir is slow") {
+    one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
+    clock.AdvanceMs(4900);
+    CHECK_FALSE(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}).empty());
+    clock.AdvanceMs(200);
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}).starts_with("-CLUSTERDOWN "));
+  }
+  SUBCASE("it is given up") {
+    one.Tell({.kind = ToShard::Kind::kResume, .partition = partition});
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
+  }
+  SUBCASE("it takes too long") {
+    clock.AdvanceMs(1100);
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
+  }
+}
+
+TEST_CASE("requests wait for a while when their primary is lost") {
+  FakeClock clock;
+  Member one(&clock);
+  // A node that has just started, and is told of others after this, waits too.
+  one.Tell({.kind = ToShard::Kind::kPicture, .picture = std::make_unique<ClusterPicture>()});
+  ToShard lost = PictureOfOther();
+  lost.picture->nodes[0].failed = true;
+  one.Tell(std::move(lost));
+  CHECK(one.Run({"GET", "k"}).empty());
+  SUBCASE("until there is another") {
+    one.Tell(PictureOfOther());
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
+  }
+  SUBCASE("and not again while there is none") {
+    clock.AdvanceMs(1100);
+    CHECK(one.groups().TakeResumed());
+    CHECK(one.Run({"GET", "k"}) == "-CLUSTERDOWN Hash slot not served\r\n");
+    lost = PictureOfOther();
+    lost.picture->nodes[0].failed = true;
+    one.Tell(std::move(lost));
+    CHECK(one.Run({"GET", "k"}) == "-CLUSTERDOWN Hash slot not served\r\n");
+  }
+}
+
+TEST_CASE("a partition stays while a command that yields uses its keys") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  const KeyRef key = one.shard().keyspace().Ref("k");
+  const LockedKeys locked({key.hash});
+  one.shard().keyspace().Lock(&locked);
+  one.Tell({.kind = ToShard::Kind::kFollow, .partition = key.partition});
+  CHECK_FALSE(one.groups().HasLetters());
+  CHECK(one.Run({"SET", "{k}", "v"}) == "+OK\r\n");
+  one.shard().keyspace().Unlock(&locked);
+  CHECK(one.groups().HasLetters());
+  one.groups().BeginTurn();
+  CHECK(one.Run({"GET", "k"}).empty());  // it waits for the new primary
+}
+
+TEST_CASE("when a reign ends, replies that wait fail") {
+  FakeClock clock;
+  Member one(&clock);
+  Member two(&clock);
+  FakeConsensus consensus(&one, &two);
+  one.Run({"SET", "k", "v"});
+  consensus.Depose();
+  CHECK(one.groups().waits().Failed(one.condition() & ~CommitWaits::kTicketBit));
+  consensus.BeginReign();
+  CHECK(two.Run({"EXISTS", "k"}) == ":0\r\n");
+}
+
+}  // namespace
+}  // namespace torc::cluster
