@@ -1,8 +1,8 @@
 // What INFO says about the append-only log.
 
 #include "aof/aof.h"
-#include "command/cluster/cluster_face.h"
 #include "command/cluster/cluster_health.h"
+#include "command/cluster/cluster_interface.h"
 
 namespace torc {
 
@@ -20,7 +20,7 @@ void Aof::WriteInfo(InfoWriter& out) const {
   out.Field("aof_rewrites", rewrites_);
   out.Field("aof_rewrites_consecutive_failures", failures_in_row_);
   // A cluster's log takes the place of this one, also for whoever watches this field.
-  const ClusterFace* const cluster = parts_.shard->services().cluster;
+  const ClusterInterface* const cluster = parts_.shard->services().cluster;
   const bool fails = cluster != nullptr && cluster->figures().health->is_disk_failing;
   out.Field("aof_last_write_status", trouble || fails ? "err" : "ok");
   out.Field("aof_last_cow_size", 0);

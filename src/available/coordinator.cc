@@ -29,14 +29,14 @@ void Coordinator::Remember(const Item& item) {
   for (const Dot& dot : item.seen().dots()) {
     if (dot.writer == writer_) count_ = std::max(count_, dot.count);
   }
-  for (const Tally& tally : item.tallies()) {
-    if (tally.begin.writer == writer_) count_ = std::max(count_, tally.count);
+  for (const CounterEntry& counter_entry : item.counter_entries()) {
+    if (counter_entry.begin.writer == writer_) count_ = std::max(count_, counter_entry.count);
   }
 }
 
 void Coordinator::OnItem(std::string_view name, const Item& item) {
   Remember(item);
-  table_.Change(Table::SlotOf(name), name, recovered_at_,
+  table_.Change(ItemTable::SlotOf(name), name, recovered_at_,
                 [&](Item& own) { return own.Merge(item); });
 }
 
@@ -45,7 +45,7 @@ void Coordinator::BeginWriting(WriterId fresh, bool remembers_all) {
     writer_ = fresh;
     count_ = WriteCount();
   }
-  if (HasBug(PlantedBug::kDotUsedTwice)) count_ = WriteCount();
+  if (HasBug(AvailableBug::kDotUsedTwice)) count_ = WriteCount();
   stores_.NumberFrom(fresh.value());
   reads_.NumberFrom(fresh.value());
 }
@@ -56,11 +56,12 @@ std::string Coordinator::WriterRecord() const {
   return record;
 }
 
-void Coordinator::AppendSnapshot(Table::Cursor* cursor, size_t bytes_goal, std::string* out) const {
+void Coordinator::AppendSnapshot(ItemTable::Cursor* cursor, size_t bytes_goal,
+                                 std::string* out) const {
   constexpr size_t kItemsPerLook = 16;
   const size_t end = out->size() + bytes_goal;
   while (cursor->slot < kSlotCount && out->size() < end) {
-    for (const Table::Named* named : table_.Walk(cursor, kItemsPerLook)) {
+    for (const ItemTable::Named* named : table_.Walk(cursor, kItemsPerLook)) {
       PutItemRecord(named->first, named->second.item, out);
     }
   }
@@ -86,12 +87,14 @@ void Coordinator::RenewWriter() {
 }
 
 void Coordinator::Drop(const std::vector<std::string>& names) {
-  const auto is_mine = [this](const Tally& tally) { return tally.begin.writer == writer_; };
+  const auto is_mine = [this](const CounterEntry& counter_entry) {
+    return counter_entry.begin.writer == writer_;
+  };
   for (const std::string& name : names) {
     // What a writer has added to a counter is one sum. When others have that alone, and an old copy of
     // it comes back one day, the writer must not go on with it.
-    const Item* const guest = Owns(Table::SlotOf(name)) ? nullptr : table_.Find(name);
-    if (guest != nullptr && std::ranges::any_of(guest->tallies(), is_mine)) RenewWriter();
+    const Item* const guest = Owns(ItemTable::SlotOf(name)) ? nullptr : table_.Find(name);
+    if (guest != nullptr && std::ranges::any_of(guest->counter_entries(), is_mine)) RenewWriter();
     table_.Erase(name);
     PutDropRecord(name, &log_);
     ++figures_.items_released;
@@ -230,7 +233,7 @@ void Coordinator::Sweep(Now now) {
   for (int i = 0; i < kSweepSlots && count < kSweepItems; ++i) {
     swept_.slot %= kSlotCount;
     const Slot slot(static_cast<uint16_t>(swept_.slot));
-    const std::vector<const Table::Named*> items = table_.Walk(&swept_, kSweepItems);
+    const std::vector<const ItemTable::Named*> items = table_.Walk(&swept_, kSweepItems);
     if (items.empty()) continue;
     count += items.size();
     Expire(slot, items, now);
@@ -239,8 +242,8 @@ void Coordinator::Sweep(Now now) {
 }
 
 // Every owner does it by itself, and they end up with the same: see Item::Expire. So nobody is told.
-void Coordinator::Expire(Slot slot, const std::vector<const Table::Named*>& items, Now now) {
-  const auto expire = [&](const Table::Named& named, bool with_key) {
+void Coordinator::Expire(Slot slot, const std::vector<const ItemTable::Named*>& items, Now now) {
+  const auto expire = [&](const ItemTable::Named& named, bool with_key) {
     const Item* const item = table_.Change(slot, named.first, now.mono, [&](Item& changed) {
       const bool has_expired = changed.Expire(now.wall);
       if (!with_key || !changed.live(now.wall)) return has_expired;
@@ -251,21 +254,21 @@ void Coordinator::Expire(Slot slot, const std::vector<const Table::Named*>& item
   };
   const Item* const deadline = ending_.empty() ? nullptr : table_.Find(ending_);
   if (deadline == nullptr || !IsDeadlineOver(ending_, *deadline, now.wall)) ending_.clear();
-  for (const Table::Named* named : items) {
+  for (const ItemTable::Named* named : items) {
     const auto& [name, entry] = *named;
     const bool ends = !ending_.empty() && IsUnderDeadline(name, ending_);
     const bool is_due = std::ranges::any_of(
         entry.item.versions(), [&](const Version& version) { return version.ExpiredAt(now.wall); });
     if (ends || is_due) expire(*named, ends);
     if (!IsDeadlineOver(name, entry.item, now.wall)) continue;
-    const std::vector<const Table::Named*> members = MembersOf(table_, name, kSweepItems);
+    const std::vector<const ItemTable::Named*> members = MembersOf(table_, name, kSweepItems);
     if (members.size() == kSweepItems) {
       // The sweep goes over the key once more, and ends it in its own time: the deadline is its last item.
       ending_ = name;
       swept_ = {slot.value(), members.front()->first};
       return;
     }
-    for (const Table::Named* member : members) expire(*member, true);
+    for (const ItemTable::Named* member : members) expire(*member, true);
   }
 }
 

@@ -41,7 +41,7 @@ struct CoordinatorFigures {
   uint64_t read_repairs = 0;   // answers to reads that differed from this node's items
 };
 
-class Coordinator final : private LogReader {
+class Coordinator final : private ItemLogReader {
  public:
   struct Output {
     uint64_t batch = 0;  // this one, or the last if nothing was changed or asked
@@ -82,10 +82,10 @@ class Coordinator final : private LogReader {
   // --- For clients
   // Of the changes that follow.
   void Want(Copies copies) { wanted_ = copies; }
-  // Changes an item (Table::Change). The other owners hear of it.
+  // Changes an item (ItemTable::Change). The other owners hear of it.
   template <typename Edit>
   bool Change(std::string_view name, Now now, const Edit& edit) {
-    const Slot slot = Table::SlotOf(name);
+    const Slot slot = ItemTable::SlotOf(name);
     const Item* const item = table_.Change(slot, name, now.mono, edit);
     if (item != nullptr) Tell(slot, Record(slot, name, *item), wanted_);
     return item != nullptr;
@@ -104,7 +104,7 @@ class Coordinator final : private LogReader {
   uint64_t stored(Copies copies) const;
   uint64_t fetched() const;
 
-  const Table& table() const { return table_; }
+  const ItemTable& table() const { return table_; }
   const Layout& layout() const { return layout_; }
   const CoordinatorFigures& figures() const { return figures_; }
   size_t hint_bytes() const { return hint_bytes_; }
@@ -114,7 +114,7 @@ class Coordinator final : private LogReader {
   // The records that a new log begins with.
   std::string WriterRecord() const;
   // Appends records from the cursor on, until there are so many bytes or it is at the end.
-  void AppendSnapshot(Table::Cursor* cursor, size_t bytes_goal, std::string* out) const;
+  void AppendSnapshot(ItemTable::Cursor* cursor, size_t bytes_goal, std::string* out) const;
 
  private:
   // Items for the nodes of one preference list.
@@ -123,7 +123,7 @@ class Coordinator final : private LogReader {
     Copies wanted = Copies::kOne;
   };
 
-  // --- LogReader
+  // --- ItemLogReader
   void OnWriter(const Dot& last) override;
   void OnItem(std::string_view name, const Item& item) override;
   void OnDrop(std::string_view name) override { table_.Erase(name); }
@@ -135,7 +135,7 @@ class Coordinator final : private LogReader {
   void Drop(const std::vector<std::string>& names);
   void OnConfirm(NodeId from, const Message& message, Now now);
   void Sweep(Now now);
-  void Expire(Slot slot, const std::vector<const Table::Named*>& items, Now now);
+  void Expire(Slot slot, const std::vector<const ItemTable::Named*>& items, Now now);
   void CountHints();
 
   // --- coordinator_quorums.cc
@@ -149,9 +149,9 @@ class Coordinator final : private LogReader {
   void OnFetched(NodeId from, Message message, Now now);
 
   Retention retention_;
-  Table table_;
+  ItemTable table_;
   Layout layout_;
-  Outbox outbox_;
+  PeerOutbox outbox_;
   Preference preference_;
   Quorums stores_{&preference_, &outbox_};
   Quorums reads_{&preference_, &outbox_};
@@ -168,7 +168,7 @@ class Coordinator final : private LogReader {
   std::map<size_t, News> news_;  // by the index of the list
   std::vector<std::string> fetches_;
   size_t hint_bytes_ = 0;  // counted at each tick, and estimated in between
-  Table::Cursor swept_;
+  ItemTable::Cursor swept_;
   std::string ending_;  // the deadline of the key that the sweep is removing
   CoordinatorFigures figures_;
 };

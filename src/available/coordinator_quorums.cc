@@ -71,7 +71,7 @@ void Coordinator::SendQuestions() {
   std::ranges::sort(fetches_);
   fetches_.erase(std::unique(fetches_.begin(), fetches_.end()), fetches_.end());
   for (std::string& name : std::exchange(fetches_, {})) {
-    const size_t index = preference_.IndexOf(Table::SlotOf(name));
+    const size_t index = preference_.IndexOf(ItemTable::SlotOf(name));
     const uint64_t digest = DigestOfScope(table_, name);
     std::vector<Scope>& scopes = by_list[index];
     if (scopes.size() == kScopesMax) ask(index, std::exchange(scopes, {}));
@@ -86,14 +86,14 @@ bool Coordinator::TakeItems(const Message& message, Now now) {
   bool has_all = true;
   std::vector<std::string_view> names;
   for (size_t i = 0; i < message.items.size(); ++i) {
-    if (i % Table::kPrefetchedMax == 0) {
+    if (i % ItemTable::kPrefetchedMax == 0) {
       names.clear();
-      for (size_t j = i; j < std::min(i + Table::kPrefetchedMax, message.items.size()); ++j)
+      for (size_t j = i; j < std::min(i + ItemTable::kPrefetchedMax, message.items.size()); ++j)
         names.push_back(message.items[j].name);
       table_.Prefetch(names);
     }
     const NamedItem& named = message.items[i];
-    const Slot slot = Table::SlotOf(named.name);
+    const Slot slot = ItemTable::SlotOf(named.name);
     if (!Owns(slot) && table_.Find(named.name) == nullptr) {
       // Only clients make guests. Else what an owner has just forgotten might find a place to stay.
       if (message.kind == Message::Kind::kItems) continue;
@@ -125,7 +125,8 @@ void Coordinator::OnFetched(NodeId from, Message message, Now now) {
   TakeItems(message, now);
   figures_.read_repairs += message.scopes.size();
   std::erase_if(message.scopes, [&](const Scope& scope) {
-    return !layout_.Owns(from, Table::SlotOf(scope.name)) || HasBug(PlantedBug::kReadRepairsNot);
+    return !layout_.Owns(from, ItemTable::SlotOf(scope.name)) ||
+           HasBug(AvailableBug::kReadRepairsNot);
   });
   for (std::string& payload : RepairScopes(table_, message.scopes)) {
     outbox_.Send(from, std::move(payload));

@@ -27,10 +27,10 @@ bool IsUnderDeadline(std::string_view name, std::string_view deadline) {
   return name.starts_with(deadline) && PartsOf(name).kind != Kind::kString;
 }
 
-std::vector<const Table::Named*> MembersOf(const Table& table, std::string_view deadline,
-                                           size_t count_max) {
-  const Table::Items& items = table.items(Table::SlotOf(deadline));
-  std::vector<const Table::Named*> members;
+std::vector<const ItemTable::Named*> MembersOf(const ItemTable& table, std::string_view deadline,
+                                               size_t count_max) {
+  const ItemTable::Items& items = table.items(ItemTable::SlotOf(deadline));
+  std::vector<const ItemTable::Named*> members;
   for (auto at = items.lower_bound(NamePrefix(PartsOf(deadline).key, Kind::kHash));
        at != items.end() && at->first <= deadline && members.size() < count_max; ++at) {
     members.push_back(&*at);

@@ -36,17 +36,17 @@ void KeepLatest(Versions* versions, size_t count) {
 
 }  // namespace
 
-void Item::ClearTallies() {
-  for (Tally& tally : tallies_) {
-    tally.cleared = tally.count;
-    tally.cleared_sum = tally.sum;
+void Item::ClearCounterEntries() {
+  for (CounterEntry& counter_entry : counter_entries_) {
+    counter_entry.cleared = counter_entry.count;
+    counter_entry.cleared_sum = counter_entry.sum;
   }
 }
 
 void Item::Write(Version version, const VersionVector* context) {
   EraseIf(&versions_,
           [&](const Version& old) { return context == nullptr || context->Covers(old.dot); });
-  ClearTallies();
+  ClearCounterEntries();
   seen_.Add(version.dot);
   KeepLatest(&versions_, kVersionsMax - 1);
   const auto at = std::ranges::lower_bound(versions_, version.dot, {}, &Version::dot);
@@ -55,13 +55,13 @@ void Item::Write(Version version, const VersionVector* context) {
 
 void Item::Remove() {
   versions_.clear();
-  ClearTallies();
+  ClearCounterEntries();
 }
 
 void Item::Increment(const Dot& dot, int64_t by) {
-  auto at = std::ranges::lower_bound(tallies_, dot, {}, &Tally::begin);
-  if (at == tallies_.begin() || std::prev(at)->begin.writer != dot.writer) {
-    at = std::next(tallies_.insert(at, Tally{.begin = dot}));
+  auto at = std::ranges::lower_bound(counter_entries_, dot, {}, &CounterEntry::begin);
+  if (at == counter_entries_.begin() || std::prev(at)->begin.writer != dot.writer) {
+    at = std::next(counter_entries_.insert(at, CounterEntry{.begin = dot}));
   }
   --at;
   at->count = dot.count;
@@ -82,25 +82,26 @@ bool Item::Expire(UnixMs now) {
       EraseIf(&versions_, [now](const Version& version) { return version.ExpiredAt(now); });
   if (count == 0) return false;
   // Increments of a value that goes on under another version stay.
-  if (versions_.empty()) ClearTallies();
+  if (versions_.empty()) ClearCounterEntries();
   return true;
 }
 
-bool Item::MergeTally(const Tally& other) {
-  const auto at = std::ranges::lower_bound(tallies_, other.begin, {}, &Tally::begin);
-  if (at == tallies_.end() || at->begin != other.begin) {
-    tallies_.insert(at, other);
+bool Item::MergeCounterEntry(const CounterEntry& other) {
+  const auto at = std::ranges::lower_bound(counter_entries_, other.begin, {}, &CounterEntry::begin);
+  if (at == counter_entries_.end() || at->begin != other.begin) {
+    counter_entries_.insert(at, other);
     return true;
   }
-  const Tally before = *at;
-  if (HasBug(PlantedBug::kTallyAddedTwice) && at->count != other.count) at->sum += other.sum;
-  const bool is_newer =
-      HasBug(PlantedBug::kTallyOfSmallerCount) ? other.count < at->count : other.count > at->count;
+  const CounterEntry before = *at;
+  if (HasBug(AvailableBug::kCounterEntryAddedTwice) && at->count != other.count)
+    at->sum += other.sum;
+  const bool is_newer = HasBug(AvailableBug::kCounterEntryOfSmallerCount) ? other.count < at->count
+                                                                          : other.count > at->count;
   if (is_newer) {
     at->count = other.count;
     at->sum = other.sum;
   }
-  if (other.cleared > at->cleared && !HasBug(PlantedBug::kClearedForgotten)) {
+  if (other.cleared > at->cleared && !HasBug(AvailableBug::kClearedForgotten)) {
     at->cleared = other.cleared;
     at->cleared_sum = other.cleared_sum;
   }
@@ -114,34 +115,36 @@ bool Item::Merge(const Item& other) {
   });
   bool changed = removed > 0;
   for (const Version& version : other.versions_) {
-    if (seen_.Covers(version.dot) && !HasBug(PlantedBug::kRemovedComesBack)) continue;
+    if (seen_.Covers(version.dot) && !HasBug(AvailableBug::kRemovedComesBack)) continue;
     const auto at = std::ranges::lower_bound(versions_, version.dot, {}, &Version::dot);
     if (at != versions_.end() && at->dot == version.dot) continue;
     versions_.insert(at, version);
     changed = true;
   }
-  KeepLatest(&versions_, HasBug(PlantedBug::kLastWriterWins) ? 1 : kVersionsMax);
-  if (!HasBug(PlantedBug::kSeenNotMerged)) {
+  KeepLatest(&versions_, HasBug(AvailableBug::kLastWriterWins) ? 1 : kVersionsMax);
+  if (!HasBug(AvailableBug::kSeenNotMerged)) {
     for (const Dot& dot : other.seen_.dots()) {
       if (seen_.Covers(dot)) continue;
       seen_.Add(dot);
       changed = true;
     }
   }
-  for (const Tally& tally : other.tallies_) changed |= MergeTally(tally);
+  for (const CounterEntry& counter_entry : other.counter_entries_)
+    changed |= MergeCounterEntry(counter_entry);
   return changed;
 }
 
 bool Item::Admits(WriterId writer) const {
   if (WriterCount() < kWritersGoal) return true;
   return std::ranges::count(seen_.dots(), writer, &Dot::writer) > 0 ||
-         std::ranges::any_of(tallies_, [&](const Tally& of) { return of.begin.writer == writer; });
+         std::ranges::any_of(counter_entries_,
+                             [&](const CounterEntry& of) { return of.begin.writer == writer; });
 }
 
 bool Item::live(UnixMs now) const {
   if (Winner(now) != nullptr) return true;
   // What was added to a value is over with it.
-  return versions_.empty() && std::ranges::any_of(tallies_, &Tally::live);
+  return versions_.empty() && std::ranges::any_of(counter_entries_, &CounterEntry::live);
 }
 
 const Version* Item::Winner(UnixMs now) const {
@@ -164,7 +167,7 @@ std::optional<int64_t> Item::Number(UnixMs now) const {
   } else if (!live(now)) {
     return 0;
   }
-  for (const Tally& tally : tallies_) value += tally.value();
+  for (const CounterEntry& counter_entry : counter_entries_) value += counter_entry.value();
   // Each side of a cut may have counted up to the end.
   constexpr Wide kMax = std::numeric_limits<int64_t>::max();
   constexpr Wide kMin = std::numeric_limits<int64_t>::min();
@@ -172,14 +175,15 @@ std::optional<int64_t> Item::Number(UnixMs now) const {
 }
 
 std::string Item::Text(UnixMs now) const {
-  const bool is_counted = std::ranges::any_of(tallies_, &Tally::live);
+  const bool is_counted = std::ranges::any_of(counter_entries_, &CounterEntry::live);
   const Version* const winner = Winner(now);
   const std::optional<int64_t> number = is_counted ? Number(now) : std::nullopt;
   if (number) return std::string(DecimalText(*number).view());
   return winner == nullptr ? std::string() : winner->bytes;
 }
 
-std::optional<Item> Item::Of(VersionVector seen, Versions versions, std::vector<Tally> tallies) {
+std::optional<Item> Item::Of(VersionVector seen, Versions versions,
+                             std::vector<CounterEntry> counter_entries) {
   const auto is_known = [&](const Version& version) { return seen.Covers(version.dot); };
   if (versions.size() > kVersionsMax || !std::ranges::all_of(versions, is_known)) {
     return std::nullopt;
@@ -187,7 +191,7 @@ std::optional<Item> Item::Of(VersionVector seen, Versions versions, std::vector<
   Item item;
   item.seen_ = std::move(seen);
   item.versions_ = std::move(versions);
-  item.tallies_ = std::move(tallies);
+  item.counter_entries_ = std::move(counter_entries);
   return item;
 }
 

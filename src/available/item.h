@@ -7,7 +7,7 @@
 //   seen      what is known of each writer's work on this item
 //   versions  the values that nothing known supersedes: one, or several that were written without
 //             knowledge of one another (siblings). A write supersedes what its coordinator holds.
-//   tallies   what each writer has added by increments, on top of the value
+//   counter entries   what each writer has added by increments, on top of the value
 //
 // This is a dotted version vector set (Preguiça et al., arXiv:1011.5808). A value that is in one copy
 // only was removed in the other if that has seen its dot, and is new there if it has not. So a
@@ -15,9 +15,9 @@
 // that delete the same end up with the same bytes. An item without a value is kept as long as some
 // copy may not know of the deletion.
 //
-// A tally has the sum of a writer's increments since the item began, and how much of that was deleted
+// A counter entry has the sum of a writer's increments since the item began, and how much of that was deleted
 // or overwritten: increments that a deletion has not seen survive it. A writer goes on with its last
-// tally; an item that was dropped and begins again gets another one, whatever other nodes still have.
+// counter entry; an item that was dropped and begins again gets another one, whatever other nodes still have.
 
 #include <absl/container/inlined_vector.h>
 
@@ -46,8 +46,8 @@ struct Version {
 // One is the rule, and it takes no block of its own.
 using Versions = absl::InlinedVector<Version, 1>;
 
-struct Tally {
-  Dot begin;                 // the first increment: names the tally
+struct CounterEntry {
+  Dot begin;                 // the first increment: names the counter entry
   WriteCount count{};        // of the last one
   uint64_t sum = 0;          // of all, modulo 2^64
   WriteCount cleared{};      // increments up to this one no longer count …
@@ -55,7 +55,7 @@ struct Tally {
 
   bool live() const { return count > cleared; }
   int64_t value() const { return static_cast<int64_t>(sum - cleared_sum); }
-  bool operator==(const Tally&) const = default;
+  bool operator==(const CounterEntry&) const = default;
 };
 
 class Item {
@@ -69,7 +69,7 @@ class Item {
   void Write(Version version, const VersionVector* context = nullptr);
   // Removes what is here.
   void Remove();
-  // Adds to the writer's tally.
+  // Adds to the writer's counter entry.
   void Increment(const Dot& dot, int64_t by);
   // The same value with another end of its life; it must be live.
   void SetExpiry(const Dot& dot, Stamp stamp, UnixMs expires, UnixMs now);
@@ -81,7 +81,7 @@ class Item {
   // Whether there is a value.
   bool live(UnixMs now) const;
   // The value that a plain read returns: the latest one, the same at all nodes. Null: none, but there
-  // may be tallies.
+  // may be counter entries.
   const Version* Winner(UnixMs now) const;
   // The value as a number, with all that was added. Nothing if it is none.
   std::optional<int64_t> Number(UnixMs now) const;
@@ -89,23 +89,24 @@ class Item {
   std::string Text(UnixMs now) const;
   // How many values there are side by side.
   size_t SiblingCount() const { return versions_.size(); }
-  size_t WriterCount() const { return std::max(seen_.dots().size(), tallies_.size()); }
+  size_t WriterCount() const { return std::max(seen_.dots().size(), counter_entries_.size()); }
   bool Admits(WriterId writer) const;
 
   const VersionVector& seen() const { return seen_; }
-  const Versions& versions() const { return versions_; }          // in the order of their dots
-  const std::vector<Tally>& tallies() const { return tallies_; }  // likewise
+  const Versions& versions() const { return versions_; }  // in the order of their dots
+  const std::vector<CounterEntry>& counter_entries() const { return counter_entries_; }  // likewise
   // Parts as a codec has read them, ordered; false if no item has them together.
-  static std::optional<Item> Of(VersionVector seen, Versions versions, std::vector<Tally> tallies);
+  static std::optional<Item> Of(VersionVector seen, Versions versions,
+                                std::vector<CounterEntry> counter_entries);
   bool operator==(const Item&) const = default;
 
  private:
-  void ClearTallies();
-  bool MergeTally(const Tally& other);
+  void ClearCounterEntries();
+  bool MergeCounterEntry(const CounterEntry& other);
 
   VersionVector seen_;
   Versions versions_;
-  std::vector<Tally> tallies_;
+  std::vector<CounterEntry> counter_entries_;
 };
 
 }  // namespace torc::available

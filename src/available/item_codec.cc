@@ -59,15 +59,17 @@ Version GetVersion(ByteReader* in) {
   return version;
 }
 
-Tally GetTally(ByteReader* in) {
-  Tally tally;
-  tally.begin = GetDot(in);
-  tally.count = WriteCount(in->Varint());
-  tally.sum = in->U64();
-  tally.cleared = WriteCount(in->Varint());
-  tally.cleared_sum = in->U64();
-  if (tally.begin.count > tally.count || tally.cleared > tally.count) in->Invalidate();
-  return tally;
+CounterEntry GetCounterEntry(ByteReader* in) {
+  CounterEntry counter_entry;
+  counter_entry.begin = GetDot(in);
+  counter_entry.count = WriteCount(in->Varint());
+  counter_entry.sum = in->U64();
+  counter_entry.cleared = WriteCount(in->Varint());
+  counter_entry.cleared_sum = in->U64();
+  if (counter_entry.begin.count > counter_entry.count ||
+      counter_entry.cleared > counter_entry.count)
+    in->Invalidate();
+  return counter_entry;
 }
 
 }  // namespace
@@ -81,13 +83,13 @@ void EncodeItem(const Item& item, ByteWriter* out) {
     out->Varint(static_cast<uint64_t>(version.expires.value()));
     out->Blob(version.bytes);
   }
-  out->Varint(item.tallies().size());
-  for (const Tally& tally : item.tallies()) {
-    PutDot(tally.begin, out);
-    out->Varint(tally.count.value());
-    out->U64(tally.sum);
-    out->Varint(tally.cleared.value());
-    out->U64(tally.cleared_sum);
+  out->Varint(item.counter_entries().size());
+  for (const CounterEntry& counter_entry : item.counter_entries()) {
+    PutDot(counter_entry.begin, out);
+    out->Varint(counter_entry.count.value());
+    out->U64(counter_entry.sum);
+    out->Varint(counter_entry.cleared.value());
+    out->U64(counter_entry.cleared_sum);
   }
 }
 
@@ -98,13 +100,13 @@ std::optional<Item> DecodeItem(ByteReader* in) {
     versions[i] = GetVersion(in);
     if (i > 0 && versions[i].dot <= versions[i - 1].dot) in->Invalidate();
   }
-  std::vector<Tally> tallies(GetCount(in, kWritersMax, 27));
-  for (size_t i = 0; i < tallies.size(); ++i) {
-    tallies[i] = GetTally(in);
-    if (i > 0 && tallies[i].begin <= tallies[i - 1].begin) in->Invalidate();
+  std::vector<CounterEntry> counter_entries(GetCount(in, kWritersMax, 27));
+  for (size_t i = 0; i < counter_entries.size(); ++i) {
+    counter_entries[i] = GetCounterEntry(in);
+    if (i > 0 && counter_entries[i].begin <= counter_entries[i - 1].begin) in->Invalidate();
   }
   if (!in->ok()) return std::nullopt;
-  auto item = Item::Of(std::move(seen), std::move(versions), std::move(tallies));
+  auto item = Item::Of(std::move(seen), std::move(versions), std::move(counter_entries));
   if (!item) in->Invalidate();
   return item;
 }

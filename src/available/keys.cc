@@ -33,7 +33,7 @@ bool Keys::IsOver(std::string_view key) const {
 std::optional<Kind> Keys::TypeOf(std::string_view key) const {
   if (key.size() > kNameBytesMax) return std::nullopt;
   std::optional<Kind> type;
-  at_.table().ForEachOf({key, db_}, [&](std::string_view name, const Table::Entry& entry) {
+  at_.table().ForEachOf({key, db_}, [&](std::string_view name, const ItemTable::Entry& entry) {
     const Kind kind = PartsOf(name).kind;
     if (kind != Kind::kDeadline && entry.item.live(now_.wall)) type = kind;
     return !type;
@@ -52,7 +52,7 @@ Fault Keys::Check(std::string_view key, Kind kind, std::string_view field,
 
 void Keys::RemoveAll(std::string_view key, bool but_string) {
   std::vector<std::string> names;
-  at_.table().ForEachOf({key, db_}, [&](std::string_view name, const Table::Entry& entry) {
+  at_.table().ForEachOf({key, db_}, [&](std::string_view name, const ItemTable::Entry& entry) {
     const bool stays = but_string && PartsOf(name).kind == Kind::kString;
     if (!stays && entry.item.live(now_.wall)) names.emplace_back(name);
     return true;
@@ -247,7 +247,7 @@ void Keys::ForEachField(
     std::string_view key, Kind kind,
     const std::function<void(std::string_view field, const Item& item)>& visit) const {
   if (key.size() > kNameBytesMax || IsOver(key)) return;
-  at_.table().ForEachOf({key, db_}, [&](std::string_view name, const Table::Entry& entry) {
+  at_.table().ForEachOf({key, db_}, [&](std::string_view name, const ItemTable::Entry& entry) {
     const NameParts parts = PartsOf(name);
     if (parts.kind == kind && entry.item.live(now_.wall)) visit(parts.field, entry.item);
     return parts.kind <= kind;

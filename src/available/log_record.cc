@@ -42,7 +42,7 @@ void PutDropRecord(std::string_view name, std::string* out) {
   writer.Blob(name);
 }
 
-bool ReadRecords(std::string_view bytes, LogReader* reader) {
+bool ReadRecords(std::string_view bytes, ItemLogReader* reader) {
   ByteReader in(bytes);
   while (in.remaining() > 0) {
     const auto record = static_cast<Record>(in.U8());

@@ -18,7 +18,7 @@ void PutItemRecord(std::string_view name, const Item& item, std::string* out);
 std::string_view PutItemRecord(std::string_view name, std::string_view item, std::string* out);
 void PutDropRecord(std::string_view name, std::string* out);
 
-class LogReader {
+class ItemLogReader {
  public:
   // Who writes from here on, and how far it had counted.
   virtual void OnWriter(const Dot& last) = 0;
@@ -26,9 +26,9 @@ class LogReader {
   virtual void OnDrop(std::string_view name) = 0;
 
  protected:
-  ~LogReader() = default;
+  ~ItemLogReader() = default;
 };
 // False if the bytes are not whole records: those before the damage were read.
-bool ReadRecords(std::string_view bytes, LogReader* reader);
+bool ReadRecords(std::string_view bytes, ItemLogReader* reader);
 
 }  // namespace torc::available

@@ -25,7 +25,7 @@ namespace torc::available {
 
 inline constexpr size_t kGroupCount = 128;  // of slots
 inline constexpr size_t kGroupSlots = kSlotCount / kGroupCount;
-inline constexpr size_t kLeavesMax = Table::kLeavesMax;
+inline constexpr size_t kLeavesMax = ItemTable::kLeavesMax;
 // A message is ended when it has become so long.
 inline constexpr size_t kMessageBytesGoal = size_t{256} << 10;
 // What a turn writes or sends of a large batch: its thread has heartbeats to send as well.

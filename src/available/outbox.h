@@ -18,7 +18,7 @@ struct Frame {
   bool is_receipt = false;  // it says that this node has something: as safely as a reply would
 };
 
-class Outbox {
+class PeerOutbox {
  public:
   void Send(NodeId to, const Message& message) { Send(to, EncodeMessage(message)); }
   void Send(NodeId to, std::string payload) { frames_.push_back({to, std::move(payload)}); }

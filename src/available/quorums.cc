@@ -21,7 +21,7 @@ void Quorums::GoOn(Question* question) {
   std::erase_if(question->awaited, [this](NodeId node) { return preference_.IsAway(node); });
   for (; question->next < list.nodes.size(); ++question->next) {
     const bool has_enough = question->answers + question->awaited.size() >= question->wanted ||
-                            HasBug(PlantedBug::kNoStandIn);
+                            HasBug(AvailableBug::kNoStandIn);
     if (has_enough && question->next >= list.owner_count) break;
     const NodeId node = list.nodes[question->next];
     if (preference_.IsAway(node)) continue;
@@ -45,7 +45,7 @@ void Quorums::OnAnswer(NodeId from, uint64_t number, bool has_agreed) {
   if (number - first_ >= open_.size()) return;
   Question& question = open_[number - first_];
   const bool was_awaited = std::erase(question.awaited, from) > 0;
-  if (!was_awaited && !HasBug(PlantedBug::kAnswerCountedTwice)) return;
+  if (!was_awaited && !HasBug(AvailableBug::kAnswerCountedTwice)) return;
   question.answers += has_agreed ? 1 : 0;
   GoOn(&question);
   DropEnded();

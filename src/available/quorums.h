@@ -26,7 +26,7 @@ class Quorums {
   static constexpr uint64_t kPatienceTicks = 5;
 
   // Both must outlive it.
-  Quorums(Preference* preference, Outbox* out) : preference_(*preference), out_(*out) {}
+  Quorums(Preference* preference, PeerOutbox* out) : preference_(*preference), out_(*out) {}
   // Before the first question. Random, so that no answer to an earlier process fits.
   void NumberFrom(uint64_t first) { first_ = (first >> 1) + 1; }
 
@@ -61,7 +61,7 @@ class Quorums {
   void DropEnded();
 
   Preference& preference_;
-  Outbox& out_;
+  PeerOutbox& out_;
   std::deque<Question> open_;
   uint64_t first_ = 1;  // the number of the first of them
   uint64_t tick_ = 0;

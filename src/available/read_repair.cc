@@ -7,15 +7,15 @@ namespace {
 
 // Calls `visit(name, entry)`.
 template <typename Visit>
-void ForEachInScope(const Table& table, std::string_view scope, const Visit& visit) {
+void ForEachInScope(const ItemTable& table, std::string_view scope, const Visit& visit) {
   const NameParts parts = PartsOf(scope);
   if (parts.kind == Kind::kString) {
-    return table.ForEachOf(parts.key, [&](std::string_view name, const Table::Entry& entry) {
+    return table.ForEachOf(parts.key, [&](std::string_view name, const ItemTable::Entry& entry) {
       visit(name, entry);
       return true;
     });
   }
-  const Table::Items& items = table.items(Table::SlotOf(scope));
+  const ItemTable::Items& items = table.items(ItemTable::SlotOf(scope));
   for (size_t i = 0; i < kKinds; ++i) {
     const auto kind = static_cast<Kind>(i);
     const bool has_fields = kind != Kind::kString && kind != Kind::kDeadline;
@@ -25,12 +25,13 @@ void ForEachInScope(const Table& table, std::string_view scope, const Visit& vis
 }
 
 // Each begins with `head`.
-std::vector<std::string> MessagesOfDiffering(const Table& table, const std::vector<Scope>& theirs,
+std::vector<std::string> MessagesOfDiffering(const ItemTable& table,
+                                             const std::vector<Scope>& theirs,
                                              const Message& head) {
   std::vector<std::string> messages;
   for (const Scope& scope : theirs) {
     if (DigestOfScope(table, scope.name) == scope.digest) continue;
-    ForEachInScope(table, scope.name, [&](std::string_view name, const Table::Entry& entry) {
+    ForEachInScope(table, scope.name, [&](std::string_view name, const ItemTable::Entry& entry) {
       if (messages.empty() || messages.back().size() > kMessageBytesGoal) {
         messages.push_back(EncodeMessage(head));
       }
@@ -50,14 +51,14 @@ std::string ScopeOfField(KeyName key, std::string_view field) {
   return MakeName(key, Kind::kHash, field);
 }
 
-uint64_t DigestOfScope(const Table& table, std::string_view scope) {
+uint64_t DigestOfScope(const ItemTable& table, std::string_view scope) {
   uint64_t digest = 0;
   ForEachInScope(table, scope,
-                 [&](std::string_view, const Table::Entry& entry) { digest ^= entry.digest; });
+                 [&](std::string_view, const ItemTable::Entry& entry) { digest ^= entry.digest; });
   return digest;
 }
 
-std::vector<std::string> AnswerFetch(const Table& table, const Message& fetch) {
+std::vector<std::string> AnswerFetch(const ItemTable& table, const Message& fetch) {
   std::vector<std::string> messages =
       MessagesOfDiffering(table, fetch.scopes, {.kind = Message::Kind::kFetched});
   Message last = {.kind = Message::Kind::kFetched, .number = fetch.number};
@@ -69,7 +70,7 @@ std::vector<std::string> AnswerFetch(const Table& table, const Message& fetch) {
   return messages;
 }
 
-std::vector<std::string> RepairScopes(const Table& table, const std::vector<Scope>& theirs) {
+std::vector<std::string> RepairScopes(const ItemTable& table, const std::vector<Scope>& theirs) {
   return MessagesOfDiffering(table, theirs, {.kind = Message::Kind::kItems});
 }
 

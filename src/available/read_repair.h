@@ -17,12 +17,12 @@ std::string ScopeOfKey(KeyName key);
 std::string ScopeOfField(KeyName key, std::string_view field);
 
 // The XOR of its items' digests.
-uint64_t DigestOfScope(const Table& table, std::string_view scope);
+uint64_t DigestOfScope(const ItemTable& table, std::string_view scope);
 
 // The answer to kFetch: items of the scopes that are different here, and this node's digests. Only
 // the last message has the question's number.
-std::vector<std::string> AnswerFetch(const Table& table, const Message& fetch);
+std::vector<std::string> AnswerFetch(const ItemTable& table, const Message& fetch);
 // Messages of kind kItems with the scopes that are different here.
-std::vector<std::string> RepairScopes(const Table& table, const std::vector<Scope>& theirs);
+std::vector<std::string> RepairScopes(const ItemTable& table, const std::vector<Scope>& theirs);
 
 }  // namespace torc::available

@@ -24,14 +24,14 @@ std::vector<NodeId> Release::Witnesses(Slot slot) const {
   return witnesses;
 }
 
-bool Release::MayGo(Slot slot, const Table::Entry& entry, Now now) const {
+bool Release::MayGo(Slot slot, const ItemTable::Entry& entry, Now now) const {
   if (layout_.OwnersOf(slot).empty()) return false;
   if (!layout_.Owns(layout_.self, slot)) return true;
   return layout_.is_whole && IsKeeper(slot) && !entry.item.live(now.wall) &&
          entry.changed + retention_.deleted_us <= now.mono;
 }
 
-std::vector<std::string> Release::Ask(Slot slot, const std::vector<const Table::Named*>& items,
+std::vector<std::string> Release::Ask(Slot slot, const std::vector<const ItemTable::Named*>& items,
                                       Now now) {
   // Of what has changed or gone meanwhile no answer is awaited.
   if (asked_.size() >= kAskedMax && now.mono >= tidy_at_) {
@@ -44,10 +44,10 @@ std::vector<std::string> Release::Ask(Slot slot, const std::vector<const Table::
   Message message = {.kind = Message::Kind::kConfirm,
                      .place = slot.value(),
                      .number = is_own ? static_cast<uint64_t>(retention_.deleted_us) : 0};
-  for (const Table::Named* named : items) {
+  for (const ItemTable::Named* named : items) {
     const auto& [name, entry] = *named;
     if (!MayGo(slot, entry, now)) continue;
-    if (others.empty() || (!is_own && HasBug(PlantedBug::kHandedBackUnasked))) {
+    if (others.empty() || (!is_own && HasBug(AvailableBug::kHandedBackUnasked))) {
       free.push_back(name);
       continue;
     }
@@ -75,7 +75,7 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     const bool is_own = layout_.Owns(layout_.self, slot);
     const bool is_enough =
         (at->second.is_old_guest && !is_own) ||
-        HasBug(is_own ? PlantedBug::kForgottenUnconfirmed : PlantedBug::kHandedBackToOne);
+        HasBug(is_own ? AvailableBug::kForgottenUnconfirmed : AvailableBug::kHandedBackToOne);
     if (!at->second.missing.empty() && !is_enough) continue;
     const Asked asked = std::move(at->second);
     asked_.erase(at);
@@ -83,7 +83,7 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     const auto entry = table_.items(slot).find(asked.name);
     if (entry == table_.items(slot).end()) continue;
     const bool is_same =
-        entry->second.digest == asked.digest || HasBug(PlantedBug::kChangedWhileHandedBack);
+        entry->second.digest == asked.digest || HasBug(AvailableBug::kChangedWhileHandedBack);
     if (!is_same || !MayGo(slot, entry->second, now)) continue;
     free.push_back(asked.name);
     if (is_own) forget.summaries.push_back(summary);
@@ -98,7 +98,7 @@ std::vector<std::string> Release::OnForget(const Message& message, Now now) cons
   std::vector<Summary> theirs = message.summaries;
   std::ranges::sort(theirs);
   std::vector<std::string> free;
-  for (const Table::Named* named : table_.FindAll(Slot(message.place), NameHashesOf(theirs))) {
+  for (const ItemTable::Named* named : table_.FindAll(Slot(message.place), NameHashesOf(theirs))) {
     const auto& [name, entry] = *named;
     const bool is_meant =
         std::ranges::binary_search(theirs, Summary{entry.name_hash, entry.digest});

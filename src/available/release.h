@@ -39,12 +39,13 @@ struct Retention {
 class Release {
  public:
   // All must outlive it.
-  Release(const Table* table, const Layout* layout, Outbox* out, const Retention* retention)
+  Release(const ItemTable* table, const Layout* layout, PeerOutbox* out, const Retention* retention)
       : table_(*table), layout_(*layout), out_(*out), retention_(*retention) {}
 
   // Asks the slot's owners about those of its items that may go. Returns the names of those that nobody has to
   // be asked about.
-  std::vector<std::string> Ask(Slot slot, const std::vector<const Table::Named*>& items, Now now);
+  std::vector<std::string> Ask(Slot slot, const std::vector<const ItemTable::Named*>& items,
+                               Now now);
   // Both: the names of the items that may go now.
   std::vector<std::string> OnConfirmed(NodeId from, const Message& message, Now now);
   std::vector<std::string> OnForget(const Message& message, Now now) const;
@@ -61,14 +62,14 @@ class Release {
     MonoUs until{};                 // then the owners are asked anew
     bool is_old_guest = false;
   };
-  bool MayGo(Slot slot, const Table::Entry& entry, Now now) const;
+  bool MayGo(Slot slot, const ItemTable::Entry& entry, Now now) const;
   bool IsKeeper(Slot slot) const;
   // Who has to confirm what leaves the slot here.
   std::vector<NodeId> Witnesses(Slot slot) const;
 
-  const Table& table_;
+  const ItemTable& table_;
   const Layout& layout_;
-  Outbox& out_;
+  PeerOutbox& out_;
   const Retention& retention_;
   std::map<uint64_t, Asked> asked_;  // by the name's hash
   MonoUs tidy_at_{INT64_MIN};

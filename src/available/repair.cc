@@ -19,9 +19,9 @@ constexpr size_t kTickBytesMax = size_t{4} << 20;
 // The items of one slot that an answer is about: the node has other things to do, heartbeats too.
 constexpr size_t kItemsAtOnce = 8192;
 
-bool IsCompared(const Table::Entry& entry) {
-  return !HasBug(PlantedBug::kRepairSkipsDeleted) || entry.item.SiblingCount() > 0 ||
-         !entry.item.tallies().empty();
+bool IsCompared(const ItemTable::Entry& entry) {
+  return !HasBug(AvailableBug::kRepairSkipsDeleted) || entry.item.SiblingCount() > 0 ||
+         !entry.item.counter_entries().empty();
 }
 
 }  // namespace
@@ -29,7 +29,7 @@ bool IsCompared(const Table::Entry& entry) {
 uint64_t Repair::DigestWith(NodeId peer, size_t slot) const {
   const Slot at(static_cast<uint16_t>(slot));
   if (table_.DigestOf(at) == 0 || !layout_.Share(peer, at)) return 0;
-  if (!HasBug(PlantedBug::kRepairSkipsDeleted)) return table_.DigestOf(at);
+  if (!HasBug(AvailableBug::kRepairSkipsDeleted)) return table_.DigestOf(at);
   uint64_t digest = 0;
   for (const auto& [name, entry] : table_.items(at)) digest ^= IsCompared(entry) ? entry.digest : 0;
   return digest;
@@ -181,8 +181,8 @@ void Repair::SendSummaries(NodeId to, Slot slot, uint16_t leaf_count,
                      .leaf_count = leaf_count,
                      .leaves = std::move(leaves)};
   if (!MaySend(to, 0)) return;
-  table_.ForEachInLeaves(slot, leaf_count, message.leaves, [&](const Table::Named& named) {
-    const Table::Entry& entry = named.second;
+  table_.ForEachInLeaves(slot, leaf_count, message.leaves, [&](const ItemTable::Named& named) {
+    const ItemTable::Entry& entry = named.second;
     if (IsCompared(entry)) message.summaries.push_back({entry.name_hash, entry.digest});
     return true;
   });
@@ -197,13 +197,15 @@ void Repair::OnSummaries(NodeId from, const Message& message) {
   // What the other one does not have at all.
   std::vector<uint64_t> theirs = NameHashesOf(message.summaries);
   std::ranges::sort(theirs);
-  std::vector<const Table::Named*> missing;
-  table_.ForEachInLeaves(slot, message.leaf_count, message.leaves, [&](const Table::Named& named) {
-    if (IsCompared(named.second) && !std::ranges::binary_search(theirs, named.second.name_hash)) {
-      missing.push_back(&named);
-    }
-    return missing.size() < kItemsAtOnce;
-  });
+  std::vector<const ItemTable::Named*> missing;
+  table_.ForEachInLeaves(slot, message.leaf_count, message.leaves,
+                         [&](const ItemTable::Named& named) {
+                           if (IsCompared(named.second) &&
+                               !std::ranges::binary_search(theirs, named.second.name_hash)) {
+                             missing.push_back(&named);
+                           }
+                           return missing.size() < kItemsAtOnce;
+                         });
   if (missing.size() == kItemsAtOnce) asked_.insert(from);
   SendItems(from, missing);
 }
@@ -211,12 +213,12 @@ void Repair::OnSummaries(NodeId from, const Message& message) {
 std::vector<Summary> Repair::Reconcile(NodeId from, Slot slot, std::vector<Summary> theirs,
                                        MonoUs before) {
   std::ranges::sort(theirs);
-  std::vector<const Table::Named*> differing;
+  std::vector<const ItemTable::Named*> differing;
   std::vector<Summary> right;
   std::vector<uint64_t> wanted;
   std::vector<bool> found(theirs.size());
-  for (const Table::Named* named : table_.FindAll(slot, NameHashesOf(theirs))) {
-    const Table::Entry& entry = named->second;
+  for (const ItemTable::Named* named : table_.FindAll(slot, NameHashesOf(theirs))) {
+    const ItemTable::Entry& entry = named->second;
     const auto at = std::ranges::lower_bound(theirs, entry.name_hash, {}, &Summary::name_hash);
     found[static_cast<size_t>(at - theirs.begin())] = true;
     if (at->digest == entry.digest) {
@@ -236,7 +238,7 @@ std::vector<Summary> Repair::Reconcile(NodeId from, Slot slot, std::vector<Summa
     }
   }
   SendItems(from, differing);
-  const bool asks = !wanted.empty() && !HasBug(PlantedBug::kRepairOneWay);
+  const bool asks = !wanted.empty() && !HasBug(AvailableBug::kRepairOneWay);
   if (asks && MaySend(from, wanted.size() * sizeof(uint64_t))) {
     out_.Send(from,
               {.kind = Message::Kind::kWant, .place = slot.value(), .digests = std::move(wanted)});
@@ -248,7 +250,7 @@ void Repair::OnWant(NodeId from, const Message& message) {
   SendItems(from, table_.FindAll(Slot(message.place), message.digests));
 }
 
-void Repair::SendItems(NodeId to, const std::vector<const Table::Named*>& items) {
+void Repair::SendItems(NodeId to, const std::vector<const ItemTable::Named*>& items) {
   std::string payload;
   for (const auto* named : items) {
     if (payload.empty()) payload = EncodeMessage({.kind = Message::Kind::kItems});

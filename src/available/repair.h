@@ -33,7 +33,7 @@ class Repair {
   static constexpr int64_t kPeriodUs = 1'000'000;
 
   // All must outlive it.
-  Repair(const Table* table, const Layout* layout, Outbox* out)
+  Repair(const ItemTable* table, const Layout* layout, PeerOutbox* out)
       : table_(*table), layout_(*layout), out_(*out) {}
 
   void Tick(MonoUs now);
@@ -73,13 +73,13 @@ class Repair {
   std::vector<uint64_t> SlotDigests(NodeId peer, size_t group) const;
   uint64_t DigestWith(NodeId peer, size_t slot) const;
   void SendSummaries(NodeId to, Slot slot, uint16_t leaf_count, std::vector<uint16_t> leaves);
-  void SendItems(NodeId to, const std::vector<const Table::Named*>& items);
+  void SendItems(NodeId to, const std::vector<const ItemTable::Named*>& items);
   // Whether the peer may be sent so many bytes now.
   bool MaySend(NodeId to, size_t bytes);
 
-  const Table& table_;
+  const ItemTable& table_;
   const Layout& layout_;
-  Outbox& out_;
+  PeerOutbox& out_;
   std::map<NodeId, MonoUs> next_;        // comparison
   std::map<NodeId, size_t> sent_bytes_;  // since the last Tick
   size_t first_group_ = 0;               // of the next comparison that finds many groups

@@ -20,34 +20,34 @@ constexpr size_t kSmallSlotItems = 1024;
 size_t MemoryOf(std::string_view name, const Item& item) {
   constexpr size_t kNodeBytes = 190;
   size_t bytes = kNodeBytes + name.size() + item.seen().dots().size() * sizeof(Dot) +
-                 item.tallies().size() * sizeof(Tally);
+                 item.counter_entries().size() * sizeof(CounterEntry);
   for (const Version& version : item.versions()) bytes += sizeof(Version) + version.bytes.size();
   return bytes;
 }
 
 }  // namespace
 
-uint64_t Table::HashOfName(std::string_view name) {
+uint64_t ItemTable::HashOfName(std::string_view name) {
   return HashBytes(name, kNameSeed);
 }
 
-Slot Table::SlotOf(std::string_view name) {
+Slot ItemTable::SlotOf(std::string_view name) {
   return KeySlot(PartsOf(name).key.text);
 }
 
-const Table::Items& Table::items(Slot slot) const {
+const ItemTable::Items& ItemTable::items(Slot slot) const {
   static const Items kNone;
   const SlotItems& of_slot = slots_[slot.value()];
   return of_slot.items == nullptr ? kNone : *of_slot.items;
 }
 
-const Table::Items::iterator* Table::Indexed(Slot slot, std::string_view name) const {
+const ItemTable::Items::iterator* ItemTable::Indexed(Slot slot, std::string_view name) const {
   const auto& index = slots_[slot.value()].index;
   const auto at = index.find(HashOfName(name));
   return at != index.end() && at->second->first == name ? &at->second : nullptr;
 }
 
-void Table::Prefetch(std::span<const std::string_view> names) const {
+void ItemTable::Prefetch(std::span<const std::string_view> names) const {
   absl::InlinedVector<std::pair<const SlotItems*, uint64_t>, kPrefetchedMax> places;
   for (const std::string_view name : names) {
     const auto& [of_slot, hash] =
@@ -67,13 +67,13 @@ void Table::Prefetch(std::span<const std::string_view> names) const {
     const auto& [name, entry] = *named;
     prefetch(name);
     prefetch(entry.item.seen().dots());
-    prefetch(entry.item.tallies());
+    prefetch(entry.item.counter_entries());
     // A value that is replaced leaves its block to the next.
     if (entry.item.SiblingCount() == 1) PrefetchBytes(entry.item.versions()[0].bytes.data(), 128);
   }
 }
 
-const Item* Table::Find(std::string_view name) const {
+const Item* ItemTable::Find(std::string_view name) const {
   const Slot slot = SlotOf(name);
   if (const auto* const indexed = Indexed(slot, name)) return &(*indexed)->second.item;
   const Items& all = items(slot);
@@ -82,13 +82,13 @@ const Item* Table::Find(std::string_view name) const {
   return at == all.end() ? nullptr : &at->second.item;
 }
 
-Table::Items::const_iterator Table::First(Slot slot, KeyName key) const {
+ItemTable::Items::const_iterator ItemTable::First(Slot slot, KeyName key) const {
   const std::string name = NamePrefix(key, Kind::kString);
   const auto* const indexed = Indexed(slot, name);
   return indexed != nullptr ? *indexed : items(slot).lower_bound(name);
 }
 
-Table::Items::iterator Table::Open(Slot slot, std::string_view name) {
+ItemTable::Items::iterator ItemTable::Open(Slot slot, std::string_view name) {
   if (const auto* const indexed = Indexed(slot, name)) return *indexed;
   std::unique_ptr<Items>& items = slots_[slot.value()].items;
   if (items == nullptr) items = std::make_unique<Items>();
@@ -96,7 +96,7 @@ Table::Items::iterator Table::Open(Slot slot, std::string_view name) {
   return at != items->end() && at->first == name ? at : items->emplace_hint(at, name, Entry());
 }
 
-void Table::Enter(SlotItems* of_slot, Items::iterator at) {
+void ItemTable::Enter(SlotItems* of_slot, Items::iterator at) {
   auto& [name, entry] = *at;
   entry.name_hash = HashOfName(name);
   of_slot->index.try_emplace(entry.name_hash, at);
@@ -122,7 +122,7 @@ void Table::Enter(SlotItems* of_slot, Items::iterator at) {
   }
 }
 
-const Item* Table::NoteChanged(Slot slot, Items::iterator at, MonoUs now) {
+const Item* ItemTable::NoteChanged(Slot slot, Items::iterator at, MonoUs now) {
   SlotItems& of_slot = slots_[slot.value()];
   auto& [name, entry] = *at;
   if (entry.size_bytes == 0) Enter(&of_slot, at);
@@ -143,7 +143,7 @@ const Item* Table::NoteChanged(Slot slot, Items::iterator at, MonoUs now) {
   return &entry.item;
 }
 
-void Table::Erase(std::string_view name) {
+void ItemTable::Erase(std::string_view name) {
   SlotItems& of_slot = slots_[SlotOf(name).value()];
   if (of_slot.items == nullptr) return;
   const auto at = of_slot.items->find(name);
@@ -162,7 +162,7 @@ void Table::Erase(std::string_view name) {
   if (of_slot.items->empty()) of_slot = {};
 }
 
-std::vector<const Table::Named*> Table::Walk(Cursor* cursor, size_t count_max) const {
+std::vector<const ItemTable::Named*> ItemTable::Walk(Cursor* cursor, size_t count_max) const {
   std::vector<const Named*> found;
   const Items& all = items(Slot(static_cast<uint16_t>(cursor->slot)));
   auto at = all.lower_bound(cursor->name);
@@ -173,12 +173,12 @@ std::vector<const Table::Named*> Table::Walk(Cursor* cursor, size_t count_max) c
 
 // --- Leaves
 
-uint16_t Table::LeafOf(uint64_t name_hash, size_t leaf_count) {
+uint16_t ItemTable::LeafOf(uint64_t name_hash, size_t leaf_count) {
   if (leaf_count == 1) return 0;
   return static_cast<uint16_t>(name_hash >> (64 - std::countr_zero(leaf_count)));
 }
 
-std::vector<uint64_t> Table::LeafDigests(Slot slot, size_t leaf_count) const {
+std::vector<uint64_t> ItemTable::LeafDigests(Slot slot, size_t leaf_count) const {
   std::vector<uint64_t> digests(leaf_count);
   if (const auto& kept = slots_[slot.value()].leaves) {
     for (size_t i = 0; i < kLeavesMax; ++i)
@@ -191,8 +191,8 @@ std::vector<uint64_t> Table::LeafDigests(Slot slot, size_t leaf_count) const {
   return digests;
 }
 
-void Table::ForEachInLeaves(Slot slot, size_t leaf_count, std::span<const uint16_t> leaves,
-                            const std::function<bool(const Named&)>& visit) const {
+void ItemTable::ForEachInLeaves(Slot slot, size_t leaf_count, std::span<const uint16_t> leaves,
+                                const std::function<bool(const Named&)>& visit) const {
   const auto& kept = slots_[slot.value()].leaves;
   if (kept == nullptr) {
     for (const Named& named : items(slot)) {
@@ -211,8 +211,8 @@ void Table::ForEachInLeaves(Slot slot, size_t leaf_count, std::span<const uint16
   }
 }
 
-std::vector<const Table::Named*> Table::FindAll(Slot slot,
-                                                const std::vector<uint64_t>& name_hashes) const {
+std::vector<const ItemTable::Named*> ItemTable::FindAll(
+    Slot slot, const std::vector<uint64_t>& name_hashes) const {
   const auto& index = slots_[slot.value()].index;
   std::vector<const Named*> found;
   for (const uint64_t hash : name_hashes) {

@@ -27,7 +27,7 @@
 
 namespace torc::available {
 
-class Table {
+class ItemTable {
  public:
   struct Entry {
     Item item{};
@@ -48,7 +48,7 @@ class Table {
   static constexpr size_t kLeavesMax = 1024;
   static constexpr size_t kPrefetchedMax = 32;
 
-  Table() : slots_(kSlotCount) {}
+  ItemTable() : slots_(kSlotCount) {}
 
   // Brings the items of up to kPrefetchedMax names towards the cache. Each is several misses away, one
   // behind the other; here those of all names overlap.

@@ -39,10 +39,10 @@ bool ClusterView::IsFormer(const GroupMember& named) const {
   const Replica* replica = groups_->Find(named.group);
   if (replica == nullptr || replica->membership().Contains(named.member)) return false;
   if (GenerationOf(named.term) > GenerationOf(replica->term())) return false;
-  const Membership& agreed = replica->log().MembershipAt(replica->committed());
+  const Membership& committed = replica->log().MembershipAt(replica->committed());
   // A replica that has just begun does not know who belongs to its group.
-  if (agreed.voters.empty() || agreed.Contains(named.member)) return false;
-  return named.member.birth <= agreed.version ||
+  if (committed.voters.empty() || committed.Contains(named.member)) return false;
+  return named.member.birth <= committed.version ||
          (replica->Established() && named.term <= replica->term());
 }
 

@@ -16,7 +16,7 @@ using NodeId = StrongId<struct NodeIdTag, uint64_t>;
 using Incarnation = StrongId<struct IncarnationTag, uint64_t>;
 // What replicates together: one or more partitions, or the topology log.
 using GroupId = StrongId<struct GroupIdTag, uint32_t>;
-// Number of a reign: at most one primary per group and term.
+// Number of a term: at most one primary per group and term.
 using Term = StrongCount<struct TermTag, uint64_t>;
 // Position in a group's log; the first entry has index 1, 0 means "nothing".
 using LogIndex = StrongCount<struct LogIndexTag, uint64_t>;

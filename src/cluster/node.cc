@@ -14,7 +14,7 @@ namespace {
 
 // How often a node looks for something to do that no event tells of.
 constexpr int64_t kIdleLookUs = 1'000'000;
-constexpr int64_t kPulsesInLease = 2;
+constexpr int64_t kCoalescedHeartbeatsInLease = 2;
 // Before a step of a group that was not possible is tried again.
 constexpr int64_t kStepUs = 50'000;
 // One look may give reason for the next; what is still to do then waits for the next turn.
@@ -93,11 +93,11 @@ void Node::Tick(GossipNow now) {
   if (now.mono >= gossip_at_) Feed(GossipTick{});
   if (now.mono < groups_at_) return;
   groups_.Tick(now.mono);
-  if (now.mono >= pulse_at_) {
-    pulse_at_ = now.mono + settings_.replica.lease_us / kPulsesInLease;
-    SendPulses();
+  if (now.mono >= coalesced_heartbeat_at_) {
+    coalesced_heartbeat_at_ = now.mono + settings_.replica.lease_us / kCoalescedHeartbeatsInLease;
+    SendCoalescedHeartbeats();
   }
-  groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), pulse_at_) : kNever;
+  groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), coalesced_heartbeat_at_) : kNever;
   // The room that the last burst took is given back.
   if (groups_at_ != kNever || !groups_.output()->empty()) return;
   *groups_.output() = {};
@@ -190,8 +190,8 @@ void Node::OnMember(const MemberChange& change) {
 void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view payload) {
   if (payload.empty()) return;
   switch (static_cast<PayloadContent>(payload[0])) {
-    case PayloadContent::kParcel:
-      if (const auto parcel = DecodeParcel(from, id(), payload)) OnParcel(*parcel, source);
+    case PayloadContent::kBatch:
+      if (const auto batch = DecodeBatch(from, id(), payload)) OnBatch(*batch, source);
       return;
     case PayloadContent::kBootstrap:
       if (const auto message = DecodeBootstrap(payload)) {
@@ -208,15 +208,15 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
     case PayloadContent::kTopologyAnswer:
       if (auto answer = DecodeTopologyAnswer(payload)) TakeTopology(std::move(*answer));
       return;
-    case PayloadContent::kWish:
-      if (auto wish = DecodeWish(payload)) Wish(std::move(*wish));
+    case PayloadContent::kProposal:
+      if (auto proposal = DecodeProposal(payload)) SendProposal(std::move(*proposal));
       return;
     case PayloadContent::kTopologyTransfer:
       if (auto transfer = DecodeTransfer(from, id(), payload)) TakeCopy(std::move(*transfer));
       return;
-    case PayloadContent::kDoubts:
-      if (const auto named = DecodeGroupMembers(PayloadContent::kDoubts, from, payload)) {
-        AnswerDoubts(from, source, *named);
+    case PayloadContent::kMembershipCheck:
+      if (const auto named = DecodeGroupMembers(PayloadContent::kMembershipCheck, from, payload)) {
+        AnswerMembershipCheck(from, source, *named);
       }
       return;
     case PayloadContent::kFormerMembers:
@@ -224,9 +224,12 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
         RetireFormer(*named);
       }
       return;
-    case PayloadContent::kPulse:
-      if (const auto pulse = DecodePulse(payload); pulse.has_value()) {
-        pulse->is_answer ? OnPulseAnswer(from, *pulse) : AnswerPulse(from, source, *pulse);
+    case PayloadContent::kCoalescedHeartbeat:
+      if (const auto coalesced_heartbeat = DecodeCoalescedHeartbeat(payload);
+          coalesced_heartbeat.has_value()) {
+        coalesced_heartbeat->is_answer
+            ? OnCoalescedHeartbeatAnswer(from, *coalesced_heartbeat)
+            : AnswerCoalescedHeartbeat(from, source, *coalesced_heartbeat);
       }
       return;
     case PayloadContent::kReport:
@@ -238,22 +241,22 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
   }
 }
 
-void Node::OnParcel(const Parcel& parcel, const NodeAddress& source) {
+void Node::OnBatch(const MessageBatch& batch, const NodeAddress& source) {
   std::vector<GroupMember> strays;
   size_t fetched = 0;
-  for (size_t i = 0; i < parcel.messages.size(); ++i) {
+  for (size_t i = 0; i < batch.messages.size(); ++i) {
     if (i == fetched) {
-      fetched += groups_.Prefetch(std::span(parcel.messages).subspan(i),
-                                  [](const Message& next) { return next.group; });
+      fetched += groups_.Prefetch(std::span(batch.messages).subspan(i),
+                                  [](const RaftMessage& next) { return next.group; });
     }
-    const Message& message = parcel.messages[i];
+    const RaftMessage& message = batch.messages[i];
     groups_.Receive(message, now_.mono);
     // Who was removed and does not know doubts its primary for good.
-    if (message.kind != Message::Kind::kPreVoteRequest) continue;
+    if (message.kind != RaftMessage::Kind::kPreVoteRequest) continue;
     const GroupMember sender{message.group, message.from, message.term};
     if (view_.IsFormer(sender)) strays.push_back(sender);
   }
-  if (!strays.empty()) AnswerDoubts(parcel.from, source, strays);
+  if (!strays.empty()) AnswerMembershipCheck(batch.from, source, strays);
 }
 
 void Node::Send(NodeId to, const NodeAddress& address, std::string payload) {
@@ -272,15 +275,15 @@ void Node::DrainGroups() {
     groups_at_ = std::min(groups_at_, std::max(groups_.due_at(), now_.mono + GroupTable::kTickUs));
     KeepOwnSteps();
     NoticeCommits();
-    for (const Parcel& parcel : Bundle(&taken_.messages)) {
+    for (const MessageBatch& batch : Bundle(&taken_.messages)) {
       std::string payload;
-      EncodeParcel(parcel, &payload);
-      SendTo(parcel.to, std::move(payload));
+      EncodeBatch(batch, &payload);
+      SendTo(batch.to, std::move(payload));
     }
     Output& out = output_.groups;
     if (std::exchange(taken_.has_forgotten, false)) {
       out.has_forgotten = true;
-      for (const auto& [group, replica] : groups_.replicas()) replica->DoubtLog();
+      for (const auto& [group, replica] : groups_.replicas()) replica->NoteLostTail();
     }
     MoveInto(&taken_.writes, &out.writes);
     MoveInto(&taken_.store_steps, &out.store_steps);
@@ -301,7 +304,7 @@ void Node::KeepOwnSteps() {
   for (const StoreStep& step : taken_.store_steps) {
     if (is_own(step) && replica != nullptr) copy_.Do(step, replica->log());
     if (step.kind == StoreStep::Kind::kClear && !view_.IsWantedHere(step.group)) {
-      doubted_.insert(step.group);
+      maybe_removed_.insert(step.group);
     }
   }
   for (const SnapshotSend& send : taken_.snapshot_sends) {
@@ -354,7 +357,7 @@ void Node::Look() {
   RepeatRequests();
   Govern();
   Announce(leader_.Lead(leaving_, now_.mono));
-  Doubt();
+  CheckMemberships();
 }
 
 void Node::Announce(std::vector<Announcement> news) {

@@ -23,7 +23,7 @@
 //   node.groups().Flush(replica, now.mono);             // once per replica that was called
 //   node.TakeOutput(now, &output);                      // once per turn
 //
-// Founding. The first 1, 3, 5 or 7 nodes of the list agree on a record (topology_bootstrap.h) that
+// Bootstrap. The first 1, 3, 5 or 7 nodes of the list agree on a record (topology_bootstrap.h) that
 // names nodes, voters and the first placement. It is on every founder's disk, so each begins its
 // groups by itself, however late it comes. Nobody else begins a group: other nodes join, whether
 // they are in the list or not, and so does a founder that has lost its disk.
@@ -44,9 +44,9 @@
 #include "cluster/node_types.h"
 #include "cluster/placement/group_leader.h"
 #include "cluster/placement/placement_of_topology.h"
+#include "cluster/raft/coalesced_heartbeat.h"
 #include "cluster/raft/group_table.h"
-#include "cluster/raft/pulse.h"
-#include "cluster/topology/node_card.h"
+#include "cluster/topology/node_metadata.h"
 #include "cluster/topology/topology_bootstrap.h"
 #include "cluster/topology/topology_copy.h"
 #include "cluster/topology/topology_follower.h"
@@ -76,13 +76,13 @@ class Node {
   void SetPlace(size_t place, GossipNow now);
   void SetAddress(const NodeAddress& address, GossipNow now);
   void SetZone(const std::string& zone, GossipNow now);
-  // From now on the node sees to it that the topology has this card and this weight of it.
-  void Describe(const NodeCard& card, uint32_t weight, GossipNow now);
+  // From now on the node sees to it that the topology has its current metadata and weight.
+  void Describe(const NodeMetadata& node_metadata, uint32_t weight, GossipNow now);
   // CLUSTER MEET: whoever is at the address is asked for all it knows.
   void Meet(const NodeAddress& address, GossipNow now);
   // An operator wants the topology changed: CLUSTER DRAIN, a new weight, FORGET. The node asks for
   // it until the topology has it, for some seconds; whether it does can be seen there.
-  void Request(const TopologyCommand& wish, GossipNow now);
+  void Request(const TopologyCommand& proposal, GossipNow now);
   // A node without a list begins a cluster by itself, which others may join then.
   void FoundAlone(GossipNow now);
   // An operator has confirmed the plan, which is this turn's.
@@ -117,7 +117,7 @@ class Node {
   // Partitions led here whose copies are not yet where they should be.
   size_t MovingCount() const { return leader_.count(); }
   // Whether some replica here is about to go.
-  bool has_unwanted() const { return !doubted_.empty(); }
+  bool has_unwanted() const { return !maybe_removed_.empty(); }
   const HealthWatch& health() const { return health_; }
   RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
   const RecoveryCounts& recovered() const { return recovered_; }
@@ -143,7 +143,7 @@ class Node {
   const Gossip& gossip() const { return gossip_; }
 
  private:
-  // A wish of an operator here, repeated until the topology has it.
+  // An operator's request at this node, repeated until the topology has it.
   struct Pending {
     TopologyCommand command;
     MonoUs until;
@@ -155,7 +155,7 @@ class Node {
   void Reroute(const std::vector<Announcement>& news);
   void OnMember(const MemberChange& change);
   void OnPayload(NodeId from, const NodeAddress& source, std::string_view payload);
-  void OnParcel(const Parcel& parcel, const NodeAddress& source);
+  void OnBatch(const MessageBatch& batch, const NodeAddress& source);
   void DrainGroups();
   void KeepOwnSteps();
   void NoticeCommits();
@@ -169,12 +169,12 @@ class Node {
   // Look again before long.
   void LookAgain(int64_t in_us);
 
-  // node_founding.cc: the config file's cluster, and how others come to it
+  // node_bootstrap.cc: the config file's cluster, and how others come to it
   void SetUpBootstrap(BootstrapState state);
   TopologyNode Self() const;
   void Take(BootstrapOutput output);
   void Complain(std::string complaint);
-  void BeginGroups(const FoundingRecord& record, bool afresh);
+  void BeginGroups(const BootstrapRecord& record, bool afresh);
   void BeginGroup(GroupId group, const Membership& membership, bool afresh);
   void LookForPlace();
   void AskToJoinOrLeave();
@@ -185,15 +185,16 @@ class Node {
   void OnTopology(const TopologyState& before);
   void AskForTopology();
   void TakeCopy(TopologyTransfer transfer);
-  void Wish(TopologyWish wish);
+  void SendProposal(TopologyProposal proposal);
   void RepeatRequests();
   void Govern();
   std::vector<TopologyCommand> Decide(const Replica& replica);
 
   // node_groups.cc: groups that this node leads, and those it should no longer be in
   void ReviewGroups();
-  void Doubt();
-  void AnswerDoubts(NodeId to, const NodeAddress& address, const std::vector<GroupMember>& named);
+  void CheckMemberships();
+  void AnswerMembershipCheck(NodeId to, const NodeAddress& address,
+                             const std::vector<GroupMember>& named);
   void RetireFormer(const std::vector<GroupMember>& named);
   void Retire(GroupId group);
 
@@ -204,10 +205,11 @@ class Node {
   void Obey(const std::vector<RecoveryOrder>& orders);
   void RetireSuperseded();
 
-  // node_pulse.cc
-  void SendPulses();
-  void AnswerPulse(NodeId from, const NodeAddress& source, const Pulse& pulse);
-  void OnPulseAnswer(NodeId from, const Pulse& answer);
+  // node_heartbeats.cc
+  void SendCoalescedHeartbeats();
+  void AnswerCoalescedHeartbeat(NodeId from, const NodeAddress& source,
+                                const CoalescedHeartbeat& coalesced_heartbeat);
+  void OnCoalescedHeartbeatAnswer(NodeId from, const CoalescedHeartbeat& answer);
 
   NodeSettings settings_;
   Rng rng_;
@@ -226,18 +228,18 @@ class Node {
   std::vector<RecoveryPlan::Step> ordered_;  // from here, and not yet seen to be done
   MonoUs ordered_until_;
 
-  std::vector<TopologyCommand> wishes_;  // for the topology's primary, which we are
+  std::vector<TopologyCommand> proposals_;  // for the topology's primary, which we are
   std::vector<Pending> requests_;
   Epoch placed_;  // the topology of this epoch has the placement that it should have
   // A write in this turn's output goes with topology_checkpoint(): it stays as it is.
   bool copy_is_written_ = false;
-  std::optional<NodeCard> card_;
+  std::optional<NodeMetadata> node_metadata_;
   bool leaving_ = false;
-  bool drained_ = false;       // the topology has let us go: we do not come back by ourselves
-  std::set<GroupId> doubted_;  // not wanted here, and still here
+  bool drained_ = false;             // the topology has let us go: we do not come back by ourselves
+  std::set<GroupId> maybe_removed_;  // not wanted here, and still here
   std::set<std::string> complained_;
 
-  SentPulses sent_pulses_;
+  SentCoalescedHeartbeats sent_coalesced_heartbeats_;
 
   // When each is due.
   static constexpr MonoUs kNever{INT64_MAX};
@@ -245,12 +247,12 @@ class Node {
   MonoUs groups_at_ = kNever;  // kNever: all are quiescent
   MonoUs look_at_ = kNever;
   MonoUs health_at_{INT64_MIN};
-  MonoUs pulse_at_{INT64_MIN};
-  MonoUs wish_at_{INT64_MIN};
+  MonoUs coalesced_heartbeat_at_{INT64_MIN};
+  MonoUs proposal_at_{INT64_MIN};
   MonoUs place_at_{INT64_MIN};
   MonoUs request_at_{INT64_MIN};
-  MonoUs doubt_at_{INT64_MIN};
-  MonoUs rare_doubt_at_{INT64_MIN};
+  MonoUs membership_check_at_{INT64_MIN};
+  MonoUs rare_membership_check_at_{INT64_MIN};
 
   Output taken_;       // of the groups, while it is sorted
   NodeOutput output_;  // of the turn so far

@@ -11,10 +11,10 @@ namespace torc::cluster {
 namespace {
 
 // Before a replica that should be elsewhere asks again whether it may go.
-constexpr int64_t kDoubtUs = 300'000;
+constexpr int64_t kMembershipCheckUs = 300'000;
 // The topology's voters are chosen by those that vote, so a replica with an old list cannot tell that
 // it is none of them: it asks now and then.
-constexpr int64_t kRareDoubtUs = 5'000'000;
+constexpr int64_t kRareMembershipCheckUs = 5'000'000;
 
 // The group's primary, or, as it may be gone, one of those that were members when we heard last.
 NodeId WhoKnows(const Replica& replica, const ClusterView& view, Rng* rng) {
@@ -32,40 +32,40 @@ NodeId WhoKnows(const Replica& replica, const ClusterView& view, Rng* rng) {
 void Node::ReviewGroups() {
   for (const auto& [group, replica] : groups_.replicas()) {
     if (replica->role() == Role::kPrimary && group != kTopologyGroup) leader_.Add(group);
-    if (!view_.IsWantedHere(group)) doubted_.insert(group);
+    if (!view_.IsWantedHere(group)) maybe_removed_.insert(group);
   }
   Hurry();
 }
 
 // A replica whose group has moved away hears no more of it, and a silent one would not even wonder.
 // So those that are not wanted here ask whether they still belong.
-void Node::Doubt() {
-  std::erase_if(doubted_, [&](GroupId group) {
+void Node::CheckMemberships() {
+  std::erase_if(maybe_removed_, [&](GroupId group) {
     return groups_.Find(group) == nullptr || view_.IsWantedHere(group);
   });
-  if (now_.mono >= rare_doubt_at_) {
-    rare_doubt_at_ = now_.mono + kRareDoubtUs;
-    if (groups_.Find(kTopologyGroup) != nullptr) doubted_.insert(kTopologyGroup);
+  if (now_.mono >= rare_membership_check_at_) {
+    rare_membership_check_at_ = now_.mono + kRareMembershipCheckUs;
+    if (groups_.Find(kTopologyGroup) != nullptr) maybe_removed_.insert(kTopologyGroup);
   }
-  if (doubted_.empty()) return;
-  LookAgain(kDoubtUs);
-  if (now_.mono < doubt_at_) return;
-  doubt_at_ = now_.mono + kDoubtUs;
+  if (maybe_removed_.empty()) return;
+  LookAgain(kMembershipCheckUs);
+  if (now_.mono < membership_check_at_) return;
+  membership_check_at_ = now_.mono + kMembershipCheckUs;
   std::map<NodeId, std::vector<GroupMember>> asked;
-  for (const GroupId group : doubted_) {
+  for (const GroupId group : maybe_removed_) {
     const Replica& replica = *groups_.Find(group);
     if (replica.role() == Role::kPrimary) continue;
     asked[WhoKnows(replica, view_, &rng_)].push_back({group, replica.self(), replica.term()});
   }
   for (const auto& [node, named] : asked) {
     std::string payload;
-    EncodeGroupMembers(PayloadContent::kDoubts, named, &payload);
+    EncodeGroupMembers(PayloadContent::kMembershipCheck, named, &payload);
     SendTo(node, std::move(payload));
   }
 }
 
-void Node::AnswerDoubts(NodeId to, const NodeAddress& address,
-                        const std::vector<GroupMember>& named) {
+void Node::AnswerMembershipCheck(NodeId to, const NodeAddress& address,
+                                 const std::vector<GroupMember>& named) {
   std::vector<GroupMember> former;
   std::ranges::copy_if(named, std::back_inserter(former),
                        [&](const GroupMember& member) { return view_.IsFormer(member); });
@@ -88,7 +88,7 @@ void Node::RetireFormer(const std::vector<GroupMember>& named) {
 
 void Node::Retire(GroupId group) {
   groups_.Retire(group);
-  doubted_.erase(group);
+  maybe_removed_.erase(group);
   if (group == kTopologyGroup) copy_ = TopologyCopy({}, {});
 }
 

@@ -4,13 +4,13 @@
 #include <iterator>
 
 #include "cluster/node.h"
-#include "cluster/topology/shared_text.h"
+#include "cluster/topology/metadata_record.h"
 #include "cluster/topology/topology_codec.h"
 
 namespace torc::cluster {
 namespace {
 
-constexpr size_t kWishesMax = 256;
+constexpr size_t kProposalsMax = 256;
 constexpr int64_t kRequestUs = 10'000'000;
 constexpr int64_t kRepeatUs = 200'000;
 // Before a step that was not possible is tried again.
@@ -21,7 +21,7 @@ constexpr int64_t kRetryUs = 50'000;
 // A voter of the topology knows it from the log.
 void Node::ReadCopy() {
   Replica* replica = groups_.Find(kTopologyGroup);
-  if (replica == nullptr || !copy_.IsAgreed(*replica)) return;
+  if (replica == nullptr || !copy_.IsCommitted(*replica)) return;
   if (!copy_is_written_) copy_.MaybeCheckpoint(replica, now_.mono, groups_.output());
   if (copy_.state().epoch() > epoch()) TakeTopology(copy_.state());
 }
@@ -83,28 +83,28 @@ void Node::TakeCopy(TopologyTransfer transfer) {
   DrainGroups();
 }
 
-// Passes a wish on until it is at the topology's primary. Those on the way may be wrong about who
-// that is, so whoever wishes repeats it.
-void Node::Wish(TopologyWish wish) {
+// Passes a proposal on until it is at the topology's primary. Those on the way may be wrong about who
+// that is, so the proposer repeats it.
+void Node::SendProposal(TopologyProposal proposal) {
   const Replica* replica = groups_.Find(kTopologyGroup);
   if (replica != nullptr && replica->role() == Role::kPrimary) {
-    if (wishes_.size() < kWishesMax) wishes_.push_back(std::move(wish.command));
+    if (proposals_.size() < kProposalsMax) proposals_.push_back(std::move(proposal.command));
     return Hurry();
   }
-  if (wish.hops == 0) return;
-  --wish.hops;
+  if (proposal.hops == 0) return;
+  --proposal.hops;
   // The first to have a new epoch is its primary, as a rule.
   NodeId next = gossip_.board().epoch().holder;
   if (replica != nullptr && replica->primary().has_value()) next = replica->primary()->node;
   if (next == id() || !view_.IsAlive(next) || rng_.Chance(0.3)) next = view_.AnyAlive(&rng_);
   std::string payload;
-  EncodeWish(wish, &payload);
+  EncodeProposal(proposal, &payload);
   SendTo(next, std::move(payload));
 }
 
-void Node::Request(const TopologyCommand& wish, GossipNow now) {
+void Node::Request(const TopologyCommand& proposal, GossipNow now) {
   now_ = now;
-  if (requests_.size() < kWishesMax) requests_.push_back({wish, now.mono + kRequestUs});
+  if (requests_.size() < kProposalsMax) requests_.push_back({proposal, now.mono + kRequestUs});
   Hurry();
 }
 
@@ -116,7 +116,7 @@ void Node::RepeatRequests() {
   LookAgain(kRepeatUs);
   if (now_.mono < request_at_) return;
   request_at_ = now_.mono + kRepeatUs;
-  for (const Pending& request : requests_) Wish({.command = request.command});
+  for (const Pending& request : requests_) SendProposal({.command = request.command});
 }
 
 // If this node leads the topology group and nothing is under way there: what is decided then is
@@ -130,7 +130,7 @@ void Node::Govern() {
     copy_.Propose(command, replica, now_.mono, groups_.output());
   }
   groups_.Flush(replica, now_.mono);
-  wishes_.clear();
+  proposals_.clear();
   if (!copy_.state().founded()) return;
   const auto wanted = WantedTopologyVoters(topology(), replica->membership());
   if (leader_.Approach(replica, wanted, now_.mono)) LookAgain(kRetryUs);
@@ -138,7 +138,7 @@ void Node::Govern() {
 
 std::vector<TopologyCommand> Node::Decide(const Replica& replica) {
   if (!copy_.state().founded()) {
-    const std::optional<FoundingRecord>& record = bootstrap_.state().founded;
+    const std::optional<BootstrapRecord>& record = bootstrap_.state().founded;
     return record.has_value() ? std::vector{record->command} : std::vector<TopologyCommand>();
   }
   // Whom nobody has heard of is as good as dead: it may have gone while everybody was down. So is a node
@@ -164,12 +164,13 @@ std::vector<TopologyCommand> Node::Decide(const Replica& replica) {
   std::vector<TopologyCommand> commands =
       keeper_.Decide(topology(), unreachable, owners, now_.mono);
   std::ranges::move(ForgetWordsOfGone(topology()), std::back_inserter(commands));
-  // Of two wishes for the next version of a text only one is granted.
+  // Of two proposals for the next version of a text only one is granted.
   std::set<std::string> named;
-  for (TopologyCommand& wish : wishes_) {
-    if (!IsNews(topology(), wish) || (!wish.name.empty() && !named.insert(wish.name).second))
+  for (TopologyCommand& proposal : proposals_) {
+    if (!IsNews(topology(), proposal) ||
+        (!proposal.name.empty() && !named.insert(proposal.name).second))
       continue;
-    commands.push_back(std::move(wish));
+    commands.push_back(std::move(proposal));
   }
   // Copies move once nobody comes or goes: a node that joins is active a moment later.
   if (!commands.empty() || placed_ == epoch()) return commands;

@@ -22,12 +22,12 @@ struct NodeSettings {
   KeeperOptions keeper{};
   uint32_t partition_count = 1024;  // for good: a node with another number cannot join
   uint32_t copies = 3;              // if this node founds the cluster; then the topology says it
-  ClusterSection section{};         // the directives that must agree at the founding
+  ClusterSection section{};         // the directives that must agree at the bootstrap
   // The nodes of the config file, in its order: the first of them found the cluster, and all are
   // seeds. Without any the node only listens.
   std::vector<NodeAddress> initial{};
   std::optional<size_t> place{};  // ours in `initial`; nothing: not in it, or not known yet
-  MonoUs founds_from{INT64_MIN};  // until then it begins no founding, and may only join
+  MonoUs founds_from{INT64_MIN};  // until then it begins no bootstrap, and may only join
   NodeAddress address{};          // where others reach us
   std::string zone{};
   uint32_t weight = 1;

@@ -19,7 +19,7 @@ enum class PlantedBug : uint8_t {
   kAckBeforeDurable,           // an entry is acknowledged before it is kept
   kCommitPastVerified,         // a follower commits entries nobody compared with the primary's
   kTruncateWithoutConflict,    // an old append message cuts off newer entries
-  kOldTermReplyCounted,        // a reply of an earlier reign counts in this one
+  kOldTermReplyCounted,        // a reply of an earlier term counts in this one
   kQuorumOfHalf,               // half of an even number of voters is a quorum
   kLearnerCounted,             // a learner's copy counts toward commit
   kTwoChangesInFlight,         // a second change of voters before the first is committed
@@ -38,10 +38,10 @@ enum class PlantedBug : uint8_t {
   kLeaseKeptByQuiescent,       // a group that fell silent still believes its lease
   kStaleReadAfterTransfer,     // the lease outlives the hand-over
   kUnknownAsNoEffect,          // a write that may yet commit is reported as refused
-  kRefusalEchoesRound,     // a refusal of an old reign's message confirms a round of the new one
-  kRetryExecutedAgain,     // a retried unit is appended a second time
-  kWriteNumbersStartOver,  // a replica born again takes its former self's writes for its own
-  kLearnerNeverStands,     // the newest log belongs to one who does not know that it may vote
+  kRefusalEchoesRound,         // a refusal of an old term's message confirms a round of the new one
+  kRetryExecutedAgain,         // a retried unit is appended a second time
+  kWriteNumbersStartOver,      // a replica born again takes its former self's writes for its own
+  kLearnerNeverStands,         // the newest log belongs to one who does not know that it may vote
   // From here on: in groups with a witness.
   kWitnessVotesForStaleLog,  // it votes for whoever has data
   kCount,

@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/dispatcher_run.h"
 #include "command/stats/latency_monitor.h"
 #include "command/stats/monitors.h"

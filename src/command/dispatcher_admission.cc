@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "command/acl/access.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/cluster/forwarder.h"
 #include "command/dispatcher.h"
 #include "command/stats/process_totals.h"
@@ -142,7 +142,7 @@ bool Dispatcher::RunsElsewhere(const Session& session, const KeyRef& key) const 
 bool Dispatcher::AdmitToMemory(Session& session, const Command& command, Argv argv,
                                const KeyRef& key, ReplyWriter& reply) {
   // The shard that runs it makes room; it hears of what the arguments take here. A large one finds
-  // room, or is refused, before it is sent as well: the parcel may hold it a second time.
+  // room, or is refused, before it is sent as well: the batch may hold it a second time.
   if (!RunsElsewhere(session, key) || !services_->eviction->may_evict() || !IsSmall(argv)) {
     return RoomFor(session, command, argv, reply);
   }

@@ -5,7 +5,7 @@
 
 #include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 
 namespace torc {

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 #include "command/stats/monitors.h"
 #include "command/tracking.h"

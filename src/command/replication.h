@@ -24,7 +24,7 @@ inline constexpr size_t kReplicaFedBytesMax = size_t{10} << 20;
 
 // What a session is whose client is another server: it has told of itself (REPLCONF), or gets the
 // data set and what changes in it.
-struct ReplicaState {
+struct ReplicaSession {
   enum class Phase : uint8_t {
     kGreets,      // it has asked for nothing yet
     kAwaitsCopy,  // one that it may have is not begun yet

@@ -105,7 +105,7 @@ struct Session {
   std::unique_ptr<BlockedCommand> blocked;       // null unless a command waits
   std::unique_ptr<TrackingMode> tracking;        // null unless keys are tracked for it
   std::unique_ptr<FieldSets> field_sets;         // null unless some are prepared
-  std::unique_ptr<ReplicaState> replica;         // null unless its client is another server
+  std::unique_ptr<ReplicaSession> replica;       // null unless its client is another server
   std::unique_ptr<ClusterSession> cluster;       // null until it is needed
   bool monitor = false;
   // Watched keys, each with the table that knows its record.
@@ -116,7 +116,7 @@ struct Session {
 
 // Whether its client gets the stream of changes, or the copy before it.
 inline bool IsReplica(const Session& session) {
-  return session.replica != nullptr && session.replica->phase != ReplicaState::Phase::kGreets;
+  return session.replica != nullptr && session.replica->phase != ReplicaSession::Phase::kGreets;
 }
 
 // Lets go of all watched keys. Their shards must be borrowed.

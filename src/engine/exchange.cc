@@ -14,22 +14,24 @@ Exchange::Exchange(size_t self, World* world, const std::vector<Exchange*>* all)
 
 Exchange::~Exchange() {
   for (const auto& lane : lanes_) {
-    for (Parcel* parcel : lane->unsent) delete parcel;
-    for (Parcel* parcel : lane->to_serve) delete parcel;
-    Parcel* parcel = nullptr;
-    while (lane->in.Take(&parcel)) delete parcel;
+    for (RemoteBatch* batch : lane->unsent) delete batch;
+    for (RemoteBatch* batch : lane->to_serve) delete batch;
+    RemoteBatch* batch = nullptr;
+    while (lane->in.Take(&batch)) delete batch;
   }
-  for (Parcel* parcel : served_) delete parcel;
+  for (RemoteBatch* batch : served_) delete batch;
 }
 
 size_t Exchange::Room(size_t shard) const {
   if (unsent_notices_ > 0) return 0;
   const Lane& lane = *lanes_[shard];
-  const size_t parcels = kUnderWayMax - std::min(lane.under_way, kUnderWayMax);
+  const size_t batches = kUnderWayMax - std::min(lane.under_way, kUnderWayMax);
   const bool open_has_room = lane.open == nullptr || !lane.open->full();
   const size_t open_count = lane.open == nullptr ? 0 : lane.open->size();
-  return parcels * Parcel::kRequestsMax +
-         (open_has_room ? Parcel::kRequestsMax - std::min(open_count, Parcel::kRequestsMax) : 0);
+  return batches * RemoteBatch::kRequestsMax +
+         (open_has_room
+              ? RemoteBatch::kRequestsMax - std::min(open_count, RemoteBatch::kRequestsMax)
+              : 0);
 }
 
 [[gnu::noinline]] bool Exchange::OpenNext(Lane& lane, size_t shard) {
@@ -39,7 +41,7 @@ size_t Exchange::Room(size_t shard) const {
     Send(shard, lane.open.release());
   }
   if (lane.spare.empty()) {
-    lane.open = std::make_unique<Parcel>();
+    lane.open = std::make_unique<RemoteBatch>();
   } else {
     lane.open = std::move(lane.spare.back());
     lane.spare.pop_back();
@@ -49,7 +51,7 @@ size_t Exchange::Room(size_t shard) const {
   return true;
 }
 
-[[gnu::noinline]] Parcel::Request* Exchange::AddWhole(size_t shard, Argv argv, Buffer* block) {
+[[gnu::noinline]] RemoteBatch::Request* Exchange::AddWhole(size_t shard, Argv argv, Buffer* block) {
   Lane& lane = *lanes_[shard];
   if ((lane.open == nullptr || lane.open->full()) && !OpenNext(lane, shard)) return nullptr;
   ++figures_.requests_sent;
@@ -59,8 +61,8 @@ size_t Exchange::Room(size_t shard) const {
 void Exchange::Notify(size_t shard, std::function<void()> notice) {
   Lane& lane = *lanes_[shard];
   if (lane.notices == nullptr) {
-    lane.notices = std::make_unique<Parcel>();
-    lane.notices->kind = Parcel::Kind::kNotices;
+    lane.notices = std::make_unique<RemoteBatch>();
+    lane.notices->kind = RemoteBatch::Kind::kNotices;
     lane.notices->sender = self_;
     noticed_ = noticed_ | ShardSet::One(shard);
   }
@@ -68,21 +70,21 @@ void Exchange::Notify(size_t shard, std::function<void()> notice) {
   ++figures_.notices_sent;
 }
 
-void Exchange::Send(size_t shard, Parcel* parcel) {
+void Exchange::Send(size_t shard, RemoteBatch* batch) {
   Lane& lane = *lanes_[shard];
-  ++figures_.parcels_sent;
-  if (lane.unsent.empty() && RingTo(shard).Put(parcel)) return world_->Rouse(shard);
-  lane.unsent.push_back(parcel);
+  ++figures_.batches_sent;
+  if (lane.unsent.empty() && RingTo(shard).Put(batch)) return world_->Rouse(shard);
+  lane.unsent.push_back(batch);
   unsent_ = unsent_ | ShardSet::One(shard);
-  if (parcel->kind == Parcel::Kind::kNotices) ++unsent_notices_;
+  if (batch->kind == RemoteBatch::Kind::kNotices) ++unsent_notices_;
 }
 
 void Exchange::SendUnsent() {
   std::exchange(unsent_, {}).ForEach([this](size_t shard) {
-    std::deque<Parcel*>& unsent = lanes_[shard]->unsent;
+    std::deque<RemoteBatch*>& unsent = lanes_[shard]->unsent;
     while (!unsent.empty()) {
       // Once it is put it is the other's.
-      const bool notices = unsent.front()->kind == Parcel::Kind::kNotices;
+      const bool notices = unsent.front()->kind == RemoteBatch::Kind::kNotices;
       if (!RingTo(shard).Put(unsent.front())) {
         unsent_ = unsent_ | ShardSet::One(shard);
         return;
@@ -96,12 +98,12 @@ void Exchange::SendUnsent() {
 
 namespace {
 
-// Whether the groups of a cluster have agreed on what the parcel's requests did, or never will.
-bool IsSettled(Parcel* parcel, CommitWaits* commits) {
-  for (const uint64_t ticket : parcel->tickets) {
+// Whether the groups of a cluster have agreed on what the batch's requests did, or never will.
+bool IsSettled(RemoteBatch* batch, CommitWaits* commits) {
+  for (const uint64_t ticket : batch->tickets) {
     if (commits->Failed(ticket)) {
       commits->Forget(ticket);
-      parcel->in_doubt = true;
+      batch->in_doubt = true;
     } else if (!commits->Done(ticket)) {
       return false;
     }
@@ -113,11 +115,11 @@ bool IsSettled(Parcel* parcel, CommitWaits* commits) {
 
 void Exchange::SendServed(uint64_t durable_position, CommitWaits* commits) {
   while (!served_.empty() && served_.front()->log_position <= durable_position) {
-    Parcel* const parcel = served_.front();
-    if (!parcel->tickets.empty() && !IsSettled(parcel, commits)) return;
+    RemoteBatch* const batch = served_.front();
+    if (!batch->tickets.empty() && !IsSettled(batch, commits)) return;
     served_.pop_front();
-    parcel->kind = Parcel::Kind::kReplies;
-    Send(parcel->sender, parcel);
+    batch->kind = RemoteBatch::Kind::kReplies;
+    Send(batch->sender, batch);
   }
 }
 
@@ -148,31 +150,31 @@ void Exchange::Flush(uint64_t durable_position, CommitWaits* commits) {
 }
 
 bool Exchange::ServeNext(Lane& lane, Handler& handler) {
-  Parcel* const parcel = lane.to_serve.front();
-  const size_t before = parcel->served;
-  const bool all = handler.Serve(*parcel);
-  figures_.requests_served += parcel->served - before;
+  RemoteBatch* const batch = lane.to_serve.front();
+  const size_t before = batch->served;
+  const bool all = handler.Serve(*batch);
+  figures_.requests_served += batch->served - before;
   if (!all) {
-    if (parcel->replies.size() < Parcel::kRepliesMax) return false;
+    if (batch->replies.size() < RemoteBatch::kRepliesMax) return false;
     behind_ = true;
-    SendBack(parcel->TakePart().release());
+    SendBack(batch->TakePart().release());
     return false;
   }
   lane.to_serve.pop_front();
-  figures_.bytes_served += parcel->size_bytes();
-  SendBack(parcel);
+  figures_.bytes_served += batch->size_bytes();
+  SendBack(batch);
   return true;
 }
 
-void Exchange::SendBack(Parcel* parcel) {
-  parcel->log_position = log_position_;
-  served_.push_back(parcel);
+void Exchange::SendBack(RemoteBatch* batch) {
+  batch->log_position = log_position_;
+  served_.push_back(batch);
 }
 
 void Exchange::ServeWaiting(Handler& handler) {
   const uint64_t served_before = figures_.requests_served;
   behind_ = false;
-  // One parcel of each, again and again; the next Receive goes on with the next shard.
+  // One batch of each, again and again; the next Receive goes on with the next shard.
   for (ShardSet left = asking_; !left.empty();) {
     if (figures_.requests_served - served_before >= kServedMax) {
       behind_ = true;
@@ -188,48 +190,49 @@ void Exchange::ServeWaiting(Handler& handler) {
   }
 }
 
-std::unique_ptr<Parcel> Exchange::TakeOut(const Parcel& parcel, Parcel::Request& request) {
-  auto one = std::make_unique<Parcel>();
-  one->sender = parcel.sender;
+std::unique_ptr<RemoteBatch> Exchange::TakeOut(const RemoteBatch& batch,
+                                               RemoteBatch::Request& request) {
+  auto one = std::make_unique<RemoteBatch>();
+  one->sender = batch.sender;
   one->late = true;
   one->AddCopy(request);
   request.late = true;
   return one;
 }
 
-void Exchange::SendLate(std::unique_ptr<Parcel> parcel) {
+void Exchange::SendLate(std::unique_ptr<RemoteBatch> batch) {
   ++figures_.requests_served;
-  parcel->served = 1;
-  SendBack(parcel.release());
+  batch->served = 1;
+  SendBack(batch.release());
 }
 
-void Exchange::TakeBack(size_t shard, Parcel* parcel, Handler& handler) {
-  handler.Deliver(*parcel);
-  if (parcel->late || parcel->whole != nullptr) return delete parcel;
+void Exchange::TakeBack(size_t shard, RemoteBatch* batch, Handler& handler) {
+  handler.Deliver(*batch);
+  if (batch->late || batch->whole != nullptr) return delete batch;
   // When more are under way each is large: then one that is made anew costs little.
   constexpr size_t kSparesMax = 2;
   Lane& lane = *lanes_[shard];
   --lane.under_way;
-  if (lane.spare.size() >= kSparesMax) return delete parcel;
-  parcel->Clear();
-  lane.spare.emplace_back(parcel);
+  if (lane.spare.size() >= kSparesMax) return delete batch;
+  batch->Clear();
+  lane.spare.emplace_back(batch);
 }
 
 bool Exchange::TakeArrived() {
   bool any = false;
   for (size_t shard = 0; shard < lanes_.size(); ++shard) {
     Lane& lane = *lanes_[shard];
-    for (Parcel* parcel = nullptr; lane.in.Take(&parcel); any = true) {
-      switch (parcel->kind) {
-        case Parcel::Kind::kRequests:
-          lane.to_serve.push_back(parcel);
+    for (RemoteBatch* batch = nullptr; lane.in.Take(&batch); any = true) {
+      switch (batch->kind) {
+        case RemoteBatch::Kind::kRequests:
+          lane.to_serve.push_back(batch);
           asking_ = asking_ | ShardSet::One(shard);
           break;
-        case Parcel::Kind::kReplies:
-          returned_.emplace_back(shard, parcel);
+        case RemoteBatch::Kind::kReplies:
+          returned_.emplace_back(shard, batch);
           break;
-        case Parcel::Kind::kNotices:
-          told_.emplace_back(parcel);
+        case RemoteBatch::Kind::kNotices:
+          told_.emplace_back(batch);
           break;
       }
     }
@@ -240,19 +243,19 @@ bool Exchange::TakeArrived() {
 void Exchange::RunNotices() {
   if (told_.empty()) [[likely]]
     return;
-  std::vector<std::unique_ptr<Parcel>> told;
+  std::vector<std::unique_ptr<RemoteBatch>> told;
   told.swap(told_);
   std::sort(told.begin(), told.end(),
             [](const auto& a, const auto& b) { return a->stamp < b->stamp; });
-  for (const auto& parcel : told) {
-    for (const auto& notice : parcel->notices) notice();
+  for (const auto& batch : told) {
+    for (const auto& notice : batch->notices) notice();
   }
 }
 
 bool Exchange::Receive(Handler& handler) {
   // Others go on sending; who sends that much must not keep this shard from its work.
   constexpr int kLooksMax = 64;
-  // What a shard sent before it caused a parcel that is here is in its ring by now, though it may
+  // What a shard sent before it caused a batch that is here is in its ring by now, though it may
   // not have been when that ring was looked at. Once a look finds nothing, all of it is here.
   int looks = 0;
   while (looks < kLooksMax && TakeArrived()) ++looks;
@@ -260,7 +263,7 @@ bool Exchange::Receive(Handler& handler) {
   if (!any && asking_.empty()) return false;
   figures_.waiting_max = std::max(figures_.waiting_max, returned_.size() + waiting());
   RunNotices();
-  for (const auto& [shard, parcel] : returned_) TakeBack(shard, parcel, handler);
+  for (const auto& [shard, batch] : returned_) TakeBack(shard, batch, handler);
   returned_.clear();
   ServeWaiting(handler);
   return any;

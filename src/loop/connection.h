@@ -101,7 +101,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   std::vector<Buffer*> AsideBlocks();
   // Those parsed last, of so many bytes of the input, have been executed.
   void Consume(size_t wire_bytes, size_t command_count) {
-    // A value, or a parcel, may have taken all there was.
+    // A value, or a batch, may have taken all there was.
     if (!input_.empty()) input_.Consume(wire_bytes);
     if (aside_ != nullptr && command_count > 0) [[unlikely]]
       aside_.reset();

@@ -36,7 +36,7 @@ void RemoteRequests::Join(World* world, std::vector<Exchange*>* exchanges) {
 bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& command, Argv argv,
                           const KeyRef& hint, Buffer* block) {
   Session& session = connection.session();
-  Parcel::Request* const request =
+  RemoteBatch::Request* const request =
       block == nullptr ? exchange_->Add(shard, argv) : exchange_->AddWhole(shard, argv, block);
   if (request == nullptr) return false;
   connection.sent_to = shard;
@@ -92,16 +92,16 @@ void RemoteRequests::RetryStalled() {
 
 // --- Commands of other shards' clients
 
-bool RemoteRequests::IsObservedHere(const Parcel::Request& request) {
+bool RemoteRequests::IsObservedHere(const RemoteBatch::Request& request) {
   visitor_.db = request.db;
   return !shard_->exclusive() &&
          IsObserved(shard_->services(), visitor_, *request.command, request.args);
 }
 
 // As CommandBatch::Prefetch does for the commands of the shard's own clients.
-[[gnu::flatten]] void RemoteRequests::Prefetch(Parcel::Iterator first, size_t count) const {
+[[gnu::flatten]] void RemoteRequests::Prefetch(RemoteBatch::Iterator first, size_t count) const {
   const Keyspace& keyspace = shard_->keyspace();
-  std::array<const Parcel::Request*, kPrefetchedMax> requests;
+  std::array<const RemoteBatch::Request*, kPrefetchedMax> requests;
   size_t key_count = 0;
   bool has_parts = false;
   for (size_t i = 0; i < count; ++i, ++first) {
@@ -122,69 +122,69 @@ bool RemoteRequests::IsObservedHere(const Parcel::Request& request) {
   parts.Finish();
 }
 
-bool RemoteRequests::Serve(Parcel& parcel) {
+bool RemoteRequests::Serve(RemoteBatch& batch) {
   shard_->BeginBatch();
   const LongCommand::MustFinish must_finish(long_command_);
   const bool observed = AnybodyObserves(shard_->services());
   const Buffer& replies = visitor_.replies.bytes();
-  visitor_.replies.bytes().Swap(parcel.replies);
-  parcel.reply_ends.resize(parcel.size());
-  Parcel::Iterator next = parcel.begin();
-  for (size_t i = 0; i < parcel.served; ++i) ++next;  // it was stopped before
-  for (size_t prefetched = parcel.served;
-       parcel.served < parcel.size() && replies.size() < Parcel::kRepliesMax; ++parcel.served) {
-    if (parcel.served == prefetched) {
-      prefetched = std::min(parcel.size(), parcel.served + kPrefetchedMax);
-      if (prefetched > parcel.served + 1) Prefetch(next, prefetched - parcel.served);
+  visitor_.replies.bytes().Swap(batch.replies);
+  batch.reply_ends.resize(batch.size());
+  RemoteBatch::Iterator next = batch.begin();
+  for (size_t i = 0; i < batch.served; ++i) ++next;  // it was stopped before
+  for (size_t prefetched = batch.served;
+       batch.served < batch.size() && replies.size() < RemoteBatch::kRepliesMax; ++batch.served) {
+    if (batch.served == prefetched) {
+      prefetched = std::min(batch.size(), batch.served + kPrefetchedMax);
+      if (prefetched > batch.served + 1) Prefetch(next, prefetched - batch.served);
     }
     if (observed && IsObservedHere(*next)) [[unlikely]] {
       borrower_->WantAll();
       break;
     }
     if (!MustBeLate(*next)) [[likely]] {
-      ServeOne(visitor_, parcel, *next);
-    } else if (!MakeLate(parcel, *next)) {
+      ServeOne(visitor_, batch, *next);
+    } else if (!MakeLate(batch, *next)) {
       break;
     }
-    parcel.reply_ends[parcel.served] = replies.size();
+    batch.reply_ends[batch.served] = replies.size();
     ++next;
   }
-  visitor_.replies.bytes().Swap(parcel.replies);
-  HoldServed(parcel);
-  return parcel.served == parcel.size();
+  visitor_.replies.bytes().Swap(batch.replies);
+  HoldServed(batch);
+  return batch.served == batch.size();
 }
 
-void RemoteRequests::HoldServed(Parcel& parcel) {
+void RemoteRequests::HoldServed(RemoteBatch& batch) {
   log_->HandOver();
   exchange_->set_log_position(log_->awaited());
   if (groups_ == nullptr) return;
   if (const uint64_t ticket = groups_->EndRun(false); ticket != 0) {
-    parcel.tickets.push_back(ticket & ~CommitWaits::kTicketBit);
+    batch.tickets.push_back(ticket & ~CommitWaits::kTicketBit);
   }
   groups_->HandOver();
 }
 
-[[gnu::flatten]] void RemoteRequests::Deliver(Parcel& parcel) {
-  const char* const replies = parcel.replies.data();
+[[gnu::flatten]] void RemoteRequests::Deliver(RemoteBatch& batch) {
+  const char* const replies = batch.replies.data();
   size_t from = 0;
-  Parcel::Iterator next = parcel.whole == nullptr ? parcel.begin() : parcel.whole->begin();
-  for (size_t i = 0; i < parcel.told; ++i) ++next;
-  for (size_t i = parcel.told; i < parcel.served; ++i, ++next) {
-    const Parcel::Request& request = *next;
-    const size_t end = parcel.reply_ends[i];
+  RemoteBatch::Iterator next = batch.whole == nullptr ? batch.begin() : batch.whole->begin();
+  for (size_t i = 0; i < batch.told; ++i) ++next;
+  for (size_t i = batch.told; i < batch.served; ++i, ++next) {
+    const RemoteBatch::Request& request = *next;
+    const size_t end = batch.reply_ends[i];
     const std::string_view reply(replies + from, request.wants_reply ? end - from : 0);
     from = end;
-    if (request.late && !parcel.late) [[unlikely]]
+    if (request.late && !batch.late) [[unlikely]]
       continue;
     auto& connection = *static_cast<Connection*>(request.origin);
-    if (parcel.in_doubt) [[unlikely]]
+    if (batch.in_doubt) [[unlikely]]
       connection.Kill();
     const bool has_moved = request.moved_slot != kNoSlot;
     if (has_moved && forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
     Answer(connection, request.slot, reply);
   }
   const Services& services = shard_->services();
-  for (const Parcel::Noted& noted : parcel.noted) {
+  for (const RemoteBatch::Noted& noted : batch.noted) {
     auto& connection = *static_cast<Connection*>(noted.request->origin);
     (services.*noted.log)
         ->Add(noted.request->args, 0, shard_->now().value() / 1000, noted.amount,
@@ -192,8 +192,9 @@ void RemoteRequests::HoldServed(Parcel& parcel) {
   }
 }
 
-void RemoteRequests::TakeNoted(Session& visitor, Parcel* parcel, const Parcel::Request& request) {
-  for (const auto& [log, amount] : visitor.noted) parcel->noted.push_back({&request, log, amount});
+void RemoteRequests::TakeNoted(Session& visitor, RemoteBatch* batch,
+                               const RemoteBatch::Request& request) {
+  for (const auto& [log, amount] : visitor.noted) batch->noted.push_back({&request, log, amount});
   visitor.noted.clear();
 }
 
@@ -228,7 +229,7 @@ bool RemoteRequests::BeginSleep() {
 
 // --- Those that are late
 
-bool RemoteRequests::MustBeLateNow(const Parcel::Request& request) {
+bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
   if (late_clients_.contains(request.client.value()) || AwaitsHandOver(request)) return true;
   visitor_.db = request.db;
   return shard_->MustStandBack(visitor_, *request.command, request.args) ||
@@ -236,23 +237,23 @@ bool RemoteRequests::MustBeLateNow(const Parcel::Request& request) {
           shard_->IsLong(visitor_, *request.command, request.args));
 }
 
-bool RemoteRequests::AwaitsHandOver(const Parcel::Request& request) const {
+bool RemoteRequests::AwaitsHandOver(const RemoteBatch::Request& request) const {
   if (groups_ == nullptr || !groups_->pausing()) return false;
   return request.key.text.data() == nullptr || groups_->IsPaused(request.key.partition);
 }
 
-bool RemoteRequests::MakeLate(const Parcel& parcel, Parcel::Request& request) {
+bool RemoteRequests::MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request) {
   if (late_.size() >= kLateMax) return false;
   ++late_clients_[request.client.value()];
-  late_.push_back(exchange_->TakeOut(parcel, request));
+  late_.push_back(exchange_->TakeOut(batch, request));
   return true;
 }
 
 bool RemoteRequests::RunNextLate() {
   // Within a command that yields they wait for its end.
   if (late_.empty() || shard_->yielding() || running_late_) return false;
-  Parcel& parcel = *late_.front();
-  Parcel::Request& request = *parcel.begin();
+  RemoteBatch& batch = *late_.front();
+  RemoteBatch::Request& request = *batch.begin();
   // A command of another shard's that has borrowed this one may have locked its keys.
   late_visitor_.db = request.db;
   if (shard_->MustStandBack(late_visitor_, *request.command, request.args)) return false;
@@ -263,10 +264,10 @@ bool RemoteRequests::RunNextLate() {
   }
   running_late_ = true;
   shard_->BeginBatch();
-  late_visitor_.replies.bytes().Swap(parcel.replies);
-  ServeOne(late_visitor_, parcel, request);
-  late_visitor_.replies.bytes().Swap(parcel.replies);
-  parcel.reply_ends.assign(1, parcel.replies.size());
+  late_visitor_.replies.bytes().Swap(batch.replies);
+  ServeOne(late_visitor_, batch, request);
+  late_visitor_.replies.bytes().Swap(batch.replies);
+  batch.reply_ends.assign(1, batch.replies.size());
   running_late_ = false;
   return true;
 }

@@ -4,7 +4,7 @@
 // and others' that run here (engine/exchange.h).
 //
 // A request that takes long, or must stand back from a locked key, would keep all that lies behind
-// it in its parcel waiting. It is taken out: it runs between parcels, and is answered by a parcel of
+// it in its batch waiting. It is taken out: it runs between batches, and is answered by a batch of
 // its own. So is whatever comes behind it from the same client.
 
 #include <cstddef>
@@ -65,17 +65,17 @@ class RemoteRequests final : private Exchange::Handler {
   // others wake this one, until ShardBorrower::EndSleep.
   bool BeginSleep();
   bool has_late() const { return !late_.empty(); }
-  // Runs the first of those that were taken out of their parcels; false if it may not run yet.
+  // Runs the first of those that were taken out of their batches; false if it may not run yet.
   bool RunNextLate();
   bool running_late() const { return running_late_; }
   // Sends its reply.
   void AnswerLate();
 
  private:
-  bool Serve(Parcel& parcel) override;
-  void Deliver(Parcel& parcel) override;
-  // Runs one request of a parcel as `visitor`; its reply goes behind those before it.
-  void ServeOne(Session& visitor, Parcel& parcel, Parcel::Request& request) {
+  bool Serve(RemoteBatch& batch) override;
+  void Deliver(RemoteBatch& batch) override;
+  // Runs one request of a batch as `visitor`; its reply goes behind those before it.
+  void ServeOne(Session& visitor, RemoteBatch& batch, RemoteBatch::Request& request) {
     visitor.db = request.db;
     visitor.id = request.client;
     visitor.protocol = request.protocol;
@@ -86,30 +86,30 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.ipv6 = request.ipv6;
     visitor.forward_round = request.forward_round;
     if (request.whole) [[unlikely]]
-      shard_->keyspace().OfferRequest(parcel.request_block());
+      shard_->keyspace().OfferRequest(batch.request_block());
     const int moved_slot = shard_->Serve(visitor, *request.command, request.args, request.key);
     if (moved_slot != kNoSlot) [[unlikely]]
       request.moved_slot = static_cast<int16_t>(moved_slot);
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(nullptr);
     if (!visitor.noted.empty()) [[unlikely]]
-      TakeNoted(visitor, &parcel, request);
+      TakeNoted(visitor, &batch, request);
   }
-  static void TakeNoted(Session& visitor, Parcel* parcel, const Parcel::Request& request);
-  void Prefetch(Parcel::Iterator first, size_t count) const;
+  static void TakeNoted(Session& visitor, RemoteBatch* batch, const RemoteBatch::Request& request);
+  void Prefetch(RemoteBatch::Iterator first, size_t count) const;
   // Somebody here must hear of what it does.
-  bool IsObservedHere(const Parcel::Request& request);
-  bool MustBeLate(const Parcel::Request& request) {
+  bool IsObservedHere(const RemoteBatch::Request& request);
+  bool MustBeLate(const RemoteBatch::Request& request) {
     return (!late_clients_.empty() || shard_->keyspace().keys_are_locked() ||
             request.command->Has(kMayYield) || (groups_ != nullptr && groups_->pausing())) &&
            MustBeLateNow(request);
   }
-  bool MustBeLateNow(const Parcel::Request& request);
+  bool MustBeLateNow(const RemoteBatch::Request& request);
   // Another node of the cluster is about to serve the key.
-  bool AwaitsHandOver(const Parcel::Request& request) const;
-  bool MakeLate(const Parcel& parcel, Parcel::Request& request);
+  bool AwaitsHandOver(const RemoteBatch::Request& request) const;
+  bool MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request);
   // What was just served goes back when log and groups have come as far as its replies tell.
-  void HoldServed(Parcel& parcel);
+  void HoldServed(RemoteBatch& batch);
 
   Shard* shard_;
   ShardAof* log_;
@@ -120,13 +120,13 @@ class RemoteRequests final : private Exchange::Handler {
   NodeForwarder* forwarder_ = nullptr;      // null: nothing is forwarded
   std::unique_ptr<Exchange> exchange_;
   ReplyQueue::Spares spare_slots_;
-  std::vector<Connection*> stalled_;  // wait for room in the parcels to another shard
+  std::vector<Connection*> stalled_;  // wait for room in the batches to another shard
   // They stand in for the clients whose requests run here.
   Session visitor_;
   Session late_visitor_;
-  // Requests that were taken out of their parcels, in order; the first may be running. And how many
+  // Requests that were taken out of their batches, in order; the first may be running. And how many
   // there are of each client.
-  std::deque<std::unique_ptr<Parcel>> late_;
+  std::deque<std::unique_ptr<RemoteBatch>> late_;
   std::unordered_map<uint64_t, size_t> late_clients_;
   bool running_late_ = false;
 };

@@ -184,7 +184,7 @@ void ShardLoop::BeginTurn() {
   if (group_ == nullptr) {
     shard_->EndDueWaits();
   } else {
-    ReceiveParcels();
+    ReceiveBatches();
     if (groups_ != nullptr && groups_->TakeRelease()) ReleaseHeld();
   }
   if (forwarder_ != nullptr) forwarder_->TakeReplies();
@@ -224,7 +224,7 @@ EventLoop::Wait ShardLoop::NextWait() {
   bool busy = !ready_.empty() || background_work_ || background_steps_ ||
               limits_.anybody_waits_for_room() || log_.HasNews() ||
               idle_spin_.ShouldSpin(shard_->clock().MonoNs(), options_->busy_poll_us * kNsPerUs);
-  if (groups_ != nullptr) busy |= groups_->HasLetters();
+  if (groups_ != nullptr) busy |= groups_->HasMessages();
   if (replication_.has_replicas() && !busy) [[unlikely]]
     busy = !replication_.BeginSleep();
   if (forwarder_ != nullptr && !busy) busy = forwarder_->has_news();

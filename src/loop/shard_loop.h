@@ -45,8 +45,8 @@ namespace torc {
 class ShardLoop;
 
 // The shards of a process that has several.
-struct ShardGroup {
-  ShardGroup(size_t shard_count, bool spin)
+struct ShardPool {
+  ShardPool(size_t shard_count, bool spin)
       : world(shard_count, spin, [this](size_t shard) { Wake(shard); }) {}
   void Wake(size_t shard);
 
@@ -72,7 +72,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
 
   // --- Several shards (shard_loop_peers.cc)
   // Before Run, when the group's shards and loops are there. The group must outlive the loop.
-  void Join(ShardGroup* group);
+  void Join(ShardPool* group);
   // When no thread runs any more: sessions that the others know may end.
   void Part();
   // Runs `work` on this thread with all shards lent to it, soon. From this thread, at any time.
@@ -123,7 +123,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
 
   // --- Several shards
   // Between the event loop and the execute phase.
-  void ReceiveParcels();
+  void ReceiveBatches();
   // Another shard may have this one for a while. Who is yet to be served is ready again then.
   void LendIfAsked();
   void RunBorrowed();
@@ -157,7 +157,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   // The command that yielded is done: who stood back is served.
   void EndYield();
   void RetryStoodBack();
-  // Requests of other shards' clients that were taken out of their parcels.
+  // Requests of other shards' clients that were taken out of their batches.
   void RunLate();
 
   // A command takes so long, or yields, so that others are served within it: from now on it alone is
@@ -203,7 +203,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
 
   cluster::ShardGroups* groups_ = nullptr;    // null: this is no cluster's node
   std::unique_ptr<NodeForwarder> forwarder_;  // null: its clients are told where to go
-  ShardGroup* group_ = nullptr;               // null: there is one shard
+  ShardPool* group_ = nullptr;                // null: there is one shard
   bool process_work_asked_ = false;
   bool reborrowing_ = false;   // a command that yielded waits for the shards it had
   int64_t work_began_ns_ = 0;  // since then this thread has served nobody else

@@ -9,11 +9,11 @@
 
 namespace torc {
 
-void ShardGroup::Wake(size_t shard) {
+void ShardPool::Wake(size_t shard) {
   loops[shard]->loop().Wake();
 }
 
-void ShardLoop::Join(ShardGroup* group) {
+void ShardLoop::Join(ShardPool* group) {
   group_ = group;
   borrower_.Join(&group->world, &group->shards);
   remote_.Join(&group->world, &group->exchanges);
@@ -31,7 +31,7 @@ void ShardLoop::Part() {
   group_ = nullptr;
 }
 
-void ShardLoop::ReceiveParcels() {
+void ShardLoop::ReceiveBatches() {
   borrower_.EndSleep();
   const bool received = remote_.Receive();
   if (received) log_.SeeOthers();

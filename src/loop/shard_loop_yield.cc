@@ -3,7 +3,7 @@
 // client's next command.
 //
 // With several shards only what runs at its client's own shard or over borrowed ones, or was taken
-// out of its parcel, yields. Shards that were borrowed are given back meanwhile, and the next turn
+// out of its batch, yields. Shards that were borrowed are given back meanwhile, and the next turn
 // among those who want shards is waited for: so the shards are everybody's in between, and know for
 // themselves which of their keys are locked. A shard whose command yields lends itself as always;
 // who has borrowed it stands back from its locked keys.

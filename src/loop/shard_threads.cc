@@ -28,7 +28,7 @@ ShardThreads::ShardThreads(const Parts& parts)
 
 StatusOr<std::unique_ptr<ShardThreads>> ShardThreads::Create(const Parts& parts) {
   std::unique_ptr<ShardThreads> out(new ShardThreads(parts));
-  ShardGroup& group = out->group_;
+  ShardPool& group = out->group_;
   group.exchanges.resize(parts.count);
   group.shards.push_back(parts.first_shard);
   group.loops.push_back(parts.first_loop);

@@ -2,19 +2,19 @@
 
 // What a shard's thread and the consensus thread say to one another. Replicas live on the consensus
 // thread, so that a command that runs for a second causes no failover; the data lives on shards.
-// Each direction is a mailbox: a turn's letters are put in at once and taken out at once.
+// Each direction is a mailbox: a turn's messages are put in at once and taken out at once.
 //
-// A reign, as the letters tell it:
+// A term, as the messages tell it:
 //
 //   consensus              shard
 //   kApply …        ──▶    committed entries of other primaries go into the copies
 //   kLead           ──▶    the partition is served from now on
 //                   ◀──    kPropose …: units that were executed, each with a number that grows
-//   kCommitted      ──▶    units up to this number are agreed on: replies leave
+//   kCommitted      ──▶    units up to this number are committed: replies leave
 //   kPause          ──▶    another node is to take over: requests wait from now on
 //                   ◀──    kPaused: behind all that was executed
-//   kFollow         ──▶    the reign is over; the partition is served no more
-//                   ◀──    kStopped: no proposal of that reign follows
+//   kFollow         ──▶    the term is over; the partition is served no more
+//                   ◀──    kStopped: no proposal of that term follows
 //   kUndoAfter      ──▶    units beyond this number were given up: their changes are taken back
 //   kApply …        ──▶
 
@@ -31,7 +31,7 @@
 #include "base/ids.h"
 #include "base/shared_bytes.h"
 #include "cluster/ids.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "node/shard/unit_codec.h"
 #include "node/transfer/partition_state.h"
 
@@ -40,7 +40,7 @@ namespace torc::cluster {
 // Number of a unit of effects, or of a read, of one shard.
 using UnitNumber = uint64_t;
 
-// A user's rules or a library of functions, by the name of a SharedText.
+// A user's rules or a library of functions, by the name of a MetadataRecord.
 struct SharedChange {
   std::string name{};
   std::optional<std::string> text{};  // nothing: it was removed
@@ -55,7 +55,7 @@ struct ToShard {
     kPause,       // term
     kResume,      // the hand-over was given up
     kFollow,      //
-    kUndoAfter,   // number; units that are not agreed on, beyond it
+    kUndoAfter,   // number; units that are not committed, beyond it
     kCommitted,   // number
     kKeptByAll,   // number: units up to it have come to all copies
     kReadsDone,   // number: reads up to it may be answered
@@ -67,10 +67,10 @@ struct ToShard {
     kText,        // change: of another node's client, or of before this process began
     kTextKept,    // number: of a change here, which the cluster has now
     kTextFailed,  // number: the same, but nobody knows whether it ever will
-    kPicture,     // picture
+    kClusterMap,  // cluster map
     kKeysKept,    // more batches of available keys are safe, or answered
-    kMayPublish,  // NodeBoard::messages_out has room again
-    kMayWrite,    // NodeBoard::window has room again
+    kMayPublish,  // SharedNodeState::messages_out has room again
+    kMayWrite,    // SharedNodeState::window has room again
     kRoom,  // term: a node; number, signed: its room for the keys served here (shared_eviction.h)
     kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
     kSeed,       // number: the cluster's hash seed, which the node has just learned
@@ -83,31 +83,31 @@ struct ToShard {
   UnitNumber number = 0;
   SharedBytes unit{};
   std::vector<std::string> payloads{};
-  std::unique_ptr<ClusterPicture> picture{};
+  std::unique_ptr<ClusterMap> cluster_map{};
   std::unique_ptr<SharedChange> change{};
   std::unique_ptr<LoadedPartition> loaded{};
   std::optional<DbIndex> db{};  // nothing: all
 };
 
-// What a letter holds until the shard has handled it, if there may be many like it.
-inline uint64_t BacklogBytesOf(const ToShard& letter) {
-  return letter.kind == ToShard::Kind::kApply ? sizeof(ToShard) + letter.unit.size() : 0;
+// What a message holds until the shard has handled it, if there may be many like it.
+inline uint64_t BacklogBytesOf(const ToShard& message) {
+  return message.kind == ToShard::Kind::kApply ? sizeof(ToShard) + message.unit.size() : 0;
 }
 
 struct ToConsensus {
   enum class Kind : uint8_t {
-    kPropose,   // term, number; unit, or uncut, which IncomingLetters makes parts of
+    kPropose,   // term, number; unit, or uncut, which IncomingMessages makes parts of
     kRead,      // term, number: is this still the primary?
     kAwaitAll,  // term, number: of a unit that all copies are to have, as far as they can be reached
     kPublish,   // payload: EncodeMessage
     kPaused,    // term
     kStopped,
-    kSaveBegan,        // number: of the request; the state has the units before this letter
+    kSaveBegan,        // number: of the request; the state has the units before this message
     kSaved,            // number; state, or null if it was given up
     kCheckpointBegan,  // number; payload: why not, if it did not
     kCheckpointMade,   // number; term: the file's bytes; payload: what failed
     kText,             // number, change: a client of this shard made it
-    kWish,             // wish
+    kAdminRequest,     // admin_request
     kCheckCopy,        // a kCurrent of now is wanted
     kSurveyed,  // number: the version of a policy that is to change; payload: an objection, or none
     kFlush,     // flush
@@ -120,7 +120,7 @@ struct ToConsensus {
   SharedBytes unit{};
   std::string payload{};
   std::unique_ptr<SharedChange> change{};
-  std::unique_ptr<ClusterWish> wish{};
+  std::unique_ptr<AdminRequest> admin_request{};
   std::unique_ptr<PartitionState> state{};
   std::shared_ptr<RemoteFlush> flush{};
   std::unique_ptr<UncutValue> uncut{};
@@ -133,37 +133,37 @@ void ReleaseRoom(std::vector<Item>* items) {
   if (items->empty()) *items = std::vector<Item>();
 }
 
-template <typename Letter>
+template <typename Message>
 class Mailbox {
  public:
-  // Leaves `letters` empty. True if the box was: then its owner has to be woken.
-  bool Put(std::vector<Letter>* letters) {
+  // Leaves `messages` empty. True if the box was: then its owner has to be woken.
+  bool Put(std::vector<Message>* messages) {
     const std::lock_guard lock(mutex_);
-    const bool was_empty = letters_.empty();
+    const bool was_empty = messages_.empty();
     if (was_empty) {
-      letters_.swap(*letters);
+      messages_.swap(*messages);
     } else {
-      letters_.insert(letters_.end(), std::make_move_iterator(letters->begin()),
-                      std::make_move_iterator(letters->end()));
+      messages_.insert(messages_.end(), std::make_move_iterator(messages->begin()),
+                       std::make_move_iterator(messages->end()));
     }
-    letters->clear();
+    messages->clear();
     return was_empty;
   }
-  // `letters` must be empty.
-  void Take(std::vector<Letter>* letters) {
+  // `messages` must be empty.
+  void Take(std::vector<Message>* messages) {
     const std::lock_guard lock(mutex_);
-    letters_.swap(*letters);
+    messages_.swap(*messages);
   }
   void ReleaseRoom() {
     const std::lock_guard lock(mutex_);
-    cluster::ReleaseRoom(&letters_);
+    cluster::ReleaseRoom(&messages_);
   }
 
-  std::atomic<uint64_t> taken_bytes = 0;  // BacklogBytesOf all letters that were handled
+  std::atomic<uint64_t> taken_bytes = 0;  // BacklogBytesOf all messages that were handled
 
  private:
   std::mutex mutex_;
-  std::vector<Letter> letters_;
+  std::vector<Message> messages_;
 };
 
 // A shard as the consensus thread reaches it.

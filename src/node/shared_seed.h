@@ -14,7 +14,7 @@
 namespace torc::cluster {
 
 // Tells it to a shard. `secret`: cluster-secret, without which clients cannot compute the seed.
-inline ToShard SeedLetter(uint64_t cluster_id, std::string_view secret) {
+inline ToShard SeedMessage(uint64_t cluster_id, std::string_view secret) {
   std::string text = "torc hash seed";
   ByteWriter writer(&text);
   writer.U64(cluster_id);

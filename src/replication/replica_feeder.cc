@@ -11,7 +11,7 @@
 namespace torc {
 namespace {
 
-using Phase = ReplicaState::Phase;
+using Phase = ReplicaSession::Phase;
 
 // What a turn gives one replica, and what it may leave unread before it gets more.
 constexpr size_t kTurnBytesMax = size_t{64} << 10;
@@ -45,7 +45,7 @@ bool ReplicaFeeder::Feed(const UnreadBytes& unread_bytes) {
 }
 
 bool ReplicaFeeder::FeedOne(Session& session, size_t grown_bytes) {
-  ReplicaState& replica = *session.replica;
+  ReplicaSession& replica = *session.replica;
   session.reply_mode = ReplyMode::kOff;  // a reply would stand in the middle of the stream
   if (replica.phase == Phase::kGetsCopy) return SendCopy(session, replica);
   if (replica.phase != Phase::kFollows || replica.position == stream_->end()) return false;
@@ -54,7 +54,7 @@ bool ReplicaFeeder::FeedOne(Session& session, size_t grown_bytes) {
 }
 
 // Says how long the copy is, or what will stand behind it if that is not known yet.
-bool ReplicaFeeder::BeginCopy(Session& session, ReplicaState& replica, bool is_whole) {
+bool ReplicaFeeder::BeginCopy(Session& session, ReplicaSession& replica, bool is_whole) {
   const FirstCopy& copy = *replica.copy;
   if (!is_whole && (!replica.takes_marked_copy || copy.written_bytes.load() == 0)) return false;
   auto file = disk_->Open(copy.path, Disk::Mode::kRead);
@@ -74,7 +74,7 @@ bool ReplicaFeeder::BeginCopy(Session& session, ReplicaState& replica, bool is_w
   return true;
 }
 
-bool ReplicaFeeder::SendCopy(Session& session, ReplicaState& replica) {
+bool ReplicaFeeder::SendCopy(Session& session, ReplicaSession& replica) {
   const FirstCopy& copy = *replica.copy;
   const FirstCopy::State state = copy.state.load();  // first: then all of it is written
   const bool is_whole = state == FirstCopy::State::kWhole;
@@ -103,16 +103,16 @@ bool ReplicaFeeder::SendCopy(Session& session, ReplicaState& replica) {
   return true;
 }
 
-void ReplicaFeeder::EndCopy(Session& session, ReplicaState& replica) {
+void ReplicaFeeder::EndCopy(Session& session, ReplicaSession& replica) {
   session.replies.bytes().Append(replica.copy_mark);
   replica.copy_file.reset();
   replica.copy.reset();
   // It looks for the mark at the end of what it has read: nothing may follow before it has found it.
   replica.phase = replica.copy_mark.empty() ? Phase::kFollows : Phase::kLoadsCopy;
-  if (replica.wants != ReplicaState::Wants::kAll) session.close_after_reply = true;
+  if (replica.wants != ReplicaSession::Wants::kAll) session.close_after_reply = true;
 }
 
-bool ReplicaFeeder::HasMore(const ReplicaState& replica) const {
+bool ReplicaFeeder::HasMore(const ReplicaSession& replica) const {
   if (replica.phase == Phase::kFollows) return replica.position < stream_->end();
   if (replica.phase != Phase::kGetsCopy) return false;
   const FirstCopy& copy = *replica.copy;

@@ -47,10 +47,10 @@ class ReplicaFeeder {
 
  private:
   bool FeedOne(Session& session, size_t grown_bytes);
-  bool HasMore(const ReplicaState& replica) const;
-  bool SendCopy(Session& session, ReplicaState& replica);
-  bool BeginCopy(Session& session, ReplicaState& replica, bool is_whole);
-  void EndCopy(Session& session, ReplicaState& replica);
+  bool HasMore(const ReplicaSession& replica) const;
+  bool SendCopy(Session& session, ReplicaSession& replica);
+  bool BeginCopy(Session& session, ReplicaSession& replica, bool is_whole);
+  void EndCopy(Session& session, ReplicaSession& replica);
 
   Outbox* outbox_;
   const size_t shard_;

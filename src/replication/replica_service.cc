@@ -11,8 +11,8 @@
 namespace torc {
 namespace {
 
-using Phase = ReplicaState::Phase;
-using Wants = ReplicaState::Wants;
+using Phase = ReplicaSession::Phase;
+using Wants = ReplicaSession::Wants;
 
 constexpr std::string_view kPing = "*1\r\n$4\r\nPING\r\n";
 
@@ -41,8 +41,8 @@ ReplicaService::~ReplicaService() {
 void ReplicaService::Serve(Session& session, const Services& home,
                            const ReplicationControl::Request& request, bool is_kept,
                            ReplyWriter& reply) {
-  if (session.replica == nullptr) session.replica = std::make_unique<ReplicaState>();
-  ReplicaState& replica = *session.replica;
+  if (session.replica == nullptr) session.replica = std::make_unique<ReplicaSession>();
+  ReplicaSession& replica = *session.replica;
   if (replica.phase != Phase::kGreets) return;  // once is enough
   replica.heard_ms = parts_.services->process->clock->WallMs();
   replica.knows_places = !request.id.empty();
@@ -58,7 +58,7 @@ void ReplicaService::Serve(Session& session, const Services& home,
 // Whether all that it lacks is still there: then it gets that, and no copy.
 bool ReplicaService::Continue(Session& session, const ReplicationControl::Request& request,
                               ReplyWriter& reply) {
-  ReplicaState& replica = *session.replica;
+  ReplicaSession& replica = *session.replica;
   // What it asks for is the first byte that it lacks, from 1 on.
   const uint64_t position = request.position > 0 ? static_cast<uint64_t>(request.position) - 1 : 0;
   const bool is_ours = request.position > 0 && parts_.history->Holds(request.id, position);
@@ -168,7 +168,7 @@ void ReplicaService::BeginCopy() {
 }
 
 void ReplicaService::GiveCopy(Session& session) {
-  ReplicaState& replica = *session.replica;
+  ReplicaSession& replica = *session.replica;
   ++full_copies_;
   replica.phase = Phase::kGetsCopy;
   replica.heard_ms = parts_.services->process->clock->WallMs();
@@ -241,7 +241,7 @@ void ReplicaService::RemoveOldCopies() {
 // A replica acknowledges nothing while it loads its copy, but sends newlines. One that has asked by
 // SYNC, or for the copy alone, never speaks.
 bool ReplicaService::IsSilent(const Session& session, int64_t now_ms) const {
-  const ReplicaState& replica = *session.replica;
+  const ReplicaSession& replica = *session.replica;
   const int64_t timeout_ms = parts_.options->timeout_s * kMsPerS;
   if (!replica.knows_places || replica.wants != Wants::kAll) return false;
   if (now_ms - replica.heard_ms <= timeout_ms) return false;
@@ -251,7 +251,7 @@ bool ReplicaService::IsSilent(const Session& session, int64_t now_ms) const {
 }
 
 void ReplicaService::LookAt(Session& session, int64_t now_ms) {
-  ReplicaState& replica = *session.replica;
+  ReplicaSession& replica = *session.replica;
   // Its time counts from the end of its copy.
   if (replica.phase == Phase::kGetsCopy) replica.heard_ms = now_ms;
   if (IsSilent(session, now_ms)) {
@@ -277,13 +277,13 @@ void ReplicaService::LookAt(Session& session, int64_t now_ms) {
 void ReplicaService::EveryTick(int64_t now_ms) {
   RemoveOldCopies();
   if (replicas_.empty()) return;
-  if (const ReplicaState* least = LeastCopied()) {
+  if (const ReplicaSession* least = LeastCopied()) {
     least->copy->log.Note("Copying to a replica", CopyProgress(*least));
   }
   const bool says_blank = now_ms - blank_ms_ >= kMsPerS;
   if (says_blank) blank_ms_ = now_ms;
   for (Session* session : std::vector<Session*>(replicas_)) {
-    const ReplicaState& replica = *session->replica;
+    const ReplicaSession& replica = *session->replica;
     const bool waits = replica.phase == Phase::kAwaitsCopy ||
                        (replica.phase == Phase::kGetsCopy && replica.copy_file == nullptr);
     // It would take silence for the end.
@@ -302,17 +302,17 @@ void ReplicaService::PingAll(int64_t now_ms) {
 
 // --- What is told of them
 
-const ReplicaState* ReplicaService::LeastCopied() const {
-  const ReplicaState* least = nullptr;
+const ReplicaSession* ReplicaService::LeastCopied() const {
+  const ReplicaSession* least = nullptr;
   for (const Session* session : replicas_) {
-    const ReplicaState& replica = *session->replica;
+    const ReplicaSession& replica = *session->replica;
     if (replica.phase != Phase::kGetsCopy || replica.copy == nullptr) continue;
     if (least == nullptr || replica.copy_bytes_sent < least->copy_bytes_sent) least = &replica;
   }
   return least;
 }
 
-Progress ReplicaService::CopyProgress(const ReplicaState& replica) const {
+Progress ReplicaService::CopyProgress(const ReplicaSession& replica) const {
   const bool is_being_made = replica.copy == copy_;
   return {.done = replica.copy_bytes_sent,
           .total = is_being_made ? job_->EstimatedBytes() : replica.copy->written_bytes.load(),
@@ -322,7 +322,7 @@ Progress ReplicaService::CopyProgress(const ReplicaState& replica) const {
 int64_t ReplicaService::CountGood(int64_t now_ms) const {
   const int64_t lag_max_ms = parts_.options->lag_max_s * kMsPerS;
   return std::count_if(replicas_.begin(), replicas_.end(), [=](const Session* session) {
-    const ReplicaState& replica = *session->replica;
+    const ReplicaSession& replica = *session->replica;
     return replica.phase == Phase::kFollows &&
            (lag_max_ms == 0 || now_ms - replica.heard_ms <= lag_max_ms);
   });
@@ -330,14 +330,14 @@ int64_t ReplicaService::CountGood(int64_t now_ms) const {
 
 int64_t ReplicaService::CountBeyond(uint64_t position, bool on_disk) const {
   return std::count_if(replicas_.begin(), replicas_.end(), [=](const Session* session) {
-    const ReplicaState& replica = *session->replica;
+    const ReplicaSession& replica = *session->replica;
     return replica.phase == Phase::kFollows &&
            (on_disk ? replica.on_disk : replica.acknowledged) >= position;
   });
 }
 
 ReplicaService::Address ReplicaService::AddressOf(const Session& session) const {
-  const ReplicaState& replica = *session.replica;
+  const ReplicaSession& replica = *session.replica;
   if (!replica.host.empty()) return {replica.host, replica.port};
   std::string peer = parts_.services->clients->TransportOf(session).peer_address;
   peer.resize(std::min(peer.size(), peer.rfind(':')));
@@ -364,7 +364,7 @@ void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
   int number = 0;
   std::optional<uint64_t> acknowledged;  // by all that follow
   for (const Session* session : replicas_) {
-    const ReplicaState& replica = *session->replica;
+    const ReplicaSession& replica = *session->replica;
     const Address address = AddressOf(*session);
     const bool follows = replica.phase == Phase::kFollows;
     if (follows)
@@ -377,7 +377,7 @@ void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
                static_cast<long long>(follows ? (now_ms - replica.heard_ms) / kMsPerS : 0)));
   }
   if (acknowledged) out.Field("repl_unacknowledged_bytes", parts_.stream->end() - *acknowledged);
-  if (const ReplicaState* least = LeastCopied()) {
+  if (const ReplicaSession* least = LeastCopied()) {
     out.Field("progress_copy_out", CopyProgress(*least).InfoValue());
   }
 }

@@ -101,8 +101,8 @@ class ReplicaService {
   void LookAt(Session& session, int64_t now_ms);
   Session* AwaitingCopy() const;
   // Of those that are being sent a copy, the one that has the least of it; null: there is none.
-  const ReplicaState* LeastCopied() const;
-  Progress CopyProgress(const ReplicaState& replica) const;
+  const ReplicaSession* LeastCopied() const;
+  Progress CopyProgress(const ReplicaSession& replica) const;
   int64_t MonoMs() const { return parts_.services->process->clock->MonoNs() / kNsPerMs; }
 
   Parts parts_;

@@ -250,8 +250,8 @@ bool Replication::EndLink(std::string_view address) {
 void Replication::Serve(Session& session, const Services& home, const Request& request,
                         ReplyWriter& reply) {
   if (parts_.gives_copies_only) {
-    const ReplicaState* const replica = session.replica.get();
-    if (replica == nullptr || replica->wants == ReplicaState::Wants::kAll) {
+    const ReplicaSession* const replica = session.replica.get();
+    if (replica == nullptr || replica->wants == ReplicaSession::Wants::kAll) {
       return reply.Error(
           "ERR A cluster's node has no replicas of this kind; it gives copies of what it leads "
           "(redis-cli --rdb)");
@@ -279,8 +279,8 @@ void Replication::Serve(Session& session, const Services& home, const Request& r
 
 Session* Replication::ReplicaFor(const Failover& failover, bool caught_up) const {
   for (Session* session : service_.replicas()) {
-    const ReplicaState& replica = *session->replica;
-    if (replica.phase != ReplicaState::Phase::kFollows) continue;
+    const ReplicaSession& replica = *session->replica;
+    if (replica.phase != ReplicaSession::Phase::kFollows) continue;
     const ReplicaService::Address address = service_.AddressOf(*session);
     const bool is_meant =
         failover.host.empty() || (address.host == failover.host && address.port == failover.port);

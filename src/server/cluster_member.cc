@@ -9,7 +9,7 @@ namespace torc {
 
 ClusterMember::ClusterMember(Parts parts)
     : parts_(std::move(parts)),
-      board_(static_cast<size_t>(parts_.options->partitions)),
+      shared_state_(static_cast<size_t>(parts_.options->partitions)),
       link_proof_(parts_.options->secret, parts_.options->name, parts_.entropy),
       available_(parts_.options->available_prefixes, parts_.options->name,
                  *parts_.shards[0].groups.commands),
@@ -21,7 +21,7 @@ ClusterMember::ClusterMember(Parts parts)
     groups.in = &ports_[i]->to_shard;
     groups.out = &ports_[i]->from_shard;
     groups.wake_consensus = [this] { consensus_.Wake(); };
-    groups.board = &board_;
+    groups.shared_state = &shared_state_;
     groups.link_proof = &link_proof_;
     groups.available = &available_;
     groups.now = cluster::BootNow;
@@ -49,7 +49,7 @@ cluster::Consensus::Parts ClusterMember::ConsensusParts() {
     ports_[i]->wake = [loop = parts_.shards[i].loop] { loop->Wake(); };
     parts.shards.push_back(ports_[i].get());
   }
-  parts.board = &board_;
+  parts.shared_state = &shared_state_;
   parts.link_proof = &link_proof_;
   parts.available = &available_;
   parts.user_edits = std::move(parts_.user_edits);
@@ -60,17 +60,17 @@ cluster::Consensus::Parts ClusterMember::ConsensusParts() {
 Status ClusterMember::Start() {
   TORC_RETURN_IF_ERROR(consensus_.Recover(
       [this](const std::string& path) { return groups_[0]->LoadBase(path); },
-      [this](cluster::ToShard letter) { groups_[0]->Recover(std::move(letter)); }));
+      [this](cluster::ToShard message) { groups_[0]->Recover(std::move(message)); }));
   groups_[0]->EndRecovery();
   TORC_RETURN_IF_ERROR(consensus_.Start(
       [this](const cluster::SharedChange& text) { groups_[0]->FollowText(text); }));
-  // A client may be quicker than the first picture: with an empty one its request waits for the next.
+  // A client may be quicker than the first cluster map: with an empty one its request waits for the next.
   for (size_t shard = 0;
        shard < std::min(groups_.size(), static_cast<size_t>(parts_.options->partitions)); ++shard) {
-    cluster::ToShard letter{.kind = cluster::ToShard::Kind::kPicture,
-                            .partition = PartitionId(static_cast<uint16_t>(shard))};
-    letter.picture = std::make_unique<ClusterPicture>();
-    groups_[0]->Recover(std::move(letter));
+    cluster::ToShard message{.kind = cluster::ToShard::Kind::kClusterMap,
+                             .partition = PartitionId(static_cast<uint16_t>(shard))};
+    message.cluster_map = std::make_unique<ClusterMap>();
+    groups_[0]->Recover(std::move(message));
   }
   return Status::Ok();
 }

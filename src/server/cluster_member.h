@@ -14,9 +14,9 @@
 #include "node/available/available_node.h"
 #include "node/driver/consensus.h"
 #include "node/link_proof.h"
-#include "node/node_board.h"
 #include "node/shard/shard_groups.h"
 #include "node/shard_link.h"
+#include "node/shared_node_state.h"
 
 namespace torc {
 
@@ -54,17 +54,17 @@ class ClusterMember {
   void Stop() { consensus_.Stop(); }
   cluster::ShardGroups& groups(size_t shard) { return *groups_[shard]; }
   const cluster::LinkProof& link_proof() const { return link_proof_; }
-  std::atomic<uint64_t>* commands_forwarded() { return &board_.commands_forwarded; }
+  std::atomic<uint64_t>* commands_forwarded() { return &shared_state_.commands_forwarded; }
   const cluster::AvailableNode& available() const { return available_; }
 
   // Any thread.
-  std::shared_ptr<const ClusterHealth> health() const { return board_.health.Get(); }
+  std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }
 
  private:
   cluster::Consensus::Parts ConsensusParts();
 
   Parts parts_;
-  cluster::NodeBoard board_;
+  cluster::SharedNodeState shared_state_;
   cluster::LinkProof link_proof_;
   cluster::AvailableNode available_;
   std::vector<std::unique_ptr<cluster::ShardPort>> ports_;

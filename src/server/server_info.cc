@@ -188,7 +188,7 @@ void Server::InfoShards(InfoWriter& out) {
                      ",parcels=%" PRIu64 ",queue=%zu,queue_max=%zu,slow_turns=%" PRIu64
                      ",hop_bytes=%" PRIu64,
                      calls, shard_loops_[i]->clients().size(), figures.requests_sent,
-                     figures.requests_served, figures.parcels_sent,
+                     figures.requests_served, figures.batches_sent,
                      shard_loops_[i]->exchange()->waiting(), figures.waiting_max,
                      shard_loops_[i]->figures().slow_turns, figures.bytes_served));
   }

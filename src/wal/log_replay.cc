@@ -99,7 +99,7 @@ Status LogReplay::TakeEntries(GroupId id, Group* group, ByteReader* reader) {
       ReadEntry(reader, &skipped_entry_);
       continue;
     }
-    std::vector<Entry>& entries = group->state.entries;
+    std::vector<LogEntry>& entries = group->state.entries;
     const uint64_t place = index - group->state.checkpoint.index - 1;
     if (place > group->live) return Contradiction(id, "an entry is missing");
     if (place == entries.size()) entries.emplace_back();
@@ -118,7 +118,7 @@ Status LogReplay::TakeCheckpoint(GroupId id, Group* group, ByteReader* reader) {
     return Contradiction(id, "a checkpoint lies behind its last entry");
   }
   const auto covered = static_cast<size_t>(checkpoint.index - before);
-  std::vector<Entry>& entries = group->state.entries;
+  std::vector<LogEntry>& entries = group->state.entries;
   // A witness has no data that they could belong to.
   const bool has_data = !group->state.checkpoint.membership.IsWitness(group->state.self);
   for (size_t i = 0; i < covered; ++i) {

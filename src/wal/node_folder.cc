@@ -16,7 +16,7 @@ constexpr std::string_view kNodeMagic = "TORCNODE";
 constexpr uint32_t kNodeFormat = 1;
 constexpr const char* kNodeName = "node";
 constexpr const char* kPlaceName = "place";
-constexpr size_t kNodeBytesMax = size_t{64} << 20;  // a founding record names up to 4096 nodes
+constexpr size_t kNodeBytesMax = size_t{64} << 20;  // a bootstrap record names up to 4096 nodes
 
 StatusOr<NodeState> DecodeNodeState(std::string_view bytes) {
   if (bytes.size() < 16 || !bytes.starts_with(kNodeMagic)) {

@@ -56,7 +56,7 @@ class Cursor {
     U8(vote.has_value() ? 1 : 0);
     if (vote.has_value()) OneMember(*vote);
   }
-  void OneEntry(const Entry& entry) {
+  void OneEntry(const LogEntry& entry) {
     U8(static_cast<uint8_t>(entry.kind));
     Varint(entry.term.value());
     Varint(entry.epoch.value());
@@ -116,7 +116,7 @@ void AppendRecord(const Write& write, Buffer* out) {
   if (has_checkpoint) AppendCheckpoint(write.checkpoint, out);
 }
 
-void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const Entry> entries,
+void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const LogEntry> entries,
                          Buffer* out) {
   {
     Cursor to(out, kRecordHeadBytesMax + 2 * kVarintBytesMax);
@@ -124,12 +124,12 @@ void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const Entry> e
     to.Varint(first.value());
     to.Varint(entries.size());
   }
-  for (const Entry& entry : entries) {
+  for (const LogEntry& entry : entries) {
     Cursor(out, kEntryHeadBytesMax + entry.payload.size()).OneEntry(entry);
   }
 }
 
-size_t EntriesForOneRecord(std::span<const Entry> entries) {
+size_t EntriesForOneRecord(std::span<const LogEntry> entries) {
   size_t bytes = 0;
   size_t count = 0;
   while (count < entries.size() && bytes < kBatchBytesGoal) {
@@ -204,16 +204,16 @@ Checkpoint ReadCheckpoint(ByteReader* reader) {
   return checkpoint;
 }
 
-void ReadEntry(ByteReader* reader, Entry* entry) {
+void ReadEntry(ByteReader* reader, LogEntry* entry) {
   const uint8_t kind = reader->U8();
-  if (kind > static_cast<uint8_t>(Entry::Kind::kMembership)) reader->Invalidate();
-  entry->kind = static_cast<Entry::Kind>(kind);
+  if (kind > static_cast<uint8_t>(LogEntry::Kind::kMembership)) reader->Invalidate();
+  entry->kind = static_cast<LogEntry::Kind>(kind);
   entry->term = Term(reader->Varint());
   entry->epoch = Epoch(reader->Varint());
   entry->unit.origin = reader->Varint();
   entry->unit.sequence = entry->unit.origin != 0 ? reader->Varint() : 0;
   entry->payload = reader->Blob(reader->remaining());
-  const bool is_membership = reader->ok() && entry->kind == Entry::Kind::kMembership;
+  const bool is_membership = reader->ok() && entry->kind == LogEntry::Kind::kMembership;
   if (is_membership && !DecodeMembership(entry->payload).has_value()) reader->Invalidate();
 }
 

@@ -36,7 +36,7 @@ enum class RecordKind : uint8_t {
 // All of it but the entries of kEntries.
 void AppendRecord(const Write& write, Buffer* out);
 // `first` is the index of entries[0]; `entries` has at least one.
-void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const Entry> entries,
+void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const LogEntry> entries,
                          Buffer* out);
 void AppendStateRecord(GroupId group, std::string_view bytes, Buffer* out);
 // A record that is nothing but its kind, or that and a group.
@@ -56,7 +56,7 @@ void AppendVoteRecord(const VoteRecord& record, Buffer* out);
 // How many of `entries`, from the first on, make a record that is not much longer than a batch
 // should be; at least one.
 inline constexpr size_t kBatchBytesGoal = size_t{1} << 20;
-size_t EntriesForOneRecord(std::span<const Entry> entries);
+size_t EntriesForOneRecord(std::span<const LogEntry> entries);
 
 // Readers, behind kind and group. What is not sound invalidates the reader.
 inline RecordKind ReadKind(ByteReader* reader) {
@@ -68,7 +68,7 @@ GroupId ReadGroup(ByteReader* reader);
 void ReadVote(ByteReader* reader, Term* term, std::optional<Member>* vote);
 Checkpoint ReadCheckpoint(ByteReader* reader);
 // Into an entry whose memory is used again.
-void ReadEntry(ByteReader* reader, Entry* entry);
+void ReadEntry(ByteReader* reader, LogEntry* entry);
 // A whole vote record of the votes file.
 VoteRecord ReadVoteRecord(ByteReader* reader);
 

@@ -15,7 +15,7 @@ void RecordWriter::Add(const Write& write) {
   EndRecord();
 }
 
-void RecordWriter::AddEntries(GroupId group, LogIndex first, std::span<const Entry> entries) {
+void RecordWriter::AddEntries(GroupId group, LogIndex first, std::span<const LogEntry> entries) {
   while (!entries.empty()) {
     const size_t count = EntriesForOneRecord(entries);
     AppendEntriesRecord(group, first, entries.first(count), out_);

@@ -23,7 +23,7 @@ class RecordWriter {
   }
 
   void Add(const Write& write);
-  void AddEntries(GroupId group, LogIndex first, std::span<const Entry> entries);
+  void AddEntries(GroupId group, LogIndex first, std::span<const LogEntry> entries);
   void AddState(GroupId group, std::string_view bytes);
   void AddGroup(GroupId group, const Recovered& state);
   void AddMark(RecordKind kind) { AppendMark(kind, out_); }

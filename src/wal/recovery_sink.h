@@ -30,7 +30,7 @@ class RecoverySink {
   virtual Status OnInstall(GroupId group, const Checkpoint& checkpoint) = 0;
   // A committed entry, of whatever kind, to be applied. Indexes have no gap behind the checkpoint
   // of the base, the last install or the last clear.
-  virtual Status OnEntry(GroupId group, LogIndex index, const Entry& entry) = 0;
+  virtual Status OnEntry(GroupId group, LogIndex index, const LogEntry& entry) = 0;
   // After each batch of the log.
   virtual void OnProgress(uint64_t /*read_bytes*/, uint64_t /*total_bytes*/) {}
 };

@@ -122,7 +122,7 @@ class WriteAheadLog {
   void SyncSoon();
   // After a recovery that was not whole: what was missing is made good. Until then each later
   // recovery says so again.
-  void EndDoubt();
+  void EndLostTail();
 
   uint64_t id() const { return manifest_.log_id; }
   Durability appended_level() const {

@@ -124,7 +124,7 @@ void WriteAheadLog::DropBase() {
   next_first_.reset();
 }
 
-void WriteAheadLog::EndDoubt() {
+void WriteAheadLog::EndLostTail() {
   syncer_.Sync(
       written_,
       [this, manifest = written_manifest_] {

@@ -170,7 +170,7 @@ TEST_CASE("a node goes on from its log, and from a snapshot written while things
   std::string later;
   std::string snapshot = node.WriterRecord();
   log += node.TakeOutput().log;
-  Table::Cursor cursor;
+  ItemTable::Cursor cursor;
   for (int i = 0; cursor.slot < kSlotCount; ++i) {
     pair.keys(0).Set(Key(i % 500), "new");
     node.AppendSnapshot(&cursor, 1000, &snapshot);

@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   Coordinator node{NodeId(1)};
   node.Recover(bytes, {});
   std::string snapshot;
-  Table::Cursor cursor;
+  ItemTable::Cursor cursor;
   node.AppendSnapshot(&cursor, SIZE_MAX / 2, &snapshot);
   TORC_CHECK(cursor.slot == kSlotCount, "all of it");
   Coordinator twin{NodeId(1)};

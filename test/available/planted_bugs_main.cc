@@ -36,7 +36,7 @@ constexpr const char* kNames[] = {
     "stored before logged: a node says that it has a write before its log does",
     "read repairs not: a read leaves a copy that is behind as it is",
 };
-static_assert(std::size(kNames) == static_cast<size_t>(PlantedBug::kCount));
+static_assert(std::size(kNames) == static_cast<size_t>(AvailableBug::kCount));
 
 // What was seen to be wrong, and by what.
 std::string Find(uint64_t seeds) {
@@ -59,7 +59,7 @@ std::string Find(uint64_t seeds) {
 int Run(uint64_t seeds, int at_least) {
   int found = 0;
   for (size_t bug = 0; bug < std::size(kNames); ++bug) {
-    Plant(static_cast<PlantedBug>(bug));
+    Plant(static_cast<AvailableBug>(bug));
     const std::string sign = Find(bug == 0 ? seeds / 4 : seeds);
     std::printf("| %s | %s |\n", kNames[bug], sign.empty() ? "-" : sign.c_str());
     std::fflush(stdout);

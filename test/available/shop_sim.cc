@@ -24,7 +24,7 @@ std::string CounterKey(uint64_t n) {
   return "count:" + std::to_string(n);
 }
 
-class NameReader final : public LogReader {
+class NameReader final : public ItemLogReader {
  public:
   explicit NameReader(std::set<std::string>* names) : names_(names) {}
   void OnWriter(const Dot& /*last*/) override {}
@@ -126,7 +126,7 @@ void ShopSim::Shop(size_t node) {
   coordinator->Want(ack.copies);
   Visit(&keys, cart, &ack);
   ack.batch = coordinator->batch();
-  if (HasBug(PlantedBug::kSentBeforeLogged)) {
+  if (HasBug(AvailableBug::kSentBeforeLogged)) {
     Acknowledge(nodes_[node], ack);
   } else {
     nodes_[node].waiting.push_back(std::move(ack));
@@ -158,7 +158,7 @@ void ShopSim::EndTurn(size_t node) {
                  .frames = std::move(output.frames),
                  .batch = output.batch};
   for (const Frame& frame : event.frames) {
-    if (frame.is_receipt && HasBug(PlantedBug::kStoredBeforeLogged)) Send(node, frame);
+    if (frame.is_receipt && HasBug(AvailableBug::kStoredBeforeLogged)) Send(node, frame);
   }
   // One after the other, as a file is written.
   At(200, std::move(event));

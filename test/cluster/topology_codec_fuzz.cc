@@ -41,17 +41,18 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto table = DecodePlacement(bytes); table.has_value()) {
     TORC_CHECK(DecodePlacement(EncodePlacement(*table)) == *table, "a placement survives");
   }
-  if (const auto wish = DecodeWish(bytes); wish.has_value()) {
+  if (const auto proposal = DecodeProposal(bytes); proposal.has_value()) {
     std::string again;
-    EncodeWish(*wish, &again);
-    TORC_CHECK(DecodeWish(again).has_value(), "a wish survives");
+    EncodeProposal(*proposal, &again);
+    TORC_CHECK(DecodeProposal(again).has_value(), "a wish survives");
   }
   if (const auto transfer = DecodeTransfer(NodeId(1), NodeId(2), bytes); transfer.has_value()) {
     std::string again;
     EncodeTransfer(*transfer, &again);
     TORC_CHECK(DecodeTransfer(NodeId(1), NodeId(2), again).has_value(), "a state survives");
   }
-  for (const PayloadContent content : {PayloadContent::kDoubts, PayloadContent::kFormerMembers}) {
+  for (const PayloadContent content :
+       {PayloadContent::kMembershipCheck, PayloadContent::kFormerMembers}) {
     const auto named = DecodeGroupMembers(content, NodeId(1), bytes);
     if (!named.has_value()) continue;
     std::string again;

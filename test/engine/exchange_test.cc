@@ -11,32 +11,32 @@
 namespace torc {
 namespace {
 
-// To a shard that takes none, its open parcel included.
-constexpr size_t kRequestsMax = (Exchange::kUnderWayMax + 1) * Parcel::kRequestsMax;
+// To a shard that takes none, its open batch included.
+constexpr size_t kRequestsMax = (Exchange::kUnderWayMax + 1) * RemoteBatch::kRequestsMax;
 
 // Answers each request with its arguments, until it is told to stop or has much to say.
 class Echo final : public Exchange::Handler {
  public:
-  bool Serve(Parcel& parcel) override {
+  bool Serve(RemoteBatch& batch) override {
     size_t index = 0;
-    for (const Parcel::Request& request : parcel) {
-      if (index++ < parcel.served) continue;
-      if (serve_at_most == 0 || parcel.replies.size() >= Parcel::kRepliesMax) return false;
+    for (const RemoteBatch::Request& request : batch) {
+      if (index++ < batch.served) continue;
+      if (serve_at_most == 0 || batch.replies.size() >= RemoteBatch::kRepliesMax) return false;
       --serve_at_most;
-      for (const std::string_view arg : request.args) parcel.replies.Append(arg);
-      parcel.replies.Append(padding);
-      parcel.reply_ends.push_back(parcel.replies.size());
-      ++parcel.served;
+      for (const std::string_view arg : request.args) batch.replies.Append(arg);
+      batch.replies.Append(padding);
+      batch.reply_ends.push_back(batch.replies.size());
+      ++batch.served;
     }
-    if (ticket != 0) parcel.tickets.push_back(ticket);
+    if (ticket != 0) batch.tickets.push_back(ticket);
     return true;
   }
-  void Deliver(Parcel& parcel) override {
-    in_doubt = parcel.in_doubt;
+  void Deliver(RemoteBatch& batch) override {
+    in_doubt = batch.in_doubt;
     size_t from = 0;
-    for (size_t i = parcel.told; i < parcel.served; ++i) {
-      const size_t end = parcel.reply_ends[i];
-      replies.emplace_back(parcel.replies.view().substr(from, end - from));
+    for (size_t i = batch.told; i < batch.served; ++i) {
+      const size_t end = batch.reply_ends[i];
+      replies.emplace_back(batch.replies.view().substr(from, end - from));
       from = end;
     }
   }
@@ -83,14 +83,14 @@ struct Three {
   std::string seen;
 };
 
-TEST_CASE("requests of a turn travel as one parcel, and come back in order") {
+TEST_CASE("requests of a turn travel as one batch, and come back in order") {
   Pair pair;
   Echo handler;
   for (int i = 0; i < 5; ++i) pair.Add(0, std::to_string(i));
   CHECK(pair.exchanges[1]->idle());
   pair.exchanges[0]->Flush(0);
   CHECK_FALSE(pair.exchanges[1]->idle());
-  CHECK(pair.exchanges[0]->figures().parcels_sent == 1);
+  CHECK(pair.exchanges[0]->figures().batches_sent == 1);
   CHECK(pair.exchanges[1]->Receive(handler));
   pair.exchanges[1]->Flush(0);
   CHECK(pair.exchanges[0]->Receive(handler));
@@ -108,7 +108,7 @@ TEST_CASE("a large request travels in the block that it came in, and nothing beh
   CHECK(block.empty());
   pair.Add(0, "behind");
   pair.exchanges[0]->Flush(0);
-  CHECK(pair.exchanges[0]->figures().parcels_sent == 2);
+  CHECK(pair.exchanges[0]->figures().batches_sent == 2);
   pair.exchanges[1]->Receive(handler);
   pair.exchanges[1]->Flush(0);
   pair.exchanges[0]->Receive(handler);
@@ -135,20 +135,20 @@ TEST_CASE("a shard that stands still takes a bounded number of requests") {
   CHECK(pair.exchanges[0]->Room(1) == kRequestsMax);
 }
 
-TEST_CASE("a request that is taken out of its parcel is answered by one of its own, later") {
+TEST_CASE("a request that is taken out of its batch is answered by one of its own, later") {
   Pair pair;
   for (const char* text : {"1", "2", "3"}) pair.Add(0, text);
   pair.exchanges[0]->Flush(0);
   class Takes final : public Exchange::Handler {
    public:
     explicit Takes(Exchange* exchange) : exchange_(exchange) {}
-    bool Serve(Parcel& parcel) override {
-      late = exchange_->TakeOut(parcel, *++parcel.begin());
-      parcel.served = parcel.size();
+    bool Serve(RemoteBatch& batch) override {
+      late = exchange_->TakeOut(batch, *++batch.begin());
+      batch.served = batch.size();
       return true;
     }
-    void Deliver(Parcel& /*parcel*/) override {}
-    std::unique_ptr<Parcel> late;
+    void Deliver(RemoteBatch& /*batch*/) override {}
+    std::unique_ptr<RemoteBatch> late;
 
    private:
     Exchange* exchange_;
@@ -156,13 +156,13 @@ TEST_CASE("a request that is taken out of its parcel is answered by one of its o
   pair.exchanges[1]->Receive(takes);
   pair.exchanges[1]->Flush(0);
   struct Sees final : public Exchange::Handler {
-    bool Serve(Parcel& /*parcel*/) override { return true; }
-    void Deliver(Parcel& parcel) override {
-      for (const Parcel::Request& request : parcel) late.push_back(request.late);
-      of_late_parcel.push_back(parcel.late);
+    bool Serve(RemoteBatch& /*batch*/) override { return true; }
+    void Deliver(RemoteBatch& batch) override {
+      for (const RemoteBatch::Request& request : batch) late.push_back(request.late);
+      of_late_batch.push_back(batch.late);
     }
     std::vector<bool> late;
-    std::vector<bool> of_late_parcel;
+    std::vector<bool> of_late_batch;
   } sees;
   pair.exchanges[0]->Receive(sees);
   CHECK(sees.late == std::vector<bool>{false, true, false});
@@ -171,17 +171,17 @@ TEST_CASE("a request that is taken out of its parcel is answered by one of its o
   pair.exchanges[1]->SendLate(std::move(takes.late));
   pair.exchanges[1]->Flush(0);
   pair.exchanges[0]->Receive(sees);
-  CHECK(sees.of_late_parcel == std::vector<bool>{false, true});
+  CHECK(sees.of_late_batch == std::vector<bool>{false, true});
   // It is not counted among those under way: all of the room is there again.
   size_t sent = 0;
   while (pair.Add(0, "x")) ++sent;
   CHECK(sent == kRequestsMax);
 }
 
-TEST_CASE("large replies come ahead of the rest of their parcel") {
+TEST_CASE("large replies come ahead of the rest of their batch") {
   Pair pair;
   Echo handler;
-  handler.padding = std::string(Parcel::kRepliesMax / 3, 'x');
+  handler.padding = std::string(RemoteBatch::kRepliesMax / 3, 'x');
   std::vector<std::string> expected;
   for (int i = 0; i < 10; ++i) {
     pair.Add(0, std::to_string(i));
@@ -202,15 +202,15 @@ TEST_CASE("large replies come ahead of the rest of their parcel") {
   CHECK(pair.exchanges[0]->Room(1) == kRequestsMax);
 }
 
-TEST_CASE("large requests fill a parcel by their bytes") {
+TEST_CASE("large requests fill a batch by their bytes") {
   Pair pair;
-  const std::string large(Parcel::kBytesMax, 'x');
+  const std::string large(RemoteBatch::kBytesMax, 'x');
   size_t sent = 0;
   while (pair.Add(0, large)) ++sent;
   CHECK(sent == Exchange::kUnderWayMax + 1);
 }
 
-TEST_CASE("a parcel that must wait keeps those behind it waiting") {
+TEST_CASE("a batch that must wait keeps those behind it waiting") {
   Pair pair;
   Echo handler;
   handler.serve_at_most = 1;
@@ -279,7 +279,7 @@ TEST_CASE("a turn serves some of what is there, and each shard's in turn") {
     while (exchanges[1]->Room(0) > 0) exchanges[1]->Add(0, argv);
     exchanges[1]->Flush(0);
   }
-  for (int parcel = 0; parcel < 2; ++parcel) {
+  for (int batch = 0; batch < 2; ++batch) {
     exchanges[2]->Add(0, argv);
     exchanges[2]->Flush(0);
   }
@@ -297,8 +297,8 @@ TEST_CASE("a turn serves some of what is there, and each shard's in turn") {
   CHECK(exchanges[0]->idle());
 }
 
-TEST_CASE("a parcel's arguments stay what they were, wherever they came from") {
-  Parcel parcel;
+TEST_CASE("a batch's arguments stay what they were, wherever they came from") {
+  RemoteBatch batch;
   const std::string received = "*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\nvalue\r\n";
   const std::string_view view = received;
   const std::string elsewhere(100, 'y');
@@ -308,13 +308,13 @@ TEST_CASE("a parcel's arguments stay what they were, wherever they came from") {
                                           view.substr(26, 5)};
     if (i % 3 == 1) argv = {view.substr(8, 3), elsewhere, ""};
     if (i % 3 == 2) argv = {view.substr(26, 5), view.substr(17, 3)};
-    Parcel::Request& request = parcel.Add(argv);
+    RemoteBatch::Request& request = batch.Add(argv);
     request.key.text = request.args[1];
     expected.emplace_back(argv.begin(), argv.end());
   }
-  REQUIRE(parcel.size() == expected.size());
+  REQUIRE(batch.size() == expected.size());
   auto next = expected.begin();
-  for (const Parcel::Request& request : parcel) {
+  for (const RemoteBatch::Request& request : batch) {
     REQUIRE(std::vector<std::string>(request.args.begin(), request.args.end()) == *next++);
     CHECK(request.key.text == request.args[1]);
     CHECK(request.key.text.data() == request.args[1].data());
@@ -349,12 +349,12 @@ TEST_CASE("notices run before requests and replies that others sent after them")
   Three three;
   struct Notes final : public Exchange::Handler {
     explicit Notes(std::string* out) : seen(out) {}
-    bool Serve(Parcel& parcel) override {
+    bool Serve(RemoteBatch& batch) override {
       *seen += 'R';
-      parcel.served = parcel.size();
+      batch.served = batch.size();
       return true;
     }
-    void Deliver(Parcel& /*parcel*/) override { *seen += 'r'; }
+    void Deliver(RemoteBatch& /*batch*/) override { *seen += 'r'; }
     std::string* seen;
   } notes(&three.seen);
   const std::vector<std::string_view> argv = {"x"};

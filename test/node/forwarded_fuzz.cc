@@ -6,10 +6,10 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "cluster/topology/node_card.h"
+#include "cluster/topology/node_metadata.h"
 #include "command/cluster/available_policy.h"
 #include "node/driver/messages.h"
-#include "node/transfer/state_transfer.h"
+#include "node/transfer/snapshot_transfer.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;
@@ -28,8 +28,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto flush = DecodeFlushWord(bytes)) {
     TORC_CHECK(DecodeFlushWord(EncodeFlushWord(*flush)) == flush, "a flush comes back");
   }
-  if (const auto card = DecodeCard(bytes)) {
-    TORC_CHECK(DecodeCard(ShowCard({}, *card).bytes) == card, "a card comes back");
+  if (const auto node_metadata = DecodeNodeMetadata(bytes)) {
+    TORC_CHECK(DecodeNodeMetadata(ShowNodeMetadata({}, *node_metadata).bytes) == node_metadata,
+               "a card comes back");
   }
   if (const auto policy = torc::DecodePolicy(bytes, 1)) {
     TORC_CHECK(torc::DecodePolicy(EncodePolicy(*policy), 1) == policy, "a policy comes back");

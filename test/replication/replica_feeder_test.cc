@@ -10,8 +10,8 @@ namespace {
 
 struct Follower {
   Follower() {
-    session.replica = std::make_unique<ReplicaState>();
-    session.replica->phase = ReplicaState::Phase::kFollows;
+    session.replica = std::make_unique<ReplicaSession>();
+    session.replica->phase = ReplicaSession::Phase::kFollows;
     stream.AddReader(&session.replica->position);
     feeder.Join(&stream, nullptr);
     feeder.Add(&session);

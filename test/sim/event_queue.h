@@ -13,7 +13,7 @@
 namespace torc::cluster::sim {
 
 enum class EventKind : uint8_t {
-  kDeliver,      // arg: slot of the parcel
+  kDeliver,      // arg: slot of the batch
   kTick,         // the node's timer; arg: generation of the timer
   kDiskWritten,  // the node's write(2) returned
   kDiskSynced,   // the node's fdatasync returned

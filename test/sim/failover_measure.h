@@ -31,7 +31,7 @@ Failovers StrikeHalf(Fault::Kind kind, uint64_t clusters);
 
 // Five nodes lose a tenth of all messages, and one after another is paused for a minute.
 struct FalseFailovers {
-  int watched = 0;  // reigns of nodes that ran, a minute each
+  int watched = 0;  // terms of nodes that ran, a minute each
   int replaced = 0;
   std::string violation;
 };

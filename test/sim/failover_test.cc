@@ -75,7 +75,7 @@ TEST_CASE("clock jumps move no lease and depose nobody") {
     const SimNode& jumping = cluster.node(node);
     std::vector<MonoUs> leases;
     for (uint32_t group = 0; group < 8; ++group) {
-      leases.push_back(jumping.Find(group)->reign().lease().until());
+      leases.push_back(jumping.Find(group)->leader_state().lease().until());
     }
     const MonoUs mono = jumping.Now();
     for (const uint32_t forwards : {0U, 1U}) {
@@ -86,7 +86,7 @@ TEST_CASE("clock jumps move no lease and depose nobody") {
       cluster.Apply(jump);
       CHECK(jumping.Now() == mono);
       for (uint32_t group = 0; group < 8; ++group) {
-        CHECK(jumping.Find(group)->reign().lease().until() == leases[group]);
+        CHECK(jumping.Find(group)->leader_state().lease().until() == leases[group]);
       }
     }
     Fault jump;

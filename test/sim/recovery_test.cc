@@ -110,7 +110,7 @@ void CheckKept(Operated* it, const std::map<uint32_t, std::set<uint32_t>>& survi
   }
 }
 
-std::map<uint32_t, std::set<uint32_t>> AgreedValues(Operated* it) {
+std::map<uint32_t, std::set<uint32_t>> CommittedValues(Operated* it) {
   std::map<uint32_t, std::set<uint32_t>> values;
   for (uint32_t key = 0; key < Operated::kPartitions * kKeysPerGroup; ++key) {
     for (const SimNode* node : it->cluster.world().nodes) {
@@ -145,7 +145,7 @@ TEST_CASE("groups without a quorum go on from their best copy, and returning nod
     // Nodes that are waited for are not forgotten.
     if (!plan.steps.empty()) CHECK(plan.lost.size() == lost_count);
     recovered += plan.steps.size();
-    const auto survived = AgreedValues(&it);
+    const auto survived = CommittedValues(&it);
     const SimTime confirmed_at = it.cluster.world().now;
     asked.ConfirmRecovery(plan);
     REQUIRE(it.Until([&] { return it.ServesAll(); }));

@@ -104,7 +104,7 @@ void SimCluster::Handle(const Event& event) {
     case EventKind::kReply:
       return clients_[event.node]->Receive(world_.responses.Take(event.arg));
     default:
-      if (IsLostOnTheWay(event)) return (void)world_.parcels.Take(event.arg);
+      if (IsLostOnTheWay(event)) return (void)world_.batches.Take(event.arg);
       return HandleNode(event, nodes_[event.node].get());
   }
 }
@@ -112,7 +112,7 @@ void SimCluster::Handle(const Event& event) {
 // Some cuts take along what is on its way, as the end of a connection does; others let it arrive.
 bool SimCluster::IsLostOnTheWay(const Event& event) const {
   if (!world_.options.cuts_lose_sent || event.kind != EventKind::kDeliver) return false;
-  const NodeId from = world_.parcels.At(event.arg).from;
+  const NodeId from = world_.batches.At(event.arg).from;
   return world_.network.IsCut(IndexOf(from), event.node);
 }
 
@@ -127,8 +127,8 @@ void SimCluster::HandleNode(const Event& event, SimNode* node) {
   const bool is_lost = !node->alive() || (is_own && event.life != node->life());
   switch (event.kind) {
     case EventKind::kDeliver: {
-      Parcel parcel = world_.parcels.Take(event.arg);
-      if (!is_lost) node->Deliver(std::move(parcel));
+      MessageBatch batch = world_.batches.Take(event.arg);
+      if (!is_lost) node->Deliver(std::move(batch));
       return;
     }
     case EventKind::kRequest: {
@@ -274,14 +274,14 @@ void SimCluster::RetireLeftovers(uint32_t group) {
   const int primary = PrimaryOf(group);
   if (primary < 0) return;
   const Replica& truth = *nodes_[static_cast<size_t>(primary)]->Find(group);
-  const Membership& agreed = truth.log().MembershipAt(truth.committed());
+  const Membership& committed = truth.log().MembershipAt(truth.committed());
   for (auto& node : nodes_) {
     const Replica* replica = node->Find(group);
     if (replica == nullptr || node->paused() || truth.membership().Contains(replica->self())) {
       continue;
     }
-    const bool is_former = replica->self().birth < agreed.version;
-    if (is_former && !agreed.Contains(replica->self())) node->Retire(group);
+    const bool is_former = replica->self().birth < committed.version;
+    if (is_former && !committed.Contains(replica->self())) node->Retire(group);
   }
 }
 

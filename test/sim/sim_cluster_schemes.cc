@@ -157,7 +157,7 @@ bool SimCluster::HasGrown(uint32_t group, const Replica& primary) const {
 bool SimCluster::HasTaught(const Replica& primary) const {
   const std::vector<Member>& learners = primary.membership().learners;
   if (learners.empty()) return false;
-  const LogIndex match = primary.reign().MatchOf(learners.front()).value_or(LogIndex(0));
+  const LogIndex match = primary.leader_state().MatchOf(learners.front()).value_or(LogIndex(0));
   return match + world_.options.replica.promotion_lag_max >= primary.log().last_index();
 }
 

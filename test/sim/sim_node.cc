@@ -11,8 +11,8 @@ namespace {
 void ApplyEntries(const ReplicatedLog& log, LogIndex first, LogIndex last, SimStore* store) {
   for (LogIndex i = first; i <= last; ++i) {
     if (!log.Has(i)) continue;
-    const Entry& entry = log.At(i);
-    if (entry.kind == Entry::Kind::kEffects) store->Apply(entry.payload);
+    const LogEntry& entry = log.At(i);
+    if (entry.kind == LogEntry::Kind::kEffects) store->Apply(entry.payload);
     store->applied = i;
   }
 }
@@ -70,8 +70,8 @@ void SimNode::RestartTimer() {
   world_->After(GroupTable::kTickUs, EventKind::kTick, index_, ++timer_generation_, life_);
 }
 
-void SimNode::Deliver(Parcel parcel) {
-  for (const Message& message : parcel.messages) table_->Receive(message, Now());
+void SimNode::Deliver(MessageBatch batch) {
+  for (const RaftMessage& message : batch.messages) table_->Receive(message, Now());
   Drain();
 }
 
@@ -219,26 +219,26 @@ void SimNode::DrainStoreSteps(const std::vector<StoreStep>& steps) {
 }
 
 // What arrives is what its bytes say.
-void SimNode::ThroughBytes(Parcel* parcel) {
+void SimNode::ThroughBytes(MessageBatch* batch) {
   std::string bytes;
-  EncodeParcel(*parcel, &bytes);
-  std::optional<Parcel> decoded = DecodeParcel(parcel->from, parcel->to, bytes);
-  if (!decoded.has_value() || decoded->messages != parcel->messages) {
+  EncodeBatch(*batch, &bytes);
+  std::optional<MessageBatch> decoded = DecodeBatch(batch->from, batch->to, bytes);
+  if (!decoded.has_value() || decoded->messages != batch->messages) {
     return world_->Violate("a parcel does not survive its bytes");
   }
-  *parcel = std::move(*decoded);
+  *batch = std::move(*decoded);
 }
 
-void SimNode::DrainMessages(std::vector<Message>* messages) {
+void SimNode::DrainMessages(std::vector<RaftMessage>* messages) {
   if (messages->empty()) return;
-  for (Parcel& parcel : Bundle(messages)) {
-    const auto to = IndexOf(parcel.to);
+  for (MessageBatch& batch : Bundle(messages)) {
+    const auto to = IndexOf(batch.to);
     ++world_->messages;
-    if (world_->options.encodes) ThroughBytes(&parcel);
+    if (world_->options.encodes) ThroughBytes(&batch);
     const Deliveries deliveries = world_->network.Send(index_, to, &world_->rng);
     for (int i = 0; i < deliveries.count; ++i) {
       const bool is_last = i + 1 == deliveries.count;
-      const uint32_t slot = world_->parcels.Put(is_last ? std::move(parcel) : parcel);
+      const uint32_t slot = world_->batches.Put(is_last ? std::move(batch) : batch);
       world_->After(deliveries.delay_us[static_cast<size_t>(i)], EventKind::kDeliver, to, slot, 0);
     }
   }
@@ -248,11 +248,11 @@ void SimNode::DrainMessages(std::vector<Message>* messages) {
 bool SimNode::HoldsLease(GroupId group) const {
   const Replica* replica = alive() ? table_->Find(group) : nullptr;
   return replica != nullptr && replica->role() == Role::kPrimary &&
-         clock_.Mono(world_->now) < replica->reign().lease().until();
+         clock_.Mono(world_->now) < replica->leader_state().lease().until();
 }
 
 int64_t SimNode::LeaseEnd(GroupId group) const {
-  return clock_.TrueTime(table_->Find(group)->reign().lease().until()).value();
+  return clock_.TrueTime(table_->Find(group)->leader_state().lease().until()).value();
 }
 
 // Two nodes that both believe in their lease at one instant could both answer.
@@ -356,9 +356,9 @@ void SimNode::HandOver(uint32_t group) {
   Drain();
 }
 
-void SimNode::HandOverTo(uint32_t group, NodeId heir) {
+void SimNode::HandOverTo(uint32_t group, NodeId transfer_target) {
   Replica* replica = Find(group);
-  const std::optional<Member> to = replica->membership().OnNode(heir);
+  const std::optional<Member> to = replica->membership().OnNode(transfer_target);
   if (!to.has_value() || !replica->membership().IsVoter(*to)) return;
   if (replica->Transfer(*to, Now()) == Result::kOk) table_->Flush(replica, Now());
   Drain();
@@ -383,7 +383,7 @@ void SimNode::EndLife(bool forgets) {
   machine_.reset();
   machine_output_.Clear();
   alarm_ = kNever;
-  topology_reign_ = Term(0);
+  topology_term_led_ = Term(0);
   held_.clear();
   pending_checkpoints_.clear();
   taken_.Clear();

@@ -50,13 +50,13 @@ class SimNode {
   // Events of the simulation.
   void Start();
   void Found(uint32_t group, const Membership& membership);
-  void Deliver(Parcel parcel);
+  void Deliver(MessageBatch batch);
   void DeliverFrame(const SimFrame& frame);
   void OnPeerReset(uint32_t peer);
-  void Ask(const TopologyCommand& wish);
+  void Ask(const TopologyCommand& proposal);
   void ConfirmRecovery(const RecoveryPlan& plan);
   // The elements that are agreed on in its copy of the group's lists, by key.
-  std::map<uint32_t, std::set<uint32_t>> AgreedElements(uint32_t group) const;
+  std::map<uint32_t, std::set<uint32_t>> CommittedElements(uint32_t group) const;
   void SetCondition(const NodeCondition& condition) { machine_->SetCondition(condition); }
   void DeliverState(StateTransfer transfer);
   void OnTick(uint32_t generation);
@@ -68,7 +68,7 @@ class SimNode {
   void Reconcile(uint32_t group, std::span<const WantedOwner> wanted, std::span<const NodeId> gone,
                  Epoch epoch);
   void HandOver(uint32_t group);
-  void HandOverTo(uint32_t group, NodeId heir);
+  void HandOverTo(uint32_t group, NodeId transfer_target);
   // The group has moved away for good.
   void Retire(uint32_t group);
 
@@ -116,9 +116,9 @@ class SimNode {
   void Drain();
   void DrainWrites(std::vector<Write>* writes);
   void DrainStoreSteps(const std::vector<StoreStep>& steps);
-  void ThroughBytes(Parcel* parcel);
-  void DrainMessages(std::vector<Message>* messages);
-  void DrainOutcomes(const std::vector<Outcome>& outcomes);
+  void ThroughBytes(MessageBatch* batch);
+  void DrainMessages(std::vector<RaftMessage>* messages);
+  void DrainOutcomes(const std::vector<RequestOutcome>& outcomes);
   StateTransfer StateFor(SnapshotSend send) const;
   void SendStates(const std::vector<SnapshotSend>& sends);
   void MaybeCheckpoint(uint32_t group);
@@ -153,7 +153,7 @@ class SimNode {
   std::string bootstrap_;        // a small file beside the log
   NodeOutput machine_output_;
   SimTime alarm_ = kNever;
-  Term topology_reign_;  // the last in which the topology group was led here
+  Term topology_term_led_;  // the last in which the topology group was led here
   bool has_left_ = false;
   std::vector<SimStore> stores_;
   std::vector<std::string> checkpoints_;  // bytes of each replica's checkpoint

@@ -89,8 +89,8 @@ void SimNode::ExecuteWrite(Replica* replica, Request request) {
   stores_[replica->group().value()].applied = replica->log().last_index();
 }
 
-void SimNode::DrainOutcomes(const std::vector<Outcome>& outcomes) {
-  for (const Outcome& outcome : outcomes) {
+void SimNode::DrainOutcomes(const std::vector<RequestOutcome>& outcomes) {
+  for (const RequestOutcome& outcome : outcomes) {
     const auto found = held_.find(outcome.token.value());
     if (found == held_.end()) continue;
     HeldReply held = std::move(found->second);

@@ -66,8 +66,8 @@ void SimNode::OnPeerReset(uint32_t peer) {
   Drain();
 }
 
-void SimNode::Ask(const TopologyCommand& wish) {
-  machine_->Request(wish, NowOfMachine());
+void SimNode::Ask(const TopologyCommand& proposal) {
+  machine_->Request(proposal, NowOfMachine());
   Drain();
 }
 
@@ -76,7 +76,7 @@ void SimNode::ConfirmRecovery(const RecoveryPlan& plan) {
   Drain();
 }
 
-std::map<uint32_t, std::set<uint32_t>> SimNode::AgreedElements(uint32_t group) const {
+std::map<uint32_t, std::set<uint32_t>> SimNode::CommittedElements(uint32_t group) const {
   std::map<uint32_t, std::set<uint32_t>> elements;
   const Replica* const copy = Find(group);
   if (copy == nullptr || IsWitness(*copy) || stores_[group].applied > copy->committed()) {
@@ -120,8 +120,8 @@ void SimNode::TakeMachineOutput() {
 void SimNode::WatchTopology() {
   const Replica* replica = table_->Find(kTopologyGroup);
   if (replica == nullptr) return;
-  if (replica->role() == Role::kPrimary && replica->term() != topology_reign_) {
-    topology_reign_ = replica->term();
+  if (replica->role() == Role::kPrimary && replica->term() != topology_term_led_) {
+    topology_term_led_ = replica->term();
     watch_->Elected(index_, *replica);
   }
   watch_->Committed(index_, *replica);

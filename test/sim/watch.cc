@@ -14,7 +14,7 @@ std::string Where(const Replica& replica, LogIndex index) {
 
 }  // namespace
 
-uint64_t Watch::HashOf(const Entry& entry) {
+uint64_t Watch::HashOf(const LogEntry& entry) {
   const uint64_t seed = entry.term.value() * 4 + static_cast<uint64_t>(entry.kind);
   return HashBytes(entry.payload, seed);
 }
@@ -35,7 +35,7 @@ void Watch::Reported(const SimNode& node) {
   for (const UnservedGroup& found : node.machine()->health().ReportOf(node.id())->unserved) {
     if (found.group == kTopologyGroup) continue;
     Survivor& survivor = survivors_[{node.id(), found.group}];
-    if (survivor.reported != found) survivor = {found, node.AgreedElements(found.group.value())};
+    if (survivor.reported != found) survivor = {found, node.CommittedElements(found.group.value())};
   }
 }
 
@@ -100,7 +100,7 @@ void Watch::Acknowledged(const Replica& replica, LogIndex index, std::string_vie
     return world_->Violate("acknowledged by members that a recovery left behind: " +
                            Where(replica, index));
   }
-  const Entry& entry = replica.log().At(index);
+  const LogEntry& entry = replica.log().At(index);
   const bool is_committed = index.value() <= places.size() && places[index.value() - 1].known &&
                             places[index.value() - 1].hash == HashOf(entry);
   if (!is_committed || (!effects.empty() && entry.payload != effects)) {
@@ -112,7 +112,7 @@ void Watch::Lost(const LostEntry& lost) {
   early_.erase({lost.group.value(), HashOf(lost.entry)});
 }
 
-void Watch::AcknowledgedEarly(uint32_t node, GroupId group, const Entry& entry) {
+void Watch::AcknowledgedEarly(uint32_t node, GroupId group, const LogEntry& entry) {
   early_[{group.value(), HashOf(entry)}] = node;
 }
 

@@ -27,7 +27,7 @@ class Watch {
   // A deposed primary gave this entry up and said so.
   void Lost(const LostEntry& lost);
   // W = 1: acknowledged before it was agreed on.
-  void AcknowledgedEarly(uint32_t node, GroupId group, const Entry& entry);
+  void AcknowledgedEarly(uint32_t node, GroupId group, const LogEntry& entry);
   // The node's process ended: what it alone had acknowledged early is excused, and what it says is
   // committed is compared anew.
   void Ended(uint32_t node, NodeId id);
@@ -51,7 +51,7 @@ class Watch {
     UnservedGroup reported;
     std::map<uint32_t, std::set<uint32_t>> elements{};  // of lists, by key
   };
-  static uint64_t HashOf(const Entry& entry);
+  static uint64_t HashOf(const LogEntry& entry);
   void NoteRecovery(uint32_t node, uint32_t group);
 
   World* world_;  // outlives it

@@ -157,11 +157,11 @@ void WholeTruth::AskToDrain(uint32_t index) {
   const bool is_in = known != nullptr && (known->status == NodeStatus::kActive ||
                                           known->status == NodeStatus::kJoining);
   if (!is_in) return;
-  TopologyCommand wish;
-  wish.kind = TopologyCommand::Kind::kSetStatus;
-  wish.nodes = {*known};
-  wish.nodes[0].status = NodeStatus::kDraining;
-  asked.Ask(wish);
+  TopologyCommand proposal;
+  proposal.kind = TopologyCommand::Kind::kSetStatus;
+  proposal.nodes = {*known};
+  proposal.nodes[0].status = NodeStatus::kDraining;
+  asked.Ask(proposal);
 }
 
 }  // namespace torc::cluster::sim

@@ -21,9 +21,9 @@ class WholeTruth {
   // `nodes` are all of them, also those that do not run yet; it and `world` outlive this.
   WholeTruth(World* world, const SimNodes* nodes) : world_(world), nodes_(nodes) {}
 
-  // The newest topology that any running node knows; null before founding.
+  // The newest topology that any running node knows; null before bootstrap.
   const TopologyState* Topology() const;
-  // Who should have copies of the group by it; nobody before founding.
+  // Who should have copies of the group by it; nobody before bootstrap.
   std::vector<WantedOwner> Wanted(uint32_t group) const;
   // What a healed cluster still has not brought about; empty if nothing. `members`: the nodes that
   // run and should belong to it.

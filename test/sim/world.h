@@ -124,7 +124,7 @@ struct World {
   SimTime now;
   EventQueue queue;
   SimNetwork network;
-  SlotPool<Parcel> parcels;
+  SlotPool<MessageBatch> batches;
   SlotPool<Request> requests;
   SlotPool<Response> responses;
   SlotPool<StateTransfer> transfers;
@@ -135,7 +135,7 @@ struct World {
   std::vector<std::vector<Break>> breaks;  // [group]
   uint32_t bootstrap_count = 0;            // how often all nodes have forgotten their cluster
   uint64_t trace = 0;                      // hash of everything that happened
-  uint64_t messages = 0;                   // parcels sent
+  uint64_t messages = 0;                   // batches sent
   uint64_t copies_dropped = 0;
   std::string violation;  // the first broken rule
 

@@ -50,7 +50,7 @@ class CrashBench {
     }
     was_whole_ = found_.is_whole;
     if (!was_whole_ && rng_.Below(2) == 0) {
-      log_->EndDoubt();
+      log_->EndLostTail();
       while (log_->synced_position() < log_->position()) log_queue_.Wait();
       was_whole_ = true;
     }

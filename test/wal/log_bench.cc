@@ -18,7 +18,7 @@ Status StoreSink::OnInstall(GroupId group, const Checkpoint& checkpoint) {
   stores[group].push_back("at " + std::to_string(checkpoint.index.value()));
   return Status::Ok();
 }
-Status StoreSink::OnEntry(GroupId group, LogIndex index, const Entry& entry) {
+Status StoreSink::OnEntry(GroupId group, LogIndex index, const LogEntry& entry) {
   stores[group].push_back(std::to_string(index.value()) + " " + std::string(entry.payload));
   return Status::Ok();
 }
@@ -28,7 +28,7 @@ void Model::Apply(const Write& write) {
   std::vector<std::string>& store = stores[write.group];
   StoreSink sink;
   if (write.kind == Write::Kind::kCheckpoint) {
-    for (const Entry& entry : state.entries) {
+    for (const LogEntry& entry : state.entries) {
       const LogIndex index = state.checkpoint.index + 1 + sink.stores[write.group].size();
       if (index > write.checkpoint.index) break;
       (void)sink.OnEntry(write.group, index, entry);
@@ -66,13 +66,13 @@ void CheckSame(const Model& model, const RecoveredLog& recovered, const Stores& 
   }
 }
 
-Entry RandomHistory::RandomEntry(Term term) {
-  Entry entry;
+LogEntry RandomHistory::RandomEntry(Term term) {
+  LogEntry entry;
   entry.term = term;
   entry.epoch = Epoch(rng_->Below(300));
   if (rng_->Below(2) == 0) entry.unit = {rng_->Next() | 1, rng_->Below(1000)};
   if (rng_->Below(10) == 0) {
-    entry.kind = Entry::Kind::kMembership;
+    entry.kind = LogEntry::Kind::kMembership;
     entry.payload = EncodeMembership(RandomCheckpoint({}, {}).membership);
   } else {
     entry.payload = std::string(rng_->Below(30), static_cast<char>('a' + rng_->Below(26)));

@@ -33,7 +33,7 @@ class StoreSink final : public RecoverySink {
   Status OnClear(GroupId group) override;
   Status OnState(GroupId group, std::string_view bytes) override;
   Status OnInstall(GroupId group, const Checkpoint& checkpoint) override;
-  Status OnEntry(GroupId group, LogIndex index, const Entry& entry) override;
+  Status OnEntry(GroupId group, LogIndex index, const LogEntry& entry) override;
   void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override {
     progress.emplace_back(read_bytes, total_bytes);
   }
@@ -65,7 +65,7 @@ class RandomHistory {
 
  private:
   Write Next(GroupId group);
-  Entry RandomEntry(Term term);
+  LogEntry RandomEntry(Term term);
   Checkpoint RandomCheckpoint(LogIndex index, Term term);
 
   Rng* rng_;

@@ -46,7 +46,7 @@ class AnySink final : public RecoverySink {
     sum += checkpoint.membership.voters.size();
     return Status::Ok();
   }
-  Status OnEntry(GroupId group, LogIndex /*index*/, const Entry& entry) override {
+  Status OnEntry(GroupId group, LogIndex /*index*/, const LogEntry& entry) override {
     return OnState(group, entry.payload);
   }
   uint64_t sum = 0;

@@ -16,7 +16,7 @@ Write Effects(uint32_t group, uint64_t seq, LogIndex first, std::string payload)
   write.group = GroupId(group);
   write.seq = WriteSeq(seq);
   write.first = first;
-  write.entries.push_back({Term(1), Entry::Kind::kEffects, {}, {}, std::move(payload)});
+  write.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, {}, std::move(payload)});
   return write;
 }
 

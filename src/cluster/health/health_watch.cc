@@ -33,7 +33,7 @@ NodeHealth HealthBy(Ailment ailment) {
 }
 
 bool HasKnownLoss(const Replica& replica) {
-  return replica.state().doubt.has_value() && replica.state().doubt->is_known_loss();
+  return replica.state().lost_tail.has_value() && replica.state().lost_tail->is_known_loss();
 }
 
 }  // namespace
@@ -147,10 +147,10 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
 bool HealthWatch::IsInSync(const Replica& primary, const Member& voter, MonoUs now) const {
   if (Of(voter.node) >= NodeHealth::kFailing) return false;
   if (voter == primary.self()) return true;
-  const Reign& reign = primary.reign();
-  if (!reign.Reachable(voter, now)) return false;
-  const LogIndex match = reign.MatchOf(voter).value_or(LogIndex(0));
-  if (match < reign.start()) return now < reign.began_at() + kFirstRepliesUs;
+  const LeaderState& leader_state = primary.leader_state();
+  if (!leader_state.Reachable(voter, now)) return false;
+  const LogIndex match = leader_state.MatchOf(voter).value_or(LogIndex(0));
+  if (match < leader_state.start()) return now < leader_state.began_at() + kFirstRepliesUs;
   if (match < primary.log().base_index()) return false;  // it waits for a whole state
   // Of two copies one that is behind is no second one: the witness may lack what it needs.
   return primary.membership().witnesses.empty() || match + kInSyncLagMax >= primary.committed();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cluster/topology/node_card.h"
+#include "cluster/topology/node_metadata.h"
 #include "cluster/topology/topology_voters.h"
 
 namespace torc::cluster {
@@ -32,7 +32,7 @@ bool GroupLeader::HasRoom(NodeId learner) const {
 }
 
 std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
-  leaving |= CardOf(view_->topology(), view_->self()).rests;
+  leaving |= NodeMetadataOf(view_->topology(), view_->self()).rests;
   std::ranges::sort(noticed_);
   noticed_.erase(std::unique(noticed_.begin(), noticed_.end()), noticed_.end());
   std::vector<Announcement> news;
@@ -75,17 +75,18 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
   }
   if (Approach(replica, wanted, now)) return true;
   const NodeId first = wanted.front().node;
-  const std::optional<Member> heir = replica->membership().OnNode(first);
-  if (first == view_->self() || !heir.has_value() || !MayLead(first)) return false;
-  if (replica->Transfer(*heir, now) == Result::kOk) groups_->Flush(replica, now);
+  const std::optional<Member> transfer_target = replica->membership().OnNode(first);
+  if (first == view_->self() || !transfer_target.has_value() || !MayLead(first)) return false;
+  if (replica->Transfer(*transfer_target, now) == Result::kOk) groups_->Flush(replica, now);
   return true;
 }
 
 void GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
   for (const WantedOwner& owner : wanted) {
-    const std::optional<Member> heir = replica->membership().OnNode(owner.node);
-    const bool may = owner.node != view_->self() && heir.has_value() && MayLead(owner.node);
-    if (!may || replica->Transfer(*heir, now) != Result::kOk) continue;
+    const std::optional<Member> transfer_target = replica->membership().OnNode(owner.node);
+    const bool may =
+        owner.node != view_->self() && transfer_target.has_value() && MayLead(owner.node);
+    if (!may || replica->Transfer(*transfer_target, now) != Result::kOk) continue;
     return groups_->Flush(replica, now);
   }
 }
@@ -116,7 +117,7 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
 }
 
 bool GroupLeader::MayLead(NodeId node) const {
-  return view_->IsAlive(node) && !CardOf(view_->topology(), node).rests;
+  return view_->IsAlive(node) && !NodeMetadataOf(view_->topology(), node).rests;
 }
 
 bool GroupLeader::Teaches(const Replica& replica) const {
@@ -129,7 +130,7 @@ std::vector<NodeId> GroupLeader::Gone(const Replica& replica, MonoUs now) const 
   std::vector<NodeId> gone = GoneVoters(replica.membership(), view_->topology());
   std::erase_if(gone, [&](NodeId id) {
     const std::optional<Member> member = replica.membership().OnNode(id);
-    return member.has_value() && replica.reign().Reachable(*member, now);
+    return member.has_value() && replica.leader_state().Reachable(*member, now);
   });
   return gone;
 }

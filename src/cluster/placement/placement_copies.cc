@@ -230,14 +230,15 @@ void CopyBalancer::Consider(const Piece& segment, int want, Best* best) const {
   const int room = std::max(1, LoadMax(segment.to) - draft_.load(segment.to));
   const Piece piece = Cut(segment, std::min({want, spare, room}));
   // Segments added per quantum moved; then the fuller donor and the emptier receiver; then the
-  // ring's wish.
+  // ring's preference.
   double score = (SegmentsAdded(piece, segment) + 0.5) * quantum_ / piece.count;
   const double balance = 10.0 + 1600.0 / quantum_;
   score -= balance * draft_.load(segment.from) / (from_share + 1);
   score += balance * draft_.load(segment.to) / (to_share + 1);
   if (best->piece && score - 0.5 >= best->score) return;
-  const auto wish = ring_.Preference(places_[static_cast<size_t>(piece.first)], draft_.copies());
-  if (std::find(wish.begin(), wish.end(), segment.to) != wish.end()) score -= 0.5;
+  const auto preferred =
+      ring_.Preference(places_[static_cast<size_t>(piece.first)], draft_.copies());
+  if (std::find(preferred.begin(), preferred.end(), segment.to) != preferred.end()) score -= 0.5;
   if (!best->piece || score < best->score) *best = {piece, score};
 }
 

@@ -73,8 +73,9 @@ std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId pri
   if (leaver != NodeId()) {
     if (leaver != primary) return PlacementStep{StepKind::kRemoveVoter, leaver};
     // The primary hands over before it leaves: to the one wanted, or to any that stays.
-    for (const NodeId heir : desired) {
-      if (Contains(voters, heir)) return PlacementStep{StepKind::kTransferPrimary, heir};
+    for (const NodeId transfer_target : desired) {
+      if (Contains(voters, transfer_target))
+        return PlacementStep{StepKind::kTransferPrimary, transfer_target};
     }
     // Nobody who stays is a voter yet.
     return PlacementStep{StepKind::kAddVoter, newcomer};

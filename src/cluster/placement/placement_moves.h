@@ -2,9 +2,9 @@
 
 // From the owners a partition has to the owners it should have, one safe step at a time.
 //
-// The desired table is a wish; the truth about a partition's voters is in its group's own log. So
+// The desired table is a goal; the truth about a partition's voters is in its group's own log. So
 // nothing here keeps a plan: a step is computed from what is there and what is wanted, again and
-// again, and whatever happened in between (a failover, a newer wish, a step that failed) is simply
+// again, and whatever happened in between (a failover, a newer goal, a step that failed) is simply
 // the next input.
 //
 // A step adds a voter (the group lets it catch up as a learner first), hands the primary over, or

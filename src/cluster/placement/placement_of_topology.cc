@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cluster/placement/placement_codec.h"
 #include "cluster/placement/placement_witnesses.h"
-#include "cluster/topology/node_card.h"
+#include "cluster/topology/node_metadata.h"
 
 namespace torc::cluster {
 namespace {
@@ -31,7 +31,7 @@ void WeighByMemory(const TopologyState& topology, std::vector<PlacementNode>* no
   uint64_t least = UINT64_MAX;
   for (PlacementNode& node : *nodes) {
     if (node.weight == 0) continue;
-    memory[&node] = CardOf(topology, node.id).memory_mb;
+    memory[&node] = NodeMetadataOf(topology, node.id).memory_mb;
     least = std::min(least, memory[&node]);
     if (node.weight != 1 || least == 0) return;
   }
@@ -81,7 +81,7 @@ bool IsSaid(const TopologyState& topology, const TopologyCommand& policy) {
 std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology) {
   std::vector<TopologyCommand> commands;
   for (const auto& [name, bytes] : topology.policies()) {
-    if (!StartsWith(name, kReaderPrefix) && !StartsWith(name, NodeCard::kPrefix)) continue;
+    if (!StartsWith(name, kReaderPrefix) && !StartsWith(name, NodeMetadata::kPrefix)) continue;
     const auto id = ParseUint64(std::string_view(name).substr(name.find('/') + 1));
     if (topology.Find(NodeId(id.value_or(0))) != nullptr) continue;
     TopologyCommand& command = commands.emplace_back();

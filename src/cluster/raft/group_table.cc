@@ -7,32 +7,32 @@
 
 namespace torc::cluster {
 
-std::vector<Parcel> Bundle(std::vector<Message>* messages) {
+std::vector<MessageBatch> Bundle(std::vector<RaftMessage>* messages) {
   constexpr size_t kReservedMessagesMax = 64;
-  std::vector<Parcel> parcels;
+  std::vector<MessageBatch> batches;
   struct Open {
     NodeId to;
-    size_t parcel;
+    size_t batch;
     size_t size_bytes;
   };
-  std::vector<Open> open;  // the last parcel for each destination
-  for (Message& message : *messages) {
+  std::vector<Open> open;  // the last batch for each destination
+  for (RaftMessage& message : *messages) {
     auto last = std::find_if(open.begin(), open.end(),
                              [&](const Open& other) { return other.to == message.to.node; });
     const bool is_new = last == open.end();
     if (is_new) last = open.insert(open.end(), {message.to.node, 0, 0});
-    if (is_new || last->size_bytes >= kParcelBytesMax ||
-        parcels[last->parcel].messages.size() >= kParcelMessagesMax) {
-      last->parcel = parcels.size();
+    if (is_new || last->size_bytes >= kBatchBytesMax ||
+        batches[last->batch].messages.size() >= kBatchMessagesMax) {
+      last->batch = batches.size();
       last->size_bytes = 0;
-      parcels.push_back({message.from.node, message.to.node, {}});
-      parcels.back().messages.reserve(std::min(messages->size(), kReservedMessagesMax));
+      batches.push_back({message.from.node, message.to.node, {}});
+      batches.back().messages.reserve(std::min(messages->size(), kReservedMessagesMax));
     }
-    for (const Entry& entry : message.entries) last->size_bytes += entry.payload.size();
-    parcels[last->parcel].messages.push_back(std::move(message));
+    for (const LogEntry& entry : message.entries) last->size_bytes += entry.payload.size();
+    batches[last->batch].messages.push_back(std::move(message));
   }
   messages->clear();
-  return parcels;
+  return batches;
 }
 
 GroupTable::GroupTable(NodeId node, Incarnation incarnation, const ReplicaOptions& options,
@@ -89,10 +89,10 @@ bool GroupTable::Knows(GroupId group) const {
 
 // A primary that writes to this node under a new birth has admitted it: a replica begins, empty. A
 // birth that was over before is not lived again.
-Replica* GroupTable::FindOrBear(const Message& message, MonoUs now) {
+Replica* GroupTable::FindOrBear(const RaftMessage& message, MonoUs now) {
   Replica* replica = Find(message.group);
   const bool admits =
-      message.kind == Message::Kind::kAppend || message.kind == Message::Kind::kHeartbeat;
+      message.kind == RaftMessage::Kind::kAppend || message.kind == RaftMessage::Kind::kHeartbeat;
   const bool is_here = message.to.node == node_ && message.to.incarnation == incarnation_;
   if (replica != nullptr && (!admits || !is_here || message.to.birth <= replica->self().birth)) {
     return replica;
@@ -117,7 +117,7 @@ Replica* GroupTable::Bear(GroupId group, uint64_t birth, MonoUs now) {
   return replica;
 }
 
-void GroupTable::Receive(const Message& message, MonoUs now) {
+void GroupTable::Receive(const RaftMessage& message, MonoUs now) {
   Replica* replica = FindOrBear(message, now);
   if (replica != nullptr) replica->Receive(message, now, &output_);
 }

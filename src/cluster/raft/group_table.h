@@ -18,17 +18,17 @@
 namespace torc::cluster {
 
 // What one node says to another in one frame.
-struct Parcel {
+struct MessageBatch {
   NodeId from;
   NodeId to;
-  std::vector<Message> messages;
+  std::vector<RaftMessage> messages;
 };
 
-// Messages grouped by their destination, in order within each. What one parcel cannot hold
-// (kParcelMessagesMax, about kParcelBytesMax) goes into the next. Leaves `messages` empty.
-inline constexpr size_t kParcelMessagesMax = 16'384;
-inline constexpr size_t kParcelBytesMax = 1 << 20;
-std::vector<Parcel> Bundle(std::vector<Message>* messages);
+// Messages grouped by their destination, in order within each. What one batch cannot hold
+// (kBatchMessagesMax, about kBatchBytesMax) goes into the next. Leaves `messages` empty.
+inline constexpr size_t kBatchMessagesMax = 16'384;
+inline constexpr size_t kBatchBytesMax = 1 << 20;
+std::vector<MessageBatch> Bundle(std::vector<RaftMessage>* messages);
 
 class GroupTable {
  public:
@@ -38,14 +38,14 @@ class GroupTable {
 
   // Puts a replica found on disk at start, or remembers that it was retired.
   void Restore(GroupId group, Recovered recovered, MonoUs now);
-  // Begins a group whose founding members are in `membership`, this node among them.
+  // Begins a group whose first members are in `membership`, this node among them.
   void Found(GroupId group, const Membership& membership, MonoUs now);
   // Begins an empty replica, in place of any that is here. Null if that birth, or a later one, is over.
   Replica* Bear(GroupId group, uint64_t birth, MonoUs now);
   // Drops a replica whose group has moved away. Its term and vote stay on record.
   void Retire(GroupId group);
 
-  void Receive(const Message& message, MonoUs now);
+  void Receive(const RaftMessage& message, MonoUs now);
   // At due_at(), or more often, while AnyAwake(); may be left out otherwise.
   void Tick(MonoUs now);
   // With the next heartbeat, or sooner if a replica is about to stand; not before kTickUs are over.
@@ -91,7 +91,7 @@ class GroupTable {
   Incarnation incarnation() const { return incarnation_; }
 
  private:
-  Replica* FindOrBear(const Message& message, MonoUs now);
+  Replica* FindOrBear(const RaftMessage& message, MonoUs now);
   Replica* Put(GroupId group, Recovered recovered, MonoUs now);
 
   NodeId node_;

@@ -22,7 +22,7 @@ class Lease {
   MonoUs confirmed_sent_at() const { return confirmed_sent_at_; }
   MonoUs until() const { return until_; }
 
-  // A new reign: no round confirmed, no lease.
+  // A new leader: no round confirmed, no lease.
   void Begin() { *this = Lease(lease_us_); }
   // The next round; messages sent from now on carry its number.
   Round NextRound(MonoUs now) {
@@ -45,7 +45,7 @@ class Lease {
   void Extend(MonoUs from) {
     if (from + lease_us_ > until_) until_ = from + lease_us_;
   }
-  // Before another is invited to take over: no lease for the rest of this reign.
+  // Before another is invited to take over: no lease for the rest of this term.
   void Forfeit() {
     forfeited_ = true;
     until_ = MonoUs(INT64_MIN);

@@ -63,19 +63,19 @@ std::optional<MembershipStep> NextStep(const Membership& present, const Member& 
     const bool is_witness = present.IsWitness(voter) && voter != self;
     if (is_witness && !is_wanted(voter)) return Step(ChangeKind::kRemove, voter, epoch);
   }
-  const Member* heir = nullptr;
+  const Member* transfer_target = nullptr;
   bool self_is_surplus = present.IsLearner(self);
   for (const Member& voter : present.voters) {
     if (is_wanted(voter)) {
-      if (voter != self && !present.IsWitness(voter)) heir = &voter;
+      if (voter != self && !present.IsWitness(voter)) transfer_target = &voter;
     } else if (voter != self) {
       return Step(ChangeKind::kRemove, voter, epoch);
     } else {
       self_is_surplus = true;
     }
   }
-  if (!self_is_surplus || heir == nullptr) return std::nullopt;
-  return MembershipStep{{}, *heir};
+  if (!self_is_surplus || transfer_target == nullptr) return std::nullopt;
+  return MembershipStep{{}, *transfer_target};
 }
 
 }  // namespace torc::cluster

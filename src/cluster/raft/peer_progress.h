@@ -32,16 +32,17 @@ struct PeerProgress {
   bool quiesced = false;     // it knows that the group is silent; ends with the next entry
   bool wants_state = false;  // it has dropped its copy, so entries are of no use to it
   Round round;               // the latest it answered
-  MonoUs heard_at;  // or given the benefit of the doubt: when a reign began or a silence ended
-  MonoUs answered_at{INT64_MIN / 2};  // in this reign
-  MonoUs replied_at{INT64_MIN / 2};   // the same, but for answers to pulses
-  MonoUs pulse_at{INT64_MIN / 2};     // when the latest pulse that it heard was sent
-  MonoUs moved_at;                    // match grew, or sending began
-  LogIndex state_sent;                // kSnapshot: where the state on its way stands
-  int64_t pause_us = 0;               // between two of its answers, the longest of late
-  int repeats = 0;                    // entries were sent again so often since `match` grew
-  Round sent_in;                      // when entries were last sent
-  LogIndex told;                      // what is agreed on, as far as it was told, and when
+  MonoUs heard_at;  // or given the benefit of the doubt: when a term began or a silence ended
+  MonoUs answered_at{INT64_MIN / 2};  // in this term
+  MonoUs replied_at{INT64_MIN / 2};   // the same, but for answers to coalesced heartbeats
+  MonoUs coalesced_heartbeat_at{INT64_MIN /
+                                2};  // when the latest coalesced heartbeat that it heard was sent
+  MonoUs moved_at;                   // match grew, or sending began
+  LogIndex state_sent;               // kSnapshot: where the state on its way stands
+  int64_t pause_us = 0;              // between two of its answers, the longest of late
+  int repeats = 0;                   // entries were sent again so often since `match` grew
+  Round sent_in;                     // when entries were last sent
+  LogIndex told;                     // what is committed, as far as it was told, and when
   MonoUs told_at;
   struct Sent {
     LogIndex next;
@@ -100,7 +101,7 @@ struct PeerProgress {
   }
   // It has agreed to what was sent in that round. If that was before a repetition, nothing was lost
   // and the rest is still on its way.
-  void Agree(Round with) {
+  void ConfirmRound(Round with) {
     if (flow == Flow::kProbe && with <= sent_before.round && next < sent_before.next) {
       next = sent_before.next;
       in_flight = sent_before.in_flight;

@@ -26,7 +26,7 @@ bool MayStand(const ReplicaState& state) {
 }
 
 // Where a log is to begin.
-Checkpoint BeginningOf(const Message& message) {
+Checkpoint BeginningOf(const RaftMessage& message) {
   TORC_CHECK(message.entries.size() == 1, "a message that was checked when it was read");
   return {message.index, message.index_term,
           DecodeMembership(message.entries[0].payload).value_or(Membership())};
@@ -39,7 +39,7 @@ Replica::Replica(GroupId group, const ReplicaOptions& options, Recovered recover
     : state_(group, options, std::move(recovered)),
       rng_(seed),
       contact_at_(now),
-      doubted_at_(now - options.election_us) {
+      suspected_at_(now - options.election_us) {
   election_at_ = now + options.election_us + Stagger(options.stagger_us);
   if (state_.Has(PlantedBug::kPromiseForgottenAtRestart)) contact_at_ = now - options.promise_us;
 }
@@ -52,7 +52,7 @@ void Replica::RecordBirth(Output* out) {
 void Replica::ContinueAlone(Term term, Log log, MonoUs now, Output* out) {
   BecomeFollower(std::nullopt, now, out);
   AdoptTerm(term);
-  state_.doubt.reset();
+  state_.lost_tail.reset();
   state_.FlushVote(out);
   Membership alone;
   alone.version = FirstVersionOf(term);
@@ -63,28 +63,29 @@ void Replica::ContinueAlone(Term term, Log log, MonoUs now, Output* out) {
     state_.log.Reset(checkpoint.index, term, alone);
     state_.Install(checkpoint, out);
   } else {
-    state_.log.Append({term, Entry::Kind::kMembership, alone.epoch, {}, EncodeMembership(alone)});
+    state_.log.Append(
+        {term, LogEntry::Kind::kMembership, alone.epoch, {}, EncodeMembership(alone)});
   }
   state_.FlushEntries(out);
   Stand(false, now, out);
   Flush(now, out);
 }
 
-void Replica::DoubtLog() {
-  if (!state_.has_caught_up && !IsPrimary()) state_.doubt.emplace(LogDoubt::kKnownLoss);
+void Replica::NoteLostTail() {
+  if (!state_.has_caught_up && !IsPrimary()) state_.lost_tail.emplace(LostTail::kKnownLoss);
 }
 
 void Replica::RecordRetirement(Output* out) {
-  if (IsPrimary()) reign_.End(out);
+  if (IsPrimary()) leader_state_.End(out);
   state_.ReportLost(state_.committed + 1, false, out);
   state_.AddWrite(Write::Kind::kRetire, out);
 }
 
-void Replica::Receive(const Message& message, MonoUs now, Output* out) {
+void Replica::Receive(const RaftMessage& message, MonoUs now, Output* out) {
   if (message.to != state_.self || message.group != state_.group) return;
   // An answer would bring the term of this generation to members that it has left behind.
   if (GenerationOf(message.term) < GenerationOf(state_.term)) return;
-  using Kind = Message::Kind;
+  using Kind = RaftMessage::Kind;
   switch (message.kind) {
     case Kind::kPreVoteRequest:
       OnPreVoteRequest(message, now, out);
@@ -123,10 +124,10 @@ MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
   if (state_.quiescent) return MonoUs(INT64_MAX);
   if (!IsPrimary() && now < election_at_) return election_at_;
   if (IsPrimary()) {
-    if (!reign_.QuorumHeard(now)) {
+    if (!leader_state_.QuorumHeard(now)) {
       BecomeFollower(std::nullopt, now, out);
     } else if (heartbeat_due) {
-      reign_.OnHeartbeatDue(now, out);
+      leader_state_.OnHeartbeatDue(now, out);
     }
   } else if (now >= election_at_ + PatienceOf(state_) && MayStand(state_)) {
     StandForPreVote(now, out);
@@ -138,9 +139,9 @@ MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
 void Replica::Flush(MonoUs now, Output* out) {
   state_.FlushVote(out);
   state_.FlushEntries(out);
-  if (IsPrimary()) reign_.Flush(now, out);
+  if (IsPrimary()) leader_state_.Flush(now, out);
   if (vote_owed_to_.has_value() && state_.disk.VoteIsOnDisk()) {
-    out->messages.push_back(state_.NewMessage(Message::Kind::kVoteReply, *vote_owed_to_));
+    out->messages.push_back(state_.NewMessage(RaftMessage::Kind::kVoteReply, *vote_owed_to_));
     out->messages.back().yes = true;
     vote_owed_to_.reset();
   }
@@ -178,7 +179,7 @@ void Replica::AdoptTerm(Term term) {
 void Replica::BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out) {
   if (IsPrimary()) {
     state_.has_caught_up |= Established();
-    reign_.End(out);
+    leader_state_.End(out);
     state_.verified = state_.committed;
   }
   if (state_.role != Role::kFollower || !primary.has_value()) {
@@ -194,7 +195,7 @@ void Replica::BecomeFollower(std::optional<Member> primary, MonoUs now, Output* 
   votes_.clear();
 }
 
-void Replica::OnReply(const Message& message, MonoUs now, Output* out) {
+void Replica::OnReply(const RaftMessage& message, MonoUs now, Output* out) {
   if (message.term > state_.term) {
     AdoptTerm(message.term);
     BecomeFollower(std::nullopt, now, out);
@@ -202,17 +203,17 @@ void Replica::OnReply(const Message& message, MonoUs now, Output* out) {
   }
   const bool is_current =
       message.term == state_.term || state_.Has(PlantedBug::kOldTermReplyCounted);
-  if (IsPrimary() && is_current) reign_.OnReply(message, now);
+  if (IsPrimary() && is_current) leader_state_.OnReply(message, now);
 }
 
 void Replica::PeerLost(NodeId node, MonoUs now) {
   if (IsPrimary()) {
-    if (state_.quiescent && state_.membership().OnNode(node).has_value()) reign_.Wake(now);
+    if (state_.quiescent && state_.membership().OnNode(node).has_value()) leader_state_.Wake(now);
     return;
   }
   if (!state_.primary.has_value() || state_.primary->node != node) return;
   primary_lost_ = true;
-  doubted_at_ = now;
+  suspected_at_ = now;
   state_.quiescent = false;
   // Not before its lease has surely lapsed, at every voter; then one after the other.
   const MonoUs promise_over =
@@ -230,7 +231,7 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
   state_.TakeCheckpoint(index, out);
   const uint64_t taken = index.value();
   LogIndex trimmed(taken - std::min(taken, state_.options.log_entries_kept));
-  const LogIndex lacking = reign_.NeededFrom(index, now);
+  const LogIndex lacking = leader_state_.NeededFrom(index, now);
   ReplicatedLog& log = state_.log;
   const size_t bytes_max = state_.options.log_bytes_kept_max;
   if (log.size_bytes() <= bytes_max) trimmed = std::min(trimmed, lacking);
@@ -246,7 +247,7 @@ void Replica::ForgetShared(LogIndex applied) {
   // A witness is not told of members that are away. In a silent group none is.
   if (state_.IsWitness()) return state_.quiescent ? Forget(applied) : void();
   const LogIndex shared = std::min({applied, state_.committed, state_.disk.written(),
-                                    IsPrimary() ? reign_.KnownToAll() : state_.needed});
+                                    IsPrimary() ? leader_state_.KnownToAll() : state_.needed});
   if (shared > state_.log.base_index()) Forget(shared);
 }
 
@@ -262,55 +263,55 @@ void Replica::Forget(LogIndex applied) {
 
 void Replica::CheckInvariants() const {
   state_.CheckInvariants();
-  reign_.CheckInvariants();
+  leader_state_.CheckInvariants();
 }
 
 void PrefetchReplica(const Replica& replica, int depth) {
   if (depth == 0) {
     TouchLine(&replica);
-    PrefetchBytes(&replica, sizeof(Replica) - sizeof(Reign));
+    PrefetchBytes(&replica, sizeof(Replica) - sizeof(LeaderState));
     return;
   }
   if (depth == 1) replica.log().Prefetch();
-  if (replica.role() == Role::kPrimary) replica.reign().Prefetch(depth - 1);
+  if (replica.role() == Role::kPrimary) replica.leader_state().Prefetch(depth - 1);
 }
 
 void Replica::SnapshotFailed(const Member& to, MonoUs now, Output* out) {
-  if (reign_.SnapshotFailed(to, now)) Flush(now, out);
+  if (leader_state_.SnapshotFailed(to, now)) Flush(now, out);
 }
 
 // --- Requests
 
 Result Replica::CanPropose() const {
-  return IsPrimary() ? reign_.CanPropose() : Result::kNotPrimary;
+  return IsPrimary() ? leader_state_.CanPropose() : Result::kNotPrimary;
 }
 
 void Replica::Propose(Proposal proposal, MonoUs now, Output* out) {
   TORC_CHECK(CanPropose() == Result::kOk, "a proposal that was allowed");
-  reign_.Propose(std::move(proposal), now, out);
+  leader_state_.Propose(std::move(proposal), now, out);
 }
 
 Result Replica::Retry(const UnitId& unit, LogIndex asked_at, Acks acks, Token token, Output* out) {
-  return IsPrimary() ? reign_.Retry(unit, asked_at, acks, token, out) : Result::kNotPrimary;
+  return IsPrimary() ? leader_state_.Retry(unit, asked_at, acks, token, out) : Result::kNotPrimary;
 }
 
 void Replica::Read(Token token, std::span<const uint64_t> key_hashes, ReadBy by, MonoUs now,
                    Output* out) {
-  if (IsPrimary()) return reign_.Read(token, key_hashes, by, now, out);
+  if (IsPrimary()) return leader_state_.Read(token, key_hashes, by, now, out);
   out->outcomes.push_back({state_.group, token, Result::kNotPrimary, {}, state_.term});
 }
 
 bool Replica::LeaseStillHolds(Term term, MonoUs now) const {
   if (state_.Has(PlantedBug::kLeaseNotRechecked)) return true;
-  return IsPrimary() && term == state_.term && reign_.lease().Holds(now);
+  return IsPrimary() && term == state_.term && leader_state_.lease().Holds(now);
 }
 
 Result Replica::Change(const MembershipChange& change, MonoUs now) {
-  return IsPrimary() ? reign_.Change(change, now) : Result::kNotPrimary;
+  return IsPrimary() ? leader_state_.Change(change, now) : Result::kNotPrimary;
 }
 
 Result Replica::Transfer(const Member& to, MonoUs now) {
-  return IsPrimary() ? reign_.Transfer(to, now) : Result::kNotPrimary;
+  return IsPrimary() ? leader_state_.Transfer(to, now) : Result::kNotPrimary;
 }
 
 }  // namespace torc::cluster

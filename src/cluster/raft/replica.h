@@ -8,8 +8,8 @@
 // membership changes. What differs, and why:
 //   * The primary executes before it appends: what it appends are effects, already applied to its
 //     own store. Others apply committed entries only. A primary that is deposed with effects the
-//     group never agreed on reports them as lost, drops its state and reloads (StoreStep::kReload).
-//     No undo.
+//     group never committed reports them as lost, and asks its driver to take them back
+//     (StoreStep::kReload).
 //   * A member is (node, incarnation, birth), so a node that lost its state is somebody else.
 //   * A vote or acknowledgement leaves only when what it promises is durable at the level the group
 //     asks for.
@@ -32,7 +32,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "cluster/raft/reign.h"
+#include "cluster/raft/leader_state.h"
 #include "cluster/raft/replica_state.h"
 
 namespace torc::cluster {
@@ -58,28 +58,28 @@ class Replica {
   // Also how a primary is made to step down. Followed by Flush.
   void BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out);
   // Its disk is known to have lost entries, of this group or of others.
-  void DoubtLog();
+  void NoteLostTail();
   // Makes room for a whole state: a copy that lacks committed entries leaves the store, with a
   // kClear. The replica votes by its log as before, but takes no entries and does not come to lead
   // until that state is here. The disk keeps the copy. False if it is no such copy.
   bool DropStaleCopy(Output* out);
 
   // Events.
-  void Receive(const Message& message, MonoUs now, Output* out);
+  void Receive(const RaftMessage& message, MonoUs now, Output* out);
   // Returns when it is due next, heartbeats aside; INT64_MAX: never.
   MonoUs Tick(MonoUs now, bool heartbeat_due, Output* out);
   void Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out);
-  // One word of a node about all groups that it leads (pulse.h). False if this replica does not
+  // One word of a node about all groups that it leads (coalesced_heartbeat.h). False if this replica does not
   // follow it in that term.
-  bool HearPulse(NodeId node, Incarnation incarnation, Term term, MonoUs now);
-  // The primary of the present term has said, ahead of its next message, that so much is agreed on.
+  bool HearCoalescedHeartbeat(NodeId node, Incarnation incarnation, Term term, MonoUs now);
+  // The primary of the present term has said, ahead of its next message, that so much is committed.
   void HearCommit(LogIndex committed, MonoUs now, Output* out);
   // The connection to a node was reset, or the failure detector says that it is dead or lives a new
   // life. A silent group depends on it: nobody in it would notice.
   void PeerLost(NodeId node, MonoUs now);
   // A state of the partition at `index` <= committed() is durable: the log before it may go.
   void CheckpointTaken(LogIndex index, MonoUs now, Output* out);
-  // Entries that are agreed on and that all members have are dropped from memory; the disk keeps
+  // Entries that are committed and that all members have are dropped from memory; the disk keeps
   // them until the next checkpoint. For a driver that can give the partition's present state to
   // who needs it. It looks up no entry up to `applied` again.
   void ForgetShared(LogIndex applied);
@@ -110,8 +110,8 @@ class Replica {
   Result Transfer(const Member& to, MonoUs now);
 
   // The primary's side: what it knows of other members. Calls that change it are followed by Flush.
-  Reign& reign() { return reign_; }
-  const Reign& reign() const { return reign_; }
+  LeaderState& leader_state() { return leader_state_; }
+  const LeaderState& leader_state() const { return leader_state_; }
 
   // State.
   const ReplicaState& state() const { return state_; }
@@ -127,8 +127,8 @@ class Replica {
   const Checkpoint& checkpoint() const { return state_.checkpoint; }
   bool quiescent() const { return state_.quiescent; }
   // A primary that has committed an entry of its own term.
-  bool Established() const { return IsPrimary() && state_.committed >= reign_.start(); }
-  // Its store holds effects that were never agreed on; eventual reads must not be served from it.
+  bool Established() const { return IsPrimary() && state_.committed >= leader_state_.start(); }
+  // Its store holds effects that were never committed; eventual reads must not be served from it.
   bool Dirty() const { return !IsPrimary() && state_.applied > state_.committed; }
   void CheckInvariants() const;
 
@@ -136,13 +136,13 @@ class Replica {
   bool IsPrimary() const { return state_.role == Role::kPrimary; }
   void AdoptTerm(Term term);
   // Of a member, to the primary that this replica is, or was.
-  void OnReply(const Message& message, MonoUs now, Output* out);
+  void OnReply(const RaftMessage& message, MonoUs now, Output* out);
 
   // replica_election.cc
   bool PromiseHolds(MonoUs now) const;
-  void OnPreVoteRequest(const Message& message, MonoUs now, Output* out);
-  void OnVoteRequest(const Message& message, MonoUs now, Output* out);
-  void OnVoteReply(const Message& message, MonoUs now, Output* out);
+  void OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* out);
+  void OnVoteRequest(const RaftMessage& message, MonoUs now, Output* out);
+  void OnVoteReply(const RaftMessage& message, MonoUs now, Output* out);
   void Stand(bool is_transfer, MonoUs now, Output* out);
   void StandForPreVote(MonoUs now, Output* out);
   void CountVotes(MonoUs now, Output* out);
@@ -150,26 +150,26 @@ class Replica {
   int64_t Stagger(int64_t step_us);
 
   // replica_follower.cc
-  void OnAppend(const Message& message, MonoUs now, Output* out);
-  void OnHeartbeat(const Message& message, MonoUs now, Output* out);
-  bool AcceptPrimary(const Message& message, MonoUs now, Output* out);
+  void OnAppend(const RaftMessage& message, MonoUs now, Output* out);
+  void OnHeartbeat(const RaftMessage& message, MonoUs now, Output* out);
+  bool AcceptPrimary(const RaftMessage& message, MonoUs now, Output* out);
   void HearPrimary(MonoUs now);
 
   ReplicaState state_;
   Rng rng_;
 
-  bool primary_lost_ = false;           // its connection was reset or it was declared dead
-  MonoUs contact_at_;                   // last heard from the primary, or started
-  MonoUs doubted_at_;                   // last told that the primary is lost
-  MonoUs election_at_;                  // when to stand, as long as no primary is heard
-  std::optional<Member> vote_owed_to_;  // the reply waits for the disk
-  std::optional<Message> ack_owed_;     // an acknowledgement that waits for the disk
-  std::vector<Member> votes_;           // of this candidacy, without the own one
+  bool primary_lost_ = false;            // its connection was reset or it was declared dead
+  MonoUs contact_at_;                    // last heard from the primary, or started
+  MonoUs suspected_at_;                  // last told that the primary is lost
+  MonoUs election_at_;                   // when to stand, as long as no primary is heard
+  std::optional<Member> vote_owed_to_;   // the reply waits for the disk
+  std::optional<RaftMessage> ack_owed_;  // an acknowledgement that waits for the disk
+  std::vector<Member> votes_;            // of this candidacy, without the own one
   // Since there was a primary:
   int candidacies_ = 0;
   int pre_votes_ = 0;
 
-  Reign reign_{&state_};  // Role::kPrimary. Last: a follower looks at nothing in it
+  LeaderState leader_state_{&state_};  // Role::kPrimary. Last: a follower looks at nothing in it
 };
 
 // Towards the cache: the object, then what it points to, then what that does.

@@ -17,7 +17,7 @@ constexpr int kDoublingsMax = 4;
 constexpr int kEagerPreVotes = 5;
 constexpr int kPreVoteDoublingsMax = 2;
 
-bool LogIsCurrent(const ReplicaState& state, const Message& message) {
+bool LogIsCurrent(const ReplicaState& state, const RaftMessage& message) {
   if (state.Has(PlantedBug::kVoteForStaleLog)) return true;
   if (state.Has(PlantedBug::kWitnessVotesForStaleLog) && state.IsWitness()) return true;
   if (message.index_term != state.log.last_term()) {
@@ -26,25 +26,26 @@ bool LogIsCurrent(const ReplicaState& state, const Message& message) {
   return message.index >= state.log.last_index();
 }
 
-bool Vouches(ReplicaState& state, const Message& request, MonoUs now) {
-  if (!state.doubt.has_value()) return true;
-  const LogDoubt::Candidacy candidacy{
+bool Confirms(ReplicaState& state, const RaftMessage& request, MonoUs now) {
+  if (!state.lost_tail.has_value()) return true;
+  const LostTail::Candidacy candidacy{
       request.term, {request.index_term, request.index}, request.hint.value()};
-  state.doubt->Hear(request.from, candidacy);
-  return state.doubt->Vouches(candidacy, state.membership(), state.self, now);
+  state.lost_tail->Hear(request.from, candidacy);
+  return state.lost_tail->Confirms(candidacy, state.membership(), state.self, now);
 }
 
 bool VouchesForItself(const ReplicaState& state, Term term, MonoUs now) {
-  const LogDoubt::Candidacy own{
+  const LostTail::Candidacy own{
       term, {state.log.last_term(), state.log.last_index()}, state.membership().version};
-  return !state.doubt.has_value() || state.doubt->Vouches(own, state.membership(), state.self, now);
+  return !state.lost_tail.has_value() ||
+         state.lost_tail->Confirms(own, state.membership(), state.self, now);
 }
 
-void AskForVotes(const ReplicaState& state, Message::Kind kind, Term term, bool is_transfer,
+void AskForVotes(const ReplicaState& state, RaftMessage::Kind kind, Term term, bool is_transfer,
                  Output* out) {
   for (const Member& voter : state.membership().voters) {
     if (voter == state.self) continue;
-    Message message = state.NewMessage(kind, voter);
+    RaftMessage message = state.NewMessage(kind, voter);
     message.term = term;
     message.index = state.log.last_index();
     message.index_term = state.log.last_term();
@@ -83,18 +84,18 @@ void Replica::BeginAfresh(bool stands, MonoUs now, Output* out) {
 
 bool Replica::PromiseHolds(MonoUs now) const {
   if (IsPrimary()) {
-    if (reign_.lease().forfeited()) return false;
-    const MonoUs sent_at = reign_.lease().confirmed_sent_at();
+    if (leader_state_.lease().forfeited()) return false;
+    const MonoUs sent_at = leader_state_.lease().confirmed_sent_at();
     return sent_at.value() != INT64_MIN && now < sent_at + state_.options.promise_us;
   }
   return now < contact_at_ + state_.options.promise_us;
 }
 
-void Replica::OnPreVoteRequest(const Message& message, MonoUs now, Output* out) {
-  Message reply = state_.Reply(message, Message::Kind::kPreVoteReply);
+void Replica::OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* out) {
+  RaftMessage reply = state_.Reply(message, RaftMessage::Kind::kPreVoteReply);
   const bool primary_is_silent_by_agreement = state_.quiescent && !IsPrimary();
   const bool primary_lives = IsPrimary() || primary_is_silent_by_agreement;
-  const bool vouches = Vouches(state_, message, now);
+  const bool vouches = Confirms(state_, message, now);
   reply.yes = vouches && message.term > state_.term && LogIsCurrent(state_, message) &&
               !primary_lives && !PromiseHolds(now);
   if (reply.yes) reply.term = message.term;
@@ -104,7 +105,7 @@ void Replica::OnPreVoteRequest(const Message& message, MonoUs now, Output* out) 
   // Somebody doubts a silent primary: let it speak. Whoever is no member (one that was removed and
   // does not know) doubts in vain; all of a silent group know its members.
   const bool is_member = state_.membership().Contains(message.from);
-  if (IsPrimary() && state_.quiescent && is_member) reign_.Wake(now);
+  if (IsPrimary() && state_.quiescent && is_member) leader_state_.Wake(now);
   if (primary_is_silent_by_agreement && is_member) {
     state_.quiescent = false;
     election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
@@ -113,9 +114,9 @@ void Replica::OnPreVoteRequest(const Message& message, MonoUs now, Output* out) 
   if (is_needed) StandForPreVote(now, out);
 }
 
-void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
+void Replica::OnVoteRequest(const RaftMessage& message, MonoUs now, Output* out) {
   if (message.term < state_.term) {
-    out->messages.push_back(state_.Reply(message, Message::Kind::kVoteReply));
+    out->messages.push_back(state_.Reply(message, RaftMessage::Kind::kVoteReply));
     return;
   }
   if (message.term > state_.term) {
@@ -126,8 +127,8 @@ void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
   const bool is_free = !state_.vote.has_value() || *state_.vote == message.from ||
                        state_.Has(PlantedBug::kVoteTwice);
   if (!is_free || state_.role != Role::kFollower || state_.primary.has_value() ||
-      !LogIsCurrent(state_, message) || !Vouches(state_, message, now)) {
-    out->messages.push_back(state_.Reply(message, Message::Kind::kVoteReply));
+      !LogIsCurrent(state_, message) || !Confirms(state_, message, now)) {
+    out->messages.push_back(state_.Reply(message, RaftMessage::Kind::kVoteReply));
     return;
   }
   if (state_.vote != message.from) {
@@ -138,8 +139,8 @@ void Replica::OnVoteRequest(const Message& message, MonoUs now, Output* out) {
   election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
 }
 
-void Replica::OnVoteReply(const Message& message, MonoUs now, Output* out) {
-  const bool is_pre = message.kind == Message::Kind::kPreVoteReply;
+void Replica::OnVoteReply(const RaftMessage& message, MonoUs now, Output* out) {
+  const bool is_pre = message.kind == RaftMessage::Kind::kPreVoteReply;
   if (!message.yes) {
     if (message.term > state_.term) {
       AdoptTerm(message.term);
@@ -182,7 +183,7 @@ void Replica::StandForPreVote(MonoUs now, Output* out) {
   state_.role = Role::kPreCandidate;
   state_.quiescent = false;
   votes_.clear();
-  AskForVotes(state_, Message::Kind::kPreVoteRequest, state_.term + 1, false, out);
+  AskForVotes(state_, RaftMessage::Kind::kPreVoteRequest, state_.term + 1, false, out);
   CountVotes(now, out);
 }
 
@@ -198,20 +199,20 @@ void Replica::Stand(bool is_transfer, MonoUs now, Output* out) {
   const int64_t step_us = state_.options.stagger_us << std::min(candidacies_, kDoublingsMax);
   election_at_ = now + step_us * 2 + Stagger(step_us / 2) + rng_.Between(0, step_us);
   ++candidacies_;
-  AskForVotes(state_, Message::Kind::kVoteRequest, state_.term, is_transfer, out);
+  AskForVotes(state_, RaftMessage::Kind::kVoteRequest, state_.term, is_transfer, out);
   state_.FlushVote(out);
 }
 
 void Replica::BecomePrimary(MonoUs now, Output* out) {
   state_.role = Role::kPrimary;
-  state_.doubt.reset();
+  state_.lost_tail.reset();
   state_.patience = ReplicaState::kPatience;
   state_.primary = state_.self;
   primary_lost_ = false;
   candidacies_ = pre_votes_ = 0;
   state_.quiescent = false;
   ack_owed_.reset();
-  reign_.Begin(now, out);
+  leader_state_.Begin(now, out);
 }
 
 }  // namespace torc::cluster

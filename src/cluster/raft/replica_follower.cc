@@ -10,8 +10,8 @@ namespace torc::cluster {
 namespace {
 
 // The log is not the primary's at the message's index.
-Message RefusalOf(const ReplicaState& state, const Message& message) {
-  Message reply = state.Reply(message, Message::Kind::kAppendReply);
+RaftMessage RefusalOf(const ReplicaState& state, const RaftMessage& message) {
+  RaftMessage reply = state.Reply(message, RaftMessage::Kind::kAppendReply);
   reply.index = message.index;
   reply.hint = message.index > state.log.last_index() ? state.log.last_index() : state.committed;
   reply.transfer = state.is_dropped;
@@ -19,15 +19,15 @@ Message RefusalOf(const ReplicaState& state, const Message& message) {
   return reply;
 }
 
-// Once the log has all that was agreed on before the message, in this reign or an earlier one.
-void NoteCaughtUp(const Message& message, ReplicaState* state) {
-  if (state->has_caught_up && !state->doubt) return;
+// Once the log has all that was committed before the message, in this term or an earlier one.
+void NoteCaughtUp(const RaftMessage& message, ReplicaState* state) {
+  if (state->has_caught_up && !state->lost_tail) return;
   if (state->verified < message.commit || !state->log.Matches(state->verified, state->term)) return;
   state->has_caught_up = true;
-  state->doubt.reset();
+  state->lost_tail.reset();
 }
 
-void NoteLack(const Message& message, ReplicaState* state) {
+void NoteLack(const RaftMessage& message, ReplicaState* state) {
   if (message.commit > state->log.last_index() && state->patience > 0) --state->patience;
 }
 
@@ -41,9 +41,9 @@ void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out)
 }
 
 // Entries are acknowledged when they are kept; what needs no disk is answered at once.
-void Acknowledge(const ReplicaState& state, const Message& message, bool needs_disk,
-                 std::optional<Message>* owed, Output* out) {
-  Message reply = state.Reply(message, Message::Kind::kAppendReply);
+void Acknowledge(const ReplicaState& state, const RaftMessage& message, bool needs_disk,
+                 std::optional<RaftMessage>* owed, Output* out) {
+  RaftMessage reply = state.Reply(message, RaftMessage::Kind::kAppendReply);
   reply.yes = true;
   reply.index = state.Kept();
   if (state.Has(PlantedBug::kAckBeforeDurable)) reply.index = state.verified;
@@ -57,11 +57,11 @@ void Acknowledge(const ReplicaState& state, const Message& message, bool needs_d
 }  // namespace
 
 // False if the sender is not the primary of the present term.
-bool Replica::AcceptPrimary(const Message& message, MonoUs now, Output* out) {
+bool Replica::AcceptPrimary(const RaftMessage& message, MonoUs now, Output* out) {
   if (message.term < state_.term) {
-    // The round is of the sender's former reign. If it reigns again by now, with rounds counted
+    // The round is of the sender's former term. If it leads again by now, with rounds counted
     // anew, it must not take this for an answer to one of them.
-    Message reply = state_.Reply(message, Message::Kind::kAppendReply);
+    RaftMessage reply = state_.Reply(message, RaftMessage::Kind::kAppendReply);
     if (!state_.Has(PlantedBug::kRefusalEchoesRound)) reply.round = Round(0);
     out->messages.push_back(std::move(reply));
     return false;
@@ -81,13 +81,13 @@ void Replica::HearPrimary(MonoUs now) {
   election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
 }
 
-bool Replica::HearPulse(NodeId node, Incarnation incarnation, Term term, MonoUs now) {
+bool Replica::HearCoalescedHeartbeat(NodeId node, Incarnation incarnation, Term term, MonoUs now) {
   const bool follows = state_.role == Role::kFollower && state_.term == term &&
                        state_.primary.has_value() && state_.primary->node == node &&
                        state_.primary->incarnation == incarnation;
   if (follows) HearPrimary(now);
   // Only a heartbeat tells whether all is here again.
-  return follows && !state_.doubt;
+  return follows && !state_.lost_tail;
 }
 
 void Replica::HearCommit(LogIndex committed, MonoUs now, Output* out) {
@@ -95,7 +95,7 @@ void Replica::HearCommit(LogIndex committed, MonoUs now, Output* out) {
   Flush(now, out);
 }
 
-void Replica::OnAppend(const Message& message, MonoUs now, Output* out) {
+void Replica::OnAppend(const RaftMessage& message, MonoUs now, Output* out) {
   if (!AcceptPrimary(message, now, out)) return;
   state_.quiescent = false;
   state_.needed = message.hint;
@@ -126,7 +126,7 @@ bool Replica::DropStaleCopy(Output* out) {
   return true;
 }
 
-void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
+void Replica::OnHeartbeat(const RaftMessage& message, MonoUs now, Output* out) {
   if (!AcceptPrimary(message, now, out)) return;
   state_.needed = message.hint;
   NoteLack(message, &state_);
@@ -134,16 +134,16 @@ void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
   state_.Verified(matches ? message.index : state_.verified, message.commit, out);
   if (!matches && message.index > state_.log.base_index()) {
     // The primary counts on what is forgotten here.
-    out->has_forgotten |= !state_.doubt;
+    out->has_forgotten |= !state_.lost_tail;
     return out->messages.push_back(RefusalOf(state_, message));
   }
   NoteCaughtUp(message, &state_);
   // Silence only with everything in hand: the same end of the log, all of it committed. And not on
   // the word of a primary that was reported lost just now: that may be its last message, come late.
-  state_.quiescent = message.quiesce && now >= doubted_at_ + state_.options.election_us &&
+  state_.quiescent = message.quiesce && now >= suspected_at_ + state_.options.election_us &&
                      state_.verified == state_.log.last_index() &&
                      state_.committed == state_.verified && state_.committed == message.commit;
-  Message reply = state_.Reply(message, Message::Kind::kHeartbeatReply);
+  RaftMessage reply = state_.Reply(message, RaftMessage::Kind::kHeartbeatReply);
   reply.yes = true;
   reply.index = state_.Kept();
   reply.quiesce = state_.quiescent;
@@ -153,7 +153,7 @@ void Replica::OnHeartbeat(const Message& message, MonoUs now, Output* out) {
 void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& checkpoint,
                               MonoUs now, Output* out) {
   if (GenerationOf(term) < GenerationOf(state_.term)) return;
-  Message arrival;
+  RaftMessage arrival;
   arrival.from = from;
   arrival.term = term;
   if (!AcceptPrimary(arrival, now, out)) return;
@@ -177,11 +177,11 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
     state_.log.Reset(checkpoint.index, kept, checkpoint.membership);
   } else {
     while (state_.log.last_index() < checkpoint.index)
-      state_.log.Append(Entry{checkpoint.term, {}, {}, {}, {}});
+      state_.log.Append(LogEntry{checkpoint.term, {}, {}, {}, {}});
   }
-  if (checkpoint.term == state_.term) state_.doubt.reset();
+  if (checkpoint.term == state_.term) state_.lost_tail.reset();
   const bool is_kept = state_.Install(checkpoint, out);
-  Message reply = state_.Reply(arrival, Message::Kind::kAppendReply);
+  RaftMessage reply = state_.Reply(arrival, RaftMessage::Kind::kAppendReply);
   reply.yes = true;
   ack_owed_ = std::move(reply);
   if (is_kept) Persisted(state_.disk.last_seq(), Durability::kMem, now, out);

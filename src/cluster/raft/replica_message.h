@@ -12,7 +12,7 @@
 
 namespace torc::cluster {
 
-struct Message {
+struct RaftMessage {
   enum class Kind : uint8_t {
     kPreVoteRequest,  // term: the term it would stand in; index, index_term: end of its log;
                       // hint: the version of its membership
@@ -44,8 +44,8 @@ struct Message {
   bool yes = false;
   bool transfer = false;
   bool quiesce = false;
-  std::vector<Entry> entries;
-  bool operator==(const Message&) const = default;
+  std::vector<LogEntry> entries;
+  bool operator==(const RaftMessage&) const = default;
 };
 
 }  // namespace torc::cluster

@@ -62,12 +62,12 @@ struct MembershipChange {
   bool is_witness = false;  // kAddLearner only
 };
 
-struct Outcome {
+struct RequestOutcome {
   GroupId group;
   Token token;
   Result result{};
   LogIndex index;         // of a write
-  Term term;              // of the reign that answers
+  Term term;              // of the term that answers
   bool by_lease = false;  // a read that must still pass LeaseStillHolds
 };
 
@@ -99,11 +99,11 @@ struct SnapshotSend {
 struct LostEntry {
   GroupId group;
   LogIndex index;
-  Entry entry;
+  LogEntry entry;
   bool replaced = false;  // another entry took its place; else a snapshot did, and may contain it
 };
 
-// Everything up to `committed` is agreed on: effects up to there may be published.
+// Everything up to `committed` is committed: effects up to there may be published.
 struct CommitAdvance {
   GroupId group;
   LogIndex committed;
@@ -118,10 +118,10 @@ struct HandOver {
 
 struct Output {
   std::vector<Write> writes;
-  std::vector<Message> messages;
+  std::vector<RaftMessage> messages;
   std::vector<StoreStep> store_steps;
   std::vector<CommitAdvance> commits;
-  std::vector<Outcome> outcomes;
+  std::vector<RequestOutcome> outcomes;
   std::vector<SnapshotSend> snapshot_sends;
   std::vector<LostEntry> lost;
   std::vector<GroupId> elected;  // became primary in this turn

@@ -11,13 +11,13 @@ namespace {
 ReplicatedLog LogOf(Recovered* recovered) {
   const Checkpoint& checkpoint = recovered->checkpoint;
   ReplicatedLog log(checkpoint.index, checkpoint.term, checkpoint.membership);
-  for (Entry& entry : recovered->entries) log.Append(std::move(entry));
+  for (LogEntry& entry : recovered->entries) log.Append(std::move(entry));
   return log;
 }
 
 // What an entry takes in memory.
-size_t BytesOf(const Entry& entry) {
-  return sizeof(Entry) + entry.payload.size();
+size_t BytesOf(const LogEntry& entry) {
+  return sizeof(LogEntry) + entry.payload.size();
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ ReplicaState::ReplicaState(GroupId group_id, const ReplicaOptions& settings, Rec
     : group(group_id),
       options(settings),
       self(recovered.self),
-      doubt(recovered.doubt_until),
+      lost_tail(recovered.lost_tail_until),
       term(recovered.term),
       vote(recovered.vote),
       log(LogOf(&recovered)),
@@ -64,8 +64,8 @@ LogIndex ReplicaState::Kept() const {
   return disk.TermIsKept() ? std::min(verified, disk.durable()) : LogIndex(0);
 }
 
-Message ReplicaState::NewMessage(Message::Kind kind, const Member& to) const {
-  Message message;
+RaftMessage ReplicaState::NewMessage(RaftMessage::Kind kind, const Member& to) const {
+  RaftMessage message;
   message.kind = kind;
   message.group = group;
   message.from = self;
@@ -74,8 +74,8 @@ Message ReplicaState::NewMessage(Message::Kind kind, const Member& to) const {
   return message;
 }
 
-Message ReplicaState::Reply(const Message& to, Message::Kind kind) const {
-  Message reply = NewMessage(kind, to.from);
+RaftMessage ReplicaState::Reply(const RaftMessage& to, RaftMessage::Kind kind) const {
+  RaftMessage reply = NewMessage(kind, to.from);
   reply.round = to.round;
   return reply;
 }
@@ -155,7 +155,7 @@ bool ReplicaState::Install(const Checkpoint& state, Output* out) {
 // reached may need, within the bound for any log, and always the last witness_bytes_kept.
 void ReplicaState::TrimWitness(Output* out) {
   const auto count = static_cast<size_t>(log.last_index() - log.base_index());
-  size_t bytes = log.size_bytes() + count * sizeof(Entry);
+  size_t bytes = log.size_bytes() + count * sizeof(LogEntry);
   // Each cut is a write.
   const size_t kept = options.witness_bytes_kept;
   // While it leads, it is there for what it has.
@@ -179,9 +179,9 @@ void ReplicaState::Verified(LogIndex index, LogIndex primary_committed, Output* 
   Commit(std::min(primary_committed, limit), out);
 }
 
-void ReplicaState::TakeEntries(LogIndex before, const std::vector<Entry>& entries, Output* out) {
+void ReplicaState::TakeEntries(LogIndex before, const std::vector<LogEntry>& entries, Output* out) {
   LogIndex index = before;
-  for (const Entry& entry : entries) {
+  for (const LogEntry& entry : entries) {
     ++index;
     if (index <= log.base_index()) continue;
     if (log.Has(index)) {
@@ -219,7 +219,7 @@ void ReplicaState::Truncate(LogIndex first, Output* out) {
 // them cannot be told after a restart, so all are reported.
 void ReplicaState::ReportLost(LogIndex first, bool replaced, Output* out) {
   for (LogIndex index = first; index <= log.last_index(); ++index) {
-    if (log.At(index).kind != Entry::Kind::kEffects) continue;
+    if (log.At(index).kind != LogEntry::Kind::kEffects) continue;
     out->lost.push_back({group, index, log.At(index), replaced});
   }
 }

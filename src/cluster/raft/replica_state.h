@@ -1,7 +1,7 @@
 #pragma once
 
 // ReplicaState: what a replica is in every role: its log, its term and vote, and how far each thing
-// has come. The follower's side, elections and the primary's reign (reign.h) work on it.
+// has come. The follower's side, elections and the leader's state (leader_state.h) work on it.
 
 #include <cstdint>
 #include <optional>
@@ -9,7 +9,7 @@
 #include "cluster/ids.h"
 #include "cluster/planted_bug.h"
 #include "cluster/raft/disk_progress.h"
-#include "cluster/raft/log_doubt.h"
+#include "cluster/raft/lost_tail.h"
 #include "cluster/raft/membership.h"
 #include "cluster/raft/replica_message.h"
 #include "cluster/raft/replica_output.h"
@@ -63,7 +63,7 @@ struct ReplicaState {
   static constexpr uint8_t kPatience = 20;
   uint8_t patience = 1;
   bool is_dropped = false;  // the store has let go of the copy: only a whole state helps
-  std::optional<LogDoubt> doubt;
+  std::optional<LostTail> lost_tail;
 
   // Durable, once `disk` says so.
   Term term;
@@ -75,7 +75,7 @@ struct ReplicaState {
 
   // log.base <= checkpoint <= committed <= log.last, and
   // committed <= applied (a primary) or applied <= committed (others, unless they hold effects of a
-  // reign that ended before they were agreed on).
+  // term that ended before they were committed).
   LogIndex committed;
   LogIndex applied;
   LogIndex verified;  // the log is the present primary's up to here
@@ -93,9 +93,9 @@ struct ReplicaState {
   // How far this replica may say that its log is the primary's.
   LogIndex Kept() const;
   // From this replica, in its term.
-  Message NewMessage(Message::Kind kind, const Member& to) const;
+  RaftMessage NewMessage(RaftMessage::Kind kind, const Member& to) const;
   // Of the same round.
-  Message Reply(const Message& to, Message::Kind kind) const;
+  RaftMessage Reply(const RaftMessage& to, RaftMessage::Kind kind) const;
 
   // --- What is asked of the driver
   // Valid until the next one.
@@ -115,7 +115,7 @@ struct ReplicaState {
   // The log is the primary's up to `index`.
   void Verified(LogIndex index, LogIndex primary_committed, Output* out);
   // The entries behind `before` are the primary's: they take the place of others.
-  void TakeEntries(LogIndex before, const std::vector<Entry>& entries, Output* out);
+  void TakeEntries(LogIndex before, const std::vector<LogEntry>& entries, Output* out);
   // Gives up `first` and all behind it.
   void Truncate(LogIndex first, Output* out);
   void ReportLost(LogIndex first, bool replaced, Output* out);

@@ -10,7 +10,7 @@ namespace {
 void ApplyEntries(const Write& write, Recovered* state) {
   // Entries a later checkpoint already covers are skipped.
   LogIndex index = write.first;
-  for (const Entry& entry : write.entries) {
+  for (const LogEntry& entry : write.entries) {
     if (index > state->checkpoint.index) {
       const auto position = static_cast<size_t>(index - state->checkpoint.index - 1);
       TORC_CHECK(position <= state->entries.size(), "no gap in a log on disk");

@@ -25,7 +25,7 @@ enum class Durability : uint8_t {
 enum class Demise : uint8_t { kProcess, kMachine };
 
 // Whether what is found at start still is all that was acknowledged at `level`. If not, the node
-// comes back as a new incarnation, or with Recovered::doubt_until.
+// comes back as a new incarnation, or with Recovered::lost_tail_until.
 constexpr bool SurvivesWhole(Durability level, Demise demise) {
   return demise == Demise::kProcess ? level >= Durability::kOs : level == Durability::kDisk;
 }
@@ -54,20 +54,20 @@ struct Write {
   std::optional<Member> vote;
   Member self;
   LogIndex first;
-  std::vector<Entry> entries;
+  std::vector<LogEntry> entries;
   Checkpoint checkpoint;
 };
 
-// A replica's durable state. Founding members start from one with only `self` and the membership of
+// A replica's durable state. A group's first members start from one with only `self` and the membership of
 // `checkpoint` set (index 0).
 struct Recovered {
   Member self;
   Term term;
   std::optional<Member> vote;
   Checkpoint checkpoint;
-  std::vector<Entry> entries;  // the first follows checkpoint.index
+  std::vector<LogEntry> entries;  // the first follows checkpoint.index
   bool retired = false;
-  std::optional<MonoUs> doubt_until{};  // it may lack entries that it acknowledged: log_doubt.h
+  std::optional<MonoUs> lost_tail_until{};  // it may lack entries that it acknowledged: lost_tail.h
   // Of a replica that begins where another of the same process ended: the last write that one asked
   // for. Numbers go on, so that the end of an old write is not taken for that of a new one.
   WriteSeq last_seq;

@@ -23,9 +23,9 @@ bool ReplicatedLog::Matches(LogIndex index, Term term) const {
   return Has(index) && At(index).term == term;
 }
 
-void ReplicatedLog::Append(Entry entry) {
+void ReplicatedLog::Append(LogEntry entry) {
   const LogIndex index = last_index() + 1;
-  if (entry.kind == Entry::Kind::kMembership) {
+  if (entry.kind == LogEntry::Kind::kMembership) {
     std::optional<Membership> membership = DecodeMembership(entry.payload);
     TORC_CHECK(membership.has_value(), "a membership entry that was checked before it was sent");
     memberships_.push_back({index, std::move(*membership)});
@@ -35,7 +35,7 @@ void ReplicatedLog::Append(Entry entry) {
   entries_.push_back(std::move(entry));
 }
 
-void ReplicatedLog::Forget(const Entry& entry) {
+void ReplicatedLog::Forget(const LogEntry& entry) {
   size_bytes_ -= entry.payload.size();
   if (entry.unit.origin != 0) units_.erase(entry.unit);
 }

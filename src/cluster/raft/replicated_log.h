@@ -29,10 +29,10 @@ struct UnitId {
   bool operator==(const UnitId&) const = default;
 };
 
-struct Entry {
+struct LogEntry {
   enum class Kind : uint8_t {
     kEffects,     // payload: the effects of one atomic unit
-    kReign,       // a new primary's first entry; empty payload
+    kNoOp,        // a new primary's first entry; empty payload
     kMembership,  // payload: EncodeMembership
   };
   Term term;
@@ -40,7 +40,7 @@ struct Entry {
   Epoch epoch;  // the topology it was made for
   UnitId unit;
   SharedBytes payload;
-  bool operator==(const Entry&) const = default;
+  bool operator==(const LogEntry&) const = default;
 };
 
 class ReplicatedLog {
@@ -55,11 +55,11 @@ class ReplicatedLog {
   // Has(index), or index is the base.
   Term TermAt(LogIndex index) const;
   // Valid until the log changes. Has(index).
-  const Entry& At(LogIndex index) const { return entries_[Position(index)]; }
+  const LogEntry& At(LogIndex index) const { return entries_[Position(index)]; }
   // True if the log holds an entry of that term there, or its base is just that.
   bool Matches(LogIndex index, Term term) const;
 
-  void Append(Entry entry);
+  void Append(LogEntry entry);
   // Drops `first` and all behind it; first > base.
   void TruncateFrom(LogIndex first);
   // Forgets entries up to and including `index`, which becomes the base.
@@ -95,11 +95,11 @@ class ReplicatedLog {
     }
   };
   size_t Position(LogIndex index) const { return static_cast<size_t>(index - base_ - 1); }
-  void Forget(const Entry& entry);
+  void Forget(const LogEntry& entry);
 
   LogIndex base_;
   Term base_term_;
-  LeanDeque<Entry, 4> entries_;
+  LeanDeque<LogEntry, 4> entries_;
   size_t size_bytes_ = 0;  // payloads of entries_
   // Ascending by index; the first is in force at the base.
   absl::InlinedVector<Placed, 1> memberships_;

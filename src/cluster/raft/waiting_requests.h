@@ -59,7 +59,7 @@ class WaitingRequests {
     }
     while (reads_.size() > left) reads_.pop_back();
   }
-  // The reign ends: all are shown, and forgotten.
+  // The term ends: all are shown, and forgotten.
   template <typename Answer, typename AnswerRead>
   void Drop(Answer&& answer, AnswerRead&& answer_read) {
     for (LeanDeque<Write>* writes : {&majority_, &all_}) {

@@ -194,8 +194,8 @@ void Bootstrap::OnPromise(const BootstrapMessage& message, BootstrapOutput* out)
   if (promised_.size() == options_.founders && promised_.contains(0)) Found(MakeRecord(), out);
 }
 
-FoundingRecord Bootstrap::MakeRecord() const {
-  FoundingRecord record;
+BootstrapRecord Bootstrap::MakeRecord() const {
+  BootstrapRecord record;
   record.command.kind = TopologyCommand::Kind::kFound;
   record.command.cluster_id = leading_id_;
   record.command.section_hash = HashSection(options_.section);
@@ -241,7 +241,7 @@ void Bootstrap::OnFound(const BootstrapMessage& message, MonoUs now, BootstrapOu
   out->messages.push_back(std::move(reply));
 }
 
-void Bootstrap::Found(const FoundingRecord& record, BootstrapOutput* out) {
+void Bootstrap::Found(const BootstrapRecord& record, BootstrapOutput* out) {
   state_.founded = record;
   state_.cluster_id = record.command.cluster_id;
   out->save = true;

@@ -40,10 +40,10 @@ std::string FirstDifference(const ClusterSection& ours, const ClusterSection& th
 
 // What founds a cluster: the first entry of its topology log, with the first placement, and the
 // voters of that log.
-struct FoundingRecord {
+struct BootstrapRecord {
   TopologyCommand command;  // kFound
   Membership voters;
-  bool operator==(const FoundingRecord& other) const {
+  bool operator==(const BootstrapRecord& other) const {
     return EncodeTopologyCommand(command) == EncodeTopologyCommand(other.command) &&
            voters == other.voters;
   }
@@ -64,14 +64,14 @@ struct BootstrapMessage {
   ClusterSection section;
   TopologyNode self;
   std::string reason;
-  FoundingRecord record;
+  BootstrapRecord record;
 };
 
 // What must outlive the process: empty on a new disk.
 struct BootstrapState {
   uint64_t promised_id = 0;
-  uint64_t cluster_id = 0;                // this node belongs to it; 0: to none yet
-  std::optional<FoundingRecord> founded;  // if this node is one of its founders
+  uint64_t cluster_id = 0;                 // this node belongs to it; 0: to none yet
+  std::optional<BootstrapRecord> founded;  // if this node is one of its founders
 };
 
 // How many of the initial nodes must agree: 1, 2 or 3 of as many, then as many as vote on the
@@ -82,7 +82,7 @@ struct BootstrapOutput {
   bool save = false;  // state() must be on disk before the messages leave
   std::vector<BootstrapMessage> messages;
   // Set in the step that founds: begin the topology group with it.
-  std::optional<FoundingRecord> founded;
+  std::optional<BootstrapRecord> founded;
   // For the log and the operator: who differs in what, or that there is a cluster already.
   std::vector<std::string> complaints;
 };
@@ -118,7 +118,7 @@ class Bootstrap {
   void GiveUpOn(const TopologyState& topology);
 
   bool done() const { return state_.cluster_id != 0; }
-  // A founding waits for our next Tick.
+  // A bootstrap waits for our next Tick.
   bool IsUnderWay() const { return Leads() && !done(); }
   const BootstrapState& state() const { return state_; }
 
@@ -129,10 +129,10 @@ class Bootstrap {
   void OnPromise(const BootstrapMessage& message, BootstrapOutput* out);
   void OnFound(const BootstrapMessage& message, MonoUs now, BootstrapOutput* out);
   void OnRefuse(const BootstrapMessage& message, BootstrapOutput* out);
-  void Found(const FoundingRecord& record, BootstrapOutput* out);
+  void Found(const BootstrapRecord& record, BootstrapOutput* out);
   void Tell(BootstrapOutput* out) const;
   bool MayFound(const BootstrapMessage& message) const;
-  FoundingRecord MakeRecord() const;
+  BootstrapRecord MakeRecord() const;
 
   Options options_;
   BootstrapState state_;

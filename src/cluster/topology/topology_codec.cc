@@ -6,13 +6,13 @@
 namespace torc::cluster {
 namespace {
 
-void WriteRecord(const FoundingRecord& record, ByteWriter* writer) {
+void WriteRecord(const BootstrapRecord& record, ByteWriter* writer) {
   writer->Blob(EncodeTopologyCommand(record.command));
   writer->Blob(EncodeMembership(record.voters));
 }
 
-FoundingRecord ReadRecord(ByteReader* reader) {
-  FoundingRecord record;
+BootstrapRecord ReadRecord(ByteReader* reader) {
+  BootstrapRecord record;
   const auto command = DecodeTopologyCommand(reader->Blob(TopologyState::kPlacementBytesMax));
   const auto voters = DecodeMembership(reader->Blob(kDirectiveBytesMax));
   if (!command.has_value() || !voters.has_value()) {

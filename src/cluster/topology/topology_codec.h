@@ -1,6 +1,6 @@
 #pragma once
 
-// The bytes of what nodes say to one another about the topology (FORMAT.md, section 4): founding a
+// The bytes of what nodes say to one another about the topology (FORMAT.md, section 4): bootstrapping a
 // cluster, and asking for a newer topology. Bounded like everything that comes from outside.
 
 #include <optional>

@@ -23,8 +23,8 @@ void TopologyCopy::Do(const StoreStep& step, const ReplicatedLog& log) {
   if (step.kind != StoreStep::Kind::kApply) return Load(step.checkpoint.index);
   for (LogIndex i = step.first; i <= step.last; ++i) {
     if (!log.Has(i)) continue;
-    const Entry& entry = log.At(i);
-    if (entry.kind == Entry::Kind::kEffects) {
+    const LogEntry& entry = log.At(i);
+    if (entry.kind == LogEntry::Kind::kEffects) {
       // What this version cannot read, it cannot have proposed; others see the same bytes.
       const auto command = DecodeTopologyCommand(entry.payload);
       if (command.has_value()) state_.Apply(*command);

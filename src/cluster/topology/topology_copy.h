@@ -2,7 +2,7 @@
 
 // What the topology group's replica on this node replicates: a TopologyState, its last checkpoint,
 // and how far it has come. To that group it is what a store is to a data group. A primary's copy
-// runs ahead of what is agreed on, so whoever acts on it asks IsAgreed first.
+// runs ahead of what is agreed on, so whoever acts on it asks IsCommitted first.
 
 #include <string>
 
@@ -31,10 +31,10 @@ class TopologyCopy {
   TopologyState StateAtEnd(const Replica& replica) const;
 
   // The group has agreed on the state.
-  bool IsAgreed(const Replica& replica) const { return applied_ <= replica.committed(); }
+  bool IsCommitted(const Replica& replica) const { return applied_ <= replica.committed(); }
   // Nor is anything else under way: the state is that of the end of the log.
   bool IsSettled(const Replica& replica) const {
-    return IsAgreed(replica) && applied_ == replica.log().last_index();
+    return IsCommitted(replica) && applied_ == replica.log().last_index();
   }
   // Executes a command at the primary and appends it if it changes anything.
   TopologyResult Propose(const TopologyCommand& command, Replica* replica, MonoUs now, Output* out);

@@ -36,23 +36,23 @@ bool BeginsWith(PayloadContent content, ByteReader* reader) {
 
 }  // namespace
 
-void EncodeWish(const TopologyWish& wish, std::string* out) {
+void EncodeProposal(const TopologyProposal& proposal, std::string* out) {
   ByteWriter writer(out);
-  writer.U8(static_cast<uint8_t>(PayloadContent::kWish));
-  writer.U8(wish.hops);
-  writer.Bytes(EncodeTopologyCommand(wish.command));
+  writer.U8(static_cast<uint8_t>(PayloadContent::kProposal));
+  writer.U8(proposal.hops);
+  writer.Bytes(EncodeTopologyCommand(proposal.command));
 }
 
-std::optional<TopologyWish> DecodeWish(std::string_view bytes) {
+std::optional<TopologyProposal> DecodeProposal(std::string_view bytes) {
   ByteReader reader(bytes);
-  if (!BeginsWith(PayloadContent::kWish, &reader)) return std::nullopt;
-  TopologyWish wish;
-  wish.hops = reader.U8();
-  if (!reader.ok() || wish.hops > TopologyWish::kHopsMax) return std::nullopt;
+  if (!BeginsWith(PayloadContent::kProposal, &reader)) return std::nullopt;
+  TopologyProposal proposal;
+  proposal.hops = reader.U8();
+  if (!reader.ok() || proposal.hops > TopologyProposal::kHopsMax) return std::nullopt;
   auto command = DecodeTopologyCommand(bytes.substr(2));
   if (!command.has_value()) return std::nullopt;
-  wish.command = std::move(*command);
-  return wish;
+  proposal.command = std::move(*command);
+  return proposal;
 }
 
 void EncodeTransfer(const TopologyTransfer& transfer, std::string* out) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// What nodes say to one another beside the words of their replicas and of the founding (FORMAT.md,
-// sections 3 and 4): wishes for the topology, its state for a replica that is far behind, and which
+// What nodes say to one another beside the words of their replicas and of the bootstrap (FORMAT.md,
+// sections 3 and 4): proposals for the topology, its state for a replica that is far behind, and which
 // replicas have left their groups. Decoding trusts nothing.
 
 #include <optional>
@@ -16,7 +16,7 @@
 namespace torc::cluster {
 
 // A command that somebody wants in the topology log, on its way to that group's primary.
-struct TopologyWish {
+struct TopologyProposal {
   static constexpr uint8_t kHopsMax = 3;
   uint8_t hops = kHopsMax;  // it may be passed on so often
   TopologyCommand command;
@@ -36,14 +36,14 @@ struct GroupMember {
   bool operator==(const GroupMember&) const = default;
 };
 
-void EncodeWish(const TopologyWish& wish, std::string* out);
-std::optional<TopologyWish> DecodeWish(std::string_view bytes);
+void EncodeProposal(const TopologyProposal& proposal, std::string* out);
+std::optional<TopologyProposal> DecodeProposal(std::string_view bytes);
 
 void EncodeTransfer(const TopologyTransfer& transfer, std::string* out);
 // `from` and `to` are the frame's.
 std::optional<TopologyTransfer> DecodeTransfer(NodeId from, NodeId to, std::string_view bytes);
 
-// `content` is kDoubts or kFormerMembers; all replicas are on one node, which the frame names.
+// `content` is kMembershipCheck or kFormerMembers; all replicas are on one node, which the frame names.
 void EncodeGroupMembers(PayloadContent content, const std::vector<GroupMember>& members,
                         std::string* out);
 std::optional<std::vector<GroupMember>> DecodeGroupMembers(PayloadContent content, NodeId node,

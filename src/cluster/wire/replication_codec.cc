@@ -18,7 +18,7 @@ constexpr uint8_t kKnownFlags = 15;
 constexpr size_t kHeadBytesMost = 64;
 constexpr size_t kHeadBytesLeast = 30;  // of a message
 
-void WriteEntry(const Entry& entry, ByteWriter* writer) {
+void WriteEntry(const LogEntry& entry, ByteWriter* writer) {
   writer->U8(static_cast<uint8_t>(entry.kind));
   writer->Varint(entry.term.value());
   writer->Varint(entry.epoch.value());
@@ -27,22 +27,22 @@ void WriteEntry(const Entry& entry, ByteWriter* writer) {
   writer->Blob(entry.payload);
 }
 
-Entry ReadEntry(ByteReader* reader) {
-  Entry entry;
+LogEntry ReadEntry(ByteReader* reader) {
+  LogEntry entry;
   const uint8_t kind = reader->U8();
-  if (kind > static_cast<uint8_t>(Entry::Kind::kMembership)) reader->Invalidate();
-  entry.kind = static_cast<Entry::Kind>(kind);
+  if (kind > static_cast<uint8_t>(LogEntry::Kind::kMembership)) reader->Invalidate();
+  entry.kind = static_cast<LogEntry::Kind>(kind);
   entry.term = Term(reader->Varint());
   entry.epoch = Epoch(reader->Varint());
   entry.unit.origin = reader->Varint();
   if (entry.unit.origin != 0) entry.unit.sequence = reader->Varint();
   entry.payload = reader->Blob(kEntryBytesMax);
-  const bool is_membership = reader->ok() && entry.kind == Entry::Kind::kMembership;
+  const bool is_membership = reader->ok() && entry.kind == LogEntry::Kind::kMembership;
   if (is_membership && !DecodeMembership(entry.payload).has_value()) reader->Invalidate();
   return entry;
 }
 
-void WriteMessage(const Message& message, ByteWriter* writer) {
+void WriteMessage(const RaftMessage& message, ByteWriter* writer) {
   uint8_t flags = 0;
   if (message.yes) flags |= kYes;
   if (message.transfer) flags |= kTransfer;
@@ -63,7 +63,7 @@ void WriteMessage(const Message& message, ByteWriter* writer) {
   writer->Varint(message.round.value());
   if (message.entries.empty()) return;
   writer->Varint(message.entries.size());
-  for (const Entry& entry : message.entries) WriteEntry(entry, writer);
+  for (const LogEntry& entry : message.entries) WriteEntry(entry, writer);
 }
 
 // Only numbers that leave room to count on are taken.
@@ -75,15 +75,15 @@ uint64_t ReadNumber(ByteReader* reader) {
   return number;
 }
 
-Message ReadMessage(NodeId from, NodeId to, ByteReader* reader) {
-  Message message;
+RaftMessage ReadMessage(NodeId from, NodeId to, ByteReader* reader) {
+  RaftMessage message;
   const uint8_t kind = reader->U8();
   const uint8_t flags = reader->U8();
-  if (kind > static_cast<uint8_t>(Message::Kind::kBegin) || flags > kKnownFlags) {
+  if (kind > static_cast<uint8_t>(RaftMessage::Kind::kBegin) || flags > kKnownFlags) {
     reader->Invalidate();
     return message;
   }
-  message.kind = static_cast<Message::Kind>(kind);
+  message.kind = static_cast<RaftMessage::Kind>(kind);
   message.yes = (flags & kYes) != 0;
   message.transfer = (flags & kTransfer) != 0;
   message.quiesce = (flags & kQuiesce) != 0;
@@ -101,50 +101,50 @@ Message ReadMessage(NodeId from, NodeId to, ByteReader* reader) {
   message.hint = LogIndex(ReadNumber(reader));
   message.round = Round(ReadNumber(reader));
   // Only appends carry entries, and kBegin a membership.
-  const bool begins = message.kind == Message::Kind::kBegin;
+  const bool begins = message.kind == RaftMessage::Kind::kBegin;
   if ((flags & kHasEntries) == 0) {
     if (begins) reader->Invalidate();
     return message;
   }
   const uint64_t count = reader->Varint();
   const bool fits = count > 0 && count <= (begins ? 1 : kMessageEntriesMax);
-  if (!fits || (message.kind != Message::Kind::kAppend && !begins)) reader->Invalidate();
+  if (!fits || (message.kind != RaftMessage::Kind::kAppend && !begins)) reader->Invalidate();
   for (uint64_t i = 0; i < count && reader->ok(); ++i) {
     message.entries.push_back(ReadEntry(reader));
   }
   const bool has_membership =
-      !message.entries.empty() && message.entries[0].kind == Entry::Kind::kMembership;
+      !message.entries.empty() && message.entries[0].kind == LogEntry::Kind::kMembership;
   if (begins && !has_membership) reader->Invalidate();
   return message;
 }
 
 }  // namespace
 
-void EncodeParcel(const Parcel& parcel, std::string* out) {
+void EncodeBatch(const MessageBatch& batch, std::string* out) {
   size_t bytes = kHeadBytesMost;
-  for (const Message& message : parcel.messages) {
+  for (const RaftMessage& message : batch.messages) {
     bytes += kHeadBytesMost;
-    for (const Entry& entry : message.entries) bytes += kHeadBytesMost + entry.payload.size();
+    for (const LogEntry& entry : message.entries) bytes += kHeadBytesMost + entry.payload.size();
   }
   out->reserve(out->size() + bytes);
   ByteWriter writer(out);
-  writer.U8(static_cast<uint8_t>(PayloadContent::kParcel));
-  writer.Varint(parcel.messages.size());
-  for (const Message& message : parcel.messages) WriteMessage(message, &writer);
+  writer.U8(static_cast<uint8_t>(PayloadContent::kBatch));
+  writer.Varint(batch.messages.size());
+  for (const RaftMessage& message : batch.messages) WriteMessage(message, &writer);
 }
 
-std::optional<Parcel> DecodeParcel(NodeId from, NodeId to, std::string_view bytes) {
+std::optional<MessageBatch> DecodeBatch(NodeId from, NodeId to, std::string_view bytes) {
   ByteReader reader(bytes);
-  Parcel parcel{from, to, {}};
-  if (reader.U8() != static_cast<uint8_t>(PayloadContent::kParcel)) return std::nullopt;
+  MessageBatch batch{from, to, {}};
+  if (reader.U8() != static_cast<uint8_t>(PayloadContent::kBatch)) return std::nullopt;
   const uint64_t count = reader.Varint();
-  if (count > kParcelMessagesMax) return std::nullopt;
-  parcel.messages.reserve(std::min<size_t>(count, reader.remaining() / kHeadBytesLeast));
+  if (count > kBatchMessagesMax) return std::nullopt;
+  batch.messages.reserve(std::min<size_t>(count, reader.remaining() / kHeadBytesLeast));
   for (uint64_t i = 0; i < count && reader.ok(); ++i) {
-    parcel.messages.push_back(ReadMessage(from, to, &reader));
+    batch.messages.push_back(ReadMessage(from, to, &reader));
   }
   if (!reader.done()) return std::nullopt;
-  return parcel;
+  return batch;
 }
 
 }  // namespace torc::cluster

@@ -1,7 +1,7 @@
 #pragma once
 
 // The bytes of what replicas say to one another (FORMAT.md, section 3): the payload of a
-// replication frame is a parcel, all that one node has to say to another in one turn. The frame
+// replication frame is a batch, all that one node has to say to another in one turn. The frame
 // around it names cluster, sender and receiver and is checked before any of this is read; here
 // every length and count is bounded as well.
 
@@ -16,27 +16,27 @@ namespace torc::cluster {
 
 // What the payload of a replication frame holds: its first byte.
 enum class PayloadContent : uint8_t {
-  kParcel = 1,
+  kBatch = 1,
   kBootstrap = 2,
   kTopologyQuestion = 3,
   kTopologyAnswer = 4,
-  kWish = 5,              // for the topology (node_codec.h)
-  kTopologyTransfer = 6,  // its state, for a replica that is far behind
-  kDoubts = 7,            // "do these replicas of mine still belong to their groups?"
-  kFormerMembers = 8,     // "these replicas of yours do not"
-  kPulse = 9,             // pulse.h
-  kReport = 16,           // node_report.h
+  kProposal = 5,            // for the topology (node_codec.h)
+  kTopologyTransfer = 6,    // its state, for a replica that is far behind
+  kMembershipCheck = 7,     // "do these replicas of mine still belong to their groups?"
+  kFormerMembers = 8,       // "these replicas of yours do not"
+  kCoalescedHeartbeat = 9,  // coalesced_heartbeat.h
+  kReport = 16,             // node_report.h
   kRecoveryOrders = 17,
 };
 
 inline constexpr size_t kMessageEntriesMax = 4'096;
 inline constexpr size_t kEntryBytesMax = 4 << 20;
 
-// Appends the parcel's messages. Sender and receiver are the frame's, so are not repeated; `from`
+// Appends the batch's messages. Sender and receiver are the frame's, so are not repeated; `from`
 // and `to` of the messages must agree with them.
-void EncodeParcel(const Parcel& parcel, std::string* out);
-// Nothing if the bytes are not exactly one parcel within the limits. A membership that an entry
+void EncodeBatch(const MessageBatch& batch, std::string* out);
+// Nothing if the bytes are not exactly one batch within the limits. A membership that an entry
 // carries is decoded too, so that what is taken into a log is sound.
-std::optional<Parcel> DecodeParcel(NodeId from, NodeId to, std::string_view bytes);
+std::optional<MessageBatch> DecodeBatch(NodeId from, NodeId to, std::string_view bytes);
 
 }  // namespace torc::cluster

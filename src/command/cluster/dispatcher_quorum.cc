@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 
 namespace torc {
@@ -12,7 +12,7 @@ Outcome Dispatcher::ExecutePrefixed(Session& session, const Command& prefix, Arg
   WriteCopies writes = session.write_copies;
   ReadLevel reads = session.reads;
   ArgCursor args(argv, 2);
-  TakeQuorum(args, services_->cluster->picture().copies, &writes, &reads);
+  TakeQuorum(args, services_->cluster->cluster_map().copies, &writes, &reads);
   const Argv inner = args.Rest();
   const PreparedCommand prepared =
       inner.empty() ? PreparedCommand() : Prepare(*services_, session, inner);

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "command/acl/access.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "features/acl/acl_commands.h"
 #include "features/acl/user_sessions.h"
@@ -24,7 +24,7 @@ AclFile* FileOf(CommandContext& context) {
 
 // What a cluster's node takes from its file all nodes have then.
 void ShareChanges(const CommandContext& context, const AclUsers::Table& before) {
-  ClusterFace* const cluster = context.services.cluster;
+  ClusterInterface* const cluster = context.services.cluster;
   if (cluster == nullptr) return;
   const AclUsers::Table& after = context.services.process->access->users.all();
   for (const auto& [name, user] : after) {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/acl/access.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "features/acl/acl_commands.h"
 #include "features/acl/user_sessions.h"
@@ -102,7 +102,7 @@ void SetUser(CommandContext& context, ArgCursor args) {
   const AclUser* const old = users.Find(name);
   const std::optional<std::string> old_channels =
       old == nullptr ? std::nullopt : std::optional(ChannelsOf(*old));
-  ClusterFace* const cluster = context.services.cluster;
+  ClusterInterface* const cluster = context.services.cluster;
   if (cluster != nullptr) {
     size_t bytes = 0;
     for (const std::string_view rule : context.argv) bytes += rule.size();
@@ -133,7 +133,7 @@ void DelUser(CommandContext& context, ArgCursor args) {
     const std::unique_ptr<AclUser> user = context.services.process->access->users.Remove(name);
     if (user == nullptr) continue;
     ++removed;
-    if (ClusterFace* const cluster = context.services.cluster; cluster != nullptr) {
+    if (ClusterInterface* const cluster = context.services.cluster; cluster != nullptr) {
       cluster->Share(ClusterText::kUser, name, std::nullopt);
     }
     DisconnectSessions(context, [&](const Session& session) { return session.user == user.get(); });

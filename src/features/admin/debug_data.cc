@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "features/admin/debug_commands.h"
 #include "persist/rdb_writer.h"
@@ -87,8 +87,8 @@ void DebugPopulate(CommandContext& context, ArgCursor args) {
   ReplyWriter writer(&replies, 2);
   for (int64_t i = 0; i < *count; ++i) {
     const std::string key = std::string(prefix) + ":" + std::to_string(i);
-    const ClusterFace* const cluster = context.services.cluster;
-    if (cluster != nullptr && !cluster->picture().IsLedHere(KeySlot(key).value())) continue;
+    const ClusterInterface* const cluster = context.services.cluster;
+    if (cluster != nullptr && !cluster->cluster_map().IsLedHere(KeySlot(key).value())) continue;
     if (context.Find(context.Key(key))) continue;
     std::string value = "value:" + std::to_string(i);
     if (*size > 0) value.resize(static_cast<size_t>(*size));

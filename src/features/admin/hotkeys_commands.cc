@@ -10,7 +10,7 @@
 
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/stats/hot_keys.h"
 #include "features/admin/admin_commands.h"
@@ -97,7 +97,7 @@ void TakeMetrics(ArgCursor& args, HotKeysSettings* settings) {
   }
 }
 
-void TakeSlots(const ClusterFace* cluster, ArgCursor& args, std::vector<int>* slots) {
+void TakeSlots(const ClusterInterface* cluster, ArgCursor& args, std::vector<int>* slots) {
   if (cluster == nullptr)
     return args.Fail("ERR SLOTS parameter cannot be used in non-cluster mode");
   if (!slots->empty()) return args.Fail("ERR SLOTS parameter already specified");
@@ -108,7 +108,7 @@ void TakeSlots(const ClusterFace* cluster, ArgCursor& args, std::vector<int>* sl
   while (args.ok() && slots->size() < count) {
     const int slot = TakeSlot(args);
     if (!args.ok()) return;
-    if (!cluster->picture().IsLedHere(slot)) {
+    if (!cluster->cluster_map().IsLedHere(slot)) {
       return args.Fail(Format("ERR slot %d not handled by this node", slot));
     }
     if (is_named[static_cast<size_t>(slot)]) return args.Fail("ERR duplicate slot number");
@@ -219,11 +219,11 @@ void ReplyItems(ReplyWriter& reply, std::string_view name, const Items& items) {
 
 // As ranges. If none were named: those that this server has.
 void ReplySlots(CommandContext& context, const std::vector<int>& named) {
-  const ClusterFace* const cluster = context.services.cluster;
+  const ClusterInterface* const cluster = context.services.cluster;
   std::vector<std::pair<int, int>> ranges;
   for (int slot = 0; slot < kSlotCount; ++slot) {
     const bool is_selected = named.empty()
-                                 ? cluster == nullptr || cluster->picture().IsLedHere(slot)
+                                 ? cluster == nullptr || cluster->cluster_map().IsLedHere(slot)
                                  : std::ranges::binary_search(named, slot);
     if (!is_selected) continue;
     if (ranges.empty() || ranges.back().second != slot - 1) ranges.emplace_back(slot, slot);

@@ -35,7 +35,7 @@ std::string AgeText(int64_t seconds) {
   return std::to_string(std::max<int64_t>(seconds, 0)) + "s";
 }
 
-// One row of the picture: '#' where a column reaches it, '_' on the ground, '|' or '.' halfway.
+// One row of the cluster map: '#' where a column reaches it, '_' on the ground, '|' or '.' halfway.
 std::string Row(const std::vector<LatencySample>& samples, int row, int64_t low, int64_t high) {
   std::string line;
   for (const LatencySample& sample : samples) {

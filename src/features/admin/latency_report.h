@@ -10,7 +10,7 @@
 
 namespace torc {
 
-// A small picture: a column per sample, the highest the slowest, with its age below.
+// A small cluster map: a column per sample, the highest the slowest, with its age below.
 std::string LatencyGraph(std::string_view event, const LatencySeries& series, int64_t now_unix_s);
 
 // In words: which events were slow, how often, how slow, and what can be done.

@@ -29,7 +29,7 @@ bool IsOfCluster(CommandContext& context) {
 }
 
 AvailablePolicy PolicyInForce(const CommandContext& context) {
-  const auto& policy = PictureOf(context).policy;
+  const auto& policy = ClusterMapOf(context).policy;
   return policy == nullptr ? AvailablePolicy() : *policy;
 }
 
@@ -115,9 +115,9 @@ void ClusterPolicy(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   if (policy.next) return context.reply.Error(kOtherChange);
   if (next == policy.rules) return context.reply.Ok();
-  const ClusterPicture& picture = PictureOf(context);
-  if (!picture.founded) return context.reply.Error(errors::kClusterDown);
-  if (std::ranges::any_of(picture.nodes, &ClusterNodeView::failed)) {
+  const ClusterMap& cluster_map = ClusterMapOf(context);
+  if (!cluster_map.founded) return context.reply.Error(errors::kClusterDown);
+  if (std::ranges::any_of(cluster_map.nodes, &ClusterNodeView::failed)) {
     return context.reply.Error("ERR the policy changes only while all nodes are within reach");
   }
   const int64_t now_ns = context.services.process->clock->MonoNs();
@@ -126,7 +126,7 @@ void ClusterPolicy(CommandContext& context, ArgCursor args) {
   policy.change = HashBytes(EncodePolicy(policy), static_cast<uint64_t>(now_ns));
   const std::string notes[] = {std::to_string(policy.change), std::to_string(policy.version++),
                                std::to_string(now_ns)};
-  context.services.cluster->Ask({.kind = ClusterWish::Kind::kPolicy, .policy = std::move(policy)});
+  context.services.cluster->Ask({.kind = AdminRequest::Kind::kPolicy, .policy = std::move(policy)});
   RunAgainAt(context, now_ns + kPolicyLookNs, notes);
 }
 
@@ -143,7 +143,7 @@ constexpr CommandSpec kClusterPolicy = {
 
 void ClusterRepair(CommandContext& context, ArgCursor /*args*/) {
   if (!IsOfCluster(context)) return;
-  context.services.cluster->Ask({.kind = ClusterWish::Kind::kRepair});
+  context.services.cluster->Ask({.kind = AdminRequest::Kind::kRepair});
   context.reply.Ok();
 }
 

@@ -5,13 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 
 namespace torc {
 
 // Bytes of data, each key counted once, until this node has `node_bytes_max`: as much as the whole
 // cluster can hold if others have memory in proportion to their weight. 0: there is no limit, or
 // nothing is to be here.
-uint64_t ClusterCapacity(const ClusterPicture& picture, size_t node_bytes_max);
+uint64_t ClusterCapacity(const ClusterMap& cluster_map, size_t node_bytes_max);
 
 }  // namespace torc

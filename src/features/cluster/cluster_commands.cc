@@ -37,7 +37,7 @@ void SetConnectionMode(CommandContext& context, ArgCursor args) {
 // CLIENT QUORUM: how many copies answer for what this connection writes and reads.
 void SetQuorum(CommandContext& context, ArgCursor args) {
   if (context.services.cluster == nullptr) return context.reply.Error(errors::kClusterDisabled);
-  const int copies = context.services.cluster->picture().copies;
+  const int copies = context.services.cluster->cluster_map().copies;
   WriteCopies writes = context.session.write_copies;
   ReadLevel reads = context.session.reads;
   TakeQuorum(args, copies, &writes, &reads);

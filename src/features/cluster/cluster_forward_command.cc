@@ -1,7 +1,7 @@
 #include "features/cluster/cluster_forward_command.h"
 
 #include "command/acl/access.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/stats/client_line.h"
 #include "resp/errors.h"

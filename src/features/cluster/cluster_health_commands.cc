@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 
 namespace torc {
 namespace {
@@ -58,7 +58,8 @@ void RecoverPartitions(CommandContext& context, ArgCursor args) {
         "ERR That is not the token of the present plan: send CLUSTER RECOVER, and read what it "
         "would do now");
   }
-  context.services.cluster->Ask({.kind = ClusterWish::Kind::kRecover, .token = std::string(token)});
+  context.services.cluster->Ask(
+      {.kind = AdminRequest::Kind::kRecover, .token = std::string(token)});
   context.reply.Ok();
 }
 

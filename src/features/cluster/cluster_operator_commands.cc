@@ -17,27 +17,28 @@ namespace {
 constexpr int kBusPortOffset = 10000;
 constexpr int kPortMax = 65535;
 
-void Ask(CommandContext& context, ClusterWish wish) {
-  context.services.cluster->Ask(std::move(wish));
+void Ask(CommandContext& context, AdminRequest admin_request) {
+  context.services.cluster->Ask(std::move(admin_request));
   context.reply.Ok();
 }
 
 void Meet(CommandContext& context, ArgCursor args) {
-  ClusterWish wish{.kind = ClusterWish::Kind::kMeet};
-  wish.host = args.Next();
+  AdminRequest admin_request{.kind = AdminRequest::Kind::kMeet};
+  admin_request.host = args.Next();
   const std::string_view port_text = args.Next();
   const int64_t port = ParseInt64(port_text).value_or(0);
   const int64_t bus_port =
       args.AtEnd() ? port + kBusPortOffset : ParseInt64(args.Next()).value_or(0);
   if (!args.Done(context.reply)) return;
-  if (wish.host.empty() || port < 1 || port > kPortMax || bus_port < 1 || bus_port > kPortMax) {
-    return context.reply.Error(
-        "ERR Invalid node address specified: " + std::string(errors::ShownText(wish.host)) + ":" +
-        std::string(errors::ShownText(port_text)));
+  if (admin_request.host.empty() || port < 1 || port > kPortMax || bus_port < 1 ||
+      bus_port > kPortMax) {
+    return context.reply.Error("ERR Invalid node address specified: " +
+                               std::string(errors::ShownText(admin_request.host)) + ":" +
+                               std::string(errors::ShownText(port_text)));
   }
-  wish.port = static_cast<uint16_t>(port);
-  wish.bus_port = static_cast<uint16_t>(bus_port);
-  Ask(context, std::move(wish));
+  admin_request.port = static_cast<uint16_t>(port);
+  admin_request.bus_port = static_cast<uint16_t>(bus_port);
+  Ask(context, std::move(admin_request));
 }
 
 void Forget(CommandContext& context, ArgCursor args) {
@@ -52,7 +53,7 @@ void Forget(CommandContext& context, ArgCursor args) {
     return context.reply.Error(
         "ERR The node is there: CLUSTER DRAIN empties it, and then it leaves by itself");
   }
-  Ask(context, {.kind = ClusterWish::Kind::kForget, .node = node->name});
+  Ask(context, {.kind = AdminRequest::Kind::kForget, .node = node->name});
 }
 
 void Drain(CommandContext& context, ArgCursor args) {
@@ -72,16 +73,16 @@ void Drain(CommandContext& context, ArgCursor args) {
     take_purpose();
   }
   if (!args.Done(context.reply)) return;
-  const ClusterPicture& picture = PictureOf(context);
+  const ClusterMap& cluster_map = ClusterMapOf(context);
   size_t others = 0;
-  for (const ClusterNodeView& other : picture.nodes) {
+  for (const ClusterNodeView& other : cluster_map.nodes) {
     if (node == nullptr && other.myself) node = &other;
   }
-  for (const ClusterNodeView& other : picture.nodes) {
+  for (const ClusterNodeView& other : cluster_map.nodes) {
     others += &other != node && !other.failed && other.status != "draining" ? 1 : 0;
   }
-  if (!picture.founded || node == nullptr) return context.reply.Error(errors::kClusterDown);
-  if (stays) return Ask(context, {.kind = ClusterWish::Kind::kStay, .node = node->name});
+  if (!cluster_map.founded || node == nullptr) return context.reply.Error(errors::kClusterDown);
+  if (stays) return Ask(context, {.kind = AdminRequest::Kind::kStay, .node = node->name});
   if (others == 0) {
     return context.reply.Error("ERR There is no other node that could take what this one has");
   }
@@ -89,14 +90,14 @@ void Drain(CommandContext& context, ArgCursor args) {
     return context.reply.Error("ERR Send CLUSTER DRAIN FOR restart to the node that is to restart");
   }
   Ask(context,
-      {.kind = rests ? ClusterWish::Kind::kRest : ClusterWish::Kind::kDrain, .node = node->name});
+      {.kind = rests ? AdminRequest::Kind::kRest : AdminRequest::Kind::kDrain, .node = node->name});
 }
 
 void Claim(CommandContext& context, const std::vector<std::pair<int, int>>& slots) {
-  if (PictureOf(context).founded) return context.reply.Error(kPlacedByItself);
+  if (ClusterMapOf(context).founded) return context.reply.Error(kPlacedByItself);
   for (const auto& [first, last] : slots) {
     context.services.cluster->Ask(
-        {.kind = ClusterWish::Kind::kClaim, .first = first, .last = last});
+        {.kind = AdminRequest::Kind::kClaim, .first = first, .last = last});
   }
   context.reply.Ok();
 }
@@ -130,15 +131,15 @@ void AddSlotsRange(CommandContext& context, ArgCursor args) {
 
 void FlushSlots(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
-  if (PictureOf(context).founded) return context.reply.Error(kPlacedByItself);
-  Ask(context, {.kind = ClusterWish::Kind::kUnclaim});
+  if (ClusterMapOf(context).founded) return context.reply.Error(kPlacedByItself);
+  Ask(context, {.kind = AdminRequest::Kind::kUnclaim});
 }
 
 // Epochs are the cluster's own affair: before there is one any number is right.
 void SetConfigEpoch(CommandContext& context, ArgCursor args) {
   (void)args.IntegerIn(0, INT64_MAX, "ERR Invalid config epoch specified");
   if (!args.Done(context.reply)) return;
-  if (PictureOf(context).founded) {
+  if (ClusterMapOf(context).founded) {
     return context.reply.Error(
         "ERR The user can assign a config epoch only when the node does not know any other node.");
   }
@@ -158,10 +159,10 @@ void Replicate(CommandContext& context, ArgCursor args) {
 void Reset(CommandContext& context, ArgCursor args) {
   if (!args.AtEnd() && !args.Take("HARD")) (void)args.Take("SOFT");
   if (!args.Done(context.reply)) return;
-  if (PictureOf(context).founded) {
+  if (ClusterMapOf(context).founded) {
     return context.reply.Error("ERR A node leaves its cluster by CLUSTER DRAIN");
   }
-  Ask(context, {.kind = ClusterWish::Kind::kUnclaim});
+  Ask(context, {.kind = AdminRequest::Kind::kUnclaim});
 }
 
 void Links(CommandContext& context, ArgCursor args) {

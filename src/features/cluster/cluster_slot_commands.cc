@@ -118,7 +118,7 @@ std::vector<SlotRow> RowsOf(CommandContext& context, int first, int last) {
         PartitionOf(Slot(static_cast<uint16_t>(slot)), dataset.partition_count());
     const int end = std::min(SlotsOf(partition, dataset.partition_count()).end, last + 1);
     const int begin = std::exchange(slot, end);
-    if (!PictureOf(context).IsLedHere(begin)) continue;
+    if (!ClusterMapOf(context).IsLedHere(begin)) continue;
     const std::vector<SlotContent> content = ContentOf(context, yielder, begin, end);
     for (int of = begin; of < end; ++of) {
       SlotRow& row = rows.emplace_back(SlotRow{of, {}});

@@ -43,37 +43,37 @@ std::string SlotsText(const std::vector<ClusterSlotRun>& runs, size_t node) {
 }
 
 // What this node was given for a cluster that is not founded yet.
-std::string ClaimsText(const ClusterPicture& picture) {
+std::string ClaimsText(const ClusterMap& cluster_map) {
   std::string text;
-  for (const auto& [first, last] : picture.claims) {
+  for (const auto& [first, last] : cluster_map.claims) {
     text += first == last ? Format(" %d", first) : Format(" %d-%d", first, last);
   }
   return text;
 }
 
-std::string NodeLine(const ClusterPicture& picture, const std::vector<ClusterSlotRun>& runs,
+std::string NodeLine(const ClusterMap& cluster_map, const std::vector<ClusterSlotRun>& runs,
                      size_t at, int64_t now_ms, const Session& client) {
-  const ClusterNodeView& node = picture.nodes[at];
+  const ClusterNodeView& node = cluster_map.nodes[at];
   std::string flags = node.myself ? "myself,master" : "master";
   if (node.failed) flags += ",fail";
   if (node.suspect) flags += ",fail?";
-  const std::string slots = SlotsText(runs, at) + (node.myself ? ClaimsText(picture) : "");
+  const std::string slots = SlotsText(runs, at) + (node.myself ? ClaimsText(cluster_map) : "");
   const std::string hostname = node.hostname.empty() ? "" : "," + node.hostname;
   return Format("%s %s:%d@%d%s %s - 0 %lld %llu %s%s\n", node.name.c_str(),
                 IpFor(node, client).c_str(), static_cast<int>(PortFor(node, client.encrypted)),
                 static_cast<int>(node.bus_port), hostname.c_str(), flags.c_str(),
                 node.myself ? 0LL : static_cast<long long>(now_ms),
-                static_cast<unsigned long long>(picture.epoch),
+                static_cast<unsigned long long>(cluster_map.epoch),
                 node.failed ? "disconnected" : "connected", slots.c_str());
 }
 
 void Nodes(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
-  const ClusterPicture& picture = PictureOf(context);
-  const auto runs = SlotRunsOf(picture);
+  const ClusterMap& cluster_map = ClusterMapOf(context);
+  const auto runs = SlotRunsOf(cluster_map);
   std::string text;
-  for (size_t i = 0; i < picture.nodes.size(); ++i) {
-    text += NodeLine(picture, runs, i, context.now.value(), context.session);
+  for (size_t i = 0; i < cluster_map.nodes.size(); ++i) {
+    text += NodeLine(cluster_map, runs, i, context.now.value(), context.session);
   }
   context.reply.Verbatim("txt", text);
 }
@@ -110,11 +110,11 @@ ClusterNodeView AsReplica(ClusterNodeView node) {
 }
 
 // With only those replicas that this client can read from.
-std::vector<ClusterSlotRun> RunsFor(const ClusterPicture& picture, const Session& client) {
+std::vector<ClusterSlotRun> RunsFor(const ClusterMap& cluster_map, const Session& client) {
   std::vector<ClusterSlotRun> runs;
-  for (ClusterSlotRun& run : SlotRunsOf(picture)) {
+  for (ClusterSlotRun& run : SlotRunsOf(cluster_map)) {
     std::erase_if(run.replicas, [&](uint16_t place) {
-      const ClusterNodeView& node = picture.nodes[place];
+      const ClusterNodeView& node = cluster_map.nodes[place];
       return node.failed || (client.encrypted ? node.replica_tls_port : node.replica_port) == 0;
     });
     const bool goes_on = !runs.empty() && runs.back().primary == run.primary &&
@@ -130,23 +130,23 @@ std::vector<ClusterSlotRun> RunsFor(const ClusterPicture& picture, const Session
 
 void Slots(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
-  const ClusterPicture& picture = PictureOf(context);
-  const std::vector<ClusterSlotRun> runs = RunsFor(picture, context.session);
+  const ClusterMap& cluster_map = ClusterMapOf(context);
+  const std::vector<ClusterSlotRun> runs = RunsFor(cluster_map, context.session);
   context.reply.Array(runs.size());
   for (const ClusterSlotRun& run : runs) {
     context.reply.Array(3 + run.replicas.size());
     context.reply.Integer(run.first);
     context.reply.Integer(run.last);
-    WriteSlotNode(context.reply, picture.nodes[run.primary], context.session,
-                  picture.endpoint_type);
+    WriteSlotNode(context.reply, cluster_map.nodes[run.primary], context.session,
+                  cluster_map.endpoint_type);
     for (const uint16_t replica : run.replicas) {
-      WriteSlotNode(context.reply, AsReplica(picture.nodes[replica]), context.session,
-                    picture.endpoint_type);
+      WriteSlotNode(context.reply, AsReplica(cluster_map.nodes[replica]), context.session,
+                    cluster_map.endpoint_type);
     }
   }
 }
 
-void WriteShardNode(ReplyWriter& reply, const ClusterPicture& picture, const ClusterNodeView& node,
+void WriteShardNode(ReplyWriter& reply, const ClusterMap& cluster_map, const ClusterNodeView& node,
                     std::string_view role, const Session& client) {
   const uint16_t port = ClientPort(node, false);
   const uint16_t tls_port = ClientPort(node, true);
@@ -165,7 +165,7 @@ void WriteShardNode(ReplyWriter& reply, const ClusterPicture& picture, const Clu
   reply.Bulk("ip");
   reply.Bulk(IpFor(node, client));
   reply.Bulk("endpoint");
-  reply.Bulk(EndpointFor(node, client, picture.endpoint_type));
+  reply.Bulk(EndpointFor(node, client, cluster_map.endpoint_type));
   if (!node.hostname.empty()) {
     reply.Bulk("hostname");
     reply.Bulk(node.hostname);
@@ -173,7 +173,7 @@ void WriteShardNode(ReplyWriter& reply, const ClusterPicture& picture, const Clu
   reply.Bulk("role");
   reply.Bulk(role);
   reply.Bulk("replication-offset");
-  reply.Integer(static_cast<int64_t>(picture.epoch));
+  reply.Integer(static_cast<int64_t>(cluster_map.epoch));
   reply.Bulk("health");
   reply.Bulk(node.failed ? "fail" : "online");
   if (node.zone.empty()) return;
@@ -195,12 +195,12 @@ std::vector<uint16_t> ReplicasOfShard(const std::vector<ClusterSlotRun>& runs, s
 
 void Shards(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
-  const ClusterPicture& picture = PictureOf(context);
-  const auto runs = SlotRunsOf(picture);
-  const auto readable = RunsFor(picture, context.session);
+  const ClusterMap& cluster_map = ClusterMapOf(context);
+  const auto runs = SlotRunsOf(cluster_map);
+  const auto readable = RunsFor(cluster_map, context.session);
   ReplyWriter& reply = context.reply;
-  reply.Array(picture.nodes.size());
-  for (size_t i = 0; i < picture.nodes.size(); ++i) {
+  reply.Array(cluster_map.nodes.size());
+  for (size_t i = 0; i < cluster_map.nodes.size(); ++i) {
     reply.Map(2);
     reply.Bulk("slots");
     const size_t mark = reply.ArrayLater();
@@ -215,50 +215,52 @@ void Shards(CommandContext& context, ArgCursor args) {
     reply.Bulk("nodes");
     const std::vector<uint16_t> replicas = ReplicasOfShard(readable, i);
     reply.Array(1 + replicas.size());
-    WriteShardNode(reply, picture, picture.nodes[i], "master", context.session);
+    WriteShardNode(reply, cluster_map, cluster_map.nodes[i], "master", context.session);
     for (const uint16_t replica : replicas) {
-      WriteShardNode(reply, picture, AsReplica(picture.nodes[replica]), "replica", context.session);
+      WriteShardNode(reply, cluster_map, AsReplica(cluster_map.nodes[replica]), "replica",
+                     context.session);
     }
   }
 }
 
 void Info(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
-  const ClusterPicture& picture = PictureOf(context);
+  const ClusterMap& cluster_map = ClusterMapOf(context);
   const ClusterFigures figures = context.services.cluster->figures();
-  // The picture by which this shard routes may be a moment older.
-  const size_t lost = std::max(figures.health->slots_down, picture.SlotsWithoutPrimary());
-  std::vector<bool> leads(picture.nodes.size());
-  for (const uint16_t primary : picture.primaries) {
-    if (primary != ClusterPicture::kNobody) leads[primary] = true;
+  // The cluster map by which this shard routes may be a moment older.
+  const size_t lost = std::max(figures.health->slots_down, cluster_map.SlotsWithoutPrimary());
+  std::vector<bool> leads(cluster_map.nodes.size());
+  for (const uint16_t primary : cluster_map.primaries) {
+    if (primary != ClusterMap::kNobody) leads[primary] = true;
   }
   std::string text;
   const auto line = [&text](const char* name, uint64_t value) {
     text += Format("%s:%llu\r\n", name, static_cast<unsigned long long>(value));
   };
   text += lost == 0 ? "cluster_state:ok\r\n" : "cluster_state:fail\r\n";
-  line("cluster_slots_assigned", picture.primaries.empty() ? 0 : kSlotCount);
+  line("cluster_slots_assigned", cluster_map.primaries.empty() ? 0 : kSlotCount);
   line("cluster_slots_ok", kSlotCount - lost);
   line("cluster_slots_pfail", 0);
-  line("cluster_slots_fail", picture.primaries.empty() ? 0 : lost);
-  line("cluster_known_nodes", picture.nodes.size());
+  line("cluster_slots_fail", cluster_map.primaries.empty() ? 0 : lost);
+  line("cluster_known_nodes", cluster_map.nodes.size());
   line("cluster_size", static_cast<uint64_t>(std::count(leads.begin(), leads.end(), true)));
-  line("cluster_current_epoch", picture.epoch);
-  line("cluster_my_epoch", picture.epoch);
+  line("cluster_current_epoch", cluster_map.epoch);
+  line("cluster_my_epoch", cluster_map.epoch);
   line("cluster_stats_messages_sent", figures.messages_sent);
   line("cluster_stats_messages_received", figures.messages_received);
   line("total_cluster_links_buffer_limit_exceeded", figures.link_overflows);
   line("cluster_commands_forwarded", figures.commands_forwarded);
-  line("cluster_copies", static_cast<uint64_t>(picture.copies));
+  line("cluster_copies", static_cast<uint64_t>(cluster_map.copies));
   const size_t limit = context.services.eviction->budget().limit_bytes();
-  line("cluster_data_max_bytes", ClusterCapacity(picture, limit));
+  line("cluster_data_max_bytes", ClusterCapacity(cluster_map, limit));
   text += HealthInfo(*figures.health);
   line("cluster_partitions_moving", figures.partitions_moving);
   line("cluster_partitions_lacking_copies", figures.partitions_lacking_copies);
   for (const std::string_view status : {"joining", "draining"}) {
     const auto has = [&](const ClusterNodeView& node) { return node.status == status; };
     line(status == "joining" ? "cluster_nodes_joining" : "cluster_nodes_draining",
-         static_cast<uint64_t>(std::count_if(picture.nodes.begin(), picture.nodes.end(), has)));
+         static_cast<uint64_t>(
+             std::count_if(cluster_map.nodes.begin(), cluster_map.nodes.end(), has)));
   }
   line("cluster_move_percent", figures.move.percent);
   line("cluster_move_bytes_per_second", figures.move.bytes_per_s);
@@ -278,7 +280,7 @@ void Info(CommandContext& context, ArgCursor args) {
 
 void MyId(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
-  for (const ClusterNodeView& node : PictureOf(context).nodes) {
+  for (const ClusterNodeView& node : ClusterMapOf(context).nodes) {
     if (node.myself) return context.reply.Bulk(node.name);
   }
   context.reply.Error("ERR This node has no name yet: it is starting");
@@ -333,7 +335,7 @@ constexpr std::array<std::pair<std::string_view, ClusterHandler>, 16> kHandlers 
 }  // namespace
 
 const ClusterNodeView* FindNode(CommandContext& context, std::string_view name) {
-  for (const ClusterNodeView& node : PictureOf(context).nodes) {
+  for (const ClusterNodeView& node : ClusterMapOf(context).nodes) {
     if (node.name == name) return &node;
   }
   context.reply.Error("ERR Unknown node " + std::string(name));

@@ -5,14 +5,14 @@
 #include <string_view>
 
 #include "command/arg_cursor.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 
 namespace torc {
 
 using ClusterHandler = void (*)(CommandContext& context, ArgCursor args);
-inline const ClusterPicture& PictureOf(const CommandContext& context) {
-  return context.services.cluster->picture();
+inline const ClusterMap& ClusterMapOf(const CommandContext& context) {
+  return context.services.cluster->cluster_map();
 }
 // The node of this name; null: replied that it is unknown.
 const ClusterNodeView* FindNode(CommandContext& context, std::string_view name);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/reply_room.h"
 #include "command/scan_args.h"
@@ -88,7 +88,7 @@ std::optional<uint64_t> ScanNodeFrom(CommandContext& context, uint64_t cursor,
   while (at.partition < partition_count &&
          ((seen < options.count && steps_left-- > 0) || at.ForClient() == first)) {
     const PartitionId id(static_cast<uint16_t>(at.partition));
-    const ClusterFace::Scanned scanned = context.services.cluster->ScanOf(id, at.began_s);
+    const ClusterInterface::Scanned scanned = context.services.cluster->ScanOf(id, at.began_s);
     if (scanned.is_gone && cursor != 0) return std::nullopt;
     if (scanned.keyspace != nullptr) {
       seen += ScanStep(context, *scanned.keyspace, id, options, &at.position, met);

@@ -4,15 +4,15 @@
 #include <memory>
 #include <utility>
 
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 
 namespace torc {
 namespace {
 
 // Of each key, when all is well.
-int64_t WantedCopies(const ClusterPicture& picture) {
-  return std::min<int64_t>(picture.copies,
-                           std::ranges::count_if(picture.nodes, &ClusterNodeView::member));
+int64_t WantedCopies(const ClusterMap& cluster_map) {
+  return std::min<int64_t>(cluster_map.copies,
+                           std::ranges::count_if(cluster_map.nodes, &ClusterNodeView::member));
 }
 
 // Since when there are writes that no majority is known to have. A client that has heard of a doubt
@@ -25,8 +25,8 @@ std::optional<int64_t> UnconfirmedSince(const ClusterSession::Writes& writes, in
   return is_open ? last->unconfirmed_since_us : writes.unconfirmed_since_us;
 }
 
-void BeginCount(ClusterFace& cluster, ClusterSession::Writes* writes, bool on_disk) {
-  const int64_t copies = WantedCopies(cluster.picture());
+void BeginCount(ClusterInterface& cluster, ClusterSession::Writes* writes, bool on_disk) {
+  const int64_t copies = WantedCopies(cluster.cluster_map());
   auto count = std::make_shared<CopyCount>();
   count->on_disk = on_disk;
   count->unconfirmed_since_us = UnconfirmedSince(*writes, copies);
@@ -42,16 +42,16 @@ void BeginCount(ClusterFace& cluster, ClusterSession::Writes* writes, bool on_di
   }
   writes->unconfirmed_since_us.reset();
   writes->counted = count;
-  cluster.Ask({.kind = ClusterWish::Kind::kCount, .count = std::move(count)});
+  cluster.Ask({.kind = AdminRequest::Kind::kCount, .count = std::move(count)});
 }
 
 }  // namespace
 
 std::optional<int64_t> CopiesInCluster(CommandContext& context, const ClusterWait& wait) {
-  ClusterFace& cluster = *context.services.cluster;
+  ClusterInterface& cluster = *context.services.cluster;
   ClusterSession::Writes& writes = cluster.SessionOf(context.session).writes[wait.on_disk ? 1 : 0];
   if (std::exchange(writes.has_available, false)) return 0;
-  const int64_t copies = WantedCopies(cluster.picture());
+  const int64_t copies = WantedCopies(cluster.cluster_map());
   // What most copies have confirmed needs no counting.
   const bool is_confirmed = !wait.on_disk && !UnconfirmedSince(writes, copies).has_value();
   const int64_t known = is_confirmed ? copies / 2 + 1 : 0;

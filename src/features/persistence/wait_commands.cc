@@ -15,8 +15,8 @@
 
 #include "base/ids.h"
 #include "base/text.h"
-#include "command/cluster/cluster_face.h"
 #include "command/cluster/cluster_health.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/persistence.h"
 #include "command/replication.h"
@@ -183,7 +183,7 @@ void WaitForLog(CommandContext& context, ArgCursor args) {
   if (!again && !MayCountReplicas(context, "WAITAOF")) return;
   const auto wait = WaitOrReply(context, args, timeout);
   if (!wait) return;
-  if (const ClusterFace* const cluster = context.services.cluster) {
+  if (const ClusterInterface* const cluster = context.services.cluster) {
     if (*local > 0 && !again && cluster->figures().health->is_diskless) {
       return context.reply.Error(
           "ERR WAITAOF cannot be used when numlocal is set but cluster-durability is none.");

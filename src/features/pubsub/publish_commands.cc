@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/pubsub.h"
 #include "command/replication.h"

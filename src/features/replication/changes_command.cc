@@ -16,7 +16,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "base/text.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/key_extraction.h"
 #include "command/replication.h"

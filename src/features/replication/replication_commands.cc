@@ -141,16 +141,16 @@ constexpr CommandSpec kRole = {.name = "role",
 
 // --- What replicas say
 
-ReplicaState& ReplicaOfSession(CommandContext& context) {
+ReplicaSession& ReplicaOfSession(CommandContext& context) {
   if (context.session.replica == nullptr) {
-    context.session.replica = std::make_unique<ReplicaState>();
+    context.session.replica = std::make_unique<ReplicaSession>();
   }
   return *context.session.replica;
 }
 
 // Where it has come to; there is no answer, which would stand in the middle of the stream.
-void Acknowledge(CommandContext& context, ReplicaState& replica, Argv words) {
-  using Phase = ReplicaState::Phase;
+void Acknowledge(CommandContext& context, ReplicaSession& replica, Argv words) {
+  using Phase = ReplicaSession::Phase;
   const auto position = ParseUint64(words[1]);
   if (!position || replica.phase == Phase::kGreets) return;
   replica.heard_ms = context.now.value();
@@ -162,7 +162,7 @@ void Acknowledge(CommandContext& context, ReplicaState& replica, Argv words) {
 }
 
 // False, with the error replied, if it says what it may not.
-bool Note(CommandContext& context, ReplicaState& replica, std::string_view name,
+bool Note(CommandContext& context, ReplicaSession& replica, std::string_view name,
           std::string_view value) {
   constexpr size_t kHostBytesMax = 255;
   const auto number = ParseInt64(value);
@@ -186,14 +186,14 @@ bool Note(CommandContext& context, ReplicaState& replica, std::string_view name,
     return true;
   } else if (EqualsIgnoreCase(name, "rdb-only")) {
     replica.wants =
-        number.value_or(0) == 1 ? ReplicaState::Wants::kCopyOnly : ReplicaState::Wants::kAll;
+        number.value_or(0) == 1 ? ReplicaSession::Wants::kCopyOnly : ReplicaSession::Wants::kAll;
   } else if (EqualsIgnoreCase(name, "rdb-filter-only")) {
     const bool functions = EqualsIgnoreCase(value, "functions");
     if (!functions && !value.empty()) {
       context.reply.Error("ERR Unsupported rdb-filter-only option: " + std::string(value));
       return false;
     }
-    if (functions) replica.wants = ReplicaState::Wants::kFunctionsOnly;
+    if (functions) replica.wants = ReplicaSession::Wants::kFunctionsOnly;
   } else {
     context.reply.Error("ERR Unrecognized REPLCONF option: " + std::string(name));
     return false;
@@ -205,7 +205,7 @@ void Replconf(CommandContext& context, ArgCursor args) {
   const Argv words = args.Rest();
   if (words.size() % 2 != 0) return context.reply.Error(errors::kSyntax);
   if (words.empty()) return context.reply.Ok();
-  ReplicaState& replica = ReplicaOfSession(context);
+  ReplicaSession& replica = ReplicaOfSession(context);
   if (EqualsIgnoreCase(words[0], "ACK")) return Acknowledge(context, replica, words);
   if (EqualsIgnoreCase(words[0], "GETACK")) return;  // a primary's word: see PrimaryLink
   for (size_t i = 0; i < words.size(); i += 2) {
@@ -253,8 +253,9 @@ void Sync(CommandContext& context, ArgCursor /*args*/) {
   // A cluster's node has no stream to give. `redis-cli --cluster backup` wants only the copy, but
   // does not say so.
   if (context.services.cluster != nullptr) {
-    ReplicaState& replica = ReplicaOfSession(context);
-    if (replica.wants == ReplicaState::Wants::kAll) replica.wants = ReplicaState::Wants::kCopyOnly;
+    ReplicaSession& replica = ReplicaOfSession(context);
+    if (replica.wants == ReplicaSession::Wants::kAll)
+      replica.wants = ReplicaSession::Wants::kCopyOnly;
   }
   Serve(context, {});
 }

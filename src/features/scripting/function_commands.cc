@@ -8,7 +8,7 @@
 
 #include "base/glob.h"
 #include "base/text.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/dispatcher.h"
 #include "features/scripting/running_commands.h"
@@ -59,7 +59,7 @@ Codes CodesOf(const CommandContext& context) {
 }
 
 void ShareChanges(const CommandContext& context, const Codes& before) {
-  ClusterFace* const cluster = context.services.cluster;
+  ClusterInterface* const cluster = context.services.cluster;
   if (cluster == nullptr) return;
   const auto& libraries = Libraries(context).libraries();
   for (const auto& [name, library] : libraries) {
@@ -74,7 +74,7 @@ void ShareChanges(const CommandContext& context, const Codes& before) {
 
 // False: replied why the cluster cannot keep so much.
 bool MayShare(CommandContext& context, size_t bytes) {
-  const ClusterFace* const cluster = context.services.cluster;
+  const ClusterInterface* const cluster = context.services.cluster;
   if (cluster == nullptr) return true;
   const std::string_view refusal = cluster->RefusalOfText({}, bytes);
   if (!refusal.empty()) context.reply.Error(refusal);
@@ -144,7 +144,7 @@ void Delete(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
   const Codes before = CodesOf(context);
   if (!Libraries(context).Delete(name)) {
-    const ClusterFace* const cluster = context.services.cluster;
+    const ClusterInterface* const cluster = context.services.cluster;
     if (cluster != nullptr && cluster->HasJustFollowed(ClusterText::kLibrary, name)) {
       return context.reply.Ok();
     }

@@ -5,7 +5,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "command/acl/access.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 #include "command/key_extraction.h"
 #include "features/scripting/function_library.h"
@@ -116,7 +116,7 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
   if ((identity_.flags & kScriptOnlyDeclaredKeys) != 0 && !KeysAreDeclared(command)) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }
-  ClusterFace* const cluster = context_->services.cluster;
+  ClusterInterface* const cluster = context_->services.cluster;
   return cluster == nullptr ? std::string_view()
                             : cluster->RefusalInScript(session_->db, command, argv_);
 }

@@ -75,8 +75,8 @@ Route NodeForwarder::AwaitReplies(Connection& connection) {
 
 bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
   const uint16_t place = parts_.groups->PrimaryOf(slot);
-  return place != ClusterPicture::kNobody &&
-         parts_.groups->picture().nodes[place].name == link.node();
+  return place != ClusterMap::kNobody &&
+         parts_.groups->cluster_map().nodes[place].name == link.node();
 }
 
 bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) const {
@@ -107,7 +107,7 @@ bool NodeForwarder::HasWatchMoved(const Connection& connection, int called_slot)
   const ForwardedCalls& calls = connection.forwarded;
   const auto has_left_here = [&](const auto& watched) {
     const int slot = KeySlot(watched.second.record->key).value();
-    return slot == called_slot || !groups.picture().IsLedHere(slot);
+    return slot == called_slot || !groups.cluster_map().IsLedHere(slot);
   };
   const auto has_left_there = [&](int slot) {
     return slot == called_slot || !Leads(*calls.own, slot);
@@ -241,7 +241,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
               [&](Buffer* out) { AppendForwarded(out, parts_.shard->services(), command, argv); });
 }
 
-bool NodeForwarder::TakesOver(Connection& connection, const Parcel::Request& request) {
+bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request& request) {
   Session& session = connection.session();
   if (!MayForward(session, *request.command)) return false;
   if (session.cluster != nullptr)
@@ -321,7 +321,7 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   const bool is_shared = call.use == NodeLink::Use::kShares;
   if (!is_shared && calls.own != nullptr) return calls.own;
   const uint16_t place = parts_.groups->PrimaryOf(call.hash_slot);
-  if (place == ClusterPicture::kNobody) return nullptr;
+  if (place == ClusterMap::kNobody) return nullptr;
   NodeLink* const link = LinkTo(place, is_shared);
   if (link == nullptr || link->settling()) return nullptr;
   if (is_shared) return link;
@@ -332,7 +332,7 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
 }
 
 NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
-  const std::vector<ClusterNodeView>& nodes = parts_.groups->picture().nodes;
+  const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
   shared_.resize(nodes.size());
   if (is_shared && shared_[place] != nullptr) return shared_[place];
   const ClusterNodeView& node = nodes[place];
@@ -517,7 +517,7 @@ void NodeForwarder::Complain(const NodeLink& link) {
 }
 
 void NodeForwarder::EndHopeless() {
-  const std::vector<ClusterNodeView>& nodes = parts_.groups->picture().nodes;
+  const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
   bool any_connects = false;
   for (const auto& link : links_) {
     const auto node = std::find_if(nodes.begin(), nodes.end(),

@@ -20,7 +20,7 @@
 
 #include "command/cluster/forwarder.h"
 #include "config/server_options.h"
-#include "engine/parcel.h"
+#include "engine/remote_batch.h"
 #include "loop/command_batch.h"
 #include "loop/connection.h"
 #include "loop/forward/node_link.h"
@@ -58,7 +58,7 @@ class NodeForwarder final : public Forwarder {
   Route Reroute(Session& session, const Command& command, Argv argv, Route route) override;
   // Another shard found that the slot of our client's request has moved to another node: true if
   // the command goes there, and its reply comes later.
-  bool TakesOver(Connection& connection, const Parcel::Request& request);
+  bool TakesOver(Connection& connection, const RemoteBatch::Request& request);
 
   // Between the event loop and the execute phase: replies that have come.
   void TakeReplies();
@@ -129,7 +129,7 @@ class NodeForwarder final : public Forwarder {
   uint64_t uncounted_ = 0;  // forwarded since the last Flush
   int64_t complained_ns_ = 0;
   std::vector<std::unique_ptr<NodeLink>> links_;
-  std::vector<NodeLink*> shared_;  // by place in the picture's nodes; null: not looked up
+  std::vector<NodeLink*> shared_;  // by place in the cluster map's nodes; null: not looked up
   std::vector<NodeLink*> spare_;   // not shared, and nobody's
   std::vector<NodeLink*> news_;
   std::vector<NodeLink*> filled_;  // since the last Flush

@@ -25,7 +25,7 @@ std::string AmissWithoutSeeds(const std::vector<NodeView>& nodes) {
          "node alone";
 }
 
-std::string AmissBeforeFounding(const Node& node, const Advice::Configured& configured) {
+std::string AmissBeforeBootstrap(const Node& node, const Advice::Configured& configured) {
   if (configured.seeds.empty()) return AmissWithoutSeeds(node.Nodes());
   std::string missing;
   std::map<NodeId, NodeAddress> found;
@@ -55,19 +55,19 @@ std::string SharedAddress(const Node& node, const std::vector<NodeView>& nodes) 
   std::set<std::string> taken;
   for (const NodeView& view : nodes) {
     const bool is_alive = view.status.has_value() && view.state == MemberState::kAlive;
-    const NodeCard card = CardOf(node.topology(), view.id);
+    const NodeMetadata node_metadata = NodeMetadataOf(node.topology(), view.id);
     std::string text = AddressAsListed(view.address);
-    const std::string seen_by_clients = Format("%s %d %d %d ", text.c_str(), view.address.tls_port,
-                                               card.client_port, card.client_tls_port) +
-                                        card.hostname + " " + card.client_ipv4 + " " +
-                                        card.client_ipv6;
+    const std::string seen_by_clients =
+        Format("%s %d %d %d ", text.c_str(), view.address.tls_port, node_metadata.client_port,
+               node_metadata.client_tls_port) +
+        node_metadata.hostname + " " + node_metadata.client_ipv4 + " " + node_metadata.client_ipv6;
     if (is_alive && !taken.insert(seen_by_clients).second) return text;
   }
   return "";
 }
 
 std::string Amiss(const Node& node, const Advice::Configured& configured) {
-  if (!node.founded()) return AmissBeforeFounding(node, configured);
+  if (!node.founded()) return AmissBeforeBootstrap(node, configured);
   if (const std::string address = SharedAddress(node, node.Nodes()); !address.empty()) {
     return "several nodes announce " + address +
            ". Behind mapped ports each needs cluster-announce-ip, cluster-announce-port and "

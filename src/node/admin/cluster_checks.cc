@@ -98,7 +98,8 @@ std::vector<std::string> LikelyMistakes(const ClusterOptions& options,
         "cluster-announce-ip is an address to listen on, not one to connect to: name the machine, "
         "or remove the directive");
   }
-  if (options.live.endpoint_type == EndpointType::kHostname && options.live.card.hostname.empty()) {
+  if (options.live.endpoint_type == EndpointType::kHostname &&
+      options.live.node_metadata.hostname.empty()) {
     mistakes.emplace_back(
         "cluster-preferred-endpoint-type is 'hostname', but cluster-announce-hostname is not set: "
         "clients get this node's IP address");

@@ -129,7 +129,7 @@ Status CheckZone(const std::string& zone) {
 }
 
 Status CheckHostname(const std::string& name) {
-  if (name.size() > NodeCard::kTextBytesMax) {
+  if (name.size() > NodeMetadata::kTextBytesMax) {
     return Status::InvalidArgument("Hostnames must be less than 256 characters");
   }
   if (std::ranges::all_of(name, IsHostnameCharacter)) return Status::Ok();
@@ -153,14 +153,16 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   };
   config.Text({.name = "cluster-zone", .later_name = "availability-zone"}, &options->zone, {},
               CheckZone);
-  NodeCard& card = options->card;
-  config.Text({.name = "cluster-announce-hostname"}, &card.hostname, {}, CheckHostname);
-  config.Text({.name = "cluster-announce-client-ipv4"}, &card.client_ipv4, {}, CheckIp<AF_INET>);
-  config.Text({.name = "cluster-announce-client-ipv6"}, &card.client_ipv6, {}, CheckIp<AF_INET6>);
-  config.Integer(port("cluster-announce-client-port"), &card.client_port);
-  config.Integer(port("cluster-announce-client-tls-port"), &card.client_tls_port);
-  config.Integer(port("cluster-announce-replica-port"), &card.replica_port);
-  config.Integer(port("cluster-announce-replica-tls-port"), &card.replica_tls_port);
+  NodeMetadata& node_metadata = options->node_metadata;
+  config.Text({.name = "cluster-announce-hostname"}, &node_metadata.hostname, {}, CheckHostname);
+  config.Text({.name = "cluster-announce-client-ipv4"}, &node_metadata.client_ipv4, {},
+              CheckIp<AF_INET>);
+  config.Text({.name = "cluster-announce-client-ipv6"}, &node_metadata.client_ipv6, {},
+              CheckIp<AF_INET6>);
+  config.Integer(port("cluster-announce-client-port"), &node_metadata.client_port);
+  config.Integer(port("cluster-announce-client-tls-port"), &node_metadata.client_tls_port);
+  config.Integer(port("cluster-announce-replica-port"), &node_metadata.replica_port);
+  config.Integer(port("cluster-announce-replica-tls-port"), &node_metadata.replica_tls_port);
   config.Integer(port("cluster-announce-bus-port"), &options->announce_bus_port);
   config.Integer(port("cluster-announce-tls-port"), &options->announce_tls_port);
   config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);

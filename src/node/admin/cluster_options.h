@@ -10,8 +10,8 @@
 #include "cluster/gossip/gossip_types.h"
 #include "cluster/health/node_report.h"
 #include "cluster/raft/replica_storage.h"
-#include "cluster/topology/node_card.h"
-#include "command/cluster/cluster_face.h"
+#include "cluster/topology/node_metadata.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/cluster/quorum.h"
 #include "torc/status.h"
 
@@ -25,12 +25,12 @@ inline constexpr const char* kDataFolder = "clusterdir";
 // cluster-durability. kNone acknowledges as kMem does, and writes nothing at all.
 enum class DurabilitySetting : uint8_t { kNone, kMem, kOs, kDisk };
 
-// Those that CONFIG SET may change. The consensus thread reads a copy of them (NodeBoard).
+// Those that CONFIG SET may change. The consensus thread reads a copy of them (SharedNodeState).
 struct LiveOptions {
   ReadLevel reads{ReadCopies::kMost};
   int64_t weight = 1;
   std::string zone{};
-  NodeCard card{};  // as far as it is configured
+  NodeMetadata node_metadata{};  // as far as it is configured
   uint16_t announce_bus_port = 0;
   uint16_t announce_tls_port = 0;
   EndpointType endpoint_type = EndpointType::kIp;

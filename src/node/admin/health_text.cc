@@ -6,7 +6,7 @@
 #include "base/key_slot.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "node/driver/cluster_picture.h"
+#include "node/driver/cluster_map.h"
 
 namespace torc::cluster {
 namespace {
@@ -72,13 +72,13 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
   }
 }
 
-void AddPartitions(const Node& node, const ClusterPicture& picture, ClusterHealth* health) {
+void AddPartitions(const Node& node, const ClusterMap& cluster_map, ClusterHealth* health) {
   const auto count = static_cast<int>(node.topology().partition_count());
   for (int i = 0; i < count; ++i) {
     const auto place = static_cast<size_t>(i);
     const uint16_t primary =
-        place < picture.primaries.size() ? picture.primaries[place] : ClusterPicture::kNobody;
-    const bool is_routed = primary != ClusterPicture::kNobody && !picture.nodes[primary].failed;
+        place < cluster_map.primaries.size() ? cluster_map.primaries[place] : ClusterMap::kNobody;
+    const bool is_routed = primary != ClusterMap::kNobody && !cluster_map.nodes[primary].failed;
     const GroupHealth judged =
         is_routed ? node.health().Of(GroupId(static_cast<uint32_t>(i))) : GroupHealth::kDown;
     ++health->partition_counts[static_cast<size_t>(judged)];
@@ -209,7 +209,7 @@ std::string TokenText(const RecoveryPlan& plan) {
   return Format("%012llx", static_cast<unsigned long long>(plan.token >> 16));
 }
 
-ClusterHealth DescribeHealth(const Node& node, const ClusterPicture& picture) {
+ClusterHealth DescribeHealth(const Node& node, const ClusterMap& cluster_map) {
   ClusterHealth health;
   health.is_diskless = node.health().condition().is_diskless;
   health.is_disk_slow = node.health().condition().ailment == Ailment::kSlowDisk;
@@ -225,7 +225,7 @@ ClusterHealth DescribeHealth(const Node& node, const ClusterPicture& picture) {
     health.recovery = "This node does not know the cluster's topology: ask another one.\n";
     return health;
   }
-  AddPartitions(node, picture, &health);
+  AddPartitions(node, cluster_map, &health);
   for (const auto& [id, member] : node.topology().nodes()) AddNode(node, member, &health);
   AddRecovery(node, &health);
   return health;

@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "cluster/node.h"
-#include "command/cluster/cluster_face.h"
 #include "command/cluster/cluster_health.h"
+#include "command/cluster/cluster_interface.h"
 
 namespace torc::cluster {
 
-// `picture`: as the node's shards route by. A partition without a live primary in it is down at once.
-ClusterHealth DescribeHealth(const Node& node, const ClusterPicture& picture);
+// `cluster_map`: as the node's shards route by. A partition without a live primary in it is down at once.
+ClusterHealth DescribeHealth(const Node& node, const ClusterMap& cluster_map);
 
 std::string TokenText(const RecoveryPlan& plan);
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "cluster/topology/shared_text.h"
+#include "cluster/topology/metadata_record.h"
 
 namespace torc::cluster {
 namespace {
@@ -70,7 +70,7 @@ SharedChange UserEdits::Overlay(SharedChange shared) const {
 }
 
 UserEdits::Outcome UserEdits::Compare(const TopologyState& topology) const {
-  const std::string prefix = std::string(SharedText::kPrefix) + std::string(kUserText);
+  const std::string prefix = std::string(MetadataRecord::kPrefix) + std::string(kUserText);
   Outcome outcome;
   std::vector<std::string> edited;
   std::vector<std::string> overridden;
@@ -79,7 +79,7 @@ UserEdits::Outcome UserEdits::Compare(const TopologyState& topology) const {
     const auto shared = StartsWith(policy, prefix) ? DecodeSharedText(bytes) : std::nullopt;
     if (!shared.has_value() || now_.empty()) continue;
     const std::string name = policy.substr(prefix.size());
-    SharedChange change = Overlay({policy.substr(SharedText::kPrefix.size()), shared->text});
+    SharedChange change = Overlay({policy.substr(MetadataRecord::kPrefix.size()), shared->text});
     if (superseded_.contains(change.name)) continue;
     const std::optional<std::string> configured = RulesOf(now_, name);
     // Files that name nobody but the default user say nothing about the others.

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "cluster/topology/shared_text.h"
+#include "cluster/topology/metadata_record.h"
 
 namespace torc::cluster {
 namespace {
@@ -19,25 +19,26 @@ std::string AbsenceRecord(char state, UnixMs since) {
 }  // namespace
 
 Absences LookAtAbsences(const TopologyState& topology, NodeId self, UnixMs now, int64_t grace_ms) {
-  const std::string prefix = std::string(SharedText::kRecordPrefix) + "absent/";
+  const std::string prefix = std::string(MetadataRecord::kRecordPrefix) + "absent/";
   Absences absences;
   for (const auto& [id, node] : topology.nodes()) {
     if (node.status != NodeStatus::kDead) continue;
     const std::string name = prefix + std::to_string(id.value());
-    const SharedText record = FindSharedText(topology, name).value_or(SharedText());
+    const MetadataRecord record = FindSharedText(topology, name).value_or(MetadataRecord());
     if (record.text) continue;
-    absences.wishes.push_back(WishForText(name, {record.version + 1, AbsenceRecord(kAway, now)}));
+    absences.proposals.push_back(
+        ProposalForRecord(name, {record.version + 1, AbsenceRecord(kAway, now)}));
     absences.keeps_deletions = true;
   }
   const auto& records = topology.policies();
   for (auto at = records.lower_bound(prefix); at != records.end(); ++at) {
     const std::string& name = at->first;
     if (!name.starts_with(prefix)) break;
-    const std::optional<SharedText> record = DecodeSharedText(at->second);
+    const std::optional<MetadataRecord> record = DecodeSharedText(at->second);
     if (!record || !record->text || record->text->empty()) continue;
     const NodeId id(ParseUint64(std::string_view(name).substr(prefix.size())).value_or(0));
     const UnixMs since(ParseInt64(std::string_view(*record->text).substr(1)).value_or(0));
-    const TopologyCommand is_back = WishForText(name, {record->version + 1, std::nullopt});
+    const TopologyCommand is_back = ProposalForRecord(name, {record->version + 1, std::nullopt});
     const TopologyNode* const node = topology.Find(id);
     if (record->text->front() == kGivenUp) {
       absences.given_up.insert(id);
@@ -46,10 +47,10 @@ Absences LookAtAbsences(const TopologyState& topology, NodeId self, UnixMs now, 
     }
     absences.keeps_deletions = true;
     if (node != nullptr && node->status != NodeStatus::kDead) {
-      absences.wishes.push_back(is_back);
+      absences.proposals.push_back(is_back);
     } else if (node == nullptr && now - since >= grace_ms) {
-      absences.wishes.push_back(
-          WishForText(name, {record->version + 1, AbsenceRecord(kGivenUp, since)}));
+      absences.proposals.push_back(
+          ProposalForRecord(name, {record->version + 1, AbsenceRecord(kGivenUp, since)}));
     }
   }
   return absences;

@@ -17,13 +17,13 @@
 namespace torc::cluster {
 
 struct Absences {
-  std::vector<TopologyCommand> wishes{};
+  std::vector<TopologyCommand> proposals{};
   bool keeps_deletions = false;
   std::set<NodeId> given_up{};
-  // If this node is one of them: when it was declared dead, and the wish for when it has dropped.
+  // If this node is one of them: when it was declared dead, and the proposal for when it has dropped.
   struct Return {
     UnixMs dead_since;
-    TopologyCommand wish;
+    TopologyCommand proposal;
   };
   std::optional<Return> own{};
 };

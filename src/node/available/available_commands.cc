@@ -7,7 +7,7 @@
 
 #include "base/parse_hex.h"
 #include "base/text.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/expiry_args.h"
 #include "node/available/available_replies.h"
 #include "resp/errors.h"
@@ -22,7 +22,7 @@ using available::Kind;
 // --- Strings
 
 bool ShowsSiblings(const CommandContext& context, std::string_view key) {
-  const AvailableRules& rules = context.services.cluster->picture().policy->rules;
+  const AvailableRules& rules = context.services.cluster->cluster_map().policy->rules;
   return !RuleOf(rules, context.session.db, key)->last_writer_wins;
 }
 

@@ -13,7 +13,7 @@
 #include "net/clock.h"
 #include "node/available/mode_survey.h"
 #include "node/driver/boot_clock.h"
-#include "node/driver/cluster_picture.h"
+#include "node/driver/cluster_map.h"
 #include "node/shard/shard_groups.h"
 
 namespace torc::cluster {
@@ -169,7 +169,7 @@ std::optional<std::string> AvailableNode::Survey() {
   const std::unique_lock lock = LockIfSoon(mutex_);
   for (size_t count = 0; survey_->slot < kSlotCount;) {
     if (!lock || count > kItemsPerStep) return std::nullopt;
-    for (const available::Table::Named* named :
+    for (const available::ItemTable::Named* named :
          coordinator_->table().Walk(&*survey_, kItemsPerStep)) {
       ++count;
       const available::KeyName key = available::PartsOf(named->first).key;
@@ -184,22 +184,22 @@ std::optional<std::string> AvailableNode::Survey() {
   return "";
 }
 
-void AvailableNode::Learn(const ClusterPicture& picture, bool keeps_deletions) {
+void AvailableNode::Learn(const ClusterMap& cluster_map, bool keeps_deletions) {
   available::Layout layout;
-  layout.owners.assign(std::max<size_t>(picture.primaries.size(), 1), {});
-  layout.copies = static_cast<size_t>(picture.copies);
+  layout.owners.assign(std::max<size_t>(cluster_map.primaries.size(), 1), {});
+  layout.copies = static_cast<size_t>(cluster_map.copies);
   layout.is_whole = !keeps_deletions;
   std::vector<NodeId>& nodes = layout.nodes;
-  for (const ClusterNodeView& node : picture.nodes) {
+  for (const ClusterNodeView& node : cluster_map.nodes) {
     nodes.push_back(*IdOf(node.name));
     if (node.failed) layout.failed.push_back(nodes.back());
     layout.is_whole &= node.member && !node.suspect && !node.failed;
   }
-  for (size_t i = 0; i < picture.primaries.size(); ++i) {
-    if (picture.primaries[i] != ClusterPicture::kNobody) {
-      layout.owners[i].push_back(nodes[picture.primaries[i]]);
+  for (size_t i = 0; i < cluster_map.primaries.size(); ++i) {
+    if (cluster_map.primaries[i] != ClusterMap::kNobody) {
+      layout.owners[i].push_back(nodes[cluster_map.primaries[i]]);
     }
-    for (const uint16_t place : picture.replicas[i]) layout.owners[i].push_back(nodes[place]);
+    for (const uint16_t place : cluster_map.replicas[i]) layout.owners[i].push_back(nodes[place]);
   }
   layout_ = std::move(layout);
 }

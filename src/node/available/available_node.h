@@ -29,7 +29,7 @@
 #include <vector>
 
 #include "available/coordinator.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/command_registry.h"
 #include "command/stats/info.h"
 #include "node/available/available_commands.h"
@@ -73,7 +73,7 @@ class AvailableNode {
   void Prefetch(std::span<const std::string_view> names) const;
   // Asks the other copies for what the call will read. Returns the batch.
   uint64_t Fetch(DbIndex db, const Command& command, Argv argv);
-  // As ClusterFace::ListAvailable.
+  // As ClusterInterface::ListAvailable.
   int List(DbIndex db, int slot, size_t count_goal, UnixMs now, std::vector<std::string>* keys);
 
   // --- The consensus thread's
@@ -95,8 +95,8 @@ class AvailableNode {
   // A slice of the look for keys that the policy's next rules would make strong, as ModeSurvey::Step.
   // After its result it returns nothing until the next change.
   std::optional<std::string> Survey();
-  // `keeps_deletions`: somebody whom the picture does not show may come back.
-  void Learn(const ClusterPicture& picture, bool keeps_deletions);
+  // `keeps_deletions`: somebody whom the cluster map does not show may come back.
+  void Learn(const ClusterMap& cluster_map, bool keeps_deletions);
   // For `retention`'s hints. Frames of the nodes `ignored` are dropped.
   void Configure(const available::Retention& retention, std::set<NodeId> ignored);
   uint64_t log_bytes() const;
@@ -168,8 +168,8 @@ class AvailableNode {
   uint64_t synced_ = 0;   // … and the disk
   size_t syncs_ = 0;      // under way
   MonoUs next_sync_{};
-  std::optional<available::Table::Cursor> snapshot_;  // while one is under way
-  std::optional<available::Table::Cursor> survey_;    // likewise
+  std::optional<available::ItemTable::Cursor> snapshot_;  // while one is under way
+  std::optional<available::ItemTable::Cursor> survey_;    // likewise
   MonoUs next_tick_{};
   ProgressLog repair_log_;
   uint64_t repaired_slots_max_ = 0;  // of the repair under way

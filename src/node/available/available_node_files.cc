@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/small_file.h"
 #include "base/text.h"
-#include "cluster/topology/shared_text.h"
+#include "cluster/topology/metadata_record.h"
 #include "net/clock.h"
 #include "node/available/available_node.h"
 #include "node/driver/boot_clock.h"
@@ -65,7 +65,7 @@ Status AvailableNode::Recover(const Disks& disks, NodeId self, uint64_t seed) {
 // u64 version · the policy · u32 CRC32C of both.
 Status AvailableNode::ReadPolicy() {
   const std::string path = disks_.directory + "/" + kPolicyFile;
-  const auto bytes = ReadSmallFile(disks_.disk, path, SharedText::kBytesMax);
+  const auto bytes = ReadSmallFile(disks_.disk, path, MetadataRecord::kBytesMax);
   if (!bytes.ok()) return bytes.status();
   const std::string_view body = std::string_view(*bytes).substr(0, bytes->size() - 4);
   const bool is_whole =

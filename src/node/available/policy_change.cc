@@ -2,14 +2,14 @@
 
 #include <utility>
 
-#include "cluster/topology/shared_text.h"
-#include "node/driver/cluster_picture.h"
+#include "cluster/topology/metadata_record.h"
+#include "node/driver/cluster_map.h"
 
 namespace torc::cluster {
 namespace {
 
 std::string PolicyName() {
-  return std::string(SharedText::kRecordPrefix) + "policy";
+  return std::string(MetadataRecord::kRecordPrefix) + "policy";
 }
 
 std::string ReportName(NodeId node) {
@@ -19,13 +19,13 @@ std::string ReportName(NodeId node) {
 }  // namespace
 
 std::optional<AvailablePolicy> AvailablePolicyOf(const TopologyState& topology) {
-  const std::optional<SharedText> shared = FindSharedText(topology, PolicyName());
+  const std::optional<MetadataRecord> shared = FindSharedText(topology, PolicyName());
   if (!shared || !shared->text) return std::nullopt;
   return DecodePolicy(*shared->text, shared->version);
 }
 
-TopologyCommand WishFor(const AvailablePolicy& policy) {
-  return WishForText(PolicyName(), {policy.version, EncodePolicy(policy)});
+TopologyCommand ProposalFor(const AvailablePolicy& policy) {
+  return ProposalForRecord(PolicyName(), {policy.version, EncodePolicy(policy)});
 }
 
 void PolicyChange::Begin(uint64_t version) {
@@ -48,7 +48,7 @@ std::optional<std::string> PolicyChange::Objection(const TopologyState& topology
   bool has_all = true;
   for (const auto& [id, node] : topology.nodes()) {
     const std::string who = "node " + NameOf(id) + " ";
-    const std::optional<SharedText> report = FindSharedText(topology, ReportName(id));
+    const std::optional<MetadataRecord> report = FindSharedText(topology, ReportName(id));
     if (report && report->version == version_) {
       if (report->text) return who + *report->text;
       continue;
@@ -70,19 +70,20 @@ std::vector<TopologyCommand> PolicyChange::Look(const TopologyState& topology,
   if (seen.lacks_copies && objection_.empty()) {
     objection_ = "is still receiving partitions. Try again when nothing moves";
   }
-  std::vector<TopologyCommand> wishes;
+  std::vector<TopologyCommand> proposals;
   if (surveyed_ >= surveyors_ || !objection_.empty()) {
     const auto text = objection_.empty() ? std::nullopt : std::optional(objection_);
-    wishes.push_back(WishForText(ReportName(seen.self), {version_, text}));
+    proposals.push_back(ProposalForRecord(ReportName(seen.self), {version_, text}));
   }
   if (std::optional<std::string> objection = Objection(topology, seen)) {
-    wishes.push_back(WishFor({.version = version_ + 1,
-                              .rules = objection->empty() ? *policy.next : policy.rules,
-                              .change = policy.change,
-                              .objection = std::move(*objection)}));
+    proposals.push_back(ProposalFor({.version = version_ + 1,
+                                     .rules = objection->empty() ? *policy.next : policy.rules,
+                                     .change = policy.change,
+                                     .objection = std::move(*objection)}));
   }
-  std::erase_if(wishes, [&](const TopologyCommand& wish) { return !IsNews(topology, wish); });
-  return wishes;
+  std::erase_if(proposals,
+                [&](const TopologyCommand& proposal) { return !IsNews(topology, proposal); });
+  return proposals;
 }
 
 }  // namespace torc::cluster

@@ -23,7 +23,7 @@ namespace torc::cluster {
 
 // Nothing if it has never been changed: then the config file has it.
 std::optional<AvailablePolicy> AvailablePolicyOf(const TopologyState& topology);
-TopologyCommand WishFor(const AvailablePolicy& policy);
+TopologyCommand ProposalFor(const AvailablePolicy& policy);
 
 class PolicyChange {
  public:
@@ -42,7 +42,7 @@ class PolicyChange {
     bool lacks_copies = false;  // that it is meant to have: it cannot say what is in them
     MonoUs now{};
   };
-  // What to wish for, with `policy` in force at this node.
+  // What to propose, with `policy` in force at this node.
   std::vector<TopologyCommand> Look(const TopologyState& topology, const AvailablePolicy& policy,
                                     const Seen& seen);
 

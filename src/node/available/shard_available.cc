@@ -52,7 +52,7 @@ available::Copies CopiesFor(WriteCopies wanted) {
 
 std::optional<KeyMode> ShardAvailable::ModeOf(DbIndex db, const Command& command, Argv argv,
                                               const KeyRef& hint) const {
-  const AvailablePolicy& policy = *parts_.picture->policy;
+  const AvailablePolicy& policy = *parts_.cluster_map->policy;
   const DbIndex target = command.Has(kWrite) ? TargetDb(db, command, argv) : db;
   if (command.has_one_key && hint.text.data() != nullptr && target == db) {
     return policy.ModeOf(db, hint.text);
@@ -106,9 +106,9 @@ Route ShardAvailable::JudgeStrong(const Session& session, const Command& command
     }
   }
   constexpr std::string_view kOfAllKeys[] = {"scan", "keys", "dbsize", "randomkey", "flushdb"};
-  const bool would_see_nothing = command.Has(kAllPartitions) &&
-                                 std::ranges::count(kOfAllKeys, command.full_name) > 0 &&
-                                 RuleOf(parts_.picture->policy->rules, session.db, "") != nullptr;
+  const bool would_see_nothing =
+      command.Has(kAllPartitions) && std::ranges::count(kOfAllKeys, command.full_name) > 0 &&
+      RuleOf(parts_.cluster_map->policy->rules, session.db, "") != nullptr;
   if (!would_see_nothing) return {};
   return Refuse(command, " does not see available keys: CLUSTER SCANAVAILABLE lists them");
 }
@@ -121,7 +121,7 @@ Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
 
 Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
                                      int slot) {
-  if (parts_.picture->primaries.empty()) return Route::Refused(errors::kClusterDown);
+  if (parts_.cluster_map->primaries.empty()) return Route::Refused(errors::kClusterDown);
   if (parts_.node->is_broken()) return SendToPrimary(slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
@@ -134,12 +134,12 @@ Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, A
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
 // nothing, as long as another can.
 Route ShardAvailable::SendToPrimary(int slot) const {
-  const ClusterPicture& picture = *parts_.picture;
+  const ClusterMap& cluster_map = *parts_.cluster_map;
   const PartitionId partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count);
-  const uint16_t place = picture.primaries[partition.value()];
-  if (place == ClusterPicture::kNobody || picture.nodes[place].myself ||
-      picture.nodes[place].failed) {
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map.partition_count);
+  const uint16_t place = cluster_map.primaries[partition.value()];
+  if (place == ClusterMap::kNobody || cluster_map.nodes[place].myself ||
+      cluster_map.nodes[place].failed) {
     return Route::Refused(kNotWritten);
   }
   return Route::Redirect(place);
@@ -147,18 +147,18 @@ Route ShardAvailable::SendToPrimary(int slot) const {
 
 // One that can be reached. If there is none this node takes the owners' place, until they are back.
 std::optional<uint16_t> ShardAvailable::OwnerElsewhere(int slot) const {
-  const ClusterPicture& picture = *parts_.picture;
+  const ClusterMap& cluster_map = *parts_.cluster_map;
   const size_t partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), picture.partition_count).value();
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map.partition_count).value();
   std::optional<uint16_t> target;
   const auto is_here = [&](uint16_t place) {
-    if (place == ClusterPicture::kNobody) return false;
-    const ClusterNodeView& node = picture.nodes[place];
+    if (place == ClusterMap::kNobody) return false;
+    const ClusterNodeView& node = cluster_map.nodes[place];
     if (!target && !node.failed && !node.suspect) target = place;
     return node.myself;
   };
-  const bool is_own = is_here(picture.primaries[partition]) ||
-                      std::ranges::any_of(picture.replicas[partition], is_here);
+  const bool is_own = is_here(cluster_map.primaries[partition]) ||
+                      std::ranges::any_of(cluster_map.replicas[partition], is_here);
   return is_own ? std::nullopt : target;
 }
 
@@ -175,7 +175,7 @@ Route ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv
 // --- Running it
 
 void ShardAvailable::Prefetch(DbIndex db, std::span<const PreparedCommand> commands) {
-  constexpr size_t kCountMax = available::Table::kPrefetchedMax;
+  constexpr size_t kCountMax = available::ItemTable::kPrefetchedMax;
   constexpr size_t kKeyBytesMax = 200;
   // The views below stay where they are.
   prefetched_names_.reserve(kCountMax * (kKeyBytesMax + available::kNameFixedBytes));
@@ -183,7 +183,7 @@ void ShardAvailable::Prefetch(DbIndex db, std::span<const PreparedCommand> comma
   for (size_t i = 0; i < commands.size(); ++i) {
     const std::string_view key = commands[i].key.text;
     if (!key.empty() && key.size() <= kKeyBytesMax &&
-        parts_.picture->policy->ModeOf(db, key) == KeyMode::kAvailable) {
+        parts_.cluster_map->policy->ModeOf(db, key) == KeyMode::kAvailable) {
       const size_t from = prefetched_names_.size();
       AppendName({key, db.value()}, available::Kind::kString, &prefetched_names_);
       names.push_back(std::string_view(prefetched_names_).substr(from));
@@ -229,7 +229,7 @@ void ShardAvailable::Release(const std::function<void(GroupWait)>& met) {
 }
 
 void ShardAvailable::NotePolicy(size_t index, size_t count) {
-  const auto& policy = parts_.picture->policy;
+  const auto& policy = parts_.cluster_map->policy;
   if (policy == nullptr || policy->version == policy_version()) return;
   policy_version_.store(policy->version, std::memory_order_release);
   survey_.reset();

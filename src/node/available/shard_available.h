@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "available/copies.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/dispatcher.h"
 #include "node/available/mode_survey.h"
@@ -29,7 +29,7 @@ class ShardAvailable {
  public:
   struct Parts {
     AvailableNode* node = nullptr;
-    const ClusterPicture* picture = nullptr;    // the shard's, with the policy
+    const ClusterMap* cluster_map = nullptr;    // the shard's, with the policy
     const WriteCopies* write_copies = nullptr;  // as configured
     bool forwards = false;                      // cluster-forward
     std::function<void()> wake_consensus = {};
@@ -42,8 +42,8 @@ class ShardAvailable {
   explicit ShardAvailable(Parts parts) : parts_(std::move(parts)) {}
 
   // Else all keys are strong, and nothing below is called for a command.
-  bool in_use() const { return parts_.picture->policy != nullptr; }
-  // As ClusterFace::RouteOf; local if the call's keys are strong. Else `*slot` is theirs.
+  bool in_use() const { return parts_.cluster_map->policy != nullptr; }
+  // As ClusterInterface::RouteOf; local if the call's keys are strong. Else `*slot` is theirs.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint, int* slot);
   bool AreAllStrong(DbIndex db, const Command& command, Argv argv) const;
   // Brings the available strings that these commands name towards the cache.
@@ -65,9 +65,9 @@ class ShardAvailable {
   bool TakeFetched() { return std::exchange(has_fetched_, false); }
 
   // --- A change of the policy
-  // The picture is another. The shard is the one at `index` of `count`.
+  // The cluster map is another. The shard is the one at `index` of `count`.
   void NotePolicy(size_t index, size_t count);
-  // Of the last picture. Any thread.
+  // Of the last cluster map. Any thread.
   uint64_t policy_version() const { return policy_version_.load(std::memory_order_acquire); }
   // What this shard has still to look at.
   std::optional<ModeSurvey>& survey() { return survey_; }

@@ -5,14 +5,14 @@
 //
 // The bus refuses a peer whose hello has another cluster id. That leaves two kinds of peers:
 //
-//   Without a cluster   A new, wiped or founding node exchanges gossip only with others like it, so it
+//   Without a cluster   A new, wiped or bootstrapping node exchanges gossip only with others like it, so it
 //                       has nothing that it could carry from one cluster to another. It gets its id by
-//                       founding, or from the topology of the nodes that it was told to join; a cluster
+//                       bootstrap, or from the topology of the nodes that it was told to join; a cluster
 //                       that merely dials its address does not get it.
 //   Of version 1        Their hellos have no id. Such a peer belongs here if the topology has it, or
 //                       if its own topology, for which it is asked, has our id.
 //
-// Questions for the topology and the messages of founding always pass. Other frames wait a short
+// Questions for the topology and the messages of bootstrap always pass. Other frames wait a short
 // while for their sender to be recognized.
 //
 // Pure. On the consensus thread.

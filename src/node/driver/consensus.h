@@ -2,13 +2,13 @@
 
 // Consensus: the thread that makes this process a node of a cluster. It owns all replicas, the bus
 // to the other nodes and the write-ahead log; the data belongs to the shards, which it speaks to by
-// letters (shard_link.h). So however long a command runs, heartbeats go on; and a turn of all
+// messages (shard_link.h). So however long a command runs, heartbeats go on; and a turn of all
 // shards costs one append to the log and one frame for each peer.
 //
 //   shards ──kPropose──▶ replicas ──entries──▶ log, peers
 //   shards ◀─kCommitted─ replicas ◀──acks───── peers
 //
-// A turn: the loop brings frames, letters and time; the node answers with writes, frames and steps
+// A turn: the loop brings frames, messages and time; the node answers with writes, frames and steps
 // for stores; writes are done first, then frames leave.
 
 #include <atomic>
@@ -28,28 +28,28 @@
 #include "net/event_loop.h"
 #include "net/timer.h"
 #include "node/admin/advice.h"
+#include "node/admin/cluster_metadata.h"
 #include "node/admin/cluster_options.h"
 #include "node/admin/health_text.h"
-#include "node/admin/shared_texts.h"
 #include "node/available/available_node.h"
 #include "node/available/policy_change.h"
 #include "node/driver/cluster_clock.h"
 #include "node/driver/cluster_gate.h"
 #include "node/driver/copy_checks.h"
 #include "node/driver/disk_watch.h"
-#include "node/driver/group_desk.h"
-#include "node/driver/incoming_letters.h"
+#include "node/driver/incoming_messages.h"
 #include "node/driver/log_damage.h"
 #include "node/driver/lost_and_found.h"
+#include "node/driver/proposal_tracker.h"
 #include "node/driver/remote_flushes.h"
 #include "node/link_proof.h"
 #include "node/memory/memory_keeper.h"
-#include "node/node_board.h"
 #include "node/shard_link.h"
+#include "node/shared_node_state.h"
 #include "node/transfer/move_pace.h"
 #include "node/transfer/move_progress.h"
-#include "node/transfer/state_receiver.h"
-#include "node/transfer/state_sender.h"
+#include "node/transfer/snapshot_receiver.h"
+#include "node/transfer/snapshot_sender.h"
 #include "torc/env.h"
 #include "wal/node_folder.h"
 #include "wal/write_ahead_log.h"
@@ -70,7 +70,7 @@ class Consensus final : private BusHandler, private RecoverySink {
     Entropy* entropy = nullptr;
     ClusterClock* clock = nullptr;     // that of the shards, which it sets
     std::vector<ShardPort*> shards{};  // by index
-    NodeBoard* board = nullptr;
+    SharedNodeState* shared_state = nullptr;
     LinkProof* link_proof = nullptr;
     std::function<void()> fail = {};  // ends the process with an error; any thread
     AvailableNode* available = nullptr;
@@ -97,7 +97,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   void Stop();
   // The certificate was changed: the bus's new connections use another context. Any thread.
   void SetTls(const TlsContext* tls);
-  // A shard has letters. Any thread.
+  // A shard has messages. Any thread.
   void Wake() { loop_->Wake(); }
 
  private:
@@ -127,7 +127,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   Status OnClear(GroupId group) override;
   Status OnState(GroupId group, std::string_view bytes) override;
   Status OnInstall(GroupId group, const Checkpoint& checkpoint) override;
-  Status OnEntry(GroupId group, LogIndex index, const Entry& entry) override;
+  Status OnEntry(GroupId group, LogIndex index, const LogEntry& entry) override;
   void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override;
 
   using LoadBase = std::function<Status(const std::string& path)>;
@@ -137,35 +137,35 @@ class Consensus final : private BusHandler, private RecoverySink {
   Status Identify(const RecoveredLog& recovered);
   void Main();
   void Turn();
-  void PostLetters(MonoUs now);
+  void PostMessages(MonoUs now);
   void ArmTimer();
   void GoOnLeaving(GossipNow now);
   // False if some are left for the next turn.
-  bool TakeLetters();
-  void TakeMade(ToConsensus& letter, size_t shard);
+  bool TakeMessages();
+  void TakeMade(ToConsensus& message, size_t shard);
   void OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload);
   void ForwardPublished(std::string_view payload);
   void Forward(std::string_view payload, Lane lane);
   // The same to one node, which may be this one.
   void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);
-  void Propose(ToConsensus& letter, Replica* replica, MonoUs now);
-  void Read(const ToConsensus& letter, Replica* replica);
+  void Propose(ToConsensus& message, Replica* replica, MonoUs now);
+  void Read(const ToConsensus& message, Replica* replica);
   // Does all that the node wants, until it wants nothing more.
   void Drain();
   void DoOutput();
   void DoWrites(std::vector<Write>* writes);
   void DoStoreSteps(const Output& output);
-  void BeginReign(const Replica& replica, GroupDesk* desk);
+  void BeginLeadership(const Replica& replica, ProposalTracker* tracker);
   void DoRoles(const Output& output);
-  void DoOutcomes(const std::vector<Outcome>& outcomes);
+  void DoOutcomes(const std::vector<RequestOutcome>& outcomes);
   // Tells the shards who has to wait for all copies no more.
   void LookAtCopies(MonoUs now);
-  void PublishLease(const GroupDesk& desk);
+  void PublishLease(const ProposalTracker& tracker);
   void PublishLeases(MonoUs now);
   void PublishRoutes(MonoUs now);
-  void PublishPicture();
-  void Publish(ClusterPicture picture);
+  void PublishClusterMap();
+  void Publish(ClusterMap cluster_map);
   // --- consensus_operator.cc: what operators want, and what all nodes have in common
   // Both: whether the node was asked for something.
   bool LookAtOperators(GossipNow now);
@@ -173,7 +173,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   void LookAtUserEdits(MonoUs now);
   // Whether most members are connected, and nobody is known to have a newer topology.
   bool HasCurrentTopology() const;
-  void Do(const ClusterWish& wish);
+  void Do(const AdminRequest& admin_request);
   void SetStatus(NodeId id, NodeStatus status);
   // Tells the node what the settings and the peers say of it by now.
   void DescribeSelf(GossipNow now);
@@ -196,7 +196,7 @@ class Consensus final : private BusHandler, private RecoverySink {
   void PublishHealth();
   void ConfirmRecovery(const std::string& token);
   EndMark PresentEnd() const;
-  void LookAtDoubt();
+  void CheckLostTails();
 
   // --- consensus_clock.cc: by what time keys expire
   std::optional<int64_t> KeptClock() const;
@@ -215,11 +215,15 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::string CheckpointPath() const;
   bool DescribeGroups(std::vector<GroupState>* groups);
   void KeepTopology(const GroupState& topology);
-  void CheckpointBegan(const ToConsensus& letter, size_t shard);
+  void CheckpointBegan(const ToConsensus& message, size_t shard);
   // Up to where the base has the partitions that the shard serves; false if one has changed hands.
   bool PlaceServed(size_t shard);
-  void CheckpointMade(const ToConsensus& letter);
+  void CheckpointMade(const ToConsensus& message);
   void AdoptIfCommitted();
+  // While a base is asked for, the logs in memory must reach back to where that will begin.
+  bool MayCompactLogs() const { return checkpoint_.phase != Checkpointing::Phase::kAsked; }
+  void CompactLog(Replica* replica, MonoUs now);  // drops committed entries from memory
+  void CompactAllLogs(MonoUs now);
   void GiveUpCheckpoint(const std::string& why);
 
   // --- consensus_available.cc
@@ -231,9 +235,9 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::vector<TopologyCommand> LookAtAbsentNodes();
 
   GossipNow Now() const;
-  GroupDesk& Desk(GroupId group) { return desks_[group.value()]; }
-  std::vector<ToShard>* Letters(PartitionId partition) {
-    return &letters_[partition.value() % letters_.size()];
+  ProposalTracker& Tracker(GroupId group) { return trackers_[group.value()]; }
+  std::vector<ToShard>* Messages(PartitionId partition) {
+    return &messages_[partition.value() % messages_.size()];
   }
   NodeSettings Settings() const;
   bool HasOtherCopies() const;
@@ -262,19 +266,19 @@ class Consensus final : private BusHandler, private RecoverySink {
   MonoUs log_tick_at_{INT64_MIN};
   MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};
-  MonoUs post_at_{INT64_MAX};                  // of letters that wait for others
-  std::vector<GroupDesk> desks_;               // by partition
-  std::vector<std::vector<ToShard>> letters_;  // by shard
-  std::vector<PartitionId> awaiting_all_;      // their shards wait for all copies
-  bool routes_changed_ = false;                // since the last picture
-  std::vector<GroupId> rerouted_;              // likewise
-  MonoUs redraw_at_{INT64_MAX};                // of the whole picture, after parts of it
-  std::vector<IncomingLetters> incoming_;      // by shard
+  MonoUs post_at_{INT64_MAX};                   // of messages that wait for others
+  std::vector<ProposalTracker> trackers_;       // by partition
+  std::vector<std::vector<ToShard>> messages_;  // by shard
+  std::vector<PartitionId> awaiting_all_;       // their shards wait for all copies
+  bool routes_changed_ = false;                 // since the last cluster map
+  std::vector<GroupId> rerouted_;               // likewise
+  MonoUs redraw_at_{INT64_MAX};                 // of the whole cluster map, after parts of it
+  std::vector<IncomingMessages> incoming_;      // by shard
   std::vector<Replica*> touched_;
   NodeOutput output_;
   Checkpointing checkpoint_;
   uint64_t base_bytes_ = 0;
-  ClusterPicture picture_;  // the last that shards were given
+  ClusterMap cluster_map_;  // the last that shards were given
   bool in_doubt_ = false;   // some replica may lack what it has acknowledged
   DiskWatch disk_watch_;
   std::optional<MonoUs> cut_since_;  // from a node that others reach
@@ -289,15 +293,16 @@ class Consensus final : private BusHandler, private RecoverySink {
   MonoUs clocks_at_{INT64_MIN};
   bool clock_is_set_ = false;  // the shards go by time_
   bool clock_is_wrong_ = false;
-  SharedTexts texts_;
+  ClusterMetadata texts_;
   Epoch texts_epoch_;              // of the topology that was looked at
-  bool texts_are_unsure_ = false;  // they are from an end of the log that is not agreed on yet
+  bool texts_are_unsure_ = false;  // they are from an end of the log that is not committed yet
   int current_looks_ = 0;          // consecutive ones that found the topology current
   PolicyChange policy_change_{parts_.shards.size() + 1};
-  uint64_t policy_said_ = 0;              // the version that the log has told of
-  std::map<std::string, MonoUs> wished_;  // records, and until when they are not wished for again
-  bool keeps_deletions_ = false;          // for a node that was declared dead
-  UnixMs dropped_for_;                    // the absence of its own that it has seen to
+  uint64_t policy_said_ = 0;  // the version that the log has told of
+  std::map<std::string, MonoUs>
+      proposed_until_;            // records, and until when they are not proposed again
+  bool keeps_deletions_ = false;  // for a node that was declared dead
+  UnixMs dropped_for_;            // the absence of its own that it has seen to
   MonoUs operators_at_{INT64_MIN};
   std::vector<std::pair<int, int>> claims_;  // slots, by CLUSTER ADDSLOTS; first and last
   bool has_met_ = false;                     // by CLUSTER MEET: it joins others
@@ -311,10 +316,10 @@ class Consensus final : private BusHandler, private RecoverySink {
   std::optional<size_t> own_place_;  // in listed_
   bool ports_are_mapped_ = false;    // others reach this node at the ports of that place
   MonoUs join_at_{INT64_MIN};
-  LiveSettings settings_;  // as of the last look at the board
+  LiveSettings settings_;  // as of the last look at the shared state
   std::unique_ptr<WorkThread> load_queue_;
-  std::unique_ptr<StateSender> sender_;
-  std::unique_ptr<StateReceiver> receiver_;
+  std::unique_ptr<SnapshotSender> sender_;
+  std::unique_ptr<SnapshotReceiver> receiver_;
   std::unique_ptr<MemoryKeeper> memory_;
   uint64_t received_bytes_ = 0;   // of states, since the log's base
   uint64_t all_recorded_at_ = 0;  // the log's position when all groups last got a checkpoint record

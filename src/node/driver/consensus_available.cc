@@ -11,8 +11,8 @@
 namespace torc::cluster {
 namespace {
 
-// Between two wishes for the same, which the node repeats by itself.
-constexpr int64_t kWishAgainUs = 1'000'000;
+// Between two proposals for the same, which the node repeats by itself.
+constexpr int64_t kProposeAgainUs = 1'000'000;
 // From the failure of a node until it may count as gone, beside cluster-replace-after.
 constexpr int64_t kNoticeMs = 5'000;
 
@@ -32,7 +32,7 @@ void Consensus::LookAtAvailable() {
   });
   tick_at_ = std::min(tick_at_, available.next_tick());
   if (!has_grown) return;
-  for (std::vector<ToShard>& letters : letters_) letters.push_back({ToShard::Kind::kKeysKept});
+  for (std::vector<ToShard>& messages : messages_) messages.push_back({ToShard::Kind::kKeysKept});
 }
 
 void Consensus::AdoptPolicy() {
@@ -60,28 +60,28 @@ bool Consensus::LookAtPolicy(GossipNow now) {
   AvailableNode& available = *parts_.available;
   if (available.policy() == nullptr) return false;
   const AvailablePolicy& policy = *available.policy();
-  std::vector<TopologyCommand> wishes = LookAtAbsentNodes();
+  std::vector<TopologyCommand> proposals = LookAtAbsentNodes();
   if (policy.next) {
     if (auto objection = available.Survey()) {
       policy_change_.OnSurveyed(policy.version, std::move(*objection));
     }
     PolicyChange::Seen seen{.self = node_->id(),
-                            .lacks_copies = !parts_.board->move.Get().sources.empty(),
+                            .lacks_copies = !parts_.shared_state->move.Get().sources.empty(),
                             .now = now.mono};
     for (const NodeView& view : node_->Nodes()) {
       if (view.state >= MemberState::kDead) seen.failed.insert(view.id);
     }
     std::ranges::move(policy_change_.Look(node_->topology(), policy, seen),
-                      std::back_inserter(wishes));
+                      std::back_inserter(proposals));
   }
-  std::erase_if(wished_, [&](const auto& wished) { return wished.second <= now.mono; });
-  bool has_wished = false;
-  for (const TopologyCommand& wish : wishes) {
-    if (!wished_.try_emplace(wish.name, now.mono + kWishAgainUs).second) continue;
-    node_->Request(wish, now);
-    has_wished = true;
+  std::erase_if(proposed_until_, [&](const auto& proposed) { return proposed.second <= now.mono; });
+  bool has_proposed = false;
+  for (const TopologyCommand& proposal : proposals) {
+    if (!proposed_until_.try_emplace(proposal.name, now.mono + kProposeAgainUs).second) continue;
+    node_->Request(proposal, now);
+    has_proposed = true;
   }
-  return has_wished;
+  return has_proposed;
 }
 
 std::vector<TopologyCommand> Consensus::LookAtAbsentNodes() {
@@ -92,7 +92,7 @@ std::vector<TopologyCommand> Consensus::LookAtAbsentNodes() {
   parts_.available->Configure({.hint_us = live.hint_age_s * 1'000'000,
                                .hint_bytes_max = static_cast<size_t>(live.hint_memory_bytes)},
                               std::move(absences.given_up));
-  if (!absences.own) return absences.wishes;
+  if (!absences.own) return absences.proposals;
   const UnixMs dead_since = absences.own->dead_since;
   if (std::exchange(dropped_for_, dead_since) != dead_since) {
     const size_t count = parts_.available->DropBefore(
@@ -104,9 +104,9 @@ std::vector<TopologyCommand> Consensus::LookAtAbsentNodes() {
         count);
   } else if (!parts_.available->is_broken()) {
     // The log has had a turn to take the drops.
-    absences.wishes.push_back(std::move(absences.own->wish));
+    absences.proposals.push_back(std::move(absences.own->proposal));
   }
-  return absences.wishes;
+  return absences.proposals;
 }
 
 Status Consensus::RecoverAvailable(const TopologyState& newest) {

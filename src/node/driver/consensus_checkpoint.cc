@@ -1,12 +1,12 @@
 // Consensus: keeps the log on disk from growing for ever. The shards save all of their partitions at
 // one instant, while they go on serving; that file becomes the base, and the log begins behind it.
 //
-// Which entries the base has is known without asking. Letters are read in order: what was sent to
+// Which entries the base has is known without asking. Messages are read in order: what was sent to
 // a shard before the request is in it, what was sent later is not; and of the partitions that the
-// shard serves, all that it had proposed before its answer. Whatever breaks that order (a reign
+// shard serves, all that it had proposed before its answer. Whatever breaks that order (a term
 // that ends, a partition that is replaced) voids the attempt, and another follows.
 //
-// A partition that is served may hold units that the group has not agreed on. So the base counts
+// A partition that is served may hold units that the group has not committed. So the base counts
 // only when all of its entries are committed.
 
 #include <algorithm>
@@ -24,12 +24,50 @@ namespace {
 constexpr uint64_t kLogBytesMin = uint64_t{64} << 20;
 constexpr uint64_t kLongUnitBytes = uint64_t{512} << 20;
 constexpr int64_t kRetryUs = 5'000'000;
+// A restart holds the entries behind each group's last checkpoint record in memory: of all groups
+// together so many bytes, or this part of maxmemory.
+constexpr size_t kUnrecordedBytesMax = size_t{32} << 20;
+constexpr size_t kUnrecordedParts = 32;
+constexpr size_t kUnrecordedGroupBytesMin = size_t{4} << 10;
+constexpr size_t kBetweenAllRecordsBytesMin = size_t{1} << 20;
 
-bool GoesOn(const GroupDesk& desk, Term term) {
-  return desk.leading() && desk.term() == term;
+size_t UnrecordedBytesMax(size_t memory_limit_bytes) {
+  if (memory_limit_bytes == 0) return kUnrecordedBytesMax;
+  return std::min(kUnrecordedBytesMax, memory_limit_bytes / kUnrecordedParts);
+}
+
+bool GoesOn(const ProposalTracker& tracker, Term term) {
+  return tracker.leading() && tracker.term() == term;
 }
 
 }  // namespace
+
+void Consensus::CompactLog(Replica* replica, MonoUs now) {
+  if (!MayCompactLogs()) return;
+  ProposalTracker& tracker = Tracker(replica->group());
+  replica->ForgetShared(tracker.whole_index());
+  const size_t share_bytes = UnrecordedBytesMax(settings_.memory_limit_bytes) / trackers_.size();
+  if (!sender_->Pins(replica->group()) &&
+      tracker.TakeUnrecorded(*replica, std::max(kUnrecordedGroupBytesMin, share_bytes))) {
+    // The log on disk has all of it.
+    replica->CheckpointTaken(replica->committed(), now, node_->groups().output());
+  }
+}
+
+// An eviction is a short entry. Without a record behind it a restart would have the key beside
+// those that took its place.
+void Consensus::CompactAllLogs(MonoUs now) {
+  const size_t limit_bytes = settings_.memory_limit_bytes;
+  if (limit_bytes == 0 || !MayCompactLogs()) return;
+  const size_t between_bytes =
+      std::max(UnrecordedBytesMax(limit_bytes), kBetweenAllRecordsBytesMin);
+  if (log_->position() < all_recorded_at_ + between_bytes) return;
+  all_recorded_at_ = log_->position();
+  for (const auto& [group, replica] : node_->groups().replicas()) {
+    if (group == kTopologyGroup || sender_->Pins(group)) continue;
+    replica->CheckpointTaken(replica->committed(), now, node_->groups().output());
+  }
+}
 
 std::string Consensus::CheckpointPath() const {
   return folder_->directory() + "/next-base";
@@ -41,24 +79,24 @@ void Consensus::LookAtLog(MonoUs now) {
   // A move takes enough of the machine, and what it takes away need not be saved.
   if (node_->MovingCount() > 0 || node_->has_unwanted()) limit += limit / 2;
   // All later writes would wait behind the long unit, with the shard's answer.
-  if (std::ranges::any_of(incoming_, &IncomingLetters::has_long_unit)) limit += kLongUnitBytes;
+  if (std::ranges::any_of(incoming_, &IncomingMessages::has_long_unit)) limit += kLongUnitBytes;
   const bool is_due = checkpoint_.phase == Checkpointing::Phase::kNone &&
                       now >= checkpoint_.retry_at && log_->log_bytes() >= limit &&
                       log_->state() == WriteAheadLog::State::kWriting;
   if (!is_due) return;
   // The disk alone has such a copy.
-  if (std::ranges::any_of(desks_, &GroupDesk::is_dropped)) return;
+  if (std::ranges::any_of(trackers_, &ProposalTracker::is_dropped)) return;
   // Partitions that have come whole are as good as a base, unless they came again and again.
   if (log_->log_bytes() < limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes())) return;
   checkpoint_ = {.phase = Checkpointing::Phase::kAsked, .number = checkpoint_.number + 1};
-  for (const GroupDesk& desk : desks_) {
-    checkpoint_.groups.push_back({desk.whole_index(), desk.leading(), desk.term()});
+  for (const ProposalTracker& tracker : trackers_) {
+    checkpoint_.groups.push_back({tracker.whole_index(), tracker.leading(), tracker.term()});
   }
-  checkpoint_.shards_missing = letters_.size();
-  for (std::vector<ToShard>& letters : letters_) {
-    ToShard letter{.kind = ToShard::Kind::kCheckpoint, .number = checkpoint_.number};
-    letter.payloads.push_back(CheckpointPath());
-    letters.push_back(std::move(letter));
+  checkpoint_.shards_missing = messages_.size();
+  for (std::vector<ToShard>& messages : messages_) {
+    ToShard message{.kind = ToShard::Kind::kCheckpoint, .number = checkpoint_.number};
+    message.payloads.push_back(CheckpointPath());
+    messages.push_back(std::move(message));
   }
 }
 
@@ -83,7 +121,7 @@ bool Consensus::DescribeGroups(std::vector<GroupState>* groups) {
     state.checkpoint = replica->checkpoint();
     if (group != kTopologyGroup && !IsWitness(*replica)) {
       const Checkpointing::Place& place = checkpoint_.groups[group.value()];
-      if (place.leading && !GoesOn(Desk(group), place.term)) return false;
+      if (place.leading && !GoesOn(Tracker(group), place.term)) return false;
       if (place.index < log.base_index() || place.index > log.last_index()) return false;
       state.checkpoint = {place.index, log.TermAt(place.index), log.MembershipAt(place.index)};
     }
@@ -115,21 +153,21 @@ void Consensus::KeepTopology(const GroupState& topology) {
 }
 
 bool Consensus::PlaceServed(size_t shard) {
-  for (size_t i = shard; i < desks_.size(); i += letters_.size()) {
+  for (size_t i = shard; i < trackers_.size(); i += messages_.size()) {
     Checkpointing::Place& place = checkpoint_.groups[i];
     if (!place.leading) continue;
     const Replica* const replica = node_->groups().Find(GroupId(static_cast<uint32_t>(i)));
-    if (replica == nullptr || !GoesOn(desks_[i], place.term)) return false;
+    if (replica == nullptr || !GoesOn(trackers_[i], place.term)) return false;
     place.index = replica->log().last_index();
   }
   return true;
 }
 
-void Consensus::CheckpointBegan(const ToConsensus& letter, size_t shard) {
-  if (checkpoint_.phase != Checkpointing::Phase::kAsked || letter.number != checkpoint_.number) {
+void Consensus::CheckpointBegan(const ToConsensus& message, size_t shard) {
+  if (checkpoint_.phase != Checkpointing::Phase::kAsked || message.number != checkpoint_.number) {
     return;
   }
-  if (!letter.payload.empty()) return GiveUpCheckpoint(letter.payload);
+  if (!message.payload.empty()) return GiveUpCheckpoint(message.payload);
   checkpoint_.is_void |= !PlaceServed(shard);
   if (--checkpoint_.shards_missing > 0) return;
   std::vector<GroupState> groups;
@@ -144,13 +182,13 @@ void Consensus::CheckpointBegan(const ToConsensus& letter, size_t shard) {
   }
 }
 
-void Consensus::CheckpointMade(const ToConsensus& letter) {
-  if (checkpoint_.phase != Checkpointing::Phase::kMaking || letter.number != checkpoint_.number) {
+void Consensus::CheckpointMade(const ToConsensus& message) {
+  if (checkpoint_.phase != Checkpointing::Phase::kMaking || message.number != checkpoint_.number) {
     return;
   }
-  if (!letter.payload.empty()) return GiveUpCheckpoint(letter.payload);
+  if (!message.payload.empty()) return GiveUpCheckpoint(message.payload);
   checkpoint_.phase = Checkpointing::Phase::kMade;
-  checkpoint_.bytes = letter.term.value();
+  checkpoint_.bytes = message.term.value();
   AdoptIfCommitted();
 }
 

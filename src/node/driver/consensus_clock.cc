@@ -87,10 +87,10 @@ void Consensus::LookAtClocks(GossipNow now) {
         static_cast<long long>(std::abs(off_ms) / 1000), off_ms > 0 ? "ahead of" : "behind");
   }
   if (was_known) return;
-  // Reigns have waited for it.
-  for (GroupDesk& desk : desks_) {
-    const Replica* const replica = node_->groups().Find(GroupId(desk.partition().value()));
-    if (replica != nullptr) BeginReign(*replica, &desk);
+  // New leaders have waited for it.
+  for (ProposalTracker& tracker : trackers_) {
+    const Replica* const replica = node_->groups().Find(GroupId(tracker.partition().value()));
+    if (replica != nullptr) BeginLeadership(*replica, &tracker);
   }
 }
 

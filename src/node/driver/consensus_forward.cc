@@ -12,8 +12,8 @@
 namespace torc::cluster {
 
 void Consensus::ForwardPublished(std::string_view payload) {
-  if (parts_.board->messages_out.Remove(payload.size())) {
-    letters_[0].push_back({ToShard::Kind::kMayPublish});
+  if (parts_.shared_state->messages_out.Remove(payload.size())) {
+    messages_[0].push_back({ToShard::Kind::kMayPublish});
   }
   if (payload.size() > kFramePayloadMax) {
     Log(LogLevel::kWarning,
@@ -43,7 +43,7 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   if (const auto word = DecodeTime(payload)) return OnTime(from, *word);
   if (const auto flush = DecodeFlushWord(payload)) return flushes_->Receive(from, *flush);
   if (IsScanNotice(payload)) {
-    return parts_.board->former_leads.ScannedElsewhere(parts_.clock->WallMs() / 1000);
+    return parts_.shared_state->former_leads.ScannedElsewhere(parts_.clock->WallMs() / 1000);
   }
   if (const auto bytes = DecodeRoom(payload)) return memory_->OnRoom(from, *bytes);
   if (const auto holds = DecodeHold(payload)) return memory_->OnHold(from, *holds, BootNow());
@@ -51,16 +51,16 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
     if (parts_.available->policy() == nullptr) return;
     return parts_.available->Receive(from, *keys);
   }
-  const auto message = DecodeMessage(payload);
-  if (!message.has_value()) return;
-  if (parts_.board->messages_in.is_full()) {
+  const auto published = DecodeMessage(payload);
+  if (!published.has_value()) return;
+  if (parts_.shared_state->messages_in.is_full()) {
     ++messages_dropped_;
     return;
   }
-  parts_.board->messages_in.Add(message->first.size() + message->second.size());
-  ToShard letter{.kind = ToShard::Kind::kMessage};
-  letter.payloads = {std::string(message->first), std::string(message->second)};
-  letters_[0].push_back(std::move(letter));
+  parts_.shared_state->messages_in.Add(published->first.size() + published->second.size());
+  ToShard message{.kind = ToShard::Kind::kMessage};
+  message.payloads = {std::string(published->first), std::string(published->second)};
+  messages_[0].push_back(std::move(message));
 }
 
 }  // namespace torc::cluster

@@ -46,10 +46,10 @@ void Consensus::LookAtHealth(GossipNow now) {
   cut_since_ = has_cut_link ? std::optional(cut_since_.value_or(now.mono)) : std::nullopt;
   node_->SetCondition(PresentCondition(now.mono));
   const NodeReport& own = *node_->health().ReportOf(node_->id());
-  parts_.board->partitions_lacking =
+  parts_.shared_state->partitions_lacking =
       own.at_risk.size() - static_cast<size_t>(std::ranges::count(own.at_risk, kTopologyGroup));
   PublishHealth();
-  health_log_.Look(*parts_.board->health.Get(), now.mono);
+  health_log_.Look(*parts_.shared_state->health.Get(), now.mono);
   if (!recovers_unasked_) return;
   const RecoveryPlan plan = node_->PlanRecovery();
   if (!plan.is_complete) return;
@@ -60,7 +60,8 @@ void Consensus::LookAtHealth(GossipNow now) {
 }
 
 void Consensus::PublishHealth() {
-  parts_.board->health.Set(std::make_shared<ClusterHealth>(DescribeHealth(*node_, picture_)));
+  parts_.shared_state->health.Set(
+      std::make_shared<ClusterHealth>(DescribeHealth(*node_, cluster_map_)));
 }
 
 void Consensus::ConfirmRecovery(const std::string& token) {
@@ -90,13 +91,13 @@ EndMark Consensus::PresentEnd() const {
           .at = Now().wall};
 }
 
-void Consensus::LookAtDoubt() {
+void Consensus::CheckLostTails() {
   if (!in_doubt_) return;
   in_doubt_ = std::ranges::any_of(node_->groups().replicas(), [](const auto& item) {
-    return item.second->state().doubt.has_value();
+    return item.second->state().lost_tail.has_value();
   });
   if (in_doubt_) return;
-  log_->EndDoubt();
+  log_->EndLostTail();
   if (!damage_->exists()) return;
   damage_->Remove();
   Log(LogLevel::kNotice, "Cluster: this node has got back what its damaged files had lost");

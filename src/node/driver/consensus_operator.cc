@@ -11,7 +11,7 @@
 #include "base/key_slot.h"
 #include "base/log.h"
 #include "node/driver/boot_clock.h"
-#include "node/driver/cluster_picture.h"
+#include "node/driver/cluster_map.h"
 #include "node/driver/consensus.h"
 #include "node/driver/messages.h"
 
@@ -30,16 +30,16 @@ std::string OnlyHostOf(const std::vector<std::string>& bind) {
   return is_one && !first.starts_with('-') ? first : "";
 }
 
-bool IsAllAgreed(const Replica* replica) {
+bool IsAllCommitted(const Replica* replica) {
   return replica == nullptr || replica->committed() == replica->log().last_index();
 }
 
 }  // namespace
 
 bool Consensus::LookAtOperators(GossipNow now) {
-  parts_.board->partitions_moving = node_->MovingCount();
+  parts_.shared_state->partitions_moving = node_->MovingCount();
   bool asked = false;
-  if (texts_are_unsure_ && IsAllAgreed(node_->groups().Find(kTopologyGroup))) {
+  if (texts_are_unsure_ && IsAllCommitted(node_->groups().Find(kTopologyGroup))) {
     texts_are_unsure_ = false;
     texts_.ForgetBeginning();
     texts_epoch_ = Epoch();
@@ -101,26 +101,26 @@ void Consensus::Advise(MonoUs now) {
 
 bool Consensus::LookAtTexts(MonoUs now) {
   texts_epoch_ = node_->epoch();
-  SharedTexts::Output output;
+  ClusterMetadata::Output output;
   texts_.Look(node_->topology(), now, &output);
-  for (const TopologyCommand& wish : output.wishes) node_->Request(wish, Now());
+  for (const TopologyCommand& proposal : output.proposals) node_->Request(proposal, Now());
   for (SharedChange& change : output.changes) {
-    ToShard letter{.kind = ToShard::Kind::kText};
-    letter.change = std::make_unique<SharedChange>(std::move(change));
-    letters_[0].push_back(std::move(letter));
+    ToShard message{.kind = ToShard::Kind::kText};
+    message.change = std::make_unique<SharedChange>(std::move(change));
+    messages_[0].push_back(std::move(message));
   }
-  const auto tell = [this](const std::vector<SharedTexts::Waiting>& all, ToShard::Kind kind) {
-    for (const SharedTexts::Waiting& waiting : all) {
-      letters_[waiting.shard].push_back({.kind = kind, .number = waiting.number});
+  const auto tell = [this](const std::vector<ClusterMetadata::Waiting>& all, ToShard::Kind kind) {
+    for (const ClusterMetadata::Waiting& waiting : all) {
+      messages_[waiting.shard].push_back({.kind = kind, .number = waiting.number});
     }
   };
   tell(output.kept, ToShard::Kind::kTextKept);
   tell(output.failed, ToShard::Kind::kTextFailed);
   uint64_t bytes = 0;
   for (const auto& [name, text] : node_->topology().policies()) bytes += name.size() + text.size();
-  parts_.board->text_bytes = bytes;
+  parts_.shared_state->text_bytes = bytes;
   if (texts_.busy()) tick_at_ = std::min(tick_at_, now + kLookUs);
-  return !output.wishes.empty();
+  return !output.proposals.empty();
 }
 
 bool Consensus::HasCurrentTopology() const {
@@ -158,38 +158,39 @@ void Consensus::SetStatus(NodeId id, NodeStatus status) {
   node_->Request(command, Now());
 }
 
-void Consensus::Do(const ClusterWish& wish) {
-  const NodeId node = IdOf(wish.node).value_or(NodeId());
-  switch (wish.kind) {
-    case ClusterWish::Kind::kMeet:
+void Consensus::Do(const AdminRequest& proposal) {
+  const NodeId node = IdOf(proposal.node).value_or(NodeId());
+  switch (proposal.kind) {
+    case AdminRequest::Kind::kMeet:
       has_met_ = true;
-      gate_.AddSeed({.host = wish.host, .bus_port = wish.bus_port, .port = wish.port});
-      return node_->Meet({.host = wish.host, .bus_port = wish.bus_port, .port = wish.port}, Now());
-    case ClusterWish::Kind::kDrain:
+      gate_.AddSeed({.host = proposal.host, .bus_port = proposal.bus_port, .port = proposal.port});
+      return node_->Meet(
+          {.host = proposal.host, .bus_port = proposal.bus_port, .port = proposal.port}, Now());
+    case AdminRequest::Kind::kDrain:
       return SetStatus(node, NodeStatus::kDraining);
-    case ClusterWish::Kind::kRest:
+    case AdminRequest::Kind::kRest:
       rests_ = true;
       return;
-    case ClusterWish::Kind::kStay:
+    case AdminRequest::Kind::kStay:
       if (node == node_->id()) rests_ = false;
       return SetStatus(node, NodeStatus::kActive);
-    case ClusterWish::Kind::kForget:
+    case AdminRequest::Kind::kForget:
       return SetStatus(node, NodeStatus::kDead);
-    case ClusterWish::Kind::kClaim:
-      claims_.emplace_back(wish.first, wish.last);
-      return PublishPicture();
-    case ClusterWish::Kind::kCount:
-      return checks_->Count(wish.count, BootNow());
-    case ClusterWish::Kind::kPolicy:
-      return node_->Request(WishFor(wish.policy), Now());
-    case ClusterWish::Kind::kRepair:
+    case AdminRequest::Kind::kClaim:
+      claims_.emplace_back(proposal.first, proposal.last);
+      return PublishClusterMap();
+    case AdminRequest::Kind::kCount:
+      return checks_->Count(proposal.count, BootNow());
+    case AdminRequest::Kind::kPolicy:
+      return node_->Request(ProposalFor(proposal.policy), Now());
+    case AdminRequest::Kind::kRepair:
       if (parts_.available->policy() != nullptr) parts_.available->RepairNow();
       return;
-    case ClusterWish::Kind::kRecover:
-      return ConfirmRecovery(wish.token);
-    case ClusterWish::Kind::kUnclaim:
+    case AdminRequest::Kind::kRecover:
+      return ConfirmRecovery(proposal.token);
+    case AdminRequest::Kind::kUnclaim:
       claims_.clear();
-      return PublishPicture();
+      return PublishClusterMap();
   }
 }
 
@@ -202,26 +203,28 @@ void Consensus::DescribeSelf(GossipNow now) {
   if (address.host.empty() && !claims_.empty()) address.host = OnlyHostOf(parts_.bind);
   if (address != known) node_->SetAddress(address, now);
   node_->SetZone(settings_.cluster.zone, now);
-  NodeCard card = settings_.cluster.card;
-  if (card.replica_port == 0) card.replica_port = parts_.options->replica_port;
-  if (card.replica_tls_port == 0) card.replica_tls_port = parts_.options->replica_tls_port;
+  NodeMetadata node_metadata = settings_.cluster.node_metadata;
+  if (node_metadata.replica_port == 0) node_metadata.replica_port = parts_.options->replica_port;
+  if (node_metadata.replica_tls_port == 0)
+    node_metadata.replica_tls_port = parts_.options->replica_tls_port;
   const size_t limit = settings_.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : settings_.machine_memory_bytes;
-  card.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));
-  // A node that stops in order leaves a card that says it rests. It stays until the shards have applied what they missed, or clients would wait for that.
+  node_metadata.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));
+  // A node that stops in order leaves node metadata that says it rests. It stays until the shards have applied what they missed, or clients would wait for that.
   if (started_at_.has_value()) {
-    const MonoUs behind_at = std::max(*started_at_, MonoUs(parts_.board->behind_at_us.load()));
+    const MonoUs behind_at =
+        std::max(*started_at_, MonoUs(parts_.shared_state->behind_at_us.load()));
     if (now.mono > std::min(behind_at + 2 * kLookUs, *started_at_ + kCatchUpUs))
       started_at_.reset();
   }
-  card.rests = rests_ || leave_asked_ || OwnAilment(now.mono) != Ailment::kNone;
+  node_metadata.rests = rests_ || leave_asked_ || OwnAilment(now.mono) != Ailment::kNone;
   // One that does not vote on the topology has none at first, but is no newcomer.
   const bool is_new = node_->founded() ? node_->joining() : node_->groups().replicas().empty();
-  if (!started_at_.has_value() || is_new || card.rests) {
-    node_->Describe(card, static_cast<uint32_t>(settings_.cluster.weight), now);
+  if (!started_at_.has_value() || is_new || node_metadata.rests) {
+    node_->Describe(node_metadata, static_cast<uint32_t>(settings_.cluster.weight), now);
   }
-  if (picture_.endpoint_type != settings_.cluster.endpoint_type) PublishPicture();
-  const bool is_at_rest = rests_ && std::ranges::none_of(desks_, &GroupDesk::leading);
+  if (cluster_map_.endpoint_type != settings_.cluster.endpoint_type) PublishClusterMap();
+  const bool is_at_rest = rests_ && std::ranges::none_of(trackers_, &ProposalTracker::leading);
   if (is_at_rest != std::exchange(said_rests_, is_at_rest) && is_at_rest) {
     Log(LogLevel::kNotice, "Cluster: others lead all that this node led: it may be restarted");
   }
@@ -236,15 +239,15 @@ void Consensus::PublishLinks() {
                      .send_buffer_allocated_bytes = link.send_buffer_allocated_bytes,
                      .send_buffer_used_bytes = link.send_buffer_used_bytes});
   }
-  parts_.board->links.Set(std::move(links));
+  parts_.shared_state->links.Set(std::move(links));
 }
 
 void Consensus::KeepChanges() {
-  ChangeHistory& changes = parts_.board->changes;
+  ChangeHistory& changes = parts_.shared_state->changes;
   changes.Configure(node_->topology().cluster_id(),
                     static_cast<size_t>(settings_.cluster.changes_memory_bytes));
-  for (size_t i = 0; changes.is_on() && i < desks_.size(); ++i) {
-    const PartitionId partition = desks_[i].partition();
+  for (size_t i = 0; changes.is_on() && i < trackers_.size(); ++i) {
+    const PartitionId partition = trackers_[i].partition();
     changes.Follow(partition, node_->groups().Find(GroupId(partition.value())));
   }
 }

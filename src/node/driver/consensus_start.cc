@@ -15,7 +15,7 @@
 #include "net/clock.h"
 #include "node/driver/boot_clock.h"
 #include "node/driver/consensus.h"
-#include "node/driver/scout.h"
+#include "node/driver/pre_join_check.h"
 #include "node/driver_bug.h"
 #include "node/shared_seed.h"
 
@@ -67,10 +67,10 @@ Status Consensus::OnClear(GroupId group) {
     recovered_topology_ = TopologyState();
     return Status::Ok();
   }
-  if (group.value() >= desks_.size()) {
+  if (group.value() >= trackers_.size()) {
     return Status::InvalidArgument(
         Format("the data in %s has more than %zu partitions: set cluster-partitions as it was",
-               parts_.directory.c_str(), desks_.size()));
+               parts_.directory.c_str(), trackers_.size()));
   }
   restore_({.kind = ToShard::Kind::kClear, .partition = PartitionOfGroup(group)});
   return Status::Ok();
@@ -103,12 +103,12 @@ Status Consensus::OnInstall(GroupId group, const Checkpoint& /*checkpoint*/) {
   return Status::Ok();
 }
 
-Status Consensus::OnEntry(GroupId group, LogIndex index, const Entry& entry) {
+Status Consensus::OnEntry(GroupId group, LogIndex index, const LogEntry& entry) {
   if (group != kTopologyGroup) {
-    Desk(group).Followed(index, entry);
-    parts_.board->changes.Recover(PartitionOfGroup(group), index, entry);
+    Tracker(group).Followed(index, entry);
+    parts_.shared_state->changes.Recover(PartitionOfGroup(group), index, entry);
   }
-  if (entry.kind != Entry::Kind::kEffects) return Status::Ok();
+  if (entry.kind != LogEntry::Kind::kEffects) return Status::Ok();
   if (group == kTopologyGroup) {
     const auto command = DecodeTopologyCommand(entry.payload);
     if (!command.has_value()) return Status::Corruption("an entry of the topology is unreadable");
@@ -150,12 +150,13 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   if (!opened.ok()) return opened.status();
   folder_ = std::move(opened).value();
   has_told_seed_ = folder_->state().cluster_id != 0;
-  parts_.board->awaits_seed = true;
-  if (has_told_seed_) restore(SeedLetter(folder_->state().cluster_id, parts_.options->secret));
+  parts_.shared_state->awaits_seed = true;
+  if (has_told_seed_) restore(SeedMessage(folder_->state().cluster_id, parts_.options->secret));
   lost_ = std::make_unique<LostAndFound>(
       parts_.disk, log_queue_.get(), IsDiskless(*parts_.options) ? "" : folder + "/lost-and-found");
-  settings_ = parts_.board->settings.Get();
-  parts_.board->changes.Configure(0, static_cast<size_t>(settings_.cluster.changes_memory_bytes));
+  settings_ = parts_.shared_state->settings.Get();
+  parts_.shared_state->changes.Configure(
+      0, static_cast<size_t>(settings_.cluster.changes_memory_bytes));
   boot_id_ = BootId();
   time_ = CommonTime(KeptClock());
   clock_is_set_ = time_.known();
@@ -183,7 +184,7 @@ Status Consensus::Recover(const std::function<Status(const std::string& path)>& 
   if (!recovered.ok()) return recovered.status();
   for (const GroupState& group : recovered->groups) {
     // The base may have a copy that has moved away.
-    const bool is_void = group.state.retired || group.group.value() >= desks_.size();
+    const bool is_void = group.state.retired || group.group.value() >= trackers_.size();
     if (is_void && group.group != kTopologyGroup) TORC_RETURN_IF_ERROR(OnClear(group.group));
   }
   TORC_RETURN_IF_ERROR(Identify(*recovered));
@@ -252,15 +253,15 @@ Status Consensus::SetLogAside(const Status& why) {
       "HEALTH says safe. Check its disk",
       why.message().c_str(), folder_->directory().c_str());
   log_.reset();
-  for (const GroupDesk& desk : std::exchange(desks_, {})) {
-    desks_.emplace_back(desk.partition());
-    TORC_RETURN_IF_ERROR(OnClear(GroupId(desk.partition().value())));
+  for (const ProposalTracker& tracker : std::exchange(trackers_, {})) {
+    trackers_.emplace_back(tracker.partition());
+    TORC_RETURN_IF_ERROR(OnClear(GroupId(tracker.partition().value())));
   }
   recovered_topology_ = {};
   recovered_topology_bytes_.clear();
   recovered_state_ = {};
   base_bytes_ = received_bytes_ = 0;
-  parts_.board->changes.Configure(0, 0);
+  parts_.shared_state->changes.Configure(0, 0);
   TORC_RETURN_IF_ERROR(LogFolder(parts_.disk, folder_->directory()).SetAside(std::nullopt));
   damage_->Remove();
   return Status::Ok();
@@ -276,12 +277,12 @@ void Consensus::TakeGroups(RecoveredLog* recovered, const std::optional<EndMark>
         "and writes that none of these has are gone",
         suspicion.c_str());
   }
-  const MonoUs doubt_until = damage_->exists()
-                                 ? LogDoubt::kKnownLoss
-                                 : BootNow() + parts_.options->replace_after_s * 1'000'000;
+  const MonoUs lost_tail_until = damage_->exists()
+                                     ? LostTail::kKnownLoss
+                                     : BootNow() + parts_.options->replace_after_s * 1'000'000;
   for (GroupState& group : recovered->groups) {
-    if (group.group != kTopologyGroup) Desk(group.group).Restored(group.state.checkpoint.index);
-    if (in_doubt_ && !group.state.retired) group.state.doubt_until = doubt_until;
+    if (group.group != kTopologyGroup) Tracker(group.group).Restored(group.state.checkpoint.index);
+    if (in_doubt_ && !group.state.retired) group.state.lost_tail_until = lost_tail_until;
     recovered_.groups[group.group] = std::move(group.state);
   }
   recovered_.topology = recovered_topology_.founded() ? recovered_topology_.Encode() : "";
@@ -358,7 +359,7 @@ NodeSettings Consensus::Settings() const {
   NodeSettings settings;
   settings.replica.durability = DurabilityOf(options);
   settings.replica.pause_first = true;
-  // Where pulses are understood a group that is awake costs a byte in each; to wake it costs more.
+  // Where coalesced heartbeats are understood a group that is awake costs a byte in each; to wake it costs more.
   settings.replica.quiesce_us = 10'000'000;
   settings.gossip.partition_count = static_cast<int>(options.partitions);
   settings.partition_count = static_cast<uint32_t>(options.partitions);
@@ -389,7 +390,7 @@ NodeSettings Consensus::Settings() const {
   return settings;
 }
 
-// The end of the topology's log counts only once it is agreed on again, but a client may have been told
+// The end of the topology's log counts only once it is committed again, but a client may have been told
 // that a user or a function there is kept.
 std::vector<SharedChange> Consensus::BeginTexts(const TopologyState& heard) {
   texts_.SetEdits(std::move(parts_.user_edits));
@@ -431,11 +432,11 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
       CheckExposure(parts_.bind, is_open ? BusProtection::kNone : BusProtection::kSecretOrTls));
   FrameIdentity nobody = identity_;
   nobody.self = NodeId(parts_.entropy->Seed() | 1);
-  const auto heard = Scout({.identity = nobody,
-                            .tls = parts_.tls,
-                            .node = recovered_.id,
-                            .topology = &recovered_topology_,
-                            .seeds = joined_.empty() ? listed_ : joined_});
+  const auto heard = PreJoinCheck({.identity = nobody,
+                                   .tls = parts_.tls,
+                                   .node = recovered_.id,
+                                   .topology = &recovered_topology_,
+                                   .seeds = joined_.empty() ? listed_ : joined_});
   if (!heard.ok()) return heard.status();
   bus_ = std::make_unique<Bus>(
       loop_.get(),
@@ -460,19 +461,19 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   SetUpTransfers();
   flushes_ = std::make_unique<RemoteFlushes>(RemoteFlushes::Parts{
       .node = node_.get(),
-      .desks = desks_,
-      .tell = [this](ToShard letter) { Letters(letter.partition)->push_back(std::move(letter)); },
+      .trackers = trackers_,
+      .tell = [this](ToShard sent) { Messages(sent.partition)->push_back(std::move(sent)); },
       .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
   checks_ = std::make_unique<CopyChecks>(CopyChecks::Parts{
       .node = node_.get(),
       .log = log_.get(),
-      .desks = desks_,
+      .trackers = trackers_,
       .current = [this](PartitionId of,
-                        MonoUs as_of) { desks_[of.value()].Current(as_of, Letters(of)); },
+                        MonoUs as_of) { trackers_[of.value()].Current(as_of, Messages(of)); },
       .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
   for (const auto& [group, replica] : node_->groups().replicas()) {
-    if (group != kTopologyGroup)
-      Desk(group).NoteMembers(*replica, Letters(PartitionOfGroup(group)));
+    if (group == kTopologyGroup) continue;
+    Tracker(group).NoteMembers(*replica, Messages(PartitionOfGroup(group)));
   }
   tick_ = std::make_unique<Timer>(loop_.get(), [] {});
   thread_ = std::thread([this] { Main(); });

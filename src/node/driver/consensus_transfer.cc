@@ -1,5 +1,5 @@
-// Consensus: whole states for replicas that are too far behind the log (state_sender.h,
-// state_receiver.h).
+// Consensus: whole states for replicas that are too far behind the log (snapshot_sender.h,
+// snapshot_receiver.h).
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "node/driver/boot_clock.h"
-#include "node/driver/cluster_picture.h"
+#include "node/driver/cluster_map.h"
 #include "node/driver/consensus.h"
 
 namespace torc::cluster {
@@ -35,14 +35,15 @@ bool VotesOn(const Replica& replica, NodeId node) {
   return member.has_value() && replica.membership().IsVoter(*member);
 }
 
-ClusterMoveView::Counts SourcesOf(Node& node, const ClusterPicture& picture) {
+ClusterMoveView::Counts SourcesOf(Node& node, const ClusterMap& cluster_map) {
   ClusterMoveView::Counts sources;
-  for (size_t i = 0; i < picture.primaries.size() && node.placement() != nullptr; ++i) {
+  for (size_t i = 0; i < cluster_map.primaries.size() && node.placement() != nullptr; ++i) {
     const auto owners = node.placement()->owners(PartitionId(static_cast<uint16_t>(i)));
-    const uint16_t primary = picture.primaries[i];
-    if (primary == ClusterPicture::kNobody || std::ranges::count(owners, node.id()) == 0) continue;
+    const uint16_t primary = cluster_map.primaries[i];
+    if (primary == ClusterMap::kNobody || std::ranges::count(owners, node.id()) == 0) continue;
     const Replica* const replica = node.groups().Find(GroupId(static_cast<uint32_t>(i)));
-    if (replica == nullptr || !VotesOn(*replica, node.id())) ++sources[picture.nodes[primary].name];
+    if (replica == nullptr || !VotesOn(*replica, node.id()))
+      ++sources[cluster_map.nodes[primary].name];
   }
   return sources;
 }
@@ -50,10 +51,11 @@ ClusterMoveView::Counts SourcesOf(Node& node, const ClusterPicture& picture) {
 }  // namespace
 
 void Consensus::SetUpTransfers() {
-  sender_ = std::make_unique<StateSender>(StateSender::Parts{
+  sender_ = std::make_unique<SnapshotSender>(SnapshotSender::Parts{
       .groups = &node_->groups(),
-      .desks = desks_,
-      .tell = [this](ToShard letter) { Letters(letter.partition)->push_back(std::move(letter)); },
+      .trackers = trackers_,
+      .tell =
+          [this](ToShard message) { Messages(message.partition)->push_back(std::move(message)); },
       .waiting_bytes = [this](NodeId to) { return bus_->WaitingBytes(to); },
       .takes_streams = [this](NodeId to) { return memory_->TakesStreams(to); },
       .send =
@@ -64,20 +66,20 @@ void Consensus::SetUpTransfers() {
   load_queue_ = std::make_unique<WorkThread>(loop_.get());
   memory_ = std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{
       .groups = &node_->groups(),
-      .desks = desks_,
-      .board = parts_.board,
+      .trackers = trackers_,
+      .shared_state = parts_.shared_state,
       .settings = &settings_,
       .sender = sender_.get(),
       .queue = load_queue_.get(),
       .shards = parts_.shards,
-      .letters = letters_,
+      .messages = messages_,
       .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
-  receiver_ = std::make_unique<StateReceiver>(StateReceiver::Parts{
+  receiver_ = std::make_unique<SnapshotReceiver>(SnapshotReceiver::Parts{
       .groups = &node_->groups(),
       .log = log_.get(),
       .queue = load_queue_.get(),
-      .load = [board = parts_.board, clock = parts_.clock](PartitionState state) {
-        return LoadedPartition::Load(std::move(state), board->settings.Get().store,
+      .load = [shared_state = parts_.shared_state, clock = parts_.clock](PartitionState state) {
+        return LoadedPartition::Load(std::move(state), shared_state->settings.Get().store,
                                      UnixMs(clock->WallMs()));
       }});
 }
@@ -85,9 +87,10 @@ void Consensus::SetUpTransfers() {
 void Consensus::OnTransfer(std::string_view payload) {
   constexpr int64_t kSayFullUs = 60'000'000;
   const auto piece = DecodeTransferPiece(payload);
-  if (!piece.has_value() || piece->group.value() >= desks_.size()) return;
+  if (!piece.has_value() || piece->group.value() >= trackers_.size()) return;
   if (log_->state() != WriteAheadLog::State::kWriting) return;  // it would wait in memory
-  if (parts_.board->awaits_seed) return;  // its tables would have another seed than the shards
+  if (parts_.shared_state->awaits_seed)
+    return;  // its tables would have another seed than the shards
   const MonoUs now = BootNow();
   // A copy that only takes the place of an older one is always taken.
   const size_t limit = settings_.memory_limit_bytes;
@@ -123,8 +126,8 @@ void Consensus::PublishMoves(MonoUs now) {
     Log(LogLevel::kNotice, "Cluster: %s", line->c_str());
   }
   // A copy that is missing comes first; so does one that the writes meanwhile are about to outrun.
-  const bool is_urgent = parts_.board->partitions_lacking > 0 ||
-                         parts_.board->log_memory_bytes > LogMemoryBound(settings_) / 4;
+  const bool is_urgent = parts_.shared_state->partitions_lacking > 0 ||
+                         parts_.shared_state->log_memory_bytes > LogMemoryBound(settings_) / 4;
   pace_.Look({.moves = moving > 0,
               .bytes_sent = sender_->bytes_sent(),
               .slowdown_percent = is_urgent ? 0 : settings_.cluster.move_slowdown_percent},
@@ -142,10 +145,11 @@ void Consensus::PublishMoves(MonoUs now) {
     }
   }
   if (filled_epoch_ != node_->epoch()) {
-    view.sources = SourcesOf(*node_, picture_);
-    if (view.sources.empty() && picture_.SlotsWithoutPrimary() == 0) filled_epoch_ = node_->epoch();
+    view.sources = SourcesOf(*node_, cluster_map_);
+    if (view.sources.empty() && cluster_map_.SlotsWithoutPrimary() == 0)
+      filled_epoch_ = node_->epoch();
   }
-  parts_.board->move.Set(std::move(view));
+  parts_.shared_state->move.Set(std::move(view));
 }
 
 }  // namespace torc::cluster

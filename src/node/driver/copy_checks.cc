@@ -14,7 +14,7 @@ constexpr size_t kCopyWordsMax = 65'536;
 
 // Null if there is no copy here.
 Replica* CopyChecks::ReplicaOf(PartitionId partition) const {
-  if (partition.value() >= parts_.desks.size()) return nullptr;
+  if (partition.value() >= parts_.trackers.size()) return nullptr;
   Replica* const replica = parts_.node->groups().Find(GroupId(partition.value()));
   return replica == nullptr || IsWitness(*replica) ? nullptr : replica;
 }
@@ -45,7 +45,7 @@ void CopyChecks::Count(const std::shared_ptr<CopyCount>& count, MonoUs now) {
   }
 }
 
-void CopyChecks::OnRead(const Outcome& outcome) {
+void CopyChecks::OnRead(const RequestOutcome& outcome) {
   const auto found = asked_.find(outcome.token.value());
   if (found != asked_.end()) found->second.is_confirmed = outcome.result == Result::kOk;
 }
@@ -85,8 +85,9 @@ bool CopyChecks::ReachIndex(const Open& open, MonoUs now) {
   if (replica == nullptr || replica->term() != word.term || asked_at > now) return true;
   if (replica->role() != Role::kPrimary) {
     replica->HearCommit(word.index, now, parts_.node->groups().output());
-    const GroupDesk& desk = parts_.desks[word.partition.value()];
-    const bool is_applied = desk.store_index() >= word.index && desk.settled() && !replica->Dirty();
+    const ProposalTracker& tracker = parts_.trackers[word.partition.value()];
+    const bool is_applied =
+        tracker.store_index() >= word.index && tracker.settled() && !replica->Dirty();
     if (replica->committed() < word.index || !is_applied) return false;
   }
   if (replica->durable() < word.index) return false;
@@ -109,12 +110,12 @@ bool CopyChecks::AnswerKept(Open* open, MonoUs now) {
       return false;
     }
   }
-  const int64_t reign_us =
-      replica->role() == Role::kPrimary ? now - replica->reign().began_at() + 1 : 0;
+  const int64_t leadership_us =
+      replica->role() == Role::kPrimary ? now - replica->leader_state().began_at() + 1 : 0;
   Say(open->from, {.kind = CopyWord::Kind::kKept,
                    .partition = partition,
                    .number = open->word.number,
-                   .reign_us = static_cast<uint64_t>(reign_us)});
+                   .leadership_us = static_cast<uint64_t>(leadership_us)});
   return true;
 }
 
@@ -126,10 +127,10 @@ void CopyChecks::TakeKept(const Open& open) {
   if (count == nullptr || keepers == counting->second.kept.end()) return;
   keepers->second.nodes.insert(open.from);
   counting->second.has_news = true;
-  if (open.word.reign_us == 0) return;
+  if (open.word.leadership_us == 0) return;
   const int64_t age_us =
       open.since.value() - count->unconfirmed_since_us.value_or(open.since.value());
-  if (open.word.reign_us >= static_cast<uint64_t>(age_us)) {
+  if (open.word.leadership_us >= static_cast<uint64_t>(age_us)) {
     keepers->second.has_primary = true;
   } else {
     count->in_doubt = true;

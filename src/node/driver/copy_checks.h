@@ -20,8 +20,8 @@
 
 #include "cluster/node.h"
 #include "command/cluster/cluster_session.h"
-#include "node/driver/group_desk.h"
 #include "node/driver/messages.h"
+#include "node/driver/proposal_tracker.h"
 #include "wal/write_ahead_log.h"
 
 namespace torc::cluster {
@@ -33,13 +33,13 @@ class CopyChecks {
   struct Parts {
     Node* node = nullptr;
     WriteAheadLog* log = nullptr;
-    std::span<const GroupDesk> desks{};
+    std::span<const ProposalTracker> trackers{};
     std::function<void(PartitionId, MonoUs)> current = {};    // as of then
     std::function<void(NodeId, std::string_view)> send = {};  // to another node
   };
   // All parts must outlive it.
   explicit CopyChecks(Parts parts)
-      : parts_(std::move(parts)), current_(parts_.desks.size(), MonoUs(INT64_MIN)) {}
+      : parts_(std::move(parts)), current_(parts_.trackers.size(), MonoUs(INT64_MIN)) {}
 
   // Is the copy here current as of now?
   void Check(PartitionId partition, MonoUs now);
@@ -47,7 +47,7 @@ class CopyChecks {
   void Count(const std::shared_ptr<CopyCount>& count, MonoUs now);
   void set_read_by(ReadBy by) { read_by_ = by; }
   void Receive(NodeId from, std::span<const CopyWord> words);
-  void OnRead(const Outcome& outcome);
+  void OnRead(const RequestOutcome& outcome);
 
   // When all that the shards have proposed is in the logs, and the node's output is done. True if it
   // wants to be called again, behind the next output.

@@ -52,7 +52,7 @@ std::string SuspicionOf(const RecoveredLog& log, const std::optional<EndMark>& m
 std::vector<Write> BearLostAgain(RecoveredLog* log) {
   std::vector<Write> writes;
   for (GroupState& group : log->groups) {
-    // A founder's first replicas are begun by the record of the founding.
+    // A founder's first replicas are begun by the record of the bootstrap.
     if (!std::ranges::binary_search(log->lost_births, group.group) || group.state.self.birth == 0) {
       continue;
     }
@@ -71,7 +71,7 @@ std::optional<NodeState> IdentityInLog(const NodeState& filed, const RecoveredLo
                                        TopologyState topology) {
   if (log.groups.empty()) return std::nullopt;
   const GroupState& last = log.groups.back();
-  for (const Entry& entry : last.state.entries) {
+  for (const LogEntry& entry : last.state.entries) {
     if (last.group != kTopologyGroup || topology.founded()) break;
     if (const auto command = DecodeTopologyCommand(entry.payload)) topology.Apply(*command);
   }

@@ -104,7 +104,7 @@ std::string EncodeCopyWords(std::span<const CopyWord> words) {
     writer.Varint(word.number);
     writer.Varint(word.term.value());
     writer.Varint(word.index.value());
-    writer.Varint(word.reign_us);
+    writer.Varint(word.leadership_us);
   }
   return bytes;
 }
@@ -120,7 +120,7 @@ std::optional<std::vector<CopyWord>> DecodeCopyWords(std::string_view bytes) {
     word.number = reader.Varint();
     word.term = Term(reader.Varint());
     word.index = LogIndex(reader.Varint());
-    word.reign_us = reader.Varint();
+    word.leadership_us = reader.Varint();
     if (word.kind > CopyWord::Kind::kKept) reader.Invalidate();
   }
   return reader.done() ? std::optional(std::move(words)) : std::nullopt;

@@ -44,17 +44,17 @@ std::optional<TimeWord> DecodeTime(std::string_view bytes);
 struct CopyWord {
   enum class Kind : uint8_t {
     kAskIndex,  // number: when, by the asker's clock
-    kIndex,  // number: the question's; term, index: the primary's log ended there, and has been agreed on
+    kIndex,  // number: the question's; term, index: the primary's log ended there, and has been committed
     kAskKept,    // number: names the question
     kAskSynced,  // likewise
-    kKept,       // number: the question's; reign_us: for how long the sender has led, if it does
+    kKept,  // number: the question's; leadership_us: for how long the sender has led, if it does
   };
   Kind kind{};
   PartitionId partition{};
   uint64_t number = 0;
   Term term{};
   LogIndex index{};
-  uint64_t reign_us = 0;
+  uint64_t leadership_us = 0;
   bool operator==(const CopyWord&) const = default;
 };
 std::string EncodeCopyWords(std::span<const CopyWord> words);

@@ -10,20 +10,20 @@ constexpr size_t kDoingMax = 65'536;
 
 }  // namespace
 
-void RemoteFlushes::Take(const ToConsensus& letter, MonoUs now) {
-  if (letter.kind == ToConsensus::Kind::kFlush) {
+void RemoteFlushes::Take(const ToConsensus& message, MonoUs now) {
+  if (message.kind == ToConsensus::Kind::kFlush) {
     // By the clock, so that no answer to a former process fits.
     last_number_ = std::max(last_number_ + 1, static_cast<uint64_t>(now.value()));
     Asking& asking = asking_[last_number_];
-    asking.flush = letter.flush;
-    for (const PartitionId partition : letter.flush->partitions) asking.open[partition];
+    asking.flush = message.flush;
+    for (const PartitionId partition : message.flush->partitions) asking.open[partition];
     return;
   }
-  const auto found = doing_.find(letter.number);
+  const auto found = doing_.find(message.number);
   if (found == doing_.end()) return;
   Doing& doing = found->second;
-  const Replica* const replica = parts_.node->groups().Find(GroupId(letter.partition.value()));
-  if (replica != nullptr && parts_.desks[letter.partition.value()].Accepts(letter.term)) {
+  const Replica* const replica = parts_.node->groups().Find(GroupId(message.partition.value()));
+  if (replica != nullptr && parts_.trackers[message.partition.value()].Accepts(message.term)) {
     doing.index = replica->log().last_index();
     return;
   }
@@ -32,9 +32,9 @@ void RemoteFlushes::Take(const ToConsensus& letter, MonoUs now) {
 }
 
 void RemoteFlushes::Receive(NodeId from, const FlushWord& word) {
-  if (word.partition.value() >= parts_.desks.size()) return;
+  if (word.partition.value() >= parts_.trackers.size()) return;
   if (word.kind == FlushWord::Kind::kAsk) {
-    if (!parts_.desks[word.partition.value()].Accepts(word.term) || doing_.size() >= kDoingMax) {
+    if (!parts_.trackers[word.partition.value()].Accepts(word.term) || doing_.size() >= kDoingMax) {
       return Answer(from, word, FlushWord::Kind::kRefused);
     }
     doing_.emplace(++last_number_, Doing{.from = from, .word = word});
@@ -85,7 +85,7 @@ MonoUs RemoteFlushes::Look(MonoUs now) {
     const auto& [from, word, index] = item.second;
     const Replica* const replica = parts_.node->groups().Find(GroupId(word.partition.value()));
     const bool leads =
-        replica != nullptr && parts_.desks[word.partition.value()].Accepts(word.term);
+        replica != nullptr && parts_.trackers[word.partition.value()].Accepts(word.term);
     if (leads && (index == LogIndex(0) || replica->committed() < index)) return false;
     Answer(from, word, leads ? FlushWord::Kind::kDone : FlushWord::Kind::kRefused);
     return true;

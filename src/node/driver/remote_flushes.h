@@ -17,8 +17,8 @@
 
 #include "cluster/node.h"
 #include "command/cluster/cluster_session.h"
-#include "node/driver/group_desk.h"
 #include "node/driver/messages.h"
+#include "node/driver/proposal_tracker.h"
 #include "node/shard_link.h"
 
 namespace torc::cluster {
@@ -27,7 +27,7 @@ class RemoteFlushes {
  public:
   struct Parts {
     Node* node = nullptr;
-    std::span<const GroupDesk> desks{};
+    std::span<const ProposalTracker> trackers{};
     std::function<void(ToShard)> tell = {};                   // the partition's shard
     std::function<void(NodeId, std::string_view)> send = {};  // to a node, which may be this one
   };
@@ -35,7 +35,7 @@ class RemoteFlushes {
   explicit RemoteFlushes(Parts parts) : parts_(std::move(parts)) {}
 
   // A shard's kFlush or kFlushed.
-  void Take(const ToConsensus& letter, MonoUs now);
+  void Take(const ToConsensus& message, MonoUs now);
   void Receive(NodeId from, const FlushWord& word);
   // When the node's output is done. Returns when it wants to be called again at the latest.
   MonoUs Look(MonoUs now);

@@ -23,13 +23,13 @@ constexpr int64_t kCheckpointBacklogBytes = int64_t{4} << 20;
 
 int64_t MemoryOf(const ReplicatedLog& log) {
   return static_cast<int64_t>(log.size_bytes() +
-                              (log.last_index() - log.base_index()) * sizeof(Entry));
+                              (log.last_index() - log.base_index()) * sizeof(LogEntry));
 }
 
 // It has a long unit, which may be longer than any bound.
 bool BeginsWithPart(const ReplicatedLog& log) {
-  const Entry& first = log.At(log.base_index() + 1);
-  return first.kind == Entry::Kind::kEffects &&
+  const LogEntry& first = log.At(log.base_index() + 1);
+  return first.kind == LogEntry::Kind::kEffects &&
          (HasMoreParts(first.payload) || IsLaterPart(first.payload));
 }
 
@@ -41,8 +41,8 @@ size_t LogMemoryBound(const LiveSettings& settings) {
                                           : std::min(bound, settings.memory_limit_bytes / 10);
 }
 
-void MemoryKeeper::NotePosted(size_t shard, std::span<const ToShard> letters) {
-  for (const ToShard& letter : letters) shards_[shard].posted_bytes += BacklogBytesOf(letter);
+void MemoryKeeper::NotePosted(size_t shard, std::span<const ToShard> messages) {
+  for (const ToShard& message : messages) shards_[shard].posted_bytes += BacklogBytesOf(message);
 }
 
 void MemoryKeeper::NoteMove(MonoUs now) {
@@ -70,16 +70,16 @@ bool MemoryKeeper::TakesStreams(NodeId node) const {
 
 void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
   std::vector<Holding> served(shards_.size());
-  for (size_t i = 0; i < parts_.desks.size(); ++i) {
-    if (!parts_.desks[i].leading()) continue;
-    served[i % served.size()].bytes += parts_.board->partition_bytes[i];
+  for (size_t i = 0; i < parts_.trackers.size(); ++i) {
+    if (!parts_.trackers[i].leading()) continue;
+    served[i % served.size()].bytes += parts_.shared_state->partition_bytes[i];
     ++served[i % served.size()].partition_count;
   }
   const std::vector<int64_t> shares = ShareOutRoom(served, room_bytes);
   for (size_t shard = 0; shard < shares.size(); ++shard) {
-    parts_.letters[shard].push_back({.kind = ToShard::Kind::kRoom,
-                                     .term = Term(from.value()),
-                                     .number = static_cast<uint64_t>(shares[shard])});
+    parts_.messages[shard].push_back({.kind = ToShard::Kind::kRoom,
+                                      .term = Term(from.value()),
+                                      .number = static_cast<uint64_t>(shares[shard])});
   }
 }
 
@@ -97,10 +97,10 @@ void MemoryKeeper::SetWindow(MonoUs now) {
   const int64_t step =
       MemoryAccount::StepBytes(static_cast<int64_t>(parts_.settings->memory_limit_bytes));
   const int64_t bytes = is_held_ ? 0 : std::clamp(free_bytes_ / 16, step, SharedWindow::kBytesMax);
-  SharedWindow& window = parts_.board->window;
+  SharedWindow& window = parts_.shared_state->window;
   const bool has_grown = window.bytes_max.exchange(bytes) < bytes;
   if (has_grown && (window.is_awaited[0] || window.is_awaited[1])) {
-    parts_.letters[0].push_back({ToShard::Kind::kMayWrite});
+    parts_.messages[0].push_back({ToShard::Kind::kMayWrite});
   }
 }
 
@@ -111,8 +111,8 @@ MemoryKeeper::Need MemoryKeeper::NeedOf(const Replica& replica, MonoUs now) cons
     if (member == replica.self()) return true;
     const auto peer = peers_.find(member.node);
     return peer != peers_.end() && now < peer->second.heard_at + kSilenceUs &&
-           replica.reign().MatchOf(member) >= replica.log().base_index() &&
-           replica.reign().Reachable(member, now);
+           replica.leader_state().MatchOf(member) >= replica.log().base_index() &&
+           replica.leader_state().Reachable(member, now);
   };
   const bool all_follow = std::ranges::all_of(replica.membership().voters, follows) &&
                           std::ranges::all_of(replica.membership().learners, follows);
@@ -136,7 +136,7 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
     // No later commit comes by to drop the last few entries.
     if (may_cut && (replica->quiescent() || (bytes > bound && !IsWitness(*replica)))) {
       bytes -= MemoryOf(replica->log());
-      replica->ForgetShared(parts_.desks[replica->group().value()].whole_index());
+      replica->ForgetShared(parts_.trackers[replica->group().value()].whole_index());
       bytes += MemoryOf(replica->log());
     }
     size = -MemoryOf(replica->log());
@@ -147,14 +147,14 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
   for (const auto& [need, size, replica] : keeping) {
     if (bytes <= bound) break;
     if (may_cut && (need < Need::kFollower || bytes > bytes_max)) {
-      replica->Forget(parts_.desks[replica->group().value()].whole_index());
+      replica->Forget(parts_.trackers[replica->group().value()].whole_index());
       bytes += size + MemoryOf(replica->log());
     }
     const int64_t left = MemoryOf(replica->log());
     if (need == Need::kFollower && left > 0 && !BeginsWithPart(replica->log())) lacked += left;
   }
   is_far_ahead_ = limit != 0 && lacked > std::max(bound, 4 * MemoryAccount::StepBytes(limit));
-  parts_.board->log_memory_bytes = static_cast<uint64_t>(bytes);
+  parts_.shared_state->log_memory_bytes = static_cast<uint64_t>(bytes);
   return bytes;
 }
 
@@ -163,8 +163,9 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
 bool MemoryKeeper::TellCommits(MonoUs now) {
   bool has_told = false;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
-    if (replica->role() != Role::kPrimary || !replica->reign().HasUntoldCommit(now)) continue;
-    replica->reign().AskAll();
+    if (replica->role() != Role::kPrimary || !replica->leader_state().HasUntoldCommit(now))
+      continue;
+    replica->leader_state().AskAll();
     parts_.groups->Flush(replica.get(), now);
     has_told = true;
   }
@@ -175,7 +176,8 @@ bool MemoryKeeper::TellCommits(MonoUs now) {
 bool MemoryKeeper::DropStaleCopies() {
   bool has_dropped = false;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
-    if (group == kTopologyGroup || parts_.board->partition_bytes[group.value()] == 0) continue;
+    if (group == kTopologyGroup || parts_.shared_state->partition_bytes[group.value()] == 0)
+      continue;
     has_dropped |= replica->DropStaleCopy(parts_.groups->output());
   }
   return has_dropped;
@@ -197,8 +199,8 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
   MemoryAccount::Figures figures{
       .limit_bytes = static_cast<int64_t>(parts_.settings->memory_limit_bytes),
       .used_bytes = used_bytes,
-      .data_bytes = static_cast<int64_t>(parts_.board->data_bytes.load()),
-      .stale_bytes = static_cast<int64_t>(parts_.board->garbage_bytes.load()),
+      .data_bytes = static_cast<int64_t>(parts_.shared_state->data_bytes.load()),
+      .stale_bytes = static_cast<int64_t>(parts_.shared_state->garbage_bytes.load()),
       .moves = now < moves_until_};
   int64_t backlog_bytes = 0;
   for (size_t i = 0; i < shards_.size(); ++i) {
@@ -206,11 +208,12 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
     backlog_bytes += static_cast<int64_t>(shards_[i].posted_bytes - taken);
     figures.is_current &= taken >= shards_[i].awaited_bytes;
   }
-  // A letter and a log share the bytes of an entry.
+  // A message and a log share the bytes of an entry.
   figures.transit_bytes = std::max(log_bytes, backlog_bytes);
   figures.backlog_bytes = backlog_bytes;
   // A key that is evicted ahead of a checkpoint waits for the disk: to evict more would not help.
-  const auto unsaved_bytes = static_cast<int64_t>(parts_.board->checkpoint_backlog_bytes.load());
+  const auto unsaved_bytes =
+      static_cast<int64_t>(parts_.shared_state->checkpoint_backlog_bytes.load());
   figures.transit_bytes += unsaved_bytes;
   figures.is_current &= unsaved_bytes < kCheckpointBacklogBytes;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
@@ -218,7 +221,8 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
                           replica->state().IsVoter() &&
                           (!replica->state().has_caught_up || replica->state().IsStale());
     if (!is_stale) continue;
-    figures.stale_bytes += static_cast<int64_t>(parts_.board->partition_bytes[group.value()]);
+    figures.stale_bytes +=
+        static_cast<int64_t>(parts_.shared_state->partition_bytes[group.value()]);
   }
   return figures;
 }
@@ -228,7 +232,7 @@ void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_h
   for (const auto& [group, replica] : parts_.groups->replicas()) {
     if (group == kTopologyGroup || IsWitness(*replica) || !replica->primary().has_value()) continue;
     Holding& holding = by_primary[replica->primary()->node];
-    holding.bytes += parts_.board->partition_bytes[group.value()];
+    holding.bytes += parts_.shared_state->partition_bytes[group.value()];
     ++holding.partition_count;
   }
   std::vector<Holding> holdings;
@@ -268,7 +272,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   const bool has_dropped = std::exchange(has_arrivals_, false) && rations &&
                            used > limit - limit / 16 && DropStaleCopies();
   free_bytes_ = limit == 0 ? INT64_MAX : limit - used;
-  parts_.board->rations_keys = rations && !verdict.is_stuck;
+  parts_.shared_state->rations_keys = rations && !verdict.is_stuck;
   const bool held = std::exchange(holds_, verdict.holds_writers);
   std::optional<int64_t> room;
   if (verdict.room_bytes.has_value() && (is_step || is_time || (holds_ && !held)) &&

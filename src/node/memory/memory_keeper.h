@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "cluster/raft/group_table.h"
-#include "node/driver/group_desk.h"
+#include "node/driver/proposal_tracker.h"
 #include "node/memory/memory_account.h"
-#include "node/node_board.h"
 #include "node/shard_link.h"
-#include "node/transfer/state_sender.h"
+#include "node/shared_node_state.h"
+#include "node/transfer/snapshot_sender.h"
 #include "persist/work_queue.h"
 
 namespace torc::cluster {
@@ -28,21 +28,21 @@ class MemoryKeeper {
  public:
   struct Parts {
     GroupTable* groups = nullptr;
-    std::span<const GroupDesk> desks{};  // by partition
-    NodeBoard* board = nullptr;
+    std::span<const ProposalTracker> trackers{};  // by partition
+    SharedNodeState* shared_state = nullptr;
     const LiveSettings* settings = nullptr;
-    const StateSender* sender = nullptr;
+    const SnapshotSender* sender = nullptr;
     WorkQueue* queue = nullptr;
     std::span<ShardPort* const> shards{};
-    std::span<std::vector<ToShard>> letters{};                // by shard
+    std::span<std::vector<ToShard>> messages{};               // by shard
     std::function<void(NodeId, std::string_view)> send = {};  // a forward frame; to itself, too
   };
   // All parts must outlive it.
   explicit MemoryKeeper(Parts parts) : parts_(std::move(parts)), shards_(parts_.shards.size()) {}
 
   void NoteAppended(size_t bytes) { appended_bytes_ += static_cast<int64_t>(bytes); }
-  // These letters are about to leave for the shard.
-  void NotePosted(size_t shard, std::span<const ToShard> letters);
+  // These messages are about to leave for the shard.
+  void NotePosted(size_t shard, std::span<const ToShard> messages);
   void NoteHeard(NodeId node);
   void NoteGone(NodeId node) { peers_.erase(node); }
   // A partition is sent or received.

@@ -12,17 +12,17 @@ class MessageBacklog {
  public:
   explicit MessageBacklog(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  void Add(size_t text_bytes) { bytes_ += kLetterBytes + text_bytes; }
+  void Add(size_t text_bytes) { bytes_ += kMessageBytes + text_bytes; }
   // True if it was full, and is no longer.
   bool Remove(size_t text_bytes) {
-    const size_t bytes = kLetterBytes + text_bytes;
+    const size_t bytes = kMessageBytes + text_bytes;
     const size_t before = bytes_.fetch_sub(bytes);
     return before > bytes_max_ && before - bytes <= bytes_max_;
   }
   bool is_full() const { return bytes_ > bytes_max_; }
 
  private:
-  static constexpr size_t kLetterBytes = 256;  // about what a message takes beside its text
+  static constexpr size_t kMessageBytes = 256;  // about what a message takes beside its text
   const size_t bytes_max_;
   std::atomic<size_t> bytes_ = 0;
 };

@@ -62,8 +62,9 @@ void SharedEviction::NoteServed(int64_t bytes) {
 void SharedEviction::PassOnLimit() {
   int64_t bytes = INT64_MAX;
   for (const Limit& limit : limits_) bytes = std::min(bytes, limit.bytes);
-  eviction_->Ration({.key_bytes_max = static_cast<size_t>(std::max<int64_t>(bytes, 0)),
-                     .replaces_budget = board_->rations_keys.load(std::memory_order_relaxed)});
+  eviction_->Ration(
+      {.key_bytes_max = static_cast<size_t>(std::max<int64_t>(bytes, 0)),
+       .replaces_budget = shared_state_->rations_keys.load(std::memory_order_relaxed)});
 }
 
 bool SharedEviction::Step(MonoUs now) {
@@ -75,7 +76,8 @@ bool SharedEviction::Step(MonoUs now) {
 void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
   constexpr int64_t kWeighUs = 50'000;
   const size_t all = served_->data_bytes() + copies_->data_bytes();
-  if (all != published_bytes_) board_->data_bytes += all - std::exchange(published_bytes_, all);
+  if (all != published_bytes_)
+    shared_state_->data_bytes += all - std::exchange(published_bytes_, all);
   const size_t change = std::max(all, weighed_bytes_) - std::min(all, weighed_bytes_);
   if (now < weigh_at_ && change < std::max<size_t>(all / 128, size_t{256} << 10)) return;
   weigh_at_ = now + kWeighUs;
@@ -83,16 +85,17 @@ void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
   const std::vector<DbIndex> served = served_->NonEmptyDatabases();
   const std::vector<DbIndex> copied = copies_->NonEmptyDatabases();
   size_t garbage = all;
-  for (size_t i = served_->shard_index(); i < board_->partition_bytes.size(); i += shard_count) {
+  for (size_t i = served_->shard_index(); i < shared_state_->partition_bytes.size();
+       i += shard_count) {
     const PartitionId partition(static_cast<uint16_t>(i));
     size_t bytes = 0;
     for (const DbIndex db : served) bytes += served_->TableOf(db, partition)->data_bytes();
     for (const DbIndex db : copied) bytes += copies_->TableOf(db, partition)->data_bytes();
-    board_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
+    shared_state_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
     garbage -= std::min(garbage, bytes);
   }
   if (!copies_->has_garbage()) garbage = 0;
-  board_->garbage_bytes += garbage - std::exchange(garbage_bytes_, garbage);
+  shared_state_->garbage_bytes += garbage - std::exchange(garbage_bytes_, garbage);
 }
 
 }  // namespace torc::cluster

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cluster/ids.h"
-#include "node/node_board.h"
+#include "node/shared_node_state.h"
 #include "store/eviction.h"
 
 namespace torc::cluster {
@@ -31,8 +31,8 @@ class SharedEviction {
  public:
   // All must outlive it.
   SharedEviction(Eviction* eviction, const Keyspace* served, const Keyspace* copies,
-                 NodeBoard* board)
-      : eviction_(eviction), served_(served), copies_(copies), board_(board) {}
+                 SharedNodeState* shared_state)
+      : eviction_(eviction), served_(served), copies_(copies), shared_state_(shared_state) {}
 
   // That node has room for so many more bytes of this shard's keys. Its word lapses unless repeated.
   void Allow(NodeId node, int64_t room_bytes, MonoUs now);
@@ -54,7 +54,7 @@ class SharedEviction {
   Eviction* eviction_;
   const Keyspace* served_;
   const Keyspace* copies_;
-  NodeBoard* board_;
+  SharedNodeState* shared_state_;
   std::vector<Limit> limits_;
   size_t published_bytes_ = 0;
   size_t weighed_bytes_ = 0;

@@ -29,7 +29,7 @@ class WriteWindow {
   // `shared` must outlive it.
   explicit WriteWindow(SharedWindow* shared) : shared_(shared) {}
 
-  // A unit of this size was proposed; it was committed, or its reign has ended.
+  // A unit of this size was proposed; it was committed, or its term has ended.
   void Add(size_t unit_bytes) { unshared_[KindOf(unit_bytes)] += CostOf(unit_bytes); }
   void Remove(size_t unit_bytes) { unshared_[KindOf(unit_bytes)] -= CostOf(unit_bytes); }
   // Other shards see it: once for many units.

@@ -63,11 +63,11 @@ void ChangeHistory::Restart(Partition* partition, Mark from) {
   partition->is_in_unit = false;
 }
 
-void ChangeHistory::Add(PartitionId id, LogIndex index, const Entry& entry) {
+void ChangeHistory::Add(PartitionId id, LogIndex index, const LogEntry& entry) {
   Partition& partition = partitions_[id.value()];
   partition.seen = index;
   SharedBytes bytes;
-  if (entry.kind == Entry::Kind::kEffects) {
+  if (entry.kind == LogEntry::Kind::kEffects) {
     const bool goes_on = IsLaterPart(entry.payload);
     if (goes_on && !partition.is_in_unit) return Restart(&partition, {index, entry.term});
     const std::optional<std::string_view> unit = partition.parts.Add(entry.payload);
@@ -117,7 +117,7 @@ void ChangeHistory::Hold(PartitionId id, bool is_held) {
   partition.is_held = is_held;
 }
 
-void ChangeHistory::Recover(PartitionId id, LogIndex index, const Entry& entry) {
+void ChangeHistory::Recover(PartitionId id, LogIndex index, const LogEntry& entry) {
   if (!is_on()) return;
   const std::lock_guard lock(mutex_);
   Partition& partition = partitions_[id.value()];

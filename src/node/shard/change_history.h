@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "cluster/raft/replica.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "node/shard/unit_codec.h"
 
 namespace torc::cluster {
@@ -34,10 +34,10 @@ class ChangeHistory {
   // Whether this node has a whole copy, and so will get what follows.
   void Hold(PartitionId partition, bool is_held);
   // A committed entry, as the log on disk has it at the start.
-  void Recover(PartitionId partition, LogIndex index, const Entry& entry);
+  void Recover(PartitionId partition, LogIndex index, const LogEntry& entry);
 
   // --- Any thread
-  // As ClusterFace::ReadChanges.
+  // As ClusterInterface::ReadChanges.
   ChangesRead Read(std::string* place, const ChangeVisitor& visit) const;
   size_t size_bytes() const;
 
@@ -68,7 +68,7 @@ class ChangeHistory {
     std::vector<std::optional<Mark>> marks{};
   };
 
-  void Add(PartitionId id, LogIndex index, const Entry& entry);
+  void Add(PartitionId id, LogIndex index, const LogEntry& entry);
   void Restart(Partition* partition, Mark from);
   void Trim();
   // Appends some of the units behind `*mark`, which it sets if it is not. False at a gap.

@@ -31,7 +31,7 @@ class CopyReads {
     int64_t now_us = 0;
   };
 
-  // `sees_all`: a client does all over one connection (cluster-forward). Letters go to `out`, which
+  // `sees_all`: a client does all over one connection (cluster-forward). Messages go to `out`, which
   // must outlive the object.
   CopyReads(size_t partition_count, bool sees_all, std::vector<ToConsensus>* out)
       : sees_all_(sees_all), out_(out), copies_(partition_count) {}

@@ -36,8 +36,8 @@ class GroupTail {
     budget_->AddLeavingBytes(leaving_bytes);
     if (written_bytes > 0) window_->Add(written_bytes);
   }
-  // All units up to `number` are agreed on. `keyspace` frees their images.
-  void Agree(UnitNumber number, Keyspace* keyspace) {
+  // All units up to `number` are committed. `keyspace` frees their images.
+  void Commit(UnitNumber number, Keyspace* keyspace) {
     size_t count = 0;
     for (; count < units_.size() && units_[count].number <= number; ++count) {
       budget_->AddLeavingBytes(-units_[count].leaving_bytes);
@@ -61,7 +61,7 @@ class GroupTail {
   bool empty() const { return units_.empty(); }
   UnitNumber last() const { return units_.empty() ? 0 : units_.back().number; }
 
-  // The wait is over when the number is agreed on, or all copies have it, or the read of that number
+  // The wait is over when the number is committed, or all copies have it, or the read of that number
   // is confirmed.
   void AwaitUnit(UnitNumber number, GroupWait wait) { unit_waits_.push_back({number, wait}); }
   void AwaitAll(UnitNumber number, GroupWait wait) { all_waits_.push_back({number, wait}); }
@@ -79,7 +79,7 @@ class GroupTail {
   void ReleaseReads(UnitNumber number, const Met& met) {
     Release(&read_waits_, number, met);
   }
-  // The reign is over: nobody will know.
+  // The term is over: nobody will know.
   template <typename Failed>
   void FailAll(const Failed& failed) {
     for (Unit& unit : units_) LeaveWindow(&unit);

@@ -1,7 +1,7 @@
 #pragma once
 
 // Partitions whose requests wait, because another node is about to serve them: first until what was
-// executed here is agreed on, then until it is known who serves. Not for long: then the client is
+// executed here is committed, then until it is known who serves. Not for long: then the client is
 // told what there is to tell. A node that stops pauses all it leads at once.
 
 #include <algorithm>

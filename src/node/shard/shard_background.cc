@@ -17,7 +17,7 @@ constexpr size_t kReclaimItems = 200;
 }  // namespace
 
 void ShardGroups::ReleaseSpareRoom() {
-  ReleaseRoom(&letters_);
+  ReleaseRoom(&messages_);
   ReleaseRoom(&outgoing_);
   if (!saver_.busy()) saver_.ReleaseRoom();
   parts_.in->ReleaseRoom();
@@ -90,51 +90,51 @@ bool ShardGroups::Step() {
                          .number = checkpoint_number_,
                          .payload = result->ok() ? "" : result->status().message()});
   }
-  parts_.board->checkpoint_backlog_bytes = checkpoint_.backlog_bytes();
+  parts_.shared_state->checkpoint_backlog_bytes = checkpoint_.backlog_bytes();
   return more;
 }
 
 void ShardGroups::EveryTick() {
   const EngineOptions& options = *parts_.options;
-  parts_.board->settings.Set({.cluster = *parts_.live,
-                              .store = {.types = parts_.types,
-                                        .keyspace = options.keyspace,
-                                        .clock = ClockKindOf(options.eviction.policy),
-                                        .databases = options.command.databases},
-                              .memory_limit_bytes = MemoryLimitBytes(options),
-                              .machine_memory_bytes = options.machine_memory_bytes,
-                              .may_evict = parts_.shard->eviction().may_evict()});
+  parts_.shared_state->settings.Set({.cluster = *parts_.live,
+                                     .store = {.types = parts_.types,
+                                               .keyspace = options.keyspace,
+                                               .clock = ClockKindOf(options.eviction.policy),
+                                               .databases = options.command.databases},
+                                     .memory_limit_bytes = MemoryLimitBytes(options),
+                                     .machine_memory_bytes = options.machine_memory_bytes,
+                                     .may_evict = parts_.shard->eviction().may_evict()});
   const MonoUs now = parts_.now();
-  if (!picture_.founded || picture_.primaries.empty() || now < capacity_at_) return;
+  if (!cluster_map_.founded || cluster_map_.primaries.empty() || now < capacity_at_) return;
   capacity_at_ = now + kCapacityUs;
   const Eviction& eviction = *parts_.shard->services().eviction;
   const size_t limit = eviction.budget().limit_bytes();
   const size_t used = AllocatedBytes();
   const auto news =
-      capacity_.Look({.data_bytes_max = ClusterCapacity(picture_, limit),
+      capacity_.Look({.data_bytes_max = ClusterCapacity(cluster_map_, limit),
                       .node_bytes_max = limit,
                       .node_bytes = used - std::min(used, eviction.budget().uncounted_bytes()),
-                      .copies = picture_.copies,
+                      .copies = cluster_map_.copies,
                       .may_evict = eviction.may_evict()});
   if (!news.has_value()) return;
   Log(news->is_warning ? LogLevel::kWarning : LogLevel::kNotice, "Cluster: %s", news->text.c_str());
 }
 
 ClusterFigures ShardGroups::figures() const {
-  const NodeBoard& board = *parts_.board;
-  return {.messages_sent = board.frames_sent,
-          .messages_received = board.frames_received,
-          .partitions_moving = board.partitions_moving,
-          .partitions_lacking_copies = board.partitions_lacking,
+  const SharedNodeState& shared_state = *parts_.shared_state;
+  return {.messages_sent = shared_state.frames_sent,
+          .messages_received = shared_state.frames_received,
+          .partitions_moving = shared_state.partitions_moving,
+          .partitions_lacking_copies = shared_state.partitions_lacking,
           .write_copies = *parts_.write_copies,
-          .commands_forwarded = board.commands_forwarded,
-          .elections_won = board.elections_won,
-          .writes_given_up = board.writes_given_up,
-          .link_overflows = board.link_overflows,
-          .log_memory_bytes = board.log_memory_bytes,
-          .changes_memory_bytes = board.changes.size_bytes(),
-          .move = board.move.Get(),
-          .health = board.health.Get()};
+          .commands_forwarded = shared_state.commands_forwarded,
+          .elections_won = shared_state.elections_won,
+          .writes_given_up = shared_state.writes_given_up,
+          .link_overflows = shared_state.link_overflows,
+          .log_memory_bytes = shared_state.log_memory_bytes,
+          .changes_memory_bytes = shared_state.changes.size_bytes(),
+          .move = shared_state.move.Get(),
+          .health = shared_state.health.Get()};
 }
 
 }  // namespace torc::cluster

@@ -24,8 +24,8 @@ void ShardGroups::Install(PartitionId partition, LoadedPartition* loaded) {
   Keyspace& copies = copies_->keyspace();
   Group& group = GroupOf(partition);
   TORC_CHECK(!group.leading, "only copies are replaced");
-  // What was not agreed on is gone with the data it was about.
-  group.tail.Agree(UINT64_MAX, &copies);
+  // What was not committed is gone with the data it was about.
+  group.tail.Commit(UINT64_MAX, &copies);
   group.units.Clear();
   copies.DropPartition(copies.TakePartition(partition));
   if (loaded != nullptr) copies.PutPartition(partition, loaded->Take());
@@ -71,20 +71,20 @@ void ShardGroups::Apply(PartitionId partition, SharedBytes payload) {
   assembly.Clear();
 }
 
-void ShardGroups::Recover(ToShard letter) {
-  if (letter.kind != ToShard::Kind::kSeed) {
-    ShardGroups& owner = Of(letter.partition);
-    owner.Handle(letter);
+void ShardGroups::Recover(ToShard message) {
+  if (message.kind != ToShard::Kind::kSeed) {
+    ShardGroups& owner = Of(message.partition);
+    owner.Handle(message);
     // Nothing else frees what the log has dropped or replaced until the node serves.
     owner.copies().Reclaim(SIZE_MAX);
     return;
   }
-  parts_.board->former_leads.Recovered();  // only a member knows the seed from its disk
-  AdoptSeed(letter.number);
+  parts_.shared_state->former_leads.Recovered();  // only a member knows the seed from its disk
+  AdoptSeed(message.number);
 }
 
 void ShardGroups::EndRecovery() {
-  parts_.board->former_leads.Start(NowS());
+  parts_.shared_state->former_leads.Start(NowS());
   for (ShardGroups* groups : shards_) groups->Replay();
 }
 
@@ -110,7 +110,7 @@ void ShardGroups::AdoptSeed(uint64_t seed) {
     }
   }
   shards_.front()->EveryTick();
-  parts_.board->awaits_seed = false;
+  parts_.shared_state->awaits_seed = false;
 }
 
 void ShardGroups::Replay() {

@@ -25,10 +25,10 @@ constexpr std::string_view kFlushUnconfirmed =
 constexpr std::string_view kFlushAfterDrain =
     "ERR This node has just been drained: flush the nodes that lead its slots now";
 
-bool IsDrained(const ClusterPicture& picture) {
-  const auto self = std::ranges::find_if(picture.nodes, &ClusterNodeView::myself);
-  return self != picture.nodes.end() && (!self->member || self->status == "draining") &&
-         std::ranges::count(picture.primaries, self - picture.nodes.begin()) == 0;
+bool IsDrained(const ClusterMap& cluster_map) {
+  const auto self = std::ranges::find_if(cluster_map.nodes, &ClusterNodeView::myself);
+  return self != cluster_map.nodes.end() && (!self->member || self->status == "draining") &&
+         std::ranges::count(cluster_map.primaries, self - cluster_map.nodes.begin()) == 0;
 }
 
 bool IsFlushCall(const Command& command, Argv argv) {
@@ -43,10 +43,11 @@ bool IsFlushCall(const Command& command, Argv argv) {
 // cannot be told from one that wants the copy, so the read is made fresh, while there is a leader.
 CopyReads::Verdict ShardGroups::JudgeFormerLead(const CopyReads::Read& read) {
   const PartitionId partition = read.partition;
-  const bool awaits_heir = Of(partition).paused_.Has(partition) &&
-                           parts_.board->former_leads.WasJustLost(partition, NowS());
-  if (awaits_heir) return CopyReads::Verdict::kLater;
-  if (!PrimaryElsewhere(partition) || picture_.nodes[PrimaryOf(partition)].suspect) {
+  const bool awaits_transfer_target =
+      Of(partition).paused_.Has(partition) &&
+      parts_.shared_state->former_leads.WasJustLost(partition, NowS());
+  if (awaits_transfer_target) return CopyReads::Verdict::kLater;
+  if (!PrimaryElsewhere(partition) || cluster_map_.nodes[PrimaryOf(partition)].suspect) {
     return CopyReads::Verdict::kHere;
   }
   return copy_reads_.Await(read, read.came_us);
@@ -66,7 +67,7 @@ Route ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv
   const int64_t now_us = parts_.now().value();
   const int64_t since_us = came_us.value_or(now_us);
   Route route;
-  if (picture_.primaries.empty() && parts_.board->former_leads.has_recovered()) {
+  if (cluster_map_.primaries.empty() && parts_.shared_state->former_leads.has_recovered()) {
     route =
         now_us < since_us + kFlushPatienceUs ? kRetryRoute : Route::Refused(errors::kClusterDown);
   } else if (is_scan) {
@@ -86,12 +87,12 @@ Route ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv
 // The copies that the scan reads have all that was acknowledged before it began.
 Route ShardGroups::JudgeScan(Argv argv, int64_t came_us) {
   const std::optional<uint64_t> cursor = ParseScanCursor(argv[1]);
-  if (!cursor || picture_.primaries.empty()) return {};
-  FormerLeads& former = parts_.board->former_leads;
+  if (!cursor || cluster_map_.primaries.empty()) return {};
+  FormerLeads& former = parts_.shared_state->former_leads;
   const int64_t now_ms = parts_.shard->now().value();
   if (former.ScannedHere(now_ms / 1000)) {
     outgoing_.push_back({.kind = ToConsensus::Kind::kPublish, .payload = EncodeScanNotice()});
-    parts_.board->messages_out.Add(outgoing_.back().payload.size());
+    parts_.shared_state->messages_out.Add(outgoing_.back().payload.size());
   }
   const NodeCursor at(*cursor, static_cast<int>(groups_.size()), now_ms / 1000);
   const int64_t now_us = parts_.now().value();
@@ -109,10 +110,10 @@ Route ShardGroups::JudgeScan(Argv argv, int64_t came_us) {
   return route;
 }
 
-ClusterFace::Scanned ShardGroups::ScanOf(PartitionId partition, int64_t began_s) const {
+ClusterInterface::Scanned ShardGroups::ScanOf(PartitionId partition, int64_t began_s) const {
   ShardGroups& shard = Of(partition);
   if (GroupOf(partition).leading) return {.keyspace = &shard.parts_.shard->keyspace()};
-  const FormerLeads& former = parts_.board->former_leads;
+  const FormerLeads& former = parts_.shared_state->former_leads;
   if (!former.IsScanned(partition, began_s)) return {};
   if (shard.copy_reads_.current_us(partition) != CopyReads::kNoCopy) {
     return {.keyspace = &shard.copies()};
@@ -135,14 +136,15 @@ Route ShardGroups::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db,
     const PartitionId partition(static_cast<uint16_t>(i));
     if (GroupOf(partition).leading) {
       hands_over |= Of(partition).paused_.Has(partition);
-    } else if (!client.flushed[i] && parts_.board->former_leads.IsFlushed(partition, now_s)) {
+    } else if (!client.flushed[i] &&
+               parts_.shared_state->former_leads.IsFlushed(partition, now_s)) {
       handed_over.push_back(partition);
     }
   }
-  // A unit in the middle of a hand-over would end the reign, and the client's connection.
+  // A unit in the middle of a hand-over would end the term, and the client's connection.
   if (handed_over.empty()) return hands_over && !is_late ? kRetryRoute : Route();
   // Who tidies up such a node does not mean the cluster's keys.
-  if (IsDrained(picture_)) return Route::Refused(kFlushAfterDrain);
+  if (IsDrained(cluster_map_)) return Route::Refused(kFlushAfterDrain);
   if (is_late) return Route::Refused(kFlushUnconfirmed);
   for (const PartitionId partition : handed_over) client.flushed[partition.value()] = true;
   client.flush = std::make_shared<RemoteFlush>();

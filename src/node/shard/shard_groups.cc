@@ -18,17 +18,17 @@ namespace {
 // How long requests wait for a hand-over, or for an election, and for the name of who has taken
 // over. A replica gives up sooner.
 constexpr int64_t kPauseUs = 1'000'000;
-constexpr int64_t kHeirUs = 500'000;
+constexpr int64_t kTransferTargetUs = 500'000;
 // The same when it is known who takes over: that takes seconds on a machine that is overloaded.
-constexpr int64_t kKnownHeirUs = 5'000'000;
-// A slice of letters, and one while more and more of them wait.
-constexpr int64_t kLettersUs = 200;
-constexpr int64_t kLettersBehindUs = 1'000'000;
+constexpr int64_t kKnownTransferTargetUs = 5'000'000;
+// A slice of messages, and one while more and more of them wait.
+constexpr int64_t kMessagesUs = 200;
+constexpr int64_t kMessagesBehindUs = 1'000'000;
 // Of a turn's other work, unless a client's command is slow.
 constexpr int64_t kUsualTurnUs = 1'500;
-constexpr size_t kLettersPerLook = 16;
-constexpr size_t kLettersAhead = 8;
-constexpr size_t kBacklogLetters = 5'000;
+constexpr size_t kMessagesPerLook = 16;
+constexpr size_t kMessagesAhead = 8;
+constexpr size_t kBacklogMessages = 5'000;
 
 }  // namespace
 
@@ -46,7 +46,7 @@ ShardGroups::ShardGroups(Parts parts)
   tracking->AddFeed(&copies_ear_);
   Eviction& eviction = parts_.shard->eviction();
   for (Group& group : groups_) group.tail.Attach(&eviction.budget(), &window_);
-  // A unit in the middle of a hand-over would end the reign before its time.
+  // A unit in the middle of a hand-over would end the term before its time.
   eviction.set_spared([this](PartitionId partition) { return paused_.Has(partition); });
   copies_->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
@@ -74,12 +74,12 @@ ShardGroups::~ShardGroups() {
     copies().DropPartition(copies().TakePartition(PartitionId(static_cast<uint16_t>(i))));
   }
   keyspace.SetTwin(nullptr);
-  for (Group& group : groups_) group.tail.Agree(UINT64_MAX, &keyspace);
+  for (Group& group : groups_) group.tail.Commit(UINT64_MAX, &keyspace);
   copies_->Farewell(replay_session_);
   parts_.shard->services().process->tracking->RemoveFeed(&copies_ear_);
 }
 
-// --- Letters
+// --- Messages
 
 bool ShardGroups::BeginTurn() {
   std::unique_ptr<SlotFigures>& slots = parts_.shard->services().stats->slots;
@@ -87,60 +87,62 @@ bool ShardGroups::BeginTurn() {
   if (counts_slots != (slots != nullptr)) {
     slots = counts_slots ? std::make_unique<SlotFigures>() : nullptr;
   }
-  HandleLetters();
+  HandleMessages();
   if (std::exchange(checkpoint_waits_, false)) parts_.run_alone([this] { BeginCheckpoint(); });
   return TakeRelease();
 }
 
-void ShardGroups::RefillLetters() {
-  if (handled_ < letters_.size()) return;
-  letters_.clear();
+void ShardGroups::RefillMessages() {
+  if (handled_ < messages_.size()) return;
+  messages_.clear();
   handled_ = 0;
-  parts_.in->Take(&letters_);
+  parts_.in->Take(&messages_);
 }
 
 // Clients are served between slices. If they take long, so does the next slice: copies must keep up.
 // Time in which other threads had the core is no reason for that, nor is one slow turn among many.
-int64_t ShardGroups::LettersSliceUs() {
+int64_t ShardGroups::MessagesSliceUs() {
   constexpr int kSlowTurnsMin = 4;
-  if (letters_cut_at_cpu_us_ == 0) return kLettersUs;
-  const int64_t others_us = ThreadCpuUs() - letters_cut_at_cpu_us_;
+  if (messages_cut_at_cpu_us_ == 0) return kMessagesUs;
+  const int64_t others_us = ThreadCpuUs() - messages_cut_at_cpu_us_;
   const bool was_slow = others_us > kUsualTurnUs;
   slow_turns_ = static_cast<uint16_t>(slow_turns_ << 1 | (was_slow ? 1 : 0));
-  if (!was_slow || std::popcount(slow_turns_) < kSlowTurnsMin) return 2 * kLettersUs;
-  return std::min(4 * others_us, kLettersBehindUs);
+  if (!was_slow || std::popcount(slow_turns_) < kSlowTurnsMin) return 2 * kMessagesUs;
+  return std::min(4 * others_us, kMessagesBehindUs);
 }
 
-void ShardGroups::Prefetch(const ToShard& letter) const {
-  PrefetchBytes(&groups_[letter.partition.value()], sizeof(Group));
-  letter.unit.Prefetch();
+void ShardGroups::Prefetch(const ToShard& message) const {
+  PrefetchBytes(&groups_[message.partition.value()], sizeof(Group));
+  message.unit.Prefetch();
 }
 
-void ShardGroups::HandleLetters() {
+void ShardGroups::HandleMessages() {
   if (at_checkpoint_) return;
-  RefillLetters();
-  if (letters_.empty()) return;
+  RefillMessages();
+  if (messages_.empty()) return;
   copies_->BeginTurn();
   copies_->keyspace().SuspendExpiry(true);
   const MonoUs began = parts_.now();
-  const MonoUs end = began + LettersSliceUs();
+  const MonoUs end = began + MessagesSliceUs();
   uint64_t taken_bytes = 0;
-  while (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) {
-    if (handled_ + kLettersAhead < letters_.size()) Prefetch(letters_[handled_ + kLettersAhead]);
-    const ToShard::Kind kind = letters_[handled_].kind;
+  while (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) {
+    if (handled_ + kMessagesAhead < messages_.size())
+      Prefetch(messages_[handled_ + kMessagesAhead]);
+    const ToShard::Kind kind = messages_[handled_].kind;
     at_checkpoint_ = kind == ToShard::Kind::kCheckpoint;
-    taken_bytes += BacklogBytesOf(letters_[handled_]);
-    if (!at_checkpoint_) Handle(letters_[handled_++]);
+    taken_bytes += BacklogBytesOf(messages_[handled_]);
+    if (!at_checkpoint_) Handle(messages_[handled_++]);
     const bool is_quick = kind == ToShard::Kind::kApply || kind == ToShard::Kind::kCommitted;
-    if ((!is_quick || handled_ % kLettersPerLook == 0) && parts_.now() > end) break;
+    if ((!is_quick || handled_ % kMessagesPerLook == 0) && parts_.now() > end) break;
   }
   Replay();
   parts_.in->taken_bytes += taken_bytes;
-  if (letters_.size() > handled_ + kBacklogLetters) parts_.board->behind_at_us = began.value();
-  const bool is_behind = handled_ < letters_.size() && letters_.size() > kBacklogLetters;
-  letters_cut_at_cpu_us_ = is_behind ? ThreadCpuUs() : 0;
-  // The mailbox wakes the shard for its first letter only, which may have come meanwhile.
-  RefillLetters();
+  if (messages_.size() > handled_ + kBacklogMessages)
+    parts_.shared_state->behind_at_us = began.value();
+  const bool is_behind = handled_ < messages_.size() && messages_.size() > kBacklogMessages;
+  messages_cut_at_cpu_us_ = is_behind ? ThreadCpuUs() : 0;
+  // The mailbox wakes the shard for its first message only, which may have come meanwhile.
+  RefillMessages();
   HandOver();
   if (copies_ear_.has_pending()) parts_.run_alone([this] { copies_ear_.SendPending(); });
   if (at_checkpoint_ && parts_.shard->index() == 0) {
@@ -148,22 +150,22 @@ void ShardGroups::HandleLetters() {
   }
 }
 
-// All shards are this one's. What each has read of its letters, up to the one that asks, and what
+// All shards are this one's. What each has read of its messages, up to the one that asks, and what
 // it has proposed, up to its answer, is in the checkpoint.
 void ShardGroups::BeginCheckpoint() {
   std::vector<Keyspace*> all;
   for (ShardGroups* groups : shards_) {
-    // The first shard's letter leaves last: the others have theirs.
+    // The first shard's message leaves last: the others have theirs.
     while (!groups->at_checkpoint_) {
-      groups->HandleLetters();
-      if (groups->at_checkpoint_ || groups->handled_ == groups->letters_.size()) continue;
+      groups->HandleMessages();
+      if (groups->at_checkpoint_ || groups->handled_ == groups->messages_.size()) continue;
       checkpoint_waits_ = true;
       return;
     }
     all.push_back(&groups->parts_.shard->keyspace());
     all.push_back(&groups->copies_->keyspace());
   }
-  const ToShard& asked = letters_[handled_];
+  const ToShard& asked = messages_[handled_];
   checkpoint_number_ = asked.number;
   const bool begun = checkpoint_.Begin(all, asked.payloads[0]);
   for (ShardGroups* groups : shards_) {
@@ -175,30 +177,30 @@ void ShardGroups::BeginCheckpoint() {
     groups->HandOver();
   }
   // What came behind the request has waited: replies may depend on it.
-  HandleLetters();
+  HandleMessages();
   for (ShardGroups* groups : shards_) {
     if (groups == this) continue;
     parts_.shard->services().router->Notify(groups->parts_.shard->index(),
-                                            [groups] { groups->HandleLetters(); });
+                                            [groups] { groups->HandleMessages(); });
   }
 }
 
-void ShardGroups::Handle(ToShard& letter) {
-  const PartitionId partition = letter.partition;
-  if (letter.kind == ToShard::Kind::kApply) return Apply(partition, std::move(letter.unit));
+void ShardGroups::Handle(ToShard& message) {
+  const PartitionId partition = message.partition;
+  if (message.kind == ToShard::Kind::kApply) return Apply(partition, std::move(message.unit));
   Replay();
   Group& group = GroupOf(partition);
   Keyspace& copies = copies_->keyspace();
-  switch (letter.kind) {
+  switch (message.kind) {
     case ToShard::Kind::kApply:
       return;  // seen to above
     case ToShard::Kind::kClear:
       copy_reads_.SetCurrent(partition, CopyReads::kNoCopy);
       [[fallthrough]];
     case ToShard::Kind::kInstall:
-      return Install(partition, letter.loaded.get());
+      return Install(partition, message.loaded.get());
     case ToShard::Kind::kLead:
-      return Lead(partition, letter.term);
+      return Lead(partition, message.term);
     case ToShard::Kind::kPause:
       if (!group.leading) return;
       paused_.Pause(partition, parts_.now() + kPauseUs);
@@ -211,44 +213,44 @@ void ShardGroups::Handle(ToShard& letter) {
     case ToShard::Kind::kUndoAfter:
       TORC_CHECK(!group.leading, "nothing is taken back within a reign");
       saver_.GiveUp(partition);
-      if (IsPlanted(DriverBug::kUndoSkipped)) return group.tail.Agree(UINT64_MAX, &copies);
-      return group.tail.UndoAfter(letter.number, &copies);
+      if (IsPlanted(DriverBug::kUndoSkipped)) return group.tail.Commit(UINT64_MAX, &copies);
+      return group.tail.UndoAfter(message.number, &copies);
     case ToShard::Kind::kCommitted:
-      return Agree(partition, letter.number);
+      return Commit(partition, message.number);
     case ToShard::Kind::kKeptByAll:
-      return group.tail.ReleaseAll(letter.number, [this](GroupWait wait) { Met(wait); });
+      return group.tail.ReleaseAll(message.number, [this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kReadsDone:
-      return group.tail.ReleaseReads(letter.number, [this](GroupWait wait) { Met(wait); });
+      return group.tail.ReleaseReads(message.number, [this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kSave:
     case ToShard::Kind::kSaveSome:
     case ToShard::Kind::kSaveNoMore:
-      return saver_.Handle(letter, parts_.options->eviction.policy);
+      return saver_.Handle(message, parts_.options->eviction.policy);
     case ToShard::Kind::kCurrent:
-      return copy_reads_.SetCurrent(partition, letter.number == 0
+      return copy_reads_.SetCurrent(partition, message.number == 0
                                                    ? CopyReads::kAgeUnknown
-                                                   : static_cast<int64_t>(letter.number));
+                                                   : static_cast<int64_t>(message.number));
     case ToShard::Kind::kFlush:
-      return parts_.run_alone([=, this, term = letter.term, number = letter.number,
-                               db = letter.db] { FlushForOther(partition, term, number, db); });
+      return parts_.run_alone([=, this, term = message.term, number = message.number,
+                               db = message.db] { FlushForOther(partition, term, number, db); });
     default:
-      return HandleForNode(letter);
+      return HandleForNode(message);
   }
 }
 
-void ShardGroups::HandleForNode(ToShard& letter) {
-  switch (letter.kind) {
+void ShardGroups::HandleForNode(ToShard& message) {
+  switch (message.kind) {
     case ToShard::Kind::kRoom:
-      return shared_eviction_.Allow(NodeId(letter.term.value()),
-                                    static_cast<int64_t>(letter.number), parts_.now());
+      return shared_eviction_.Allow(NodeId(message.term.value()),
+                                    static_cast<int64_t>(message.number), parts_.now());
     case ToShard::Kind::kMessage:
-      return TakeMessage(letter.payloads);
+      return TakeMessage(message.payloads);
     case ToShard::Kind::kText:
-      return parts_.run_alone([this, change = std::move(*letter.change)] { FollowText(change); });
+      return parts_.run_alone([this, change = std::move(*message.change)] { FollowText(change); });
     case ToShard::Kind::kTextKept:
-      parts_.board->text_kept_at_us = parts_.now().value();
-      return EndTexts(letter.number, true);
+      parts_.shared_state->text_kept_at_us = parts_.now().value();
+      return EndTexts(message.number, true);
     case ToShard::Kind::kTextFailed:
-      return EndTexts(letter.number, false);
+      return EndTexts(message.number, false);
     case ToShard::Kind::kMayWrite:
     case ToShard::Kind::kMayPublish:
       may_publish_ = true;
@@ -257,12 +259,12 @@ void ShardGroups::HandleForNode(ToShard& letter) {
       return available_.Release([this](GroupWait wait) { Met(wait); });
     case ToShard::Kind::kSeed:
       awaits_seed_ = true;
-      return parts_.run_alone([this, seed = letter.number] { AdoptSeed(seed); });
+      return parts_.run_alone([this, seed = message.number] { AdoptSeed(seed); });
     case ToShard::Kind::kFlushDone:
       return copy_reads_.NoteNews();
-    case ToShard::Kind::kPicture:
-      picture_ = std::move(*letter.picture);
-      if (!picture_.primaries.empty()) ++picture_count_;
+    case ToShard::Kind::kClusterMap:
+      cluster_map_ = std::move(*message.cluster_map);
+      if (!cluster_map_.primaries.empty()) ++cluster_map_count_;
       if (copy_reads_.waiting()) copy_reads_.NoteNews();
       available_.NotePolicy(parts_.shard->index(), shards_.size());
       ++role_changes_;
@@ -282,7 +284,7 @@ Status ShardGroups::LoadBase(const std::string& path) {
 
 void ShardGroups::Lead(PartitionId partition, Term term) {
   Group& group = GroupOf(partition);
-  TORC_CHECK(!group.leading && group.tail.empty(), "a reign begins with what is agreed on");
+  TORC_CHECK(!group.leading && group.tail.empty(), "a reign begins with what is committed");
   Keyspace& served = parts_.shard->keyspace();
   const size_t before_bytes = served.data_bytes();
   served.PutPartition(partition, copies_->keyspace().TakePartition(partition));
@@ -292,7 +294,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   ++role_changes_;
   group.term = term;
   group.first_slot = SlotsOf(partition, static_cast<int>(groups_.size())).first;
-  group.agreed = group.proposed;  // what an earlier reign of ours had left open was given up
+  group.committed = group.proposed;  // what an earlier term of ours had left open was given up
   group.units.Clear();
   paused_.Resume(partition);
 }
@@ -304,7 +306,7 @@ void ShardGroups::Follow(PartitionId partition) {
     const size_t before_bytes = served.data_bytes();
     Keyspace::PartitionData data = served.TakePartition(partition);
     shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.data_bytes()));
-    parts_.board->former_leads.Lost(
+    parts_.shared_state->former_leads.Lost(
         partition, data.empty() ? FormerLeads::Keys::kNone : FormerLeads::Keys::kSome, NowS());
     copies_->keyspace().PutPartition(partition, std::move(data));
     copy_reads_.SetCurrent(partition, CopyReads::kAgeUnknown);
@@ -312,7 +314,8 @@ void ShardGroups::Follow(PartitionId partition) {
     ++role_changes_;
     // After a hand-over there will be one, however slowly its vote comes to the disk.
     const Loss loss = paused_.Has(partition) ? Loss::kHandedOver : Loss::kDeposed;
-    paused_.Pause(partition, parts_.now() + (loss == Loss::kHandedOver ? kKnownHeirUs : kHeirUs));
+    paused_.Pause(partition, parts_.now() + (loss == Loss::kHandedOver ? kKnownTransferTargetUs
+                                                                       : kTransferTargetUs));
     parts_.run_alone([this, partition, loss] { EndListening(partition, loss); });
     group.tail.FailAll([this](GroupWait wait) { Failed(wait); });
   }
@@ -326,15 +329,16 @@ void ShardGroups::AwaitPrimaries() {
     const bool is_served = groups_[i].leading || PrimaryElsewhere(partition);
     const bool was_served = std::exchange(groups_[i].served, is_served);
     if (is_served || !was_served || paused_.Has(partition)) continue;
-    const bool is_heir = PrimaryOf(partition) != ClusterPicture::kNobody;
-    paused_.Pause(partition, parts_.now() + (is_heir ? kKnownHeirUs : kPauseUs));
+    const bool is_transfer_target = PrimaryOf(partition) != ClusterMap::kNobody;
+    paused_.Pause(partition,
+                  parts_.now() + (is_transfer_target ? kKnownTransferTargetUs : kPauseUs));
   }
 }
 
-void ShardGroups::Agree(PartitionId partition, UnitNumber number) {
+void ShardGroups::Commit(PartitionId partition, UnitNumber number) {
   Group& group = GroupOf(partition);
-  group.agreed = std::max(group.agreed, number);
-  group.tail.Agree(number, &parts_.shard->keyspace());
+  group.committed = std::max(group.committed, number);
+  group.tail.Commit(number, &parts_.shard->keyspace());
   group.tail.ReleaseUnits(number, [this](GroupWait wait) { Met(wait); });
 }
 
@@ -381,7 +385,7 @@ void ShardGroups::Failed(GroupWait wait) {
 void ShardGroups::TouchUnsettled() {
   std::erase_if(unsettled_, [this](PartitionId partition) {
     Group& group = GroupOf(partition);
-    group.listed = group.leading && group.proposed > group.agreed;
+    group.listed = group.leading && group.proposed > group.committed;
     return !group.listed;
   });
   for (const PartitionId partition : unsettled_) touched_.Add(partition);
@@ -393,7 +397,8 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   if (is_told) TouchUnsettled();
   // Before the reply to CONFIG SET, and before any read that goes by it.
   const bool reads_by_lease = parts_.options->reads_by_lease;
-  if (parts_.board->reads_by_lease != reads_by_lease) parts_.board->reads_by_lease = reads_by_lease;
+  if (parts_.shared_state->reads_by_lease != reads_by_lease)
+    parts_.shared_state->reads_by_lease = reads_by_lease;
   if (touched_.list().empty() && shared_.empty() && !available_.awaits()) return 0;
   const MonoUs now = parts_.now();
   // Without a lease the group is asked whether this node leads. That it agrees on a unit is no proof:
@@ -402,11 +407,11 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   touched_.EraseIf([&](PartitionId partition) {
     const Group& group = GroupOf(partition);
     const bool has_lease = (reads_by_lease || touched_.awaited(partition) == WriteCopies::kOne) &&
-                           parts_.board->LeaseHolds(partition, now);
+                           parts_.shared_state->LeaseHolds(partition, now);
     if (group.leading && !has_lease) unproven.push_back(partition);
     const bool is_enough = has_lease && (touched_.awaited(partition) == WriteCopies::kOne ||
                                          IsPlanted(DriverBug::kReplyBeforeCommit));
-    return !group.leading || group.proposed <= group.agreed || is_enough;
+    return !group.leading || group.proposed <= group.committed || is_enough;
   });
   const ShardAvailable::Awaited awaited = available_.TakeAwaited();
   const bool awaits_batch = awaited.batch != 0;
@@ -432,7 +437,7 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   return ticket | CommitWaits::kTicketBit;
 }
 
-// The group has not agreed on its last unit yet.
+// The group has not committed its last unit yet.
 void ShardGroups::AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait) {
   Group& group = GroupOf(partition);
   if (awaited != WriteCopies::kAll) return group.tail.AwaitUnit(group.proposed, wait);
@@ -448,7 +453,7 @@ void ShardGroups::HoldServed(Session& session) {
   };
   const auto home = std::find_if(shards_.begin(), shards_.end(), is_home);
   const Group& group = GroupOf(last_changed_);
-  if (home == shards_.end() || !group.leading || group.proposed == group.agreed) return;
+  if (home == shards_.end() || !group.leading || group.proposed == group.committed) return;
   const uint64_t ticket = (*home)->waits_.Open(1);
   AwaitGroup(last_changed_, WriteCopies::kMost, {(*home)->parts_.shard->index(), ticket});
   session.replies.HoldNew(ticket | CommitWaits::kTicketBit);
@@ -459,11 +464,12 @@ void ShardGroups::HoldServed(Session& session) {
 void ShardGroups::Publish(std::string_view channel, std::string_view message) {
   outgoing_.push_back(
       {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
-  parts_.board->messages_out.Add(outgoing_.back().payload.size());
+  parts_.shared_state->messages_out.Add(outgoing_.back().payload.size());
 }
 
 void ShardGroups::TakeMessage(const std::vector<std::string>& channel_and_message) {
-  parts_.board->messages_in.Remove(channel_and_message[0].size() + channel_and_message[1].size());
+  parts_.shared_state->messages_in.Remove(channel_and_message[0].size() +
+                                          channel_and_message[1].size());
   PublishToAll(parts_.shard->services(), ChannelKind::kChannel, channel_and_message[0],
                channel_and_message[1]);
 }

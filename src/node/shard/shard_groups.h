@@ -23,7 +23,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/cluster/commit_waits.h"
 #include "command/reply_queue.h"
 #include "command/tracking.h"
@@ -33,7 +33,6 @@
 #include "node/link_proof.h"
 #include "node/memory/capacity_watch.h"
 #include "node/memory/shared_eviction.h"
-#include "node/node_board.h"
 #include "node/shard/call_slot.h"
 #include "node/shard/copy_reads.h"
 #include "node/shard/group_tail.h"
@@ -42,6 +41,7 @@
 #include "node/shard/touched_partitions.h"
 #include "node/shard/unit_codec.h"
 #include "node/shard_link.h"
+#include "node/shared_node_state.h"
 #include "node/transfer/move_slices.h"
 #include "node/transfer/partition_saver.h"
 #include "resp/request_batch.h"
@@ -49,7 +49,7 @@
 
 namespace torc::cluster {
 
-class ShardGroups final : public EffectSink, public ClusterFace, public BackgroundWork {
+class ShardGroups final : public EffectSink, public ClusterInterface, public BackgroundWork {
  public:
   struct Parts {
     Shard* shard = nullptr;
@@ -65,7 +65,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
     Mailbox<ToShard>* in = nullptr;
     Mailbox<ToConsensus>* out = nullptr;
     std::function<void()> wake_consensus = {};
-    NodeBoard* board = nullptr;
+    SharedNodeState* shared_state = nullptr;
     const LinkProof* link_proof = nullptr;
     AvailableNode* available = nullptr;
     std::function<MonoUs()> now = {};  // the clock of the leases
@@ -105,9 +105,9 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void HandOver();
   // Before shards that were borrowed are given back.
   void EndBorrow();
-  // Whether letters could be handled that were not, or what they asked for could go on.
-  bool HasLetters() const {
-    return (handled_ < letters_.size() && !at_checkpoint_ && !MustWait(letters_[handled_])) ||
+  // Whether messages could be handled that were not, or what they asked for could go on.
+  bool HasMessages() const {
+    return (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) ||
            checkpoint_waits_ ||
            (saver_.busy() && !move_slices_.is_spread() && !parts_.shard->keyspace().locks_keys());
   }
@@ -118,19 +118,19 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   ShardAvailable& available() { return available_; }
 
   // --- For commands that other nodes have to run (loop/forward/node_forwarder.h)
-  // Who leads a slot, as a place in the picture's nodes; kNobody: that is not known.
+  // Who leads a slot, as a place in the cluster map's nodes; kNobody: that is not known.
   uint16_t PrimaryOf(int slot) const { return PrimaryOf(PartitionOfSlot(slot)); }
   uint64_t role_changes() const { return role_changes_; }  // counts changes in who leads what
 
   // --- Recovery, before there are clients: committed units and states go into the copies. Of the
   // first shard, for all.
-  void Recover(ToShard letter);
+  void Recover(ToShard message);
   void EndRecovery();
   Status LoadBase(const std::string& path);
   // Does what a client of another node did; later on, too.
   void FollowText(const SharedChange& change);
 
-  // --- ClusterFace
+  // --- ClusterInterface
   Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
   std::string_view Redirection(const Session& session, const Route& route) override;
   bool AdmitsRead(Session& session, PartitionId partition) override;
@@ -140,20 +140,20 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   int ListAvailable(DbIndex db, int slot, size_t count_goal,
                     std::vector<std::string>* keys) override;
   ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const override {
-    return parts_.board->changes.Read(place, visit);
+    return parts_.shared_state->changes.Read(place, visit);
   }
   bool ReadCopy(Session& session, Argv argv) override;
   Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
   void HoldServed(Session& session) override;
   std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
   void Publish(std::string_view channel, std::string_view message) override;
-  const ClusterPicture& picture() const override { return picture_; }
+  const ClusterMap& cluster_map() const override { return cluster_map_; }
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const override;
   void Share(ClusterText kind, std::string_view name, std::optional<std::string> text) override;
   bool HasJustFollowed(ClusterText kind, std::string_view name) const override;
   ClusterSession& SessionOf(Session& session) override;
-  void Ask(ClusterWish wish) override;
-  std::vector<ClusterLinkView> links() const override { return parts_.board->links.Get(); }
+  void Ask(AdminRequest admin_request) override;
+  std::vector<ClusterLinkView> links() const override { return parts_.shared_state->links.Get(); }
   ClusterFigures figures() const override;
   std::string LinkChallenge(const Session& session) const override {
     return parts_.link_proof->Challenge(session.id);
@@ -178,12 +178,12 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
  private:
   struct Group {
     std::atomic<bool> leading = false;  // others read it
-    bool served = true;                 // here or elsewhere, by the last picture
+    bool served = true;                 // here or elsewhere, by the last cluster map
     bool listed = false;                // in unsettled_
     int first_slot = 0;                 // stands for any of the partition
     Term term;
     UnitNumber proposed = 0;  // the last unit
-    UnitNumber agreed = 0;
+    UnitNumber committed = 0;
     GroupTail tail;
     UnitAssembly units;
   };
@@ -211,21 +211,21 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
       visit(*shards_[keyspace->shard_index()]);
     }
   }
-  void Handle(ToShard& letter);
-  void HandleForNode(ToShard& letter);  // one that is about no partition
-  // Handles letters up to the next that asks for a checkpoint, or has to wait.
-  void HandleLetters();
-  void RefillLetters();
-  int64_t LettersSliceUs();
-  void Prefetch(const ToShard& letter) const;
+  void Handle(ToShard& message);
+  void HandleForNode(ToShard& message);  // one that is about no partition
+  // Handles messages up to the next that asks for a checkpoint, or has to wait.
+  void HandleMessages();
+  void RefillMessages();
+  int64_t MessagesSliceUs();
+  void Prefetch(const ToShard& message) const;
   // A partition stays here while a command uses its keys that lets others run in its middle.
-  bool MustWait(const ToShard& letter) const;
+  bool MustWait(const ToShard& message) const;
   void BeginCheckpoint();
   void Lead(PartitionId partition, Term term);
   void Follow(PartitionId partition);
   // Requests for partitions that have just lost their primary wait for the next one.
   void AwaitPrimaries();
-  void Agree(PartitionId partition, UnitNumber number);
+  void Commit(PartitionId partition, UnitNumber number);
   void AdoptSeed(uint64_t seed);  // with all shards
   void Install(PartitionId partition, LoadedPartition* loaded);
   // Runs committed units on the copies: many at a time, whatever partitions they are about.
@@ -268,7 +268,7 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   void FlushForOther(PartitionId partition, Term term, UnitNumber number,
                      std::optional<DbIndex> db);
   int64_t NowS() const { return parts_.clock->WallMs() / 1000; }
-  // --- shard_texts.cc
+  // --- shard_metadata.cc
   void EndTexts(UnitNumber number, bool is_kept);
 
   // A reply of the other shard's client, or of an own one, waits no more; or waits in vain.
@@ -283,20 +283,20 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   ShardCheckpoint checkpoint_;
   UnitNumber checkpoint_number_ = 0;
   std::vector<Group> groups_;  // by partition
-  std::vector<ToShard> letters_;
-  size_t handled_ = 0;                 // of letters_
-  int64_t letters_cut_at_cpu_us_ = 0;  // 0: not many of them wait
-  uint16_t slow_turns_ = 0;            // a bit for each of the last such turns
+  std::vector<ToShard> messages_;
+  size_t handled_ = 0;                  // of messages_
+  int64_t messages_cut_at_cpu_us_ = 0;  // 0: not many of them wait
+  uint16_t slow_turns_ = 0;             // a bit for each of the last such turns
   MonoUs release_room_at_{INT64_MIN};
-  bool at_checkpoint_ = false;     // the next letter asks for one: all shards wait for the instant
-  bool awaits_seed_ = false;       // letters wait until all shards have the cluster's seed
+  bool at_checkpoint_ = false;     // the next message asks for one: all shards wait for the instant
+  bool awaits_seed_ = false;       // messages wait until all shards have the cluster's seed
   bool checkpoint_waits_ = false;  // until another shard can handle what came before it
   std::vector<ToConsensus> outgoing_;
   PartitionSaver saver_{&parts_.shard->keyspace(), &copies_->keyspace(), &outgoing_};
   MoveSlices move_slices_;
   SharedEviction shared_eviction_{&parts_.shard->eviction(), &parts_.shard->keyspace(), &copies(),
-                                  parts_.board};
-  WriteWindow window_{&parts_.board->window};
+                                  parts_.shared_state};
+  WriteWindow window_{&parts_.shared_state->window};
   CopyReads copy_reads_{groups_.size(), parts_.forwards, &outgoing_};
   CommitWaits waits_;
   UndoLog undo_;
@@ -304,16 +304,16 @@ class ShardGroups final : public EffectSink, public ClusterFace, public Backgrou
   PartitionId last_changed_;                       // by a command that ran here
   WriteCopies write_copies_ = WriteCopies::kMost;  // wanted by the client whose command runs
   TouchedPartitions touched_{groups_.size()};      // since the last EndRun
-  std::vector<PartitionId> unsettled_;             // may have units that are not agreed on
+  std::vector<PartitionId> unsettled_;             // may have units that are not committed
   std::vector<UnitNumber> shared_;                 // texts, since the last EndRun
   std::vector<std::pair<UnitNumber, GroupWait>> text_waits_;  // until the cluster has them
   bool follows_text_ = false;
   std::map<std::string, MonoUs, std::less<>> followed_texts_;  // the first shard's, for all
   PausedPartitions paused_;
-  ClusterPicture picture_;
-  std::atomic<uint64_t> picture_count_ = 0;  // of those with slots; other shards read it
-  ShardAvailable available_{
-      {parts_.available, &picture_, parts_.write_copies, parts_.forwards, parts_.wake_consensus}};
+  ClusterMap cluster_map_;
+  std::atomic<uint64_t> cluster_map_count_ = 0;  // of those with slots; other shards read it
+  ShardAvailable available_{{parts_.available, &cluster_map_, parts_.write_copies, parts_.forwards,
+                             parts_.wake_consensus}};
   CapacityWatch capacity_;  // the first shard's, for all
   MonoUs capacity_at_{INT64_MIN};
   std::string redirect_;

@@ -87,7 +87,7 @@ PartitionId ShardGroups::PartitionOfSlot(int slot) const {
 
 bool ShardGroups::AdmitsRead(Session& session, PartitionId partition) {
   const Group& group = groups_[partition.value()];
-  const bool is_usual = group.leading && paused_.empty() && picture_.policy == nullptr &&
+  const bool is_usual = group.leading && paused_.empty() && cluster_map_.policy == nullptr &&
                         (session.forward_round == 0 || !HasRefused(session)) && !session.forwards &&
                         !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return false;
@@ -127,8 +127,8 @@ Route ShardGroups::RouteOf(Session& session, const Command& command, Argv argv,
                                                                    : session.write_copies;
   if (!fits) return Route::Refused(errors::kCrossSlot);
   if (slot == kNoSlot) {
-    const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate);
-    if (publishes && !session.visiting && parts_.board->messages_out.is_full()) return kRetryRoute;
+    const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
+    if (publishes && parts_.shared_state->messages_out.is_full()) return kRetryRoute;
     if (command.spec.name == "readonly") ClusterPartOf(session, parts_).said_readonly = true;
     if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
       const Route route = JudgeWholeNode(session, command, argv, came_us);
@@ -152,8 +152,8 @@ Route ShardGroups::RouteOf(Session& session, const Command& command, Argv argv,
   if (MayGrow(session, command) && !session.visiting && GroupOf(partition).leading) {
     const size_t bytes = runs_queue ? session.transaction->allocated_bytes() : BytesOf(argv);
     const size_t limit_bytes = parts_.shard->eviction().budget().limit_bytes();
-    if (limit_bytes != 0 && bytes > limit_bytes && command.Has(kDenyOom))
-      return Route::Refused(errors::kOom);
+    const bool never_fits = limit_bytes != 0 && bytes > limit_bytes;
+    if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);
     if (!window_.Admits(bytes)) return kRetryRoute;
   }
   if (!command.Has(kReadonly)) NoteWrite(session, partition, write_copies_, parts_);
@@ -162,11 +162,11 @@ Route ShardGroups::RouteOf(Session& session, const Command& command, Argv argv,
     // What else reads, too: a script, a transaction.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
     const bool only_writes = command.Has(kWrite) && write_copies_ == WriteCopies::kOne;
-    if (Holds(partition))
-      touched_.Add(partition, only_writes ? WriteCopies::kOne : WriteCopies::kMost);
+    const WriteCopies copies = only_writes ? WriteCopies::kOne : WriteCopies::kMost;
+    if (Holds(partition)) touched_.Add(partition, copies);
     return {};
   }
-  if (!PrimaryElsewhere(partition) && picture_count_ < Of(partition).picture_count_) {
+  if (!PrimaryElsewhere(partition) && cluster_map_count_ < Of(partition).cluster_map_count_) {
     // The partition's shard has heard who leads now, and this one is about to.
     copy_reads_.RetryAt(parts_.now().value() + CopyReads::kPatienceUs);
     return kRetryRoute;
@@ -185,7 +185,7 @@ Route ShardGroups::JudgeElsewhere(Session& session, const Command& command,
     // A library that was just loaded here is still on its way to the node that runs the call.
     const int64_t now_us = parts_.now().value();
     if (!shared_.empty() || !text_waits_.empty() ||
-        now_us < parts_.board->text_kept_at_us + kTextSpreadsUs) {
+        now_us < parts_.shared_state->text_kept_at_us + kTextSpreadsUs) {
       copy_reads_.RetryAt(now_us + kTextSpreadsUs / 10);
       return kRetryRoute;
     }
@@ -202,7 +202,7 @@ Route ShardGroups::JudgeElsewhere(Session& session, const Command& command,
   const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
   const bool may_be_misled =
       client.said_readonly && session.reads.copies == ReadCopies::kOne &&
-      parts_.board->former_leads.MisleadsClient(partition, session.created_unix_ms / 1000);
+      parts_.shared_state->former_leads.MisleadsClient(partition, session.created_unix_ms / 1000);
   if (session.reads_copy && (!takes_any || may_be_misled)) {
     const int64_t now_us = parts_.now().value();
     const CopyReads::Read read{partition, level, current_us, came_us.value_or(now_us), now_us};
@@ -286,27 +286,28 @@ void ShardGroups::NoteRefused(const Session& session) {
 }
 
 uint16_t ShardGroups::PrimaryOf(PartitionId partition) const {
-  if (picture_.primaries.empty()) return ClusterPicture::kNobody;
-  const uint16_t primary = picture_.primaries[partition.value()];
-  const bool is_there = primary != ClusterPicture::kNobody && !picture_.nodes[primary].failed;
-  return is_there ? primary : ClusterPicture::kNobody;
+  if (cluster_map_.primaries.empty()) return ClusterMap::kNobody;
+  const uint16_t primary = cluster_map_.primaries[partition.value()];
+  const bool is_there = primary != ClusterMap::kNobody && !cluster_map_.nodes[primary].failed;
+  return is_there ? primary : ClusterMap::kNobody;
 }
 
 bool ShardGroups::PrimaryElsewhere(PartitionId partition) const {
   const uint16_t primary = PrimaryOf(partition);
-  return primary != ClusterPicture::kNobody && !picture_.nodes[primary].myself;
+  return primary != ClusterMap::kNobody && !cluster_map_.nodes[primary].myself;
 }
 
 Route ShardGroups::Elsewhere(PartitionId partition) const {
-  if (picture_.primaries.empty()) return Route::Refused(errors::kClusterDown);
+  if (cluster_map_.primaries.empty()) return Route::Refused(errors::kClusterDown);
   return PrimaryElsewhere(partition) ? Route::Redirect(PrimaryOf(partition))
                                      : Route{.kind = Route::Kind::kNoLeader};
 }
 
 std::string_view ShardGroups::Redirection(const Session& session, const Route& route) {
-  WriteMoved(route.slot, picture_.nodes[route.node], session, picture_.endpoint_type, &redirect_);
+  WriteMoved(route.slot, cluster_map_.nodes[route.node], session, cluster_map_.endpoint_type,
+             &redirect_);
   // Seldom written: all shards share the line.
-  if (!parts_.board->has_redirected) parts_.board->has_redirected = true;
+  if (!parts_.shared_state->has_redirected) parts_.shared_state->has_redirected = true;
   return redirect_;
 }
 

@@ -39,12 +39,12 @@ void ShardGroups::DropTouches() {
   available_.Exchange({});
 }
 
-bool ShardGroups::MustWait(const ToShard& letter) const {
+bool ShardGroups::MustWait(const ToShard& message) const {
   if (awaits_seed_) return true;
-  const bool moves = letter.kind == ToShard::Kind::kSave ||
-                     letter.kind == ToShard::Kind::kSaveSome ||
-                     letter.kind == ToShard::Kind::kPause || letter.kind == ToShard::Kind::kFollow;
-  return moves && GroupOf(letter.partition).leading && parts_.shard->keyspace().locks_keys();
+  const bool moves =
+      message.kind == ToShard::Kind::kSave || message.kind == ToShard::Kind::kSaveSome ||
+      message.kind == ToShard::Kind::kPause || message.kind == ToShard::Kind::kFollow;
+  return moves && GroupOf(message.partition).leading && parts_.shard->keyspace().locks_keys();
 }
 
 }  // namespace torc::cluster

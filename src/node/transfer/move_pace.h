@@ -2,7 +2,7 @@
 
 // MovePace: how fast partitions may be sent, so that clients hardly notice. A move competes with
 // them for cores, disks and links, here and at other nodes; whichever is short shows in how long a
-// write takes to be agreed on. So one write at a time is timed, and while they take much longer than
+// write takes to be committed. So one write at a time is timed, and while they take much longer than
 // usual the rate falls.
 //
 // Pure: the time comes in.
@@ -25,7 +25,7 @@ class MovePace {
   bool Ends(GroupId group, LogIndex committed) const {
     return timed_.has_value() && timed_->group == group && timed_->index <= committed;
   }
-  // The write is agreed on.
+  // The write is committed.
   void End(MonoUs now);
 
   struct Sight {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "cluster/ids.h"
-#include "command/cluster/cluster_face.h"
+#include "command/cluster/cluster_interface.h"
 
 namespace torc::cluster {
 

@@ -68,22 +68,22 @@ bool PartitionSaver::has_work() const {
   return !std::ranges::all_of(saves_, &Save::waits);
 }
 
-void PartitionSaver::Handle(const ToShard& letter, EvictionPolicy policy) {
-  if (letter.number > last_number_) return Begin(letter, policy);
-  const auto save = std::ranges::find(saves_, letter.number, &Save::number);
+void PartitionSaver::Handle(const ToShard& message, EvictionPolicy policy) {
+  if (message.number > last_number_) return Begin(message, policy);
+  const auto save = std::ranges::find(saves_, message.number, &Save::number);
   if (save == saves_.end()) return;
   (*save)->waits = false;
-  if (letter.kind != ToShard::Kind::kSaveNoMore) return;
+  if (message.kind != ToShard::Kind::kSaveNoMore) return;
   (*save)->records.Abandon();
   saves_.erase(save);
 }
 
-void PartitionSaver::Begin(const ToShard& letter, EvictionPolicy policy) {
-  const PartitionId partition = letter.partition;
-  const UnitNumber number = last_number_ = letter.number;
+void PartitionSaver::Begin(const ToShard& message, EvictionPolicy policy) {
+  const PartitionId partition = message.partition;
+  const UnitNumber number = last_number_ = message.number;
   Save& save =
       *saves_.emplace_back(std::make_unique<Save>(served_, partition, number, AccessOf(policy)));
-  save.in_stretches = letter.kind == ToShard::Kind::kSaveSome;
+  save.in_stretches = message.kind == ToShard::Kind::kSaveSome;
   Buffer head;
   WriteRdbHeader({}, {}, &head);
   RdbWriter writer(&head, {.compress = false});

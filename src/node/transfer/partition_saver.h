@@ -20,7 +20,7 @@ namespace torc::cluster {
 
 class PartitionSaver {
  public:
-  // A partition is in one of the two keyspaces, and changes only in `served`. Letters go to `out`.
+  // A partition is in one of the two keyspaces, and changes only in `served`. Messages go to `out`.
   // All must outlive the saver.
   PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out);
   ~PartitionSaver();
@@ -28,8 +28,8 @@ class PartitionSaver {
   PartitionSaver& operator=(const PartitionSaver&) = delete;
 
   // A kSave, kSaveSome or kSaveNoMore. A new number marks the instant, as a kSaveBegan says; one
-  // kSaved follows each letter that asks.
-  void Handle(const ToShard& letter, EvictionPolicy policy);
+  // kSaved follows each message that asks.
+  void Handle(const ToShard& message, EvictionPolicy policy);
   // A unit has changed the partition. A flush ends its saves without a state.
   void NoteUnit(PartitionId partition, std::span<const UndoImage> images);
   // It changes in some other way: its saves end without a state.
@@ -45,7 +45,7 @@ class PartitionSaver {
 
  private:
   struct Save;
-  void Begin(const ToShard& letter, EvictionPolicy policy);
+  void Begin(const ToShard& message, EvictionPolicy policy);
   const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
   void Walk(Save* save);
   // Records, until there are enough for a piece of the state; and a part of these into the piece.

@@ -194,7 +194,7 @@ PULSES = {
 def main():
     for folder, files in (("gossip_codec_fuzz", MESSAGES), ("wire_frame_fuzz", FRAMES),
                           ("gossip_step_fuzz", STEPS), ("topology_codec_fuzz", TOPOLOGY),
-                          ("pulse_codec_fuzz", PULSES),
+                          ("coalesced_heartbeat_codec_fuzz", PULSES),
                           ("../../bus/corpus/frame_stream_fuzz", STREAMS)):
         os.makedirs(os.path.join(HERE, folder), exist_ok=True)
         for name, data in files.items():

@@ -24,8 +24,8 @@ TEST_CASE("a learner that alone has the newest log stands, and the group lives o
   cluster.Isolate(first);
   REQUIRE(cluster.Change(first, kPromote4) == Result::kOk);
   // The second reaches nobody but the learner with its entries, and is gone for good.
-  cluster.loses = [](const Message& message) {
-    return message.kind == Message::Kind::kAppend && message.to.node != NodeId(4);
+  cluster.loses = [](const RaftMessage& message) {
+    return message.kind == RaftMessage::Kind::kAppend && message.to.node != NodeId(4);
   };
   uint64_t second = 0;
   for (int i = 0; i < 1000 && second == 0; ++i) {
@@ -65,8 +65,8 @@ TEST_CASE("nodes that answer slowly find a primary, too, and a candidate's patie
   }
 }
 
-Message FromPrimary(Message::Kind kind, uint64_t birth) {
-  Message message;
+RaftMessage FromPrimary(RaftMessage::Kind kind, uint64_t birth) {
+  RaftMessage message;
   message.kind = kind;
   message.group = GroupId(1);
   message.from = {NodeId(1), Incarnation(1), 0};
@@ -78,9 +78,9 @@ Message FromPrimary(Message::Kind kind, uint64_t birth) {
 TEST_CASE("a replica that begins anew does not take its former self's writes for its own") {
   GroupTable table(NodeId(4), Incarnation(1), {.durability = Durability::kOs}, 1);
   const MonoUs now(10'000'000);
-  Message append = FromPrimary(Message::Kind::kAppend, 1);
+  RaftMessage append = FromPrimary(RaftMessage::Kind::kAppend, 1);
   for (int i = 0; i < 10; ++i) {
-    append.entries.push_back({Term(1), Entry::Kind::kEffects, {}, {}, "x"});
+    append.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, {}, "x"});
     table.Receive(append, now);
   }
   const WriteSeq former_last = table.output()->writes.back().seq;
@@ -98,11 +98,11 @@ TEST_CASE("an acknowledgement waits until the term it is given in is kept") {
   recovered.self = {NodeId(4), Incarnation(1), 0};
   recovered.term = Term(1);
   recovered.checkpoint.membership.voters = {{NodeId(1), Incarnation(1), 0}, recovered.self};
-  recovered.entries.push_back({Term(1), Entry::Kind::kEffects, {}, {}, "x"});
+  recovered.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, {}, "x"});
   MonoUs now(10'000'000);
   Replica replica(GroupId(1), {.durability = Durability::kDisk}, recovered, 1, now);
   Output out;
-  Message heartbeat = FromPrimary(Message::Kind::kHeartbeat, 0);
+  RaftMessage heartbeat = FromPrimary(RaftMessage::Kind::kHeartbeat, 0);
   heartbeat.term = Term(3);
   heartbeat.index = LogIndex(1);
   heartbeat.index_term = Term(1);
@@ -184,13 +184,13 @@ TEST_CASE("lost acknowledgements do not close the window once a heartbeat tells 
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   const uint64_t other = primary % 3 + 1;
   cluster.Run(200'000);
-  cluster.loses = [&](const Message& message) {
-    return message.kind == Message::Kind::kAppendReply && message.from.node == NodeId(other);
+  cluster.loses = [&](const RaftMessage& message) {
+    return message.kind == RaftMessage::Kind::kAppendReply && message.from.node == NodeId(other);
   };
   cluster.Propose(primary, "a");
   cluster.Propose(primary, "b");
   cluster.Run(100'000);
-  REQUIRE(cluster.at(primary).reign().MatchOf(cluster.at(other).self()) ==
+  REQUIRE(cluster.at(primary).leader_state().MatchOf(cluster.at(other).self()) ==
           cluster.at(primary).log().last_index());
   cluster.Propose(primary, "c");
   CHECK(cluster.at(other).log().last_index() == cluster.at(primary).log().last_index());
@@ -207,7 +207,7 @@ TEST_CASE(
   for (size_t i = 0; i < kEntries; ++i) cluster.Propose(primary, "x");
   cluster.Run(2 * ReplicaOptions().election_us);
   size_t longest = 0;
-  cluster.loses = [&](const Message& message) {
+  cluster.loses = [&](const RaftMessage& message) {
     longest = std::max(longest, message.entries.size());
     return false;
   };
@@ -216,7 +216,7 @@ TEST_CASE(
   REQUIRE(cluster.Primary() == primary);
   CHECK(cluster.at(other).log().last_index() == cluster.at(primary).log().last_index());
   CHECK(longest <= kEntries / 4);
-  cluster.loses = [&](const Message& message) { return message.from.node == NodeId(other); };
+  cluster.loses = [&](const RaftMessage& message) { return message.from.node == NodeId(other); };
   for (int i = 0; i < 3; ++i) cluster.Propose(primary, "y");
   CHECK(cluster.at(other).log().last_index() == cluster.at(primary).log().last_index());
 }
@@ -226,9 +226,9 @@ TEST_CASE("over a link slower than the wait for an answer, entries are hardly se
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   const uint64_t other = primary % 3 + 1;
   cluster.Run(200'000);
-  std::deque<Message> link;
+  std::deque<RaftMessage> link;
   size_t sent = 0;
-  cluster.loses = [&](const Message& message) {
+  cluster.loses = [&](const RaftMessage& message) {
     if (message.to.node != NodeId(other)) return false;
     sent += message.entries.size();
     link.push_back(message);
@@ -253,24 +253,25 @@ TEST_CASE("over a link slower than the wait for an answer, entries are hardly se
 TEST_CASE("a member that has the log is not sent a state because a first message was lost") {
   TinyCluster cluster(3, 0, {.log_entries_kept = 0});
   const uint64_t first = cluster.RunUntilAnyPrimary();
-  const uint64_t heir = first % 3 + 1;
-  const uint64_t other = heir % 3 + 1;
+  const uint64_t transfer_target = first % 3 + 1;
+  const uint64_t other = transfer_target % 3 + 1;
   for (int i = 0; i < 10; ++i) cluster.Propose(first, "x");
   cluster.Run(200'000);
-  Replica& next = cluster.at(heir);
-  next.CheckpointTaken(next.committed(), cluster.now(), cluster.table(heir).output());
+  Replica& next = cluster.at(transfer_target);
+  next.CheckpointTaken(next.committed(), cluster.now(), cluster.table(transfer_target).output());
   cluster.Settle();
   cluster.stopped.insert(first);
   cluster.Restart(other);  // it has no checkpoint: all is in its log
-  cluster.loses = [&](const Message& message) { return !message.entries.empty(); };
-  while (cluster.at(heir).role() != Role::kPrimary && cluster.at(other).role() != Role::kPrimary) {
+  cluster.loses = [&](const RaftMessage& message) { return !message.entries.empty(); };
+  while (cluster.at(transfer_target).role() != Role::kPrimary &&
+         cluster.at(other).role() != Role::kPrimary) {
     cluster.Run(GroupTable::kTickUs);
   }
-  REQUIRE(cluster.at(heir).role() == Role::kPrimary);
+  REQUIRE(cluster.at(transfer_target).role() == Role::kPrimary);
   cluster.Run(600'000);
   cluster.loses = nullptr;
   cluster.Run(600'000);
-  CHECK(cluster.at(heir).Established());
+  CHECK(cluster.at(transfer_target).Established());
   CHECK(cluster.states_sent == 0);
 }
 
@@ -279,20 +280,20 @@ TEST_CASE("a silent group is not woken by who is no member") {
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(2'500'000);
   REQUIRE(cluster.at(primary).quiescent());
-  Message doubt;
-  doubt.kind = Message::Kind::kPreVoteRequest;
-  doubt.group = TinyCluster::kGroup;
-  doubt.from = {NodeId(9), Incarnation(1), 1};
-  doubt.term = Term(50);
-  doubt.index_term = Term(50);
+  RaftMessage lost_tail;
+  lost_tail.kind = RaftMessage::Kind::kPreVoteRequest;
+  lost_tail.group = TinyCluster::kGroup;
+  lost_tail.from = {NodeId(9), Incarnation(1), 1};
+  lost_tail.term = Term(50);
+  lost_tail.index_term = Term(50);
   for (uint64_t node = 1; node <= 3; ++node) {
-    doubt.to = cluster.at(node).self();
-    cluster.table(node).Receive(doubt, cluster.now());
+    lost_tail.to = cluster.at(node).self();
+    cluster.table(node).Receive(lost_tail, cluster.now());
     CHECK(cluster.at(node).quiescent());
   }
-  doubt.from = cluster.at(primary % 3 + 1).self();
-  doubt.to = cluster.at(primary).self();
-  cluster.table(primary).Receive(doubt, cluster.now());
+  lost_tail.from = cluster.at(primary % 3 + 1).self();
+  lost_tail.to = cluster.at(primary).self();
+  cluster.table(primary).Receive(lost_tail, cluster.now());
   CHECK_FALSE(cluster.at(primary).quiescent());
 }
 

@@ -24,7 +24,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   TinyCluster cluster(3);
   const uint64_t old_primary = cluster.RunUntilAnyPrimary();
   cluster.Isolate(old_primary);
-  cluster.Propose(old_primary, "never agreed on", Acks::kOne);
+  cluster.Propose(old_primary, "never committed", Acks::kOne);
   CHECK(cluster.at(old_primary).state().applied > cluster.at(old_primary).committed());
   cluster.Run(4'000'000);
   CHECK(cluster.at(old_primary).Dirty());
@@ -35,7 +35,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   cluster.Heal();
   cluster.Run(2'000'000);
   REQUIRE(cluster.lost.size() == 1);
-  CHECK(cluster.lost[0].entry.payload == "never agreed on");
+  CHECK(cluster.lost[0].entry.payload == "never committed");
   REQUIRE_FALSE(cluster.steps[old_primary].empty());
   CHECK(cluster.steps[old_primary][0].kind == StoreStep::Kind::kReload);
   CHECK(cluster.at(old_primary).state().applied == cluster.at(new_primary).committed());
@@ -50,14 +50,14 @@ TEST_CASE("entries of an old term are not committed by counting copies") {
   recovered.checkpoint.membership.voters = {{NodeId(1), Incarnation(1), 0},
                                             {NodeId(2), Incarnation(1), 0},
                                             {NodeId(3), Incarnation(1), 0}};
-  recovered.entries.push_back({Term(2), Entry::Kind::kEffects, {}, {}, "old"});
+  recovered.entries.push_back({Term(2), LogEntry::Kind::kEffects, {}, {}, "old"});
   Output out;
   MonoUs now(10'000'000);
   Replica replica(GroupId(1), {}, recovered, 1, now);
   now += 3'000'000;
   replica.Tick(now, true, &out);
-  const auto reply = [&](Message::Kind kind, uint64_t from) {
-    Message message;
+  const auto reply = [&](RaftMessage::Kind kind, uint64_t from) {
+    RaftMessage message;
     message.kind = kind;
     message.group = GroupId(1);
     message.from = {NodeId(from), Incarnation(1), 0};
@@ -66,12 +66,12 @@ TEST_CASE("entries of an old term are not committed by counting copies") {
     message.yes = true;
     return message;
   };
-  replica.Receive(reply(Message::Kind::kPreVoteReply, 2), now, &out);
-  replica.Receive(reply(Message::Kind::kVoteReply, 2), now, &out);
+  replica.Receive(reply(RaftMessage::Kind::kPreVoteReply, 2), now, &out);
+  replica.Receive(reply(RaftMessage::Kind::kVoteReply, 2), now, &out);
   replica.Persisted(out.writes.back().seq, Durability::kDisk, now, &out);
   REQUIRE(replica.role() == Role::kPrimary);
   replica.Persisted(out.writes.back().seq, Durability::kDisk, now, &out);
-  Message kept = reply(Message::Kind::kAppendReply, 2);
+  RaftMessage kept = reply(RaftMessage::Kind::kAppendReply, 2);
   kept.index = LogIndex(1);
   replica.Receive(kept, now, &out);
   CHECK(replica.committed() == LogIndex(0));
@@ -336,8 +336,8 @@ TEST_CASE("a restarted voter keeps the promise that it may have made") {
   const uint64_t voter = primary % 3 + 1;
   const uint64_t rival = voter % 3 + 1;
   cluster.Restart(voter);
-  Message message;
-  message.kind = Message::Kind::kVoteRequest;
+  RaftMessage message;
+  message.kind = RaftMessage::Kind::kVoteRequest;
   message.group = TinyCluster::kGroup;
   message.from = cluster.at(rival).self();
   message.to = cluster.at(voter).self();
@@ -356,14 +356,15 @@ TEST_CASE("after a hand-over the old primary answers nothing by lease") {
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(200'000);
-  const uint64_t heir = primary % 3 + 1;
+  const uint64_t transfer_target = primary % 3 + 1;
   const Term term = cluster.at(primary).term();
-  CHECK(cluster.at(primary).Transfer(cluster.at(heir).self(), cluster.now()) == Result::kOk);
+  CHECK(cluster.at(primary).Transfer(cluster.at(transfer_target).self(), cluster.now()) ==
+        Result::kOk);
   CHECK(cluster.at(primary).CanPropose() == Result::kTransferring);
   cluster.table(primary).Flush(&cluster.at(primary), cluster.now());
   CHECK_FALSE(cluster.at(primary).LeaseStillHolds(term, cluster.now()));
   cluster.Settle();
-  CHECK(cluster.Primary() == heir);
+  CHECK(cluster.Primary() == transfer_target);
 }
 
 TEST_CASE(
@@ -371,27 +372,30 @@ TEST_CASE(
   TinyCluster cluster(3, 0, {.pause_first = true});
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(200'000);
-  const uint64_t heir = primary % 3 + 1;
-  CHECK(cluster.at(primary).Transfer(cluster.at(heir).self(), cluster.now()) == Result::kOk);
+  const uint64_t transfer_target = primary % 3 + 1;
+  CHECK(cluster.at(primary).Transfer(cluster.at(transfer_target).self(), cluster.now()) ==
+        Result::kOk);
   const Token during = cluster.Propose(primary, "x");
   CHECK(cluster.Primary() == primary);
   CHECK(cluster.ResultOf(during) == Result::kOk);
-  cluster.at(primary).reign().PausedForHandOver();
+  cluster.at(primary).leader_state().PausedForHandOver();
   CHECK(cluster.at(primary).CanPropose() == Result::kTransferring);
   cluster.table(primary).Flush(&cluster.at(primary), cluster.now());
   cluster.Settle();
-  CHECK(cluster.Primary() == heir);
+  CHECK(cluster.Primary() == transfer_target);
 }
 
 TEST_CASE("a hand-over that nobody pauses for is given up, and the primary goes on") {
   TinyCluster cluster(3, 0, {.pause_first = true});
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(200'000);
-  const uint64_t heir = primary % 3 + 1;
-  CHECK(cluster.at(primary).Transfer(cluster.at(heir).self(), cluster.now()) == Result::kOk);
+  const uint64_t transfer_target = primary % 3 + 1;
+  CHECK(cluster.at(primary).Transfer(cluster.at(transfer_target).self(), cluster.now()) ==
+        Result::kOk);
   cluster.Run(700'000);
   CHECK(cluster.Primary() == primary);
-  CHECK(cluster.at(primary).Transfer(cluster.at(heir).self(), cluster.now()) == Result::kOk);
+  CHECK(cluster.at(primary).Transfer(cluster.at(transfer_target).self(), cluster.now()) ==
+        Result::kOk);
 }
 
 TEST_CASE("a group without requests falls silent, holds no lease, and wakes when asked") {
@@ -399,10 +403,10 @@ TEST_CASE("a group without requests falls silent, holds no lease, and wakes when
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(2'500'000);
   for (uint64_t node = 1; node <= 3; ++node) CHECK(cluster.at(node).quiescent());
-  const uint64_t parcels = cluster.parcels;
+  const uint64_t batches = cluster.batches;
   const Term term = cluster.at(primary).term();
   cluster.Run(60'000'000);
-  CHECK(cluster.parcels == parcels);
+  CHECK(cluster.batches == batches);
   CHECK(cluster.at(primary).term() == term);
   CHECK_FALSE(cluster.at(primary).LeaseStillHolds(term, cluster.now()));
   const Token token = cluster.Read(primary, 1);
@@ -464,7 +468,7 @@ TEST_CASE("a cut that swallowed an acknowledgement is not taken for a slow link 
     TinyCluster cluster(3);
     const uint64_t primary = cluster.RunUntilAnyPrimary();
     const uint64_t away = primary % 3 + 1;
-    cluster.loses = [&](const Message& message) { return message.from.node == NodeId(away); };
+    cluster.loses = [&](const RaftMessage& message) { return message.from.node == NodeId(away); };
     cluster.Propose(primary, "arrives");
     cluster.loses = nullptr;
     cluster.Cut(primary, away);
@@ -500,20 +504,20 @@ TEST_CASE("what survives a crash depends on the level and on what crashed") {
 TEST_CASE("heartbeats of many groups travel together") {
   Membership membership;
   for (uint64_t n = 1; n <= 3; ++n) membership.voters.push_back({NodeId(n), Incarnation(1), 0});
-  std::vector<Message> messages;
+  std::vector<RaftMessage> messages;
   for (uint32_t group = 0; group < 100; ++group) {
     for (uint64_t to : {2, 3}) {
-      Message message;
-      message.kind = Message::Kind::kHeartbeat;
+      RaftMessage message;
+      message.kind = RaftMessage::Kind::kHeartbeat;
       message.group = GroupId(group);
       message.to = membership.voters[to - 1];
       messages.push_back(message);
     }
   }
-  const std::vector<Parcel> parcels = Bundle(&messages);
-  REQUIRE(parcels.size() == 2);
-  CHECK(parcels[0].messages.size() == 100);
-  CHECK(parcels[1].messages.size() == 100);
+  const std::vector<MessageBatch> batches = Bundle(&messages);
+  REQUIRE(batches.size() == 2);
+  CHECK(batches[0].messages.size() == 100);
+  CHECK(batches[1].messages.size() == 100);
 }
 
 }  // namespace

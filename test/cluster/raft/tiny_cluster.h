@@ -19,7 +19,7 @@ class TinyCluster {
  public:
   static constexpr GroupId kGroup{1};
 
-  // `voters` founding voters on nodes 1..voters, and spare nodes after them.
+  // `voters` first voters on nodes 1..voters, and spare nodes after them.
   // `witness`: which of the voters has no data; 0: none.
   explicit TinyCluster(uint64_t voters, uint64_t spares = 0, ReplicaOptions options = {},
                        uint64_t witness = 0)
@@ -148,18 +148,18 @@ class TinyCluster {
     Settle();
   }
 
-  std::set<uint64_t> stopped;                 // nodes whose process does not run
-  std::set<uint64_t> slow_disks;              // nodes whose writes stay in memory
-  std::function<bool(const Message&)> loses;  // messages that do not arrive, if set
-  int64_t delay_us = 0;                       // of each message
-  bool hold_states = false;                   // whole states stay on their way
+  std::set<uint64_t> stopped;                     // nodes whose process does not run
+  std::set<uint64_t> slow_disks;                  // nodes whose writes stay in memory
+  std::function<bool(const RaftMessage&)> loses;  // messages that do not arrive, if set
+  int64_t delay_us = 0;                           // of each message
+  bool hold_states = false;                       // whole states stay on their way
   std::vector<SnapshotSend> held_states;
   int states_sent = 0;
-  std::map<uint64_t, Outcome> outcomes;
+  std::map<uint64_t, RequestOutcome> outcomes;
   std::vector<LostEntry> lost;
   std::map<uint64_t, std::vector<StoreStep>> steps;  // per node, all of them
   std::map<uint64_t, LogIndex> published;            // per node: CommitAdvance
-  uint64_t parcels = 0;
+  uint64_t batches = 0;
 
  private:
   struct Node {
@@ -168,7 +168,7 @@ class TinyCluster {
   };
   struct Sent {
     MonoUs arrives_at;
-    Message message;
+    RaftMessage message;
   };
 
   void Boot(uint64_t node, Incarnation incarnation) {
@@ -190,10 +190,10 @@ class TinyCluster {
     for (const LostEntry& entry : output.lost) lost.push_back(entry);
     for (const StoreStep& step : output.store_steps) steps[id].push_back(step);
     for (const CommitAdvance& advance : output.commits) published[id] = advance.committed;
-    for (const Outcome& outcome : output.outcomes) outcomes[outcome.token.value()] = outcome;
-    std::vector<Message> bundled = output.messages;
-    parcels += Bundle(&bundled).size();
-    for (const Message& message : output.messages) {
+    for (const RequestOutcome& outcome : output.outcomes) outcomes[outcome.token.value()] = outcome;
+    std::vector<RaftMessage> bundled = output.messages;
+    batches += Bundle(&bundled).size();
+    for (const RaftMessage& message : output.messages) {
       const bool is_lost =
           cut_.contains({id, message.to.node.value()}) || (loses && loses(message));
       if (!is_lost) wire_.push_back({now_ + delay_us, message});

@@ -26,8 +26,8 @@ struct Trio : TinyCluster {
   }
   // The other copy gets no entries; its primary still hears from it.
   void StarveOther() {
-    loses = [this](const Message& message) {
-      return message.kind == Message::Kind::kAppend && message.to.node == NodeId(other);
+    loses = [this](const RaftMessage& message) {
+      return message.kind == RaftMessage::Kind::kAppend && message.to.node == NodeId(other);
     };
   }
   uint64_t primary = 0;
@@ -78,8 +78,8 @@ TEST_CASE("a witness serves nobody while it leads") {
   trio.Propose(trio.primary, "x");
   trio.stopped = {trio.primary};
   // The copy hears the witness, and cannot answer.
-  trio.loses = [](const Message& message) {
-    return message.from.node == NodeId(kWitness) && message.kind == Message::Kind::kAppend;
+  trio.loses = [](const RaftMessage& message) {
+    return message.from.node == NodeId(kWitness) && message.kind == RaftMessage::Kind::kAppend;
   };
   for (int i = 0; i < 500 && trio.at(kWitness).role() != Role::kPrimary; ++i) {
     trio.Run(GroupTable::kTickUs);
@@ -229,21 +229,22 @@ TEST_CASE("a membership with witnesses survives its bytes, and one without has t
 }
 
 TEST_CASE("a witness is told where to begin by one membership, and nothing else") {
-  Message begin;
-  begin.kind = Message::Kind::kBegin;
+  RaftMessage begin;
+  begin.kind = RaftMessage::Kind::kBegin;
   begin.from = MemberOn(1);
   begin.to = MemberOn(3);
   begin.index = LogIndex(7);
   const auto arrives = [&] {
     std::string bytes;
-    EncodeParcel({NodeId(1), NodeId(3), {begin}}, &bytes);
-    const auto parcel = DecodeParcel(NodeId(1), NodeId(3), bytes);
-    return parcel.has_value() && parcel->messages.at(0) == begin;
+    EncodeBatch({NodeId(1), NodeId(3), {begin}}, &bytes);
+    const auto batch = DecodeBatch(NodeId(1), NodeId(3), bytes);
+    return batch.has_value() && batch->messages.at(0) == begin;
   };
   CHECK_FALSE(arrives());
-  begin.entries = {{Term(1), Entry::Kind::kEffects, {}, {}, "x"}};
+  begin.entries = {{Term(1), LogEntry::Kind::kEffects, {}, {}, "x"}};
   CHECK_FALSE(arrives());
-  begin.entries = {{Term(1), Entry::Kind::kMembership, {}, {}, EncodeMembership(TwoAndWitness())}};
+  begin.entries = {
+      {Term(1), LogEntry::Kind::kMembership, {}, {}, EncodeMembership(TwoAndWitness())}};
   CHECK(arrives());
   begin.entries.push_back(begin.entries[0]);
   CHECK_FALSE(arrives());

@@ -1,4 +1,4 @@
-// Founding under random loss, duplication, reordering, crashes and lost disks: whatever happens, no
+// Bootstrap under random loss, duplication, reordering, crashes and lost disks: whatever happens, no
 // two clusters are ever founded side by side.
 #include "cluster/topology/topology_bootstrap.h"
 

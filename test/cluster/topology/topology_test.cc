@@ -1,4 +1,4 @@
-// The topology: commands and epochs, founding a cluster once, voters over zones, followers, and
+// The topology: commands and epochs, bootstrapping a cluster once, voters over zones, followers, and
 // dead nodes.
 #include <doctest/doctest.h>
 
@@ -315,7 +315,7 @@ TEST_CASE("a later edit of the list locks nobody out") {
   CHECK(founders.DoneCount() == 3);
 }
 
-TEST_CASE("a second founding over a cluster is refused") {
+TEST_CASE("a second bootstrap over a cluster is refused") {
   Founders founders(3);
   founders.Run(3);
   founders.states[0] = {};  // the leader comes back with an empty disk and another draw
@@ -329,7 +329,7 @@ TEST_CASE("a second founding over a cluster is refused") {
   CHECK(founders.complaints[0].find("not founded over") != std::string::npos);
 }
 
-TEST_CASE("a leader that forgets between promise and founding cannot found twice") {
+TEST_CASE("a leader that forgets between promise and bootstrap cannot found twice") {
   Founders founders(3);
   founders.down = {2};
   founders.Run(2);  // founder 1 has promised cluster 100

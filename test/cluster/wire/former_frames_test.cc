@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "cluster/gossip/gossip_codec.h"
 #include "cluster/health/node_report.h"
-#include "cluster/raft/pulse.h"
+#include "cluster/raft/coalesced_heartbeat.h"
 #include "cluster/topology/topology_codec.h"
 #include "cluster/wire/node_codec.h"
 #include "cluster/wire/replication_codec.h"
@@ -26,24 +26,24 @@ constexpr size_t kEchoAt = 44;
 
 bool UnderstandsReplication(const FrameHead& head, std::string_view payload) {
   switch (const auto content = static_cast<PayloadContent>(payload.front()); content) {
-    case PayloadContent::kParcel:
-      return DecodeParcel(head.sender, head.receiver, payload).has_value();
+    case PayloadContent::kBatch:
+      return DecodeBatch(head.sender, head.receiver, payload).has_value();
     case PayloadContent::kBootstrap:
       return DecodeBootstrap(payload).has_value();
     case PayloadContent::kTopologyQuestion:
       return DecodeTopologyQuestion(payload).has_value();
     case PayloadContent::kTopologyAnswer:
       return DecodeTopologyAnswer(payload).has_value();
-    case PayloadContent::kWish:
-      return DecodeWish(payload).has_value();
+    case PayloadContent::kProposal:
+      return DecodeProposal(payload).has_value();
     case PayloadContent::kTopologyTransfer:
       return DecodeTransfer(head.sender, head.receiver, payload).has_value();
-    case PayloadContent::kDoubts:
+    case PayloadContent::kMembershipCheck:
       return DecodeGroupMembers(content, head.sender, payload).has_value();
     case PayloadContent::kFormerMembers:
       return DecodeGroupMembers(content, head.receiver, payload).has_value();
-    case PayloadContent::kPulse:
-      return DecodePulse(payload).has_value();
+    case PayloadContent::kCoalescedHeartbeat:
+      return DecodeCoalescedHeartbeat(payload).has_value();
     case PayloadContent::kReport:
       return DecodeReport(payload).has_value();
     case PayloadContent::kRecoveryOrders:

@@ -1,4 +1,4 @@
-// What nodes say to one another beside parcels, and that the second writer of the formats
+// What nodes say to one another beside batches, and that the second writer of the formats
 // (corpus/make_corpus.py) agrees with the first.
 #include "cluster/wire/node_codec.h"
 
@@ -45,22 +45,23 @@ TEST_CASE("bytes written from FORMAT.md alone are understood, and written the sa
     EncodeBootstrap(*message, &again);
     CHECK(again == Corpus(name));
   }
-  std::string wish;
-  EncodeWish(*DecodeWish(Corpus("wish")), &wish);
-  CHECK(wish == Corpus("wish"));
+  std::string proposal;
+  EncodeProposal(*DecodeProposal(Corpus("wish")), &proposal);
+  CHECK(proposal == Corpus("wish"));
   std::string transfer;
   EncodeTransfer(*DecodeTransfer(NodeId(1), NodeId(2), Corpus("transfer")), &transfer);
   CHECK(transfer == Corpus("transfer"));
   std::string doubts;
-  const auto doubted = DecodeGroupMembers(PayloadContent::kDoubts, NodeId(1), Corpus("doubts"));
-  EncodeGroupMembers(PayloadContent::kDoubts, *doubted, &doubts);
+  const auto doubted =
+      DecodeGroupMembers(PayloadContent::kMembershipCheck, NodeId(1), Corpus("doubts"));
+  EncodeGroupMembers(PayloadContent::kMembershipCheck, *doubted, &doubts);
   CHECK(doubts == Corpus("doubts"));
 }
 
 TEST_CASE("what nodes say is refused when it is cut short, longer, or of another kind") {
   const auto is_read = [](const std::string& bytes) {
-    return DecodeWish(bytes).has_value() ||
-           DecodeGroupMembers(PayloadContent::kDoubts, NodeId(1), bytes).has_value() ||
+    return DecodeProposal(bytes).has_value() ||
+           DecodeGroupMembers(PayloadContent::kMembershipCheck, NodeId(1), bytes).has_value() ||
            DecodeGroupMembers(PayloadContent::kFormerMembers, NodeId(1), bytes).has_value();
   };
   for (const char* name : {"wish", "doubts", "former_members"}) {
@@ -71,7 +72,7 @@ TEST_CASE("what nodes say is refused when it is cut short, longer, or of another
   }
   std::string far = Corpus("wish");
   far[1] = 4;
-  CHECK_FALSE(DecodeWish(far).has_value());
+  CHECK_FALSE(DecodeProposal(far).has_value());
   const std::string transfer = Corpus("transfer");
   const size_t head = transfer.size() - Corpus("state").size();
   for (size_t size = 0; size < transfer.size(); ++size) {

@@ -9,30 +9,30 @@
 #include <utility>
 #include <vector>
 
-#include "command/cluster/cluster_face.h"
 #include "command/cluster/cluster_health.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/stats/slot_figures.h"
 #include "support/engine_harness.h"
 
 namespace torc {
 namespace {
 
-class FakeCluster final : public ClusterFace {
+class FakeCluster final : public ClusterInterface {
  public:
   FakeCluster() {
-    picture_.founded = true;
-    picture_.epoch = 7;
-    picture_.partition_count = 4;
-    picture_.copies = 2;
-    picture_.nodes = {
+    cluster_map_.founded = true;
+    cluster_map_.epoch = 7;
+    cluster_map_.partition_count = 4;
+    cluster_map_.copies = 2;
+    cluster_map_.nodes = {
         {.name = std::string(40, 'a'),
          .host = "10.0.0.1",
          .port = 6379,
          .bus_port = 16379,
          .myself = true},
         {.name = std::string(40, 'b'), .host = "10.0.0.2", .port = 6379, .bus_port = 16379}};
-    picture_.primaries = {0, 0, 1, 0};
-    picture_.replicas = {{1}, {1}, {0}, {1}};
+    cluster_map_.primaries = {0, 0, 1, 0};
+    cluster_map_.replicas = {{1}, {1}, {0}, {1}};
   }
   Route RouteOf(Session&, const Command&, Argv argv, const KeyRef&) override {
     return argv.size() > 1 && argv[1] == "elsewhere" ? Route::Redirect(1) : Route();
@@ -57,8 +57,10 @@ class FakeCluster final : public ClusterFace {
   }
   bool HasJustFollowed(ClusterText, std::string_view) const override { return false; }
   ClusterSession& SessionOf(Session&) override { return session_; }
-  void Ask(ClusterWish wish) override { wishes.push_back(std::move(wish)); }
-  const ClusterPicture& picture() const override { return picture_; }
+  void Ask(AdminRequest admin_request) override {
+    admin_requests.push_back(std::move(admin_request));
+  }
+  const ClusterMap& cluster_map() const override { return cluster_map_; }
   ClusterFigures figures() const override {
     return {.messages_sent = 5, .messages_received = 6, .health = health};
   }
@@ -68,14 +70,14 @@ class FakeCluster final : public ClusterFace {
   bool AdmitLink(const Session&, std::string_view answer, bool) const override {
     return answer == "a node";
   }
-  void Unfound() { picture_.founded = false; }
+  void Unfound() { cluster_map_.founded = false; }
 
   std::string published;
   std::string shared;
-  std::vector<ClusterWish> wishes;
+  std::vector<AdminRequest> admin_requests;
 
  private:
-  ClusterPicture picture_;
+  ClusterMap cluster_map_;
   ClusterSession session_{4, 0};
 };
 
@@ -135,10 +137,10 @@ TEST_CASE("a recovery is confirmed only by the token of the present plan") {
   node.cluster.health->recovery_token = "abc";
   CHECK(node.engine.Run("CLUSTER RECOVER CONFIRM abd").starts_with("(error) ERR"));
   CHECK(!node.engine.Run("CLUSTER RECOVER").starts_with("(error)"));
-  CHECK(node.cluster.wishes.empty());
+  CHECK(node.cluster.admin_requests.empty());
   CHECK(node.engine.Run("CLUSTER RECOVER CONFIRM abc") == "OK");
-  REQUIRE(node.cluster.wishes.size() == 1);
-  CHECK(node.cluster.wishes[0].token == "abc");
+  REQUIRE(node.cluster.admin_requests.size() == 1);
+  CHECK(node.cluster.admin_requests[0].token == "abc");
 }
 
 TEST_CASE("keys are counted and named by slot") {
@@ -259,11 +261,11 @@ TEST_CASE("what operators ask is checked, and passed on") {
   CHECK(node.engine.Run("CLUSTER MEET 10.0.0.3 7001") == "OK");
   CHECK(node.engine.Run("CLUSTER DRAIN " + other) == "OK");
   CHECK(node.engine.Run("CLUSTER DRAIN " + other + " CANCEL") == "OK");
-  REQUIRE(node.cluster.wishes.size() == 3);
-  CHECK(node.cluster.wishes[0].bus_port == 17001);
-  CHECK(node.cluster.wishes[1].kind == ClusterWish::Kind::kDrain);
-  CHECK(node.cluster.wishes[1].node == other);
-  CHECK(node.cluster.wishes[2].kind == ClusterWish::Kind::kStay);
+  REQUIRE(node.cluster.admin_requests.size() == 3);
+  CHECK(node.cluster.admin_requests[0].bus_port == 17001);
+  CHECK(node.cluster.admin_requests[1].kind == AdminRequest::Kind::kDrain);
+  CHECK(node.cluster.admin_requests[1].node == other);
+  CHECK(node.cluster.admin_requests[2].kind == AdminRequest::Kind::kStay);
   for (const std::string wrong : {"MEET 10.0.0.3 no", "MEET 10.0.0.3 70000", "DRAIN nobody",
                                   "FORGET nobody", "RESET", "ADDSLOTS 1", "SET-CONFIG-EPOCH 1"}) {
     CAPTURE(wrong);
@@ -271,7 +273,7 @@ TEST_CASE("what operators ask is checked, and passed on") {
   }
   // It is there: then it can be drained.
   CHECK(node.engine.Run("CLUSTER FORGET " + other).find("CLUSTER DRAIN") != std::string::npos);
-  CHECK(node.cluster.wishes.size() == 3);
+  CHECK(node.cluster.admin_requests.size() == 3);
 }
 
 TEST_CASE("slots are given to a node before there is a cluster") {
@@ -279,10 +281,10 @@ TEST_CASE("slots are given to a node before there is a cluster") {
   node.cluster.Unfound();
   CHECK(node.engine.Run("CLUSTER ADDSLOTS 0 1 2 5") == "OK");
   CHECK(node.engine.Run("CLUSTER ADDSLOTSRANGE 10 20") == "OK");
-  REQUIRE(node.cluster.wishes.size() == 3);
-  CHECK(node.cluster.wishes[0].last == 2);
-  CHECK(node.cluster.wishes[1].first == 5);
-  CHECK(node.cluster.wishes[2].last == 20);
+  REQUIRE(node.cluster.admin_requests.size() == 3);
+  CHECK(node.cluster.admin_requests[0].last == 2);
+  CHECK(node.cluster.admin_requests[1].first == 5);
+  CHECK(node.cluster.admin_requests[2].last == 20);
   CHECK(node.engine.Run("CLUSTER ADDSLOTS 16384") == "(error) ERR Invalid or out of range slot");
   CHECK(node.engine.Run("CLUSTER SET-CONFIG-EPOCH 1") == "OK");
 }

@@ -14,9 +14,9 @@ TEST_CASE("deletions are kept for a dead node until it is back, or is given up a
     REQUIRE(topology.Apply({.kind = kind, .nodes = {node}}) == TopologyResult::kOk);
   };
   const auto look = [&](int64_t now_ms, uint64_t self = 1) {
-    for (const auto& wish :
-         LookAtAbsences(topology, NodeId(self), UnixMs(now_ms), kGraceMs).wishes) {
-      topology.Apply(wish);
+    for (const auto& proposal :
+         LookAtAbsences(topology, NodeId(self), UnixMs(now_ms), kGraceMs).proposals) {
+      topology.Apply(proposal);
     }
     return LookAtAbsences(topology, NodeId(self), UnixMs(now_ms), kGraceMs);
   };
@@ -36,7 +36,7 @@ TEST_CASE("deletions are kept for a dead node until it is back, or is given up a
     const auto own = look(3000, 4).own;
     REQUIRE(own.has_value());
     CHECK(own->dead_since == UnixMs(500));
-    topology.Apply(own->wish);
+    topology.Apply(own->proposal);
   }
   const Absences end = look(4000, 4);
   CHECK_FALSE(end.keeps_deletions);

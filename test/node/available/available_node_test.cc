@@ -7,7 +7,7 @@
 
 #include "available/message.h"
 #include "available/read_repair.h"
-#include "node/driver/cluster_picture.h"
+#include "node/driver/cluster_map.h"
 #include "persist/sim_disk.h"
 #include "persist/work_queue.h"
 
@@ -25,11 +25,11 @@ struct Lone {
     auto node = std::make_unique<AvailableNode>(std::vector{prefix}, "shop", commands);
     status = node->Recover({.disk = &disk, .directory = "available", .boot = 7, .queue = &queue},
                            kLone, 42);
-    ClusterPicture picture;
-    picture.nodes.push_back({.name = NameOf(kLone), .host = {}, .myself = true});
-    picture.primaries = {0};
-    picture.replicas = {{}};
-    if (status.ok()) node->Learn(picture, false);
+    ClusterMap cluster_map;
+    cluster_map.nodes.push_back({.name = NameOf(kLone), .host = {}, .myself = true});
+    cluster_map.primaries = {0};
+    cluster_map.replicas = {{}};
+    if (status.ok()) node->Learn(cluster_map, false);
     return node;
   }
   Status status{};

@@ -13,7 +13,7 @@ const AvailableRules kCarts = {{.prefix = "cart:"}};
 
 // Three nodes with two surveyors each, which have been asked to make carts available.
 struct Changing {
-  Changing() { topology.Apply(WishFor({.version = 1, .next = kCarts, .change = 9})); }
+  Changing() { topology.Apply(ProposalFor({.version = 1, .next = kCarts, .change = 9})); }
   void Survey(size_t node, const std::string& objection = "") {
     nodes[node].OnSurveyed(1, "");
     nodes[node].OnSurveyed(1, objection);
@@ -21,7 +21,8 @@ struct Changing {
   void Look(size_t node, PolicyChange::Seen seen = {}) {
     seen.self = NodeId(node + 1);
     for (int round = 0; round < 2; ++round) {
-      for (const auto& wish : nodes[node].Look(topology, policy(), seen)) topology.Apply(wish);
+      for (const auto& proposal : nodes[node].Look(topology, policy(), seen))
+        topology.Apply(proposal);
     }
   }
   AvailablePolicy policy() const { return AvailablePolicyOf(topology).value(); }

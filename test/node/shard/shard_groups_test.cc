@@ -1,5 +1,5 @@
 // Two shards in one group after another, with the test in the place of consensus: whatever clients
-// do, and wherever a reign ends, both have what was agreed on. TORC_SEED replays a seed,
+// do, and wherever a term ends, both have what was committed. TORC_SEED replays a seed,
 // TORC_SEEDS plays so many.
 
 #include "node/shard/shard_groups.h"
@@ -26,9 +26,7 @@ constexpr int kPartitions = 4;
 class Member {
  public:
   explicit Member(FakeClock* clock)
-      : clock_(clock),
-        board_(kPartitions),
-        test_({.partition_count = kPartitions, .hash_seed = 7}, clock) {
+      : shared_state_(kPartitions), test_({.partition_count = kPartitions, .hash_seed = 7}, clock) {
     ShardGroups::Parts parts;
     parts.shard = &test_.shard();
     parts.options = &test_.options();
@@ -40,7 +38,7 @@ class Member {
     parts.in = &in_;
     parts.out = &out_;
     parts.wake_consensus = [] {};
-    parts.board = &board_;
+    parts.shared_state = &shared_state_;
     parts.run_alone = [](const std::function<void()>& work) { work(); };
     parts.now = [clock] { return MonoUs(clock->MonoNs() / 1000); };
     groups_ = std::make_unique<ShardGroups>(std::move(parts));
@@ -59,23 +57,23 @@ class Member {
     replies.Clear();
     return reply;
   }
-  void Tell(ToShard letter) {
-    std::vector<ToShard> letters;
-    letters.push_back(std::move(letter));
-    TellAll(std::move(letters));
+  void Tell(ToShard message) {
+    std::vector<ToShard> messages;
+    messages.push_back(std::move(message));
+    TellAll(std::move(messages));
   }
-  void TellAll(std::vector<ToShard> letters) {
-    in_.Put(&letters);
+  void TellAll(std::vector<ToShard> messages) {
+    in_.Put(&messages);
     groups_->BeginTurn();
   }
-  std::vector<ToConsensus> Letters() {
+  std::vector<ToConsensus> Messages() {
     groups_->HandOver();
-    std::vector<ToConsensus> letters;
-    out_.Take(&letters);
-    return letters;
+    std::vector<ToConsensus> messages;
+    out_.Take(&messages);
+    return messages;
   }
   Session& session() { return session_; }
-  NodeBoard& board() { return board_; }
+  SharedNodeState& shared_state() { return shared_state_; }
   Shard& shard() { return test_.shard(); }
   ShardGroups& groups() { return *groups_; }
   // What the last command's reply waits for.
@@ -84,9 +82,8 @@ class Member {
   uint64_t Digest() { return test_.shard().keyspace().Digest() + groups_->copies().Digest(); }
 
  private:
-  FakeClock* clock_;
   LiveOptions live_{.move_slice_us = 0};  // one step a turn
-  NodeBoard board_;
+  SharedNodeState shared_state_;
   TestShard test_;
   Mailbox<ToShard> in_;
   Mailbox<ToConsensus> out_;
@@ -99,10 +96,10 @@ class Member {
 class FakeConsensus {
  public:
   FakeConsensus(Member* first, Member* second) : primary_(first), follower_(second) {
-    BeginReign();
+    BeginLeadership();
   }
 
-  void BeginReign() {
+  void BeginLeadership() {
     ++term_;
     for (int i = 0; i < kPartitions; ++i) {
       primary_->Tell(
@@ -110,16 +107,16 @@ class FakeConsensus {
     }
   }
   void Collect() {
-    for (ToConsensus& letter : primary_->Letters()) {
-      if (letter.kind == ToConsensus::Kind::kPropose) {
-        pending_.push_back(std::move(letter));
-      } else if (letter.kind == ToConsensus::Kind::kSaved) {
-        saved.push_back(std::move(letter.state));
+    for (ToConsensus& message : primary_->Messages()) {
+      if (message.kind == ToConsensus::Kind::kPropose) {
+        pending_.push_back(std::move(message));
+      } else if (message.kind == ToConsensus::Kind::kSaved) {
+        saved.push_back(std::move(message.state));
       }
     }
   }
-  // The first `count` units are agreed on.
-  void Agree(size_t count) {
+  // The first `count` units are committed.
+  void Commit(size_t count) {
     Collect();
     std::vector<ToShard> followed;
     for (; count > 0 && !pending_.empty(); --count) {
@@ -133,14 +130,14 @@ class FakeConsensus {
     }
     follower_->TellAll(std::move(followed));
   }
-  // What was not agreed on is given up, and the other one leads.
+  // What was not committed is given up, and the other one leads.
   void Depose() {
     Collect();
     for (int i = 0; i < kPartitions; ++i) {
       primary_->Tell({.kind = ToShard::Kind::kFollow, .partition = Partition(i)});
       primary_->Tell({.kind = ToShard::Kind::kUndoAfter, .partition = Partition(i), .number = 0});
     }
-    primary_->Letters();
+    primary_->Messages();
     pending_.clear();
     std::swap(primary_, follower_);
   }
@@ -165,36 +162,36 @@ void PlayReigns(uint64_t seed) {
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
   CommandStream stream(seed);
-  for (int reign = 0; reign < 12; ++reign) {
+  for (int leader_state = 0; leader_state < 12; ++leader_state) {
     const uint64_t steps = 50 + stream.Below(300);
     for (uint64_t i = 0; i < steps; ++i) {
       consensus.primary().Run(stream.Next());
       if (stream.Below(200) == 0) consensus.primary().Run({"FLUSHALL"});
       if (stream.Below(10) == 0) clock.AdvanceMs(static_cast<int64_t>(stream.Below(300)));
       if (stream.Below(10) == 0) consensus.primary().shard().Tick();
-      if (stream.Below(4) == 0) consensus.Agree(stream.Below(10));
+      if (stream.Below(4) == 0) consensus.Commit(stream.Below(10));
     }
     if (stream.Below(4) == 0) {
-      consensus.Agree(SIZE_MAX);
+      consensus.Commit(SIZE_MAX);
       REQUIRE(one.Digest() == two.Digest());
     }
     consensus.Depose();
     REQUIRE(one.Digest() == two.Digest());
-    consensus.BeginReign();
+    consensus.BeginLeadership();
   }
 }
 
 // As if the only other node led all partitions.
-ToShard PictureOfOther() {
-  auto picture = std::make_unique<ClusterPicture>();
-  picture->partition_count = kPartitions;
-  picture->nodes = {{.name = "a", .host = "10.0.0.1", .port = 6379}};
-  picture->primaries.assign(kPartitions, 0);
-  picture->replicas.resize(kPartitions);
-  return {.kind = ToShard::Kind::kPicture, .picture = std::move(picture)};
+ToShard ClusterMapOfOther() {
+  auto cluster_map = std::make_unique<ClusterMap>();
+  cluster_map->partition_count = kPartitions;
+  cluster_map->nodes = {{.name = "a", .host = "10.0.0.1", .port = 6379}};
+  cluster_map->primaries.assign(kPartitions, 0);
+  cluster_map->replicas.resize(kPartitions);
+  return {.kind = ToShard::Kind::kClusterMap, .cluster_map = std::move(cluster_map)};
 }
 
-TEST_CASE("a deposed primary takes back what was not agreed on") {
+TEST_CASE("a deposed primary takes back what was not committed") {
   const char* const given = std::getenv("TORC_SEED");
   const uint64_t first = given == nullptr ? 1 : std::strtoull(given, nullptr, 10);
   const char* const more = std::getenv("TORC_SEEDS");
@@ -214,7 +211,7 @@ void InstallAll(FakeConsensus* consensus, Member* member) {
   for (uint16_t i = 0; i < kPartitions; ++i) {
     REQUIRE(consensus->saved[i] != nullptr);
     auto loaded = LoadedPartition::Load(std::move(*consensus->saved[i]),
-                                        member->board().settings.Get().store, UnixMs(0));
+                                        member->shared_state().settings.Get().store, UnixMs(0));
     REQUIRE(loaded.ok());
     member->Tell({.kind = ToShard::Kind::kInstall,
                   .partition = PartitionId(i),
@@ -270,7 +267,7 @@ TEST_CASE("a transaction that begins by expiring a key is taken back whole") {
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
   one.Run({"SET", "{k}due", "v", "PX", "10"});
-  consensus.Agree(SIZE_MAX);
+  consensus.Commit(SIZE_MAX);
   clock.AdvanceMs(20);
   one.Run({"MULTI"});
   one.Run({"GET", "{k}due"});
@@ -286,7 +283,7 @@ TEST_CASE("a flush for another node is of one partition and one term, and can be
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
   for (int i = 0; i < 100; ++i) one.Run({"SET", "k" + std::to_string(i), "v", "EX", "100"});
-  consensus.Agree(SIZE_MAX);
+  consensus.Commit(SIZE_MAX);
   const Keyspace& keyspace = one.shard().keyspace();
   const size_t flushed = keyspace.KeyCount(DbIndex(0), PartitionId(1));
   one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(2)});
@@ -294,7 +291,7 @@ TEST_CASE("a flush for another node is of one partition and one term, and can be
   one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(1)});
   CHECK(keyspace.KeyCount(DbIndex(0)) == 100 - flushed);
   CHECK(keyspace.ExpiryCount(DbIndex(0)) == 100 - flushed);
-  consensus.Agree(SIZE_MAX);
+  consensus.Commit(SIZE_MAX);
   CHECK(one.Digest() == two.Digest());
   one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(2), .term = Term(1)});
   CHECK(one.Digest() != two.Digest());
@@ -313,7 +310,7 @@ TEST_CASE("a save is given up when its partition is flushed") {
   one.groups().WorkBetweenTurns();
   clock.AdvanceMs(100);  // a save goes on by itself once clients have stopped writing
   one.groups().WorkBetweenTurns();
-  while (one.groups().HasLetters()) one.groups().WorkBetweenTurns();
+  while (one.groups().HasMessages()) one.groups().WorkBetweenTurns();
   consensus.Collect();
   REQUIRE(consensus.saved.size() == kPartitions);
   CHECK(consensus.saved[one.shard().keyspace().Ref("k").partition.value()] == nullptr);
@@ -345,7 +342,8 @@ TEST_CASE("a state that is cut short is refused") {
   PartitionState state;
   state.Add("REDIS0010\xfe");
   CHECK_FALSE(
-      LoadedPartition::Load(std::move(state), one.board().settings.Get().store, UnixMs(0)).ok());
+      LoadedPartition::Load(std::move(state), one.shared_state().settings.Get().store, UnixMs(0))
+          .ok());
 }
 
 TEST_CASE("a write's reply waits until the group has agreed, a later read's as well") {
@@ -353,14 +351,14 @@ TEST_CASE("a write's reply waits until the group has agreed, a later read's as w
   Member one(&clock);
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
-  one.board().SetLease(one.shard().keyspace().Ref("k").partition, MonoUs(INT64_MAX));
+  one.shared_state().SetLease(one.shard().keyspace().Ref("k").partition, MonoUs(INT64_MAX));
   CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
   const uint64_t write = one.condition();
   CHECK(write != 0);
   CHECK(one.Run({"GET", "k"}) == "$1\r\nv\r\n");
   CHECK_FALSE(one.Released());
   CHECK_FALSE(ReplyGate(0, &one.groups().waits()).Opens(write));
-  consensus.Agree(1);
+  consensus.Commit(1);
   CHECK(one.Released());
   CHECK(ReplyGate(0, &one.groups().waits()).Opens(write));
 }
@@ -373,13 +371,14 @@ TEST_CASE("without a lease the agreement on an earlier write does not release a 
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
   one.Run({"SET", "k", "v"});
   one.Run({"GET", "k"});
-  const auto letters = one.Letters();
+  const auto messages = one.Messages();
   one.Tell(
-      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = letters[0].number});
+      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = messages[0].number});
   CHECK_FALSE(one.Released());
-  REQUIRE(letters.back().kind == ToConsensus::Kind::kRead);
-  one.Tell(
-      {.kind = ToShard::Kind::kReadsDone, .partition = partition, .number = letters.back().number});
+  REQUIRE(messages.back().kind == ToConsensus::Kind::kRead);
+  one.Tell({.kind = ToShard::Kind::kReadsDone,
+            .partition = partition,
+            .number = messages.back().number});
   CHECK(one.Released());
 }
 
@@ -392,10 +391,10 @@ TEST_CASE("a client that asks for one copy waits for no other while nobody else 
   one.Run({"SET", "k", "v"});
   CHECK_FALSE(one.Released());  // no lease: it may be deposed
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
-  one.board().SetLease(partition, MonoUs(INT64_MAX));
+  one.shared_state().SetLease(partition, MonoUs(INT64_MAX));
   one.Run({"SET", "k", "w"});
   CHECK(one.condition() == 0);
-  SUBCASE("but what it reads is agreed on") {
+  SUBCASE("but what it reads is committed") {
     one.Run({"GET", "k"});
     CHECK_FALSE(one.Released());
   }
@@ -403,7 +402,7 @@ TEST_CASE("a client that asks for one copy waits for no other while nobody else 
     one.Run({"EVAL", "return redis.call('INCR', KEYS[1])", "1", "k"});
     CHECK_FALSE(one.Released());
   }
-  consensus.Agree(2);
+  consensus.Commit(2);
   CHECK(one.Released());
 }
 
@@ -413,19 +412,19 @@ TEST_CASE("a client that asks for all copies waits until they have its write") {
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
-  one.board().SetLease(partition, MonoUs(INT64_MAX));
+  one.shared_state().SetLease(partition, MonoUs(INT64_MAX));
   one.session().write_copies = WriteCopies::kAll;
   one.Run({"SET", "k", "v"});
-  auto letters = one.Letters();
-  REQUIRE(letters.size() == 2);
-  CHECK(letters[1].kind == ToConsensus::Kind::kAwaitAll);
-  CHECK(letters[1].number == letters[0].number);
+  auto messages = one.Messages();
+  REQUIRE(messages.size() == 2);
+  CHECK(messages[1].kind == ToConsensus::Kind::kAwaitAll);
+  CHECK(messages[1].number == messages[0].number);
   one.Tell(
-      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = letters[0].number});
+      {.kind = ToShard::Kind::kCommitted, .partition = partition, .number = messages[0].number});
   CHECK_FALSE(one.Released());
   SUBCASE("they have") {
     one.Tell(
-        {.kind = ToShard::Kind::kKeptByAll, .partition = partition, .number = letters[0].number});
+        {.kind = ToShard::Kind::kKeptByAll, .partition = partition, .number = messages[0].number});
     CHECK(one.Released());
   }
   SUBCASE("it leads no more") {
@@ -440,17 +439,17 @@ TEST_CASE("who leads again does not wait for what was given up") {
   Member two(&clock);
   FakeConsensus consensus(&one, &two);
   one.Run({"SET", "k", "v"});
-  for (int reign = 0; reign < 2; ++reign) {
+  for (int leader_state = 0; leader_state < 2; ++leader_state) {
     consensus.Depose();
-    consensus.BeginReign();
+    consensus.BeginLeadership();
   }
   CHECK(one.Run({"GET", "k"}) == "$-1\r\n");
-  const auto letters = one.Letters();
-  REQUIRE(letters.size() == 1);
-  CHECK(letters[0].kind == ToConsensus::Kind::kRead);
+  const auto messages = one.Messages();
+  REQUIRE(messages.size() == 1);
+  CHECK(messages[0].kind == ToConsensus::Kind::kRead);
   one.Tell({.kind = ToShard::Kind::kReadsDone,
-            .partition = letters[0].partition,
-            .number = letters[0].number});
+            .partition = messages[0].partition,
+            .number = messages[0].number});
   CHECK(one.Released());
 }
 
@@ -458,7 +457,7 @@ TEST_CASE("a node that leads nothing says where to go") {
   FakeClock clock;
   Member one(&clock);
   CHECK(one.Run({"SET", "k", "v"}) == "-CLUSTERDOWN The cluster is down\r\n");
-  one.Tell(PictureOfOther());
+  one.Tell(ClusterMapOfOther());
   CHECK(one.Run({"SET", "k", "v"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
   CHECK(one.Run({"MGET", "k", "l"}) ==
         "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
@@ -472,20 +471,20 @@ TEST_CASE("requests wait while another node takes over, and then hear where to g
   FakeConsensus consensus(&one, &two);
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
   one.Tell({.kind = ToShard::Kind::kPause, .partition = partition});
-  const auto letters = one.Letters();
-  REQUIRE(letters.size() == 1);
-  CHECK(letters[0].kind == ToConsensus::Kind::kPaused);
+  const auto messages = one.Messages();
+  REQUIRE(messages.size() == 1);
+  CHECK(messages[0].kind == ToConsensus::Kind::kPaused);
   CHECK(one.Run({"SET", "k", "v"}).empty());
   CHECK(one.Run({"GET", "k"}).empty());
   SUBCASE("it is done") {
     one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
     CHECK(one.Run({"GET", "k"}).empty());
     CHECK_FALSE(one.groups().TakeResumed());
-    one.Tell(PictureOfOther());
+    one.Tell(ClusterMapOfOther());
     CHECK(one.groups().TakeResumed());
     CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
   }
-  SUBCASE("the heir is slow") {
+  SUBCASE("the transfer target is slow") {
     one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
     clock.AdvanceMs(4900);
     CHECK_FALSE(one.groups().TakeResumed());
@@ -510,13 +509,13 @@ TEST_CASE("requests wait for a while when their primary is lost") {
   FakeClock clock;
   Member one(&clock);
   // A node that has just started, and is told of others after this, waits too.
-  one.Tell({.kind = ToShard::Kind::kPicture, .picture = std::make_unique<ClusterPicture>()});
-  ToShard lost = PictureOfOther();
-  lost.picture->nodes[0].failed = true;
+  one.Tell({.kind = ToShard::Kind::kClusterMap, .cluster_map = std::make_unique<ClusterMap>()});
+  ToShard lost = ClusterMapOfOther();
+  lost.cluster_map->nodes[0].failed = true;
   one.Tell(std::move(lost));
   CHECK(one.Run({"GET", "k"}).empty());
   SUBCASE("until there is another") {
-    one.Tell(PictureOfOther());
+    one.Tell(ClusterMapOfOther());
     CHECK(one.groups().TakeResumed());
     CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
   }
@@ -524,8 +523,8 @@ TEST_CASE("requests wait for a while when their primary is lost") {
     clock.AdvanceMs(1100);
     CHECK(one.groups().TakeResumed());
     CHECK(one.Run({"GET", "k"}) == "-CLUSTERDOWN Hash slot not served\r\n");
-    lost = PictureOfOther();
-    lost.picture->nodes[0].failed = true;
+    lost = ClusterMapOfOther();
+    lost.cluster_map->nodes[0].failed = true;
     one.Tell(std::move(lost));
     CHECK(one.Run({"GET", "k"}) == "-CLUSTERDOWN Hash slot not served\r\n");
   }
@@ -540,15 +539,15 @@ TEST_CASE("a partition stays while a command that yields uses its keys") {
   const LockedKeys locked({key.hash});
   one.shard().keyspace().Lock(&locked);
   one.Tell({.kind = ToShard::Kind::kFollow, .partition = key.partition});
-  CHECK_FALSE(one.groups().HasLetters());
+  CHECK_FALSE(one.groups().HasMessages());
   CHECK(one.Run({"SET", "{k}", "v"}) == "+OK\r\n");
   one.shard().keyspace().Unlock(&locked);
-  CHECK(one.groups().HasLetters());
+  CHECK(one.groups().HasMessages());
   one.groups().BeginTurn();
   CHECK(one.Run({"GET", "k"}).empty());  // it waits for the new primary
 }
 
-TEST_CASE("when a reign ends, replies that wait fail") {
+TEST_CASE("when a term ends, replies that wait fail") {
   FakeClock clock;
   Member one(&clock);
   Member two(&clock);
@@ -556,7 +555,7 @@ TEST_CASE("when a reign ends, replies that wait fail") {
   one.Run({"SET", "k", "v"});
   consensus.Depose();
   CHECK(one.groups().waits().Failed(one.condition() & ~CommitWaits::kTicketBit));
-  consensus.BeginReign();
+  consensus.BeginLeadership();
   CHECK(two.Run({"EXISTS", "k"}) == ":0\r\n");
 }
 

@@ -88,7 +88,7 @@ TEST_CASE("the pace of a move") {
   }
 }
 
-TEST_CASE("a write that is never agreed on does not end the timing") {
+TEST_CASE("a write that is never committed does not end the timing") {
   MovePace pace;
   pace.Time(GroupId(1), LogIndex(7), MonoUs(0));
   CHECK_FALSE(pace.Ends(GroupId(1), LogIndex(6)));

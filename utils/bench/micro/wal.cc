@@ -33,7 +33,7 @@ class CountingSink final : public RecoverySink {
   Status OnInstall(GroupId /*group*/, const Checkpoint& /*checkpoint*/) override {
     return Status::Ok();
   }
-  Status OnEntry(GroupId /*group*/, LogIndex /*index*/, const Entry& entry) override {
+  Status OnEntry(GroupId /*group*/, LogIndex /*index*/, const LogEntry& entry) override {
     ++entries;
     bytes += entry.payload.size();
     return Status::Ok();

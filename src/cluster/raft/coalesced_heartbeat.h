@@ -1,0 +1,64 @@
+#pragma once
+
+// CoalescedHeartbeat: a node's word to another that it still leads the groups which both have a member of, once
+// for all of them. It does what a heartbeat in each would: whoever follows the node in that group
+// and term has heard its primary, and says so. So coalesced heartbeats keep leases, and keep elections away.
+// Heartbeats are left for news: what is committed, the end of a log, silence (LeaderState::HasNews).
+//
+// A node of an earlier release drops coalesced heartbeats unread. Then nothing renews the leases, and heartbeats
+// do it as before.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/ids.h"
+
+namespace torc::cluster {
+
+struct LedGroup {
+  GroupId group;
+  Term term;
+  uint64_t birth = 0;  // of the other node's member
+  bool operator==(const LedGroup&) const = default;
+};
+
+struct CoalescedHeartbeat {
+  bool is_answer = false;
+  uint64_t number = 0;  // an answer has that of the coalesced heartbeat
+  Incarnation from{};   // of the nodes: the frame names them
+  Incarnation to{};
+  // Ascending. In an answer: those of the coalesced heartbeat in which the other node is not followed.
+  std::vector<LedGroup> groups{};
+  bool operator==(const CoalescedHeartbeat&) const = default;
+};
+
+void EncodeCoalescedHeartbeat(const CoalescedHeartbeat& coalesced_heartbeat, std::string* out);
+// Nothing if the bytes are not exactly one coalesced heartbeat.
+std::optional<CoalescedHeartbeat> DecodeCoalescedHeartbeat(std::string_view bytes);
+
+// The latest coalesced heartbeats to each node, until they are answered.
+class SentCoalescedHeartbeats {
+ public:
+  struct Sent {
+    CoalescedHeartbeat coalesced_heartbeat;
+    MonoUs at;
+  };
+  // Numbers the coalesced heartbeat and keeps it.
+  const CoalescedHeartbeat& Add(NodeId to, CoalescedHeartbeat coalesced_heartbeat, MonoUs now);
+  // What `answer` is about; nothing if it is too old, or was answered before.
+  std::optional<Sent> Take(NodeId from, const CoalescedHeartbeat& answer);
+
+ private:
+  // Beyond, a lease would have ended before the answer.
+  static constexpr size_t kKept = 4;
+
+  uint64_t last_number_ = 0;
+  std::map<NodeId, std::deque<Sent>> sent_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,403 @@
+#include "cluster/raft/leader_state.h"
+
+#include <absl/container/inlined_vector.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "base/check.h"
+#include "base/prefetch.h"
+
+namespace torc::cluster {
+namespace {
+
+template <typename T>
+using OfVoters = absl::InlinedVector<T, 8>;
+
+// The largest value that at least `needed` of `values` reach; a default value if there are too few.
+template <typename T>
+T ReachedBy(OfVoters<T>* values, size_t needed) {
+  if (values->size() < needed || needed == 0) return T{};
+  std::sort(values->begin(), values->end(), std::greater<T>());
+  return (*values)[needed - 1];
+}
+
+}  // namespace
+
+void LeaderState::Begin(MonoUs now, Output* out) {
+  transfer_ = {};
+  round_wanted_ = false;
+  lease_.Begin();
+  in_flight_.Clear();
+  peers_.Clear();
+  began_at_ = busy_at_ = now;
+  peers_.Follow(state_->membership(), state_->self, state_->log.last_index(), now);
+  LogEntry leader_state;
+  leader_state.term = state_->term;
+  leader_state.kind = LogEntry::Kind::kNoOp;
+  leader_state.epoch = state_->membership().epoch;
+  state_->log.Append(std::move(leader_state));
+  start_ = state_->log.last_index();
+  out->elected.push_back(state_->group);
+  Beat(now, out);
+}
+
+// A read showed nothing yet, so it may be asked elsewhere; a write may be committed by another
+// primary or may not, and nobody here will ever know.
+void LeaderState::End(Output* out) {
+  const Result fate =
+      state_->Has(PlantedBug::kUnknownAsNoEffect) ? Result::kNotPrimary : Result::kUnknown;
+  out->yielded.push_back(state_->group);
+  waiting_.Drop(
+      [&](const WaitingRequests::Write& write) {
+        out->outcomes.push_back({state_->group, write.token, fate, write.index, state_->term});
+      },
+      [&](const WaitingRequests::Read& read) {
+        out->outcomes.push_back({state_->group, read.token, Result::kNotPrimary, {}, state_->term});
+      });
+  peers_.Clear();
+  lease_.Begin();
+  transfer_.to.reset();
+}
+
+void LeaderState::Flush(MonoUs now, Output* out) {
+  SendAppends(now, out);
+  AdvanceCommit(out);
+  if (state_->IsWitness()) HandToData(now);
+  AdvanceTransfer(now, out);
+  StartRoundForReads(now, out);
+  ReleaseWrites(out);
+  ReleaseReads(now, out);
+}
+
+void LeaderState::CheckInvariants() const {
+  for (const PeerProgress& peer : peers_) TORC_CHECK(peer.match < peer.next, "match < next");
+}
+
+void LeaderState::Prefetch(int depth) const {
+  if (depth > 0) {
+    for (const PeerProgress& peer : peers_) PrefetchBytes(&peer, sizeof(peer));
+    return;
+  }
+  PrefetchBytes(this, static_cast<size_t>(reinterpret_cast<const char*>(&lease_) -
+                                          reinterpret_cast<const char*>(this)));
+  PrefetchLine(&lease_);
+}
+
+// --- What is known of the members
+
+std::optional<LogIndex> LeaderState::MatchOf(const Member& member) const {
+  if (member == state_->self) return OwnMatch();
+  const PeerProgress* peer = peers_.Find(member);
+  if (peer == nullptr) return std::nullopt;
+  return peer->match;
+}
+
+bool LeaderState::Reachable(const Member& member, MonoUs now) const {
+  if (member == state_->self) return true;
+  const PeerProgress* peer = peers_.Find(member);
+  return peer != nullptr &&
+         (state_->quiescent || now < peer->heard_at + state_->options.election_us);
+}
+
+LogIndex LeaderState::OwnMatch() const {
+  return std::min(state_->disk.durable(), state_->log.last_index());
+}
+
+LogIndex LeaderState::NeededFrom(LogIndex index, MonoUs now) const {
+  for (const PeerProgress& peer : peers_) {
+    const bool awaits_state = peer.AwaitsState(now, state_->options.snapshot_us);
+    if (awaits_state) index = std::min(index, std::max(peer.state_sent, peer.match));
+    if (!awaits_state && Reachable(peer.member, now)) index = std::min(index, peer.match);
+  }
+  return index;
+}
+
+LogIndex LeaderState::KnownToAll() const {
+  LogIndex index = state_->committed;
+  for (const PeerProgress& peer : peers_) index = std::min(index, peer.match);
+  return index;
+}
+
+bool LeaderState::HasUntoldCommit(MonoUs now) const {
+  return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
+    return peer.told < std::min(peer.match, state_->committed) && Reachable(peer.member, now);
+  });
+}
+
+// --- Replies
+
+void LeaderState::OnReply(const RaftMessage& message, MonoUs now) {
+  PeerProgress* const peer = peers_.Find(message.from);
+  if (peer == nullptr) return;
+  const bool was_away = now >= peer->replied_at + state_->options.election_us;
+  peer->heard_at = peer->answered_at = peer->replied_at = now;
+  peer->quiesced = message.quiesce;
+  if (message.round > peer->round) {
+    peer->round = message.round;
+    if (state_->Has(PlantedBug::kLeaseFromReplyTime) &&
+        state_->membership().IsVoter(peer->member)) {
+      lease_.Extend(now);
+    }
+    ConfirmRounds();
+  }
+  const LogIndex reached = std::min(message.index, state_->log.last_index());
+  if (message.kind == RaftMessage::Kind::kHeartbeatReply) {
+    peer->Advance(reached, now);
+    peer->HearBeat(message.round, was_away);
+    if (!peer->quiesced || !MayQuiesce(now)) return;
+    state_->quiescent = std::all_of(peers_.begin(), peers_.end(),
+                                    [](const PeerProgress& other) { return other.quiesced; });
+    if (state_->quiescent && state_->Has(PlantedBug::kLeaseKeptByQuiescent)) {
+      lease_.Extend(now + 3'600'000'000);
+    }
+    return;
+  }
+  if (!message.yes && message.transfer) return peer->WantState();
+  if (!message.yes) {
+    peer->Refuse(message.index, message.hint);
+    // What others would replace by a state a witness has to try: it may well be the same.
+    const LogIndex base = state_->log.base_index();
+    if (state_->IsWitness() && peer->next <= base && message.index > base) peer->next = base + 1;
+    return;
+  }
+  peer->Advance(reached, now);
+  if (peer->flow != PeerProgress::Flow::kSnapshot || peer->next > state_->log.base_index()) {
+    peer->ConfirmRound(message.round);
+  }
+}
+
+void LeaderState::ConfirmRounds() {
+  OfVoters<Round> rounds;
+  for (const PeerProgress& peer : peers_) {
+    if (state_->membership().IsVoter(peer.member)) rounds.push_back(peer.round);
+  }
+  if (state_->IsVoter()) rounds.push_back(lease_.round());
+  lease_.Confirm(ReachedBy(&rounds, MajorityOf(state_->membership().voters.size())));
+}
+
+void LeaderState::OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs now) {
+  PeerProgress* const answerer = peers_.Find(by);
+  if (answerer == nullptr) return;
+  answerer->heard_at = answerer->answered_at = now;
+  answerer->coalesced_heartbeat_at = std::max(answerer->coalesced_heartbeat_at, sent_at);
+  OfVoters<MonoUs> heard;
+  for (const PeerProgress& peer : peers_) {
+    if (state_->membership().IsVoter(peer.member)) heard.push_back(peer.coalesced_heartbeat_at);
+  }
+  if (state_->IsVoter()) heard.push_back(now);
+  const size_t needed = MajorityOf(state_->membership().voters.size());
+  if (heard.size() >= needed) lease_.Prove(ReachedBy(&heard, needed));
+}
+
+// The commit index moves to what a majority of voters keeps, if that is of this term: an older
+// entry may yet be replaced by another primary, however many copies it has.
+void LeaderState::AdvanceCommit(Output* out) {
+  if (state_->committed == state_->log.last_index()) return;
+  OfVoters<LogIndex> matches;
+  for (const PeerProgress& peer : peers_) {
+    if (state_->membership().IsVoter(peer.member) || state_->Has(PlantedBug::kLearnerCounted)) {
+      matches.push_back(peer.match);
+    }
+  }
+  if (state_->IsVoter()) matches.push_back(OwnMatch());
+  size_t needed = MajorityOf(state_->membership().voters.size());
+  if (state_->Has(PlantedBug::kQuorumOfHalf)) needed = (state_->membership().voters.size() + 1) / 2;
+  const LogIndex reached = ReachedBy(&matches, needed);
+  if (reached <= state_->committed) return;
+  if (state_->log.TermAt(reached) != state_->term &&
+      !state_->Has(PlantedBug::kCommitOldTermByCount))
+    return;
+  state_->Commit(reached, out);
+}
+
+LogIndex LeaderState::MatchOfAllVoters() const {
+  LogIndex least = OwnMatch();
+  for (const PeerProgress& peer : peers_) {
+    if (state_->membership().IsVoter(peer.member)) least = std::min(least, peer.match);
+  }
+  return std::min(least, state_->committed);
+}
+
+LogIndex LeaderState::HintFor(const Member& member, MonoUs now) const {
+  return state_->membership().IsWitness(member) ? NeededFrom(state_->committed, now) : KnownToAll();
+}
+
+void LeaderState::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* out) {
+  // Only what is committed; and a newcomer may not have begun yet.
+  if (index > state_->committed || peer->in_flight > 0 || peer->round == Round(0)) return;
+  RaftMessage message = state_->NewMessage(RaftMessage::Kind::kBegin, peer->member);
+  message.index = index;
+  message.index_term = state_->log.TermAt(index);
+  message.commit = state_->committed;
+  message.round = lease_.round();
+  message.entries.push_back(LogEntry{message.index_term,
+                                     LogEntry::Kind::kMembership,
+                                     {},
+                                     {},
+                                     EncodeMembership(state_->log.MembershipAt(index))});
+  peer->BeginAnew(message.round, now);
+  out->messages.push_back(std::move(message));
+}
+
+void LeaderState::SendAppends(MonoUs now, Output* out) {
+  for (PeerProgress& peer : peers_) {
+    const bool needs_state = peer.wants_state || peer.next <= state_->log.base_index();
+    if (state_->membership().IsWitness(peer.member)) {
+      const LogIndex begin = state_->log.AdmissionOf(peer.member);
+      if (peer.next <= begin) {
+        SendBeginTo(&peer, begin, now, out);
+        continue;
+      }
+    } else if (state_->IsWitness() && needs_state) {
+      continue;  // only another member with data can help it
+    }
+    if (peer.flow == PeerProgress::Flow::kSnapshot) {
+      if (peer.AwaitsState(now, state_->options.snapshot_us)) continue;
+      peer.GiveUpState();
+    }
+    if (needs_state) {
+      // A whole state only for who answers: a newcomer may not have begun yet.
+      if (peer.round == Round(0) || !Reachable(peer.member, now)) continue;
+      peer.BeginSnapshot(state_->checkpoint.index, now);
+      out->snapshot_sends.push_back(
+          {state_->group, state_->self, peer.member, state_->term, state_->checkpoint});
+      continue;
+    }
+    if (peer.stride >= state_->options.append_entries_max) peer.stride = 0;
+    const bool is_wary = peer.flow == PeerProgress::Flow::kProbe || peer.stride != 0;
+    const size_t window = is_wary ? 1 : state_->options.appends_in_flight_max;
+    while (peer.next <= state_->log.last_index() && peer.in_flight < window) {
+      SendAppendTo(&peer, now, out);
+      if (peer.flow == PeerProgress::Flow::kProbe) break;
+    }
+  }
+}
+
+void LeaderState::SendAppendTo(PeerProgress* peer, MonoUs now, Output* out) {
+  RaftMessage message = state_->NewMessage(RaftMessage::Kind::kAppend, peer->member);
+  message.index = peer->next - 1;
+  message.index_term = state_->log.TermAt(message.index);
+  message.commit = state_->committed;
+  message.round = lease_.round();
+  message.hint = HintFor(peer->member, now);
+  size_t size_bytes = 0;
+  LogIndex index = peer->next;
+  const size_t count_max = peer->stride != 0 ? peer->stride : state_->options.append_entries_max;
+  while (index <= state_->log.last_index() && message.entries.size() < count_max &&
+         size_bytes < state_->options.append_bytes_max) {
+    message.entries.push_back(state_->log.At(index));
+    size_bytes += state_->log.At(index).payload.size();
+    ++index;
+  }
+  if (index > state_->log.last_index()) peer->stride = 0;
+  if (peer->in_flight == 0) peer->moved_at = now;
+  ++peer->in_flight;
+  peer->sent_in = message.round;
+  peer->Tell(message.commit, now);
+  // A probe is sent again from the same place until it is answered.
+  if (peer->flow == PeerProgress::Flow::kStream) peer->next = index;
+  peer->quiesced = false;
+  out->messages.push_back(std::move(message));
+}
+
+void LeaderState::SnapshotGoesOn(const Member& to, MonoUs now) {
+  PeerProgress* const peer = peers_.Find(to);
+  if (peer != nullptr && peer->flow == PeerProgress::Flow::kSnapshot) peer->moved_at = now;
+}
+
+bool LeaderState::SnapshotFailed(const Member& to, MonoUs now) {
+  PeerProgress* const peer = peers_.Find(to);
+  if (peer == nullptr || peer->flow != PeerProgress::Flow::kSnapshot) return false;
+  // Another try has to wait, lest a member that cannot be reached is sent nothing else.
+  peer->AwaitStateUntil(now + state_->options.election_us, state_->options.snapshot_us);
+  return true;
+}
+
+// A new round: everybody hears from the primary, and when a majority has answered the lease is
+// renewed.
+void LeaderState::Beat(MonoUs now, Output* out) {
+  lease_.NextRound(now);
+  beat_at_ = now;
+  const bool quiesce = MayQuiesce(now);
+  for (PeerProgress& peer : peers_) {
+    RaftMessage message = state_->NewMessage(RaftMessage::Kind::kHeartbeat, peer.member);
+    message.commit = state_->committed;
+    message.round = lease_.round();
+    message.quiesce = quiesce;
+    message.hint = HintFor(peer.member, now);
+    peer.Tell(message.commit, now);
+    // A member that restarted has to be told again how much of its log is good.
+    if (peer.match >= state_->log.base_index()) {
+      message.index = peer.match;
+      message.index_term = state_->log.TermAt(peer.match);
+    }
+    out->messages.push_back(std::move(message));
+  }
+  ConfirmRounds();
+  if (quiesce && peers_.empty()) state_->quiescent = true;
+}
+
+void LeaderState::OnHeartbeatDue(MonoUs now, Output* out) {
+  for (PeerProgress& peer : peers_) {
+    if (peer.flow == PeerProgress::Flow::kSnapshot || peer.match >= state_->log.last_index()) {
+      continue;
+    }
+    if (!Reachable(peer.member, now)) peer.stride = PeerProgress::kFirstStride;
+    if (peer.SeemsLost(now, state_->options.retransmit_us))
+      peer.SendAgain(state_->log.last_index());
+  }
+  // More than this is left when coalesced heartbeats renew it.
+  const bool is_renewed = lease_.Holds(now + state_->options.lease_us / 4);
+  if (!is_renewed || HasNews(now)) Beat(now, out);
+}
+
+// Whether members lack anything that a coalesced heartbeat does not tell. Who cannot be reached is told less often.
+bool LeaderState::HasNews(MonoUs now) const {
+  if (MayQuiesce(now)) return true;
+  // With every second heartbeat, the same for all groups: each frame that is saved has a head that is
+  // longer than two messages.
+  const int64_t heartbeat_us = state_->options.heartbeat_us;
+  const MonoUs told_before = now - (now.value() % (2 * heartbeat_us) + heartbeat_us / 4);
+  const bool has_waited = now >= beat_at_ + state_->options.election_us / 2;
+  return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
+    // While entries go there, each tells what those before it have come to.
+    const bool is_behind = peer.told < state_->committed && peer.told_at < told_before;
+    const bool lacks = peer.match < state_->log.last_index() || peer.round < lease_.round();
+    return (is_behind || lacks) && (has_waited || Reachable(peer.member, now));
+  });
+}
+
+bool LeaderState::QuorumHeard(MonoUs now) const {
+  size_t heard = state_->IsVoter() ? 1 : 0;
+  for (const PeerProgress& peer : peers_) {
+    if (!state_->membership().IsVoter(peer.member)) continue;
+    heard += now < peer.heard_at + state_->options.election_us ? 1 : 0;
+  }
+  return heard >= MajorityOf(state_->membership().voters.size());
+}
+
+bool LeaderState::MayQuiesce(MonoUs now) const {
+  if (now < busy_at_ + state_->options.quiesce_us || transfer_.to.has_value()) return false;
+  if (state_->committed != state_->log.last_index() || waiting_.anybody_waits_beyond_commit())
+    return false;
+  return std::all_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
+    return peer.match == state_->committed && now < peer.heard_at + state_->options.election_us;
+  });
+}
+
+// A request, or a doubt, ends the silence. Nobody has been heard during it, and that is nobody's
+// fault.
+void LeaderState::Wake(MonoUs now) {
+  busy_at_ = now;
+  if (!state_->quiescent) return;
+  state_->quiescent = false;
+  round_wanted_ = true;
+  for (PeerProgress& peer : peers_) {
+    peer.heard_at = now;
+    peer.quiesced = false;
+  }
+}
+
+}  // namespace torc::cluster

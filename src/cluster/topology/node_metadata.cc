@@ -1,0 +1,56 @@
+#include "cluster/topology/node_metadata.h"
+
+#include "base/bytes.h"
+
+namespace torc::cluster {
+namespace {
+
+std::string NodeMetadataName(NodeId id) {
+  return std::string(NodeMetadata::kPrefix) + std::to_string(id.value());
+}
+
+}  // namespace
+
+TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
+  TopologyCommand command{.kind = TopologyCommand::Kind::kSetPolicy, .name = NodeMetadataName(id)};
+  ByteWriter writer(&command.bytes);
+  writer.U32(node_metadata.memory_mb);
+  writer.U8(node_metadata.rests ? 1 : 0);
+  writer.Blob(node_metadata.hostname);
+  writer.Blob(node_metadata.client_ipv4);
+  writer.Blob(node_metadata.client_ipv6);
+  writer.U16(node_metadata.client_port);
+  writer.U16(node_metadata.client_tls_port);
+  if (node_metadata.replica_port == 0 && node_metadata.replica_tls_port == 0) return command;
+  writer.U16(node_metadata.replica_port);
+  writer.U16(node_metadata.replica_tls_port);
+  return command;
+}
+
+std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
+  ByteReader reader(bytes);
+  NodeMetadata node_metadata;
+  node_metadata.memory_mb = reader.U32();
+  node_metadata.rests = (reader.U8() & 1) != 0;
+  node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
+  node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
+  node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);
+  node_metadata.client_port = reader.U16();
+  node_metadata.client_tls_port = reader.U16();
+  if (!reader.ok()) return std::nullopt;
+  const uint16_t replica_port = reader.U16();
+  const uint16_t replica_tls_port = reader.U16();
+  if (reader.ok()) {
+    node_metadata.replica_port = replica_port;
+    node_metadata.replica_tls_port = replica_tls_port;
+  }
+  return node_metadata;
+}
+
+NodeMetadata NodeMetadataOf(const TopologyState& topology, NodeId id) {
+  const auto found = topology.policies().find(NodeMetadataName(id));
+  if (found == topology.policies().end()) return {};
+  return DecodeNodeMetadata(found->second).value_or(NodeMetadata());
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,90 @@
+#include "node/admin/cluster_metadata.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/text.h"
+
+namespace torc::cluster {
+namespace {
+
+void Move(std::vector<ClusterMetadata::Waiting>* from, std::vector<ClusterMetadata::Waiting>* to) {
+  to->insert(to->end(), from->begin(), from->end());
+}
+
+}  // namespace
+
+std::vector<SharedChange> ClusterMetadata::Begin(const TopologyState& newest) {
+  first_epoch_ = newest.epoch();
+  std::vector<SharedChange> changes;
+  Follow(newest, &changes);
+  return changes;
+}
+
+UserEdits::Outcome ClusterMetadata::ShareEdits(const TopologyState& topology, MonoUs now) {
+  UserEdits::Outcome outcome = edits_.value_or(UserEdits()).Compare(topology);
+  edits_.reset();
+  for (const SharedChange& change : outcome.changes) {
+    pending_[std::string(MetadataRecord::kPrefix) + change.name] = {
+        .text = change.text, .until = now + kKeepUs, .is_edit = true};
+  }
+  return outcome;
+}
+
+bool ClusterMetadata::has_shared_edits() const {
+  return !edits_.has_value() &&
+         std::ranges::none_of(pending_, [](const auto& each) { return each.second.is_edit; });
+}
+
+void ClusterMetadata::Change(SharedChange change, Waiting waiting, MonoUs now) {
+  if (edits_.has_value()) edits_->Supersede(change.name);
+  Pending& pending = pending_[std::string(MetadataRecord::kPrefix) + change.name];
+  pending.text = std::move(change.text);
+  pending.version = 0;
+  pending.is_edit = false;
+  pending.waiting.push_back(waiting);
+  pending.until = now + kKeepUs;
+}
+
+void ClusterMetadata::Look(const TopologyState& topology, MonoUs now, Output* output) {
+  for (auto next = pending_.begin(); next != pending_.end();) {
+    const auto at = next++;
+    const std::string& name = at->first;
+    Pending& pending = at->second;
+    const auto present = FindSharedText(topology, name);
+    const uint64_t version = present.has_value() ? present->version : 0;
+    if (pending.version != 0 && version >= pending.version && present->text == pending.text) {
+      followed_[name] = HashBytes(EncodeSharedText(*present), 0);
+      Move(&pending.waiting, &output->kept);
+      pending_.erase(at);
+    } else if (now >= pending.until && pending.is_edit) {
+      pending.version = 0;
+      pending.until = now + kKeepUs;
+    } else if (now >= pending.until) {
+      // The cluster's is what counts: it is followed again below.
+      followed_.erase(name);
+      Move(&pending.waiting, &output->failed);
+      pending_.erase(at);
+    } else if (topology.founded() && (pending.version == 0 || version >= pending.version)) {
+      // At first, and when another node's change came in between: the last one counts.
+      pending.version = version + 1;
+      output->proposals.push_back(ProposalForRecord(name, {pending.version, pending.text}));
+    }
+  }
+  if (topology.epoch() >= first_epoch_) Follow(topology, &output->changes);
+}
+
+void ClusterMetadata::Follow(const TopologyState& topology, std::vector<SharedChange>* changes) {
+  for (const auto& [name, bytes] : topology.policies()) {
+    if (!StartsWith(name, MetadataRecord::kPrefix) || pending_.contains(name)) continue;
+    const uint64_t hash = HashBytes(bytes, 0);
+    if (std::exchange(followed_[name], hash) == hash) continue;
+    auto shared = DecodeSharedText(bytes);
+    if (!shared.has_value()) continue;
+    SharedChange change{name.substr(MetadataRecord::kPrefix.size()), std::move(shared->text)};
+    changes->push_back(edits_.has_value() ? edits_->Overlay(std::move(change)) : std::move(change));
+  }
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,149 @@
+#include "node/driver/proposal_tracker.h"
+
+#include "node/shard/unit_codec.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace torc::cluster {
+
+void ProposalTracker::Send(ToShard message, std::vector<ToShard>* out) {
+  message.partition = partition_;
+  (stopping_ ? &waiting_ : out)->push_back(std::move(message));
+}
+
+// Another primary's entries took the place of ours from `index` on.
+void ProposalTracker::Lost(LogIndex index) {
+  while (!units_.empty() && units_.back().index >= index) units_.pop_back();
+  if (store_index_ >= index) store_index_ = index - 1;
+}
+
+void ProposalTracker::Followed(LogIndex index, const LogEntry& entry) {
+  // A unit whose primary was deposed never ends: a new term says so.
+  if (entry.kind == LogEntry::Kind::kMembership) return;
+  const bool has_more = entry.kind == LogEntry::Kind::kEffects && HasMoreParts(entry.payload);
+  if (has_more && !has_parts_) whole_index_ = index - 1;
+  has_parts_ = has_more;
+}
+
+void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* replica,
+                                std::unique_ptr<LoadedPartition> loaded,
+                                std::vector<ToShard>* out) {
+  using Kind = cluster::StoreStep::Kind;
+  switch (step.kind) {
+    case Kind::kClear:
+      units_.clear();
+      is_whole_ = false;
+      is_dropped_ = replica != nullptr && replica->state().is_dropped;
+      store_index_ = LogIndex(0);
+      has_parts_ = false;
+      return Send({.kind = ToShard::Kind::kClear}, out);
+    case Kind::kInstall:
+      units_.clear();
+      is_dropped_ = false;
+      store_index_ = step.checkpoint.index;
+      has_parts_ = false;
+      return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
+    case Kind::kReload:
+      // Not from the checkpoint: what was given up is taken back, and the rest is still there.
+      return Send(
+          {.kind = ToShard::Kind::kUndoAfter, .number = units_.empty() ? 0 : units_.back().number},
+          out);
+    case Kind::kApply:
+      break;
+  }
+  if (is_dropped_) return;
+  for (LogIndex i = std::max(step.first, store_index_ + 1); i <= step.last; ++i) {
+    if (!replica->log().Has(i)) continue;
+    const LogEntry& entry = replica->log().At(i);
+    Followed(i, entry);
+    if (entry.kind == LogEntry::Kind::kEffects) {
+      Send({.kind = ToShard::Kind::kApply, .unit = entry.payload}, out);
+    }
+  }
+  store_index_ = std::max(store_index_, step.last);
+}
+
+void ProposalTracker::Committed(LogIndex index, std::vector<ToShard>* out) {
+  UnitNumber number = 0;
+  for (; !units_.empty() && units_.front().index <= index; units_.pop_front()) {
+    number = units_.front().number;
+  }
+  if (number > 0) Send({.kind = ToShard::Kind::kCommitted, .number = number}, out);
+}
+
+void ProposalTracker::Lead(Term term, std::vector<ToShard>* out) {
+  if (leading_) return;
+  leading_ = true;
+  term_ = term;
+  Send({.kind = ToShard::Kind::kLead, .term = term}, out);
+}
+
+void ProposalTracker::Pause(bool pause, std::vector<ToShard>* out) {
+  if (!leading_) return;
+  Send({.kind = pause ? ToShard::Kind::kPause : ToShard::Kind::kResume, .term = term_}, out);
+}
+
+void ProposalTracker::Yield(std::vector<ToShard>* out) {
+  if (!leading_) return;
+  leading_ = false;
+  awaited_by_all_.clear();
+  Send({.kind = ToShard::Kind::kFollow}, out);
+  stopping_ = true;
+}
+
+void ProposalTracker::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {
+  if (is_whole_ || !HasCopy(replica) || !replica.membership().IsVoter(replica.self())) return;
+  is_whole_ = true;
+  Send({.kind = ToShard::Kind::kCurrent}, out);
+}
+
+void ProposalTracker::Current(MonoUs as_of, std::vector<ToShard>* out) {
+  if (leading_ || !is_whole_) return;
+  Send({.kind = ToShard::Kind::kCurrent, .number = static_cast<uint64_t>(as_of.value())}, out);
+}
+
+bool ProposalTracker::TakeUnrecorded(const Replica& replica, size_t bytes_max) {
+  constexpr uint64_t kEntriesMax = 256;
+  constexpr size_t kMuchBytes = size_t{4} << 10;
+  const bool has_many = replica.committed() >= replica.state().recorded + kEntriesMax;
+  if (unrecorded_bytes_ < bytes_max && !has_many) return false;
+  const ReplicatedLog& log = replica.log();
+  // The record leaves out what is not committed. If that is much, the next commit brings another.
+  const bool leaves_much = replica.committed() < log.last_index() &&
+                           log.At(log.last_index()).payload.size() >= kMuchBytes;
+  if (!leaves_much) unrecorded_bytes_ = 0;
+  return true;
+}
+
+void ProposalTracker::AwaitAll(UnitNumber number, LogIndex committed) {
+  // It is one of the last, as a rule.
+  size_t first = units_.size();
+  while (first > 0 && units_[first - 1].number >= number) --first;
+  awaited_by_all_.push_back({number, first == units_.size() ? committed : units_[first].index});
+}
+
+void ProposalTracker::KeptByAll(LogIndex index, std::vector<ToShard>* out) {
+  UnitNumber number = 0;
+  for (; awaits_all() && awaited_by_all_.front().index <= index; awaited_by_all_.pop_front()) {
+    number = awaited_by_all_.front().number;
+  }
+  if (number > 0) Send({.kind = ToShard::Kind::kKeptByAll, .number = number}, out);
+}
+
+void ProposalTracker::Appended(UnitNumber number, LogIndex index) {
+  has_parts_ = false;  // the shard gives all parts of a unit at once
+  units_.push_back({number, index});
+  appended_ = number;
+  store_index_ = index;
+}
+
+void ProposalTracker::Stopped(std::vector<ToShard>* out) {
+  stopping_ = false;
+  // Units that came too late were never appended.
+  Send({.kind = ToShard::Kind::kUndoAfter, .number = appended_}, out);
+  for (ToShard& message : waiting_) out->push_back(std::move(message));
+  waiting_.clear();
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,105 @@
+#pragma once
+
+// What the consensus thread and the shards show to one another, to be read at any time: until when
+// this node may answer strong reads of each partition by itself, figures, and the settings in force.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "command/cluster/cluster_health.h"
+#include "command/cluster/cluster_interface.h"
+#include "node/admin/cluster_options.h"
+#include "node/memory/message_backlog.h"
+#include "node/memory/write_window.h"
+#include "node/shard/change_history.h"
+#include "node/shard/former_leads.h"
+#include "node/transfer/partition_state.h"
+
+namespace torc::cluster {
+
+// A value that one thread sets now and then, and others copy.
+template <typename Value>
+class Posted {
+ public:
+  void Set(Value value) {
+    const std::lock_guard lock(mutex_);
+    value_ = std::move(value);
+  }
+  Value Get() const {
+    const std::lock_guard lock(mutex_);
+    return value_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  Value value_{};
+};
+
+struct LiveSettings {
+  LiveOptions cluster{};
+  LoadedPartition::Settings store{};
+  size_t memory_limit_bytes = 0;  // 0: none
+  size_t machine_memory_bytes = 0;
+  bool may_evict = false;
+};
+
+class SharedNodeState {
+ public:
+  explicit SharedNodeState(size_t partition_count)
+      : partition_bytes(partition_count),
+        changes(partition_count),
+        former_leads(partition_count),
+        until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
+    for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
+    health.Set(std::make_shared<ClusterHealth>());
+  }
+
+  void SetLease(PartitionId partition, MonoUs until) {
+    until_us_[partition.value()].store(until.value(), std::memory_order_release);
+  }
+  // `now` is read from the clock after the reply was computed.
+  bool LeaseHolds(PartitionId partition, MonoUs now) const {
+    return now.value() < until_us_[partition.value()].load(std::memory_order_acquire);
+  }
+
+  std::atomic<uint64_t> frames_sent = 0;
+  std::atomic<uint64_t> frames_received = 0;
+  std::atomic<uint64_t> link_overflows = 0;
+  std::atomic<uint64_t> partitions_moving = 0;
+  std::atomic<uint64_t> partitions_lacking = 0;
+  std::atomic<uint64_t> commands_forwarded = 0;
+  std::atomic<uint64_t> text_bytes = 0;  // of all texts that the nodes share
+
+  std::atomic<uint64_t> elections_won = 0;
+  std::atomic<uint64_t> writes_given_up = 0;
+  std::atomic<uint64_t> log_memory_bytes = 0;
+  Posted<std::vector<ClusterLinkView>> links;
+  Posted<ClusterMoveView> move;
+  Posted<std::shared_ptr<const ClusterHealth>> health;
+  std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
+  std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, and more recent
+  std::atomic<uint64_t> garbage_bytes = 0;             // in that: dropped copies, not freed yet
+  std::atomic<uint64_t> checkpoint_backlog_bytes = 0;  // by the first shard
+  std::atomic<bool> rations_keys = false;  // eviction goes by kRoom alone, not by maxmemory
+  SharedWindow window;
+  std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog
+  std::atomic<bool> has_redirected = false;  // by the shards; taken back by a node that leaves
+  Posted<LiveSettings> settings;             // by the first shard
+  std::atomic<bool> reads_by_lease = true;   // by the shards: cluster-read-lease
+  std::atomic<bool> awaits_seed = false;     // the hash seed in `settings` is yet to change
+  std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // by the shards: the last one made here
+  ChangeHistory changes;
+  FormerLeads former_leads;
+  MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
+  MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped
+
+ private:
+  std::unique_ptr<std::atomic<int64_t>[]> until_us_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,92 @@
+#pragma once
+
+// SnapshotSender: whole partitions for replicas that are too far behind the log, a few at a time and no
+// faster than the operator allows.
+//
+//   queued ──▶ saving ──▶ saved ──▶ sending ──▶ sent ──▶ catching up
+//              └──── these count as under way ─────┘
+//
+// The shard saves the partition as it is at the end of the log, a stretch ahead of what is sent.
+// That state leaves once the group has agreed on its last entry.
+//
+// A new primary may need others to agree on anything who need the state
+// first: one was gone for long, and another has lost its disk. Then it leaves before, to a voter that
+// makes a majority with this node: what both have is committed.
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "cluster/raft/group_table.h"
+#include "node/driver/proposal_tracker.h"
+#include "node/shard_link.h"
+
+namespace torc::cluster {
+
+class SnapshotSender {
+ public:
+  struct Parts {
+    GroupTable* groups = nullptr;
+    std::span<const ProposalTracker> trackers{};       // by partition
+    std::function<void(ToShard)> tell = {};            // the shard of the message's partition
+    std::function<size_t(NodeId)> waiting_bytes = {};  // on the connection to that node
+    std::function<bool(NodeId)> takes_streams = {};    // else a state is saved whole
+    std::function<void(NodeId, std::string_view)> send = {};  // the payload of a transfer frame
+  };
+  struct Limits {
+    size_t count = 1;          // of those under way
+    uint64_t held_bytes = 0;   // with more than so many in memory no other one begins
+    uint64_t bytes_per_s = 0;  // 0: as many as the connections take
+  };
+  // Groups and trackers must outlive it.
+  explicit SnapshotSender(Parts parts) : parts_(std::move(parts)) {}
+
+  // A replica asks for it.
+  void Want(const SnapshotSend& send);
+  // A shard's kSaveBegan or kSaved.
+  void Take(ToConsensus& message, MonoUs now);
+  // What was on its way there is lost.
+  void PeerReset(NodeId peer);
+  // The next steps, and one piece for each receiver. Returns when it wants to be called again, at
+  // the latest.
+  MonoUs Pump(const Limits& limits, MonoUs now);
+
+  // Whether somebody is going to need the group's log behind a state.
+  bool Pins(GroupId group) const;
+  uint64_t bytes_sent() const { return bytes_sent_; }
+
+ private:
+  enum class Phase : uint8_t { kQueued, kSaving, kSaved, kSending, kSent, kCatchingUp, kFailed };
+  struct Job {
+    SnapshotSend send{};  // from kSending on with the state's checkpoint
+    Phase phase = Phase::kQueued;
+    UnitNumber number = 0;  // of the request to the shard
+    LogIndex index{};  // of the state, 0 while unknown; kCatchingUp: what the receiver is to reach
+    std::unique_ptr<PartitionState> state{};
+    uint64_t offset = 0;
+    bool has_asked = false;  // for the state's next stretch
+    MonoUs give_up_at{INT64_MAX};
+  };
+  void Tell(const Job& job, ToShard::Kind kind) const;
+  template <typename IsOver>
+  void EndIf(const IsOver& is_over);
+  Replica* SenderOf(const Job& job, MonoUs now) const;
+  void BeginNext(const Limits& limits);
+  bool Advance(Job* job, MonoUs now);
+  bool SendPieces(const Limits& limits, MonoUs now);
+
+  Parts parts_;
+  std::list<Job> queued_;
+  std::list<Job> jobs_;  // in the order in which they began
+  UnitNumber saves_ = 0;
+  uint64_t bytes_sent_ = 0;
+  MonoUs send_at_{INT64_MIN};  // by the limit on the rate
+  MonoUs queue_at_{INT64_MIN};
+  std::string payload_;  // used again
+};
+
+}  // namespace torc::cluster

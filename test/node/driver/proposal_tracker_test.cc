@@ -1,0 +1,110 @@
+#include "node/driver/proposal_tracker.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+namespace torc::cluster {
+namespace {
+
+using Kind = ToShard::Kind;
+
+std::string Text(const std::vector<ToShard>& messages) {
+  std::string text;
+  for (const ToShard& message : messages) {
+    static constexpr const char* kNames[] = {
+        "apply",     "clear",     "install",   "lead", "pause",      "resume",  "follow", "undo>",
+        "committed", "keptbyall", "readsdone", "save", "checkpoint", "message", "picture"};
+    text += (text.empty() ? "" : " ") + std::string(kNames[static_cast<size_t>(message.kind)]);
+    if (message.kind == Kind::kUndoAfter || message.kind == Kind::kCommitted ||
+        message.kind == Kind::kKeptByAll) {
+      text += std::to_string(message.number);
+    }
+  }
+  return text;
+}
+
+TEST_CASE("units are committed by the places they got in the log") {
+  ProposalTracker tracker(PartitionId(3));
+  std::vector<ToShard> out;
+  tracker.Lead(Term(2), &out);
+  CHECK(tracker.Accepts(Term(2)));
+  CHECK_FALSE(tracker.Accepts(Term(1)));
+  tracker.Appended(10, LogIndex(5));
+  tracker.Appended(12, LogIndex(7));
+  tracker.Committed(LogIndex(4), &out);
+  tracker.Committed(LogIndex(6), &out);
+  tracker.Committed(LogIndex(7), &out);
+  CHECK(Text(out) == "lead committed10 committed12");
+  CHECK(out[1].partition == PartitionId(3));
+}
+
+TEST_CASE("a shard hears when all copies have what it waits for") {
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  tracker.Lead(Term(2), &out);
+  tracker.Appended(10, LogIndex(5));
+  tracker.Appended(12, LogIndex(7));
+  tracker.AwaitAll(10, LogIndex(4));
+  tracker.AwaitAll(12, LogIndex(4));
+  tracker.Committed(LogIndex(7), &out);
+  tracker.KeptByAll(LogIndex(4), &out);
+  CHECK(Text(out) == "lead committed12");
+  tracker.KeptByAll(LogIndex(6), &out);
+  CHECK(tracker.awaits_all());
+  tracker.KeptByAll(LogIndex(7), &out);
+  CHECK(Text(out) == "lead committed12 keptbyall10 keptbyall12");
+  CHECK_FALSE(tracker.awaits_all());
+  // What was committed before it asked is not beyond what was committed then.
+  tracker.AwaitAll(12, LogIndex(7));
+  CHECK(tracker.awaits_all());
+  tracker.Yield(&out);
+  CHECK_FALSE(tracker.awaits_all());
+}
+
+TEST_CASE("the next term's messages wait until the shard has stopped") {
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  tracker.Lead(Term(2), &out);
+  tracker.Appended(10, LogIndex(5));
+  tracker.Yield(&out);
+  CHECK_FALSE(tracker.Accepts(Term(2)));
+  tracker.Committed(LogIndex(5), &out);
+  CHECK(Text(out) == "lead follow");
+  tracker.Stopped(&out);
+  CHECK(Text(out) == "lead follow undo>10 committed10");
+}
+
+TEST_CASE("only a shard that leads is told to pause") {
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  tracker.Pause(true, &out);
+  CHECK(out.empty());
+  tracker.Lead(Term(2), &out);
+  tracker.Pause(true, &out);
+  tracker.Pause(false, &out);
+  CHECK(Text(out) == "lead pause resume");
+}
+
+TEST_CASE("what another primary replaced is taken back") {
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  tracker.Lead(Term(2), &out);
+  tracker.Appended(10, LogIndex(5));
+  tracker.Appended(11, LogIndex(6));
+  tracker.Yield(&out);
+  tracker.Stopped(&out);
+  tracker.Lost(LogIndex(6));
+  tracker.StoreStep({.kind = StoreStep::Kind::kReload,
+                     .group = GroupId(0),
+                     .first = {},
+                     .last = {},
+                     .checkpoint = {}},
+                    nullptr, nullptr, &out);
+  tracker.Committed(LogIndex(6), &out);
+  CHECK(Text(out) == "lead follow undo>11 undo>10 committed10");
+}
+
+}  // namespace
+}  // namespace torc::cluster
