@@ -164,10 +164,10 @@ class SingleBackupTest(Backups):
 
     def test_the_manuals_uploads_keep_the_last_backup_when_the_server_is_down(self):
         with open(MANUAL, encoding="utf-8") as manual:
-            scripts = re.findall(r"\n\n((?:    set .*\n)?    utils/backup save .* aws .*)", manual.read())
+            scripts = re.findall(r"\n\n((?:    set .*\n)?    torc-admin backup .* aws .*)", manual.read())
         self.assertGreater(len(scripts), 0)
         os.mkdir(os.path.join(self.folder, "backups"))
-        os.symlink(os.path.dirname(BACKUP), os.path.join(self.folder, "utils"))
+        os.symlink(os.path.join(os.path.dirname(BACKUP), "torc-admin"), os.path.join(self.folder, "torc-admin"))
         with open(os.open(os.path.join(self.folder, "aws"), os.O_WRONLY | os.O_CREAT, 0o700), "w", encoding="ascii") as file:
             file.write(FAKE_AWS)
         for script in scripts:

@@ -77,6 +77,10 @@ class Installed(unittest.TestCase):
         for program in ("import", "backup"):
             self.assertIn("usage:", run(os.path.join(self.prefix, "share", "torc", program), "--help"))
 
+    def test_torc_admin_is_on_the_path_with_all_its_commands(self):
+        for command in ("status", "drain", "recover", "backup", "check", "restore", "import", "plan"):
+            self.assertIn(f"usage: torc-admin {command} ", run(os.path.join(self.prefix, "bin", "torc-admin"), command, "--help"))
+
     def test_links_in_the_manual_and_between_all_pages_lead_to_installed_files(self):
         manual, monitoring = (os.path.join(self.prefix, "share", *parts)
                               for parts in (("doc", "torc", "manual"), ("torc", "monitoring")))
@@ -95,7 +99,7 @@ class Installed(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("groff"), "groff is not installed")
     def test_manual_pages_have_no_errors(self):
-        for page in ("man1/torc-server.1", "man5/torc.conf.5"):
+        for page in ("man1/torc-server.1", "man1/torc-admin.1", "man5/torc.conf.5"):
             path = os.path.join(self.prefix, "share", "man", page)
             done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", path], capture_output=True, text=True, check=True)
             self.assertEqual(done.stderr, "")

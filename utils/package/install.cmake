@@ -9,7 +9,7 @@ if(TORC_SERVER)
   file(READ conf/torc.conf TORC_CONF_TEXT)
   string(REPLACE "\\" "\\e" TORC_CONF_TEXT "${TORC_CONF_TEXT}")
   string(REPLACE "-" "\\-" TORC_CONF_TEXT "${TORC_CONF_TEXT}")
-  foreach(page torc-server.1 torc.conf.5)
+  foreach(page torc-server.1 torc-admin.1 torc.conf.5)
     string(REGEX MATCH "[0-9]$" section ${page})
     configure_file(${package_dir}/${page}.in ${PROJECT_BINARY_DIR}/package/${page} @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/package/${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section}
@@ -19,9 +19,13 @@ if(TORC_SERVER)
     COMPONENT configuration)
   # In the folders of the checkout: programs find lib/ beside themselves.
   install(DIRECTORY utils/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)
-  install(PROGRAMS utils/import utils/backup DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)
-  install(DIRECTORY utils/lib/copying utils/lib/backup DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/lib COMPONENT server
-    PATTERN __pycache__ EXCLUDE)
+  install(PROGRAMS utils/torc-admin utils/import utils/backup utils/plan DESTINATION ${CMAKE_INSTALL_DATADIR}/torc
+    COMPONENT server)
+  install(DIRECTORY utils/lib/copying utils/lib/backup utils/lib/operating DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/lib
+    COMPONENT server PATTERN __pycache__ EXCLUDE)
+  file(RELATIVE_PATH to_admin ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_DATADIR}/torc/torc-admin)
+  file(CREATE_LINK ${to_admin} ${PROJECT_BINARY_DIR}/package/torc-admin SYMBOLIC)
+  install(FILES ${PROJECT_BINARY_DIR}/package/torc-admin DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT server)
   include(${package_dir}/manual.cmake)
 endif()
 

@@ -8,31 +8,41 @@ import ssl
 from copying.link import Address, Login
 
 
-def addresses(text: str) -> list[Address]:
-    """For argparse: HOST:PORT,HOST:PORT."""
+def address(text: str) -> Address:
+    """For argparse: HOST:PORT."""
     try:
-        return [Address.parse(part) for part in text.split(",")]
+        if "," in text:
+            raise ValueError(f"'{text}' is not HOST:PORT of one server")
+        return Address.parse(text)
     except ValueError as error:
         raise argparse.ArgumentTypeError(str(error)) from None
 
 
+def addresses(text: str) -> list[Address]:
+    """For argparse: HOST:PORT,HOST:PORT."""
+    return [address(part) for part in text.split(",")]
+
+
 def add_login(parser: argparse.ArgumentParser, side: str, place: str) -> None:
-    """`side`: what the options begin with."""
+    """`side`: what the options begin with, if anything."""
     group = parser.add_argument_group(f"to get into the {place}")
-    group.add_argument(f"--{side}-user", metavar="NAME")
-    group.add_argument(f"--{side}-password-file", metavar="FILE",
+    prefix = f"--{side}-" if side else "--"
+    group.add_argument(prefix + "user", metavar="NAME")
+    group.add_argument(prefix + "password-file", metavar="FILE",
                        help=f"its first line; or the environment's {_variable(side)}: a command line is for all to see")
-    group.add_argument(f"--{side}-tls", action="store_true")
-    group.add_argument(f"--{side}-cacert", metavar="FILE", help="who signs its certificates; else whom this machine trusts")
-    group.add_argument(f"--{side}-cert", metavar="FILE")
-    group.add_argument(f"--{side}-key", metavar="FILE")
+    group.add_argument(prefix + "tls", action="store_true")
+    group.add_argument(prefix + "cacert", metavar="FILE", help="who signs its certificates; else whom this machine trusts")
+    group.add_argument(prefix + "cert", metavar="FILE")
+    group.add_argument(prefix + "key", metavar="FILE")
 
 
 def login(options: argparse.Namespace, side: str) -> Login:
     user, file, wants_tls, authority, certificate, key = (
-        getattr(options, f"{side}_{what}") for what in ("user", "password_file", "tls", "cacert", "cert", "key"))
+        getattr(options, f"{side}_{what}" if side else what) for what in ("user", "password_file", "tls", "cacert", "cert", "key"))
     context = None
     if wants_tls or authority or certificate:
+        for path in filter(None, (authority, certificate, key)):
+            os.stat(path)  # ssl would not name a file that is missing
         context = ssl.create_default_context(cafile=authority)
         context.check_hostname = authority is None  # an authority of one's own signs nothing else
         if certificate:
@@ -45,4 +55,4 @@ def login(options: argparse.Namespace, side: str) -> Login:
 
 
 def _variable(side: str) -> str:
-    return f"TORC_{side.upper()}_PASSWORD"
+    return f"TORC_{side.upper()}_PASSWORD" if side else "TORC_PASSWORD"

@@ -1,0 +1,1 @@
+"""What torc-admin asks of a running cluster."""
