@@ -14,7 +14,7 @@ namespace {
 
 // How often a node looks for something to do that no event tells of.
 constexpr int64_t kIdleLookUs = 1'000'000;
-constexpr int64_t kCoalescedHeartbeatsInLease = 2;
+constexpr int64_t kHeartbeatsInLease = 2;
 // Before a step of a group that was not possible is tried again.
 constexpr int64_t kStepUs = 50'000;
 // One look may give reason for the next; what is still to do then waits for the next turn.
@@ -52,17 +52,16 @@ void MoveInto(std::vector<T>* from, std::vector<T>* to) {
 Node::Node(NodeSettings settings, NodeRecovered recovered, GossipNow now)
     : settings_(std::move(settings)),
       rng_(settings_.seed),
-      now_(now),
+      turn_(&view_, now),
       groups_(recovered.id, recovered.incarnation, settings_.replica, rng_.Next()),
       gossip_(ConfigOf(settings_), SelfRecord(settings_, recovered), rng_.Next()),
-      bootstrap_({}, {}),
-      copy_(std::move(recovered.topology), CheckpointOf(recovered)),
-      keeper_(settings_.keeper) {
+      copy_(std::move(recovered.topology), CheckpointOf(recovered)) {
   for (auto& [group, state] : recovered.groups) {
     groups_.Restore(group, std::move(state), now.mono);
   }
   if (!recovered.groups.empty()) groups_at_ = now.mono;
-  SetUpBootstrap(std::move(recovered.bootstrap));
+  bootstrap_.SetUp(std::move(recovered.bootstrap));
+  ReadCopy();
   GossipStart start;
   for (size_t i = 0; i < settings_.initial.size(); ++i) {
     if (i != settings_.place) start.seeds.push_back(settings_.initial[i]);
@@ -76,12 +75,12 @@ Node::Node(NodeSettings settings, NodeRecovered recovered, GossipNow now)
     }
   }
   Feed(start);
-  Hurry();
+  turn_.Hurry();
 }
 
 void Node::Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                    GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   if (kind == FrameKind::kReplication) return OnPayload(from, source, payload);
   if (kind != FrameKind::kGossip) return;
   std::optional<GossipMessage> message = DecodeGossip(payload);
@@ -89,15 +88,15 @@ void Node::Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::
 }
 
 void Node::Tick(GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   if (now.mono >= gossip_at_) Feed(GossipTick{});
   if (now.mono < groups_at_) return;
   groups_.Tick(now.mono);
-  if (now.mono >= coalesced_heartbeat_at_) {
-    coalesced_heartbeat_at_ = now.mono + settings_.replica.lease_us / kCoalescedHeartbeatsInLease;
-    SendCoalescedHeartbeats();
+  if (now.mono >= heartbeat_at_) {
+    heartbeat_at_ = now.mono + settings_.replica.lease_us / kHeartbeatsInLease;
+    heartbeats_.SendAll();
   }
-  groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), coalesced_heartbeat_at_) : kNever;
+  groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), heartbeat_at_) : kNever;
   // The room that the last burst took is given back.
   if (groups_at_ != kNever || !groups_.output()->empty()) return;
   *groups_.output() = {};
@@ -105,69 +104,105 @@ void Node::Tick(GossipNow now) {
 }
 
 void Node::PeerReset(NodeId peer, GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   LosePeer(peer);
   Feed(GossipPeerReset{peer});
 }
 
 void Node::LosePeer(NodeId peer) {
-  groups_.PeerLost(peer, now_.mono);
+  groups_.PeerLost(peer, turn_.mono());
   health_.reports().Forget(peer);
-  groups_at_ = std::min(groups_at_, now_.mono + GroupTable::kTickUs);
+  groups_at_ = std::min(groups_at_, turn_.mono() + GroupTable::kTickUs);
 }
 
 void Node::Persisted(GroupId group, WriteSeq seq, Durability level, GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   groups_.Persisted(group, seq, level, now.mono);
 }
 
 void Node::SetAddress(const NodeAddress& address, GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   settings_.address = address;
   Feed(GossipSetAddress{address});
-  Hurry();
+  turn_.Hurry();
+}
+
+void Node::SetPlace(size_t place, GossipNow now) {
+  turn_.set_now(now);
+  if (settings_.place == place) return;
+  settings_.place = place;
+  bootstrap_.SetUp(bootstrap_.state());
+  ReadCopy();
+  turn_.Hurry();
+}
+
+void Node::SetZone(const std::string& zone, GossipNow now) {
+  if (settings_.zone == zone) return;
+  turn_.set_now(now);
+  settings_.zone = zone;
+  turn_.Hurry();
+}
+
+void Node::FoundAlone(GossipNow now) {
+  turn_.set_now(now);
+  if (founded() || !settings_.initial.empty()) return;
+  settings_.initial = {settings_.address};
+  SetPlace(0, now);
+}
+
+void Node::Describe(const NodeMetadata& metadata, uint32_t weight, GossipNow now) {
+  if (proposer_.metadata() == metadata && settings_.weight == weight) return;
+  turn_.set_now(now);
+  proposer_.set_metadata(metadata);
+  settings_.weight = weight;
+  turn_.Hurry();
+}
+
+void Node::Request(const TopologyCommand& proposal, GossipNow now) {
+  turn_.set_now(now);
+  proposer_.Request(proposal);
 }
 
 void Node::Meet(const NodeAddress& address, GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   Feed(GossipMeet{address});
 }
 
 void Node::Leave(GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   leaving_ = true;
   ReviewGroups();
   Feed(GossipLeave{});
 }
 
 void Node::Feed(const GossipEvent& event) {
-  GossipOutput output = gossip_.Step(event, now_);
+  GossipOutput output = gossip_.Step(event, turn_.now());
   gossip_at_ = output.next_tick;
-  output_.identity_conflict |= output.identity_conflict;
-  output_.left |= output.left;
+  turn_.output().identity_conflict |= output.identity_conflict;
+  turn_.output().left |= output.left;
   for (const GossipSend& send : output.sends) {
-    NodeFrame& frame = output_.frames.emplace_back();
+    NodeFrame& frame = turn_.output().frames.emplace_back();
     frame.to = send.to;
     frame.address = send.address;
     frame.kind = FrameKind::kGossip;
     EncodeGossip(send.message, &frame.payload);
   }
-  output_.routes_changed |= !output.changes.empty();
+  turn_.output().routes_changed |= !output.changes.empty();
   Reroute(output.announcements);
   if (output.epoch.has_value()) {
     follower_.Heard(output.epoch->holder, output.epoch->epoch);
-    Hurry();
+    turn_.Hurry();
   }
   for (const MemberChange& change : output.changes) OnMember(change);
 }
 
 void Node::Reroute(const std::vector<Announcement>& news) {
   for (const Announcement& one : news) {
-    output_.rerouted.emplace_back(one.partition.value());
-    const Replica* const replica = groups_.Find(output_.rerouted.back());
+    turn_.output().rerouted.emplace_back(one.partition.value());
+    const Replica* const replica = groups_.Find(turn_.output().rerouted.back());
     const bool supersedes =
         replica != nullptr && GenerationOf(replica->term()) < GenerationOf(one.term);
-    if (supersedes) health_at_ = now_.mono;
+    if (supersedes) health_at_ = turn_.mono();
   }
 }
 
@@ -182,8 +217,8 @@ void Node::OnMember(const MemberChange& change) {
   if (is_new_life || (was_there && !is_there(after))) LosePeer(after.id);
   if (was_there == is_there(after) && !is_new_life) return;
   // Who leads what may have to change, and a founder may have come back.
-  if (is_there(after)) bootstrap_.Hurry(now_.mono);
-  health_at_ = now_.mono;
+  if (is_there(after)) bootstrap_.Hurry();
+  health_at_ = turn_.mono();
   ReviewGroups();
 }
 
@@ -194,42 +229,40 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
       if (const auto batch = DecodeBatch(from, id(), payload)) OnBatch(*batch, source);
       return;
     case PayloadContent::kBootstrap:
-      if (const auto message = DecodeBootstrap(payload)) {
-        Take(bootstrap_.Receive(*message, now_.mono));
-      }
+      if (const auto message = DecodeBootstrap(payload)) bootstrap_.Receive(*message);
       return;
     case PayloadContent::kTopologyQuestion:
       if (const auto have = DecodeTopologyQuestion(payload); have.has_value() && epoch() > *have) {
         std::string answer;
         EncodeTopologyAnswer(topology(), &answer);
-        Send(from, source, std::move(answer));
+        turn_.Send(from, source, std::move(answer));
       }
       return;
     case PayloadContent::kTopologyAnswer:
       if (auto answer = DecodeTopologyAnswer(payload)) TakeTopology(std::move(*answer));
       return;
     case PayloadContent::kProposal:
-      if (auto proposal = DecodeProposal(payload)) SendProposal(std::move(*proposal));
+      if (auto proposal = DecodeProposal(payload)) proposer_.Propose(std::move(*proposal));
       return;
     case PayloadContent::kTopologyTransfer:
       if (auto transfer = DecodeTransfer(from, id(), payload)) TakeCopy(std::move(*transfer));
       return;
     case PayloadContent::kMembershipCheck:
       if (const auto named = DecodeGroupMembers(PayloadContent::kMembershipCheck, from, payload)) {
-        AnswerMembershipCheck(from, source, *named);
+        memberships_.Answer(from, source, *named);
       }
       return;
     case PayloadContent::kFormerMembers:
       if (const auto named = DecodeGroupMembers(PayloadContent::kFormerMembers, id(), payload)) {
-        RetireFormer(*named);
+        for (const GroupMember& former : *named) {
+          if (memberships_.IsRemoved(former)) Retire(former.group);
+        }
+        turn_.Hurry();
       }
       return;
     case PayloadContent::kCoalescedHeartbeat:
-      if (const auto coalesced_heartbeat = DecodeCoalescedHeartbeat(payload);
-          coalesced_heartbeat.has_value()) {
-        coalesced_heartbeat->is_answer
-            ? OnCoalescedHeartbeatAnswer(from, *coalesced_heartbeat)
-            : AnswerCoalescedHeartbeat(from, source, *coalesced_heartbeat);
+      if (const auto heartbeat = DecodeCoalescedHeartbeat(payload)) {
+        heartbeats_.Receive(from, source, *heartbeat);
       }
       return;
     case PayloadContent::kReport:
@@ -250,37 +283,29 @@ void Node::OnBatch(const MessageBatch& batch, const NodeAddress& source) {
                                   [](const RaftMessage& next) { return next.group; });
     }
     const RaftMessage& message = batch.messages[i];
-    groups_.Receive(message, now_.mono);
-    // Who was removed and does not know doubts its primary for good.
+    groups_.Receive(message, turn_.mono());
+    // Who was removed and does not know keeps asking for pre-votes.
     if (message.kind != RaftMessage::Kind::kPreVoteRequest) continue;
     const GroupMember sender{message.group, message.from, message.term};
     if (view_.IsFormer(sender)) strays.push_back(sender);
   }
-  if (!strays.empty()) AnswerMembershipCheck(batch.from, source, strays);
-}
-
-void Node::Send(NodeId to, const NodeAddress& address, std::string payload) {
-  output_.frames.push_back({to, address, FrameKind::kReplication, std::move(payload)});
-}
-
-void Node::SendTo(NodeId to, std::string payload) {
-  const std::optional<NodeAddress> address = AddressOf(to);
-  if (address.has_value() && to != id()) Send(to, *address, std::move(payload));
+  if (!strays.empty()) memberships_.Answer(batch.from, source, strays);
 }
 
 // What the groups have answered: the topology's share is done here, the rest is for the driver.
 void Node::DrainGroups() {
   while (!groups_.output()->empty()) {
     std::swap(taken_, *groups_.output());
-    groups_at_ = std::min(groups_at_, std::max(groups_.due_at(), now_.mono + GroupTable::kTickUs));
+    groups_at_ =
+        std::min(groups_at_, std::max(groups_.due_at(), turn_.mono() + GroupTable::kTickUs));
     KeepOwnSteps();
     NoticeCommits();
     for (const MessageBatch& batch : Bundle(&taken_.messages)) {
       std::string payload;
       EncodeBatch(batch, &payload);
-      SendTo(batch.to, std::move(payload));
+      turn_.SendTo(batch.to, std::move(payload));
     }
-    Output& out = output_.groups;
+    Output& out = turn_.output().groups;
     if (std::exchange(taken_.has_forgotten, false)) {
       out.has_forgotten = true;
       for (const auto& [group, replica] : groups_.replicas()) replica->NoteLostTail();
@@ -303,21 +328,19 @@ void Node::KeepOwnSteps() {
   const Replica* replica = groups_.Find(kTopologyGroup);
   for (const StoreStep& step : taken_.store_steps) {
     if (is_own(step) && replica != nullptr) copy_.Do(step, replica->log());
-    if (step.kind == StoreStep::Kind::kClear && !view_.IsWantedHere(step.group)) {
-      maybe_removed_.insert(step.group);
-    }
+    if (step.kind == StoreStep::Kind::kClear) memberships_.Review(step.group);
   }
   for (const SnapshotSend& send : taken_.snapshot_sends) {
     if (!is_own(send)) continue;
     std::string payload;
     EncodeTransfer({send, copy_.checkpoint()}, &payload);
-    SendTo(send.to.node, std::move(payload));
+    turn_.SendTo(send.to.node, std::move(payload));
   }
   copy_is_written_ |= std::ranges::any_of(taken_.writes, [&](const Write& write) {
     return is_own(write) &&
            (write.kind == Write::Kind::kCheckpoint || write.kind == Write::Kind::kInstall);
   });
-  if (std::ranges::any_of(taken_.commits, is_own)) Hurry();
+  if (std::ranges::any_of(taken_.commits, is_own)) turn_.Hurry();
   std::erase_if(taken_.store_steps, is_own);
   std::erase_if(taken_.snapshot_sends, is_own);
   std::erase_if(taken_.commits, is_own);
@@ -326,7 +349,7 @@ void Node::KeepOwnSteps() {
   std::erase(taken_.elected, kTopologyGroup);
   std::erase(taken_.yielded, kTopologyGroup);
   for (const std::vector<GroupId>* groups : {&taken_.elected, &taken_.yielded}) {
-    output_.rerouted.insert(output_.rerouted.end(), groups->begin(), groups->end());
+    turn_.output().rerouted.insert(turn_.output().rerouted.end(), groups->begin(), groups->end());
   }
 }
 
@@ -342,44 +365,54 @@ void Node::NoticeCommits() {
   }
 }
 
-void Node::LookAgain(int64_t in_us) {
-  look_at_ = std::min(look_at_, now_.mono + in_us);
+// Something has changed that may concern any group: each is looked at once.
+void Node::ReviewGroups() {
+  for (const auto& [group, replica] : groups_.replicas()) {
+    if (replica->role() == Role::kPrimary && group != kTopologyGroup) leader_.Add(group);
+    memberships_.Review(group);
+  }
+  turn_.Hurry();
+}
+
+void Node::Retire(GroupId group) {
+  groups_.Retire(group);
+  memberships_.Forget(group);
+  if (group == kTopologyGroup) copy_ = TopologyCopy({}, {});
 }
 
 void Node::Look() {
-  look_at_ = now_.mono + kIdleLookUs;
+  turn_.SetLook(kIdleLookUs);
   ReadCopy();
-  if (now_.mono >= settings_.founds_from) Take(bootstrap_.Tick(now_.mono));
-  if (bootstrap_.IsUnderWay()) LookAgain(Bootstrap::Options().retry_us);
+  bootstrap_.Tick();
   AskForTopology();
-  LookForPlace();
-  AskToJoinOrLeave();
-  RepeatRequests();
-  Govern();
-  Announce(leader_.Lead(leaving_, now_.mono));
-  CheckMemberships();
+  bootstrap_.LookForPlace();
+  proposer_.AskToJoinOrLeave();
+  proposer_.RepeatRequests();
+  governor_.Govern(bootstrap_.state().founded, &proposer_.received());
+  Announce(leader_.Lead(leaving_, turn_.mono()));
+  memberships_.Ask();
 }
 
 void Node::Announce(std::vector<Announcement> news) {
-  if (leader_.count() > 0) LookAgain(kStepUs);
+  if (leader_.count() > 0) turn_.LookAgain(kStepUs);
   if (news.empty()) return;
   Reroute(news);
   Feed(GossipAnnounce{std::move(news)});
 }
 
 void Node::TakeOutput(GossipNow now, NodeOutput* output) {
-  now_ = now;
+  turn_.set_now(now);
   if (now.mono >= health_at_) LookAtHealth();
   DrainGroups();
-  for (int i = 0; i < kLooksMax && (now.mono >= look_at_ || leader_.has_noticed()); ++i) {
-    now.mono >= look_at_ ? Look() : Announce(leader_.LeadNoticed(leaving_, now.mono));
+  for (int i = 0; i < kLooksMax && (now.mono >= turn_.look_at() || leader_.has_noticed()); ++i) {
+    now.mono >= turn_.look_at() ? Look() : Announce(leader_.LeadNoticed(leaving_, now.mono));
     DrainGroups();
   }
-  if (leader_.has_noticed()) Hurry();
+  if (leader_.has_noticed()) turn_.Hurry();
   copy_is_written_ = false;
   output->Clear();
-  std::swap(*output, output_);
-  output->next_tick = std::min({gossip_at_, groups_at_, look_at_, health_at_});
+  std::swap(*output, turn_.output());
+  output->next_tick = std::min({gossip_at_, groups_at_, turn_.look_at(), health_at_});
 }
 
 bool Node::joining() const {

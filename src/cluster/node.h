@@ -22,15 +22,9 @@
 //   replica->Propose(proposal, now.mono, node.groups().output());
 //   node.groups().Flush(replica, now.mono);             // once per replica that was called
 //   node.TakeOutput(now, &output);                      // once per turn
-//
-// Bootstrap. The first 1, 3, 5 or 7 nodes of the list agree on a record (topology_bootstrap.h) that
-// names nodes, voters and the first placement. It is on every founder's disk, so each begins its
-// groups by itself, however late it comes. Nobody else begins a group: other nodes join, whether
-// they are in the list or not, and so does a founder that has lost its disk.
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -41,16 +35,20 @@
 #include "cluster/health/health_watch.h"
 #include "cluster/health/recovery_plan.h"
 #include "cluster/health/self_healing.h"
+#include "cluster/heartbeat_exchange.h"
+#include "cluster/membership_check.h"
+#include "cluster/node_bootstrap.h"
+#include "cluster/node_turn.h"
 #include "cluster/node_types.h"
 #include "cluster/placement/group_leader.h"
 #include "cluster/placement/placement_of_topology.h"
-#include "cluster/raft/coalesced_heartbeat.h"
 #include "cluster/raft/group_table.h"
 #include "cluster/topology/node_metadata.h"
 #include "cluster/topology/topology_bootstrap.h"
 #include "cluster/topology/topology_copy.h"
 #include "cluster/topology/topology_follower.h"
-#include "cluster/topology/topology_keeper.h"
+#include "cluster/topology_governor.h"
+#include "cluster/topology_proposer.h"
 #include "cluster/wire/node_codec.h"
 
 namespace torc::cluster {
@@ -77,7 +75,7 @@ class Node {
   void SetAddress(const NodeAddress& address, GossipNow now);
   void SetZone(const std::string& zone, GossipNow now);
   // From now on the node sees to it that the topology has its current metadata and weight.
-  void Describe(const NodeMetadata& node_metadata, uint32_t weight, GossipNow now);
+  void Describe(const NodeMetadata& metadata, uint32_t weight, GossipNow now);
   // CLUSTER MEET: whoever is at the address is asked for all it knows.
   void Meet(const NodeAddress& address, GossipNow now);
   // An operator wants the topology changed: CLUSTER DRAIN, a new weight, FORGET. The node asks for
@@ -117,7 +115,7 @@ class Node {
   // Partitions led here whose copies are not yet where they should be.
   size_t MovingCount() const { return leader_.count(); }
   // Whether some replica here is about to go.
-  bool has_unwanted() const { return !maybe_removed_.empty(); }
+  bool has_unwanted() const { return memberships_.has_unwanted(); }
   const HealthWatch& health() const { return health_; }
   RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
   const RecoveryCounts& recovered() const { return recovered_; }
@@ -143,12 +141,6 @@ class Node {
   const Gossip& gossip() const { return gossip_; }
 
  private:
-  // An operator's request at this node, repeated until the topology has it.
-  struct Pending {
-    TopologyCommand command;
-    MonoUs until;
-  };
-
   // node.cc: events and turns
   void Feed(const GossipEvent& event);
   void LosePeer(NodeId peer);
@@ -159,103 +151,62 @@ class Node {
   void DrainGroups();
   void KeepOwnSteps();
   void NoticeCommits();
-  void Send(NodeId to, const NodeAddress& address, std::string payload);
-  void SendTo(NodeId to, std::string payload);
-  // There is something to do: the node looks for it in this turn, or in the next if it is looking.
-  void Hurry() { look_at_ = now_.mono; }
+  void ReviewGroups();
+  void Retire(GroupId group);
   void Look();
   // What has come of leading groups.
   void Announce(std::vector<Announcement> news);
-  // Look again before long.
-  void LookAgain(int64_t in_us);
 
-  // node_bootstrap.cc: the config file's cluster, and how others come to it
-  void SetUpBootstrap(BootstrapState state);
-  TopologyNode Self() const;
-  void Take(BootstrapOutput output);
-  void Complain(std::string complaint);
-  void BeginGroups(const BootstrapRecord& record, bool afresh);
-  void BeginGroup(GroupId group, const Membership& membership, bool afresh);
-  void LookForPlace();
-  void AskToJoinOrLeave();
-
-  // node_topology.cc: what is known of the topology, and its primary's work
+  // node_topology.cc: what is known of the topology
   void ReadCopy();
   void TakeTopology(TopologyState topology);
   void OnTopology(const TopologyState& before);
   void AskForTopology();
   void TakeCopy(TopologyTransfer transfer);
-  void SendProposal(TopologyProposal proposal);
-  void RepeatRequests();
-  void Govern();
-  std::vector<TopologyCommand> Decide(const Replica& replica);
-
-  // node_groups.cc: groups that this node leads, and those it should no longer be in
-  void ReviewGroups();
-  void CheckMemberships();
-  void AnswerMembershipCheck(NodeId to, const NodeAddress& address,
-                             const std::vector<GroupMember>& named);
-  void RetireFormer(const std::vector<GroupMember>& named);
-  void Retire(GroupId group);
 
   // node_recovery.cc
   void LookAtHealth();
-  void Heal();
   void OnReport(NodeId from, const NodeAddress& source, ReportMessage message);
   void Obey(const std::vector<RecoveryOrder>& orders);
   void RetireSuperseded();
 
-  // node_heartbeats.cc
-  void SendCoalescedHeartbeats();
-  void AnswerCoalescedHeartbeat(NodeId from, const NodeAddress& source,
-                                const CoalescedHeartbeat& coalesced_heartbeat);
-  void OnCoalescedHeartbeatAnswer(NodeId from, const CoalescedHeartbeat& answer);
-
   NodeSettings settings_;
   Rng rng_;
-  GossipNow now_;
+  NodeTurn turn_;
   GroupTable groups_;
   Gossip gossip_;
-  Bootstrap bootstrap_;
   TopologyCopy copy_;
   TopologyFollower follower_;
   ClusterView view_{&gossip_, &follower_, &groups_};
   GroupLeader leader_{&view_, &gossip_, &groups_};
-  TopologyKeeper keeper_;
   HealthWatch health_{&view_, &gossip_, &groups_, settings_.partition_count, settings_.seed | 1};
   SelfHealing healing_{&view_, &groups_, &health_, settings_.keeper.replace_after_us};
   RecoveryCounts recovered_;
   std::vector<RecoveryPlan::Step> ordered_;  // from here, and not yet seen to be done
   MonoUs ordered_until_;
 
-  std::vector<TopologyCommand> proposals_;  // for the topology's primary, which we are
-  std::vector<Pending> requests_;
-  Epoch placed_;  // the topology of this epoch has the placement that it should have
+  NodeBootstrap bootstrap_{
+      &settings_, &view_, &health_, &groups_, &rng_, &turn_, [this](TopologyState first) {
+        TakeTopology(std::move(first));
+      }};
+  TopologyProposer proposer_{&settings_, &view_, &gossip_, &groups_, &health_, &rng_, &turn_};
+  TopologyGovernor governor_{settings_.keeper, &view_,   &health_, &groups_,
+                             &copy_,           &leader_, &turn_};
+  MembershipCheck memberships_{&view_, &groups_, &rng_, &turn_};
+  HeartbeatExchange heartbeats_{&groups_, &turn_};
+
   // A write in this turn's output goes with topology_checkpoint(): it stays as it is.
   bool copy_is_written_ = false;
-  std::optional<NodeMetadata> node_metadata_;
   bool leaving_ = false;
-  bool drained_ = false;             // the topology has let us go: we do not come back by ourselves
-  std::set<GroupId> maybe_removed_;  // not wanted here, and still here
-  std::set<std::string> complained_;
-
-  SentCoalescedHeartbeats sent_coalesced_heartbeats_;
 
   // When each is due.
   static constexpr MonoUs kNever{INT64_MAX};
   MonoUs gossip_at_ = kNever;
   MonoUs groups_at_ = kNever;  // kNever: all are quiescent
-  MonoUs look_at_ = kNever;
   MonoUs health_at_{INT64_MIN};
-  MonoUs coalesced_heartbeat_at_{INT64_MIN};
-  MonoUs proposal_at_{INT64_MIN};
-  MonoUs place_at_{INT64_MIN};
-  MonoUs request_at_{INT64_MIN};
-  MonoUs membership_check_at_{INT64_MIN};
-  MonoUs rare_membership_check_at_{INT64_MIN};
+  MonoUs heartbeat_at_{INT64_MIN};
 
-  Output taken_;       // of the groups, while it is sorted
-  NodeOutput output_;  // of the turn so far
+  Output taken_;  // of the groups, while it is sorted
 };
 
 }  // namespace torc::cluster

@@ -15,43 +15,41 @@ constexpr int64_t kOrderUs = 10'000'000;
 }  // namespace
 
 void Node::LookAtHealth() {
-  health_at_ = now_.mono + HealthWatch::kLookUs;
+  health_at_ = turn_.mono() + HealthWatch::kLookUs;
   RetireSuperseded();
-  const bool was_suspended = healing_.WasSuspended(now_.mono);
+  const bool was_suspended = healing_.WasSuspended(turn_.mono());
   if (was_suspended) health_.reports().ForgetAll();
-  const bool has_no_topology = health_.UnservedUs(kTopologyGroup, now_.mono) > 0;
+  const bool has_no_topology = health_.UnservedUs(kTopologyGroup, turn_.mono()) > 0;
   const HealthWatch::Known known{follower_.IsBehind(),
                                  has_no_topology ? NewestTopology().epoch() : epoch()};
-  for (const auto& [to, message] : health_.Look(known, now_.mono)) {
+  for (const auto& [to, message] : health_.Look(known, turn_.mono())) {
     std::string payload;
     EncodeReport(message, &payload);
-    SendTo(to, std::move(payload));
+    turn_.SendTo(to, std::move(payload));
   }
-  if (const std::optional<NodeId> primary = health_.TakeUnannounced(now_.mono)) {
+  if (const std::optional<NodeId> primary = health_.TakeUnannounced(turn_.mono())) {
     Feed(GossipMeet{AddressOf(*primary).value_or(NodeAddress())});
   }
   std::erase_if(ordered_, [&](const RecoveryPlan::Step& step) {
-    return now_.mono >= ordered_until_ || health_.Of(step.order.from.group) != GroupHealth::kDown;
+    return turn_.mono() >= ordered_until_ ||
+           health_.Of(step.order.from.group) != GroupHealth::kDown;
   });
-  healing_.Look(was_suspended, now_.mono);
-  if (groups_.is_fenced()) groups_at_ = std::min(groups_at_, now_.mono + GroupTable::kTickUs);
-  groups_.SetFenced(healing_.is_fenced(), now_.mono);
-  if (ordered_.empty()) Heal();
+  healing_.Look(was_suspended, turn_.mono());
+  if (groups_.is_fenced()) groups_at_ = std::min(groups_at_, turn_.mono() + GroupTable::kTickUs);
+  groups_.SetFenced(healing_.is_fenced(), turn_.mono());
+  if (ordered_.empty()) {
+    ordered_ = healing_.Plan(turn_.mono());
+    ordered_until_ = turn_.mono() + kOrderUs;
+    if (!ordered_.empty()) turn_.output().complaints.push_back(HealingText(ordered_));
+  }
   std::map<NodeId, std::vector<RecoveryOrder>> orders;
   for (const RecoveryPlan::Step& step : ordered_) orders[step.node].push_back(step.order);
   for (const auto& [to, of_node] : orders) {
     if (to == id()) Obey(of_node);
     std::string payload;
     EncodeRecoveryOrders(of_node, &payload);
-    SendTo(to, std::move(payload));
+    turn_.SendTo(to, std::move(payload));
   }
-}
-
-void Node::Heal() {
-  ordered_ = healing_.Plan(now_.mono);
-  if (ordered_.empty()) return;
-  ordered_until_ = now_.mono + kOrderUs;
-  output_.complaints.push_back(HealingText(ordered_));
 }
 
 void Node::OnReport(NodeId from, const NodeAddress& source, ReportMessage message) {
@@ -59,7 +57,7 @@ void Node::OnReport(NodeId from, const NodeAddress& source, ReportMessage messag
   if (!acknowledgement.has_value()) return;
   std::string payload;
   EncodeReport(*acknowledgement, &payload);
-  Send(from, source, std::move(payload));
+  turn_.Send(from, source, std::move(payload));
 }
 
 TopologyState Node::NewestTopology() const {
@@ -70,7 +68,7 @@ TopologyState Node::NewestTopology() const {
 }
 
 void Node::Recover(const RecoveryPlan& plan, GossipNow now) {
-  now_ = now;
+  turn_.set_now(now);
   ordered_ = plan.steps;
   ordered_until_ = now.mono + kOrderUs;
   health_at_ = now.mono;
@@ -93,12 +91,12 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     if (replica != nullptr && (replica->term() >= term || replica->Established())) continue;
     if (replica == nullptr || !HasCopy(*replica) || order.drops_copy) {
       DrainGroups();
-      replica = groups_.Bear(group, FirstVersionOf(term), now_.mono);
+      replica = groups_.Bear(group, FirstVersionOf(term), turn_.mono());
       // The state of the topology is written behind the birth, when the order comes again.
       if (replica == nullptr || group == kTopologyGroup) continue;
     }
     if (group != kTopologyGroup) {
-      replica->ContinueAlone(term, Replica::Log::kKept, now_.mono, groups_.output());
+      replica->ContinueAlone(term, Replica::Log::kKept, turn_.mono(), groups_.output());
       ++(BeginsEmpty(order) ? recovered_.empty : recovered_.from_copy);
       continue;
     }
@@ -107,7 +105,7 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     TopologyState continued = NewestTopology();
     continued.BeginGeneration(order.generation);
     copy_.ReplaceCheckpoint(continued.Encode());
-    replica->ContinueAlone(term, Replica::Log::kReplaced, now_.mono, groups_.output());
+    replica->ContinueAlone(term, Replica::Log::kReplaced, turn_.mono(), groups_.output());
     DrainGroups();
   }
 }
@@ -130,7 +128,7 @@ void Node::RetireSuperseded() {
   if (superseded.empty()) return;
   DrainGroups();
   for (const GroupId group : superseded) Retire(group);
-  Complain(
+  turn_.Complain(
       "some partitions were recovered without this node while it was away: it drops its copies of "
       "them, and gets the present ones");
 }

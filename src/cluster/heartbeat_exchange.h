@@ -1,0 +1,30 @@
+#pragma once
+
+// HeartbeatExchange: sends and answers a node's coalesced heartbeats (raft/coalesced_heartbeat.h).
+
+#include "cluster/node_turn.h"
+#include "cluster/raft/coalesced_heartbeat.h"
+#include "cluster/raft/group_table.h"
+
+namespace torc::cluster {
+
+class HeartbeatExchange {
+ public:
+  HeartbeatExchange(GroupTable* groups, NodeTurn* turn) : groups_(groups), turn_(turn) {}
+
+  // One heartbeat to each node that has a member of a group which is led here and awake.
+  void SendAll();
+  void Receive(NodeId from, const NodeAddress& source, const CoalescedHeartbeat& heartbeat) {
+    heartbeat.is_answer ? OnAnswer(from, heartbeat) : Answer(from, source, heartbeat);
+  }
+
+ private:
+  void Answer(NodeId from, const NodeAddress& source, const CoalescedHeartbeat& heartbeat);
+  void OnAnswer(NodeId from, const CoalescedHeartbeat& answer);
+
+  GroupTable* groups_;
+  NodeTurn* turn_;
+  SentCoalescedHeartbeats sent_;
+};
+
+}  // namespace torc::cluster

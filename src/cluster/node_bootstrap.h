@@ -1,0 +1,62 @@
+#pragma once
+
+// NodeBootstrap: a node's part in creating a cluster. The first 1, 3, 5 or 7 nodes of the list agree
+// on a record (topology/topology_bootstrap.h) that names nodes, voters and the first placement. It
+// is on every founder's disk, so each begins its groups by itself, however late it comes. Nobody else
+// begins a group: other nodes join, whether they are in the list or not, and so does a founder that
+// has lost its disk.
+
+#include <functional>
+#include <utility>
+
+#include "base/rng.h"
+#include "cluster/cluster_view.h"
+#include "cluster/health/health_watch.h"
+#include "cluster/node_turn.h"
+#include "cluster/topology/topology_bootstrap.h"
+
+namespace torc::cluster {
+
+class NodeBootstrap {
+ public:
+  // `take_topology` gets the first topology, if this node is a founder.
+  NodeBootstrap(const NodeSettings* settings, const ClusterView* view, const HealthWatch* health,
+                GroupTable* groups, Rng* rng, NodeTurn* turn,
+                std::function<void(TopologyState)> take_topology)
+      : settings_(settings),
+        view_(view),
+        health_(health),
+        groups_(groups),
+        rng_(rng),
+        turn_(turn),
+        take_topology_(std::move(take_topology)) {}
+
+  // With what the disk has: at the start, and when the node has found its place in the list.
+  void SetUp(BootstrapState state);
+  const BootstrapState& state() const { return protocol_.state(); }
+
+  void Receive(const BootstrapMessage& message) { Take(protocol_.Receive(message, turn_->mono())); }
+  void Tick();
+  // A founder may have come back: what is unanswered is repeated at the next tick.
+  void Hurry() { protocol_.Hurry(turn_->mono()); }
+  // The node has learnt of a cluster that exists.
+  void Join(const TopologyState& topology);
+  void LookForPlace();
+
+ private:
+  void Take(BootstrapOutput output);
+  void BeginGroups(const BootstrapRecord& record, bool afresh);
+  void BeginGroup(GroupId group, const Membership& membership, bool afresh);
+
+  const NodeSettings* settings_;
+  const ClusterView* view_;
+  const HealthWatch* health_;
+  GroupTable* groups_;
+  Rng* rng_;
+  NodeTurn* turn_;
+  std::function<void(TopologyState)> take_topology_;
+  Bootstrap protocol_{{}, {}};
+  MonoUs place_at_{INT64_MIN};
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,83 @@
+#include "cluster/topology_governor.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+#include "cluster/topology/metadata_record.h"
+
+namespace torc::cluster {
+namespace {
+
+// Before a change of voters that was not possible is tried again.
+constexpr int64_t kVoterStepUs = 50'000;
+
+}  // namespace
+
+void TopologyGovernor::Govern(const std::optional<BootstrapRecord>& record,
+                              std::vector<TopologyCommand>* proposals) {
+  Replica* const replica = groups_->Find(kTopologyGroup);
+  if (replica == nullptr || !replica->Established() || !copy_->IsSettled(*replica)) return;
+  if (copy_->state().generation() < view_->topology().generation())
+    return;  // it is about to be retired
+  for (const TopologyCommand& command : Decide(*replica, record, proposals)) {
+    if (replica->CanPropose() != Result::kOk) break;
+    copy_->Propose(command, replica, turn_->mono(), groups_->output());
+  }
+  groups_->Flush(replica, turn_->mono());
+  proposals->clear();
+  if (!copy_->state().founded()) return;
+  const auto wanted = WantedTopologyVoters(view_->topology(), replica->membership());
+  if (leader_->Approach(replica, wanted, turn_->mono())) turn_->LookAgain(kVoterStepUs);
+}
+
+std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
+                                                      const std::optional<BootstrapRecord>& record,
+                                                      std::vector<TopologyCommand>* proposals) {
+  if (!copy_->state().founded()) {
+    return record.has_value() ? std::vector{record->command} : std::vector<TopologyCommand>();
+  }
+  // Whom nobody has heard of is as good as dead: it may have gone while everybody was down. So is a node
+  // that keeps no writes.
+  std::set<NodeId> unreachable;
+  // Who is drained asks for its removal itself; the dead own what they are still meant to have.
+  std::set<NodeId> owners;
+  for (const auto& [id, known] : view_->topology().nodes()) {
+    const NodeHealth health = health_->Of(id);
+    if (health >= NodeHealth::kFailing) unreachable.insert(id);
+    // A dead node stays listed while a group may need it back, or its disk wants mending.
+    const bool stays = known.status == NodeStatus::kDead &&
+                       (health == NodeHealth::kFailing || health_->MayBeVoter(id));
+    if (known.status == NodeStatus::kDraining || stays) owners.insert(id);
+  }
+  for (const Member& voter : replica.membership().voters) owners.insert(voter.node);
+  const PlacementTable* const table = view_->placement();
+  for (int i = 0; table != nullptr && i < table->partition_count(); ++i) {
+    const auto of_partition = table->owners(PartitionId(static_cast<uint16_t>(i)));
+    owners.insert(of_partition.begin(), of_partition.end());
+  }
+  if (table != nullptr) owners.insert(table->witnesses().begin(), table->witnesses().end());
+  std::vector<TopologyCommand> commands =
+      keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
+  std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));
+  // Of two proposals for the next version of a text only one is granted.
+  std::set<std::string> named;
+  for (TopologyCommand& proposal : *proposals) {
+    if (!IsNews(view_->topology(), proposal) ||
+        (!proposal.name.empty() && !named.insert(proposal.name).second)) {
+      continue;
+    }
+    commands.push_back(std::move(proposal));
+  }
+  // Copies move once nobody comes or goes: a node that joins is active a moment later.
+  if (!commands.empty() || placed_ == view_->topology().epoch()) return commands;
+  const auto placement = NextPlacement(PolicyOf(view_->topology()), view_->topology());
+  if (placement.has_value()) {
+    commands.push_back(*placement);
+  } else {
+    placed_ = view_->topology().epoch();
+  }
+  return commands;
+}
+
+}  // namespace torc::cluster

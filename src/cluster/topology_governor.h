@@ -1,0 +1,50 @@
+#pragma once
+
+// TopologyGovernor: the work of the topology group's primary. It grants proposals, declares nodes
+// dead, computes the next placement, and moves the group's own voters to where they should be.
+
+#include <optional>
+#include <vector>
+
+#include "cluster/cluster_view.h"
+#include "cluster/health/health_watch.h"
+#include "cluster/node_turn.h"
+#include "cluster/placement/group_leader.h"
+#include "cluster/topology/topology_copy.h"
+#include "cluster/topology/topology_keeper.h"
+
+namespace torc::cluster {
+
+class TopologyGovernor {
+ public:
+  TopologyGovernor(const KeeperOptions& options, const ClusterView* view, const HealthWatch* health,
+                   GroupTable* groups, TopologyCopy* copy, GroupLeader* leader, NodeTurn* turn)
+      : keeper_(options),
+        view_(view),
+        health_(health),
+        groups_(groups),
+        copy_(copy),
+        leader_(leader),
+        turn_(turn) {}
+
+  // Acts only while this node leads the topology group and all of its log is committed; then
+  // `proposals` is emptied. `record`: of the bootstrap, which becomes the log's first command.
+  void Govern(const std::optional<BootstrapRecord>& record,
+              std::vector<TopologyCommand>* proposals);
+
+ private:
+  std::vector<TopologyCommand> Decide(const Replica& replica,
+                                      const std::optional<BootstrapRecord>& record,
+                                      std::vector<TopologyCommand>* proposals);
+
+  TopologyKeeper keeper_;
+  const ClusterView* view_;
+  const HealthWatch* health_;
+  GroupTable* groups_;
+  TopologyCopy* copy_;
+  GroupLeader* leader_;
+  NodeTurn* turn_;
+  Epoch placed_;  // the topology of this epoch has the placement that it should have
+};
+
+}  // namespace torc::cluster

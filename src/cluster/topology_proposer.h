@@ -1,0 +1,71 @@
+#pragma once
+
+// TopologyProposer: gets changes to the primary of the topology group: what operators request, and
+// this node's own request to join, leave or change its entry. Proposals may be lost on the way, so each
+// is repeated until the topology shows it.
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/rng.h"
+#include "cluster/cluster_view.h"
+#include "cluster/health/health_watch.h"
+#include "cluster/node_turn.h"
+#include "cluster/topology/node_metadata.h"
+
+namespace torc::cluster {
+
+// The entry that this node wants to have in the topology.
+TopologyNode OwnTopologyNode(const NodeSettings& settings, const ClusterView& view,
+                             Incarnation incarnation);
+
+class TopologyProposer {
+ public:
+  TopologyProposer(const NodeSettings* settings, const ClusterView* view, const Gossip* gossip,
+                   const GroupTable* groups, const HealthWatch* health, Rng* rng, NodeTurn* turn)
+      : settings_(settings),
+        view_(view),
+        gossip_(gossip),
+        groups_(groups),
+        health_(health),
+        rng_(rng),
+        turn_(turn) {}
+
+  // Passes a proposal on towards the primary, or keeps it if that is here.
+  void Propose(TopologyProposal proposal);
+  // The proposals that have reached this node as the primary; the governor takes them.
+  std::vector<TopologyCommand>& received() { return received_; }
+
+  // An operator's request: it is repeated for some seconds.
+  void Request(const TopologyCommand& command);
+  void RepeatRequests();
+
+  const std::optional<NodeMetadata>& metadata() const { return metadata_; }
+  void set_metadata(const NodeMetadata& metadata) { metadata_ = metadata; }
+  // The topology has just replaced `before`.
+  void OnTopology(const TopologyState& before);
+  void AskToJoinOrLeave();
+
+ private:
+  struct Pending {
+    TopologyCommand command;
+    MonoUs until;
+  };
+
+  const NodeSettings* settings_;
+  const ClusterView* view_;
+  const Gossip* gossip_;
+  const GroupTable* groups_;
+  const HealthWatch* health_;
+  Rng* rng_;
+  NodeTurn* turn_;
+  std::vector<TopologyCommand> received_;
+  std::vector<Pending> requests_;
+  std::optional<NodeMetadata> metadata_;
+  bool drained_ = false;  // the topology has let this node go: it does not come back by itself
+  MonoUs join_at_{INT64_MIN};
+  MonoUs request_at_{INT64_MIN};
+};
+
+}  // namespace torc::cluster
