@@ -119,58 +119,80 @@ inline constexpr size_t kPeerWaitingBytesMax = size_t{32} << 20;
 // The same for transfers: reached only by a driver that does not hold transfers back.
 inline constexpr size_t kPeerTransferBytesMax = size_t{256} << 20;
 
+// What a node needs of the network: the Bus, or a simulation of it.
+class Transport {
+ public:
+  virtual ~Transport() = default;
+
+  // The port that is listened on.
+  virtual uint16_t port() const = 0;
+
+  // Sends a frame with the next Flush, or once there is a connection. `to` 0: whoever is at the
+  // address. An address without bus_port is not dialled: then the last known one is. The payload is
+  // copied, and at most kFramePayloadMax long.
+  virtual void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload,
+                    Lane lane = Lane::kUsual) = 0;
+  // Writes what was sent. Not within RunOnce.
+  virtual void Flush() = 0;
+  // Frees the blocks that are kept for the next frames.
+  virtual void ReleaseRoom() = 0;
+
+  // Bytes sent to the peer that the kernel has not taken yet: hold back transfers above a few
+  // megabytes. They shrink within RunOnce, which returns then.
+  virtual size_t WaitingBytes(NodeId peer) const = 0;
+  // Whether frames can be exchanged right now.
+  virtual bool Connected(NodeId peer) const = 0;
+  // Not connected, and the last dials have failed.
+  virtual bool FailsToReach(NodeId peer) const = 0;
+  // Who has answered a frame for node 0 at the address, while it is connected; this node, too.
+  virtual std::optional<NodeId> NodeAt(const NodeAddress& address) const = 0;
+  // The cluster id that the peer told last, 0 if it has none yet. Nothing if it has never been
+  // connected, or its release tells none.
+  virtual std::optional<uint64_t> PeerClusterId(NodeId peer) const = 0;
+  // This node belongs to a cluster from now on. Not within RunOnce.
+  virtual void SetClusterId(uint64_t cluster_id) = 0;
+
+  // This machine's address as a connected peer reaches it; empty without a peer.
+  virtual std::string OwnHost() const = 0;
+
+  virtual const BusCounters& counters() const = 0;
+  virtual std::vector<BusLink> Links() const = 0;
+};
+
 // All calls on the loop's thread, or before it runs.
-class Bus {
+class Bus final : public Transport {
  public:
   // The loop, the handler and identity.authenticator outlive the bus. identity.session is not used:
   // each connection draws its own.
   Bus(EventLoop* loop, BusOptions options, const FrameIdentity& identity, BusHandler* handler);
-  ~Bus();
+  ~Bus() override;
   Bus(const Bus&) = delete;
   Bus& operator=(const Bus&) = delete;
 
   // Begins to accept connections. The message of an error is for the operator.
   Status Listen();
-  // The port that is listened on.
-  uint16_t port() const;
-
-  // Sends a frame with the next Flush, or once there is a connection. `to` 0: whoever is at the
-  // address. An address without bus_port is not dialled: then the last known one is. The payload is
-  // copied, and at most kFramePayloadMax long.
+  // --- Transport
+  uint16_t port() const override;
   void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload,
-            Lane lane = Lane::kUsual);
-  // Writes what was sent. Not within RunOnce.
-  void Flush();
-  // Frees the blocks that are kept for the next frames.
-  void ReleaseRoom();
+            Lane lane = Lane::kUsual) override;
+  void Flush() override;
+  void ReleaseRoom() override;
+  size_t WaitingBytes(NodeId peer) const override;
+  bool Connected(NodeId peer) const override;
+  bool FailsToReach(NodeId peer) const override;
+  std::optional<NodeId> NodeAt(const NodeAddress& address) const override;
+  std::optional<uint64_t> PeerClusterId(NodeId peer) const override;
+  void SetClusterId(uint64_t cluster_id) override;
+  std::string OwnHost() const override;
+  const BusCounters& counters() const override;
+  std::vector<BusLink> Links() const override;
 
-  // Bytes sent to the peer that the kernel has not taken yet: hold back transfers above a few
-  // megabytes. They shrink within RunOnce, which returns then.
-  size_t WaitingBytes(NodeId peer) const;
-  // Whether frames can be exchanged right now.
-  bool Connected(NodeId peer) const;
-  // Not connected, and the last dials have failed.
-  bool FailsToReach(NodeId peer) const;
-  // Who has answered a frame for node 0 at the address, while it is connected; this node, too.
-  std::optional<NodeId> NodeAt(const NodeAddress& address) const;
   // The version of payloads agreed on with the peer; 0 without a connection.
   uint8_t PeerVersion(NodeId peer) const;
-  // The cluster id that the peer told last, 0 if it has none yet. Nothing if it has never been
-  // connected, or its release tells none.
-  std::optional<uint64_t> PeerClusterId(NodeId peer) const;
-  // This node belongs to a cluster from now on. Not within RunOnce.
-  void SetClusterId(uint64_t cluster_id);
-
   // The peer has left the cluster: drops its connections and what waits for it.
   void Forget(NodeId peer);
   // New connections use another context from now on, for a changed certificate.
   void SetTls(const TlsContext* tls);
-
-  // This machine's address as a connected peer reaches it; empty without a peer.
-  std::string OwnHost() const;
-
-  const BusCounters& counters() const;
-  std::vector<BusLink> Links() const;
 
  private:
   class State;

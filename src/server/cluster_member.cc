@@ -14,7 +14,7 @@ ClusterMember::ClusterMember(Parts parts)
       available_(parts_.options->available_prefixes, parts_.options->name,
                  *parts_.shards[0].groups.commands),
       ports_(parts_.shards.size()),
-      consensus_(ConsensusParts()) {
+      consensus_(PartsOfConsensus(), parts_.fail) {
   std::vector<cluster::ShardGroups*> all;
   for (size_t i = 0; i < ports_.size(); ++i) {
     cluster::ShardGroups::Parts groups = parts_.shards[i].groups;
@@ -31,15 +31,14 @@ ClusterMember::ClusterMember(Parts parts)
   for (const auto& groups : groups_) groups->Join(all);
 }
 
-cluster::Consensus::Parts ClusterMember::ConsensusParts() {
-  cluster::Consensus::Parts parts;
+cluster::ConsensusParts ClusterMember::PartsOfConsensus() {
+  cluster::ConsensusParts parts;
   parts.options = parts_.options;
   parts.bind = parts_.bind;
   parts.client_port = parts_.port;
   parts.client_tls_port = parts_.tls_port;
   parts.tls = parts_.tls;
   parts.directory = parts_.directory;
-  parts.fail = parts_.fail;
   parts.disk = parts_.disk;
   parts.plain_disk = parts_.plain_disk;
   parts.entropy = parts_.entropy;

@@ -12,7 +12,7 @@
 
 #include "node/admin/cluster_options.h"
 #include "node/available/available_node.h"
-#include "node/driver/consensus.h"
+#include "node/driver/consensus_thread.h"
 #include "node/link_proof.h"
 #include "node/shard/shard_groups.h"
 #include "node/shard_link.h"
@@ -61,7 +61,7 @@ class ClusterMember {
   std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }
 
  private:
-  cluster::Consensus::Parts ConsensusParts();
+  cluster::ConsensusParts PartsOfConsensus();
 
   Parts parts_;
   cluster::SharedNodeState shared_state_;
@@ -69,7 +69,7 @@ class ClusterMember {
   cluster::AvailableNode available_;
   std::vector<std::unique_ptr<cluster::ShardPort>> ports_;
   std::vector<std::unique_ptr<cluster::ShardGroups>> groups_;
-  cluster::Consensus consensus_;
+  cluster::ConsensusThread consensus_;
   bool leaving_ = false;
 };
 

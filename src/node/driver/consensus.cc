@@ -10,7 +10,6 @@
 #include "base/prefetch.h"
 #include "cluster/topology/topology_codec.h"
 #include "net/clock.h"
-#include "node/driver/boot_clock.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver/messages.h"
 #include "node/driver_bug.h"
@@ -36,74 +35,55 @@ constexpr uint64_t kIsRead = 1;
 
 }  // namespace
 
-Consensus::Consensus(Parts parts)
-    : parts_(std::move(parts)), messages_(parts_.shards.size()), incoming_(parts_.shards.size()) {
-  for (int64_t i = 0; i < parts_.options->partitions; ++i) {
-    trackers_.emplace_back(PartitionId(static_cast<uint16_t>(i)));
-  }
-}
+Consensus::Consensus(ConsensusParts parts)
+    : context_(std::move(parts)), incoming_(context_.shards.size()) {}
 
-Consensus::~Consensus() {
-  Stop();
-}
-
-GossipNow Consensus::Now() const {
-  return {BootNow(), WallClockNow()};
-}
-
-void Consensus::Main() {
-  PublishClusterMap();  // of a node alone, as far as it knows
-  Turn();               // the node says when it wants to hear of the time
-  while (!loop_->stop_requested()) {
-    loop_->RunOnce(EventLoop::Wait::kForEvent);
-    Turn();
-    loop_->EndTurn();
-  }
-}
-
-void Consensus::Turn() {
+MonoUs Consensus::Turn() {
   LookAtGate();
   const bool has_all_units = TakeMessages();
-  const GossipNow now = Now();
-  if (now.mono >= tick_at_) {
-    tick_at_ = MonoUs(INT64_MAX);
-    node_->Tick(now);
+  const GossipNow now = context_.Now();
+  if (now.mono >= context_.tick_at) {
+    context_.tick_at = MonoUs(INT64_MAX);
+    context_.node->Tick(now);
   }
   if (now.mono >= log_tick_at_) {
     log_tick_at_ = now.mono + kLogTickUs;
-    log_->Tick(now.mono);
+    context_.log->Tick(now.mono);
     marks_->Note(PresentEnd());
     CheckLostTails();
-    LookAtLog(now.mono);
-    settings_ = parts_.shared_state->settings.Get();
-    parts_.shared_state->writes_given_up += lost_->Flush();
+    compactor_.Look(std::ranges::any_of(incoming_, &IncomingMessages::has_long_unit), now.mono);
+    context_.settings = context_.shared_state->settings.Get();
+    context_.shared_state->writes_given_up += lost_->Flush();
   }
   if (leave_asked_) GoOnLeaving(now);
   Drain();
-  if (receiver_->Deliver(now.mono)) Drain();
+  if (mover_->receiver().Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
-  if (memory_->Look(MayCompactLogs(), now.mono)) Drain();
-  tick_at_ = std::min(tick_at_, memory_->due_at());
-  checks_->set_read_by(parts_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
-  while (has_all_units && checks_->busy() && checks_->Look(BootNow())) Drain();
-  tick_at_ = std::min(tick_at_, flushes_->Look(now.mono));
+  if (mover_->memory().Look(compactor_.may_compact(), now.mono)) Drain();
+  context_.TickBy(mover_->memory().due_at());
+  checks_->set_read_by(context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
+  while (has_all_units && checks_->busy() && checks_->Look(context_.Mono())) Drain();
+  context_.TickBy(flushes_->Look(now.mono));
   LookAtClocks(now);
   if (!awaiting_all_.empty()) LookAtCopies(now.mono);
   PublishRoutes(now.mono);
-  LookAtAvailable();
+  available_.Turn();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
-  PumpTransfers(now.mono);
+  mover_->Pump(now.mono);
   PostMessages(now.mono);
-  ArmTimer();
   // Behind the messages: when others hear who leads now, and send clients here, the shards know it.
-  bus_->Flush();
-  if (now.mono < release_room_at_) return;
-  release_room_at_ = now.mono + kReleaseRoomUs;
-  for (std::vector<ToShard>& messages : messages_) ReleaseRoom(&messages);
+  context_.bus->Flush();
+  if (now.mono >= release_room_at_) ReleaseSpareRoom(now.mono);
+  return context_.tick_at;
+}
+
+void Consensus::ReleaseSpareRoom(MonoUs now) {
+  release_room_at_ = now + kReleaseRoomUs;
+  for (std::vector<ToShard>& messages : context_.messages) ReleaseRoom(&messages);
   for (IncomingMessages& incoming : incoming_) incoming.ReleaseRoom();
   ReleaseRoom(&touched_);
   output_ = {};
-  bus_->ReleaseRoom();
+  context_.bus->ReleaseRoom();
   ReleaseThreadCache();
 }
 
@@ -119,23 +99,24 @@ void Consensus::PostMessages(MonoUs now) {
   };
   bool any_waits = false;
   // The first shard last: when it reads that a checkpoint is wanted the others have their messages.
-  for (size_t shard = messages_.size(); shard-- > 0;) {
-    if (messages_[shard].empty()) continue;
-    if (now < post_at_ && may_wait(messages_[shard])) {
+  for (size_t shard = context_.messages.size(); shard-- > 0;) {
+    if (context_.messages[shard].empty()) continue;
+    if (now < post_at_ && may_wait(context_.messages[shard])) {
       any_waits = true;
       continue;
     }
-    memory_->NotePosted(shard, messages_[shard]);
-    if (parts_.shards[shard]->to_shard.Put(&messages_[shard])) parts_.shards[shard]->wake();
+    mover_->memory().NotePosted(shard, context_.messages[shard]);
+    if (context_.shards[shard]->to_shard.Put(&context_.messages[shard]))
+      context_.shards[shard]->wake();
   }
   post_at_ = any_waits ? std::min(post_at_, now + kMessagesWaitUs) : MonoUs(INT64_MAX);
-  tick_at_ = std::min(tick_at_, post_at_);
+  context_.TickBy(post_at_);
 }
 
 void Consensus::Leave(std::function<void()> left) {
   left_ = std::move(left);
   leave_asked_ = true;
-  Wake();
+  context_.host->Wake();
 }
 
 void Consensus::GoOnLeaving(GossipNow now) {
@@ -143,55 +124,46 @@ void Consensus::GoOnLeaving(GossipNow now) {
   if (leave_until_ == MonoUs(INT64_MAX)) {
     leave_until_ = now.mono + kLeaveUs;
     DescribeSelf(now);
-    node_->Leave(now);
+    context_.node->Leave(now);
   }
-  const bool leads = std::any_of(trackers_.begin(), trackers_.end(),
+  const bool leads = std::any_of(context_.trackers.begin(), context_.trackers.end(),
                                  [](const ProposalTracker& tracker) { return tracker.leading(); });
-  const std::vector<NodeView> nodes = node_->Nodes();
+  const std::vector<NodeView> nodes = context_.node->Nodes();
   const bool is_alone = std::none_of(nodes.begin(), nodes.end(), [this](const NodeView& view) {
-    return view.id != node_->id() && view.state < MemberState::kDead;
+    return view.id != context_.node->id() && view.state < MemberState::kDead;
   });
-  const bool has_redirected = parts_.shared_state->has_redirected.exchange(false);
+  const bool has_redirected = context_.shared_state->has_redirected.exchange(false);
   const bool stays = stay_until_ != MonoUs(INT64_MAX);
   if (stays ? has_redirected : !leads) stay_until_ = now.mono + kStayUs;
   if (!is_alone && now.mono < std::min(leave_until_, stay_until_)) {
-    tick_at_ = std::min(tick_at_, now.mono + kLeaveLookUs);
+    context_.TickBy(now.mono + kLeaveLookUs);
     return;
   }
   std::exchange(left_, nullptr)();
 }
 
-// A timer counts whole milliseconds and may come a little early: then it is started again.
-void Consensus::ArmTimer() {
-  if (tick_at_ == armed_for_ && tick_->active()) return;
-  armed_for_ = tick_at_;
-  if (tick_at_ == MonoUs(INT64_MAX)) return tick_->Stop();
-  const int64_t left_us = std::max<int64_t>(tick_at_ - BootNow(), 0);
-  tick_->StartOnce(static_cast<uint64_t>(left_us / 1000 + 1));
-}
-
 // --- What shards say
 
 bool Consensus::TakeMessages() {
-  const MonoUs began = BootNow();
+  const MonoUs began = context_.Mono();
   bool has_all = true;
-  for (size_t shard = 0; shard < parts_.shards.size(); ++shard) {
+  for (size_t shard = 0; shard < context_.shards.size(); ++shard) {
     const std::span<ToConsensus> messages =
-        incoming_[shard].Take(&parts_.shards[shard]->from_shard);
-    if (!messages.empty()) node_->CheckFence(BootNow());
+        incoming_[shard].Take(&context_.shards[shard]->from_shard);
+    if (!messages.empty()) context_.node->CheckFence(context_.Mono());
     for (size_t taken = 0, fetched = 0; taken < messages.size();) {
       if (taken == fetched) {
-        fetched +=
-            node_->groups().Prefetch(messages.subspan(fetched), [this](const ToConsensus& next) {
-              PrefetchBytes(&trackers_[next.partition.value()], sizeof(ProposalTracker));
+        fetched += context_.node->groups().Prefetch(
+            messages.subspan(fetched), [this](const ToConsensus& next) {
+              PrefetchBytes(&context_.trackers[next.partition.value()], sizeof(ProposalTracker));
               next.unit.Prefetch();
               return GroupId(next.partition.value());
             });
       }
       ToConsensus& message = messages[taken++];
-      ProposalTracker& tracker = trackers_[message.partition.value()];
+      ProposalTracker& tracker = context_.trackers[message.partition.value()];
       if (message.kind == ToConsensus::Kind::kStopped) {
-        tracker.Stopped(Messages(message.partition));
+        tracker.Stopped(context_.Messages(message.partition));
         continue;
       }
       if (message.kind == ToConsensus::Kind::kPublish) {
@@ -203,7 +175,7 @@ bool Consensus::TakeMessages() {
         continue;
       }
       // What belongs to a term that is over is answered by kStopped.
-      Replica* const replica = node_->groups().Find(GroupId(message.partition.value()));
+      Replica* const replica = context_.node->groups().Find(GroupId(message.partition.value()));
       if (replica == nullptr || !tracker.Accepts(message.term)) continue;
       if (message.kind == ToConsensus::Kind::kPaused) {
         replica->leader_state().PausedForHandOver();
@@ -220,11 +192,11 @@ bool Consensus::TakeMessages() {
     }
     has_all &= !incoming_[shard].has_more();
   }
-  if (!has_all) loop_->Wake();
+  if (!has_all) context_.host->Wake();
   std::sort(touched_.begin(), touched_.end());
   touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
-  const MonoUs now = BootNow();
-  for (Replica* replica : touched_) node_->groups().Flush(replica, now);
+  const MonoUs now = context_.Mono();
+  for (Replica* replica : touched_) context_.node->groups().Flush(replica, now);
   touched_.clear();
   return has_all;
 }
@@ -232,32 +204,32 @@ bool Consensus::TakeMessages() {
 // What a shard was asked to make.
 void Consensus::TakeMade(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kSaveBegan || message.kind == ToConsensus::Kind::kSaved) {
-    sender_->Take(message, BootNow());
+    mover_->sender().Take(message, context_.Mono());
   }
-  if (message.kind == ToConsensus::Kind::kCheckpointBegan) CheckpointBegan(message, shard);
-  if (message.kind == ToConsensus::Kind::kCheckpointMade) CheckpointMade(message);
-  if (message.kind == ToConsensus::Kind::kCheckCopy) checks_->Check(message.partition, BootNow());
+  if (message.kind == ToConsensus::Kind::kCheckpointBegan) compactor_.OnBegan(message, shard);
+  if (message.kind == ToConsensus::Kind::kCheckpointMade) compactor_.OnMade(message);
+  if (message.kind == ToConsensus::Kind::kCheckCopy)
+    checks_->Check(message.partition, context_.Mono());
   if (message.kind == ToConsensus::Kind::kSurveyed) {
-    policy_change_.OnSurveyed(message.number, std::move(message.payload));
+    available_.OnSurveyed(message.number, std::move(message.payload));
   }
   if (message.kind == ToConsensus::Kind::kFlush || message.kind == ToConsensus::Kind::kFlushed) {
-    flushes_->Take(message, BootNow());
+    flushes_->Take(message, context_.Mono());
   }
   if (message.kind == ToConsensus::Kind::kAdminRequest) Do(*message.admin_request);
   if (message.kind == ToConsensus::Kind::kText) {
-    texts_.Change(std::move(*message.change), {shard, message.number}, BootNow());
-    texts_epoch_ = Epoch();
+    metadata_.Change(message, shard);
   }
 }
 
 void Consensus::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
   if (replica->CanPropose() != Result::kOk) {
     // It is about to lead no more: the shard hears of it, and takes the unit back.
-    ProposalTracker& tracker = Tracker(replica->group());
+    ProposalTracker& tracker = context_.Tracker(replica->group());
     if (replica->role() == Role::kPrimary) {
-      tracker.Committed(replica->committed(), Messages(message.partition));
+      tracker.Committed(replica->committed(), context_.Messages(message.partition));
     }
-    tracker.Yield(Messages(message.partition));
+    tracker.Yield(context_.Messages(message.partition));
     return;
   }
   Proposal proposal;
@@ -265,14 +237,16 @@ void Consensus::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
   proposal.acks = Acks::kOne;  // the tracker counts commits
   proposal.epoch = replica->membership().epoch;
   proposal.effects = std::move(message.unit);
-  replica->Propose(std::move(proposal), now, node_->groups().output());
-  if (!pace_.is_timing()) pace_.Time(replica->group(), replica->log().last_index(), now);
-  Tracker(replica->group()).Appended(message.number, replica->log().last_index());
+  replica->Propose(std::move(proposal), now, context_.node->groups().output());
+  if (!mover_->pace().is_timing())
+    mover_->pace().Time(replica->group(), replica->log().last_index(), now);
+  context_.Tracker(replica->group()).Appended(message.number, replica->log().last_index());
 }
 
 void Consensus::Read(const ToConsensus& message, Replica* replica) {
-  const ReadBy by = parts_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
-  replica->Read(Token(message.number << 1 | kIsRead), {}, by, BootNow(), node_->groups().output());
+  const ReadBy by = context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
+  replica->Read(Token(message.number << 1 | kIsRead), {}, by, context_.Mono(),
+                context_.node->groups().output());
 }
 
 // --- What the node wants
@@ -281,33 +255,35 @@ void Consensus::Drain() {
   // What is done may make replicas answer again; it goes on until they are silent.
   do {
     output_.Clear();
-    node_->TakeOutput(Now(), &output_);
+    context_.node->TakeOutput(context_.Now(), &output_);
     DoOutput();
   } while (!output_.groups.empty() || !output_.frames.empty());
 }
 
 void Consensus::DoOutput() {
   if (output_.save_bootstrap) {
-    NodeState state = folder_->state();
-    state.cluster_id = node_->topology().cluster_id();
-    state.bootstrap = EncodeBootstrapState(node_->bootstrap());
-    const Status saved = folder_->Save(std::move(state));
+    NodeState state = context_.folder->state();
+    state.cluster_id = context_.node->topology().cluster_id();
+    state.bootstrap = EncodeBootstrapState(context_.node->bootstrap());
+    const Status saved = context_.folder->Save(std::move(state));
     TORC_CHECK(saved.ok(), "a promise is on disk before it is given");
     PublishClusterId();
   }
-  if (node_->founded() && !std::exchange(has_told_seed_, true)) {
-    for (std::vector<ToShard>& messages : messages_) {
-      messages.push_back(SeedMessage(node_->topology().cluster_id(), parts_.options->secret));
+  if (context_.node->founded() && !std::exchange(has_told_seed_, true)) {
+    for (std::vector<ToShard>& messages : context_.messages) {
+      messages.push_back(
+          SeedMessage(context_.node->topology().cluster_id(), context_.options->secret));
     }
   }
   for (const std::string& complaint : output_.complaints) {
     Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
   }
   Output& groups = output_.groups;
-  if (groups.has_forgotten && !damage_->exists()) {
+  if (groups.has_forgotten && !context_.damage->exists()) {
     in_doubt_ = true;
     // The replicas restrict their votes whether or not the disk takes the note.
-    (void)damage_->Write("it lacks writes that this node has acknowledged, so it is an old one");
+    (void)context_.damage->Write(
+        "it lacks writes that this node has acknowledged, so it is an old one");
   }
   DoStoreSteps(groups);
   DoRoles(groups);
@@ -315,54 +291,54 @@ void Consensus::DoOutput() {
   for (const NodeFrame& frame : output_.frames) {
     // A probe behind megabytes of entries would make its node seem dead.
     const Lane lane = frame.kind == FrameKind::kGossip ? Lane::kUrgent : Lane::kUsual;
-    bus_->Send(frame.to, frame.address, frame.kind, frame.payload, lane);
+    context_.bus->Send(frame.to, frame.address, frame.kind, frame.payload, lane);
   }
   DoOutcomes(groups.outcomes);
-  for (const SnapshotSend& send : groups.snapshot_sends) sender_->Want(send);
-  parts_.shared_state->elections_won += groups.elected.size();
-  routes_changed_ |= output_.routes_changed;
+  for (const SnapshotSend& send : groups.snapshot_sends) mover_->sender().Want(send);
+  context_.shared_state->elections_won += groups.elected.size();
+  context_.routes_changed |= output_.routes_changed;
   rerouted_.insert(rerouted_.end(), output_.rerouted.begin(), output_.rerouted.end());
-  tick_at_ = std::min(tick_at_, output_.next_tick);
+  context_.TickBy(output_.next_tick);
   has_left_ |= output_.left && !leave_asked_;
   if (output_.identity_conflict) {
     Log(LogLevel::kWarning,
         "Another process lives under this node's identity: was its folder copied? Exiting. To make "
         "this a new node, remove its clusterdir");
-    parts_.fail();
-    loop_->RequestStop();
+    context_.host->Fail();
   }
 }
 
 void Consensus::DoStoreSteps(const Output& output) {
   for (const LostEntry& lost : output.lost) {
     // What a state takes the place of at a follower is in that state, as a rule.
-    if (lost.replaced || !Tracker(lost.group).settled()) lost_->Add(lost.entry.payload);
+    if (lost.replaced || !context_.Tracker(lost.group).settled()) lost_->Add(lost.entry.payload);
   }
   for (const LostEntry& lost : output.lost) {
-    Tracker(lost.group).Lost(lost.index);
-    if (checkpoint_.groups.empty()) continue;
-    checkpoint_.is_void |= lost.index <= checkpoint_.groups[lost.group.value()].index;
+    context_.Tracker(lost.group).Lost(lost.index);
+    compactor_.NoteLost(lost.group, lost.index);
   }
   // Before anybody yields: whoever waits for what is committed has an answer.
   for (const CommitAdvance& advance : output.commits) {
-    Tracker(advance.group).Committed(advance.committed, Messages(PartitionOfGroup(advance.group)));
-    if (pace_.Ends(advance.group, advance.committed)) pace_.End(BootNow());
-    if (!parts_.shared_state->changes.is_on()) continue;
-    parts_.shared_state->changes.Follow(PartitionOfGroup(advance.group),
-                                        node_->groups().Find(advance.group));
+    context_.Tracker(advance.group)
+        .Committed(advance.committed, context_.Messages(PartitionOfGroup(advance.group)));
+    if (mover_->pace().Ends(advance.group, advance.committed)) mover_->pace().End(context_.Mono());
+    if (!context_.shared_state->changes.is_on()) continue;
+    context_.shared_state->changes.Follow(PartitionOfGroup(advance.group),
+                                          context_.node->groups().Find(advance.group));
   }
   for (const StoreStep& step : output.store_steps) {
     const PartitionId partition = PartitionOfGroup(step.group);
-    ProposalTracker& tracker = Tracker(step.group);
-    const Replica* const replica = node_->groups().Find(step.group);
+    ProposalTracker& tracker = context_.Tracker(step.group);
+    const Replica* const replica = context_.node->groups().Find(step.group);
     const bool replaces =
         step.kind == StoreStep::Kind::kInstall || step.kind == StoreStep::Kind::kClear;
-    checkpoint_.is_void |= replaces && checkpoint_.phase == Checkpointing::Phase::kAsked;
-    auto loaded = step.kind == StoreStep::Kind::kInstall ? receiver_->Take(step.group) : nullptr;
+    if (replaces) compactor_.NoteReplaced();
+    auto loaded =
+        step.kind == StoreStep::Kind::kInstall ? mover_->receiver().Take(step.group) : nullptr;
     if (replica == nullptr && step.kind == StoreStep::Kind::kApply) continue;
     const bool leads = replica != nullptr && replica->role() == Role::kPrimary;
-    if (tracker.leading() && !leads) tracker.Yield(Messages(partition));
-    tracker.StoreStep(step, replica, std::move(loaded), Messages(partition));
+    if (tracker.leading() && !leads) tracker.Yield(context_.Messages(partition));
+    tracker.StoreStep(step, replica, std::move(loaded), context_.Messages(partition));
   }
 }
 
@@ -370,43 +346,56 @@ void Consensus::DoStoreSteps(const Output& output) {
 // end: another node that is to take over has been told that nobody is served here. Nor before it is
 // known what time it is: a key that lives would be taken for expired.
 void Consensus::BeginLeadership(const Replica& replica, ProposalTracker* tracker) {
-  if (!clock_is_set_) return;
+  if (!clocks_.is_set()) return;
   if (replica.CanPropose() != Result::kOk || !replica.Established() || !tracker->settled()) return;
-  tracker->Lead(replica.term(), Messages(tracker->partition()));
+  tracker->Lead(replica.term(), context_.Messages(tracker->partition()));
+}
+
+void Consensus::LookAtClocks(GossipNow now) {
+  const bool was_set = clocks_.is_set();
+  clocks_.Look(now);
+  if (was_set || !clocks_.is_set()) return;
+  // New leaders have waited for it.
+  for (ProposalTracker& tracker : context_.trackers) {
+    const Replica* const replica =
+        context_.node->groups().Find(GroupId(tracker.partition().value()));
+    if (replica != nullptr) BeginLeadership(*replica, &tracker);
+  }
 }
 
 void Consensus::DoRoles(const Output& output) {
   for (const HandOver& hand_over : output.hand_overs) {
-    ProposalTracker& tracker = Tracker(hand_over.group);
-    Replica* const replica = node_->groups().Find(hand_over.group);
+    ProposalTracker& tracker = context_.Tracker(hand_over.group);
+    Replica* const replica = context_.node->groups().Find(hand_over.group);
     if (replica == nullptr) continue;
     if (tracker.leading()) {
-      tracker.Pause(!hand_over.stays, Messages(tracker.partition()));
+      tracker.Pause(!hand_over.stays, context_.Messages(tracker.partition()));
     } else if (hand_over.stays) {
       // A unit that came in the middle of it had ended the term for the shard.
       BeginLeadership(*replica, &tracker);
     } else {
       replica->leader_state().PausedForHandOver();
-      node_->groups().Flush(replica, BootNow());
+      context_.node->groups().Flush(replica, context_.Mono());
     }
   }
   for (const GroupId group : output.yielded) {
-    parts_.shared_state->SetLease(PartitionOfGroup(group), MonoUs(INT64_MIN));
-    const Replica* const replica = node_->groups().Find(group);
+    context_.shared_state->SetLease(PartitionOfGroup(group), MonoUs(INT64_MIN));
+    const Replica* const replica = context_.node->groups().Find(group);
     const bool leads = replica != nullptr && replica->role() == Role::kPrimary &&
-                       replica->term() == Tracker(group).term();
+                       replica->term() == context_.Tracker(group).term();
     if (leads) continue;
-    Tracker(group).Yield(Messages(PartitionOfGroup(group)));
+    context_.Tracker(group).Yield(context_.Messages(PartitionOfGroup(group)));
   }
-  const MonoUs now = BootNow();
+  const MonoUs now = context_.Mono();
   for (const CommitAdvance& advance : output.commits) {
-    Replica* const replica = node_->groups().Find(advance.group);
+    Replica* const replica = context_.node->groups().Find(advance.group);
     if (replica == nullptr) continue;
-    Tracker(advance.group).NoteMembers(*replica, Messages(PartitionOfGroup(advance.group)));
-    BeginLeadership(*replica, &Tracker(advance.group));
-    CompactLog(replica, now);
+    context_.Tracker(advance.group)
+        .NoteMembers(*replica, context_.Messages(PartitionOfGroup(advance.group)));
+    BeginLeadership(*replica, &context_.Tracker(advance.group));
+    compactor_.CompactLog(replica, mover_->sender(), now);
   }
-  CompactAllLogs(now);
+  compactor_.CompactAllLogs(mover_->sender(), now);
 }
 
 void Consensus::DoWrites(std::vector<Write>* writes) {
@@ -417,26 +406,27 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
     if (std::ranges::any_of(write.entries, is_no_op)) rerouted_.push_back(write.group);
     if (write.group == kTopologyGroup) {
       if (write.kind != Write::Kind::kInstall) continue;
-      log_->AppendState(write.group, node_->topology_checkpoint());
+      context_.log->AppendState(write.group, context_.node->topology_checkpoint());
     } else if (write.kind == Write::Kind::kEntries) {
       size_t bytes = 0;
       for (const LogEntry& entry : write.entries) bytes += sizeof(LogEntry) + entry.payload.size();
-      Tracker(write.group).NoteWritten(bytes);
-      memory_->NoteAppended(bytes);
-    } else if (write.kind == Write::Kind::kRetire && node_->groups().Find(write.group) == nullptr) {
+      context_.Tracker(write.group).NoteWritten(bytes);
+      mover_->memory().NoteAppended(bytes);
+    } else if (write.kind == Write::Kind::kRetire &&
+               context_.node->groups().Find(write.group) == nullptr) {
       // The copy has moved to another node.
-      Tracker(write.group)
+      context_.Tracker(write.group)
           .StoreStep({StoreStep::Kind::kClear, write.group, {}, {}, {}}, nullptr, nullptr,
-                     Messages(PartitionOfGroup(write.group)));
+                     context_.Messages(PartitionOfGroup(write.group)));
     }
   }
-  const MonoUs began = BootNow();
-  const uint64_t position = log_->position();
-  if (!log_->Append(HeldBack(*writes))) return;
-  const GossipNow now = Now();
-  disk_watch_.NoteAppend(log_->position() - position, began, now.mono);
+  const MonoUs began = context_.Mono();
+  const uint64_t position = context_.log->position();
+  if (!context_.log->Append(HeldBack(*writes))) return;
+  const GossipNow now = context_.Now();
+  disk_watch_.NoteAppend(context_.log->position() - position, began, now.mono);
   for (const Write& write : *writes) {
-    node_->Persisted(write.group, write.seq, log_->appended_level(), now);
+    context_.node->Persisted(write.group, write.seq, context_.log->appended_level(), now);
   }
 }
 
@@ -447,25 +437,26 @@ void Consensus::DoOutcomes(const std::vector<RequestOutcome>& outcomes) {
       continue;
     }
     if (outcome.group == kTopologyGroup || (outcome.token.value() & kIsRead) == 0) continue;
-    Replica* const replica = node_->groups().Find(outcome.group);
+    Replica* const replica = context_.node->groups().Find(outcome.group);
     if (replica == nullptr || outcome.result != Result::kOk) continue;
-    if (outcome.by_lease && !replica->LeaseStillHolds(outcome.term, BootNow())) {
-      replica->Read(outcome.token, {}, ReadBy::kRound, BootNow(), node_->groups().output());
-      node_->groups().Flush(replica, BootNow());
+    if (outcome.by_lease && !replica->LeaseStillHolds(outcome.term, context_.Mono())) {
+      replica->Read(outcome.token, {}, ReadBy::kRound, context_.Mono(),
+                    context_.node->groups().output());
+      context_.node->groups().Flush(replica, context_.Mono());
       continue;
     }
     const PartitionId partition = PartitionOfGroup(outcome.group);
-    PublishLease(Tracker(outcome.group));
-    Messages(partition)->push_back({.kind = ToShard::Kind::kReadsDone,
-                                    .partition = partition,
-                                    .number = outcome.token.value() >> 1});
+    PublishLease(context_.Tracker(outcome.group));
+    context_.Messages(partition)->push_back({.kind = ToShard::Kind::kReadsDone,
+                                             .partition = partition,
+                                             .number = outcome.token.value() >> 1});
   }
 }
 
 void Consensus::LookAtCopies(MonoUs now) {
   std::erase_if(awaiting_all_, [&](PartitionId partition) {
-    ProposalTracker& tracker = trackers_[partition.value()];
-    const Replica* const replica = node_->groups().Find(GroupId(partition.value()));
+    ProposalTracker& tracker = context_.trackers[partition.value()];
+    const Replica* const replica = context_.node->groups().Find(GroupId(partition.value()));
     // Who leads no more has told the shard, which gives up.
     if (replica == nullptr || replica->role() != Role::kPrimary) return true;
     LogIndex kept = replica->committed();
@@ -473,57 +464,57 @@ void Consensus::LookAtCopies(MonoUs now) {
       if (replica->leader_state().Reachable(voter, now))
         kept = std::min(kept, *replica->leader_state().MatchOf(voter));
     }
-    tracker.KeptByAll(kept, Messages(partition));
+    tracker.KeptByAll(kept, context_.Messages(partition));
     return !tracker.awaits_all();
   });
 }
 
 void Consensus::PublishLease(const ProposalTracker& tracker) {
   if (!tracker.leading()) return;
-  const Replica* const replica = node_->groups().Find(GroupId(tracker.partition().value()));
+  const Replica* const replica = context_.node->groups().Find(GroupId(tracker.partition().value()));
   if (replica == nullptr || replica->role() != Role::kPrimary) return;
-  parts_.shared_state->SetLease(tracker.partition(), replica->leader_state().lease().until());
+  context_.shared_state->SetLease(tracker.partition(), replica->leader_state().lease().until());
 }
 
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
-  for (const ProposalTracker& tracker : trackers_) PublishLease(tracker);
-  parts_.shared_state->link_overflows = bus_->counters().overflows + messages_dropped_;
-  parts_.shared_state->frames_sent = bus_->counters().frames_out;
-  parts_.shared_state->frames_received = bus_->counters().frames_in;
+  for (const ProposalTracker& tracker : context_.trackers) PublishLease(tracker);
+  context_.shared_state->link_overflows = context_.bus->counters().overflows + messages_dropped_;
+  context_.shared_state->frames_sent = context_.bus->counters().frames_out;
+  context_.shared_state->frames_received = context_.bus->counters().frames_in;
 }
 
 void Consensus::PublishRoutes(MonoUs now) {
-  if (std::exchange(routes_changed_, false) || now >= redraw_at_) {
+  if (std::exchange(context_.routes_changed, false) || now >= redraw_at_) {
     PublishClusterMap();
   } else if (!rerouted_.empty()) {
-    ClusterMap cluster_map = cluster_map_;
-    RedrawGroups(*node_, rerouted_, &cluster_map);
+    ClusterMap cluster_map = context_.cluster_map;
+    RedrawGroups(*context_.node, rerouted_, &cluster_map);
     Publish(std::move(cluster_map));
     // A replica may have come to follow another primary without a word.
     redraw_at_ = std::min(redraw_at_, now + kRedrawUs);
   }
   rerouted_.clear();
-  tick_at_ = std::min(tick_at_, redraw_at_);
+  context_.TickBy(redraw_at_);
 }
 
 void Consensus::PublishClusterMap() {
   redraw_at_ = MonoUs(INT64_MAX);
-  Publish(BuildClusterMap(*node_));
+  Publish(BuildClusterMap(*context_.node));
 }
 
 void Consensus::Publish(ClusterMap cluster_map) {
-  cluster_map.endpoint_type = settings_.cluster.endpoint_type;
-  cluster_map.policy = parts_.available->policy();
+  cluster_map.endpoint_type = context_.settings.cluster.endpoint_type;
+  cluster_map.policy = context_.available->policy();
   if (!cluster_map.founded) cluster_map.claims = claims_;
-  for (const std::string& news : NewsOf(cluster_map_, cluster_map)) {
+  for (const std::string& news : NewsOf(context_.cluster_map, cluster_map)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
   }
-  const PlacementTable* const placement = node_->placement();
-  for (const ProposalTracker& tracker : trackers_) {
+  const PlacementTable* const placement = context_.node->placement();
+  for (const ProposalTracker& tracker : context_.trackers) {
     const bool is_here =
-        placement != nullptr && placement->primary(tracker.partition()) == node_->id();
-    parts_.shared_state->former_leads.SetPlacedHere(tracker.partition(), is_here);
+        placement != nullptr && placement->primary(tracker.partition()) == context_.node->id();
+    context_.shared_state->former_leads.SetPlacedHere(tracker.partition(), is_here);
   }
   const bool has_witnesses = placement != nullptr && !placement->witnesses().empty();
   if (has_witnesses != std::exchange(has_witnesses_, has_witnesses)) {
@@ -531,45 +522,36 @@ void Consensus::Publish(ClusterMap cluster_map) {
         has_witnesses ? "a third node votes on the two copies of each key: any one node may fail"
                       : "the two copies of each key have no witness: writes need both nodes");
   }
-  for (std::vector<ToShard>& messages : messages_) {
+  for (std::vector<ToShard>& messages : context_.messages) {
     messages.push_back({.kind = ToShard::Kind::kClusterMap,
                         .cluster_map = std::make_unique<ClusterMap>(cluster_map)});
   }
   const bool changes_health =
-      cluster_map.SlotsWithoutPrimary() != cluster_map_.SlotsWithoutPrimary();
-  cluster_map_ = std::move(cluster_map);
+      cluster_map.SlotsWithoutPrimary() != context_.cluster_map.SlotsWithoutPrimary();
+  context_.cluster_map = std::move(cluster_map);
   if (changes_health) PublishHealth();
-  if (cluster_map_.policy != nullptr) parts_.available->Learn(cluster_map_, keeps_deletions_);
+  if (context_.cluster_map.policy != nullptr)
+    context_.available->Learn(context_.cluster_map, available_.keeps_deletions());
 }
 
 // --- BusHandler
 
 void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind,
                            std::string_view payload) {
-  memory_->NoteHeard(from);
-  if (kind == FrameKind::kTransfer) return OnTransfer(payload);
+  mover_->memory().NoteHeard(from);
+  if (kind == FrameKind::kTransfer) return mover_->OnTransfer(payload);
   if (kind == FrameKind::kForward) return OnForwarded(from, payload);
-  node_->Receive(from, source, kind, payload, Now());
-}
-
-void Consensus::OnPeerReset(NodeId peer) {
-  sender_->PeerReset(peer);
-  memory_->NoteGone(peer);
-  node_->PeerReset(peer, Now());
+  context_.node->Receive(from, source, kind, payload, context_.Now());
 }
 
 void Consensus::OnSelf(const NodeAddress& address) {
-  for (size_t i = 0; i < listed_.size(); ++i) {
-    if (listed_[i].host != address.host || listed_[i].bus_port != address.bus_port) continue;
-    // A node that is listed under two names takes the first.
-    if (own_place_.has_value() && *own_place_ <= i) return;
-    own_place_ = i;
-    NoteListedPorts(listed_[i]);
-    NodeAddress own = OwnAddress();
-    if (own.host.empty()) own.host = address.host;
-    node_->SetAddress(own, Now());
-    return node_->SetPlace(i, Now());
-  }
+  addresses_.OnSelf(address);
+}
+
+void Consensus::OnPeerReset(NodeId peer) {
+  mover_->sender().PeerReset(peer);
+  mover_->memory().NoteGone(peer);
+  context_.node->PeerReset(peer, context_.Now());
 }
 
 }  // namespace torc::cluster

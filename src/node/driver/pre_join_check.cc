@@ -50,21 +50,21 @@ void TalkUntil(EventLoop* loop, Bus* bus, uint64_t patience_ms,
 
 }  // namespace
 
-StatusOr<TopologyState> PreJoinCheck(const Scouting& scouting) {
+StatusOr<TopologyState> PreJoinCheck(const PreJoinQuery& query) {
   const auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   PreJoinListener ears;
-  const uint64_t own_id = scouting.identity.cluster_id;
+  const uint64_t own_id = query.identity.cluster_id;
   size_t refused_count = 0;
   std::string question;
   EncodeTopologyQuestion(Epoch(0), &question);
   {
-    Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
-    for (const NodeAddress& seed : scouting.seeds)
+    Bus bus(loop->get(), {.tls = query.tls}, query.identity, &ears);
+    for (const NodeAddress& seed : query.seeds)
       bus.Send(NodeId(), seed, FrameKind::kReplication, question);
     const uint64_t patience_ms = own_id == 0 ? kNewcomerPatienceMs : kPreJoinTimeoutMs;
     TalkUntil(loop->get(), &bus, patience_ms, [&] {
-      const size_t asked_count = scouting.seeds.size();
+      const size_t asked_count = query.seeds.size();
       return ears.topologies.contains(own_id != 0 ? own_id : ears.poll.Majority(asked_count)) ||
              ears.answer_count + bus.counters().frames_dropped >= asked_count;
     });
@@ -72,20 +72,19 @@ StatusOr<TopologyState> PreJoinCheck(const Scouting& scouting) {
   }
   TopologyState heard = std::move(ears.topologies[own_id != 0 ? own_id : ears.poll.Plurality()]);
   const size_t foreign_count = own_id != 0 ? ears.answer_count + refused_count : 0;
-  if (!heard.founded() && foreign_count * 2 > scouting.seeds.size()) {
+  if (!heard.founded() && foreign_count * 2 > query.seeds.size()) {
     return Status::InvalidArgument(
         "this node's clusterdir belongs to another cluster than the nodes in its configuration: "
         "correct cluster-nodes or cluster-join, or remove the folder to join them empty");
   }
-  const TopologyNode* const known =
-      (heard.founded() ? heard : *scouting.topology).Find(scouting.node);
+  const TopologyNode* const known = (heard.founded() ? heard : *query.topology).Find(query.node);
   const auto address = known == nullptr ? std::nullopt : ParseAddress(known->address);
   if (!address.has_value()) return heard;
-  Bus bus(loop->get(), {.tls = scouting.tls}, scouting.identity, &ears);
-  bus.Send(scouting.node, *address, FrameKind::kReplication, question);
+  Bus bus(loop->get(), {.tls = query.tls}, query.identity, &ears);
+  bus.Send(query.node, *address, FrameKind::kReplication, question);
   TalkUntil(loop->get(), &bus, kPreJoinTimeoutMs,
-            [&] { return bus.Connected(scouting.node) || bus.counters().frames_dropped > 0; });
-  if (!bus.Connected(scouting.node)) return heard;
+            [&] { return bus.Connected(query.node) || bus.counters().frames_dropped > 0; });
+  if (!bus.Connected(query.node)) return heard;
   return Status::AlreadyExists(
       "this node runs already, at " + address->host + ":" + std::to_string(address->port) +
       ": was its folder copied? To make this a new node, remove its clusterdir");

@@ -14,7 +14,7 @@
 
 namespace torc::cluster {
 
-struct Scouting {
+struct PreJoinQuery {
   FrameIdentity identity;  // with a random `self`; without a cluster id if there is no data
   const TlsContext* tls = nullptr;          // null: none
   NodeId node;                              // that is about to start
@@ -24,6 +24,6 @@ struct Scouting {
 
 // Blocks. The topology as another node has it; not founded if nobody answered. The message of an error is
 // for the operator.
-StatusOr<TopologyState> PreJoinCheck(const Scouting& scouting);
+StatusOr<TopologyState> PreJoinCheck(const PreJoinQuery& query);
 
 }  // namespace torc::cluster

@@ -1,11 +1,10 @@
-// Consensus: what owners of available keys tell one another, and what the topology says of them.
+#include "node/driver/available_driver.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/log.h"
 #include "node/available/absent_nodes.h"
-#include "node/driver/consensus.h"
 #include "node/driver/messages.h"
 
 namespace torc::cluster {
@@ -18,32 +17,33 @@ constexpr int64_t kNoticeMs = 5'000;
 
 }  // namespace
 
-void Consensus::LookAtAvailable() {
-  AvailableNode& available = *parts_.available;
+void AvailableDriver::Turn() {
+  AvailableNode& available = *context_->available;
   if (available.policy() == nullptr) return;
   std::vector<NodeView> nodes;
-  const UnixMs now(parts_.clock->WallMs());
+  const UnixMs now(context_->clock->WallMs());
   const bool has_grown = available.Turn(now, [&](const available::Frame& frame) {
-    if (nodes.empty()) nodes = node_->Nodes();
+    if (nodes.empty()) nodes = context_->node->Nodes();
     const auto to = std::ranges::find(nodes, frame.to, &NodeView::id);
     if (to == nodes.end() || to->state >= MemberState::kDead) return;
-    bus_->Send(frame.to, to->address, FrameKind::kForward, EncodeAvailable(frame.payload),
-               Lane::kBulk);
+    context_->bus->Send(frame.to, to->address, FrameKind::kForward, EncodeAvailable(frame.payload),
+                        Lane::kBulk);
   });
-  tick_at_ = std::min(tick_at_, available.next_tick());
+  context_->TickBy(available.next_tick());
   if (!has_grown) return;
-  for (std::vector<ToShard>& messages : messages_) messages.push_back({ToShard::Kind::kKeysKept});
+  for (std::vector<ToShard>& messages : context_->messages)
+    messages.push_back({ToShard::Kind::kKeysKept});
 }
 
-void Consensus::AdoptPolicy() {
-  AvailableNode& available = *parts_.available;
-  const std::optional<AvailablePolicy> policy = AvailablePolicyOf(node_->topology());
+void AvailableDriver::AdoptPolicy() {
+  AvailableNode& available = *context_->available;
+  const std::optional<AvailablePolicy> policy = AvailablePolicyOf(context_->node->topology());
   if (!policy ||
       (available.policy() != nullptr && available.policy()->version >= policy->version)) {
     return;
   }
   const Status adopted = available.Adopt(*policy);
-  routes_changed_ |= adopted.ok();
+  context_->routes_changed |= adopted.ok();
   if (std::exchange(policy_said_, policy->version) == policy->version) return;
   if (!adopted.ok()) {
     Log(LogLevel::kWarning,
@@ -55,9 +55,9 @@ void Consensus::AdoptPolicy() {
   }
 }
 
-bool Consensus::LookAtPolicy(GossipNow now) {
+bool AvailableDriver::LookAtPolicy(GossipNow now) {
   AdoptPolicy();
-  AvailableNode& available = *parts_.available;
+  AvailableNode& available = *context_->available;
   if (available.policy() == nullptr) return false;
   const AvailablePolicy& policy = *available.policy();
   std::vector<TopologyCommand> proposals = LookAtAbsentNodes();
@@ -65,60 +65,62 @@ bool Consensus::LookAtPolicy(GossipNow now) {
     if (auto objection = available.Survey()) {
       policy_change_.OnSurveyed(policy.version, std::move(*objection));
     }
-    PolicyChange::Seen seen{.self = node_->id(),
-                            .lacks_copies = !parts_.shared_state->move.Get().sources.empty(),
+    PolicyChange::Seen seen{.self = context_->node->id(),
+                            .lacks_copies = !context_->shared_state->move.Get().sources.empty(),
                             .now = now.mono};
-    for (const NodeView& view : node_->Nodes()) {
+    for (const NodeView& view : context_->node->Nodes()) {
       if (view.state >= MemberState::kDead) seen.failed.insert(view.id);
     }
-    std::ranges::move(policy_change_.Look(node_->topology(), policy, seen),
+    std::ranges::move(policy_change_.Look(context_->node->topology(), policy, seen),
                       std::back_inserter(proposals));
   }
   std::erase_if(proposed_until_, [&](const auto& proposed) { return proposed.second <= now.mono; });
   bool has_proposed = false;
   for (const TopologyCommand& proposal : proposals) {
     if (!proposed_until_.try_emplace(proposal.name, now.mono + kProposeAgainUs).second) continue;
-    node_->Request(proposal, now);
+    context_->node->Request(proposal, now);
     has_proposed = true;
   }
   return has_proposed;
 }
 
-std::vector<TopologyCommand> Consensus::LookAtAbsentNodes() {
-  const LiveOptions& live = settings_.cluster;
-  Absences absences = LookAtAbsences(node_->topology(), node_->id(), UnixMs(parts_.clock->WallMs()),
-                                     live.tombstone_grace_s * 1000);
-  routes_changed_ |= std::exchange(keeps_deletions_, absences.keeps_deletions) != keeps_deletions_;
-  parts_.available->Configure({.hint_us = live.hint_age_s * 1'000'000,
-                               .hint_bytes_max = static_cast<size_t>(live.hint_memory_bytes)},
-                              std::move(absences.given_up));
+std::vector<TopologyCommand> AvailableDriver::LookAtAbsentNodes() {
+  const LiveOptions& live = context_->settings.cluster;
+  Absences absences =
+      LookAtAbsences(context_->node->topology(), context_->node->id(),
+                     UnixMs(context_->clock->WallMs()), live.tombstone_grace_s * 1000);
+  context_->routes_changed |=
+      std::exchange(keeps_deletions_, absences.keeps_deletions) != keeps_deletions_;
+  context_->available->Configure({.hint_us = live.hint_age_s * 1'000'000,
+                                  .hint_bytes_max = static_cast<size_t>(live.hint_memory_bytes)},
+                                 std::move(absences.given_up));
   if (!absences.own) return absences.proposals;
   const UnixMs dead_since = absences.own->dead_since;
   if (std::exchange(dropped_for_, dead_since) != dead_since) {
-    const size_t count = parts_.available->DropBefore(
-        dead_since - (parts_.options->replace_after_s * 1000 + kNoticeMs));
+    const size_t count = context_->available->DropBefore(
+        dead_since - (context_->options->replace_after_s * 1000 + kNoticeMs));
     Log(LogLevel::kWarning,
         "Cluster: this node was away for longer than cluster-tombstone-grace, and has missed "
         "deletions that the others have forgotten. It has dropped %zu items of available keys, and "
         "gets what still exists from the others",
         count);
-  } else if (!parts_.available->is_broken()) {
+  } else if (!context_->available->is_broken()) {
     // The log has had a turn to take the drops.
     absences.proposals.push_back(std::move(absences.own->proposal));
   }
   return absences.proposals;
 }
 
-Status Consensus::RecoverAvailable(const TopologyState& newest) {
-  return parts_.available->Recover(
-      {.disk = parts_.disk,
-       .directory = folder_->directory() + "/available",
-       .boot = boot_,
-       .queue = log_queue_.get(),
-       .syncs_first = DurabilityOf(*parts_.options) == Durability::kDisk,
-       .log_bytes_min = available_bytes_min_,
+Status AvailableDriver::Recover(const TopologyState& newest, uint64_t log_bytes_min) {
+  return context_->available->Recover(
+      {.disk = context_->disk,
+       .directory = context_->folder->directory() + "/available",
+       .boot = context_->boot,
+       .queue = context_->log_queue.get(),
+       .syncs_first = DurabilityOf(*context_->options) == Durability::kDisk,
+       .log_bytes_min = log_bytes_min,
        .policy = AvailablePolicyOf(newest)},
-      node_->id(), parts_.entropy->Seed());
+      context_->node->id(), context_->entropy->Seed());
 }
 
 }  // namespace torc::cluster

@@ -1,5 +1,4 @@
-// Consensus: whole states for replicas that are too far behind the log (snapshot_sender.h,
-// snapshot_receiver.h).
+#include "node/driver/partition_mover.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,9 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "node/driver/boot_clock.h"
 #include "node/driver/cluster_map.h"
-#include "node/driver/consensus.h"
 
 namespace torc::cluster {
 namespace {
@@ -50,54 +47,56 @@ ClusterMoveView::Counts SourcesOf(Node& node, const ClusterMap& cluster_map) {
 
 }  // namespace
 
-void Consensus::SetUpTransfers() {
+PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
+                               std::function<void(NodeId to, std::string_view payload)> forward)
+    : context_(context), compactor_(compactor) {
   sender_ = std::make_unique<SnapshotSender>(SnapshotSender::Parts{
-      .groups = &node_->groups(),
-      .trackers = trackers_,
-      .tell =
-          [this](ToShard message) { Messages(message.partition)->push_back(std::move(message)); },
-      .waiting_bytes = [this](NodeId to) { return bus_->WaitingBytes(to); },
+      .groups = &context_->node->groups(),
+      .trackers = context_->trackers,
+      .tell = [this](ToShard message) { context_->Tell(std::move(message)); },
+      .waiting_bytes = [this](NodeId to) { return context_->bus->WaitingBytes(to); },
       .takes_streams = [this](NodeId to) { return memory_->TakesStreams(to); },
       .send =
           [this](NodeId to, std::string_view payload) {
-            bus_->Send(to, node_->AddressOf(to).value_or(NodeAddress()), FrameKind::kTransfer,
-                       payload);
+            context_->bus->Send(to, context_->node->AddressOf(to).value_or(NodeAddress()),
+                                FrameKind::kTransfer, payload);
           }});
-  load_queue_ = std::make_unique<WorkThread>(loop_.get());
-  memory_ = std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{
-      .groups = &node_->groups(),
-      .trackers = trackers_,
-      .shared_state = parts_.shared_state,
-      .settings = &settings_,
-      .sender = sender_.get(),
-      .queue = load_queue_.get(),
-      .shards = parts_.shards,
-      .messages = messages_,
-      .send = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); }});
+  load_queue_ = context_->host->NewQueue(false);
+  memory_ =
+      std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{.groups = &context_->node->groups(),
+                                                         .trackers = context_->trackers,
+                                                         .shared_state = context_->shared_state,
+                                                         .settings = &context_->settings,
+                                                         .sender = sender_.get(),
+                                                         .queue = load_queue_.get(),
+                                                         .shards = context_->shards,
+                                                         .messages = context_->messages,
+                                                         .send = std::move(forward)});
   receiver_ = std::make_unique<SnapshotReceiver>(SnapshotReceiver::Parts{
-      .groups = &node_->groups(),
-      .log = log_.get(),
+      .groups = &context_->node->groups(),
+      .log = context_->log.get(),
       .queue = load_queue_.get(),
-      .load = [shared_state = parts_.shared_state, clock = parts_.clock](PartitionState state) {
+      .load = [shared_state = context_->shared_state,
+               clock = context_->clock](PartitionState state) {
         return LoadedPartition::Load(std::move(state), shared_state->settings.Get().store,
                                      UnixMs(clock->WallMs()));
       }});
 }
 
-void Consensus::OnTransfer(std::string_view payload) {
+void PartitionMover::OnTransfer(std::string_view payload) {
   constexpr int64_t kSayFullUs = 60'000'000;
   const auto piece = DecodeTransferPiece(payload);
-  if (!piece.has_value() || piece->group.value() >= trackers_.size()) return;
-  if (log_->state() != WriteAheadLog::State::kWriting) return;  // it would wait in memory
-  if (parts_.shared_state->awaits_seed)
+  if (!piece.has_value() || piece->group.value() >= context_->trackers.size()) return;
+  if (context_->log->state() != WriteAheadLog::State::kWriting) return;  // it would wait in memory
+  if (context_->shared_state->awaits_seed)
     return;  // its tables would have another seed than the shards
-  const MonoUs now = BootNow();
+  const MonoUs now = context_->Mono();
   // A copy that only takes the place of an older one is always taken.
-  const size_t limit = settings_.memory_limit_bytes;
-  const bool is_full = piece->offset == 0 && limit != 0 && !settings_.may_evict &&
+  const size_t limit = context_->settings.memory_limit_bytes;
+  const bool is_full = piece->offset == 0 && limit != 0 && !context_->settings.may_evict &&
                        !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
   if (!is_full) {
-    received_bytes_ += piece->bytes.size();
+    compactor_->NoteReceived(piece->bytes.size());
     memory_->NoteArrived(piece->bytes.size(), now);
     return receiver_->OnPiece(*piece, now);
   }
@@ -109,47 +108,48 @@ void Consensus::OnTransfer(std::string_view payload) {
       HumanBytes(limit).c_str());
 }
 
-void Consensus::PumpTransfers(MonoUs now) {
+void PartitionMover::Pump(MonoUs now) {
   const MonoUs next =
-      sender_->Pump({.count = static_cast<size_t>(settings_.cluster.move_partitions),
-                     .held_bytes = LogMemoryBound(settings_) / 4,
-                     .bytes_per_s = MoveRate(settings_, pace_)},
+      sender_->Pump({.count = static_cast<size_t>(context_->settings.cluster.move_partitions),
+                     .held_bytes = LogMemoryBound(context_->settings) / 4,
+                     .bytes_per_s = MoveRate(context_->settings, pace_)},
                     now);
   if (next != MonoUs(INT64_MAX)) memory_->NoteMove(now);
-  if (next <= now) return loop_->Wake();
-  tick_at_ = std::min(tick_at_, next);
+  if (next <= now) return context_->host->Wake();
+  context_->TickBy(next);
 }
 
-void Consensus::PublishMoves(MonoUs now) {
-  const size_t moving = node_->MovingCount();
+void PartitionMover::PublishProgress(MonoUs now) {
+  const size_t moving = context_->node->MovingCount();
   if (const auto line = progress_.Look(moving, sender_->bytes_sent(), now)) {
     Log(LogLevel::kNotice, "Cluster: %s", line->c_str());
   }
   // A copy that is missing comes first; so does one that the writes meanwhile are about to outrun.
-  const bool is_urgent = parts_.shared_state->partitions_lacking > 0 ||
-                         parts_.shared_state->log_memory_bytes > LogMemoryBound(settings_) / 4;
+  const bool is_urgent =
+      context_->shared_state->partitions_lacking > 0 ||
+      context_->shared_state->log_memory_bytes > LogMemoryBound(context_->settings) / 4;
   pace_.Look({.moves = moving > 0,
               .bytes_sent = sender_->bytes_sent(),
-              .slowdown_percent = is_urgent ? 0 : settings_.cluster.move_slowdown_percent},
+              .slowdown_percent = is_urgent ? 0 : context_->settings.cluster.move_slowdown_percent},
              now);
-  const uint64_t rate = MoveRate(settings_, pace_);
-  node_->LimitLearners(LearnersFor(rate, node_->groups().replicas().size()));
+  const uint64_t rate = MoveRate(context_->settings, pace_);
+  context_->node->LimitLearners(LearnersFor(rate, context_->node->groups().replicas().size()));
   ClusterMoveView view = progress_.view();
   if (moving > 0) view.bytes_per_s_max = rate;
-  if (moving > 0 && node_->placement() != nullptr) {
-    for (const auto& [group, replica] : node_->groups().replicas()) {
+  if (moving > 0 && context_->node->placement() != nullptr) {
+    for (const auto& [group, replica] : context_->node->groups().replicas()) {
       if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;
-      for (const NodeId owner : node_->placement()->owners(PartitionOfGroup(group))) {
+      for (const NodeId owner : context_->node->placement()->owners(PartitionOfGroup(group))) {
         if (!VotesOn(*replica, owner)) ++view.targets[NameOf(owner)];
       }
     }
   }
-  if (filled_epoch_ != node_->epoch()) {
-    view.sources = SourcesOf(*node_, cluster_map_);
-    if (view.sources.empty() && cluster_map_.SlotsWithoutPrimary() == 0)
-      filled_epoch_ = node_->epoch();
+  if (filled_epoch_ != context_->node->epoch()) {
+    view.sources = SourcesOf(*context_->node, context_->cluster_map);
+    if (view.sources.empty() && context_->cluster_map.SlotsWithoutPrimary() == 0)
+      filled_epoch_ = context_->node->epoch();
   }
-  parts_.shared_state->move.Set(std::move(view));
+  context_->shared_state->move.Set(std::move(view));
 }
 
 }  // namespace torc::cluster

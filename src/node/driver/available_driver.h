@@ -1,0 +1,45 @@
+#pragma once
+
+// AvailableDriver: the consensus thread's work for available keys: it carries their frames, and keeps
+// their policy and the records of absent nodes in step with the topology.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/available/policy_change.h"
+#include "node/driver/driver_context.h"
+
+namespace torc::cluster {
+
+class AvailableDriver {
+ public:
+  explicit AvailableDriver(DriverContext* context)
+      : context_(context), policy_change_(context->shards.size() + 1) {}
+
+  // `log_bytes_min`: what the log of available keys is known to have had.
+  Status Recover(const TopologyState& newest, uint64_t log_bytes_min);
+  void Turn();
+  // Returns whether it has proposed a change of the topology.
+  bool LookAtPolicy(GossipNow now);
+  // A shard has looked for keys that the next policy would change.
+  void OnSurveyed(uint64_t version, std::string objection) {
+    policy_change_.OnSurveyed(version, std::move(objection));
+  }
+  // Deletions are kept for a node that was declared dead.
+  bool keeps_deletions() const { return keeps_deletions_; }
+
+ private:
+  void AdoptPolicy();
+  std::vector<TopologyCommand> LookAtAbsentNodes();
+
+  DriverContext* context_;
+  PolicyChange policy_change_;
+  uint64_t policy_said_ = 0;  // the version that the log has told of
+  // By record: until when it is not proposed again.
+  std::map<std::string, MonoUs> proposed_until_;
+  bool keeps_deletions_ = false;
+  UnixMs dropped_for_;  // the last absence of this node for which it has dropped keys
+};
+
+}  // namespace torc::cluster

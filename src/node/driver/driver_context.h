@@ -1,0 +1,86 @@
+#pragma once
+
+// DriverContext: what Consensus and its parts have in common. Only the consensus thread uses it.
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "bus/secret_authenticator.h"
+#include "cluster/node.h"
+#include "node/admin/cluster_options.h"
+#include "node/admin/user_edits.h"
+#include "node/available/available_node.h"
+#include "node/driver/cluster_clock.h"
+#include "node/driver/driver_host.h"
+#include "node/driver/log_damage.h"
+#include "node/driver/proposal_tracker.h"
+#include "node/link_proof.h"
+#include "node/shard_link.h"
+#include "node/shared_node_state.h"
+#include "wal/write_ahead_log.h"
+
+namespace torc::cluster {
+
+// All of these outlive Consensus.
+struct ConsensusParts {
+  DriverHost* host = nullptr;
+  const ClusterOptions* options = nullptr;
+  std::vector<std::string> bind{};  // as the directive has it
+  uint16_t client_port = 0;
+  uint16_t client_tls_port = 0;
+  const TlsContext* tls = nullptr;  // for the bus; null: none
+  std::string directory{};
+  Disk* disk = nullptr;
+  Disk* plain_disk = nullptr;  // the same without encryption, for NodeFolder
+  Entropy* entropy = nullptr;
+  ClusterClock* clock = nullptr;     // that of the shards, which it sets
+  std::vector<ShardPort*> shards{};  // by index
+  SharedNodeState* shared_state = nullptr;
+  LinkProof* link_proof = nullptr;
+  AvailableNode* available = nullptr;
+  UserEdits user_edits{};
+  std::function<void()> user_edits_shared = {};  // called once, in a turn
+};
+
+struct DriverContext : ConsensusParts {
+  explicit DriverContext(ConsensusParts parts);
+
+  MonoUs Mono() const { return host->Mono(); }
+  GossipNow Now() const { return {host->Mono(), host->Wall()}; }
+  ProposalTracker& Tracker(GroupId group) { return trackers[group.value()]; }
+  // Those for the partition's shard, which gets them at the end of the turn.
+  std::vector<ToShard>* Messages(PartitionId partition) {
+    return &messages[partition.value() % messages.size()];
+  }
+  void Tell(ToShard message) { Messages(message.partition)->push_back(std::move(message)); }
+  // The next turn comes at that time at the latest.
+  void TickBy(MonoUs at) { tick_at = std::min(tick_at, at); }
+  // A frame outside of any group (messages.h) to every other node that is up, or to one of them.
+  void Forward(std::string_view payload, Lane lane) const;
+  void ForwardTo(NodeId to, std::string_view payload) const;
+
+  LiveSettings settings;                       // as of the last look at the shared state
+  std::vector<ProposalTracker> trackers;       // by partition
+  std::vector<std::vector<ToShard>> messages;  // by shard
+  ClusterMap cluster_map;                      // the last that shards were given
+  bool routes_changed = false;                 // since then
+  MonoUs tick_at{INT64_MAX};
+  std::string boot_id;  // of this run of the machine
+  uint64_t boot = 0;    // its hash; 0: not known
+
+  // Made by Consensus::Recover. Each may use those before it.
+  std::unique_ptr<WorkQueue> log_queue;
+  std::unique_ptr<WorkQueue> vote_queue;
+  std::unique_ptr<NodeFolder> folder;
+  std::unique_ptr<WriteAheadLog> log;
+  std::unique_ptr<DamageNote> damage;
+  // Made by Consensus::Start.
+  std::unique_ptr<Node> node;
+  std::unique_ptr<SecretAuthenticator> authenticator;  // null: there is no secret
+  std::unique_ptr<Transport> bus;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,92 @@
+#include "node/driver/metadata_sync.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/log.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr int64_t kBusyLookUs = 100'000;
+// Gossip brings a newer epoch within so many looks.
+constexpr int kCurrentLooks = 4;
+
+bool IsAllCommitted(const Replica* replica) {
+  return replica == nullptr || replica->committed() == replica->log().last_index();
+}
+
+}  // namespace
+
+// The end of the topology's log counts only once it is committed again, but a client may have been told
+// that a user or a function there is kept.
+std::vector<SharedChange> MetadataSync::Begin(const TopologyState& heard) {
+  records_.SetEdits(std::move(context_->user_edits));
+  if (context_->node->groups().Find(kTopologyGroup) == nullptr) return records_.Begin(heard);
+  const TopologyState own = context_->node->NewestTopology();
+  is_unsure_ = own.epoch() > heard.epoch();
+  return records_.Begin(is_unsure_ ? own : heard);
+}
+
+void MetadataSync::NoteCommitted() {
+  if (is_unsure_ && IsAllCommitted(context_->node->groups().Find(kTopologyGroup))) {
+    is_unsure_ = false;
+    records_.ForgetBeginning();
+    epoch_ = Epoch();
+  }
+}
+
+bool MetadataSync::Look(MonoUs now) {
+  epoch_ = context_->node->epoch();
+  ClusterMetadata::Output output;
+  records_.Look(context_->node->topology(), now, &output);
+  for (const TopologyCommand& proposal : output.proposals)
+    context_->node->Request(proposal, context_->Now());
+  for (SharedChange& change : output.changes) {
+    ToShard message{.kind = ToShard::Kind::kText};
+    message.change = std::make_unique<SharedChange>(std::move(change));
+    context_->messages[0].push_back(std::move(message));
+  }
+  const auto tell = [this](const std::vector<ClusterMetadata::Waiting>& all, ToShard::Kind kind) {
+    for (const ClusterMetadata::Waiting& waiting : all) {
+      context_->messages[waiting.shard].push_back({.kind = kind, .number = waiting.number});
+    }
+  };
+  tell(output.kept, ToShard::Kind::kTextKept);
+  tell(output.failed, ToShard::Kind::kTextFailed);
+  uint64_t bytes = 0;
+  for (const auto& [name, text] : context_->node->topology().policies())
+    bytes += name.size() + text.size();
+  context_->shared_state->text_bytes = bytes;
+  if (records_.busy()) context_->TickBy(now + kBusyLookUs);
+  return !output.proposals.empty();
+}
+
+bool MetadataSync::HasCurrentTopology() const {
+  const auto& members = context_->node->topology().nodes();
+  const auto connected = std::ranges::count_if(members, [this](const auto& member) {
+    return member.first == context_->node->id() || context_->bus->Connected(member.first);
+  });
+  return context_->node->founded() &&
+         static_cast<size_t>(connected) >= MajorityOf(members.size()) &&
+         context_->node->gossip().board().epoch().epoch <= context_->node->epoch() && !is_unsure_;
+}
+
+void MetadataSync::LookAtUserEdits(MonoUs now) {
+  if (!context_->user_edits_shared) return;
+  if (current_looks_ < kCurrentLooks) {
+    current_looks_ = HasCurrentTopology() ? current_looks_ + 1 : 0;
+    if (current_looks_ < kCurrentLooks) return;
+    Look(now);  // the shards have the users that the edits are merged with
+    const UserEdits::Outcome outcome = records_.ShareEdits(context_->node->topology(), now);
+    for (const std::string& line : outcome.notices) {
+      Log(LogLevel::kNotice, "Cluster: %s", line.c_str());
+    }
+    for (const std::string& line : outcome.warnings) {
+      Log(LogLevel::kWarning, "Cluster: %s", line.c_str());
+    }
+  }
+  if (records_.has_shared_edits()) std::exchange(context_->user_edits_shared, nullptr)();
+}
+
+}  // namespace torc::cluster

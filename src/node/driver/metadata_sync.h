@@ -1,0 +1,46 @@
+#pragma once
+
+// MetadataSync: carries the cluster's metadata, users and libraries of functions, between the shards
+// and the topology. ClusterMetadata decides what is to be done.
+
+#include <utility>
+#include <vector>
+
+#include "node/admin/cluster_metadata.h"
+#include "node/driver/driver_context.h"
+
+namespace torc::cluster {
+
+class MetadataSync {
+ public:
+  explicit MetadataSync(DriverContext* context) : context_(context) {}
+
+  // Returns the records that the node starts with. `heard`: the topology as another node has it.
+  std::vector<SharedChange> Begin(const TopologyState& heard);
+  // A client of that shard has changed a record.
+  void Change(ToConsensus& message, size_t shard) {
+    records_.Change(std::move(*message.change), {shard, message.number}, context_->Mono());
+    epoch_ = Epoch();
+  }
+  // Once a turn: sees whether the end of the log that the node started with is committed by now.
+  void NoteCommitted();
+  // Whether Look has something to do.
+  bool has_new_topology() const { return epoch_ != context_->node->epoch(); }
+  bool busy() const { return records_.busy(); }
+  // Returns whether it has proposed a change of the topology.
+  bool Look(MonoUs now);
+  // Shares the users that were edited in files, once this node's topology is current.
+  void LookAtUserEdits(MonoUs now);
+
+ private:
+  // Whether most members are connected, and nobody is known to have a newer topology.
+  bool HasCurrentTopology() const;
+
+  DriverContext* context_;
+  ClusterMetadata records_;
+  Epoch epoch_;             // of the topology that was looked at
+  bool is_unsure_ = false;  // the records are from an end of the log that is not committed yet
+  int current_looks_ = 0;   // consecutive ones that found the topology current
+};
+
+}  // namespace torc::cluster
