@@ -25,7 +25,6 @@ import pages  # noqa: E402
 
 # (rule, path): the reason why this file of this repository may break this rule.
 EXCEPTIONS = {
-    ("class-size", "src/node/shard/shard_groups.h"): "what nodes share of users and functions is to be a type of its own",
     ("class-size", "src/store/keyspace.h"): "is divided when partitions become objects of the store",
 }
 

@@ -251,7 +251,7 @@ void ShardLoop::ExecuteReady() {
   while (batch_.has_unserved()) {
     batch_.ParseNext(*shard_, is_sliced ? slices_.sizes() : CommandBatch::kUsualSizes);
     limits_.LimitLarge(batch_.works());
-    if (groups_ != nullptr) batch_.Prefetch(groups_->available());
+    if (groups_ != nullptr) batch_.Prefetch(groups_->router().available());
     batch_.ForEachWork([this] {
       batch_.PrefetchAhead(*shard_);
       Execute();

@@ -14,7 +14,7 @@
 #include "node/available/mode_survey.h"
 #include "node/driver/boot_clock.h"
 #include "node/driver/cluster_map.h"
-#include "node/shard/shard_groups.h"
+#include "node/shard/call_router.h"
 
 namespace torc::cluster {
 namespace {
@@ -31,7 +31,7 @@ constexpr std::string_view kNoRoomForHints =
 
 // The handler of all forms.
 void RunForm(CommandContext& context, ArgCursor args) {
-  static_cast<ShardGroups*>(context.services.cluster)->available().Run(context, args);
+  static_cast<CallRouter*>(context.services.cluster)->available().Run(context, args);
 }
 
 bool Raise(std::atomic<uint64_t>* mark, uint64_t to) {

@@ -1,12 +1,10 @@
-// ShardGroups: users and libraries of functions, which all nodes of a cluster have in common. A
-// command changes them here first, and its reply waits until the topology has the change.
+#include "node/shard/shard_metadata.h"
 
 #include <utility>
 
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/topology/metadata_record.h"
-#include "node/shard/shard_groups.h"
 
 namespace torc::cluster {
 namespace {
@@ -39,41 +37,43 @@ std::vector<std::string_view> CommandFor(const SharedChange& change) {
 
 }  // namespace
 
-std::string_view ShardGroups::RefusalOfText(std::string_view name, size_t bytes) const {
+std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t bytes) const {
   if (follows_text_) return {};
   if (name.size() > kNameBytesMax) return "ERR In a cluster a name has at most 400 bytes";
   if (bytes > MetadataRecord::kBytesMax) {
     return "ERR In a cluster a user or a library of functions takes at most 1 MB";
   }
-  if (parts_.shared_state->text_bytes + bytes > MetadataRecord::kAllBytesMax) {
+  if (state_->parts.shared_state->text_bytes + bytes > MetadataRecord::kAllBytesMax) {
     return "ERR In a cluster all users and libraries of functions take at most 4 MB";
   }
   return {};
 }
 
-void ShardGroups::Share(ClusterText kind, std::string_view name, std::optional<std::string> text) {
+void ShardMetadata::Share(ClusterText kind, std::string_view name,
+                          std::optional<std::string> text) {
   // Of a node that is not in a cluster yet they are its own.
-  if (follows_text_ || !cluster_map_.founded) return;
-  ToConsensus message{.kind = ToConsensus::Kind::kText, .number = ++last_number_};
+  if (follows_text_ || !state_->cluster_map.founded) return;
+  ToConsensus message{.kind = ToConsensus::Kind::kText, .number = ++state_->last_number};
   message.change = std::make_unique<SharedChange>();
   message.change->name = std::string(PrefixOf(kind)) + std::string(name);
   message.change->text = std::move(text);
   shared_.push_back(message.number);
-  outgoing_.push_back(std::move(message));
+  state_->outgoing.push_back(std::move(message));
 }
 
-void ShardGroups::FollowText(const SharedChange& change) {
+void ShardMetadata::FollowText(const SharedChange& change) {
   const std::vector<std::string_view> words = CommandFor(change);
   Session session;
-  parts_.shard->Welcome(session, ClientId(0));
+  state_->parts.shard->Welcome(session, ClientId(0));
   session.internal = true;
   session.user = nullptr;
   follows_text_ = true;
-  parts_.shard->Execute(session, words);
+  state_->parts.shard->Execute(session, words);
   follows_text_ = false;
-  const MonoUs now = parts_.now();
-  std::erase_if(followed_texts_, [now](const auto& text) { return text.second + kJustUs < now; });
-  followed_texts_[change.name] = now;
+  const MonoUs now = state_->parts.now();
+  std::erase_if(state_->followed_texts,
+                [now](const auto& text) { return text.second + kJustUs < now; });
+  state_->followed_texts[change.name] = now;
   const std::string_view reply = session.replies.bytes().view();
   if (StartsWith(reply, "-") && change.text.has_value()) {
     Log(LogLevel::kWarning,
@@ -81,27 +81,21 @@ void ShardGroups::FollowText(const SharedChange& change) {
         "configuration",
         change.name.c_str(), std::string(reply.substr(1, reply.find('\r') - 1)).c_str());
   }
-  parts_.shard->Farewell(session);
+  state_->parts.shard->Farewell(session);
 }
 
-bool ShardGroups::HasJustFollowed(ClusterText kind, std::string_view name) const {
-  const auto& followed = shards_.front()->followed_texts_;
+bool ShardMetadata::HasJustFollowed(ClusterText kind, std::string_view name) const {
+  const auto& followed = state_->shards.front()->followed_texts;
   const auto found = followed.find(std::string(PrefixOf(kind)) + std::string(name));
-  return found != followed.end() && parts_.now() < found->second + kJustUs;
+  return found != followed.end() && state_->parts.now() < found->second + kJustUs;
 }
 
-void ShardGroups::EndTexts(UnitNumber number, bool is_kept) {
+void ShardMetadata::EndTexts(UnitNumber number, bool is_kept) {
   std::erase_if(text_waits_, [&](const auto& waiting) {
     if (waiting.first != number) return false;
-    is_kept ? Met(waiting.second) : Failed(waiting.second);
+    is_kept ? state_->Met(waiting.second) : state_->Failed(waiting.second);
     return true;
   });
-}
-
-void ShardGroups::Ask(AdminRequest admin_request) {
-  ToConsensus message{.kind = ToConsensus::Kind::kAdminRequest};
-  message.admin_request = std::make_unique<AdminRequest>(std::move(admin_request));
-  outgoing_.push_back(std::move(message));
 }
 
 }  // namespace torc::cluster

@@ -9,34 +9,34 @@ namespace torc::cluster {
 
 ShardGroups::PutAside::PutAside(ShardGroups* groups) : groups_(groups) {
   if (groups == nullptr) return;
-  slot_ = groups->slot_;
-  write_copies_ = groups->write_copies_;
-  last_changed_ = groups->last_changed_;
-  awaited_ = groups->available_.Exchange({});
-  groups->ForEachHeld([this](ShardGroups& shard) {
-    if (!shard.undo_.empty()) images_.emplace_back(&shard, std::exchange(shard.undo_, {}));
+  slot_ = groups->state_.slot;
+  write_copies_ = groups->state_.write_copies;
+  last_changed_ = groups->state_.last_changed;
+  awaited_ = groups->state_.available.Exchange({});
+  groups->state_.ForEachHeld([this](ShardState& shard) {
+    if (!shard.undo.empty()) images_.emplace_back(&shard, std::exchange(shard.undo, {}));
   });
 }
 
 ShardGroups::PutAside::~PutAside() {
   if (groups_ == nullptr) return;
   for (auto& [shard, images] : images_) {
-    shard->parts_.shard->keyspace().Forget(shard->undo_.TakeAll());
-    shard->undo_ = std::move(images);
+    shard->parts.shard->keyspace().Forget(shard->undo.TakeAll());
+    shard->undo = std::move(images);
   }
-  groups_->slot_ = slot_;
-  groups_->write_copies_ = write_copies_;
-  groups_->last_changed_ = last_changed_;
-  groups_->available_.Exchange(awaited_);
+  groups_->state_.slot = slot_;
+  groups_->state_.write_copies = write_copies_;
+  groups_->state_.last_changed = last_changed_;
+  groups_->state_.available.Exchange(awaited_);
   // Its own reply has to wait for what it reads.
   if (slot_ == kNoSlot) return;
-  const PartitionId partition = groups_->PartitionOfSlot(slot_);
-  if (groups_->Holds(partition)) groups_->touched_.Add(partition);
+  const PartitionId partition = groups_->state_.PartitionOfSlot(slot_);
+  if (groups_->state_.Holds(partition)) groups_->state_.touched.Add(partition);
 }
 
 void ShardGroups::DropTouches() {
-  touched_.Clear();
-  available_.Exchange({});
+  state_.touched.Clear();
+  state_.available.Exchange({});
 }
 
 bool ShardGroups::MustWait(const ToShard& message) const {
@@ -44,7 +44,8 @@ bool ShardGroups::MustWait(const ToShard& message) const {
   const bool moves =
       message.kind == ToShard::Kind::kSave || message.kind == ToShard::Kind::kSaveSome ||
       message.kind == ToShard::Kind::kPause || message.kind == ToShard::Kind::kFollow;
-  return moves && GroupOf(message.partition).leading && parts_.shard->keyspace().locks_keys();
+  return moves && state_.GroupOf(message.partition).leading &&
+         state_.parts.shard->keyspace().locks_keys();
 }
 
 }  // namespace torc::cluster

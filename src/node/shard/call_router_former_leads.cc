@@ -1,15 +1,13 @@
-// ShardGroups: what a node still does for partitions that it led a while ago (former_leads.h).
+// CallRouter: what a node still does for partitions that it led a while ago (former_leads.h).
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/text.h"
 #include "command/dispatcher.h"
 #include "command/scan_args.h"
-#include "command/tracking.h"
 #include "node/driver/messages.h"
-#include "node/shard/shard_groups.h"
+#include "node/shard/call_router.h"
 #include "resp/errors.h"
 
 namespace torc::cluster {
@@ -41,20 +39,21 @@ bool IsFlushCall(const Command& command, Argv argv) {
 
 // A client that has said READONLY and asks only leaders would never learn that the slot has moved. It
 // cannot be told from one that wants the copy, so the read is made fresh, while there is a leader.
-CopyReads::Verdict ShardGroups::JudgeFormerLead(const CopyReads::Read& read) {
+CopyReads::Verdict CallRouter::JudgeFormerLead(const CopyReads::Read& read) {
   const PartitionId partition = read.partition;
   const bool awaits_transfer_target =
-      Of(partition).paused_.Has(partition) &&
-      parts_.shared_state->former_leads.WasJustLost(partition, NowS());
+      state_->Of(partition).paused.Has(partition) &&
+      state_->parts.shared_state->former_leads.WasJustLost(partition, state_->NowS());
   if (awaits_transfer_target) return CopyReads::Verdict::kLater;
-  if (!PrimaryElsewhere(partition) || cluster_map_.nodes[PrimaryOf(partition)].suspect) {
+  if (!state_->PrimaryElsewhere(partition) ||
+      state_->cluster_map.nodes[state_->PrimaryOf(partition)].suspect) {
     return CopyReads::Verdict::kHere;
   }
-  return copy_reads_.Await(read, read.came_us);
+  return state_->copy_reads.Await(read, read.came_us);
 }
 
-Route ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv argv,
-                                  std::optional<int64_t> came_us) {
+Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv argv,
+                                 std::optional<int64_t> came_us) {
   const bool is_scan = command.full_name == "scan";
   if (!is_scan && !IsFlushCall(command, argv)) return {};
   ClusterSession& client = SessionOf(session);
@@ -63,11 +62,14 @@ Route ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv
     client.flushed.clear();
   }
   // A flush that CLIENT PAUSE holds back begins when that is over.
-  if (!is_scan && parts_.shard->services().process->pause.ActiveAt(parts_.shard->now())) return {};
-  const int64_t now_us = parts_.now().value();
+  if (!is_scan &&
+      state_->parts.shard->services().process->pause.ActiveAt(state_->parts.shard->now()))
+    return {};
+  const int64_t now_us = state_->parts.now().value();
   const int64_t since_us = came_us.value_or(now_us);
   Route route;
-  if (cluster_map_.primaries.empty() && parts_.shared_state->former_leads.has_recovered()) {
+  if (state_->cluster_map.primaries.empty() &&
+      state_->parts.shared_state->former_leads.has_recovered()) {
     route =
         now_us < since_us + kFlushPatienceUs ? kRetryRoute : Route::Refused(errors::kClusterDown);
   } else if (is_scan) {
@@ -76,110 +78,86 @@ Route ShardGroups::JudgeWholeNode(Session& session, const Command& command, Argv
     const bool is_of_one = command.full_name == "flushdb";
     route = JudgeFlush(client, is_of_one ? std::optional(session.db) : std::nullopt, since_us);
   }
-  if (route.kind == Route::Kind::kRetry) copy_reads_.RetryAt(now_us + kLookAgainUs);
+  if (route.kind == Route::Kind::kRetry) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
   // It is judged again when all shards are borrowed.
-  if (route.kind == Route::Kind::kRetry || (route.is_local() && !parts_.shard->exclusive())) {
+  if (route.kind == Route::Kind::kRetry ||
+      (route.is_local() && !state_->parts.shard->exclusive())) {
     client.waits_since_us = since_us;
   }
   return route;
 }
 
 // The copies that the scan reads have all that was acknowledged before it began.
-Route ShardGroups::JudgeScan(Argv argv, int64_t came_us) {
+Route CallRouter::JudgeScan(Argv argv, int64_t came_us) {
   const std::optional<uint64_t> cursor = ParseScanCursor(argv[1]);
-  if (!cursor || cluster_map_.primaries.empty()) return {};
-  FormerLeads& former = parts_.shared_state->former_leads;
-  const int64_t now_ms = parts_.shard->now().value();
+  if (!cursor || state_->cluster_map.primaries.empty()) return {};
+  FormerLeads& former = state_->parts.shared_state->former_leads;
+  const int64_t now_ms = state_->parts.shard->now().value();
   if (former.ScannedHere(now_ms / 1000)) {
-    outgoing_.push_back({.kind = ToConsensus::Kind::kPublish, .payload = EncodeScanNotice()});
-    parts_.shared_state->messages_out.Add(outgoing_.back().payload.size());
+    state_->outgoing.push_back(
+        {.kind = ToConsensus::Kind::kPublish, .payload = EncodeScanNotice()});
+    state_->parts.shared_state->messages_out.Add(state_->outgoing.back().payload.size());
   }
-  const NodeCursor at(*cursor, static_cast<int>(groups_.size()), now_ms / 1000);
-  const int64_t now_us = parts_.now().value();
+  const NodeCursor at(*cursor, static_cast<int>(state_->groups.size()), now_ms / 1000);
+  const int64_t now_us = state_->parts.now().value();
   const int64_t needed_us = std::min(came_us, now_us + ((at.began_s + 1) * 1000 - now_ms) * 1000);
   Route route;
-  for (uint64_t i = at.partition; i < groups_.size(); ++i) {
+  for (uint64_t i = at.partition; i < state_->groups.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
-    if (GroupOf(partition).leading || !former.IsScanned(partition, at.began_s)) continue;
-    const int64_t current_us = Of(partition).copy_reads_.current_us(partition);
+    if (state_->GroupOf(partition).leading || !former.IsScanned(partition, at.began_s)) continue;
+    const int64_t current_us = state_->Of(partition).copy_reads.current_us(partition);
     if (current_us == CopyReads::kNoCopy) continue;
-    const auto copy = copy_reads_.Await({partition, {}, current_us, came_us, now_us}, needed_us);
+    const auto copy =
+        state_->copy_reads.Await({partition, {}, current_us, came_us, now_us}, needed_us);
     if (copy == CopyReads::Verdict::kPrimary) return Route::Refused(kScanUnconfirmed);
     if (copy == CopyReads::Verdict::kLater) route = kRetryRoute;
   }
   return route;
 }
 
-ClusterInterface::Scanned ShardGroups::ScanOf(PartitionId partition, int64_t began_s) const {
-  ShardGroups& shard = Of(partition);
-  if (GroupOf(partition).leading) return {.keyspace = &shard.parts_.shard->keyspace()};
-  const FormerLeads& former = parts_.shared_state->former_leads;
+ClusterInterface::Scanned CallRouter::ScanOf(PartitionId partition, int64_t began_s) const {
+  ShardState& shard = state_->Of(partition);
+  if (state_->GroupOf(partition).leading) return {.keyspace = &shard.parts.shard->keyspace()};
+  const FormerLeads& former = state_->parts.shared_state->former_leads;
   if (!former.IsScanned(partition, began_s)) return {};
-  if (shard.copy_reads_.current_us(partition) != CopyReads::kNoCopy) {
+  if (shard.copy_reads.current_us(partition) != CopyReads::kNoCopy) {
     return {.keyspace = &shard.copies()};
   }
   return {.is_gone = former.WasLostDuring(partition, began_s)};
 }
 
 // What the node has handed over is flushed first, where it is now; then what it leads.
-Route ShardGroups::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us) {
+Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us) {
   const int64_t until_us = came_us + kFlushPatienceUs;
-  const bool is_late = parts_.now().value() >= until_us;
+  const bool is_late = state_->parts.now().value() >= until_us;
   if (client.flush != nullptr && !client.flush->is_done) {
     return is_late ? Route::Refused(kFlushUnconfirmed) : kRetryRoute;
   }
-  client.flushed.resize(groups_.size());
-  const int64_t now_s = NowS();
+  client.flushed.resize(state_->groups.size());
+  const int64_t now_s = state_->NowS();
   std::vector<PartitionId> handed_over;
   bool hands_over = false;
-  for (size_t i = 0; i < groups_.size(); ++i) {
+  for (size_t i = 0; i < state_->groups.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
-    if (GroupOf(partition).leading) {
-      hands_over |= Of(partition).paused_.Has(partition);
+    if (state_->GroupOf(partition).leading) {
+      hands_over |= state_->Of(partition).paused.Has(partition);
     } else if (!client.flushed[i] &&
-               parts_.shared_state->former_leads.IsFlushed(partition, now_s)) {
+               state_->parts.shared_state->former_leads.IsFlushed(partition, now_s)) {
       handed_over.push_back(partition);
     }
   }
   // A unit in the middle of a hand-over would end the term, and the client's connection.
   if (handed_over.empty()) return hands_over && !is_late ? kRetryRoute : Route();
   // Who tidies up such a node does not mean the cluster's keys.
-  if (IsDrained(cluster_map_)) return Route::Refused(kFlushAfterDrain);
+  if (IsDrained(state_->cluster_map)) return Route::Refused(kFlushAfterDrain);
   if (is_late) return Route::Refused(kFlushUnconfirmed);
   for (const PartitionId partition : handed_over) client.flushed[partition.value()] = true;
   client.flush = std::make_shared<RemoteFlush>();
   client.flush->partitions = std::move(handed_over);
   client.flush->db = db;
   client.flush->until_us = until_us;
-  outgoing_.push_back({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
+  state_->outgoing.push_back({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
   return kRetryRoute;
-}
-
-// With all shards.
-void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber number,
-                                std::optional<DbIndex> db) {
-  const Services& services = parts_.shard->services();
-  Keyspace& keyspace = parts_.shard->keyspace();
-  const Group& group = GroupOf(partition);
-  const bool may_flush = group.leading && group.term == term && !paused_.Has(partition) &&
-                         !keyspace.locks_keys() && services.process->gate.busy.empty() &&
-                         !services.process->pause.ActiveAt(parts_.shard->now()) &&
-                         db.value_or(DbIndex()).value() < parts_.options->command.databases;
-  if (may_flush) {
-    for (const DbIndex flushed : db ? std::vector{*db} : keyspace.NonEmptyDatabases()) {
-      keyspace.Flush(flushed, partition);
-    }
-    const std::array<std::string_view, 1> args = {db ? "FLUSHDB" : "FLUSHALL"};
-    flushed_alone_ = partition;
-    services.feed->BeginUnit();
-    services.feed->Emit({.db = db.value_or(DbIndex()), .args = args, .events = {}});
-    services.feed->EndUnit();
-    flushed_alone_.reset();
-    services.process->tracking->InvalidateIf(
-        [&](std::string_view key) { return keyspace.Ref(key).partition == partition; });
-    services.dispatcher->ServeGone();
-  }
-  outgoing_.push_back({ToConsensus::Kind::kFlushed, partition, may_flush ? term : Term(), number});
 }
 
 }  // namespace torc::cluster

@@ -1,4 +1,4 @@
-// ShardGroups: the effects of a command become a unit, which is proposed to its partition's group.
+#include "node/shard/unit_proposer.h"
 
 #include <algorithm>
 #include <memory>
@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "command/key_extraction.h"
-#include "node/shard/shard_groups.h"
 #include "types/string/string.h"
 
 namespace torc::cluster {
@@ -32,12 +31,12 @@ int64_t LeavingBytes(const Keyspace& keyspace, size_t unit_bytes,
 }  // namespace
 
 // Nothing for an effect on functions, which the topology brings to all nodes.
-std::optional<PartitionId> ShardGroups::PartitionOfEffect(const Effect& effect) const {
-  const Keyspace& keyspace = parts_.shard->keyspace();
+std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect) const {
+  const Keyspace& keyspace = state_->parts.shard->keyspace();
   if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
     return keyspace.Ref(effect.events.front().key).partition;
   }
-  const Command* command = parts_.commands->FindOwn(effect.args[0]);
+  const Command* command = state_->parts.commands->FindOwn(effect.args[0]);
   if (command != nullptr && command->spec.group == torc::Group::kScripting) return std::nullopt;
   if (command != nullptr && !command->subcommands.empty() && effect.args.size() > 1) {
     command = CommandRegistry::FindSub(*command, effect.args[1]);
@@ -48,14 +47,14 @@ std::optional<PartitionId> ShardGroups::PartitionOfEffect(const Effect& effect) 
 }
 
 // A unit is one group's, but for FLUSHALL and FLUSHDB, which are everybody's.
-ShardGroups::UnitPart& ShardGroups::PartOf(PartitionId partition) {
+UnitProposer::UnitPart& UnitProposer::PartOf(PartitionId partition) {
   for (UnitPart& part : unit_) {
     if (part.partition == partition) return part;
   }
   return unit_.emplace_back(UnitPart{partition, std::exchange(spare_encoder_, {})});
 }
 
-void ShardGroups::OnEffect(const Effect& effect) {
+void UnitProposer::OnEffect(const Effect& effect) {
   if (effect.args.empty() || effect.is_message) return;
   // A unit in which more happens than that one key expires is a command's, with all its images.
   const bool is_of_one_key =
@@ -69,28 +68,29 @@ void ShardGroups::OnEffect(const Effect& effect) {
     unit_rest_ = effect.args[0] == "DEL" ? UndoLog::Rest::kNothing : UndoLog::Rest::kValue;
   }
   if (IsFlush(effect.args[0])) {
-    if (flushed_alone_) return PartOf(*flushed_alone_).encoder.Add(effect.db, effect.args);
-    for (size_t i = 0; i < groups_.size(); ++i) {
+    if (state_->flushed_alone)
+      return PartOf(*state_->flushed_alone).encoder.Add(effect.db, effect.args);
+    for (size_t i = 0; i < state_->groups.size(); ++i) {
       const PartitionId partition(static_cast<uint16_t>(i));
-      if (GroupOf(partition).leading) PartOf(partition).encoder.Add(effect.db, effect.args);
+      if (state_->GroupOf(partition).leading) PartOf(partition).encoder.Add(effect.db, effect.args);
     }
   } else if (const std::optional<PartitionId> partition = PartitionOfEffect(effect)) {
     UnitPart& part = PartOf(*partition);
     part.encoder.Add(effect.db, effect.args,
-                     LongValueOf(effect, Of(*partition).parts_.shard->keyspace()));
+                     LongValueOf(effect, state_->Of(*partition).parts.shard->keyspace()));
     part.has_keys = true;
   }
 }
 
-void ShardGroups::OnUnitEnd(uint64_t /*unit*/) {
+void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
   if (unit_.empty()) return;
   // Commands that changed nothing leave images, too, also of other partitions.
-  ForEachHeld([this](ShardGroups& shard) {
+  state_->ForEachHeld([this](ShardState& shard) {
     auto images = unit_cause_ == Cause::kCommand
-                      ? shard.undo_.TakeAll()
-                      : shard.undo_.TakeOf(unit_db_, unit_key_, unit_rest_);
+                      ? shard.undo.TakeAll()
+                      : shard.undo.TakeOf(unit_db_, unit_key_, unit_rest_);
     for (auto& [partition, part, has_keys] : unit_) {
-      if (&Of(partition) != &shard) continue;
+      if (&state_->Of(partition) != &shard) continue;
       const auto is_own = [of = partition](const UndoImage& image) {
         return image.partition == of;
       };
@@ -104,20 +104,21 @@ void ShardGroups::OnUnitEnd(uint64_t /*unit*/) {
       if (unit_.size() > 1 && !has_keys && own.empty()) continue;
       Propose(partition, &part, std::move(own));
     }
-    shard.parts_.shard->keyspace().Forget(std::move(images));
+    shard.parts.shard->keyspace().Forget(std::move(images));
   });
   spare_encoder_ = std::move(unit_.front().encoder);
   spare_encoder_.Clear();
   unit_.clear();
 }
 
-void ShardGroups::Propose(PartitionId partition, UnitEncoder* unit, std::vector<UndoImage> images) {
-  ShardGroups& shard = Of(partition);
-  Group& group = GroupOf(partition);
+void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
+                           std::vector<UndoImage> images) {
+  ShardState& shard = state_->Of(partition);
+  LocalGroup& group = state_->GroupOf(partition);
   TORC_CHECK(group.leading, "only a primary changes keys");
   const auto propose = [&](SharedBytes payload) {
-    group.proposed = ++shard.last_number_;
-    shard.outgoing_.push_back(
+    group.proposed = ++shard.last_number;
+    shard.outgoing.push_back(
         {ToConsensus::Kind::kPropose, partition, group.term, group.proposed, std::move(payload)});
   };
   const size_t unit_bytes = unit->size_bytes();
@@ -126,25 +127,20 @@ void ShardGroups::Propose(PartitionId partition, UnitEncoder* unit, std::vector<
   } else {
     for (UnitEncoder::Part& part : unit->TakeParts()) {
       propose(std::move(part.payload));
-      shard.outgoing_.back().uncut = std::move(part.uncut);
+      shard.outgoing.back().uncut = std::move(part.uncut);
     }
   }
-  if (shard.saver_.busy()) shard.saver_.NoteUnit(partition, images);
-  const int64_t leaving_bytes = unit_cause_ == Cause::kEviction
-                                    ? LeavingBytes(parts_.shard->keyspace(), unit_bytes, images)
-                                    : 0;
+  if (shard.saver.busy()) shard.saver.NoteUnit(partition, images);
+  const int64_t leaving_bytes =
+      unit_cause_ == Cause::kEviction
+          ? LeavingBytes(state_->parts.shard->keyspace(), unit_bytes, images)
+          : 0;
   group.tail.Add(group.proposed, std::move(images), leaving_bytes,
                  unit_cause_ == Cause::kCommand ? unit_bytes : 0);
-  if (!std::exchange(group.listed, true)) shard.unsettled_.push_back(partition);
-  last_changed_ = partition;
+  if (!std::exchange(group.listed, true)) shard.unsettled.push_back(partition);
+  state_->last_changed = partition;
   // An expiry or an eviction is nobody's: a command that sees it has touched the partition.
-  if (unit_cause_ == Cause::kCommand) touched_.Add(partition, write_copies_);
-}
-
-void ShardGroups::HandOver() {
-  if (outgoing_.empty()) return;
-  window_.Share();
-  if (parts_.out->Put(&outgoing_)) parts_.wake_consensus();
+  if (unit_cause_ == Cause::kCommand) state_->touched.Add(partition, state_->write_copies);
 }
 
 }  // namespace torc::cluster

@@ -1,0 +1,329 @@
+#include "node/shard/call_router.h"
+
+#include <algorithm>
+
+#include "base/key_slot.h"
+#include "base/text.h"
+#include "command/dispatcher.h"
+#include "command/session.h"
+#include "command/transaction.h"
+#include "node/available/available_node.h"
+#include "node/driver/messages.h"
+#include "node/driver_bug.h"
+#include "resp/errors.h"
+
+namespace torc::cluster {
+namespace {
+
+// Nodes within reach have a change of the topology some heartbeats after it is committed.
+constexpr int64_t kTextSpreadsUs = 500'000;
+
+constexpr std::string_view kBehindRefused =
+    "TRYAGAIN a command before this one belongs to another node";
+
+ClusterSession& ClusterPartOf(Session& session, const ShardGroupsParts& parts) {
+  if (session.cluster == nullptr) [[unlikely]] {
+    session.cluster = std::make_unique<ClusterSession>(
+        static_cast<size_t>(parts.options->keyspace.partition_count), parts.now().value());
+  }
+  return *session.cluster;
+}
+
+size_t BytesOf(Argv argv) {
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += arg.size();
+  return bytes;
+}
+
+// Whether the call may bring data, now and not at a later EXEC.
+bool MayGrow(const Session& session, const Command& command) {
+  if (session.transaction != nullptr) {
+    return command.Has(kRunsQueue) &&
+           (session.transaction->flags() & (kWrite | kMayReplicate)) != 0;
+  }
+  return command.Has(kDenyOom) ||
+         (command.spec.group == torc::Group::kScripting && !command.Has(kReadonly));
+}
+
+// For WAIT and WAITAOF. Without a partition it may concern any.
+void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopies copies,
+               const ShardGroupsParts& parts) {
+  if (session.visiting) return;
+  for (ClusterSession::Writes& writes : ClusterPartOf(session, parts).writes) {
+    if (partition.has_value()) {
+      writes.partitions[partition->value()] = true;
+    } else {
+      writes.partitions.assign(writes.partitions.size(), true);
+    }
+    if (copies == WriteCopies::kOne && !writes.unconfirmed_since_us.has_value()) {
+      writes.unconfirmed_since_us = parts.now().value();
+    }
+  }
+}
+
+}  // namespace
+
+ClusterSession& CallRouter::SessionOf(Session& session) {
+  return ClusterPartOf(session, state_->parts);
+}
+
+bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < session.transaction->size(); ++i) {
+    const Argv argv = session.transaction->Args(i, &views);
+    if (!SlotOfCall(session.transaction->command(i), argv, {}, slot)) return false;
+  }
+  return true;
+}
+
+bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
+  const LocalGroup& group = state_->groups[partition.value()];
+  const bool is_usual = group.leading && state_->paused.empty() &&
+                        state_->cluster_map.policy == nullptr &&
+                        (session.forward_round == 0 || !HasRefused(session)) && !session.forwards &&
+                        !IsPlanted(DriverBug::kReadNotHeld);
+  if (!is_usual) return false;
+  session.reads_copy = false;
+  if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
+  state_->slot = group.first_slot;
+  state_->touched.Add(partition);
+  return true;
+}
+
+Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) {
+  Route route = Judge(session, command, argv, hint);
+  route.slot = state_->slot;
+  return route;
+}
+
+[[gnu::always_inline]] inline std::optional<Route> CallRouter::JudgeGrowth(const Session& session,
+                                                                           const Command& command,
+                                                                           Argv argv) {
+  const size_t bytes =
+      session.transaction != nullptr ? session.transaction->allocated_bytes() : BytesOf(argv);
+  const size_t limit_bytes = state_->parts.shard->eviction().budget().limit_bytes();
+  const bool never_fits = limit_bytes != 0 && bytes > limit_bytes;
+  if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);
+  if (!state_->window.Admits(bytes)) return kRetryRoute;
+  return std::nullopt;
+}
+
+[[gnu::always_inline]] inline Route CallRouter::Judge(Session& session, const Command& command,
+                                                      Argv argv, const KeyRef& hint) {
+  // A visitor's was decided where its client is.
+  session.reads_copy &= session.visiting;
+  std::optional<int64_t> came_us;
+  if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
+  if (state_->available.in_use()) [[unlikely]] {
+    const Route route = state_->available.Judge(session, command, argv, hint, &state_->slot);
+    if (!route.is_local() && command.Has(kWrite) && !session.visiting) {
+      for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
+    }
+    if (!route.is_local()) return route;
+  }
+  int slot = kNoSlot;
+  const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
+  const bool fits =
+      runs_queue ? SlotOfQueue(session, &slot) : SlotOfCall(command, argv, hint, &slot);
+  state_->slot = slot;
+  state_->write_copies = session.write_copies == WriteCopies::kConfigured
+                             ? *state_->parts.write_copies
+                             : session.write_copies;
+  if (!fits) return Route::Refused(errors::kCrossSlot);
+  if (slot == kNoSlot) {
+    const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
+    if (publishes && state_->parts.shared_state->messages_out.is_full()) return kRetryRoute;
+    if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;
+    if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
+      const Route route = JudgeWholeNode(session, command, argv, came_us);
+      if (!route.is_local()) return route;
+    }
+    const bool may_write =
+        command.Has(kWrite) || runs_queue || command.spec.group == torc::Group::kScripting;
+    if (may_write) NoteWrite(session, std::nullopt, state_->write_copies, state_->parts);
+    return {};
+  }
+  if (session.forward_round != 0 && HasRefused(session)) [[unlikely]]
+    return Route::Refused(kBehindRefused);
+  const PartitionId partition = state_->PartitionOfSlot(slot);
+  if (state_->Of(partition).paused.Has(partition)) {
+    // A copy needs no primary.
+    if (state_->GroupOf(partition).leading || session.forward_round != 0) return kRetryRoute;
+    const Route route = JudgeElsewhere(session, command, came_us);
+    return session.reads_copy ? route : kRetryRoute;
+  }
+  // A visitor's was let in where its client is.
+  if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {
+    if (const auto refusal = JudgeGrowth(session, command, argv)) return *refusal;
+  }
+  if (!command.Has(kReadonly)) NoteWrite(session, partition, state_->write_copies, state_->parts);
+  if (state_->GroupOf(partition).leading) {
+    // Another shard's is judged again where it runs, once that shard has it or is borrowed.
+    // What else reads, too: a script, a transaction.
+    if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
+    const bool only_writes = command.Has(kWrite) && state_->write_copies == WriteCopies::kOne;
+    const WriteCopies copies = only_writes ? WriteCopies::kOne : WriteCopies::kMost;
+    if (state_->Holds(partition)) state_->touched.Add(partition, copies);
+    return {};
+  }
+  if (!state_->PrimaryElsewhere(partition) &&
+      state_->cluster_map_count < state_->Of(partition).cluster_map_count) {
+    // The partition's shard has heard who leads now, and this one is about to.
+    state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
+    return kRetryRoute;
+  }
+  // Any node begins a walk.
+  if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
+  return JudgeElsewhere(session, command, came_us);
+}
+
+Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
+                                 std::optional<int64_t> came_us) {
+  if (session.forward_round != 0) NoteRefused(session);
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  if (session.forward_round != 0 || session.visiting) return Elsewhere(partition);
+  if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
+    // A library that was just loaded here is still on its way to the node that runs the call.
+    const int64_t now_us = state_->parts.now().value();
+    if (metadata_->has_pending() ||
+        now_us < state_->parts.shared_state->text_kept_at_us + kTextSpreadsUs) {
+      state_->copy_reads.RetryAt(now_us + kTextSpreadsUs / 10);
+      return kRetryRoute;
+    }
+  }
+  ReadLevel level = session.reads;
+  if (level.copies == ReadCopies::kConfigured) level.copies = state_->parts.live->reads.copies;
+  if (level.age_ms_max == ReadLevel::kAnyAge)
+    level.age_ms_max = state_->parts.live->reads.age_ms_max;
+  const int64_t current_us = state_->Of(partition).copy_reads.current_us(partition);
+  session.reads_copy = level.copies != ReadCopies::kMost && current_us != CopyReads::kNoCopy &&
+                       command.Has(kReadonly) && !command.Has(kBlocking) &&
+                       session.transaction == nullptr &&
+                       command.spec.group != torc::Group::kCluster;
+  ClusterSession& client = ClusterPartOf(session, state_->parts);
+  const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
+  const bool may_be_misled = client.said_readonly && session.reads.copies == ReadCopies::kOne &&
+                             state_->parts.shared_state->former_leads.MisleadsClient(
+                                 partition, session.created_unix_ms / 1000);
+  if (session.reads_copy && (!takes_any || may_be_misled)) {
+    const int64_t now_us = state_->parts.now().value();
+    const CopyReads::Read read{partition, level, current_us, came_us.value_or(now_us), now_us};
+    const auto verdict =
+        takes_any ? JudgeFormerLead(read) : state_->copy_reads.Judge(session, read);
+    session.reads_copy = verdict == CopyReads::Verdict::kHere;
+    if (verdict == CopyReads::Verdict::kLater) {
+      client.waits_since_us = read.came_us;
+      return kRetryRoute;
+    }
+  }
+  if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
+  return session.reads_copy && !state_->Holds(partition) ? Route() : Elsewhere(partition);
+}
+
+std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
+  if (state_->available.in_use() && !state_->available.AreAllStrong(db, command, argv)) {
+    return "ERR Script attempted to access an available key (cluster-available-prefix)";
+  }
+  if (!SlotOfCall(command, argv, {}, &state_->slot)) {
+    return "ERR Script attempted to access keys that do not hash to the same slot";
+  }
+  if (state_->slot == kNoSlot) return {};
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  if (!state_->GroupOf(partition).leading) {
+    return "ERR Script attempted to access a non local key in a cluster node";
+  }
+  state_->touched.Add(partition);
+  return {};
+}
+
+int CallRouter::ListAvailable(DbIndex db, int slot, size_t count_goal,
+                              std::vector<std::string>* keys) {
+  if (!state_->available.in_use()) return kSlotCount;
+  return state_->parts.available->List(db, slot, count_goal, state_->parts.shard->now(), keys);
+}
+
+bool CallRouter::ReadCopy(Session& session, Argv argv) {
+  if (state_->slot == kNoSlot) return false;
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  const bool is_there =
+      state_->Of(partition).copy_reads.current_us(partition) != CopyReads::kNoCopy;
+  if (!is_there || state_->GroupOf(partition).leading) return false;
+  Shard& copies = *state_->Of(partition).copy_shard;
+  copies.BeginTurn();
+  copies.keyspace().SuspendExpiry(true);  // what is due is hidden, and left to the primary
+  copies.Execute(session, argv);
+  return true;
+}
+
+// Another node has sent more already, perhaps for the same key: nothing of it may run before what was
+// refused, which comes again with the next round.
+bool CallRouter::HasRefused(const Session& session) const {
+  const auto found = refused_rounds_.find(session.id.value());
+  return found != refused_rounds_.end() && found->second == session.forward_round;
+}
+
+void CallRouter::NoteRefused(const Session& session) {
+  constexpr size_t kConnectionsMax = 4096;  // the oldest have ended
+  refused_rounds_[session.id.value()] = session.forward_round;
+  if (refused_rounds_.size() > kConnectionsMax) refused_rounds_.erase(refused_rounds_.begin());
+}
+
+Route CallRouter::Elsewhere(PartitionId partition) const {
+  if (state_->cluster_map.primaries.empty()) return Route::Refused(errors::kClusterDown);
+  return state_->PrimaryElsewhere(partition) ? Route::Redirect(state_->PrimaryOf(partition))
+                                             : Route{.kind = Route::Kind::kNoLeader};
+}
+
+std::string_view CallRouter::Redirection(const Session& session, const Route& route) {
+  WriteMoved(route.slot, state_->cluster_map.nodes[route.node], session,
+             state_->cluster_map.endpoint_type, &redirect_);
+  // Seldom written: all shards share the line.
+  if (!state_->parts.shared_state->has_redirected)
+    state_->parts.shared_state->has_redirected = true;
+  return redirect_;
+}
+
+void CallRouter::HoldServed(Session& session) {
+  // All shards are held if there are several. Its own shard sends the reply.
+  const auto is_home = [&](const ShardState* shard) {
+    return shard->parts.shard->services().outbox == session.outbox;
+  };
+  const auto home = std::find_if(state_->shards.begin(), state_->shards.end(), is_home);
+  const LocalGroup& group = state_->GroupOf(state_->last_changed);
+  if (home == state_->shards.end() || !group.leading || group.proposed == group.committed) return;
+  const uint64_t ticket = (*home)->waits.Open(1);
+  state_->AwaitGroup(state_->last_changed, WriteCopies::kMost,
+                     {(*home)->parts.shard->index(), ticket});
+  session.replies.HoldNew(ticket | CommitWaits::kTicketBit);
+}
+
+void CallRouter::Publish(std::string_view channel, std::string_view message) {
+  state_->outgoing.push_back(
+      {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
+  state_->parts.shared_state->messages_out.Add(state_->outgoing.back().payload.size());
+}
+
+void CallRouter::Ask(AdminRequest admin_request) {
+  ToConsensus message{.kind = ToConsensus::Kind::kAdminRequest};
+  message.admin_request = std::make_unique<AdminRequest>(std::move(admin_request));
+  state_->outgoing.push_back(std::move(message));
+}
+
+ClusterFigures CallRouter::figures() const {
+  const SharedNodeState& shared_state = *state_->parts.shared_state;
+  return {.messages_sent = shared_state.frames_sent,
+          .messages_received = shared_state.frames_received,
+          .partitions_moving = shared_state.partitions_moving,
+          .partitions_lacking_copies = shared_state.partitions_lacking,
+          .write_copies = *state_->parts.write_copies,
+          .commands_forwarded = shared_state.commands_forwarded,
+          .elections_won = shared_state.elections_won,
+          .writes_given_up = shared_state.writes_given_up,
+          .link_overflows = shared_state.link_overflows,
+          .log_memory_bytes = shared_state.log_memory_bytes,
+          .changes_memory_bytes = shared_state.changes.size_bytes(),
+          .move = shared_state.move.Get(),
+          .health = shared_state.health.Get()};
+}
+
+}  // namespace torc::cluster

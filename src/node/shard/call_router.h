@@ -1,0 +1,92 @@
+#pragma once
+
+// CallRouter: the cluster as a shard's commands see it. Above all it decides whether a call may run
+// here, by Redis Cluster's rules and in its words.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "node/shard/shard_metadata.h"
+#include "node/shard/shard_state.h"
+
+namespace torc::cluster {
+
+class CallRouter final : public ClusterInterface {
+ public:
+  CallRouter(ShardState* state, ShardMetadata* metadata) : state_(state), metadata_(metadata) {}
+
+  ShardAvailable& available() { return state_->available; }
+
+  // --- ClusterInterface
+  Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
+  std::string_view Redirection(const Session& session, const Route& route) override;
+  bool AdmitsRead(Session& session, PartitionId partition) override;
+  const Command& AvailableForm(const Command& command) const override {
+    return state_->available.FormOf(command);
+  }
+  int ListAvailable(DbIndex db, int slot, size_t count_goal,
+                    std::vector<std::string>* keys) override;
+  ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const override {
+    return state_->parts.shared_state->changes.Read(place, visit);
+  }
+  bool ReadCopy(Session& session, Argv argv) override;
+  Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
+  void HoldServed(Session& session) override;
+  std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
+  void Publish(std::string_view channel, std::string_view message) override;
+  const ClusterMap& cluster_map() const override { return state_->cluster_map; }
+  std::string_view RefusalOfText(std::string_view name, size_t bytes) const override {
+    return metadata_->RefusalOfText(name, bytes);
+  }
+  void Share(ClusterText kind, std::string_view name, std::optional<std::string> text) override {
+    metadata_->Share(kind, name, std::move(text));
+  }
+  bool HasJustFollowed(ClusterText kind, std::string_view name) const override {
+    return metadata_->HasJustFollowed(kind, name);
+  }
+  ClusterSession& SessionOf(Session& session) override;
+  void Ask(AdminRequest admin_request) override;
+  std::vector<ClusterLinkView> links() const override {
+    return state_->parts.shared_state->links.Get();
+  }
+  ClusterFigures figures() const override;
+  std::string LinkChallenge(const Session& session) const override {
+    return state_->parts.link_proof->Challenge(session.id);
+  }
+  bool AdmitLink(const Session& session, std::string_view answer, bool is_local) const override {
+    return state_->parts.link_proof->Admits(session.id, answer, is_local);
+  }
+
+ private:
+  bool SlotOfQueue(const Session& session, int* slot) const;
+  // RouteOf but for the slot, which it leaves in the state.
+  Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  // The route to the leader of a partition that is not led here.
+  Route Elsewhere(PartitionId partition) const;
+  // Another node's clients sent a command over `session` whose slot is not served here.
+  bool HasRefused(const Session& session) const;
+  void NoteRefused(const Session& session);
+  // The route for a partition that is not led here. `came_us`: of a read that has waited.
+  Route JudgeElsewhere(Session& session, const Command& command, std::optional<int64_t> came_us);
+  // Nothing if a call that may bring data can run now.
+  std::optional<Route> JudgeGrowth(const Session& session, const Command& command, Argv argv);
+
+  // --- call_router_former_leads.cc. The Judge… return a local route if the call may run.
+  Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
+                       std::optional<int64_t> came_us);
+  Route JudgeScan(Argv argv, int64_t came_us);
+  Route JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us);
+  CopyReads::Verdict JudgeFormerLead(const CopyReads::Read& read);
+
+  ShardState* state_;
+  ShardMetadata* metadata_;
+  std::string redirect_;
+  // By connection of another node: the round in which a command of it was refused last.
+  std::map<uint64_t, uint32_t> refused_rounds_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,40 @@
+#pragma once
+
+// CopyApplier: applies committed units to the shard's copies of partitions that other nodes lead.
+
+#include <vector>
+
+#include "node/shard/shard_state.h"
+#include "resp/request_batch.h"
+
+namespace torc::cluster {
+
+class CopyApplier {
+ public:
+  explicit CopyApplier(ShardState* state);
+  ~CopyApplier();
+  CopyApplier(const CopyApplier&) = delete;
+  CopyApplier& operator=(const CopyApplier&) = delete;
+
+  // Units are collected and run many at a time, whatever partitions they are about: call Replay
+  // before anything looks at the copies.
+  void Apply(PartitionId partition, SharedBytes payload);
+  void Replay();
+  // Replaces the copy; null: by an empty one.
+  void Install(PartitionId partition, LoadedPartition* loaded);
+  void ReleaseSpareRoom();
+
+ private:
+  void FlushCopies(PartitionId partition, DbIndex db, bool all);
+  // The copy is another all at once: clients that have keys of it in a cache are told.
+  void InvalidateCopy(PartitionId partition);
+
+  ShardState* state_;
+  Session replay_session_;
+  UnitView view_;
+  RequestBatch batch_;
+  std::vector<SharedBytes> batch_units_;  // which the batch has views into
+  std::vector<PreparedCommand> prepared_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,142 @@
+// ShardGroups: a partition is served here, or no longer; and what another node asks of one that is.
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/check.h"
+#include "base/key_slot.h"
+#include "command/blocking.h"
+#include "command/dispatcher.h"
+#include "command/pubsub.h"
+#include "command/tracking.h"
+#include "node/shard/shard_groups.h"
+
+namespace torc::cluster {
+namespace {
+
+// How long requests wait for a hand-over, or for an election, and for the name of who has taken
+// over. A replica gives up sooner.
+constexpr int64_t kPauseUs = 1'000'000;
+constexpr int64_t kTransferTargetUs = 500'000;
+// The same when it is known who takes over: that takes seconds on a machine that is overloaded.
+constexpr int64_t kKnownTransferTargetUs = 5'000'000;
+
+constexpr std::string_view kWaitOver =
+    "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
+
+}  // namespace
+
+void ShardGroups::Lead(PartitionId partition, Term term) {
+  LocalGroup& group = state_.GroupOf(partition);
+  TORC_CHECK(!group.leading && group.tail.empty(), "a term begins with what is committed");
+  Keyspace& served = state_.parts.shard->keyspace();
+  const size_t before_bytes = served.data_bytes();
+  served.PutPartition(partition, state_.copy_shard->keyspace().TakePartition(partition));
+  shared_eviction_.NoteServed(static_cast<int64_t>(served.data_bytes() - before_bytes));
+  state_.parts.shard->eviction().NoteInherited(partition);
+  group.leading = true;
+  ++role_changes_;
+  group.term = term;
+  group.first_slot = SlotsOf(partition, static_cast<int>(state_.groups.size())).first;
+  group.committed = group.proposed;  // what an earlier term of ours had left open was given up
+  group.units.Clear();
+  state_.paused.Resume(partition);
+}
+
+void ShardGroups::Pause(PartitionId partition) {
+  const LocalGroup& group = state_.GroupOf(partition);
+  if (!group.leading) return;
+  state_.paused.Pause(partition, state_.parts.now() + kPauseUs);
+  state_.outgoing.push_back({ToConsensus::Kind::kPaused, partition, group.term, 0, {}});
+}
+
+void ShardGroups::Follow(PartitionId partition) {
+  LocalGroup& group = state_.GroupOf(partition);
+  if (group.leading) {
+    Keyspace& served = state_.parts.shard->keyspace();
+    const size_t before_bytes = served.data_bytes();
+    Keyspace::PartitionData data = served.TakePartition(partition);
+    shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.data_bytes()));
+    state_.parts.shared_state->former_leads.Lost(
+        partition, data.empty() ? FormerLeads::Keys::kNone : FormerLeads::Keys::kSome,
+        state_.NowS());
+    state_.copy_shard->keyspace().PutPartition(partition, std::move(data));
+    state_.copy_reads.SetCurrent(partition, CopyReads::kAgeUnknown);
+    group.leading = false;
+    ++role_changes_;
+    // After a hand-over there will be one, however slowly its vote comes to the disk.
+    const Loss loss = state_.paused.Has(partition) ? Loss::kHandedOver : Loss::kDeposed;
+    state_.paused.Pause(
+        partition, state_.parts.now() +
+                       (loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
+    state_.parts.run_alone([this, partition, loss] { EndListening(partition, loss); });
+    group.tail.FailAll([this](GroupWait wait) { state_.Failed(wait); });
+  }
+  state_.outgoing.push_back(
+      {ToConsensus::Kind::kStopped, partition, group.term, group.proposed, {}});
+}
+
+void ShardGroups::AwaitPrimaries() {
+  for (size_t i = 0; i < state_.groups.size(); ++i) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    if (&state_.Of(partition) != &state_) continue;
+    const bool is_served = state_.groups[i].leading || state_.PrimaryElsewhere(partition);
+    const bool was_served = std::exchange(state_.groups[i].served, is_served);
+    if (is_served || !was_served || state_.paused.Has(partition)) continue;
+    const bool is_transfer_target = state_.PrimaryOf(partition) != ClusterMap::kNobody;
+    state_.paused.Pause(
+        partition, state_.parts.now() + (is_transfer_target ? kKnownTransferTargetUs : kPauseUs));
+  }
+}
+
+void ShardGroups::EndListening(PartitionId partition, Loss loss) {
+  const Services& services = state_.parts.shard->services();
+  const auto is_there = [&](std::string_view key) {
+    return state_.parts.shard->keyspace().Ref(key).partition == partition;
+  };
+  for (Session* session : services.process->blocking->WaitingForAny(is_there)) {
+    if (loss == Loss::kDeposed && !state_.parts.forwards) {
+      services.dispatcher->EndWait(*session, kWaitOver);
+      continue;
+    }
+    // Like a new command it waits until the next leader is known, and gets MOVED or is forwarded.
+    const std::unique_ptr<BlockedCommand> blocked = services.process->blocking->Remove(*session);
+    session->reply_mode = blocked->reply_mode;
+    router_.SessionOf(*session).again = std::move(blocked->args);
+    services.outbox->NoteOutput(*session);
+  }
+  state_.parts.shard->keyspace().watches().NoteChangeOf(is_there);
+  services.process->tracking->InvalidateIf(is_there);
+  for (const Services* shard : services.process->shards) shard->pubsub->EndShardChannels(is_there);
+}
+
+// With all shards.
+void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber number,
+                                std::optional<DbIndex> db) {
+  const Services& services = state_.parts.shard->services();
+  Keyspace& keyspace = state_.parts.shard->keyspace();
+  const LocalGroup& group = state_.GroupOf(partition);
+  const bool may_flush = group.leading && group.term == term && !state_.paused.Has(partition) &&
+                         !keyspace.locks_keys() && services.process->gate.busy.empty() &&
+                         !services.process->pause.ActiveAt(state_.parts.shard->now()) &&
+                         db.value_or(DbIndex()).value() < state_.parts.options->command.databases;
+  if (may_flush) {
+    for (const DbIndex flushed : db ? std::vector{*db} : keyspace.NonEmptyDatabases()) {
+      keyspace.Flush(flushed, partition);
+    }
+    const std::array<std::string_view, 1> args = {db ? "FLUSHDB" : "FLUSHALL"};
+    state_.flushed_alone = partition;
+    services.feed->BeginUnit();
+    services.feed->Emit({.db = db.value_or(DbIndex()), .args = args, .events = {}});
+    services.feed->EndUnit();
+    state_.flushed_alone.reset();
+    services.process->tracking->InvalidateIf(
+        [&](std::string_view key) { return keyspace.Ref(key).partition == partition; });
+    services.dispatcher->ServeGone();
+  }
+  state_.outgoing.push_back(
+      {ToConsensus::Kind::kFlushed, partition, may_flush ? term : Term(), number});
+}
+
+}  // namespace torc::cluster

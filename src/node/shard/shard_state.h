@@ -1,0 +1,133 @@
+#pragma once
+
+// ShardState: what ShardGroups and its parts have in common: the shard's groups, its copies, and what
+// waits for them. The shard's thread uses it, or one that has borrowed the shard (loop/THREADS.md).
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "command/cluster/cluster_interface.h"
+#include "command/cluster/commit_waits.h"
+#include "engine/shard.h"
+#include "node/available/shard_available.h"
+#include "node/link_proof.h"
+#include "node/memory/write_window.h"
+#include "node/shard/call_slot.h"
+#include "node/shard/copy_reads.h"
+#include "node/shard/group_tail.h"
+#include "node/shard/paused_partitions.h"
+#include "node/shard/shard_checkpoint.h"
+#include "node/shard/touched_partitions.h"
+#include "node/shard/unit_codec.h"
+#include "node/shard_link.h"
+#include "node/shared_node_state.h"
+#include "node/transfer/partition_saver.h"
+#include "store/undo_log.h"
+
+namespace torc::cluster {
+
+struct ShardGroupsParts {
+  Shard* shard = nullptr;
+  EngineOptions* options = nullptr;
+  const CommandRegistry* commands = nullptr;
+  const TypeTable* types = nullptr;
+  ConfigRegistry* config = nullptr;
+  const LiveOptions* live = &kUsualLiveOptions;
+  const WriteCopies* write_copies = &kUsualWriteCopies;  // as configured
+  const bool* counts_slots = nullptr;                    // likewise; null: never
+  bool forwards = false;                                 // cluster-forward
+  Clock* clock = nullptr;
+  Mailbox<ToShard>* in = nullptr;
+  Mailbox<ToConsensus>* out = nullptr;
+  std::function<void()> wake_consensus = {};
+  SharedNodeState* shared_state = nullptr;
+  const LinkProof* link_proof = nullptr;
+  AvailableNode* available = nullptr;
+  std::function<MonoUs()> now = {};  // the clock of the leases
+  Snapshots* snapshots = nullptr;
+  Disk* disk = nullptr;
+  WorkQueue* queue = nullptr;
+  // Runs its work with all shards lent to this one, soon; at once if there is only one.
+  std::function<void(std::function<void()>)> run_alone = {};
+};
+
+// A partition's group, as its shard sees it.
+struct LocalGroup {
+  std::atomic<bool> leading = false;  // others read it
+  bool served = true;                 // here or elsewhere, by the last cluster map
+  bool listed = false;                // in ShardState::unsettled
+  int first_slot = 0;                 // stands for any of the partition
+  Term term;
+  UnitNumber proposed = 0;  // the last unit
+  UnitNumber committed = 0;
+  GroupTail tail;
+  UnitAssembly units;
+};
+
+struct ShardState {
+  explicit ShardState(ShardGroupsParts given);
+
+  // The shard that has the partition. Its state may be used while it is this one or borrowed.
+  ShardState& Of(PartitionId partition) const { return *shards[partition.value() % shards.size()]; }
+  LocalGroup& GroupOf(PartitionId partition) const {
+    return Of(partition).groups[partition.value()];
+  }
+  bool Holds(PartitionId partition) const;
+  // Calls `visit` for this one and those that are borrowed.
+  template <typename Visit>
+  void ForEachHeld(const Visit& visit) {
+    visit(*this);
+    for (const Keyspace* keyspace : parts.shard->services().borrowed_keyspaces) {
+      visit(*shards[keyspace->shard_index()]);
+    }
+  }
+  Keyspace& copies() const { return copy_shard->keyspace(); }  // partitions that others lead
+  PartitionId PartitionOfSlot(int of_slot) const;
+  // Who leads it, as a place in the cluster map's nodes; kNobody: that is not known.
+  uint16_t PrimaryOf(PartitionId partition) const;
+  bool PrimaryElsewhere(PartitionId partition) const;
+  int64_t NowS() const { return parts.clock->WallMs() / 1000; }
+
+  // A reply waits for the group's last unit, which is not committed yet.
+  void AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait);
+  // A reply of another shard's client, or of an own one, waits no more; or waits in vain.
+  void Met(GroupWait wait);
+  void Failed(GroupWait wait);
+  // Sends `outgoing` to the consensus thread.
+  void HandOver();
+
+  ShardGroupsParts parts;
+  std::vector<ShardState*> shards{this};  // all of the process, by index
+  std::unique_ptr<Shard> copy_shard;
+  std::vector<LocalGroup> groups;  // by partition
+  std::vector<ToConsensus> outgoing;
+  UnitNumber last_number = 0;
+  PartitionSaver saver{&parts.shard->keyspace(), &copies(), &outgoing};
+  WriteWindow window{&parts.shared_state->window};
+  CopyReads copy_reads{groups.size(), parts.forwards, &outgoing};
+  CommitWaits waits;
+  bool release = false;  // this turn has met or failed a ticket
+  UndoLog undo;
+  TouchedPartitions touched{groups.size()};  // since the last EndRun
+  std::vector<PartitionId> unsettled;        // may have units that are not committed
+  PausedPartitions paused{groups.size()};
+  ClusterMap cluster_map;
+  std::atomic<uint64_t> cluster_map_count = 0;  // of those with slots; other shards read it
+  ShardAvailable available{
+      {parts.available, &cluster_map, parts.write_copies, parts.forwards, parts.wake_consensus}};
+  // Users and libraries that other nodes have just changed; the first shard's, for all.
+  std::map<std::string, MonoUs, std::less<>> followed_texts;
+
+  // Of the command that runs.
+  int slot = kNoSlot;                             // its scripts' calls included
+  WriteCopies write_copies = WriteCopies::kMost;  // that its client wants
+  PartitionId last_changed;
+  std::optional<PartitionId> flushed_alone;  // a flush is about this one, not about all
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,42 @@
+#pragma once
+
+// UnitProposer: the effects of a command become a unit, which is proposed to its partition's group.
+// The undo images of the command stay with the group until the unit is committed.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/shard/shard_state.h"
+
+namespace torc::cluster {
+
+class UnitProposer final : public EffectSink {
+ public:
+  explicit UnitProposer(ShardState* state) : state_(state) {}
+
+  void OnEffect(const Effect& effect) override;
+  void OnUnitEnd(uint64_t unit) override;
+
+ private:
+  struct UnitPart {
+    PartitionId partition;
+    UnitEncoder encoder;
+    bool has_keys = false;  // it is more than a flush
+  };
+
+  void Propose(PartitionId partition, UnitEncoder* unit, std::vector<UndoImage> images);
+  UnitPart& PartOf(PartitionId partition);
+  std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
+
+  ShardState* state_;
+  // Of the unit that is being recorded.
+  std::vector<UnitPart> unit_;
+  UnitEncoder spare_encoder_;
+  Cause unit_cause_ = Cause::kCommand;
+  DbIndex unit_db_;
+  std::string unit_key_;  // of an expiry or eviction
+  UndoLog::Rest unit_rest_ = UndoLog::Rest::kNothing;
+};
+
+}  // namespace torc::cluster
