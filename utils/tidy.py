@@ -24,9 +24,7 @@ import cxx_text  # noqa: E402
 import pages  # noqa: E402
 
 # (rule, path): the reason why this file of this repository may break this rule.
-EXCEPTIONS = {
-    ("class-size", "src/store/keyspace.h"): "is divided when partitions become objects of the store",
-}
+EXCEPTIONS = {}
 
 LINES_MAX_SOURCE = 600
 LINES_MAX_HEADER = 350

@@ -193,7 +193,7 @@ void AofLoader::PrefetchInserts() const {
   const Dataset& dataset = *shard_->services().process->dataset;
   for (const PreparedCommand& command : prepared_) {
     if (command.key.text.data() == nullptr) continue;
-    dataset.Owner(command.key.partition).PrefetchAdopt(session_.db, command.key);
+    dataset.Owner(command.key.partition).partitions().PrefetchAdopt(session_.db, command.key);
   }
 }
 
@@ -218,7 +218,8 @@ void AofLoader::MakeRoom() {
   if (to_come <= static_cast<double>(keys) / 2) return;
   made_room_ = true;
   const double factor = 1 + to_come / static_cast<double>(keys);
-  for (Keyspace* shard : shard_->services().process->dataset->shards()) shard->ReserveTimes(factor);
+  for (Keyspace* shard : shard_->services().process->dataset->shards())
+    shard->partitions().ReserveTimes(factor);
 }
 
 Status AofLoader::Refuse(Argv argv) {
@@ -285,7 +286,8 @@ Status AofLoader::FinishFile() {
   file_.reset();
   ++current_;
   if (std::exchange(made_room_, false)) {
-    for (Keyspace* shard : shard_->services().process->dataset->shards()) shard->TrimTables();
+    for (Keyspace* shard : shard_->services().process->dataset->shards())
+      shard->partitions().TrimTables();
   }
   if (current_ == paths_.size() && errors_ > kErrorsToldMax) {
     Log(LogLevel::kWarning,

@@ -53,8 +53,8 @@ template <bool kCalm>
   const bool runs_again = context.session.blocked != nullptr;  // monitors have seen it
   const int64_t begin_ns = last_ns_;
   command.handler(context, ArgCursor(context.argv, kCalm || command.container == nullptr ? 1 : 2));
-  services_->keyspace->EndWrites();
-  for (Keyspace* borrowed : services_->borrowed_keyspaces) borrowed->EndWrites();
+  services_->keyspace->usage().EndWrites();
+  for (Keyspace* borrowed : services_->borrowed_keyspaces) borrowed->usage().EndWrites();
   services_->eviction->EndCommand();
   // A log that is loaded has no use for the time.
   if (kCalm || !context.session.internal) {
@@ -177,7 +177,7 @@ template <bool kCalm>
     if (route == Route::Kind::kSent) return Outcome::kAway;
   }
   // Its keys are this thread's now. In the middle of a long command some of them may be held.
-  if (services_->keyspace->keys_are_locked() && MustStandBack(session, *command, argv))
+  if (services_->keyspace->locks().keys_are_locked() && MustStandBack(session, *command, argv))
       [[unlikely]] {
     session.last_command = command_before;  // nobody may take it for done
     return Outcome::kDeferred;

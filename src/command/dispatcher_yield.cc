@@ -49,7 +49,8 @@ bool Dispatcher::MustStandBack(const Session& session, const Command& command, A
   for (const KeyArgument& key : *keys) {
     const KeyRef ref = services_->keyspace->Ref(argv[key.position]);
     const bool reads = (key.use & kKeyReadOnly) != 0 && !command.Has(kMayReplicate);
-    if (!reads && services_->process->dataset->Owner(ref.partition).IsLocked(ref.hash)) return true;
+    if (!reads && services_->process->dataset->Owner(ref.partition).locks().IsLocked(ref.hash))
+      return true;
   }
   return IsLong(session, command, argv);
 }
@@ -76,9 +77,9 @@ int64_t Dispatcher::LetOthersRun(CommandContext& context, const LockedKeys& lock
   ChangeRecord own = std::exchange(changes_, {});
   const int64_t begin_ns = services_->process->clock->MonoNs();
   yielding_ = true;
-  for (Keyspace* shard : owners) shard->Lock(&locked);
+  for (Keyspace* shard : owners) shard->locks().Lock(&locked);
   services_->busy_host->Yield();
-  for (Keyspace* shard : owners) shard->Unlock(&locked);
+  for (Keyspace* shard : owners) shard->locks().Unlock(&locked);
   yielding_ = false;
   // With several shards who waits is served with all of them borrowed, when the command is done.
   if (services_->router == nullptr) MakeUnservedReady();

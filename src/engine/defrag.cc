@@ -104,14 +104,14 @@ bool Defrag::WalkOn() {
     if (!more) large_values_.pop_front();
     return true;
   }
-  const bool more = keyspace_->WalkSome(
+  const bool more = keyspace_->partitions().WalkSome(
       &place_, kEntriesAtATime, [this](DbIndex db, Entry* entry) { return Visit(db, entry); });
   return more || !large_values_.empty();
 }
 
 Entry* Defrag::Visit(DbIndex db, Entry* entry) {
   // A command that has paused knows where its values lie.
-  if (keyspace_->IsLocked(*entry)) return entry;
+  if (keyspace_->locks().IsLocked(*entry)) return entry;
   const uint64_t moved_before = mover_.moved_blocks();
   entry = static_cast<Entry*>(mover_.Move(entry));
   const TypeOps& type = keyspace_->ops(*entry);
@@ -132,7 +132,7 @@ Entry* Defrag::Visit(DbIndex db, Entry* entry) {
 void Defrag::RelocateSome(LargeValue* value, bool* more) {
   constexpr size_t kItems = 256;
   const KeyRef key = keyspace_->Ref(value->key);
-  if (keyspace_->IsLocked(key.hash)) return;
+  if (keyspace_->locks().IsLocked(key.hash)) return;
   const Keyspace::Found found = keyspace_->Peek(value->db, key);
   if (!found || !found.entry->boxed()) return;
   const TypeOps& type = keyspace_->ops(*found.entry);

@@ -74,7 +74,7 @@ class Defrag {
   Keyspace* keyspace_;
   Clock* clock_;
   BlockMover mover_;
-  Keyspace::WalkPlace place_;
+  KeyspacePartitions::WalkPlace place_;
   std::deque<LargeValue> large_values_;
   int64_t running_percent_ = 0;
   int64_t allowance_ns_ = 0;  // what may still be spent until the next tick

@@ -113,18 +113,18 @@ void Shard::Adopt(Shard& other) {
   other.keyspace_.set_feed(&feed_);
   // The other has slept through a change.
   other.budget_.set_limit_bytes(MemoryLimitBytes(*options_));
-  if (other.keyspace_.locks_keys()) keyspace_.NoteBorrowedLocks(true);
+  if (other.keyspace_.locks().locks_keys()) keyspace_.locks().NoteBorrowedLocks(true);
   feed_.AddGuest(&other.feed_);
   services_.borrowed_keyspaces.push_back(&other.keyspace_);
 }
 
 void Shard::GiveBack(std::span<Shard* const> others) {
   feed_.RemoveGuests();
-  keyspace_.NoteBorrowedLocks(false);
+  keyspace_.locks().NoteBorrowedLocks(false);
   services_.borrowed_keyspaces.clear();
   for (Shard* other : others) {
     other->keyspace_.set_feed(&other->feed_);
-    other->keyspace_.EndWrites();
+    other->keyspace_.usage().EndWrites();
   }
 }
 
@@ -162,7 +162,7 @@ void Shard::BeginTurn() {
   keyspace_.SetNow(now_, ClockKindOf(options_->eviction.policy));
   budget_.set_limit_bytes(MemoryLimitBytes(*options_));
   const bool paused = MayNotRemoveKeys();
-  keyspace_.SuspendExpiry(paused);
+  keyspace_.expiry().SuspendExpiry(paused);
   if (budget_.limited()) eviction_.Suspend(paused);
   stats_.track_latency = options_->command.latency_tracking;
 }
@@ -185,19 +185,20 @@ bool Shard::Tick() {
   const bool active_expiry = !paused && options_->command.active_expiry;
   bool more = false;
   if (!options_->command.background_paused) {
-    keyspace_.SuspendExpiry(!active_expiry);
+    keyspace_.expiry().SuspendExpiry(!active_expiry);
     if (active_expiry) {
       const int64_t begin_ns = clock_->MonoNs();
       more = WorkForAWhile(*clock_, [&](size_t entries_max) {
-        keyspace_.SweepExpired(now_, entries_max);
-        return keyspace_.SweepLagMs(now_) > 0;
+        keyspace_.expiry().SweepExpired(now_, entries_max);
+        return keyspace_.expiry().SweepLagMs(now_) > 0;
       });
       NoteLatency("expire-cycle", clock_->MonoNs() - begin_ns);
     }
-    more |= WorkForAWhile(*clock_, [&](size_t items_max) { return keyspace_.Reclaim(items_max); });
+    more |= WorkForAWhile(
+        *clock_, [&](size_t items_max) { return keyspace_.graveyard().Reclaim(items_max); });
     defrag_.EveryTick();
   }
-  keyspace_.SuspendExpiry(paused);
+  keyspace_.expiry().SuspendExpiry(paused);
   if (services_.router == nullptr) {
     dispatcher_.ServeGone();
     TickProcess();
@@ -207,11 +208,11 @@ bool Shard::Tick() {
 
 int64_t Shard::MsUntilTick() const {
   constexpr int64_t kRestMs = 1000;
-  const bool works = keyspace_.has_garbage() || options_->defrag.enabled ||
+  const bool works = keyspace_.graveyard().has_garbage() || options_->defrag.enabled ||
                      services_.process->pause.mode != PauseMode::kNone || budget_.ExcessBytes() > 0;
   if (works) return 0;
   // The first key expires in that time.
-  const int64_t lag_then_ms = keyspace_.SweepLagMs(UnixMs(now_.value() + kRestMs));
+  const int64_t lag_then_ms = keyspace_.expiry().SweepLagMs(UnixMs(now_.value() + kRestMs));
   return std::max<int64_t>(kRestMs - lag_then_ms, 0);
 }
 

@@ -12,7 +12,7 @@ void CommandBatch::ParseNext(Shard& shard, Sizes sizes) {
   requests_.Clear();
   works_.clear();
   fetched_ = 0;
-  flush_count_ = shard.keyspace().flush_count();
+  flush_count_ = shard.keyspace().partitions().flush_count();
   while (has_unserved() && std::max(command_count(), works_.size()) < sizes.count_goal) {
     works_.push_back(Parse(serving_[served_++], shard, sizes.commands_max));
   }
@@ -56,7 +56,7 @@ void CommandBatch::PrefetchAhead(Shard& shard) {
   const size_t first = fetched_;
   fetched_ = std::min(std::max(end, first + kTogether), command_count());
   if (command_count() - fetched_ < kTogether / 4) fetched_ = command_count();
-  if (shard.keyspace().flush_count() != flush_count_) return;
+  if (shard.keyspace().partitions().flush_count() != flush_count_) return;
   shard.Prefetch(std::span(prepared_).subspan(first, fetched_ - first));
 }
 

@@ -219,7 +219,7 @@ void RemoteRequests::Flush() {
 bool RemoteRequests::BeginSleep() {
   // What is late runs as soon as no key is locked any more, and none waits for another node.
   const bool late_may_run =
-      !shard_->keyspace().keys_are_locked() && (groups_ == nullptr || !groups_->pausing());
+      !shard_->keyspace().locks().keys_are_locked() && (groups_ == nullptr || !groups_->pausing());
   if (has_late() && !borrower_->wants_all() && late_may_run) return false;
   borrower_->BeginSleep();
   if (exchange_->idle() && borrower_->MaySleep()) return true;

@@ -100,7 +100,7 @@ class RemoteRequests final : private Exchange::Handler {
   // Somebody here must hear of what it does.
   bool IsObservedHere(const RemoteBatch::Request& request);
   bool MustBeLate(const RemoteBatch::Request& request) {
-    return (!late_clients_.empty() || shard_->keyspace().keys_are_locked() ||
+    return (!late_clients_.empty() || shard_->keyspace().locks().keys_are_locked() ||
             request.command->Has(kMayYield) || (groups_ != nullptr && groups_->pausing())) &&
            MustBeLateNow(request);
   }

@@ -54,7 +54,7 @@ void WriteRdbHeader(const RdbHeader& header, std::span<Keyspace* const> shards, 
     uint64_t expiries = 0;
     for (const Keyspace* shard : shards) {
       keys += shard->KeyCount(db);
-      expiries += shard->ExpiryCount(db);
+      expiries += shard->usage().ExpiryCount(db);
     }
     writer.U8(static_cast<uint8_t>(RdbOpcode::kSelectDb));
     writer.Length(db.value());

@@ -194,7 +194,7 @@ void RdbLoader::ReserveTables() {
   const uint64_t each = keys / static_cast<uint64_t>(partition_count);
   for (int i = 0; reader_->ok() && each > 0 && i < partition_count; ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
-    owner_of_(partition).Reserve(db_, partition, static_cast<size_t>(each));
+    owner_of_(partition).partitions().Reserve(db_, partition, static_cast<size_t>(each));
   }
 }
 
@@ -318,7 +318,7 @@ void RdbLoader::ReadRecord(uint8_t byte) {
   } else {
     Entry* entry = MakeLoadedEntry(key_, value, expiry_ms, Clock());
     const KeyRef key = first_shard_->Ref(entry->key());
-    owner_of_(key.partition).PrefetchAdopt(db_, key);
+    owner_of_(key.partition).partitions().PrefetchAdopt(db_, key);
     pending_.push_back({entry, key, db_});
     ++(expired && !options_.keep_expired ? stats_.keys_expired : stats_.keys_loaded);
     if (pending_.size() == kPendingKeys) InsertPending(kBatchKeys);

@@ -49,7 +49,7 @@ void WriteRdbRecord(const Keyspace& keyspace, const Entry& entry, RdbAccess acce
 
 SnapshotProducer::SnapshotProducer(Keyspace* keyspace, SnapshotOptions options)
     : keyspace_(keyspace), options_(options), walking_(options.walks) {
-  if (walking_) keyspace_->BeginSnapshot(this);
+  if (walking_) keyspace_->snapshot().Begin(this);
 }
 
 SnapshotProducer::~SnapshotProducer() {
@@ -118,7 +118,7 @@ bool SnapshotProducer::Step(size_t bytes_max) {
   work_bytes_ = 0;
   work_bytes_max_ = bytes_max;
   if (walking_) {
-    walking_ = keyspace_->AdvanceSnapshot(abandoned_ ? kEntriesPerSilentStep : kEntriesPerStep);
+    walking_ = keyspace_->snapshot().Advance(abandoned_ ? kEntriesPerSilentStep : kEntriesPerStep);
   }
   return walking_ || !clones_.empty();
 }
@@ -126,7 +126,7 @@ bool SnapshotProducer::Step(size_t bytes_max) {
 void SnapshotProducer::Abandon() {
   if (abandoned_) return;
   abandoned_ = true;
-  if (walking_) keyspace_->AbandonSnapshot();
+  if (walking_) keyspace_->snapshot().Abandon();
   if (value_ != nullptr) clones_.push_front({Buffer(), std::move(value_)});
   out_.Release();
   behind_.Release();

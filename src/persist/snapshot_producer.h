@@ -2,7 +2,7 @@
 
 // SnapshotProducer: one shard's keys of one instant as RDB records, made in slices on the shard's
 // own thread while commands go on. Between slices, whatever is about to change is written first
-// (see store/keyspace_snapshot.cc).
+// (see store/snapshot_walk.h).
 //
 // The records stand for themselves: TakeBytes may be written behind one another's, also those of
 // several shards, since each begins with the database it is about. The frame around them (magic,

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/hash.h"
@@ -58,6 +59,16 @@ struct KeyRef {
   uint64_t hash = 0;
   PartitionId partition;
 };
+
+// Where a key was found: its table, slot and entry; all null when it was not.
+struct FoundEntry {
+  EntryTable::Slot slot;
+  Entry* entry = nullptr;
+  explicit operator bool() const { return entry != nullptr; }
+};
+
+// All that a partition holds, in no keyspace: it ends in one's PutPartition or DropPartition.
+using PartitionData = std::vector<std::pair<DbIndex, PartitionTable>>;
 
 struct KeyspaceOptions {
   int partition_count = 64;

@@ -70,7 +70,7 @@ class Entry {
   }
   bool has_expiry() const { return (raw()[1] & kHasExpiry) != 0; }
   bool boxed() const { return (raw()[1] & kBoxed) != 0; }
-  // The keyspace's: which entries the snapshot under way has seen (see keyspace_snapshot.cc).
+  // The keyspace's: which entries the snapshot under way has seen (see snapshot_walk.h).
   bool mark() const { return (raw()[1] & kMark) != 0; }
   void set_mark(bool mark) {
     raw()[1] = static_cast<uint8_t>((raw()[1] & ~kMark) | (mark ? kMark : 0));

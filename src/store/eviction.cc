@@ -54,7 +54,7 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   using Asked = EvictionPeers::Asked;
   if (!may_evict()) return Work(wanted_bytes);
   const size_t excess = budget_->ExcessBytes(wanted_bytes);
-  const size_t own_bytes = keyspace_->data_bytes();
+  const size_t own_bytes = keyspace_->usage().data_bytes();
   // Another's help comes later: until then only so much may be taken beyond the limit.
   const bool can_wait = excess <= kLentBytesMax;
   const bool asked = peers_->AskFattest(excess, own_bytes, false) == Asked::kWill;
@@ -71,27 +71,27 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
 Eviction::Outcome Eviction::MeetRation() {
   constexpr int kEvictionsPerLook = 8;
   constexpr size_t kReclaimEntries = 64;
-  const auto is_above = [this] { return keyspace_->data_bytes() > ration_->key_bytes_max; };
+  const auto is_above = [this] { return keyspace_->usage().data_bytes() > ration_->key_bytes_max; };
   if (!ration_.has_value() || !is_above() || suspended_ || !may_evict()) return Outcome::kFits;
   int64_t begin_ns = 0;  // most writes evict a key or two
   while (true) {
-    const size_t before = keyspace_->data_bytes();
+    const size_t before = keyspace_->usage().data_bytes();
     for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
-      if (keyspace_->has_garbage()) keyspace_->Reclaim(kReclaimEntries);
+      if (keyspace_->graveyard().has_garbage()) keyspace_->graveyard().Reclaim(kReclaimEntries);
       is_sparing_ = spares_ != nullptr;
       const bool has_any = EvictOne();
       is_sparing_ = false;
       if (!has_any) return Outcome::kFull;
     }
     if (!is_above()) return Outcome::kFits;
-    if (keyspace_->data_bytes() == before) return Outcome::kLater;  // all were spared
+    if (keyspace_->usage().data_bytes() == before) return Outcome::kLater;  // all were spared
     if (begin_ns == 0) begin_ns = clock_->MonoNs();
     if (clock_->MonoNs() - begin_ns >= SliceNs()) return Outcome::kBehind;
   }
 }
 
 void Eviction::Evict(const SampledKey& key, uint64_t hash) {
-  if (!is_sparing_ || !spares_(key.partition)) keyspace_->Evict(key, hash);
+  if (!is_sparing_ || !spares_(key.partition)) keyspace_->sampler().Evict(key, hash);
 }
 
 bool Eviction::Shed(size_t bytes) {
@@ -120,8 +120,8 @@ Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
   constexpr size_t kReclaimEntries = 64;
   const int64_t slice_ns = SliceNs();
   for (int round = 1; budget_->ExcessBytes(wanted_bytes) > 0; ++round) {
-    if (keyspace_->has_garbage()) {
-      keyspace_->Reclaim(kReclaimEntries);
+    if (keyspace_->graveyard().has_garbage()) {
+      keyspace_->graveyard().Reclaim(kReclaimEntries);
     } else if (!may_evict() || !EvictOne()) {
       NoteExceeded(true);
       return Outcome::kFull;
@@ -176,21 +176,21 @@ void Eviction::Offer(const SampledKey& key) {
 bool Eviction::FillPool() {
   std::array<SampledKey, kSamplesMax> sampled;
   if (options_->policy == EvictionPolicy::kVolatileTtl) {
-    const size_t count = keyspace_->SampleEarliest(
+    const size_t count = keyspace_->sampler().SampleEarliest(
         [](void* self, const SampledKey& key) { static_cast<Eviction*>(self)->Offer(key); }, this);
     if (count > 0) return true;
   }
   const auto wanted = static_cast<size_t>(
       std::clamp<int64_t>(options_->samples, 1, static_cast<int64_t>(kSamplesMax)));
   const size_t count =
-      keyspace_->Sample(ScopeOf(options_->policy), std::span(sampled).first(wanted));
+      keyspace_->sampler().Sample(ScopeOf(options_->policy), std::span(sampled).first(wanted));
   for (size_t i = 0; i < count; ++i) Offer(sampled[i]);
   return count > 0;
 }
 
 bool Eviction::EvictAny() {
   SampledKey key;
-  if (keyspace_->Sample(ScopeOf(options_->policy), {&key, 1}) == 0) return false;
+  if (keyspace_->sampler().Sample(ScopeOf(options_->policy), {&key, 1}) == 0) return false;
   Evict(key, keyspace_->HashOf(key.entry->key()));
   return true;
 }
@@ -210,7 +210,7 @@ bool Eviction::TakeBest(Candidate* best) {
     --pool_count_;
     std::copy(pool_.begin() + 1, pool_.begin() + 1 + static_cast<ptrdiff_t>(pool_count_),
               pool_.begin());
-    if (!keyspace_->StillThere(best->key, best->hash)) continue;
+    if (!keyspace_->sampler().StillThere(best->key, best->hash)) continue;
     if (ScopeOf(policy) == KeyScope::kVolatile && !best->key.entry->has_expiry()) continue;
     if (Score(best->key) >= best->score) return true;
   }
@@ -237,7 +237,7 @@ bool Eviction::EndTrial() {
   S3Fifo& s3_fifo = keyspace_->s3_fifo();
   const auto arrival = s3_fifo.TakeOldest();
   if (!arrival) return false;
-  const SampledKey key = keyspace_->FindOnTrial(*arrival);
+  const SampledKey key = keyspace_->sampler().FindOnTrial(*arrival);
   if (key.entry == nullptr) return false;
   if (S3Fifo::Uses(key.entry->clock()) > 0) {
     key.entry->set_clock(s3_fifo.Establish());
@@ -252,7 +252,7 @@ bool Eviction::EvictS3Fifo() {
   // Bounds the work of one eviction: rounds that end a trial well or pass over a used key.
   constexpr int kRoundsMax = 128;
   S3Fifo& s3_fifo = keyspace_->s3_fifo();
-  const size_t key_count = keyspace_->key_count();
+  const size_t key_count = keyspace_->usage().key_count();
   for (int round = 0; round < kRoundsMax; ++round) {
     if (s3_fifo.trial_is_full(key_count)) {
       if (EndTrial()) return true;

@@ -131,7 +131,9 @@ class Eviction {
   };
   static constexpr size_t kPoolSize = 16;
 
-  void NoteWeight() { weight_bytes_.store(keyspace_->data_bytes(), std::memory_order_relaxed); }
+  void NoteWeight() {
+    weight_bytes_.store(keyspace_->usage().data_bytes(), std::memory_order_relaxed);
+  }
   // Evicts while there is an excess, within a slice.
   Outcome Work(size_t wanted_bytes);
   Outcome WorkSlice(size_t wanted_bytes, int64_t begin_ns);

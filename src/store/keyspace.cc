@@ -1,32 +1,14 @@
 #include "store/keyspace.h"
 
 #include <algorithm>
-#include <array>
-#include <span>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/key_slot.h"
-#include "base/memory.h"
-#include "base/prefetch.h"
 
 namespace torc {
 namespace {
-
-// Large values that wait to be freed by slices.
-constexpr size_t kDroppedMax = 16;
-
-// About so many elements, of the last values first; returns how many are left of `items_max`.
-size_t FreeDropped(std::vector<std::unique_ptr<ClonedValue>>& dropped, size_t items_max) {
-  constexpr size_t kSlice = 256;
-  while (!dropped.empty() && items_max > 0) {
-    const size_t slice = std::min(items_max, kSlice);
-    if (!dropped.back()->FreeSome(slice)) dropped.pop_back();
-    items_max -= slice;
-  }
-  return items_max;
-}
 
 // Keys are short: for them a call of memcmp takes longer than to compare.
 inline bool IsSameKey(std::string_view one, std::string_view other) {
@@ -42,6 +24,14 @@ inline bool IsSameKey(std::string_view one, std::string_view other) {
   return is_same(one.size() - kWord);
 }
 
+void EmitNew(EffectFeed* feed, DbIndex db, std::string_view key) {
+  if (feed->new_keys() != nullptr) return feed->new_keys()->OnNewKey(db, key);
+  const KeyEvent event{EventClass::kNew, "new", key, db};
+  feed->BeginUnit();
+  feed->Emit({.db = db, .args = {}, .events = {&event, 1}, .cause = Cause::kCommand, .client = {}});
+  feed->EndUnit();
+}
+
 }  // namespace
 
 Keyspace::Keyspace(const KeyspaceOptions* options, const TypeTable* types, EffectFeed* feed)
@@ -52,21 +42,7 @@ Keyspace::Keyspace(const KeyspaceOptions* options, const TypeTable* types, Effec
       rng_(options->hash_seed + 2) {}
 
 Keyspace::~Keyspace() {
-  const auto free_all = [this](std::vector<std::unique_ptr<Database>>& databases) {
-    for (auto& database : databases) {
-      if (database == nullptr) continue;
-      for (EntryTable& table : database->tables) {
-        table.Clear([this](Entry* entry) { FreeEntry(entry); });
-      }
-    }
-  };
-  free_all(databases_);
-  free_all(graveyard_);
-  free_all(kept_);
-  for (const auto& value : dropped_) {
-    while (value->FreeSome(SIZE_MAX)) {
-    }
-  }
+  graveyard_.FreeAll(databases_);
 }
 
 KeyRef Keyspace::Ref(std::string_view key) const {
@@ -118,72 +94,15 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
 [[gnu::flatten]] Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
   const auto [slot, entry] = Peek(db, key);
   if (entry != nullptr && (entry->ExpiredAt(now) || entry->PartsDueAt(now))) [[unlikely]]
-    return FindDue(db, key, now);
+    return expiry_.FindDue(db, key, now);
   return {slot, entry};
-}
-
-[[gnu::noinline]] Keyspace::Found Keyspace::FindDue(DbIndex db, const KeyRef& key, UnixMs now) {
-  const Found found = Peek(db, key);
-  if (found.entry->ExpiredAt(now)) {
-    if (!expiry_suspended_ && !IsLocked(key.hash)) {
-      BeforeWrite(db, key.partition, found.entry);
-      EmitExpired(db, key.text);
-      Remove(db, key, found);
-    }
-    return {};
-  }
-  if (expiry_suspended_ || IsLocked(key.hash)) return found;
-  ExpireParts(db, key.partition, found.entry, now, SIZE_MAX);
-  if (ops(*found.entry).length(*found.entry) > 0) return found;
-  Remove(db, key, found);
-  return {};
-}
-
-void Keyspace::FreeEntry(Entry* entry) {
-  if (entry->boxed()) FreeValue(entry);
-  Entry::Delete(entry);
-}
-
-// How many elements are to be freed: of a string, pages count, if there are many.
-size_t Keyspace::ElementsToFree(const Entry& entry) const {
-  constexpr size_t kBytesPerElement = 1024;
-  const TypeOps& type = ops(entry);
-  if (type.clone == nullptr) return 0;
-  if (entry.type() != ValueType::kString) return type.length(entry);
-  const size_t bytes = type.outside_bytes(entry);
-  return bytes < kPurgedWhenFreedBytes ? 0 : bytes / kBytesPerElement;
-}
-
-// A large value's nodes are counted references: what `clone` returns shares them, so freeing the
-// value itself is quick then and the nodes go with the clone, by and by. Where values are
-// dropped faster than that, each drop does its share.
-void Keyspace::FreeValue(Entry* entry) {
-  constexpr size_t kLargeLength = 1000;
-  const TypeOps& type = ops(*entry);
-  const size_t elements = ElementsToFree(*entry);
-  if (elements >= kLargeLength) {
-    if (dropped_.size() >= kDroppedMax) FreeDropped(dropped_, 2 * elements);
-    if (std::unique_ptr<ClonedValue> clone = type.clone(*entry)) {
-      dropped_.push_back(std::move(clone));
-    };
-  }
-  type.free_value(entry);
 }
 
 [[gnu::noinline]] Entry* Keyspace::Put(DbIndex db, const KeyRef& key, Found found,
                                        const Entry::Shape& shape) {
   if (found) BeforeWrite(db, key.partition, found.entry);
-  if (found && found.entry->boxed()) FreeValue(found.entry);
+  if (found && found.entry->boxed()) graveyard_.FreeValue(found.entry);
   return Reshape(db, key, found, shape);
-}
-
-void Keyspace::EmitNew(DbIndex db, std::string_view key) {
-  if (feed_->new_keys() != nullptr) return feed_->new_keys()->OnNewKey(db, key);
-  const KeyEvent event{EventClass::kNew, "new", key, db};
-  feed_->BeginUnit();
-  feed_->Emit(
-      {.db = db, .args = {}, .events = {&event, 1}, .cause = Cause::kCommand, .client = {}});
-  feed_->EndUnit();
 }
 
 Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry::Shape& shape) {
@@ -192,78 +111,53 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
   if (found) BeforeWrite(db, key.partition, found.entry);
   // One that has expired but was left where it is, because expiry is suspended, must not be there
   // twice.
-  if (!found && expiry_suspended_ && database.expiry_count > 0) [[unlikely]] {
+  if (!found && expiry_.is_suspended() && database.expiry_count > 0) [[unlikely]] {
     if (const Found expired = Peek(db, key)) {
-      EmitExpired(db, key.text);
+      expiry_.EmitExpired(db, key.text);
       Remove(db, key, expired);
     }
   }
   Entry* entry = Entry::New(key.text, shape);
   entry->set_mark(table.mark);
-  CountIn(database, table, *entry);
-  if (entry->boxed()) writing_.push_back({&table, entry});
+  usage_.CountIn(database, table, *entry);
+  if (entry->boxed()) usage_.NoteNew(&table, entry);
   if (s3_fifo_.active()) [[unlikely]] {
     entry->set_clock(found ? found.entry->clock()
                            : s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
   }
   if (found) {
-    CountOut(database, table, *found.entry);
+    usage_.CountOut(database, table, *found.entry);
     table.Replace(found.slot, entry);
     Entry::Delete(found.entry);
   } else {
     found.slot = table.Insert(key.hash, entry);
-    if (undo_ != nullptr) [[unlikely]]
-      undo_->AddAbsent(db, key.partition, key.text, entry);
+    if (undo_log_ != nullptr) [[unlikely]]
+      undo_log_->AddAbsent(db, key.partition, key.text, entry);
     if (feed_->announce_new_keys()) [[unlikely]]
-      EmitNew(db, key.text);
+      EmitNew(feed_, db, key.text);
   }
   if (entry->has_expiry()) table.NoteRank(key.hash, static_cast<uint64_t>(shape.expiry_ms));
   return entry;
-}
-
-void Keyspace::Reserve(DbIndex db, PartitionId partition, size_t key_count) {
-  EntryTable& table = GetOrMake(db).tables[partition.value()];
-  if (table.empty()) table.Reserve(key_count);
-}
-
-void Keyspace::ReserveTimes(double factor) {
-  for (const auto& database : databases_) {
-    if (database == nullptr) continue;
-    for (EntryTable& table : database->tables) {
-      table.Reserve(static_cast<size_t>(static_cast<double>(table.size()) * factor));
-    }
-  }
-}
-
-void Keyspace::TrimTables() {
-  for (const auto& database : databases_) {
-    if (database == nullptr) continue;
-    for (EntryTable& table : database->tables) table.Trim();
-  }
-}
-
-void Keyspace::PrefetchAdopt(DbIndex db, const KeyRef& key) const {
-  if (const EntryTable* table = TableOf(db, key.partition)) table->PrefetchInsert(key.hash);
 }
 
 void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
   Database& database = GetOrMake(db);
   PartitionTable& table = database.tables[key.partition.value()];
   entry->set_mark(table.mark);
-  CountIn(database, table, *entry);
-  if (entry->boxed()) AddValueBytes(table, *entry, ops(*entry).outside_bytes(*entry));
+  usage_.CountIn(database, table, *entry);
+  if (entry->boxed()) usage_.AddValueBytes(table, *entry, ops(*entry).outside_bytes(*entry));
   if (s3_fifo_.active()) [[unlikely]] {
     entry->set_clock(s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
   }
   table.Insert(key.hash, entry);
-  if (undo_ != nullptr) [[unlikely]]
-    undo_->AddAbsent(db, key.partition, key.text, entry);
+  if (undo_log_ != nullptr) [[unlikely]]
+    undo_log_->AddAbsent(db, key.partition, key.text, entry);
   NoteDeadlines(db, key, *entry);
 }
 
 void Keyspace::Remove(DbIndex db, const KeyRef& key, Found found) {
   BeforeWrite(db, key.partition, found.entry);
-  if (found.entry->boxed()) FreeValue(found.entry);
+  if (found.entry->boxed()) graveyard_.FreeValue(found.entry);
   RemoveKeepingValue(db, key, found);
 }
 
@@ -281,20 +175,20 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
   BeforeWrite(db, key.partition, found.entry);
   Database& database = *Get(db);
   PartitionTable& table = database.tables[key.partition.value()];
-  CountOut(database, table, *found.entry);
+  usage_.CountOut(database, table, *found.entry);
   Entry::Delete(table.Erase(found.slot, key.hash));
 }
 
 [[gnu::noinline]] Entry* Keyspace::SetExpiry(DbIndex db, const KeyRef& key, Found found,
                                              int64_t expiry_ms) {
   Entry* entry = found.entry;
-  if (undo_ != nullptr && entry->boxed() && !undo_->Covers(entry)) [[unlikely]] {
-    UndoLog* const undo = std::exchange(undo_, nullptr);
+  if (undo_log_ != nullptr && entry->boxed() && !undo_log_->Covers(entry)) [[unlikely]] {
+    UndoLog* const undo = std::exchange(undo_log_, nullptr);
     undo->AddPatch(UndoImage::Kind::kExpiry, db, key.partition, key.text)->expiry_ms =
         entry->expiry_ms();
     entry = SetExpiry(db, key, found, expiry_ms);
     undo->Uncover(entry);
-    undo_ = undo;
+    undo_log_ = undo;
     return entry;
   }
   if (entry->has_expiry() && expiry_ms != Entry::kNoExpiry) {
@@ -348,13 +242,6 @@ void Keyspace::NoteDeadlines(DbIndex db, const KeyRef& key, const Entry& entry) 
   TableOf(db, key.partition)->NoteRank(key.hash, EntryTraits{options_->hash_seed}.Rank(&entry));
 }
 
-uint64_t Keyspace::ScanPartition(DbIndex db, PartitionId partition, uint64_t position,
-                                 const std::function<void(const Entry&)>& visit) const {
-  const EntryTable* table = TableOf(db, partition);
-  if (table == nullptr) return 0;
-  return table->Scan(position, [&](Entry* entry) { visit(*entry); });
-}
-
 void Keyspace::ForEach(DbIndex db, const std::function<void(const Entry&)>& visit) const {
   const Database* database = Get(db);
   if (database == nullptr) return;
@@ -368,53 +255,28 @@ void Keyspace::Flush(DbIndex db, FlushMode mode) {
   constexpr size_t kItemsAtOnce = 1000;
   if (Get(db) == nullptr) return;
   std::unique_ptr<Database> database = std::move(databases_[db.value()]);
-  ++flush_count_;
+  partitions_.NoteFlush();
   database->counts_as_lazy = mode == FlushMode::kInBackground;
-  if (undo_ != nullptr) return KeepFlushed(db, std::move(database));
-  graveyard_keys_ += database->key_count;
-  if (SnapshotNeeds(database.get())) {
-    kept_.push_back(std::move(database));
-    return;
-  }
-  graveyard_.push_back(std::move(database));
-  if (mode == FlushMode::kNow) Reclaim(kItemsAtOnce);
+  if (undo_log_ != nullptr) return undo_.KeepFlushed(db, std::move(database));
+  if (graveyard_.Bury(std::move(database)) && mode == FlushMode::kNow)
+    graveyard_.Reclaim(kItemsAtOnce);
 }
 
-// Frees up to so many entries of the last flushed database; returns how many it freed.
-size_t Keyspace::FreeFlushed(size_t entries_max) {
-  Database& database = *graveyard_.back();
-  if (database.tables.empty()) {
-    graveyard_.pop_back();
-    return 0;
-  }
-  // With no more entries at a time than large values may wait, none of them is freed in a hurry.
-  std::array<Entry*, kDroppedMax> taken;
-  size_t freed = 0;
-  PartitionTable& table = database.tables.back();
-  const size_t left = table.FreeSome(std::min(entries_max, taken.size()),
-                                     [&](Entry* entry) { taken[freed++] = entry; });
-  const std::span<Entry* const> entries(taken.data(), freed);
-  for (const Entry* entry : entries) TouchLine(entry);  // their misses overlap
-  for (Entry* entry : entries) {
-    CountOut(database, table, *entry);
-    FreeEntry(entry);
-  }
-  graveyard_keys_ -= freed;
-  if (database.counts_as_lazy) stats_.lazyfreed_keys += freed;
-  if (left == 0) database.tables.pop_back();
-  return freed;
+size_t Keyspace::KeyCount(DbIndex db) const {
+  const Database* database = Get(db);
+  return database == nullptr ? 0 : database->key_count;
 }
 
-bool Keyspace::Reclaim(size_t items_max) {
-  while (items_max > 0 && has_garbage()) {
-    if (!dropped_.empty()) {
-      items_max = FreeDropped(dropped_, items_max);
-    } else {
-      const size_t freed = FreeFlushed(items_max);
-      items_max -= std::min(items_max, std::max<size_t>(freed, 1));
-    }
-  }
-  return has_garbage();
+void Keyspace::NoteWhoIsShownWrites() {
+  const bool walks = snapshot_.under_way() || (twin_ != nullptr && twin_->snapshot_.under_way());
+  writes_are_shown_ = walks || undo_log_ != nullptr;
+  if (twin_ != nullptr) twin_->writes_are_shown_ = walks || twin_->undo_log_ != nullptr;
+}
+
+[[gnu::noinline]] void Keyspace::ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
+  const PartitionTable& table = *TableOf(db, partition);
+  if (table.owed_to != nullptr && entry->mark() != table.mark) snapshot_.Show(table, entry);
+  if (undo_log_ != nullptr && !undo_log_->Covers(entry)) undo_.ImageOf(db, partition, *entry);
 }
 
 void Keyspace::Swap(DbIndex a, DbIndex b) {

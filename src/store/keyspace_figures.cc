@@ -2,22 +2,9 @@
 
 #include "store/keyspace_figures.h"
 
-#include "store/keyspace.h"
+#include "store/database.h"
 
 namespace torc {
-namespace {
-
-// From the back: what a command removes it has mostly touched just before.
-template <typename List>
-auto FindWriting(List& writing, const Entry& entry) {
-  auto at = writing.end();
-  while (at != writing.begin()) {
-    if ((--at)->entry == &entry) return at;
-  }
-  return writing.end();
-}
-
-}  // namespace
 
 void AddFigures(const FiguresByType& from, FiguresByType* to) {
   for (size_t i = 0; i < from.size(); ++i) {
@@ -31,119 +18,6 @@ size_t PartitionTable::data_bytes() const {
   size_t bytes = 0;
   for (const TypeFigures& figures : by_type) bytes += figures.entry_bytes + figures.value_bytes;
   return bytes;
-}
-
-void Keyspace::CountIn(Database& database, PartitionTable& table, const Entry& entry) {
-  ++database.key_count;
-  if (entry.has_expiry()) {
-    ++database.expiry_count;
-    ++table.expiry_count;
-  }
-  if (entry.has_parts_deadline()) {
-    ++database.parts_deadline_count;
-    ++table.parts_deadline_count;
-  }
-  TypeFigures& figures = table.by_type[static_cast<size_t>(entry.type())];
-  ++figures.key_count;
-  const size_t bytes = entry.allocated_bytes();
-  figures.entry_bytes += bytes;
-  data_bytes_ += bytes;
-}
-
-void Keyspace::CountOut(Database& database, PartitionTable& table, const Entry& entry) {
-  --database.key_count;
-  if (entry.has_expiry()) {
-    --database.expiry_count;
-    --table.expiry_count;
-  }
-  if (entry.has_parts_deadline()) {
-    --database.parts_deadline_count;
-    --table.parts_deadline_count;
-  }
-  TypeFigures& figures = table.by_type[static_cast<size_t>(entry.type())];
-  --figures.key_count;
-  const size_t bytes = entry.allocated_bytes();
-  figures.entry_bytes -= bytes;
-  data_bytes_ -= bytes;
-  if (!entry.boxed()) return;
-  const auto writing = FindWriting(writing_, entry);
-  if (writing == writing_.end()) {
-    AddValueBytes(table, entry, size_t{0} - ops(entry).outside_bytes(entry));
-  } else {
-    *writing = writing_.back();
-    writing_.pop_back();
-  }
-}
-
-void Keyspace::AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes) {
-  table.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
-  data_bytes_ += bytes;
-}
-
-[[gnu::noinline]] void Keyspace::NoteWriting(DbIndex db, PartitionId partition,
-                                             const Entry& entry) {
-  if (FindWriting(writing_, entry) != writing_.end()) return;
-  PartitionTable& table = databases_[db.value()]->tables[partition.value()];
-  AddValueBytes(table, entry, size_t{0} - ops(entry).outside_bytes(entry));
-  writing_.push_back({&table, &entry});
-}
-
-void Keyspace::CountWritten() {
-  for (const Writing& writing : writing_) {
-    AddValueBytes(*writing.table, *writing.entry,
-                  ops(*writing.entry).outside_bytes(*writing.entry));
-  }
-  writing_.clear();
-}
-
-size_t Keyspace::KeyCount(DbIndex db) const {
-  const Database* database = Get(db);
-  return database == nullptr ? 0 : database->key_count;
-}
-
-size_t Keyspace::ExpiryCount(DbIndex db) const {
-  const Database* database = Get(db);
-  return database == nullptr ? 0 : database->expiry_count;
-}
-
-size_t Keyspace::EntryBytes(const Entry& entry) const {
-  constexpr size_t kSlotBytes = 9;  // a slot's share of its bucket at the usual load
-  return entry.allocated_bytes() + kSlotBytes + ops(entry).outside_bytes(entry);
-}
-
-size_t Keyspace::TableBytes() const {
-  size_t total = 0;
-  for (uint32_t db = 0; db < databases_.size(); ++db) total += TableBytes(DbIndex(db));
-  return total;
-}
-
-size_t Keyspace::TableBytes(DbIndex db) const {
-  const Database* const database = Get(db);
-  if (database == nullptr) return 0;
-  size_t total = sizeof(Database);
-  for (const PartitionTable& table : database->tables) total += sizeof(table) + table.size_bytes();
-  return total;
-}
-
-FiguresByType Keyspace::Figures(DbIndex db) const {
-  const Database* const database = Get(db);
-  FiguresByType by_type;
-  if (database == nullptr) return by_type;
-  for (const PartitionTable& table : database->tables) {
-    if (!table.empty()) AddFigures(table.by_type, &by_type);
-  }
-  return by_type;
-}
-
-FiguresByType Keyspace::CountFigures(DbIndex db) const {
-  FiguresByType by_type;
-  ForEach(db, [&](const Entry& entry) {
-    TypeFigures& figures = by_type[static_cast<size_t>(entry.type())];
-    ++figures.key_count;
-    figures.entry_bytes += entry.allocated_bytes();
-    figures.value_bytes += ops(entry).outside_bytes(entry);
-  });
-  return by_type;
 }
 
 }  // namespace torc

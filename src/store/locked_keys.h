@@ -9,6 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.h"
+#include "store/entry.h"
+
 namespace torc {
 
 class LockedKeys {
@@ -27,6 +30,45 @@ class LockedKeys {
  private:
   std::vector<uint64_t> hashes_;  // sorted
   bool everything_ = false;
+};
+
+// The LockedKeys of one keyspace (command/yielder.h). Until Unlock they neither expire nor are evicted.
+// Who runs meanwhile asks IsLocked, changes none of them and moves nothing of their values.
+class KeyLocks {
+ public:
+  // The keyspace's seed, which must outlive this.
+  explicit KeyLocks(const uint64_t* hash_seed) : hash_seed_(hash_seed) {}
+
+  void Lock(const LockedKeys* keys) {
+    locks_.push_back(keys);
+    keys_are_locked_ = true;
+  }
+  void Unlock(const LockedKeys* keys) {
+    std::erase(locks_, keys);
+    keys_are_locked_ = borrowed_locks_ || !locks_.empty();
+  }
+  bool locks_keys() const { return !locks_.empty(); }
+  // Whether this shard, or one that its thread has borrowed, locks keys.
+  bool keys_are_locked() const { return keys_are_locked_; }
+  void NoteBorrowedLocks(bool any) {
+    borrowed_locks_ = any;
+    keys_are_locked_ = any || !locks_.empty();
+  }
+  bool IsLocked(uint64_t hash) const {
+    if (locks_.empty()) [[likely]]
+      return false;
+    return std::any_of(locks_.begin(), locks_.end(),
+                       [hash](const LockedKeys* keys) { return keys->Has(hash); });
+  }
+  bool IsLocked(const Entry& entry) const {
+    return !locks_.empty() && IsLocked(HashBytes(entry.key(), *hash_seed_));
+  }
+
+ private:
+  const uint64_t* hash_seed_;
+  std::vector<const LockedKeys*> locks_;
+  bool borrowed_locks_ = false;
+  bool keys_are_locked_ = false;
 };
 
 }  // namespace torc

@@ -27,7 +27,7 @@ class PartPrefetcher {
   }
   void Finish() {
     // A command that lets others run may have a value in its hands, and the entry what it was before.
-    if (keyspace_->locks_keys()) count_ = 0;
+    if (keyspace_->locks().locks_keys()) count_ = 0;
     FetchBlocks<const void>(std::span(boxes_).first(count_));
     for (const auto& [entry, part] : std::span(wanted_).first(count_)) {
       const auto prefetch_part = keyspace_->ops(*entry).prefetch_part;

@@ -28,7 +28,7 @@ class PrivateValue {
     owner->ops(from).copy_value(from, entry_);
   }
   ~PrivateValue() {
-    if (entry_ != nullptr) owner_->Discard(entry_);
+    if (entry_ != nullptr) owner_->graveyard().Discard(entry_);
   }
   PrivateValue(const PrivateValue&) = delete;
   PrivateValue& operator=(const PrivateValue&) = delete;

@@ -22,7 +22,7 @@ Entry* StepBack(Keyspace* keyspace, const UndoImage& image, Entry* after) {
   if (image.entry != nullptr) {
     before = SharingCopy(*keyspace, *image.entry, image.entry->expiry_ms());
   }
-  if (after != nullptr) keyspace->Discard(after);
+  if (after != nullptr) keyspace->graveyard().Discard(after);
   return before;
 }
 
@@ -58,7 +58,7 @@ void VisitAsBefore(Keyspace* keyspace, std::span<const UndoImage> images, const 
   for (const auto& [key, copy] : copies) {
     if (copy == nullptr) continue;
     visitor->Visit(key.first, *copy);
-    keyspace->Discard(copy);
+    keyspace->graveyard().Discard(copy);
   }
 }
 

@@ -38,7 +38,7 @@ class Plain {
     size_t most = 0;
     for (bool more = true; more;) {
       const size_t before = AllocatedBytes();
-      more = keyspace().Reclaim(items_max);
+      more = keyspace().graveyard().Reclaim(items_max);
       const size_t after = AllocatedBytes();
       most = std::max(most, before - std::min(before, after));
     }
@@ -65,7 +65,7 @@ TEST_CASE("a large value that is deleted goes in slices, all of it") {
       CHECK(engine.Run({command, "big"}) == "1");
       const size_t deleted = AllocatedBytes();
       CHECK(full - std::min(full, deleted) < (full - empty) / 10);
-      CHECK(engine.keyspace().pending_reclaim_keys() == 1);
+      CHECK(engine.keyspace().graveyard().pending_reclaim_keys() == 1);
       // A list's blocks are of 8 KB and each is one step.
       CHECK(engine.ReclaimAll(1000) < (full - empty) / (type == "list" ? 2 : 10));
       CHECK(AllocatedBytes() < empty + (full - empty) / 20);
@@ -86,9 +86,9 @@ TEST_CASE("a flushed database goes in slices, its large values by parts of their
     CHECK(engine.Run({command}) == "OK");
     CHECK(engine.Run({"DBSIZE"}) == "0");
     CHECK(AllocatedBytes() > full - (full - empty) / 5);
-    CHECK(engine.keyspace().has_garbage());
+    CHECK(engine.keyspace().graveyard().has_garbage());
     CHECK(engine.ReclaimAll(1000) < (full - empty) / 10);
-    CHECK(engine.keyspace().pending_reclaim_keys() == 0);
+    CHECK(engine.keyspace().graveyard().pending_reclaim_keys() == 0);
     CHECK(AllocatedBytes() < empty + (full - empty) / 20);
   }
 }
@@ -97,11 +97,11 @@ TEST_CASE("a flushed database of a few keys is gone at once, and that counts as 
   Plain engine;
   for (int i = 0; i < 50; ++i) engine.Run({"SET", "key:" + std::to_string(i), "v"});
   CHECK(engine.Run({"FLUSHALL"}) == "OK");
-  CHECK(!engine.keyspace().has_garbage());
+  CHECK(!engine.keyspace().graveyard().has_garbage());
   CHECK(engine.keyspace().stats().lazyfreed_keys == 0);
   engine.Run({"SET", "k", "v"});
   engine.Run({"FLUSHALL", "ASYNC"});
-  CHECK(engine.keyspace().pending_reclaim_keys() == 1);
+  CHECK(engine.keyspace().graveyard().pending_reclaim_keys() == 1);
   engine.ReclaimAll(1000);
   CHECK(engine.keyspace().stats().lazyfreed_keys == 1);
 }

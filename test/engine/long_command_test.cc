@@ -269,7 +269,7 @@ TEST_CASE_FIXTURE(Long,
   const Lines heard =
       HeardWhile("LPOS list nothing", {"LPOS more nothing", "LREM more 0 1", "LPOS few 2"});
   CHECK(heard == Lines{"(deferred)", "(deferred)", "2"});
-  CHECK_FALSE(engine.shard().keyspace().locks_keys());
+  CHECK_FALSE(engine.shard().keyspace().locks().locks_keys());
 }
 
 TEST_CASE_FIXTURE(Long, "within transactions and scripts nothing pauses") {
@@ -317,14 +317,14 @@ TEST_CASE_FIXTURE(Long, "a key that is used is not evicted") {
   std::array<SampledKey, 4> sampled;
   size_t held = 0;
   others.action = [&] {
-    held = engine.keyspace().Sample(KeyScope::kAll, sampled) +
-           engine.keyspace().Sample(KeyScope::kVolatile, sampled) +
-           engine.keyspace().SampleEarliest([](void*, const SampledKey&) {}, nullptr);
+    held = engine.keyspace().sampler().Sample(KeyScope::kAll, sampled) +
+           engine.keyspace().sampler().Sample(KeyScope::kVolatile, sampled) +
+           engine.keyspace().sampler().SampleEarliest([](void*, const SampledKey&) {}, nullptr);
   };
   engine.Run("LPOS list nothing");
   CHECK(held == 0);
-  CHECK(engine.keyspace().Sample(KeyScope::kAll, sampled) == 1);
-  CHECK(engine.keyspace().Sample(KeyScope::kVolatile, sampled) == 1);
+  CHECK(engine.keyspace().sampler().Sample(KeyScope::kAll, sampled) == 1);
+  CHECK(engine.keyspace().sampler().Sample(KeyScope::kVolatile, sampled) == 1);
 }
 
 TEST_CASE_FIXTURE(Long, "who waits for another key is not served into a key that is used") {
@@ -368,9 +368,9 @@ TEST_CASE_FIXTURE(Long, "a snapshot that begins in the middle holds the state be
     Seen seen;
     seen.keyspace = &engine.keyspace();
     const uint64_t before = engine.keyspace().Digest();
-    others.action = [&] { engine.keyspace().BeginSnapshot(&seen); };
+    others.action = [&] { engine.keyspace().snapshot().Begin(&seen); };
     engine.Run(command);
-    while (engine.keyspace().AdvanceSnapshot(100)) {
+    while (engine.keyspace().snapshot().Advance(100)) {
     }
     CHECK(seen.digest == before);
     CHECK(engine.keyspace().Digest() != before);

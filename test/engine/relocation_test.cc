@@ -24,8 +24,8 @@ uint64_t Seed() {
 uint64_t MoveAll(EngineHarness& engine, size_t items_max) {
   BlockMover mover(BlockMover::What::kEverything);
   Keyspace& keyspace = engine.keyspace();
-  Keyspace::WalkPlace place;
-  while (keyspace.WalkSome(&place, 100, [&](DbIndex, Entry* entry) {
+  KeyspacePartitions::WalkPlace place;
+  while (keyspace.partitions().WalkSome(&place, 100, [&](DbIndex, Entry* entry) {
     entry = static_cast<Entry*>(mover.Move(entry));
     const TypeOps& type = keyspace.ops(*entry);
     uint64_t within = 0;
@@ -91,7 +91,7 @@ TEST_CASE("what clones share stays where it is") {
   MoveAll(engine, 30);
   CHECK(engine.keyspace().Digest() == digest);
   engine.Run("DEL list:5000 set:5000 hash:5000 zset:5000");
-  while (engine.keyspace().Reclaim(1000)) {
+  while (engine.keyspace().graveyard().Reclaim(1000)) {
   }
   MoveAll(engine, 30);
   CHECK(engine.Run("ZCARD copy:zset:5000") == "5000");

@@ -127,14 +127,14 @@ TEST_CASE("a flush while a snapshot is made frees its memory once the snapshot h
   producer.Step(500);
   engine.Run("FLUSHALL");
   CHECK(engine.Run("DBSIZE") == "0");
-  CHECK(engine.keyspace().pending_reclaim_keys() == 5000);
+  CHECK(engine.keyspace().graveyard().pending_reclaim_keys() == 5000);
   while (producer.Step(500)) {
   }
   CHECK(producer.key_count() == 5000);
-  while (engine.keyspace().Reclaim(100)) {
+  while (engine.keyspace().graveyard().Reclaim(100)) {
   }
-  CHECK(engine.keyspace().pending_reclaim_keys() == 0);
-  CHECK(engine.keyspace().data_bytes() == 0);
+  CHECK(engine.keyspace().graveyard().pending_reclaim_keys() == 0);
+  CHECK(engine.keyspace().usage().data_bytes() == 0);
 }
 
 }  // namespace

@@ -48,15 +48,15 @@ TEST_CASE("whatever commands did can be taken back, flushes and expiries among i
     Keyspace& keyspace = test.shard().keyspace();
     const uint64_t before = keyspace.Digest();
     UndoLog undo;
-    keyspace.SetUndo(&undo);
+    keyspace.undo().SetUndo(&undo);
     for (int i = 0; i < 200; ++i) {
       client.Run(stream.Next());
       if (stream.Below(50) == 0) client.Run({"FLUSHALL"});
       if (stream.Below(20) == 0) clock.AdvanceMs(300);
       if (stream.Below(20) == 0) test.shard().Tick();
     }
-    keyspace.Undo(undo.TakeAll());
-    keyspace.SetUndo(nullptr);
+    keyspace.undo().Undo(undo.TakeAll());
+    keyspace.undo().SetUndo(nullptr);
     CHECK(keyspace.Digest() == before);
   }
 }
@@ -72,28 +72,29 @@ TEST_CASE("a partition leaves one keyspace for another with all that is counted 
   Keyspace& source = from.shard().keyspace();
   Keyspace& target = to.shard().keyspace();
   const uint64_t digest = source.Digest();
-  const size_t bytes = source.data_bytes();
+  const size_t bytes = source.usage().data_bytes();
   REQUIRE(digest != 0);
   for (uint16_t i = 0; i < 4; ++i) {
-    target.PutPartition(PartitionId(i), source.TakePartition(PartitionId(i)));
+    target.partitions().PutPartition(PartitionId(i),
+                                     source.partitions().TakePartition(PartitionId(i)));
   }
   CHECK(target.Digest() == digest);
-  CHECK(target.data_bytes() == bytes);
+  CHECK(target.usage().data_bytes() == bytes);
   CHECK(source.Digest() == 0);
-  CHECK(source.data_bytes() == 0);
+  CHECK(source.usage().data_bytes() == 0);
   for (const DbIndex db : target.NonEmptyDatabases()) {
-    const FiguresByType kept = target.Figures(db);
-    const FiguresByType counted = target.CountFigures(db);
+    const FiguresByType kept = target.usage().Figures(db);
+    const FiguresByType counted = target.usage().CountFigures(db);
     for (size_t type = 0; type < kept.size(); ++type) {
       CHECK(kept[type].key_count == counted[type].key_count);
       CHECK(kept[type].entry_bytes == counted[type].entry_bytes);
       CHECK(kept[type].value_bytes == counted[type].value_bytes);
     }
   }
-  target.DropPartition(target.TakePartition(PartitionId(0)));
-  while (target.Reclaim(100)) {
+  target.partitions().DropPartition(target.partitions().TakePartition(PartitionId(0)));
+  while (target.graveyard().Reclaim(100)) {
   }
-  CHECK(target.data_bytes() < bytes);
+  CHECK(target.usage().data_bytes() < bytes);
 }
 
 // Sums up what a snapshot shows, as Keyspace::Digest does.
@@ -118,7 +119,7 @@ TEST_CASE("a snapshot keeps its instant while partitions move, change there, and
     TestShard other(settings, &clock);
     Keyspace* const twins[] = {&one.shard().keyspace(), &other.shard().keyspace()};
     Client clients[] = {Client(&one.shard()), Client(&other.shard())};
-    twins[0]->SetTwin(twins[1]);
+    twins[0]->partitions().SetTwin(twins[1]);
     CommandStream stream(seed);
     std::vector<size_t> where(kCount);
     const auto write = [&] {
@@ -131,19 +132,19 @@ TEST_CASE("a snapshot keeps its instant while partitions move, change there, and
       Keyspace& saved = *twins[round % 2];
       const uint64_t digest = saved.Digest();
       DigestOfShown shown(&saved);
-      saved.BeginSnapshot(&shown);
+      saved.snapshot().Begin(&shown);
       do {
         const size_t count = shown.count;
         const PartitionId partition(static_cast<uint16_t>(stream.Below(kCount)));
         size_t& at = where[partition.value()];
-        Keyspace::PartitionData data = twins[at]->TakePartition(partition);
+        PartitionData data = twins[at]->partitions().TakePartition(partition);
         at = 1 - at;
-        stream.Below(5) == 0 ? twins[at]->DropPartition(std::move(data))
-                             : twins[at]->PutPartition(partition, std::move(data));
+        stream.Below(5) == 0 ? twins[at]->partitions().DropPartition(std::move(data))
+                             : twins[at]->partitions().PutPartition(partition, std::move(data));
         CHECK(shown.count == count);  // no entry is looked at for it
         for (int i = 0; i < 20; ++i) write();
-        saved.Reclaim(100);
-      } while (saved.AdvanceSnapshot(stream.Below(2)));
+        saved.graveyard().Reclaim(100);
+      } while (saved.snapshot().Advance(stream.Below(2)));
       CHECK(shown.digest == digest);
     }
   }
@@ -208,7 +209,7 @@ TEST_CASE("writes in place are taken back exactly, unit by unit, also under a sn
     REQUIRE(client.Run({"PFDEBUG", "TODENSE", "hll"}));
     CommandStream random(seed);
     UndoLog undo;
-    keyspace.SetUndo(&undo);
+    keyspace.undo().SetUndo(&undo);
     for (int round = 0; round < 25; ++round) {
       std::vector<std::pair<uint64_t, std::vector<UndoImage>>> units;  // with the digest before
       for (uint64_t i = 1 + random.Below(10); i > 0; --i) {
@@ -220,23 +221,23 @@ TEST_CASE("writes in place are taken back exactly, unit by unit, also under a sn
       }
       const uint64_t saved = keyspace.Digest();
       DigestOfShown shown(&keyspace);
-      keyspace.BeginSnapshot(&shown);
+      keyspace.snapshot().Begin(&shown);
       for (const uint64_t agreed = random.Below(units.size()); units.size() > agreed;) {
-        keyspace.Undo(std::move(units.back().second));
+        keyspace.undo().Undo(std::move(units.back().second));
         REQUIRE(keyspace.Digest() == units.back().first);
         units.pop_back();
       }
-      while (keyspace.AdvanceSnapshot(100)) {
+      while (keyspace.snapshot().Advance(100)) {
       }
       CHECK(shown.digest == saved);
-      for (auto& unit : units) keyspace.Forget(std::move(unit.second));
-      const FiguresByType kept = keyspace.Figures(DbIndex(0));
-      const FiguresByType counted = keyspace.CountFigures(DbIndex(0));
+      for (auto& unit : units) keyspace.undo().Forget(std::move(unit.second));
+      const FiguresByType kept = keyspace.usage().Figures(DbIndex(0));
+      const FiguresByType counted = keyspace.usage().CountFigures(DbIndex(0));
       for (size_t type = 0; type < kept.size(); ++type) {
         CHECK(kept[type].value_bytes == counted[type].value_bytes);
       }
     }
-    keyspace.SetUndo(nullptr);
+    keyspace.undo().SetUndo(nullptr);
   }
 }
 
@@ -305,7 +306,7 @@ TEST_CASE("an undo image takes memory for the change, not for the value") {
       RunNumbered(client, change, kChanges + 1);  // with what is made once
       const uint64_t digest = keyspace.Digest();
       UndoLog undo;
-      keyspace.SetUndo(&undo);
+      keyspace.undo().SetUndo(&undo);
       std::vector<std::vector<UndoImage>> units;
       MemoryMeter meter;
       meter.CountThisThread();
@@ -317,10 +318,10 @@ TEST_CASE("an undo image takes memory for the change, not for the value") {
       const auto held_bytes = static_cast<int64_t>(meter.thread_bytes() - before_bytes);
       CHECK(held_bytes > 0);
       CHECK(held_bytes < static_cast<int64_t>(kChanges * image_bytes_max));
-      for (; !units.empty(); units.pop_back()) keyspace.Undo(std::move(units.back()));
-      keyspace.SetUndo(nullptr);
+      for (; !units.empty(); units.pop_back()) keyspace.undo().Undo(std::move(units.back()));
+      keyspace.undo().SetUndo(nullptr);
       CHECK(keyspace.Digest() == digest);
-      while (keyspace.Reclaim(1000)) {
+      while (keyspace.graveyard().Reclaim(1000)) {
       }
     }
   }

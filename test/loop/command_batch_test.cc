@@ -201,12 +201,12 @@ TEST_CASE("keys are not fetched ahead from a database that the batch has flushed
   bench.batch.Serve(&ready);
   bench.batch.ParseNext(shard);
   REQUIRE(bench.batch.command_count() == 200);
-  const uint64_t flushes = shard.keyspace().flush_count();
+  const uint64_t flushes = shard.keyspace().partitions().flush_count();
   bench.batch.ForEachWork([&] {
     bench.batch.PrefetchAhead(shard);
     shard.Execute(client, std::vector<std::string_view>{"FLUSHALL", "SYNC"});
   });
-  CHECK(shard.keyspace().flush_count() == flushes + 1);
+  CHECK(shard.keyspace().partitions().flush_count() == flushes + 1);
 }
 
 }  // namespace

@@ -154,8 +154,8 @@ namespace {
 // What was counted along the way must be what there is.
 void CheckFigures(const Keyspace& keyspace) {
   for (const DbIndex db : keyspace.NonEmptyDatabases()) {
-    const FiguresByType kept = keyspace.Figures(db);
-    const FiguresByType counted = keyspace.CountFigures(db);
+    const FiguresByType kept = keyspace.usage().Figures(db);
+    const FiguresByType counted = keyspace.usage().CountFigures(db);
     for (size_t i = 0; i < kept.size(); ++i) {
       CAPTURE(db.value());
       CAPTURE(i);

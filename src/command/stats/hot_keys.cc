@@ -77,7 +77,7 @@ void HotKeys::NoteSize(const CommandContext& context, uint64_t hash, const KeyRe
   constexpr size_t kSizedKeys = 128;
   const Keyspace& keyspace = context.Owner(key);
   const Keyspace::Found found = keyspace.Peek(context.session.db, key);
-  const uint64_t bytes = found ? keyspace.EntryBytes(*found.entry) : 0;
+  const uint64_t bytes = found ? keyspace.usage().EntryBytes(*found.entry) : 0;
   auto at = std::find_if(by_size_.begin(), by_size_.end(),
                          [hash](const SizedKey& sized) { return sized.hash == hash; });
   if (at == by_size_.end()) {

@@ -113,8 +113,8 @@ void DebugHtstats(CommandContext& context, ArgCursor args) {
   size_t table_bytes = 0;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     keys += keyspace->KeyCount(db);
-    expiries += keyspace->ExpiryCount(db);
-    table_bytes += keyspace->TableBytes();
+    expiries += keyspace->usage().ExpiryCount(db);
+    table_bytes += keyspace->usage().TableBytes();
   }
   context.reply.Verbatim("txt", Format("[Dictionary HT]\n number of elements: %zu\n[Expires HT]\n "
                                        "number of elements: %zu\n[All databases]\n table bytes: "

@@ -90,7 +90,7 @@ void TypeFields(InfoWriter& out, const Services& services) {
   FiguresByType by_type;
   for (const Keyspace* keyspace : services.process->dataset->shards()) {
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {
-      AddFigures(keyspace->Figures(db), &by_type);
+      AddFigures(keyspace->usage().Figures(db), &by_type);
     }
   }
   for (size_t i = 0; i < by_type.size(); ++i) {
@@ -108,8 +108,9 @@ void MemorySection(InfoWriter& out, const Services& services) {
   services.stats->NoteMemory(used);
   const CommandStats stats = TotalStats(services);
   const size_t startup = stats.memory_at_start_bytes;
-  const size_t overhead =
-      startup + Sum(services, [](const Keyspace& keyspace) { return keyspace.TableBytes(); });
+  const size_t overhead = startup + Sum(services, [](const Keyspace& keyspace) {
+                            return keyspace.usage().TableBytes();
+                          });
   const size_t dataset = used - std::min(used, overhead);
   Bytes(out, "used_memory", used);
   Bytes(out, "used_memory_peak", stats.memory_peak_bytes);
@@ -137,7 +138,7 @@ void MemorySection(InfoWriter& out, const Services& services) {
   out.Field("active_defrag_running", defrag_percent);
   out.Field("mem_allocator", AllocatorName());
   out.Field("lazyfree_pending_objects", Sum(services, [](const Keyspace& keyspace) {
-              return uint64_t{keyspace.pending_reclaim_keys()};
+              return uint64_t{keyspace.graveyard().pending_reclaim_keys()};
             }));
   out.Field("lazyfreed_objects", SumOf(services, &KeyspaceStats::lazyfreed_keys));
 }
@@ -182,7 +183,7 @@ void StatsSection(InfoWriter& out, const Services& services) {
   out.Field("current_eviction_exceeded_time", exceeded_ns / kNsPerMs);
   out.Field("expire_sweep_lag_ms",
             Sum(services, [now = services.eviction->now()](const Keyspace& keyspace) {
-              return std::max<int64_t>(keyspace.SweepLagMs(now), 0);
+              return std::max<int64_t>(keyspace.expiry().SweepLagMs(now), 0);
             }));
   out.Field("keyspace_hits", SumOf(services, &KeyspaceStats::hits));
   out.Field("keyspace_misses", SumOf(services, &KeyspaceStats::misses));
@@ -263,10 +264,11 @@ void KeyspaceSection(InfoWriter& out, const Services& services) {
     const DbIndex db(static_cast<uint32_t>(i));
     const size_t keys = Sum(services, [&](const Keyspace& k) { return k.KeyCount(db); });
     if (keys == 0) continue;
-    const size_t expires = Sum(services, [&](const Keyspace& k) { return k.ExpiryCount(db); });
+    const size_t expires =
+        Sum(services, [&](const Keyspace& k) { return k.usage().ExpiryCount(db); });
     int64_t average_ttl_ms = 0;
     for (Keyspace* keyspace : services.process->dataset->shards()) {
-      average_ttl_ms = std::max(average_ttl_ms, keyspace->AverageTtlMs(db, now));
+      average_ttl_ms = std::max(average_ttl_ms, keyspace->sampler().AverageTtlMs(db, now));
     }
     out.Field(Format("db%u", db.value()), Format("keys=%zu,expires=%zu,avg_ttl=%lld", keys, expires,
                                                  static_cast<long long>(average_ttl_ms)));

@@ -39,7 +39,7 @@ void MemoryUsage(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   const Keyspace::Found found = context.Find(key);
   if (!found) return context.reply.Null();
-  context.reply.Integer(static_cast<int64_t>(context.Owner(key).EntryBytes(*found.entry)));
+  context.reply.Integer(static_cast<int64_t>(context.Owner(key).usage().EntryBytes(*found.entry)));
 }
 
 constexpr CommandSpec kMemoryUsage = {
@@ -114,10 +114,10 @@ MemoryFigures Figures(const CommandContext& context) {
   figures.startup_bytes = stats.memory_at_start_bytes;
   figures.log_bytes = services.eviction->budget().uncounted_bytes();
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
-    figures.table_bytes += keyspace->TableBytes();
+    figures.table_bytes += keyspace->usage().TableBytes();
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {
       figures.key_count += keyspace->KeyCount(db);
-      AddFigures(keyspace->Figures(db), &figures.by_type);
+      AddFigures(keyspace->usage().Figures(db), &figures.by_type);
     }
   }
   return figures;
@@ -141,8 +141,8 @@ void ReplyDatabase(CommandContext& context, DbIndex db) {
   size_t entry_bytes = 0;
   size_t value_bytes = 0;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
-    table_bytes += keyspace->TableBytes(db);
-    for (const TypeFigures& figures : keyspace->Figures(db)) {
+    table_bytes += keyspace->usage().TableBytes(db);
+    for (const TypeFigures& figures : keyspace->usage().Figures(db)) {
       entry_bytes += figures.entry_bytes;
       value_bytes += figures.value_bytes;
     }

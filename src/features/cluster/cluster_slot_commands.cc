@@ -28,10 +28,11 @@ void VisitSlot(CommandContext& context, int slot, const Visit& visit) {
   uint64_t position = 0;
   bool more = true;
   do {
-    position =
-        owner.ScanPartition(context.session.db, partition, position, [&](const Entry& entry) {
-          if (more && KeySlot(entry.key()).value() == slot) more = visit(entry);
-        });
+    position = owner.partitions().ScanPartition(context.session.db, partition, position,
+                                                [&](const Entry& entry) {
+                                                  if (more && KeySlot(entry.key()).value() == slot)
+                                                    more = visit(entry);
+                                                });
   } while (more && position != 0);
 }
 
@@ -100,9 +101,9 @@ std::vector<SlotContent> ContentOf(CommandContext& context, Yielder& yielder, in
       if (slot < begin || slot >= end) return;
       SlotContent& of = content[static_cast<size_t>(slot - begin)];
       ++of.keys;
-      of.bytes += owner.EntryBytes(entry);
+      of.bytes += owner.usage().EntryBytes(entry);
     };
-    position = owner.ScanPartition(context.session.db, partition, position, count);
+    position = owner.partitions().ScanPartition(context.session.db, partition, position, count);
     yielder.Step(seen * 4);
   } while (position != 0);
   return content;
@@ -291,8 +292,8 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
   uint64_t position = cursor->position;
   int64_t seen = 0;
   do {
-    position =
-        owner.ScanPartition(context.session.db, partition, position, [&](const Entry& entry) {
+    position = owner.partitions().ScanPartition(
+        context.session.db, partition, position, [&](const Entry& entry) {
           ++seen;
           const int slot = KeySlot(entry.key()).value();
           const bool is_wanted =

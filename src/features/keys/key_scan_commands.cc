@@ -38,16 +38,16 @@ struct Met {
 int64_t ScanStep(const CommandContext& context, const Keyspace& owner, PartitionId partition,
                  const ScanOptions& options, uint64_t* position, Met* met) {
   int64_t seen = 0;
-  *position =
-      owner.ScanPartition(context.session.db, partition, *position, [&](const Entry& entry) {
-        ++seen;
-        if (!options.Matches(entry.key())) return;
-        if (entry.ExpiredAt(context.now)) {
-          met->expired.emplace_back(entry.key());
-        } else if (HasType(owner, entry, options)) {
-          met->keys.emplace_back(entry.key());
-        }
-      });
+  *position = owner.partitions().ScanPartition(context.session.db, partition, *position,
+                                               [&](const Entry& entry) {
+                                                 ++seen;
+                                                 if (!options.Matches(entry.key())) return;
+                                                 if (entry.ExpiredAt(context.now)) {
+                                                   met->expired.emplace_back(entry.key());
+                                                 } else if (HasType(owner, entry, options)) {
+                                                   met->keys.emplace_back(entry.key());
+                                                 }
+                                               });
   return seen;
 }
 
@@ -187,7 +187,7 @@ void Randomkey(CommandContext& context, ArgCursor args) {
     uint64_t at = context.AllKeyspaces()[0]->rng().Below(total);
     for (Keyspace* keyspace : context.AllKeyspaces()) {
       if (at < keyspace->KeyCount(db)) {
-        entry = keyspace->RandomKey(db, context.now);
+        entry = keyspace->sampler().RandomKey(db, context.now);
         break;
       }
       at -= keyspace->KeyCount(db);

@@ -50,7 +50,7 @@ void SharedEviction::Allow(NodeId node, int64_t room_bytes, MonoUs now) {
   constexpr int64_t kLapseUs = 500'000;
   std::erase_if(limits_, [=](const Limit& limit) { return limit.node == node; });
   limits_.push_back(
-      {node, static_cast<int64_t>(served_->data_bytes()) + room_bytes, now + kLapseUs});
+      {node, static_cast<int64_t>(served_->usage().data_bytes()) + room_bytes, now + kLapseUs});
   PassOnLimit();
 }
 
@@ -75,7 +75,7 @@ bool SharedEviction::Step(MonoUs now) {
 
 void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
   constexpr int64_t kWeighUs = 50'000;
-  const size_t all = served_->data_bytes() + copies_->data_bytes();
+  const size_t all = served_->usage().data_bytes() + copies_->usage().data_bytes();
   if (all != published_bytes_)
     shared_state_->data_bytes += all - std::exchange(published_bytes_, all);
   const size_t change = std::max(all, weighed_bytes_) - std::min(all, weighed_bytes_);
@@ -94,7 +94,7 @@ void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
     shared_state_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
     garbage -= std::min(garbage, bytes);
   }
-  if (!copies_->has_garbage()) garbage = 0;
+  if (!copies_->graveyard().has_garbage()) garbage = 0;
   shared_state_->garbage_bytes += garbage - std::exchange(garbage_bytes_, garbage);
 }
 

@@ -250,7 +250,7 @@ bool CallRouter::ReadCopy(Session& session, Argv argv) {
   if (!is_there || state_->GroupOf(partition).leading) return false;
   Shard& copies = *state_->Of(partition).copy_shard;
   copies.BeginTurn();
-  copies.keyspace().SuspendExpiry(true);  // what is due is hidden, and left to the primary
+  copies.keyspace().expiry().SuspendExpiry(true);  // what is due is hidden, and left to the primary
   copies.Execute(session, argv);
   return true;
 }

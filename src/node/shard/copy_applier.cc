@@ -36,8 +36,8 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   // What was not committed is gone with the data it was about.
   group.tail.Commit(UINT64_MAX, &copies);
   group.units.Clear();
-  copies.DropPartition(copies.TakePartition(partition));
-  if (loaded != nullptr) copies.PutPartition(partition, loaded->Take());
+  copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
+  if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
   state_->saver.GiveUp(partition);
   InvalidateCopy(partition);
 }
@@ -103,14 +103,14 @@ void CopyApplier::Replay() {
 
 void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
   Keyspace& copies = state_->copy_shard->keyspace();
-  Keyspace::PartitionData data = copies.TakePartition(partition);
-  Keyspace::PartitionData kept;
+  PartitionData data = copies.partitions().TakePartition(partition);
+  PartitionData kept;
   for (auto& part : data) {
     if (!all && part.first != db) kept.push_back(std::move(part));
   }
   std::erase_if(data, [&](const auto& part) { return !all && part.first != db; });
-  copies.DropPartition(std::move(data));
-  copies.PutPartition(partition, std::move(kept));
+  copies.partitions().DropPartition(std::move(data));
+  copies.partitions().PutPartition(partition, std::move(kept));
   InvalidateCopy(partition);
 }
 

@@ -42,7 +42,7 @@ class GroupTail {
     for (; count < units_.size() && units_[count].number <= number; ++count) {
       budget_->AddLeavingBytes(-units_[count].leaving_bytes);
       LeaveWindow(&units_[count]);
-      keyspace->Forget(std::move(units_[count].images));
+      keyspace->undo().Forget(std::move(units_[count].images));
     }
     units_.erase(units_.begin(), units_.begin() + static_cast<ptrdiff_t>(count));
   }
@@ -51,7 +51,7 @@ class GroupTail {
     for (; !units_.empty() && units_.back().number > number; units_.pop_back()) {
       budget_->AddLeavingBytes(-units_.back().leaving_bytes);
       LeaveWindow(&units_.back());
-      keyspace->Undo(std::move(units_.back().images));
+      keyspace->undo().Undo(std::move(units_.back().images));
     }
   }
   void ReleaseRoom() {

@@ -47,20 +47,20 @@ bool ShardGroups::WorkBetweenTurns() {
   const bool owes = shared_eviction_.Step(now);
   if (eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
   if (state_.available.survey() && Survey()) return true;
-  const bool has_work = state_.saver.has_work() || state_.copies().has_garbage();
+  const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();
   if (!move_slices_.Begin(has_work, state_.last_number, now)) return owes;
   const MonoUs end = now + state_.parts.live->move_slice_us;
   // A command that has yielded may have changed keys whose images are yet to come.
-  const bool may_save = !state_.parts.shard->keyspace().locks_keys();
+  const bool may_save = !state_.parts.shard->keyspace().locks().locks_keys();
   bool goes_on = true;
   do {
-    goes_on = state_.copies().Reclaim(kReclaimItems);
+    goes_on = state_.copies().graveyard().Reclaim(kReclaimItems);
     if (!may_save || !state_.saver.has_work()) continue;
     state_.saver.Step();
     goes_on = true;
   } while (goes_on && state_.parts.now() < end);
   move_slices_.End(now, state_.parts.now());
-  return owes || (state_.copies().has_garbage() && !move_slices_.is_spread());
+  return owes || (state_.copies().graveyard().has_garbage() && !move_slices_.is_spread());
 }
 
 bool ShardGroups::Survey() {

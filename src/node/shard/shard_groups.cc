@@ -38,9 +38,9 @@ ShardGroups::ShardGroups(Parts parts)
   for (LocalGroup& group : state_.groups) group.tail.Attach(&eviction.budget(), &state_.window);
   // A unit in the middle of a hand-over would end the term before its time.
   eviction.set_spared([this](PartitionId partition) { return state_.paused.Has(partition); });
-  state_.copy_shard->keyspace().SuspendExpiry(true);
-  state_.parts.shard->keyspace().SetTwin(&state_.copies());
-  state_.parts.shard->keyspace().SetUndo(&state_.undo);
+  state_.copy_shard->keyspace().expiry().SuspendExpiry(true);
+  state_.parts.shard->keyspace().partitions().SetTwin(&state_.copies());
+  state_.parts.shard->keyspace().undo().SetUndo(&state_.undo);
   state_.parts.shard->feed().Add(&proposer_);
   state_.parts.shard->services().cluster = &router_;
   if (state_.parts.shard->index() > 0) return;
@@ -54,14 +54,14 @@ ShardGroups::~ShardGroups() {
   state_.parts.shard->services().cluster = nullptr;
   state_.parts.shard->feed().Remove(&proposer_);
   Keyspace& keyspace = state_.parts.shard->keyspace();
-  keyspace.Forget(state_.undo.TakeAll());
-  keyspace.SetUndo(nullptr);
+  keyspace.undo().Forget(state_.undo.TakeAll());
+  keyspace.undo().SetUndo(nullptr);
   // A snapshot may outlive this object: it keeps what it lacks of the copies.
   for (size_t i = 0; i < state_.groups.size(); ++i) {
-    state_.copies().DropPartition(
-        state_.copies().TakePartition(PartitionId(static_cast<uint16_t>(i))));
+    state_.copies().partitions().DropPartition(
+        state_.copies().partitions().TakePartition(PartitionId(static_cast<uint16_t>(i))));
   }
-  keyspace.SetTwin(nullptr);
+  keyspace.partitions().SetTwin(nullptr);
   for (LocalGroup& group : state_.groups) group.tail.Commit(UINT64_MAX, &keyspace);
   state_.parts.shard->services().process->tracking->RemoveFeed(&copies_ear_);
 }
@@ -115,7 +115,7 @@ void ShardGroups::HandleMessages() {
   RefillMessages();
   if (messages_.empty()) return;
   state_.copy_shard->BeginTurn();
-  state_.copy_shard->keyspace().SuspendExpiry(true);
+  state_.copy_shard->keyspace().expiry().SuspendExpiry(true);
   const MonoUs began = state_.parts.now();
   const MonoUs end = began + MessagesSliceUs();
   uint64_t taken_bytes = 0;
@@ -277,7 +277,7 @@ void ShardGroups::Recover(ToShard message) {
     ShardGroups& owner = *shards_[message.partition.value() % shards_.size()];
     owner.Handle(message);
     // Nothing else frees what the log has dropped or replaced until the node serves.
-    owner.copies().Reclaim(SIZE_MAX);
+    owner.copies().graveyard().Reclaim(SIZE_MAX);
     return;
   }
   state_.parts.shared_state->former_leads
@@ -334,7 +334,7 @@ void ShardGroups::EndBorrow() {
   state_.touched.EraseIf(
       [this](PartitionId partition) { return &state_.Of(partition) != &state_; });
   state_.ForEachHeld([](ShardState& shard) {
-    if (!shard.undo.empty()) shard.parts.shard->keyspace().Forget(shard.undo.TakeAll());
+    if (!shard.undo.empty()) shard.parts.shard->keyspace().undo().Forget(shard.undo.TakeAll());
     shard.HandOver();
   });
 }
@@ -352,7 +352,7 @@ void ShardGroups::TouchUnsettled() {
 
 uint64_t ShardGroups::EndRun(bool is_told) {
   // Of commands that changed nothing; what they looked at may be elsewhere soon.
-  if (!state_.undo.empty()) state_.parts.shard->keyspace().Forget(state_.undo.TakeAll());
+  if (!state_.undo.empty()) state_.parts.shard->keyspace().undo().Forget(state_.undo.TakeAll());
   if (is_told) TouchUnsettled();
   // Before the reply to CONFIG SET, and before any read that goes by it.
   const bool reads_by_lease = state_.parts.options->reads_by_lease;

@@ -71,7 +71,7 @@ class ShardGroups final : public BackgroundWork {
     return (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) ||
            checkpoint_waits_ ||
            (state_.saver.busy() && !move_slices_.is_spread() &&
-            !state_.parts.shard->keyspace().locks_keys());
+            !state_.parts.shard->keyspace().locks().locks_keys());
   }
   class PutAside;  // put_aside.h
   void DropTouches();

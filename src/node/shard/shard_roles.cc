@@ -31,9 +31,10 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   LocalGroup& group = state_.GroupOf(partition);
   TORC_CHECK(!group.leading && group.tail.empty(), "a term begins with what is committed");
   Keyspace& served = state_.parts.shard->keyspace();
-  const size_t before_bytes = served.data_bytes();
-  served.PutPartition(partition, state_.copy_shard->keyspace().TakePartition(partition));
-  shared_eviction_.NoteServed(static_cast<int64_t>(served.data_bytes() - before_bytes));
+  const size_t before_bytes = served.usage().data_bytes();
+  served.partitions().PutPartition(
+      partition, state_.copy_shard->keyspace().partitions().TakePartition(partition));
+  shared_eviction_.NoteServed(static_cast<int64_t>(served.usage().data_bytes() - before_bytes));
   state_.parts.shard->eviction().NoteInherited(partition);
   group.leading = true;
   ++role_changes_;
@@ -55,13 +56,13 @@ void ShardGroups::Follow(PartitionId partition) {
   LocalGroup& group = state_.GroupOf(partition);
   if (group.leading) {
     Keyspace& served = state_.parts.shard->keyspace();
-    const size_t before_bytes = served.data_bytes();
-    Keyspace::PartitionData data = served.TakePartition(partition);
-    shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.data_bytes()));
+    const size_t before_bytes = served.usage().data_bytes();
+    PartitionData data = served.partitions().TakePartition(partition);
+    shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.usage().data_bytes()));
     state_.parts.shared_state->former_leads.Lost(
         partition, data.empty() ? FormerLeads::Keys::kNone : FormerLeads::Keys::kSome,
         state_.NowS());
-    state_.copy_shard->keyspace().PutPartition(partition, std::move(data));
+    state_.copy_shard->keyspace().partitions().PutPartition(partition, std::move(data));
     state_.copy_reads.SetCurrent(partition, CopyReads::kAgeUnknown);
     group.leading = false;
     ++role_changes_;
@@ -118,12 +119,12 @@ void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber num
   Keyspace& keyspace = state_.parts.shard->keyspace();
   const LocalGroup& group = state_.GroupOf(partition);
   const bool may_flush = group.leading && group.term == term && !state_.paused.Has(partition) &&
-                         !keyspace.locks_keys() && services.process->gate.busy.empty() &&
+                         !keyspace.locks().locks_keys() && services.process->gate.busy.empty() &&
                          !services.process->pause.ActiveAt(state_.parts.shard->now()) &&
                          db.value_or(DbIndex()).value() < state_.parts.options->command.databases;
   if (may_flush) {
     for (const DbIndex flushed : db ? std::vector{*db} : keyspace.NonEmptyDatabases()) {
-      keyspace.Flush(flushed, partition);
+      keyspace.partitions().Flush(flushed, partition);
     }
     const std::array<std::string_view, 1> args = {db ? "FLUSHDB" : "FLUSHALL"};
     state_.flushed_alone = partition;

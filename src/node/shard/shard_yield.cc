@@ -21,7 +21,7 @@ ShardGroups::PutAside::PutAside(ShardGroups* groups) : groups_(groups) {
 ShardGroups::PutAside::~PutAside() {
   if (groups_ == nullptr) return;
   for (auto& [shard, images] : images_) {
-    shard->parts.shard->keyspace().Forget(shard->undo.TakeAll());
+    shard->parts.shard->keyspace().undo().Forget(shard->undo.TakeAll());
     shard->undo = std::move(images);
   }
   groups_->state_.slot = slot_;
@@ -45,7 +45,7 @@ bool ShardGroups::MustWait(const ToShard& message) const {
       message.kind == ToShard::Kind::kSave || message.kind == ToShard::Kind::kSaveSome ||
       message.kind == ToShard::Kind::kPause || message.kind == ToShard::Kind::kFollow;
   return moves && state_.GroupOf(message.partition).leading &&
-         state_.parts.shard->keyspace().locks_keys();
+         state_.parts.shard->keyspace().locks().locks_keys();
 }
 
 }  // namespace torc::cluster

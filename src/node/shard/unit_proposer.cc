@@ -23,7 +23,8 @@ int64_t LeavingBytes(const Keyspace& keyspace, size_t unit_bytes,
                      std::span<const UndoImage> images) {
   size_t bytes = unit_bytes + sizeof(ToConsensus);
   for (const UndoImage& image : images) {
-    bytes += sizeof(image) + (image.entry == nullptr ? 0 : keyspace.EntryBytes(*image.entry));
+    bytes +=
+        sizeof(image) + (image.entry == nullptr ? 0 : keyspace.usage().EntryBytes(*image.entry));
   }
   return static_cast<int64_t>(bytes);
 }
@@ -104,7 +105,7 @@ void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
       if (unit_.size() > 1 && !has_keys && own.empty()) continue;
       Propose(partition, &part, std::move(own));
     }
-    shard.parts.shard->keyspace().Forget(std::move(images));
+    shard.parts.shard->keyspace().undo().Forget(std::move(images));
   });
   spare_encoder_ = std::move(unit_.front().encoder);
   spare_encoder_.Clear();

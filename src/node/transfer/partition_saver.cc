@@ -59,7 +59,7 @@ PartitionSaver::~PartitionSaver() = default;
 // Null if it has no keys there.
 const PartitionTable* PartitionSaver::TableOf(DbIndex db, PartitionId partition) const {
   for (const Keyspace* keyspace : {served_, copies_}) {
-    if (keyspace->KeyCount(db, partition) > 0) return keyspace->TableOf(db, partition);
+    if (keyspace->partitions().KeyCount(db, partition) > 0) return keyspace->TableOf(db, partition);
   }
   return nullptr;
 }

@@ -38,7 +38,7 @@ class LoadedPartition {
   static StatusOr<std::unique_ptr<LoadedPartition>> Load(PartitionState state,
                                                          const Settings& settings, UnixMs now);
   // O(databases). What is not taken is freed with the object.
-  Keyspace::PartitionData Take() { return keyspace_.TakePartition(PartitionId(0)); }
+  PartitionData Take() { return keyspace_.partitions().TakePartition(PartitionId(0)); }
 
  private:
   explicit LoadedPartition(const Settings& settings);

@@ -292,7 +292,8 @@ StringEdit ResizeString(const StringPlace& place, size_t size_bytes) {
   TORC_DCHECK(size_bytes >= StringBytes(*entry), "a string is never cut");
   if (entry->boxed() && EncodingOf(*entry) != StringEncoding::kPacked) {
     UndoPatch* patch = nullptr;
-    if (UndoLog* const undo = place.keyspace->BeforePatch(place.db, place.key.partition, entry)) {
+    if (UndoLog* const undo =
+            place.keyspace->undo().BeforePatch(place.db, place.key.partition, entry)) {
       patch =
           undo->AddPatch(UndoImage::Kind::kBytes, place.db, place.key.partition, place.key.text);
       patch->size_bytes = BlobOf(*entry)->size_bytes;

@@ -29,7 +29,7 @@ class Scales {
     REQUIRE_MESSAGE(reply.find("(error)") == std::string::npos, words[0] << ": " << reply);
   }
   // What the tables take is told apart: only the mean share of a key is in MEMORY USAGE.
-  size_t ValueBytes() { return AllocatedBytes() - shard_.shard().keyspace().TableBytes(); }
+  size_t ValueBytes() { return AllocatedBytes() - shard_.shard().keyspace().usage().TableBytes(); }
   size_t Usage(const std::string& key) {
     const auto bytes = client_.Ask("MEMORY USAGE " + key).integer;
     REQUIRE(bytes > 0);

@@ -55,7 +55,7 @@ TEST_CASE("the sweep removes keys nobody asks for, in every database") {
   }
   CHECK(engine.keyspace().KeyCount(DbIndex(0)) == 0);
   CHECK(engine.keyspace().stats().expired_by_sweep == 500);
-  CHECK(engine.keyspace().SweepLagMs(engine.shard().now()) == 0);
+  CHECK(engine.keyspace().expiry().SweepLagMs(engine.shard().now()) == 0);
 }
 
 TEST_CASE("RENAME takes the value and its deadline along") {

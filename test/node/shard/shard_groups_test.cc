@@ -285,12 +285,12 @@ TEST_CASE("a flush for another node is of one partition and one term, and can be
   for (int i = 0; i < 100; ++i) one.Run({"SET", "k" + std::to_string(i), "v", "EX", "100"});
   consensus.Commit(SIZE_MAX);
   const Keyspace& keyspace = one.shard().keyspace();
-  const size_t flushed = keyspace.KeyCount(DbIndex(0), PartitionId(1));
+  const size_t flushed = keyspace.partitions().KeyCount(DbIndex(0), PartitionId(1));
   one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(2)});
   CHECK(keyspace.KeyCount(DbIndex(0)) == 100);
   one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(1), .term = Term(1)});
   CHECK(keyspace.KeyCount(DbIndex(0)) == 100 - flushed);
-  CHECK(keyspace.ExpiryCount(DbIndex(0)) == 100 - flushed);
+  CHECK(keyspace.usage().ExpiryCount(DbIndex(0)) == 100 - flushed);
   consensus.Commit(SIZE_MAX);
   CHECK(one.Digest() == two.Digest());
   one.Tell({.kind = ToShard::Kind::kFlush, .partition = PartitionId(2), .term = Term(1)});
@@ -537,11 +537,11 @@ TEST_CASE("a partition stays while a command that yields uses its keys") {
   FakeConsensus consensus(&one, &two);
   const KeyRef key = one.shard().keyspace().Ref("k");
   const LockedKeys locked({key.hash});
-  one.shard().keyspace().Lock(&locked);
+  one.shard().keyspace().locks().Lock(&locked);
   one.Tell({.kind = ToShard::Kind::kFollow, .partition = key.partition});
   CHECK_FALSE(one.groups().HasMessages());
   CHECK(one.Run({"SET", "{k}", "v"}) == "+OK\r\n");
-  one.shard().keyspace().Unlock(&locked);
+  one.shard().keyspace().locks().Unlock(&locked);
   CHECK(one.groups().HasMessages());
   one.groups().BeginTurn();
   CHECK(one.Run({"GET", "k"}).empty());  // it waits for the new primary

@@ -38,11 +38,11 @@ TEST_CASE("a snapshot sees a stream as it was, whichever command writes it") {
     Keyspace& keyspace = engine.keyspace();
     const uint64_t before = keyspace.Digest();
     Recorder recorder(&keyspace);
-    keyspace.BeginSnapshot(&recorder);
+    keyspace.snapshot().Begin(&recorder);
     engine.AdvanceMs(5);
     engine.Run(command);
     CHECK(keyspace.Digest() != before);
-    while (keyspace.AdvanceSnapshot(100)) {
+    while (keyspace.snapshot().Advance(100)) {
     }
     CHECK(recorder.digest == before);
   }

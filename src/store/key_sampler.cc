@@ -1,4 +1,4 @@
-// What eviction needs of the keyspace: sampling, and the removal with its effect.
+#include "store/key_sampler.h"
 
 #include <algorithm>
 #include <array>
@@ -44,36 +44,37 @@ PartitionId Partition(size_t table) {
 
 }  // namespace
 
-size_t Keyspace::Sample(KeyScope scope, std::span<SampledKey> out) {
+size_t KeySampler::Sample(KeyScope scope, std::span<SampledKey> out) {
   if (scope == KeyScope::kVolatile) return SampleVolatile(out);
-  const size_t db =
-      PickDatabase(databases_, rng_, [](const Database& database) { return database.key_count; });
-  if (db == databases_.size()) return 0;
-  const Database& database = *databases_[db];
+  const size_t db = PickDatabase(keyspace_->databases_, keyspace_->rng_,
+                                 [](const Database& database) { return database.key_count; });
+  if (db == keyspace_->databases_.size()) return 0;
+  const Database& database = *keyspace_->databases_[db];
   const size_t at =
-      PickTable(database, rng_, [](const EntryTable& table) { return !table.empty(); });
+      PickTable(database, keyspace_->rng_, [](const EntryTable& table) { return !table.empty(); });
   size_t count = 0;
-  database.tables[at].SampleRun(rng_, out.size(), [&](Entry* entry) {
+  database.tables[at].SampleRun(keyspace_->rng_, out.size(), [&](Entry* entry) {
     PrefetchLine(entry);
-    if (IsLocked(*entry)) return;
+    if (keyspace_->locks_.IsLocked(*entry)) return;
     out[count++] = {DbIndex(static_cast<uint32_t>(db)), Partition(at), entry};
   });
   return count;
 }
 
-size_t Keyspace::SampleVolatile(std::span<SampledKey> out) {
+size_t KeySampler::SampleVolatile(std::span<SampledKey> out) {
   constexpr size_t kLookedAtMax = 64;
   constexpr int kTriesMax = 8;
-  const size_t db = PickDatabase(databases_, rng_,
+  const size_t db = PickDatabase(keyspace_->databases_, keyspace_->rng_,
                                  [](const Database& database) { return database.expiry_count; });
-  if (db == databases_.size()) return 0;
-  const Database& database = *databases_[db];
+  if (db == keyspace_->databases_.size()) return 0;
+  const Database& database = *keyspace_->databases_[db];
   size_t count = 0;
   for (int tries = 0; tries < kTriesMax && count == 0; ++tries) {
-    const size_t at = PickTable(
-        database, rng_, [](const EntryTable& table) { return table.least_rank() != kNoRank; });
-    database.tables[at].SampleRanked(rng_, kLookedAtMax, [&](Entry* entry) {
-      if (entry->has_expiry() && !IsLocked(*entry)) {
+    const size_t at = PickTable(database, keyspace_->rng_, [](const EntryTable& table) {
+      return table.least_rank() != kNoRank;
+    });
+    database.tables[at].SampleRanked(keyspace_->rng_, kLookedAtMax, [&](Entry* entry) {
+      if (entry->has_expiry() && !keyspace_->locks_.IsLocked(*entry)) {
         out[count++] = {DbIndex(static_cast<uint32_t>(db)), Partition(at), entry};
       }
       return count < out.size();
@@ -94,7 +95,8 @@ size_t Keyspace::SampleVolatile(std::span<SampledKey> out) {
   return taken.count;
 }
 
-size_t Keyspace::SampleEarliest(void (*show)(void* context, const SampledKey& key), void* context) {
+size_t KeySampler::SampleEarliest(void (*show)(void* context, const SampledKey& key),
+                                  void* context) {
   // A segment's rank may be too low; having been visited it is right, and the next one may be
   // lower.
   constexpr int kVisitsMax = 64;
@@ -102,9 +104,10 @@ size_t Keyspace::SampleEarliest(void (*show)(void* context, const SampledKey& ke
   for (int visits = 0; visits < kVisitsMax && count == 0; ++visits) {
     SampledKey key;
     EntryTable* lowest = nullptr;
-    for (size_t db = 0; db < databases_.size(); ++db) {
-      if (databases_[db] == nullptr || databases_[db]->expiry_count == 0) continue;
-      std::vector<PartitionTable>& tables = databases_[db]->tables;
+    for (size_t db = 0; db < keyspace_->databases_.size(); ++db) {
+      if (keyspace_->databases_[db] == nullptr || keyspace_->databases_[db]->expiry_count == 0)
+        continue;
+      std::vector<PartitionTable>& tables = keyspace_->databases_[db]->tables;
       for (size_t at = 0; at < tables.size(); ++at) {
         if (tables[at].least_rank() >= (lowest == nullptr ? kNoRank : lowest->least_rank()))
           continue;
@@ -124,7 +127,7 @@ size_t Keyspace::SampleEarliest(void (*show)(void* context, const SampledKey& ke
     const bool is_lowest = visits + 1 == kVisitsMax || earliest <= lowest->least_rank();
     if (earliest == kNoRank || !is_lowest) continue;
     segment.ForEach([&](Entry* entry) {
-      if (!entry->has_expiry() || IsLocked(*entry)) return;
+      if (!entry->has_expiry() || keyspace_->locks_.IsLocked(*entry)) return;
       ++count;
       key.entry = entry;
       show(context, key);
@@ -133,47 +136,76 @@ size_t Keyspace::SampleEarliest(void (*show)(void* context, const SampledKey& ke
   return count;
 }
 
-bool Keyspace::StillThere(const SampledKey& key, uint64_t hash) const {
-  const EntryTable* table = TableOf(key.db, key.partition);
-  return table != nullptr && !IsLocked(hash) &&
+bool KeySampler::StillThere(const SampledKey& key, uint64_t hash) const {
+  const EntryTable* table = keyspace_->TableOf(key.db, key.partition);
+  return table != nullptr && !keyspace_->locks_.IsLocked(hash) &&
          table->Find(hash, [&](const Entry* entry) { return entry == key.entry; });
 }
 
-size_t Keyspace::key_count() const {
-  size_t count = 0;
-  for (const auto& database : databases_) count += database == nullptr ? 0 : database->key_count;
-  return count;
-}
-
-SampledKey Keyspace::FindOnTrial(const S3Fifo::Arrival& arrival) const {
+SampledKey KeySampler::FindOnTrial(const S3Fifo::Arrival& arrival) const {
   SampledKey key{DbIndex(arrival.db), PartitionId(arrival.partition), nullptr};
-  const EntryTable* table = TableOf(key.db, key.partition);
+  const EntryTable* table = keyspace_->TableOf(key.db, key.partition);
   if (table == nullptr) return key;
   const auto slot = table->Find(arrival.hash, [&](const Entry* entry) {
-    return !S3Fifo::Established(entry->clock()) && HashOf(entry->key()) == arrival.hash;
+    return !S3Fifo::Established(entry->clock()) && keyspace_->HashOf(entry->key()) == arrival.hash;
   });
-  if (slot && !IsLocked(arrival.hash)) key.entry = slot.entry();
+  if (slot && !keyspace_->locks_.IsLocked(arrival.hash)) key.entry = slot.entry();
   return key;
 }
 
-void Keyspace::Evict(const SampledKey& key, uint64_t hash) {
-  ++stats_.evicted_keys;
-  const EntryTable* table = TableOf(key.db, key.partition);
+void KeySampler::Evict(const SampledKey& key, uint64_t hash) {
+  ++keyspace_->stats_.evicted_keys;
+  const EntryTable* table = keyspace_->TableOf(key.db, key.partition);
   const auto slot = table->Find(hash, [&](const Entry* entry) { return entry == key.entry; });
   const KeyRef ref{key.entry->key(), hash, key.partition};
-  BeforeWrite(key.db, key.partition, key.entry);
-  if (feed_->active()) {
+  keyspace_->BeforeWrite(key.db, key.partition, key.entry);
+  if (keyspace_->feed_->active()) {
     const std::array<std::string_view, 2> args = {"DEL", ref.text};
     const KeyEvent event{EventClass::kEvicted, "evicted", ref.text, key.db};
-    feed_->BeginUnit();
-    feed_->Emit({.db = key.db,
-                 .args = args,
-                 .events = {&event, 1},
-                 .cause = Cause::kEviction,
-                 .client = {}});
-    feed_->EndUnit();
+    keyspace_->feed_->BeginUnit();
+    keyspace_->feed_->Emit({.db = key.db,
+                            .args = args,
+                            .events = {&event, 1},
+                            .cause = Cause::kEviction,
+                            .client = {}});
+    keyspace_->feed_->EndUnit();
   }
-  Remove(key.db, ref, {slot, key.entry});
+  keyspace_->Remove(key.db, ref, {slot, key.entry});
+}
+
+const Entry* KeySampler::RandomKey(DbIndex db, UnixMs now) {
+  constexpr int kTriesMax = 100;
+  const Database* database = keyspace_->Get(db);
+  if (database == nullptr || database->key_count == 0) return nullptr;
+  for (int tries = 0; tries < kTriesMax; ++tries) {
+    // A partition in proportion to its keys, then a fair entry of it.
+    uint64_t at = keyspace_->rng_.Below(database->key_count);
+    for (const EntryTable& table : database->tables) {
+      if (at >= table.size()) {
+        at -= table.size();
+        continue;
+      }
+      const Entry* entry = table.Sample(keyspace_->rng_);
+      if (!entry->ExpiredAt(now)) return entry;
+      break;
+    }
+  }
+  return nullptr;
+}
+
+int64_t KeySampler::AverageTtlMs(DbIndex db, UnixMs now) {
+  constexpr int kSamples = 32;
+  const Database* database = keyspace_->Get(db);
+  if (database == nullptr || database->expiry_count == 0) return 0;
+  int64_t sum_ms = 0;
+  int64_t count = 0;
+  for (int i = 0; i < kSamples; ++i) {
+    const Entry* entry = RandomKey(db, now);
+    if (entry == nullptr || !entry->has_expiry()) continue;
+    sum_ms += entry->expiry_ms() - now.value();
+    ++count;
+  }
+  return count == 0 ? 0 : sum_ms / count;
 }
 
 }  // namespace torc

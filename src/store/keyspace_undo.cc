@@ -1,0 +1,96 @@
+#include "store/keyspace_undo.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "store/keyspace.h"
+#include "store/undo_copies.h"
+
+namespace torc {
+
+void KeyspaceUndo::SetUndo(UndoLog* undo) {
+  keyspace_->undo_log_ = undo;
+  keyspace_->NoteWhoIsShownWrites();
+}
+
+void KeyspaceUndo::ImageOf(DbIndex db, PartitionId partition, const Entry& entry) {
+  // A value whose last part has just expired is no value: its key is about to go.
+  if (entry.has_parts_deadline() && keyspace_->ops(entry).length(entry) == 0) {
+    return keyspace_->undo_log_->AddAbsent(db, partition, entry.key(), &entry);
+  }
+  keyspace_->undo_log_->AddEntry(db, partition, &entry,
+                                 SharingCopy(*keyspace_, entry, entry.expiry_ms()));
+}
+
+UndoLog* KeyspaceUndo::BeforePatch(DbIndex db, PartitionId partition, Entry* entry) {
+  UndoLog* const undo = std::exchange(keyspace_->undo_log_, nullptr);
+  keyspace_->BeforeWrite(db, partition, entry);
+  keyspace_->undo_log_ = undo;
+  return undo != nullptr && !undo->Covers(entry) ? undo : nullptr;
+}
+
+void KeyspaceUndo::KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table) {
+  if (table->owed_to != nullptr) {
+    table->ForEach([&](Entry* entry) {
+      if (entry->mark() != table->mark) keyspace_->snapshot_.Show(*table, entry);
+    });
+    table->owed_to = nullptr;
+  }
+  if (table->empty()) return;
+  keyspace_->undo_log_->AddTable(
+      db, partition, std::exchange(*table, PartitionTable(keyspace_->options_->hash_seed)));
+}
+
+// A database that was flushed while changes may be taken back: each table is an image.
+void KeyspaceUndo::KeepFlushed(DbIndex db, std::unique_ptr<Database> database) {
+  const bool needed = keyspace_->snapshot_.Needs(database.get());
+  for (size_t i = 0; i < database->tables.size(); ++i) {
+    KeepFlushed(db, PartitionId(static_cast<uint16_t>(i)), &database->tables[i]);
+  }
+  // The walk of a snapshot knows it by its address.
+  if (needed) keyspace_->graveyard_.KeepForSnapshot(std::move(database));
+}
+
+void KeyspaceUndo::UndoOne(UndoImage& image) {
+  if (image.kind == UndoImage::Kind::kTable) {
+    // What came into being after the flush has images of its own, which were behind this one.
+    // Its bytes still count where it was flushed.
+    Keyspace& flushed = keyspace_->twin_ != nullptr && keyspace_->twin_->undo_log_ != nullptr
+                            ? *keyspace_->twin_
+                            : *keyspace_;
+    flushed.usage_.CountOut(*image.table);
+    PartitionData data;
+    data.emplace_back(image.db, std::move(*image.table));
+    return keyspace_->partitions_.PutPartition(image.partition, std::move(data));
+  }
+  const KeyRef key = keyspace_->Ref(image.key_text());
+  const FoundEntry found = keyspace_->Peek(image.db, key);
+  TORC_CHECK(image.patch == nullptr || found, "a patch has its key");
+  if (image.kind == UndoImage::Kind::kExpiry) {
+    keyspace_->SetExpiry(image.db, key, found, image.patch->expiry_ms);
+  } else if (image.kind == UndoImage::Kind::kBytes) {
+    keyspace_->BeforeWrite(image.db, key.partition, found.entry);
+    keyspace_->ops(*found.entry).restore_bytes(found.entry, *image.patch);
+  } else {
+    if (found) keyspace_->Remove(image.db, key, found);
+    if (image.entry != nullptr)
+      keyspace_->Adopt(image.db, key, std::exchange(image.entry, nullptr));
+  }
+  keyspace_->usage_.EndWrites();
+}
+
+void KeyspaceUndo::Undo(std::vector<UndoImage> images) {
+  UndoLog* const undo = std::exchange(keyspace_->undo_log_, nullptr);
+  keyspace_->NoteWhoIsShownWrites();
+  for (size_t i = images.size(); i-- > 0;) UndoOne(images[i]);
+  SetUndo(undo);
+}
+
+void KeyspaceUndo::Forget(std::vector<UndoImage> images) {
+  for (UndoImage& image : images) {
+    if (image.entry != nullptr) keyspace_->graveyard_.Discard(std::exchange(image.entry, nullptr));
+    if (image.table != nullptr) keyspace_->graveyard_.Bury(std::move(*image.table));
+  }
+}
+
+}  // namespace torc

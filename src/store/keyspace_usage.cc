@@ -1,0 +1,135 @@
+#include "store/keyspace_usage.h"
+
+#include "store/keyspace.h"
+
+namespace torc {
+namespace {
+
+// From the back: what a command removes it has mostly touched just before.
+template <typename List>
+auto FindWriting(List& writing, const Entry& entry) {
+  auto at = writing.end();
+  while (at != writing.begin()) {
+    if ((--at)->entry == &entry) return at;
+  }
+  return writing.end();
+}
+
+}  // namespace
+
+void KeyspaceUsage::CountIn(Database& database, PartitionTable& table, const Entry& entry) {
+  ++database.key_count;
+  if (entry.has_expiry()) {
+    ++database.expiry_count;
+    ++table.expiry_count;
+  }
+  if (entry.has_parts_deadline()) {
+    ++database.parts_deadline_count;
+    ++table.parts_deadline_count;
+  }
+  TypeFigures& figures = table.by_type[static_cast<size_t>(entry.type())];
+  ++figures.key_count;
+  const size_t bytes = entry.allocated_bytes();
+  figures.entry_bytes += bytes;
+  data_bytes_ += bytes;
+}
+
+void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const Entry& entry) {
+  --database.key_count;
+  if (entry.has_expiry()) {
+    --database.expiry_count;
+    --table.expiry_count;
+  }
+  if (entry.has_parts_deadline()) {
+    --database.parts_deadline_count;
+    --table.parts_deadline_count;
+  }
+  TypeFigures& figures = table.by_type[static_cast<size_t>(entry.type())];
+  --figures.key_count;
+  const size_t bytes = entry.allocated_bytes();
+  figures.entry_bytes -= bytes;
+  data_bytes_ -= bytes;
+  if (!entry.boxed()) return;
+  const auto writing = FindWriting(writing_, entry);
+  if (writing == writing_.end()) {
+    AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
+  } else {
+    *writing = writing_.back();
+    writing_.pop_back();
+  }
+}
+
+void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes) {
+  table.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
+  data_bytes_ += bytes;
+}
+
+[[gnu::noinline]] void KeyspaceUsage::NoteWriting(DbIndex db, PartitionId partition,
+                                                  const Entry& entry) {
+  if (FindWriting(writing_, entry) != writing_.end()) return;
+  PartitionTable& table = keyspace_->databases_[db.value()]->tables[partition.value()];
+  AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
+  writing_.push_back({&table, &entry});
+}
+
+void KeyspaceUsage::CountWritten() {
+  for (const Writing& writing : writing_) {
+    AddValueBytes(*writing.table, *writing.entry,
+                  keyspace_->ops(*writing.entry).outside_bytes(*writing.entry));
+  }
+  writing_.clear();
+}
+
+size_t KeyspaceUsage::EntryBytes(const Entry& entry) const {
+  constexpr size_t kSlotBytes = 9;  // a slot's share of its bucket at the usual load
+  return entry.allocated_bytes() + kSlotBytes + keyspace_->ops(entry).outside_bytes(entry);
+}
+
+size_t KeyspaceUsage::TableBytes() const {
+  size_t total = 0;
+  for (uint32_t db = 0; db < keyspace_->databases_.size(); ++db) total += TableBytes(DbIndex(db));
+  return total;
+}
+
+size_t KeyspaceUsage::TableBytes(DbIndex db) const {
+  const Database* const database = keyspace_->Get(db);
+  if (database == nullptr) return 0;
+  size_t total = sizeof(Database);
+  for (const PartitionTable& table : database->tables) total += sizeof(table) + table.size_bytes();
+  return total;
+}
+
+FiguresByType KeyspaceUsage::Figures(DbIndex db) const {
+  const Database* const database = keyspace_->Get(db);
+  FiguresByType by_type;
+  if (database == nullptr) return by_type;
+  for (const PartitionTable& table : database->tables) {
+    if (!table.empty()) AddFigures(table.by_type, &by_type);
+  }
+  return by_type;
+}
+
+FiguresByType KeyspaceUsage::CountFigures(DbIndex db) const {
+  FiguresByType by_type;
+  keyspace_->ForEach(db, [&](const Entry& entry) {
+    TypeFigures& figures = by_type[static_cast<size_t>(entry.type())];
+    ++figures.key_count;
+    figures.entry_bytes += entry.allocated_bytes();
+    figures.value_bytes += keyspace_->ops(entry).outside_bytes(entry);
+  });
+  return by_type;
+}
+
+size_t KeyspaceUsage::ExpiryCount(DbIndex db) const {
+  const Database* database = keyspace_->Get(db);
+  return database == nullptr ? 0 : database->expiry_count;
+}
+
+size_t KeyspaceUsage::key_count() const {
+  size_t count = 0;
+  for (const auto& database : keyspace_->databases_)
+    count += database == nullptr ? 0 : database->key_count;
+  return count;
+}
+
+}  // namespace torc
