@@ -139,6 +139,8 @@ class Available(ClusterTest):
         for node in others:
             node.process.send_signal(signal.SIGSTOP)
         try:
+            for node in others:
+                os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)  # on a busy machine its threads answer for a while yet
             self.assertEqual(self.links[0].call("QUORUM", "cart:1", "W", 1, "SET", "cart:1", "at once"), "OK")
             self.assertEqual(first.figures("INFO")["available_quorums_missed"], "0")
             self.assertEqual(self.links[0].call("SET", "cart:1", "alone"), "OK")
