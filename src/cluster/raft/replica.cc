@@ -150,11 +150,13 @@ void Replica::Flush(MonoUs now, Output* out) {
 }
 
 bool MaySendState(const Replica& primary, const Member& to, LogIndex index) {
-  const Membership& members = primary.membership();
-  const bool make_majority = MajorityOf(members.voters.size()) <= 2 &&
-                             members.IsVoter(primary.self()) && members.IsVoter(to);
-  return primary.committed() >= index || (make_majority && primary.durable() >= index &&
-                                          primary.log().TermAt(index) == primary.term());
+  if (primary.committed() >= index) return true;
+  if (primary.durable() < index || primary.log().TermAt(index) != primary.term()) return false;
+  const std::vector<Member>& voters = primary.membership().voters;
+  const auto holders = std::ranges::count_if(voters, [&](const Member& voter) {
+    return voter == to || voter == primary.self() || primary.leader_state().MatchOf(voter) >= index;
+  });
+  return static_cast<size_t>(holders) >= MajorityOf(voters.size());
 }
 
 void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out) {

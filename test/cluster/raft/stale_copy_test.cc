@@ -79,5 +79,25 @@ TEST_CASE_FIXTURE(StaleCopy, "a state that only its receiver would keep is not s
   CHECK(!MaySendState(sender, to, sender.log().last_index()));
 }
 
+TEST_CASE("a state that completes a majority of four or five voters is sent") {
+  for (const uint64_t voters : {4u, 5u}) {
+    TinyCluster cluster(voters);
+    const uint64_t primary = cluster.RunUntilAnyPrimary();
+    std::vector<uint64_t> others;
+    for (uint64_t node = 1; node <= voters; ++node) {
+      if (node != primary) others.push_back(node);
+    }
+    cluster.stopped = {others.begin() + 1, others.end()};
+    cluster.Propose(primary, "at two voters");
+    const Replica& sender = cluster.at(primary);
+    REQUIRE(sender.committed() < sender.log().last_index());
+    CHECK(MaySendState(sender, cluster.at(others[1]).self(), sender.log().last_index()));
+    CHECK(!MaySendState(sender, cluster.at(others[0]).self(), sender.log().last_index()));
+    cluster.stopped.insert(others[0]);
+    cluster.Propose(primary, "at one");
+    CHECK(!MaySendState(sender, cluster.at(others[1]).self(), sender.log().last_index()));
+  }
+}
+
 }  // namespace
 }  // namespace torc::cluster
