@@ -59,8 +59,10 @@ void GroupTable::Restore(GroupId group, Recovered recovered, MonoUs now) {
 void GroupTable::Found(GroupId group, const Membership& membership, MonoUs now) {
   const std::optional<Member> self = membership.OnNode(node_);
   TORC_CHECK(self.has_value(), "a founder is a member");
-  TORC_CHECK(Find(group) == nullptr, "a group is founded once");
+  TORC_CHECK(!Knows(group), "a group is founded once");
   Recovered recovered;
+  if (auto lost = retired_.extract(group)) recovered = std::move(lost.mapped());
+  recovered.retired = recovered.has_lost_birth = false;
   recovered.self = *self;
   recovered.checkpoint.membership = membership;
   Put(group, std::move(recovered), now)->RecordBirth(&output_);
@@ -84,7 +86,9 @@ void GroupTable::Retire(GroupId group) {
 }
 
 bool GroupTable::Knows(GroupId group) const {
-  return replicas_.contains(group) || retired_.contains(group);
+  const auto retired = retired_.find(group);
+  return replicas_.contains(group) ||
+         (retired != retired_.end() && !retired->second.has_lost_birth);
 }
 
 // A primary that writes to this node under a new birth has admitted it: a replica begins, empty. A
@@ -107,7 +111,7 @@ Replica* GroupTable::Bear(GroupId group, uint64_t birth, MonoUs now) {
   if (const auto retired = retired_.find(group); retired != retired_.end()) {
     if (birth <= retired->second.self.birth) return nullptr;
     recovered = std::move(retired->second);
-    recovered.retired = false;
+    recovered.retired = recovered.has_lost_birth = false;
     retired_.erase(retired);
   }
   recovered.self = {node_, incarnation_, birth};

@@ -81,7 +81,7 @@ class GroupTable {
     const auto found = replicas_.find(group);
     return found == replicas_.end() ? nullptr : found->second.get();
   }
-  // Whether there is a replica, or was one until it was retired.
+  // Whether there is a replica, or was one until it was retired. One that has lost its birth does not count.
   bool Knows(GroupId group) const;
   const std::map<GroupId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
   bool AnyAwake() const;

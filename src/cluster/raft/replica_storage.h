@@ -67,6 +67,8 @@ struct Recovered {
   Checkpoint checkpoint;
   std::vector<LogEntry> entries;  // the first follows checkpoint.index
   bool retired = false;
+  // With `retired`: a founder's first replica, of which only term and vote have reached the disk.
+  bool has_lost_birth = false;
   std::optional<MonoUs> lost_tail_until{};  // it may lack entries that it acknowledged: lost_tail.h
   // Of a replica that begins where another of the same process ended: the last write that one asked
   // for. Numbers go on, so that the end of an old write is not taken for that of a new one.

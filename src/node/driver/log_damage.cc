@@ -52,10 +52,10 @@ std::string SuspicionOf(const RecoveredLog& log, const std::optional<EndMark>& m
 std::vector<Write> BearLostAgain(RecoveredLog* log) {
   std::vector<Write> writes;
   for (GroupState& group : log->groups) {
-    // A founder's first replicas are begun by the record of the bootstrap.
-    if (!std::ranges::binary_search(log->lost_births, group.group) || group.state.self.birth == 0) {
-      continue;
-    }
+    if (!std::ranges::binary_search(log->lost_births, group.group)) continue;
+    // A founder's first replicas need their first members, which the record of the bootstrap has.
+    group.state.has_lost_birth = group.state.self.birth == 0;
+    if (group.state.has_lost_birth) continue;
     group.state.retired = false;
     Write& birth = writes.emplace_back();
     birth.kind = Write::Kind::kBirth;

@@ -130,7 +130,8 @@ void LogRestorer::TakeGroups(RecoveredLog* recovered, const std::optional<EndMar
   for (GroupState& group : recovered->groups) {
     if (group.group != kTopologyGroup)
       context_->Tracker(group.group).Restored(group.state.checkpoint.index);
-    if (in_doubt_ && !group.state.retired) group.state.lost_tail_until = lost_tail_until;
+    const bool lives = !group.state.retired || group.state.has_lost_birth;
+    if (in_doubt_ && lives) group.state.lost_tail_until = lost_tail_until;
     recovered_.groups[group.group] = std::move(group.state);
   }
   recovered_.topology = recovered_topology_.founded() ? recovered_topology_.Encode() : "";
