@@ -53,7 +53,12 @@ void DrawPartition(const Node& node, const Places& places, PartitionId partition
   auto primary = node.PrimaryOf(partition);
   // Libraries give up on a map with a hole. Requests wait here until the transfer target is known.
   if (!primary.has_value() && HasVotedForTransferTarget(node, partition)) primary = node.id();
-  const uint16_t leader = primary.has_value() ? place_of(*primary) : ClusterMap::kNobody;
+  uint16_t leader = primary.has_value() ? place_of(*primary) : ClusterMap::kNobody;
+  // No client can be sent to a node that has just started, and whose host is not known here yet.
+  if (leader != ClusterMap::kNobody && primary != node.id() &&
+      cluster_map->nodes[leader].host.empty()) {
+    leader = ClusterMap::kNobody;
+  }
   cluster_map->primaries[partition.value()] = leader;
   std::vector<uint16_t>& replicas = cluster_map->replicas[partition.value()];
   replicas.clear();
