@@ -6,6 +6,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
+#include <utility>
 
 #include "node/driver/boot_clock.h"
 #include "torc/env.h"
@@ -14,19 +16,22 @@ namespace torc::cluster {
 
 class ClusterClock final : public Clock {
  public:
-  // It must outlive this one.
-  explicit ClusterClock(Clock* system)
-      : system_(system), at_boot_ms_(system->WallMs() - BootNow().value() / 1000) {}
+  // `system` must outlive this one. `mono` is the clock of the node's DriverHost.
+  explicit ClusterClock(Clock* system, std::function<MonoUs()> mono = BootNow)
+      : system_(system),
+        mono_(std::move(mono)),
+        at_boot_ms_(system->WallMs() - mono_().value() / 1000) {}
 
-  int64_t WallMs() override { return BootNow().value() / 1000 + at_boot_ms_; }
-  int64_t WallUs() override { return BootNow().value() + at_boot_ms_ * 1000; }
+  int64_t WallMs() override { return mono_().value() / 1000 + at_boot_ms_; }
+  int64_t WallUs() override { return mono_().value() + at_boot_ms_ * 1000; }
   int64_t MonoNs() override { return system_->MonoNs(); }
 
-  // What the time was when BootNow was 0. Any thread.
+  // What the time was when the monotonic clock was 0. Thread-safe.
   void Set(int64_t at_boot_ms) { at_boot_ms_ = at_boot_ms; }
 
  private:
   Clock* system_;
+  std::function<MonoUs()> mono_;
   std::atomic<int64_t> at_boot_ms_;
 };
 

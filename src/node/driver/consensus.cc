@@ -193,7 +193,7 @@ bool Consensus::TakeMessages() {
     has_all &= !incoming_[shard].has_more();
   }
   if (!has_all) context_.host->Wake();
-  std::sort(touched_.begin(), touched_.end());
+  std::ranges::sort(touched_, {}, &Replica::group);  // not by address: a simulation must repeat
   touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
   const MonoUs now = context_.Mono();
   for (Replica* replica : touched_) context_.node->groups().Flush(replica, now);

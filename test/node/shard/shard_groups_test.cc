@@ -23,9 +23,9 @@ namespace {
 constexpr int kPartitions = 4;
 
 // A shard that is a cluster's, and a client.
-class Member {
+class MemberShard {
  public:
-  explicit Member(FakeClock* clock)
+  explicit MemberShard(FakeClock* clock)
       : shared_state_(kPartitions), test_({.partition_count = kPartitions, .hash_seed = 7}, clock) {
     ShardGroups::Parts parts;
     parts.shard = &test_.shard();
@@ -44,7 +44,7 @@ class Member {
     groups_ = std::make_unique<ShardGroups>(std::move(parts));
     test_.shard().Welcome(session_, ClientId(1));
   }
-  ~Member() { test_.shard().Farewell(session_); }
+  ~MemberShard() { test_.shard().Farewell(session_); }
 
   std::string Run(const std::vector<std::string>& words) {
     const std::vector<std::string_view> argv(words.begin(), words.end());
@@ -95,7 +95,7 @@ class Member {
 // Agrees on what one member proposes, as late and as far as the test says.
 class FakeConsensus {
  public:
-  FakeConsensus(Member* first, Member* second) : primary_(first), follower_(second) {
+  FakeConsensus(MemberShard* first, MemberShard* second) : primary_(first), follower_(second) {
     BeginLeadership();
   }
 
@@ -142,15 +142,15 @@ class FakeConsensus {
     std::swap(primary_, follower_);
   }
   size_t pending() const { return pending_.size(); }
-  Member& primary() { return *primary_; }
-  Member& follower() { return *follower_; }
+  MemberShard& primary() { return *primary_; }
+  MemberShard& follower() { return *follower_; }
 
   std::vector<std::unique_ptr<PartitionState>> saved;  // in the order of the requests
 
  private:
   static PartitionId Partition(int i) { return PartitionId(static_cast<uint16_t>(i)); }
-  Member* primary_;
-  Member* follower_;
+  MemberShard* primary_;
+  MemberShard* follower_;
   std::deque<ToConsensus> pending_;
   uint64_t term_ = 0;
 };
@@ -158,8 +158,8 @@ class FakeConsensus {
 void PlayReigns(uint64_t seed) {
   CAPTURE(seed);
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   CommandStream stream(seed);
   for (int leader_state = 0; leader_state < 12; ++leader_state) {
@@ -200,13 +200,13 @@ TEST_CASE("a deposed primary takes back what was not committed") {
   for (uint64_t seed = first; seed < first + count; ++seed) PlayReigns(seed);
 }
 
-void SaveAll(Member* member) {
+void SaveAll(MemberShard* member) {
   for (uint16_t i = 0; i < kPartitions; ++i) {
     member->Tell({.kind = ToShard::Kind::kSave, .partition = PartitionId(i), .number = i + 1U});
   }
 }
 
-void InstallAll(FakeConsensus* consensus, Member* member) {
+void InstallAll(FakeConsensus* consensus, MemberShard* member) {
   REQUIRE(consensus->saved.size() == kPartitions);
   for (uint16_t i = 0; i < kPartitions; ++i) {
     REQUIRE(consensus->saved[i] != nullptr);
@@ -224,8 +224,8 @@ TEST_CASE("partitions are saved in steps as they were when asked for, whatever c
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     CAPTURE(seed);
     FakeClock clock;
-    Member one(&clock);
-    Member two(&clock);
+    MemberShard one(&clock);
+    MemberShard two(&clock);
     FakeConsensus consensus(&one, &two);
     CommandStream stream(seed);
     const auto run_any = [&] {
@@ -263,8 +263,8 @@ TEST_CASE("partitions are saved in steps as they were when asked for, whatever c
 
 TEST_CASE("a transaction that begins by expiring a key is taken back whole") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   one.Run({"SET", "{k}due", "v", "PX", "10"});
   consensus.Commit(SIZE_MAX);
@@ -279,8 +279,8 @@ TEST_CASE("a transaction that begins by expiring a key is taken back whole") {
 
 TEST_CASE("a flush for another node is of one partition and one term, and can be taken back") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   for (int i = 0; i < 100; ++i) one.Run({"SET", "k" + std::to_string(i), "v", "EX", "100"});
   consensus.Commit(SIZE_MAX);
@@ -301,8 +301,8 @@ TEST_CASE("a flush for another node is of one partition and one term, and can be
 
 TEST_CASE("a save is given up when its partition is flushed") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   one.Run({"SET", "k", "v"});
   SaveAll(&one);
@@ -318,8 +318,8 @@ TEST_CASE("a save is given up when its partition is flushed") {
 
 TEST_CASE("a load that has time rests, and brings the same keys") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   const std::string value(size_t{1} << 20, 'v');
   one.Run({"SET", "k", value});
@@ -338,7 +338,7 @@ TEST_CASE("a load that has time rests, and brings the same keys") {
 
 TEST_CASE("a state that is cut short is refused") {
   FakeClock clock;
-  Member one(&clock);
+  MemberShard one(&clock);
   PartitionState state;
   state.Add("REDIS0010\xfe");
   CHECK_FALSE(
@@ -348,8 +348,8 @@ TEST_CASE("a state that is cut short is refused") {
 
 TEST_CASE("a write's reply waits until the group has agreed, a later read's as well") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   one.shared_state().SetLease(one.shard().keyspace().Ref("k").partition, MonoUs(INT64_MAX));
   CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
@@ -365,8 +365,8 @@ TEST_CASE("a write's reply waits until the group has agreed, a later read's as w
 
 TEST_CASE("without a lease the agreement on an earlier write does not release a read") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
   one.Run({"SET", "k", "v"});
@@ -384,8 +384,8 @@ TEST_CASE("without a lease the agreement on an earlier write does not release a 
 
 TEST_CASE("a client that asks for one copy waits for no other while nobody else can lead") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   one.session().write_copies = WriteCopies::kOne;
   one.Run({"SET", "k", "v"});
@@ -408,8 +408,8 @@ TEST_CASE("a client that asks for one copy waits for no other while nobody else 
 
 TEST_CASE("a client that asks for all copies waits until they have its write") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
   one.shared_state().SetLease(partition, MonoUs(INT64_MAX));
@@ -435,8 +435,8 @@ TEST_CASE("a client that asks for all copies waits until they have its write") {
 
 TEST_CASE("who leads again does not wait for what was given up") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   one.Run({"SET", "k", "v"});
   for (int leader_state = 0; leader_state < 2; ++leader_state) {
@@ -455,7 +455,7 @@ TEST_CASE("who leads again does not wait for what was given up") {
 
 TEST_CASE("a node that leads nothing says where to go") {
   FakeClock clock;
-  Member one(&clock);
+  MemberShard one(&clock);
   CHECK(one.Run({"SET", "k", "v"}) == "-CLUSTERDOWN The cluster is down\r\n");
   one.Tell(ClusterMapOfOther());
   CHECK(one.Run({"SET", "k", "v"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
@@ -466,8 +466,8 @@ TEST_CASE("a node that leads nothing says where to go") {
 
 TEST_CASE("requests wait while another node takes over, and then hear where to go") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   const PartitionId partition = one.shard().keyspace().Ref("k").partition;
   one.Tell({.kind = ToShard::Kind::kPause, .partition = partition});
@@ -507,7 +507,7 @@ TEST_CASE("requests wait while another node takes over, and then hear where to g
 
 TEST_CASE("requests wait for a while when their primary is lost") {
   FakeClock clock;
-  Member one(&clock);
+  MemberShard one(&clock);
   // A node that has just started, and is told of others after this, waits too.
   one.Tell({.kind = ToShard::Kind::kClusterMap, .cluster_map = std::make_unique<ClusterMap>()});
   ToShard lost = ClusterMapOfOther();
@@ -532,8 +532,8 @@ TEST_CASE("requests wait for a while when their primary is lost") {
 
 TEST_CASE("a partition stays while a command that yields uses its keys") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   const KeyRef key = one.shard().keyspace().Ref("k");
   const LockedKeys locked({key.hash});
@@ -549,8 +549,8 @@ TEST_CASE("a partition stays while a command that yields uses its keys") {
 
 TEST_CASE("when a term ends, replies that wait fail") {
   FakeClock clock;
-  Member one(&clock);
-  Member two(&clock);
+  MemberShard one(&clock);
+  MemberShard two(&clock);
   FakeConsensus consensus(&one, &two);
   one.Run({"SET", "k", "v"});
   consensus.Depose();

@@ -1,0 +1,144 @@
+#include "node/sim/driver_clients.h"
+
+#include <utility>
+
+#include "node/sim/driver_process.h"
+#include "support/resp_reader.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+using testing::RespValue;
+
+constexpr int64_t kPatienceUs = 1'000'000;
+constexpr int kHopsMax = 3;
+
+std::vector<std::string> CommandOf(const Access& access) {
+  const std::string key = DriverClients::NameOfKey(access.key);
+  switch (access.kind) {
+    case Access::Kind::kSet:
+      return {"SET", key, std::to_string(access.value)};
+    case Access::Kind::kGet:
+      return {"GET", key};
+    case Access::Kind::kAppend:
+      return {"RPUSH", key, std::to_string(access.value)};
+    case Access::Kind::kReadList:
+      break;
+  }
+  return {"LRANGE", key, "0", "-1"};
+}
+
+uint32_t NumberOf(const RespValue& value) {
+  return value.is_null ? 0 : static_cast<uint32_t>(std::stoul(value.text));
+}
+
+}  // namespace
+
+// Two lists share a slot.
+std::string DriverClients::NameOfKey(uint32_t key) {
+  const uint32_t tag = key < kKeys / 2 ? key : key / 2 * 2;
+  return "{" + std::to_string(tag) + "}" + std::to_string(key);
+}
+
+void DriverClients::Start(uint32_t count) {
+  leaders_.assign(count, std::vector<size_t>(kKeys));
+  for (uint32_t client = 0; client < count; ++client) GoOn(client);
+}
+
+void DriverClients::GoOn(uint32_t client) {
+  world_->After(world_->rng.Between(1, 60'000), [this, client] {
+    if (is_stopped_) return;
+    Rng& rng = world_->rng;
+    const auto key = static_cast<uint32_t>(rng.Below(kKeys));
+    const bool is_list = key >= kKeys / 2;
+    std::vector<Access> accesses(is_list ? 1 + rng.Below(3) : 1);
+    for (Access& access : accesses) {
+      const bool writes = rng.Chance(0.5);
+      access.key = is_list ? key ^ static_cast<uint32_t>(rng.Below(2)) : key;
+      access.value = writes ? ++last_value_ : 0;
+      if (is_list) {
+        access.kind = writes ? Access::Kind::kAppend : Access::Kind::kReadList;
+      } else {
+        access.kind = writes ? Access::Kind::kSet : Access::Kind::kGet;
+      }
+    }
+    Begin(client, std::move(accesses));
+  });
+}
+
+size_t DriverClients::Read(uint32_t key) {
+  const Access::Kind kind = key < kKeys / 2 ? Access::Kind::kGet : Access::Kind::kReadList;
+  return Begin(0, {{.kind = kind, .key = key, .list = {}}});
+}
+
+size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses) {
+  const size_t id = history_.size();
+  const size_t machine = leaders_[client][accesses[0].key];
+  history_.push_back({.id = static_cast<uint32_t>(id),
+                      .client = client,
+                      .called = world_->now(),
+                      .accesses = std::move(accesses)});
+  is_open_.push_back(true);
+  world_->After(kPatienceUs, [this, id] { End(id, Ending::kUnknown); });
+  Send(id, machine, kHopsMax);
+  return id;
+}
+
+void DriverClients::Send(size_t id, size_t machine, int hops_left) {
+  const std::vector<Access>& accesses = history_[id].accesses;
+  leaders_[history_[id].client][accesses[0].key] = machine;
+  DriverCall call{.key = NameOfKey(accesses[0].key), .commands = {}, .answer = {}};
+  if (accesses.size() > 1) call.commands.push_back({"MULTI"});
+  for (const Access& access : accesses) call.commands.push_back(CommandOf(access));
+  if (accesses.size() > 1) call.commands.push_back({"EXEC"});
+  call.answer = [this, id, hops_left](std::optional<std::string> bytes) {
+    world_->After(world_->Delay(100), [this, id, hops_left, bytes = std::move(bytes)] {
+      if (!is_open_[id]) return;
+      bytes ? TakeReplies(id, *bytes, hops_left) : End(id, Ending::kUnknown);
+    });
+  };
+  world_->After(world_->Delay(100), [this, id, machine, call = std::move(call)] {
+    DriverProcess* const process = world_->machines[machine].process;
+    process != nullptr ? process->Receive(call) : End(id, Ending::kNoEffect);
+  });
+}
+
+void DriverClients::TakeReplies(size_t id, const std::string& bytes, int hops_left) {
+  world_->Trace(bytes);
+  testing::RespReader reader;
+  reader.Feed(bytes);
+  std::vector<RespValue> replies;
+  while (std::optional<RespValue> reply = reader.Next()) replies.push_back(std::move(*reply));
+  for (const RespValue& reply : replies) {
+    if (!reply.IsError()) continue;
+    const std::string address = reply.text.substr(reply.text.rfind(' ') + 1);
+    const bool is_moved = reply.text.starts_with("MOVED ") && address.starts_with("10.0.0.");
+    if (is_moved && hops_left > 0) return Send(id, MachineAt(address), hops_left - 1);
+    if (!is_moved && !reply.text.starts_with("CLUSTERDOWN "))
+      world_->Violate("a client got " + reply.text);
+    return End(id, Ending::kNoEffect);
+  }
+  std::vector<Access>& accesses = history_[id].accesses;
+  const std::vector<RespValue>& results = accesses.size() > 1 ? replies.back().items : replies;
+  for (size_t i = 0; i < accesses.size(); ++i) {
+    if (accesses[i].kind == Access::Kind::kGet) accesses[i].value = NumberOf(results.at(i));
+    for (const RespValue& element : results.at(i).items)
+      accesses[i].list.push_back(NumberOf(element));
+  }
+  End(id, Ending::kOk);
+}
+
+void DriverClients::End(size_t id, Ending ending) {
+  if (!is_open_[id]) return;
+  is_open_[id] = false;
+  Operation& operation = history_[id];
+  operation.ending = ending;
+  if (ending != Ending::kUnknown) operation.ended = world_->now();
+  if (ending != Ending::kOk) {
+    leaders_[operation.client][operation.accesses[0].key] =
+        world_->rng.Below(world_->machines.size());
+  }
+  GoOn(operation.client);
+}
+
+}  // namespace torc::cluster::sim

@@ -1,0 +1,247 @@
+#include "node/sim/driver_run.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "node/sim/driver_clients.h"
+#include "node/sim/driver_process.h"
+#include "sim/check_linearizable.h"
+#include "sim/check_list_append.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+constexpr int64_t kFaultsUs = 8'000'000;
+constexpr int64_t kFaultUsMax = 2'500'000;
+constexpr int64_t kMendUsMax = 90'000'000;
+constexpr int64_t kAwaitStepUs = 100'000;
+
+class DriverCluster {
+ public:
+  explicit DriverCluster(uint64_t seed) : world_(seed) {}
+
+  DriverResult Run() {
+    Choose();
+    for (size_t i = 0; i < kFounders; ++i) Start(i);
+    Await("the cluster does not form", [this] { return IsSafe(); });
+    // The others join under the faults.
+    for (size_t i = kFounders; i < processes_.size(); ++i) StartLater(i);
+    clients_.Start(static_cast<uint32_t>(world_.rng.Between(3, 6)));
+    for (int64_t count = world_.rng.Between(3, 14); count > 0; --count) {
+      world_.After(world_.rng.Between(0, kFaultsUs), [this] { Strike(); });
+    }
+    world_.RunFor(kFaultsUs + kFaultUsMax);
+    clients_.Stop();
+    Await("the cluster does not become safe again", [this] { return IsSafe(); });
+    for (uint32_t key = 0; key < DriverClients::kKeys; ++key) ReadAtLast(key);
+    Await("the copies of a key differ", [this] { return AreCopiesEqual(); });
+    for (size_t i = 0; i < processes_.size() && !world_.violation().empty(); ++i) {
+      if (processes_[i] == nullptr) continue;
+      for (const auto& finding : processes_[i]->health()->findings)
+        Tell(i, ("says: " + finding.cause).c_str());
+    }
+    const History& history = clients_.history();
+    History of_strings = history;
+    std::erase_if(of_strings, [](const Operation& operation) {
+      return operation.accesses[0].key >= DriverClients::kKeys / 2;
+    });
+    world_.Violate(CheckLinearizable(of_strings).violation);
+    world_.Violate(CheckListAppend(history).violation);
+    const auto ok = std::ranges::count(history, Ending::kOk, &Operation::ending);
+    return {world_.violation(), world_.trace(), history.size(), static_cast<uint64_t>(ok), story_};
+  }
+
+ private:
+  static constexpr size_t kFounders = 3;
+
+  void Choose() {
+    Rng& rng = world_.rng;
+    ClusterOptions& options = world_.options;
+    options.enabled = true;
+    for (size_t i = 0; i < kFounders; ++i) {
+      options.nodes.push_back(HostOf(i) + ":" + std::to_string(kSimClientPort));
+    }
+    options.partitions = int64_t{2} << rng.Between(1, 3);
+    options.copies = rng.Chance(0.2) ? 2 : 3;
+    options.durability = rng.Chance(0.5) ? DurabilitySetting::kOs : DurabilitySetting::kDisk;
+    options.write_copies = rng.Chance(0.2) ? WriteCopies::kAll : WriteCopies::kMost;
+    // With so little a node that was away gets whole partitions.
+    if (rng.Chance(0.5)) options.live.log_memory_bytes = 1;
+    // The pace of moves goes by the memory of the real process, which no seed decides.
+    options.live.move_slowdown_percent = 0;
+    world_.reads_by_lease = rng.Chance(0.7);
+    world_.network_us = rng.Chance(0.3) ? 3'000 : 200;
+    world_.machines.resize(kFounders + rng.Below(3));
+    processes_.resize(world_.machines.size());
+    for (DriverMachine& machine : world_.machines) {
+      machine.clock =
+          NodeClock{rng.Between(0, 1'000'000'000), rng.Between(-500, 500), rng.Between(-200, 200)};
+      machine.shard_count = rng.Chance(0.25) ? 1 : 2;
+      machine.disk_us = rng.Chance(0.2) ? 5'000 : 200;
+    }
+    story_ = Format("%zu nodes, %d partitions, %d copies, durability %s, %s, log memory %lld\n",
+                    processes_.size(), static_cast<int>(options.partitions),
+                    static_cast<int>(options.copies),
+                    options.durability == DurabilitySetting::kOs ? "os" : "disk",
+                    world_.reads_by_lease ? "leases" : "no leases",
+                    static_cast<long long>(options.live.log_memory_bytes));
+  }
+
+  void Start(size_t machine) {
+    if (processes_[machine] == nullptr)
+      processes_[machine] = std::make_unique<DriverProcess>(&world_, machine);
+  }
+  void StartLater(size_t machine) {
+    world_.After(Duration(), [this, machine] { Start(machine); });
+  }
+  void Kill(size_t machine) {
+    processes_[machine]->host().ResetPeers();
+    Drop(machine);
+  }
+  // What destructors write does not reach the disk.
+  void Drop(size_t machine) {
+    torc::SimDisk& disk = *world_.machines[machine].disk;
+    const uint64_t room_bytes = std::exchange(disk.room_bytes, 0);
+    processes_[machine].reset();
+    disk.room_bytes = room_bytes;
+    ++world_.machines[machine].life;  // also voids the work that destructors have queued
+    StartLater(machine);
+  }
+  int64_t Duration() {
+    return world_.rng.Between(1, world_.rng.Chance(0.3) ? 50'000 : kFaultUsMax);
+  }
+  void Tell(size_t machine, const char* what) {
+    story_ += Format("%9lld us: %s %s\n", static_cast<long long>(world_.now().value()),
+                     HostOf(machine).c_str(), what);
+  }
+  // Once in a run, and only where two other copies are left.
+  bool MayLoseWrites() {
+    return world_.options.copies == 3 && !std::exchange(has_lost_writes_, true);
+  }
+
+  // Once in a run, and only if three members stay: fewer have a single voter on the topology.
+  bool MayDrain(const ClusterHealth& health) {
+    return health.nodes.size() > kFounders && health.findings.empty() &&
+           !std::exchange(has_drained_, true);
+  }
+
+  void Strike() {
+    const size_t machine = world_.rng.Below(processes_.size());
+    DriverProcess* const process = processes_[machine].get();
+    if (process == nullptr) return;
+    const int64_t for_us = Duration();
+    switch (world_.rng.Below(10)) {
+      case 0:
+        Tell(machine, "is killed");
+        return Kill(machine);
+      case 1:
+        Tell(machine, "is killed with all others");
+        for (size_t i = 0; i < processes_.size(); ++i) {
+          if (processes_[i] != nullptr) Kill(i);
+        }
+        return;
+      case 2:
+        Tell(machine, "is restarted in order");
+        return process->Leave([this, machine] { Kill(machine); });
+      case 3:
+        Tell(machine, "is suspended");
+        for (size_t i = 0; i < process->thread_count(); ++i) process->HoldUp(i, for_us);
+        return;
+      case 4:
+        Tell(machine, "has a thread held up");
+        return process->HoldUp(world_.rng.Below(process->thread_count()), for_us);
+      case 5:
+        return LoseStorage(machine);
+      case 6:
+        if (!MayDrain(*process->health())) return;
+        Tell(machine, "is drained");
+        return process->Receive({"", {{"CLUSTER", "DRAIN"}}, [](const auto&) {}});
+      default:
+        return Cut(machine, for_us);
+    }
+  }
+
+  void LoseStorage(size_t machine) {
+    DriverMachine& struck = world_.machines[machine];
+    const bool is_wiped = world_.rng.Chance(0.4);
+    const bool loses_writes = is_wiped || world_.options.durability != DurabilitySetting::kDisk;
+    if (loses_writes && !MayLoseWrites()) return;
+    Tell(machine, is_wiped ? "loses its disk" : "loses power");
+    Drop(machine);
+    ++struck.boot;
+    if (is_wiped) {
+      struck.disk = std::make_unique<torc::SimDisk>();
+    } else {
+      struck.disk->LosePower(world_.rng);
+    }
+  }
+
+  // From all others, or from one; in both directions, or in one.
+  void Cut(size_t machine, int64_t for_us) {
+    Tell(machine, "is cut off");
+    const bool is_whole = world_.rng.Chance(0.6);
+    for (size_t other = 0; other < processes_.size(); ++other) {
+      for (const auto& link : {std::pair(machine, other), std::pair(other, machine)}) {
+        if (!is_whole && world_.rng.Chance(0.5)) continue;
+        world_.After(for_us, [this, cut = world_.cuts.insert(link)] { world_.cuts.erase(cut); });
+      }
+    }
+  }
+
+  template <typename Condition>
+  void Await(const std::string& failure, const Condition& holds) {
+    const SimTime end = world_.now() + kMendUsMax;
+    do {
+      world_.RunFor(kAwaitStepUs);
+      if (world_.now() > end) world_.Violate(failure);
+    } while (world_.violation().empty() && !holds());
+  }
+  bool IsSafe() const {
+    const bool is_forming = clients_.history().empty();
+    for (size_t i = 0; i < (is_forming ? kFounders : processes_.size()); ++i) {
+      if (processes_[i] == nullptr || processes_[i]->health()->state != "safe") return false;
+    }
+    return true;
+  }
+  void ReadAtLast(uint32_t key) {
+    size_t id = clients_.Read(key);
+    Await("nobody serves " + DriverClients::NameOfKey(key), [&] {
+      if (clients_.history()[id].ending == Ending::kOk) return true;
+      id = clients_.Read(key);
+      return false;
+    });
+  }
+  bool AreCopiesEqual() const {
+    for (uint32_t key = 0; key < DriverClients::kKeys; ++key) {
+      std::vector<uint64_t> digests;
+      for (const auto& process : processes_) {
+        const auto digest =
+            process == nullptr ? std::nullopt : process->DigestOf(DriverClients::NameOfKey(key));
+        if (digest.has_value()) digests.push_back(*digest);
+      }
+      if (digests.empty()) continue;
+      if (std::ranges::count(digests, digests[0]) != world_.options.copies ||
+          std::ssize(digests) != world_.options.copies)
+        return false;
+    }
+    return true;
+  }
+
+  DriverWorld world_;
+  DriverClients clients_{&world_};
+  std::vector<std::unique_ptr<DriverProcess>> processes_;  // by machine
+  std::string story_;
+  bool has_lost_writes_ = false;
+  bool has_drained_ = false;
+};
+
+}  // namespace
+
+DriverResult RunDriver(uint64_t seed) {
+  return DriverCluster(seed).Run();
+}
+
+}  // namespace torc::cluster::sim

@@ -1,0 +1,98 @@
+#pragma once
+
+// DriverWorld: time, chance and the network for simulated machines that run the shipped driver
+// (driver_process.h). All that happens is an event in one queue, so a seed gives one trace.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/hash.h"
+#include "base/rng.h"
+#include "node/admin/cluster_options.h"
+#include "persist/sim_disk.h"
+#include "sim/event_queue.h"
+#include "sim/sim_time.h"
+
+namespace torc::cluster::sim {
+
+class DriverProcess;
+
+inline constexpr uint16_t kSimClientPort = 7001;
+inline std::string HostOf(size_t machine) {
+  return "10.0.0." + std::to_string(machine + 1);
+}
+// Of a host, with or without a port behind it.
+inline size_t MachineAt(std::string_view host) {
+  return static_cast<size_t>(host[7] - '1');
+}
+
+// What outlives a process.
+struct DriverMachine {
+  std::unique_ptr<torc::SimDisk> disk = std::make_unique<torc::SimDisk>();
+  NodeClock clock;
+  uint32_t boot = 0;  // counts losses of power
+  uint32_t life = 0;  // counts processes that have ended
+  size_t shard_count = 2;
+  int64_t disk_us = 200;             // about what a piece of work takes
+  DriverProcess* process = nullptr;  // null: none runs
+};
+
+class DriverWorld {
+ public:
+  explicit DriverWorld(uint64_t seed) : rng(seed) {}
+
+  SimTime now() const { return now_; }
+  void After(int64_t in_us, std::function<void()> event) {
+    queue_.Push(now_ + in_us, {}, 0, events_.Put(std::move(event)), 0);
+  }
+  // The same, unless the machine's present process has ended by then.
+  void AfterInLife(size_t machine, int64_t in_us, std::function<void()> event) {
+    After(in_us, [this, machine, life = machines[machine].life, event = std::move(event)] {
+      if (machines[machine].life == life) event();
+    });
+  }
+  void RunFor(int64_t us) {
+    const SimTime end = now_ + us;
+    while (queue_.NextTime() <= end) {
+      const Event event = queue_.Pop();
+      now_ = event.at;
+      events_.Take(event.arg)();
+    }
+    now_ = end;
+  }
+
+  bool IsCut(size_t from, size_t to) const { return cuts.contains({from, to}); }
+  // Mostly short, now and then much longer.
+  int64_t Delay(int64_t usual_us) { return rng.Between(1, usual_us * (rng.Chance(0.02) ? 30 : 2)); }
+  void Trace(std::string_view bytes) {
+    trace_ = HashBytes(bytes, trace_ ^ static_cast<uint64_t>(now_.value()));
+  }
+  uint64_t trace() const { return trace_; }
+  // The first one counts.
+  void Violate(std::string what) {
+    if (violation_.empty()) violation_ = std::move(what);
+  }
+  const std::string& violation() const { return violation_; }
+
+  Rng rng;
+  ClusterOptions options;  // of all nodes
+  bool reads_by_lease = true;
+  int64_t network_us = 200;
+  std::vector<DriverMachine> machines;
+  std::multiset<std::pair<size_t, size_t>> cuts;  // from, to
+
+ private:
+  SimTime now_{0};
+  EventQueue queue_;
+  SlotPool<std::function<void()>> events_;
+  uint64_t trace_ = 0;
+  std::string violation_;
+};
+
+}  // namespace torc::cluster::sim

@@ -1,0 +1,66 @@
+#pragma once
+
+// SimHost: a simulated machine as Consensus sees it. Frames and finished work wait in an inbox until
+// the consensus thread has its next turn, as they wait in the event loop of a server.
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "node/driver/driver_host.h"
+#include "node/sim/driver_world.h"
+
+namespace torc::cluster::sim {
+
+class SimTransport;
+
+class SimHost final : public DriverHost, public Clock, public Entropy {
+ public:
+  // `wake` asks for a turn of the consensus thread.
+  SimHost(DriverWorld* world, size_t machine, std::function<void()> wake)
+      : world_(world), machine_(machine), wake_(std::move(wake)) {}
+
+  void Post(std::function<void()> event) {
+    inbox_.push_back(std::move(event));
+    wake_();
+  }
+  // At the beginning of a turn.
+  void Deliver();
+  // The process has ended, and its peers' connections are reset.
+  void ResetPeers();
+
+  // --- DriverHost
+  MonoUs Mono() override { return world_->machines[machine_].clock.Mono(world_->now()); }
+  UnixMs Wall() override { return world_->machines[machine_].clock.Wall(world_->now()); }
+  std::string BootId() override { return std::to_string(world_->machines[machine_].boot + 1); }
+  std::unique_ptr<WorkQueue> NewQueue(bool is_awaited) override;
+  StatusOr<std::unique_ptr<NodeFolder>> OpenFolder(Disk* disk, const std::string& path) override;
+  // Nobody answers in time, which is no objection.
+  StatusOr<TopologyState> CheckBeforeJoining(const PreJoinQuery& /*query*/) override {
+    return TopologyState();
+  }
+  StatusOr<std::unique_ptr<Transport>> Listen(const BusOptions& options,
+                                              const FrameIdentity& identity,
+                                              BusHandler* handler) override;
+  void Wake() override { wake_(); }
+  void Fail() override { world_->Violate(HostOf(machine_) + " ends by itself"); }
+
+  // --- Clock and Entropy
+  int64_t WallMs() override { return Wall().value(); }
+  int64_t WallUs() override { return Wall().value() * 1000; }
+  int64_t MonoNs() override { return Mono().value() * 1000; }
+  uint64_t Seed() override { return world_->rng.Next(); }
+
+ private:
+  friend class SimQueue;
+  friend class SimTransport;
+
+  DriverWorld* world_;
+  size_t machine_;
+  std::function<void()> wake_;
+  std::deque<std::function<void()>> inbox_;
+  SimTransport* transport_ = nullptr;  // Consensus owns it
+};
+
+}  // namespace torc::cluster::sim
