@@ -47,7 +47,7 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   return found;
 }
 
-Keyspace::Found CommandContext::WritePart(const KeyRef& key) {
+[[gnu::flatten]] Keyspace::Found CommandContext::WritePart(const KeyRef& key) {
   const Keyspace::Found found = Find(key);
   if (found && !session.no_touch) Owner(key).access_clock().Touch(found.entry);
   return found;
