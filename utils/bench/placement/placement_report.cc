@@ -10,7 +10,7 @@
 #include "cluster/placement/placement_shares.h"
 #include "cluster/placement/ring.h"
 
-namespace torc {
+namespace torc::cluster {
 namespace {
 
 using Nodes = std::vector<PlacementNode>;
@@ -148,12 +148,12 @@ void Pairs() {
 }
 
 }  // namespace
-}  // namespace torc
+}  // namespace torc::cluster
 
 int main() {
-  torc::LoadSpread();
-  torc::Movement();
-  torc::SlotsSizes();
-  torc::Pairs();
+  torc::cluster::LoadSpread();
+  torc::cluster::Movement();
+  torc::cluster::SlotsSizes();
+  torc::cluster::Pairs();
   return 0;
 }
