@@ -152,11 +152,24 @@ void Replica::Flush(MonoUs now, Output* out) {
 bool MaySendState(const Replica& primary, const Member& to, LogIndex index) {
   if (primary.committed() >= index) return true;
   if (primary.durable() < index || primary.log().TermAt(index) != primary.term()) return false;
-  const std::vector<Member>& voters = primary.membership().voters;
-  const auto holders = std::ranges::count_if(voters, [&](const Member& voter) {
-    return voter == to || voter == primary.self() || primary.leader_state().MatchOf(voter) >= index;
-  });
-  return static_cast<size_t>(holders) >= MajorityOf(voters.size());
+  const auto holders_in = [&](const Membership& membership) {
+    return static_cast<size_t>(std::ranges::count_if(membership.voters, [&](const Member& voter) {
+      const bool has_it = primary.leader_state().MatchOf(voter) >= index;
+      return has_it || voter == to || voter == primary.self();
+    }));
+  };
+  const Membership& latest = primary.membership();
+  if (holders_in(latest) >= MajorityOf(latest.voters.size())) return true;
+  // Half of an even number of voters commit nothing, but nobody is elected without one of them, so
+  // the entry is never overwritten. Once this term has a committed entry, only two memberships can
+  // still hold an election: the committed one and the latest.
+  const auto meets_every_quorum = [&](const Membership& membership) {
+    const size_t voters = membership.voters.size();
+    return holders_in(membership) + MajorityOf(voters) > voters;
+  };
+  return primary.log().TermAt(primary.committed()) == primary.term() &&
+         meets_every_quorum(latest) &&
+         meets_every_quorum(primary.log().MembershipAt(primary.committed()));
 }
 
 void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out) {

@@ -180,8 +180,8 @@ void PrefetchReplica(const Replica& replica, int depth);
 inline bool IsWitness(const Replica& replica) {
   return replica.log().IsWitness(replica.self());
 }
-// The receiver of a state takes it as committed. Whether the primary's at `index` is, or will be
-// once that member has it.
+// The receiver of a state takes it as committed. Whether the primary's at `index` is, or can no
+// longer be overwritten once that member has it.
 bool MaySendState(const Replica& primary, const Member& to, LogIndex index);
 inline bool HasCopy(const Replica& replica) {
   return !IsWitness(replica) && !replica.state().is_dropped;

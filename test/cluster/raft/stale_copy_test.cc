@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(StaleCopy, "a state that only its receiver would keep is not s
   CHECK(!MaySendState(sender, to, sender.log().last_index()));
 }
 
-TEST_CASE("a state that completes a majority of four or five voters is sent") {
+TEST_CASE("a state is sent if its holders then meet every quorum of four or five voters") {
   for (const uint64_t voters : {4u, 5u}) {
     TinyCluster cluster(voters);
     const uint64_t primary = cluster.RunUntilAnyPrimary();
@@ -92,10 +92,13 @@ TEST_CASE("a state that completes a majority of four or five voters is sent") {
     const Replica& sender = cluster.at(primary);
     REQUIRE(sender.committed() < sender.log().last_index());
     CHECK(MaySendState(sender, cluster.at(others[1]).self(), sender.log().last_index()));
-    CHECK(!MaySendState(sender, cluster.at(others[0]).self(), sender.log().last_index()));
+    // Two of four voters meet every quorum; two of five don't.
+    CHECK(MaySendState(sender, cluster.at(others[0]).self(), sender.log().last_index()) ==
+          (voters == 4));
     cluster.stopped.insert(others[0]);
     cluster.Propose(primary, "at one");
-    CHECK(!MaySendState(sender, cluster.at(others[1]).self(), sender.log().last_index()));
+    CHECK(MaySendState(sender, cluster.at(others[1]).self(), sender.log().last_index()) ==
+          (voters == 4));
   }
 }
 
