@@ -7,8 +7,8 @@
 // stand. So a sound majority goes on without it, and after a power cut at all nodes the longest log
 // leads.
 //
-// A suspected loss restricts votes for a while, a known one until the replica is refilled. A known
-// loss may be of any length, and take votes and changes of membership with it.
+// A suspected loss restricts votes for a while, a known one until the replica is refilled. Either
+// may take changes of membership with it; a known loss may be of any length, and take votes too.
 
 #include <algorithm>
 #include <map>
@@ -40,7 +40,7 @@ class LostTail {
     if (members.voters.empty()) return false;
     if (now >= until_) return true;
     // The voters that this replica knows of may be other ones by now.
-    if (is_known_loss() && candidacy.membership_version != members.version) return false;
+    if (candidacy.membership_version != members.version) return false;
     return std::ranges::all_of(members.voters, [&](const Member& voter) {
       if (voter == self) return true;
       const auto heard = heard_.find(voter);

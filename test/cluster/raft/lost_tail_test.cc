@@ -44,6 +44,15 @@ TEST_CASE("doubt ends after a while only for a loss that is merely suspected") {
   CHECK(!known.Confirms(known.of_short, MonoUs(INT64_MAX - 1)));
 }
 
+TEST_CASE("a suspected loss may have taken a change of membership along") {
+  Doubting it(MonoUs(100));
+  it.lost_tail.Hear(it.short_one, it.of_short);
+  it.lost_tail.Hear(it.long_one, it.of_long);
+  // The voter that was added may have the longest log of all.
+  CHECK(!it.Confirms({Term(5), it.of_long.end, 10}));
+  CHECK(it.Confirms({Term(5), it.of_long.end, 10}, MonoUs(100)));
+}
+
 TEST_CASE("a known loss may have taken votes and changes of membership along") {
   Doubting it(LostTail::kKnownLoss);
   it.lost_tail.Hear(it.short_one, {Term(6), it.of_short.end, 9});
