@@ -29,6 +29,12 @@ void SimClient::Sleep(int64_t delay_us) {
   world_->After(delay_us, EventKind::kClientWake, index_, ++generation_, 0);
 }
 
+// A unit is looked for behind the index that the client knows, which says nothing of a log that has
+// begun anew.
+bool SimClient::IsNamed() const {
+  return request_.unit.origin != 0 && world_->breaks[request_.group].empty();
+}
+
 void SimClient::Wake(uint32_t generation) {
   if (generation != generation_) return;
   if (!busy_) {
@@ -46,7 +52,7 @@ void SimClient::Wake(uint32_t generation) {
   // Nobody answered: the request may have been executed.
   may_have_effect_ = true;
   primary_guess_[request_.group] = UINT32_MAX;
-  if (Writes(request_.accesses) && !(retries_ && request_.unit.origin != 0)) {
+  if (Writes(request_.accesses) && !MayRetry()) {
     return End(Ending::kUnknown);
   }
   RetryLater();
@@ -178,8 +184,7 @@ void SimClient::Receive(const Response& response) {
       return End(Ending::kOk);
     case Result::kUnknown:
       may_have_effect_ = true;
-      if (retries_ && request_.unit.origin != 0 && request_.known > LogIndex(0) &&
-          attempts_ < kAttemptsMax) {
+      if (MayRetry() && attempts_ < kAttemptsMax) {
         primary_guess_[request_.group] = UINT32_MAX;
         return RetryLater();
       }
@@ -190,7 +195,7 @@ void SimClient::Receive(const Response& response) {
       }
       if (request_.consistency == Consistency::kSession) return End(Ending::kNoEffect);
       // Refused, but an earlier try may have had an effect: then only a named unit may go again.
-      if (may_have_effect_ && Writes(request_.accesses) && request_.unit.origin == 0) {
+      if (may_have_effect_ && Writes(request_.accesses) && !IsNamed()) {
         return End(Ending::kUnknown);
       }
       return RetryLater();

@@ -33,6 +33,8 @@ class SimClient {
   std::vector<Access> ChooseAccesses(uint32_t group);
   Operation& Current() { return (*history_)[operation_]; }
   void Send(bool is_retry);
+  bool IsNamed() const;
+  bool MayRetry() const { return retries_ && IsNamed(); }
   void RetryLater();
   void End(Ending ending);
   void Sleep(int64_t delay_us);
