@@ -307,6 +307,19 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   endforeach()
   add_test(NAME redis_cluster_forward COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/forward_test.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_standalone COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_test.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_standalone_faults COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_faults.py --server $<TARGET_FILE:torc-server> --seconds 12)
+  add_test(NAME redis_cluster_standalone_differential COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server>
+    --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 10000 --epoch 5000
+    --groups connection,generic,string,bitmap,transaction,list,set,hash,zset,geo,stream,blocking)
+  add_test(NAME redis_cluster_standalone_ecosystem COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/ecosystem_test.py --cluster --server $<TARGET_FILE:torc-server>)
+  set_tests_properties(redis_cluster_standalone redis_cluster_standalone_faults redis_cluster_standalone_differential
+    PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+  set_tests_properties(redis_cluster_standalone_ecosystem PROPERTIES TIMEOUT 900)
   add_test(NAME redis_cluster_messages COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/messages_test.py --server $<TARGET_FILE:torc-server>)
   # What operators and applications do to a cluster: each file is one test.

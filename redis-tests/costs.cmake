@@ -9,7 +9,7 @@ torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_ans
 # redis_cluster_operators restarts nodes one after the other too.
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
-torc_full_only(redis_interchange redis_import_trouble)
+torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_ecosystem)
 
 torc_test_costs(
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
@@ -20,4 +20,5 @@ torc_test_costs(
   redis_operations_health 30  redis_migrate 30  redis_long_commands_4 30  redis_cluster_texts 30  redis_field_deadlines 25
   redis_cluster_operators 25  redis_cluster_policy 25  redis_monitoring 25  redis_encryption 25  redis_operations_effects 25
   redis_operations_identity 25  redis_last_snapshot 25  redis_durability_interchange 25  redis_sentinel 20
-  redis_cluster_rolling_restart 70)
+  redis_cluster_rolling_restart 70  redis_cluster_standalone 60  redis_cluster_standalone_faults 25
+  redis_cluster_standalone_ecosystem 200)

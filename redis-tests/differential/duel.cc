@@ -216,6 +216,10 @@ std::optional<Difference> Duel::Lost(const Connection& ours, const Connection& p
 }
 
 bool Duel::IsKnown(const Command& command, const RespValue& ours, const RespValue& peer) {
+  const bool are_encodings = command.args.size() == 3 &&
+                             IsCommand(command, "OBJECT", "ENCODING", command.args[2]) &&
+                             !ours.IsError() && !peer.IsError() && !ours.is_null && !peer.is_null;
+  if (are_encodings && !options_.encodings) return true;
   const KnownDifference* known = FindKnownDifference(command, ours, peer, peer_.server->version());
   if (known == nullptr) return false;
   ++known_met_[known];

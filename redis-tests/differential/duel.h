@@ -43,6 +43,8 @@ struct DuelOptions {
   // Whether messages have their place among the replies of the client that gets them. With several
   // shards, those that its own pipeline causes come as soon as they are there.
   bool message_places = true;
+  // Whether OBJECT ENCODING is compared. A value that has moved between nodes has that of a RESTORE.
+  bool encodings = true;
 };
 
 class Duel {

@@ -34,6 +34,7 @@ constexpr const char* kUsage =
     "  --log               both keep an append-only log; ours is replayed after each epoch\n"
     "  --patience S        seconds that a reply may take (as a busy machine needs)\n"
     "  --no-places         do not compare where messages come among replies (several shards)\n"
+    "  --no-encodings      do not compare which encoding a value has (several nodes)\n"
     "  --no-minimise       only report the first difference\n"
     "  --list-groups       the names of all groups\n"
     "  --print N           print N commands of the stream instead of running it\n";
@@ -116,6 +117,8 @@ std::optional<Flags> ParseFlags(int argc, char** argv) {
       flags.campaign.minimise = false;
     } else if (name == "--no-places") {
       flags.duel.message_places = false;
+    } else if (name == "--no-encodings") {
+      flags.duel.encodings = false;
     } else if (name == "--log") {
       KeepLog(&flags);
     } else if (name == "--list-groups") {

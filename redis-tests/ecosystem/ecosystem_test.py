@@ -2,6 +2,7 @@
 """Client libraries, job queues, caches and tools of many languages, at the tasks people give them.
 
 Run against any server:   ecosystem_test.py [--server PATH] [--server-arg ARG]… [--quick] [--modules FOLDER] [TEST]…
+With --cluster the server is three nodes of Torc, whose standalone ports are behind HAProxy.
 
 The libraries come unmodified from Debian (utils/lib/packages.sh names the packages) and, for Node.js, from npm:
 `npm ci` puts the versions that package-lock.json pins into FOLDER (default build/ecosystem), once. --quick leaves out
@@ -19,9 +20,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
 from libraries import LibraryTest, modules, need_modules, use_modules  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
+from standalone_cluster import BalancedCluster  # noqa: E402
 
 SERVER = "redis-server"
 SERVER_ARGS = []
+IS_CLUSTER = False
 EXAMPLES = os.path.join(HERE, "..", "..", "conf", "start")  # what conf/manual/START.md shows
 TIMEOUT_S = 180
 LACKING = set()  # what skipped tasks said they need
@@ -29,7 +32,7 @@ LACKING = set()  # what skipped tasks said they need
 
 class WithServer(LibraryTest):
     def setUp(self):
-        self.server = Server(SERVER, *SERVER_ARGS)
+        self.server = BalancedCluster(SERVER) if IS_CLUSTER else Server(SERVER, *SERVER_ARGS)
         self.addCleanup(self.server.stop)
 
     def tearDown(self):
@@ -136,6 +139,8 @@ class QuickPhp(WithServer):
 
 class QuickExporter(WithServer):
     def test_redis_exporter(self):
+        if IS_CLUSTER:
+            self.skipTest("an exporter has to ask one node each time, not a load balancer")
         self.need("prometheus-redis-exporter", "prometheus-redis-exporter")
         self.run_tasks([sys.executable, os.path.join(HERE, "exporter_tasks.py")])
 
@@ -175,8 +180,11 @@ def slow_ones_left_out():
 
 
 def main():
-    global SERVER
+    global SERVER, IS_CLUSTER
     argv = sys.argv[:]
+    if "--cluster" in argv:
+        argv.remove("--cluster")
+        IS_CLUSTER = True
     for server in take_flags(argv, "--server"):
         SERVER = os.path.abspath(server) if os.sep in server else server
     SERVER_ARGS.extend(take_flags(argv, "--server-arg"))

@@ -22,7 +22,7 @@ UTILS = os.path.join(HERE, "..", "..", "utils")
 
 class LocalClusterTest(unittest.TestCase):
     def setUp(self):
-        self.folder, self.port = tempfile.mkdtemp(prefix="torc-local-cluster-"), node_ports(4)
+        self.folder, self.port = tempfile.mkdtemp(prefix="torc-local-cluster-"), node_ports(4, 1000)
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         # The program's own tree, with fewer partitions in the configuration.
         for name in ("utils", "conf"):

@@ -49,9 +49,9 @@ def free_port():
     return _ports.reserve([0])
 
 
-def node_ports(count):
-    """The first of so many free ports in a row, each with its bus port."""
-    return _ports.reserve([base + index for base in (0, BUS_OFFSET) for index in range(count)])
+def node_ports(count, *offsets):
+    """The first of so many free ports in a row, each with its bus port and those at the offsets."""
+    return _ports.reserve([base + index for base in (0, BUS_OFFSET, *offsets) for index in range(count)])
 
 
 def node_port():

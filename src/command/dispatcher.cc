@@ -115,6 +115,9 @@ void Dispatcher::Run(CommandContext& context, const KeyRef& hint) {
 }
 
 void Dispatcher::AnnounceScript(const CommandContext& context) {
+  // One that may run several times is shown when it has committed.
+  const ClusterSession* const cluster = context.session.cluster.get();
+  if (cluster != nullptr && cluster->script_calls != nullptr) return;
   if (services_->process->monitors->any()) FeedMonitors(context);
 }
 
@@ -132,6 +135,7 @@ void Dispatcher::AnnounceScript(const CommandContext& context) {
 namespace {
 
 void NoteLatency(const Services& services, const CommandContext& context, int64_t duration_ns) {
+  if (services.process->latency == nullptr) return;
   const char* const event = context.command.Has(kFast) ? "fast-command" : "command";
   OnFirstShard(services, [latency = services.process->latency, event, ms = duration_ns / kNsPerMs,
                           at_s = context.now.value() / 1000] { latency->Note(event, ms, at_s); });

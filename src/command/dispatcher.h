@@ -19,7 +19,7 @@ namespace torc {
 enum class Outcome : uint8_t {
   kDone,
   kAway,        // sent to another shard, or node; its reply comes later
-  kBlocked,     // waits for keys: the session's further commands wait with it
+  kBlocked,     // waits for keys or other nodes: the session's further commands wait with it
   kDeferred,    // must wait (CLIENT PAUSE, a long command): nothing happened, try it again later
   kMustBorrow,  // nothing happened: again when the router has what it takes
 };
@@ -118,6 +118,7 @@ class Dispatcher final : public NewKeyListener {
                     ReplyWriter& reply);
   void ReplyNotRun(Session& session, const Command& command, const Route& route,
                    ReplyWriter& reply);
+  Outcome Coordinate(Session& session, const Command& command, Argv argv, UnixMs now);
   Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.
   bool Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply);

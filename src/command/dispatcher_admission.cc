@@ -215,6 +215,12 @@ Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv arg
   return route;
 }
 
+Outcome Dispatcher::Coordinate(Session& session, const Command& command, Argv argv, UnixMs now) {
+  if (MustWait(session, command, argv, now)) return Outcome::kDeferred;
+  services_->cluster->Coordinate(session, command, argv);
+  return Outcome::kBlocked;
+}
+
 void Dispatcher::ReplyNotRun(Session& session, const Command& command, const Route& route,
                              ReplyWriter& reply) {
   if (services_->stats != nullptr) ++services_->stats->by_command[command.index].rejected_calls;

@@ -47,7 +47,7 @@ void Dispatcher::ServeWaiting(const std::pair<DbIndex, std::string>& key, UnixMs
       continue;
     }
     if (session->close_after_reply) continue;  // killed: it takes nothing any more
-    if (owner.locks().locks_keys() && !MayServe(*session)) {
+    if ((owner.locks().locks_keys() || services_->cluster != nullptr) && !MayServe(*session)) {
       stands_back = true;
       continue;
     }

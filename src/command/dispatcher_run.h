@@ -151,6 +151,7 @@ template <bool kCalm>
   if (NeedsRoute<kCalm>(session, *command, prepared.key)) [[unlikely]] {
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Route::Kind route = RouteInCluster(session, *command, argv, prepared.key, reply).kind;
+    if (route == Route::Kind::kCoordinated) return Coordinate(session, *command, argv, now);
     if (route == Route::Kind::kAvailable) {
       command = &services_->cluster->AvailableForm(*command);
     } else if (route != Route::Kind::kLocal) {

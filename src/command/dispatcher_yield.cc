@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "command/blocking.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 #include "command/key_extraction.h"
 #include "command/yielder.h"
@@ -103,7 +104,11 @@ void Dispatcher::ServeUnserved() {
 bool Dispatcher::MayServe(const Session& waiting) const {
   const BlockedCommand& blocked = *waiting.blocked;
   const std::vector<std::string_view> argv(blocked.args.begin(), blocked.args.end());
-  return !MustStandBack(waiting, *blocked.command, argv);
+  if (services_->cluster != nullptr && services_->cluster->IsLocked(*blocked.command, argv)) {
+    return false;
+  }
+  return !services_->keyspace->locks().keys_are_locked() ||
+         !MustStandBack(waiting, *blocked.command, argv);
 }
 
 }  // namespace torc

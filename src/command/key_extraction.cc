@@ -113,6 +113,16 @@ std::optional<std::vector<KeyArgument>> KeysOf(const Command& command, Argv argv
   return out;
 }
 
+DbIndex TargetDb(DbIndex db, const Command& command, Argv argv) {
+  std::string_view text;
+  if (command.full_name == "move") text = argv[2];
+  for (size_t i = 3; command.full_name == "copy" && i + 1 < argv.size(); ++i) {
+    if (EqualsIgnoreCase(argv[i], "DB")) text = argv[i + 1];
+  }
+  const std::optional<int64_t> index = ParseInt64(text);
+  return index && *index >= 0 && *index <= INT32_MAX ? DbIndex(static_cast<uint32_t>(*index)) : db;
+}
+
 CommandPlan PlanOf(const Command& command, Argv argv, int partition_count) {
   CommandPlan plan;
   if (command.Has(kAllPartitions)) {

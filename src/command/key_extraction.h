@@ -31,6 +31,9 @@ inline uint32_t FirstKeyPosition(const Command& command, size_t argc) {
   return index < argc ? index : 0;
 }
 
+// The database in which MOVE and COPY put their last key; for all others `db`.
+DbIndex TargetDb(DbIndex db, const Command& command, Argv argv);
+
 // What a call touches, known before it runs.
 struct CommandPlan {
   enum class Scope : uint8_t {

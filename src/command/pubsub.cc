@@ -88,6 +88,7 @@ void PubsubRegistry::EndShardChannels(const std::function<bool(std::string_view)
   });
   for (const auto& [name, subscribers] : ended) {
     for (Session* session : subscribers) {
+      if (session->standalone) continue;  // it hears of all nodes
       Unsubscribe(*session, ChannelKind::kShardChannel, name);
       // ioredis takes no notice of the message, and would hear nothing for good. When its connection ends
       // it asks where the slots are, and subscribes there.
@@ -118,26 +119,28 @@ void PubsubRegistry::UnsubscribeAll(Session& session) {
   }
 }
 
-void PubsubRegistry::SendToAll(const Channel& channel, Message& message) {
+void PubsubRegistry::SendToAll(const Channel& channel, Message& message, Audience audience) {
   for (Session* session : channel.subscribers) {
+    if (audience == Audience::kStandalone && !session->standalone) continue;
     outbox_->Send(*session, message.Bytes(session->protocol));
   }
 }
 
-size_t PubsubRegistry::Publish(ChannelKind kind, std::string_view channel, std::string_view text) {
+size_t PubsubRegistry::Publish(ChannelKind kind, std::string_view channel, std::string_view text,
+                               Audience audience) {
   size_t receivers = 0;
   const Channels& channels = channels_[static_cast<size_t>(kind)];
   const auto it = channels.find(channel);
   if (it != channels.end()) {
     Message message(kind, {}, channel, text);
-    SendToAll(*it->second, message);
+    SendToAll(*it->second, message, audience);
     receivers += it->second->subscribers.size();
   }
   if (kind == ChannelKind::kShardChannel) return receivers;
   for (const auto& [pattern, subscribed] : channels_[static_cast<size_t>(ChannelKind::kPattern)]) {
     if (!GlobMatch(pattern, channel)) continue;
     Message message(kind, pattern, channel, text);
-    SendToAll(*subscribed, message);
+    SendToAll(*subscribed, message, audience);
     receivers += subscribed->subscribers.size();
   }
   return receivers;

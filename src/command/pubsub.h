@@ -22,6 +22,9 @@
 
 namespace torc {
 
+// kStandalone: only clients of a cluster's standalone-port.
+enum class Audience : bool { kAll, kStandalone };
+
 class PubsubRegistry {
  public:
   // The outbox must outlive the registry.
@@ -39,7 +42,8 @@ class PubsubRegistry {
 
   // Sends a message to the channel's subscribers and, unless it is a shard channel, to those of
   // matching patterns; returns how many got it. O(subscribers + patterns).
-  size_t Publish(ChannelKind kind, std::string_view channel, std::string_view message);
+  size_t Publish(ChannelKind kind, std::string_view channel, std::string_view message,
+                 Audience audience = Audience::kAll);
 
   // How many Publish would reach.
   size_t ReceiverCount(ChannelKind kind, std::string_view channel) const;
@@ -54,7 +58,7 @@ class PubsubRegistry {
 
   // One message in the forms of both protocols, each made when the first subscriber needs it.
   class Message;
-  void SendToAll(const Channel& channel, Message& message);
+  void SendToAll(const Channel& channel, Message& message, Audience audience);
 
   Outbox* outbox_;
   std::array<Channels, kChannelKindCount> channels_;

@@ -13,15 +13,16 @@ namespace torc {
 
 struct Route {
   enum class Kind : uint8_t {
-    kLocal,      // runs on this shard, now
-    kAvailable,  // likewise, in its form for available keys
-    kSent,       // went to another shard or node; the reply comes later
-    kRetry,      // nothing happened; tried again when a transfer, a copy or memory is ready
-    kWait,       // nothing happened; tried again when earlier replies or other shards are there
-    kAnswered,   // needs no run: a follower's copy has replied
-    kRedirect,   // `node` serves the slot: MOVED, unless it is forwarded
-    kNoLeader,   // no leader of the slot is known: an error, unless it is forwarded
-    kRefused,    // the client gets `error`
+    kLocal,        // runs on this shard, now
+    kAvailable,    // likewise, in its form for available keys
+    kSent,         // went to another shard or node; the reply comes later
+    kRetry,        // nothing happened; tried again when a transfer, a copy or memory is ready
+    kWait,         // nothing happened; tried again when earlier replies or other shards are there
+    kAnswered,     // needs no run: a follower's copy has replied
+    kCoordinated,  // runs over several nodes; ClusterInterface::Coordinate takes it
+    kRedirect,     // `node` serves the slot: MOVED, unless it is forwarded
+    kNoLeader,     // no leader of the slot is known: an error, unless it is forwarded
+    kRefused,      // the client gets `error`
   };
 
   static constexpr Route Refused(std::string_view error) {

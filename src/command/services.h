@@ -4,6 +4,7 @@
 // process have in common and, through interfaces, the process around them. Filled by engine/ (and
 // server/); handlers get it in their context.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -149,6 +150,16 @@ struct CommandOptions {
   int64_t long_command_slice_us = 500;
   bool verify_payloads = true;  // RESTORE looks at checksums; DEBUG SET-SKIP-CHECKSUM-VALIDATION
 };
+
+// A cluster's node keeps so many for its standalone port, whether or not it has one itself.
+inline int64_t DatabasesOfNode(const CommandOptions& options) {
+  constexpr int64_t kStandaloneDatabases = 16;
+  return std::max(options.databases, kStandaloneDatabases);
+}
+// Those that a client can use.
+inline int64_t DatabasesOf(const Session& session, const CommandOptions& options) {
+  return session.standalone ? DatabasesOfNode(options) : options.databases;
+}
 
 struct AccessControl;
 class AclFile;

@@ -70,12 +70,13 @@ struct Session {
   bool reads_copy = false;   // the command in hand may read a copy of what another node leads
   uint64_t fetch_batch = 0;  // in which other nodes are asked for the available keys that it reads
   WriteCopies write_copies = WriteCopies::kConfigured;
-  bool encrypted = false;  // its client speaks TLS
-  bool ipv6 = false;       // in a cluster: it has come that way
-  bool forwards = false;   // other nodes have commands of it, or keep a connection for it
-  bool internal = false;   // shadow replay, log replay: no authentication, no pause, no statistics
-  bool in_script = false;  // its command is called by a script
-  bool visiting = false;   // runs commands of clients of other shards: none of its own
+  bool encrypted = false;   // its client speaks TLS
+  bool ipv6 = false;        // in a cluster: it has come that way
+  bool standalone = false;  // in a cluster: it has come by standalone-port, and sees one server
+  bool forwards = false;    // other nodes have commands of it, or keep a connection for it
+  bool internal = false;    // shadow replay, log replay: no authentication, no pause, no statistics
+  bool in_script = false;   // its command is called by a script
+  bool visiting = false;    // runs commands of clients of other shards: none of its own
   bool close_after_reply = false;  // QUIT, CLIENT KILL of itself, a protocol error
   // Not 0: its client is another node, which sends what its own clients want. Another number each
   // time it begins anew after a refusal.
@@ -119,8 +120,18 @@ inline bool IsReplica(const Session& session) {
   return session.replica != nullptr && session.replica->phase != ReplicaSession::Phase::kGreets;
 }
 
+// Its command runs over several nodes, and its further commands wait.
+inline bool IsCoordinated(const Session& session) {
+  return session.cluster != nullptr && session.cluster->coordinated != 0;
+}
+// Its command waits for keys, or for something else that may never come.
+inline bool IsBlocked(const Session& session) {
+  return session.blocked != nullptr || (session.cluster != nullptr && session.cluster->is_blocked);
+}
+
 // Lets go of all watched keys. Their shards must be borrowed.
 inline void Unwatch(Session& session) {
+  if (session.cluster != nullptr) session.cluster->watches.reset();
   for (auto* watches : {&session.watches, &session.dropped_watches}) {
     for (const auto& [table, watch] : *watches) table->End(watch);
     watches->clear();
@@ -129,6 +140,7 @@ inline void Unwatch(Session& session) {
 
 // The same where the shards are not borrowed: the tables are told by the next Unwatch.
 inline void DropWatches(Session& session) {
+  if (session.cluster != nullptr) session.cluster->watches.reset();
   auto& dropped = session.dropped_watches;
   dropped.insert(dropped.end(), session.watches.begin(), session.watches.end());
   session.watches.clear();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/key_extraction.h"
 #include "command/services.h"
 #include "resp/reply_writer.h"
@@ -30,6 +31,8 @@ TrackingTable::~TrackingTable() {
 }
 
 void TrackingFeed::OnEffect(const Effect& effect) {
+  if (effect.db == kSystemDb) return;
+  if (hears_copies_ && table_->client_count() == table_->standalone_count()) return;
   if (*exclusive_) return table_->OnEffect(effect);
   for (const KeyEvent& event : effect.events) {
     if (!ChangesKey(event, effect) || !table_->Observes(event.key)) continue;
@@ -59,6 +62,7 @@ void TrackingTable::Enable(Session& session, TrackingMode mode) {
       for (TrackingFeed* feed : feeds_) feed->Follow();
     }
     sessions_.emplace(session.id.value(), &session);
+    standalone_count_ += session.standalone ? 1 : 0;
   }
   std::vector<std::string> prefixes = std::move(session.tracking->prefixes);
   for (std::string& prefix : mode.prefixes) {
@@ -78,6 +82,7 @@ void TrackingTable::Disable(Session& session) {
   }
   session.tracking.reset();
   sessions_.erase(session.id.value());
+  standalone_count_ -= session.standalone ? 1 : 0;
   if (!sessions_.empty()) return;
   for (TrackingFeed* feed : feeds_) feed->Leave();
   readers_.clear();
@@ -161,14 +166,31 @@ Session* TrackingTable::Target(Session& session) {
 }
 
 void TrackingTable::SendMessage(Session& session, std::string_view keys) {
-  Session* target = Target(session);
-  if (target == nullptr) return;
+  ++session.tracking->sent_count;
+  const ClientId redirect = session.tracking->redirect;
+  if (IsClientOfAnotherNode(session.id, redirect) && services_->cluster != nullptr) {
+    return services_->cluster->Redirect(redirect, keys);
+  }
+  if (Session* const target = Target(session)) SendTo(*target, target != &session, keys);
+}
+
+void TrackingTable::InvalidateFor(Session& session, const std::vector<std::string_view>& keys) {
+  SendMessage(session, EncodedKeys(keys));
+}
+
+void TrackingTable::SendRedirected(ClientId target, std::string_view keys) {
+  Session* const session =
+      services_->clients == nullptr ? nullptr : services_->clients->SessionOf(target);
+  if (session != nullptr) SendTo(*session, true, keys);
+}
+
+void TrackingTable::SendTo(Session& target, bool is_redirected, std::string_view keys) {
   Buffer out;
-  ReplyWriter writer(&out, target->protocol);
-  if (target->protocol > 2) {
+  ReplyWriter writer(&out, target.protocol);
+  if (target.protocol > 2) {
     writer.Push(2);
     writer.Bulk("invalidate");
-  } else if (target != &session && target->subscriptions != nullptr) {
+  } else if (is_redirected && target.subscriptions != nullptr) {
     writer.Push(3);
     writer.Bulk("message");
     writer.Bulk(kInvalidationChannel);
@@ -176,7 +198,7 @@ void TrackingTable::SendMessage(Session& session, std::string_view keys) {
     return;  // RESP2 has no way to say it
   }
   writer.Raw(keys);
-  services_->outbox->Send(*target, out.view());
+  services_->outbox->Send(target, out.view());
 }
 
 void TrackingTable::OnEffect(const Effect& effect) {

@@ -36,6 +36,8 @@ class TrackingFeed final : public EffectSink {
   // All must outlive it. `exclusive`: whether whoever emits has the whole process to itself.
   TrackingFeed(TrackingTable* table, EffectFeed* feed, const bool* exclusive)
       : table_(table), feed_(feed), exclusive_(exclusive) {}
+  // Its feed is that of a cluster node's copies, which no client of standalone-port reads.
+  void HearsCopies() { hears_copies_ = true; }
   void Follow() { feed_->Add(this); }
   void Leave() { feed_->Remove(this); }
   bool has_pending() const { return !kept_.empty(); }
@@ -49,6 +51,7 @@ class TrackingFeed final : public EffectSink {
   TrackingTable* table_;
   EffectFeed* feed_;
   const bool* exclusive_;
+  bool hears_copies_ = false;
   std::vector<std::pair<DbIndex, std::string>> kept_;
 };
 
@@ -78,12 +81,17 @@ class TrackingTable final {
   void InvalidateIf(const std::function<bool(std::string_view)>& is_meant);
   // Every key has changed: all tracking clients are told.
   void InvalidateAll();
+  // Tells one session of these keys, whether or not they have changed.
+  void InvalidateFor(Session& session, const std::vector<std::string_view>& keys);
+  // A session of another node has redirected its invalidations to this client. `keys`: in RESP.
+  void SendRedirected(ClientId target, std::string_view keys);
   // Sends what was gathered for broadcast; cheap when there is nothing. Once per turn.
   void SendBroadcasts() {
     if (broadcasts_pending_) SendGathered();
   }
 
   size_t client_count() const { return sessions_.size(); }
+  size_t standalone_count() const { return standalone_count_; }
   size_t key_count() const { return readers_.size(); }
   size_t item_count() const { return item_count_; }
   size_t prefix_count() const { return prefixes_.size(); }
@@ -100,6 +108,7 @@ class TrackingTable final {
   void SendGathered();
   // `keys`: the encoded list of keys.
   void SendMessage(Session& session, std::string_view keys);
+  void SendTo(Session& target, bool is_redirected, std::string_view keys);
   Session* Target(Session& session);
 
   const Services* services_;
@@ -108,6 +117,7 @@ class TrackingTable final {
   // By key, the ids of the clients that have read it, in order. Some may track no longer.
   std::unordered_map<std::string, std::vector<uint64_t>> readers_;
   size_t item_count_ = 0;
+  size_t standalone_count_ = 0;             // of the sessions, those of a cluster's standalone-port
   std::map<std::string, Prefix> prefixes_;  // of clients in broadcast mode
   bool broadcasts_pending_ = false;
 };

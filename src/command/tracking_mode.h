@@ -20,6 +20,7 @@ struct TrackingMode {
   bool no_loop = false;
   bool redirect_broken = false;  // the client redirected to is gone
   Caching caching = Caching::kUnsaid;
+  uint64_t sent_count = 0;            // invalidations so far
   ClientId redirect{};                // 0: messages go to the client itself
   std::vector<std::string> prefixes;  // with broadcast; one empty prefix means every key
 };

@@ -4,6 +4,7 @@
 
 #include "base/ids.h"
 #include "base/memory.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/stats/process_totals.h"
 #include "engine/all_rooms.h"
 
@@ -141,6 +142,7 @@ void Shard::Farewell(Session& session) {
   if (session.replica != nullptr && services_.process->replication != nullptr) {
     services_.process->replication->Forget(session);
   }
+  if (IsCoordinated(session) && services_.cluster != nullptr) services_.cluster->Abandon(session);
   Unwatch(session);
   pubsub_.UnsubscribeAll(session);
   services_.process->blocking->Remove(session);

@@ -27,7 +27,7 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, siz
   const Session& session = connection->session();
   if (connection->deferred || connection->waiting != Waiting::kNothing) return work;
   if (session.blocked != nullptr || session.close_after_reply || connection->killed()) return work;
-  if (connection->congested()) return work;
+  if (connection->congested() || IsCoordinated(session)) return work;
   const ParseLimits limits{.bulk_bytes_max = static_cast<uint64_t>(
                                shard.services().process->options->proto_max_bulk_bytes),
                            .authenticated = session.authenticated};

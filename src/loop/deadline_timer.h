@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "base/ids.h"
 #include "command/blocking.h"
@@ -27,10 +28,21 @@ class DeadlineTimer {
     const int64_t left_ns = std::max<int64_t>(deadline_ns - clock_->MonoNs(), 1);
     timer_.StartOnce(static_cast<uint64_t>((left_ns + kNsPerMs - 1) / kNsPerMs));
   }
+  // The same for a time in microseconds of another clock; INT64_MAX: none.
+  template <typename NowUs>
+  void WatchBy(int64_t due_us, const NowUs& now_us) {
+    if (std::exchange(due_us_, due_us) != due_us) {
+      due_ns_ = due_us == INT64_MAX ? BlockingTable::kNoDeadline
+                                    : clock_->MonoNs() + (due_us - now_us()) * kNsPerUs;
+    }
+    Watch(due_ns_);
+  }
 
  private:
   Clock* clock_;
   int64_t watched_ns_ = BlockingTable::kNoDeadline;
+  int64_t due_us_ = INT64_MAX;
+  int64_t due_ns_ = BlockingTable::kNoDeadline;
   Timer timer_;
 };
 

@@ -218,8 +218,8 @@ void RemoteRequests::Flush() {
 
 bool RemoteRequests::BeginSleep() {
   // What is late runs as soon as no key is locked any more, and none waits for another node.
-  const bool late_may_run =
-      !shard_->keyspace().locks().keys_are_locked() && (groups_ == nullptr || !groups_->pausing());
+  const bool late_may_run = !shard_->keyspace().locks().keys_are_locked() &&
+                            (groups_ == nullptr || (!groups_->pausing() && !groups_->has_locks()));
   if (has_late() && !borrower_->wants_all() && late_may_run) return false;
   borrower_->BeginSleep();
   if (exchange_->idle() && borrower_->MaySleep()) return true;
@@ -230,15 +230,18 @@ bool RemoteRequests::BeginSleep() {
 // --- Those that are late
 
 bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
-  if (late_clients_.contains(request.client.value()) || AwaitsHandOver(request)) return true;
+  if (late_clients_.contains(request.client.value()) || AwaitsCluster(request)) return true;
   visitor_.db = request.db;
   return shard_->MustStandBack(visitor_, *request.command, request.args) ||
          (request.command->Has(kMayYield) &&
           shard_->IsLong(visitor_, *request.command, request.args));
 }
 
-bool RemoteRequests::AwaitsHandOver(const RemoteBatch::Request& request) const {
-  if (groups_ == nullptr || !groups_->pausing()) return false;
+bool RemoteRequests::AwaitsCluster(const RemoteBatch::Request& request) const {
+  if (groups_ == nullptr) return false;
+  if (groups_->has_locks() && groups_->router().AwaitsLock(*request.command, request.args))
+    return true;
+  if (!groups_->pausing()) return false;
   return request.key.text.data() == nullptr || groups_->IsPaused(request.key.partition);
 }
 
@@ -257,7 +260,7 @@ bool RemoteRequests::RunNextLate() {
   // A command of another shard's that has borrowed this one may have locked its keys.
   late_visitor_.db = request.db;
   if (shard_->MustStandBack(late_visitor_, *request.command, request.args)) return false;
-  if (AwaitsHandOver(request)) return false;
+  if (AwaitsCluster(request)) return false;
   if (IsObservedHere(request)) {
     borrower_->WantAll();
     return false;

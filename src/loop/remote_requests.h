@@ -101,12 +101,13 @@ class RemoteRequests final : private Exchange::Handler {
   bool IsObservedHere(const RemoteBatch::Request& request);
   bool MustBeLate(const RemoteBatch::Request& request) {
     return (!late_clients_.empty() || shard_->keyspace().locks().keys_are_locked() ||
-            request.command->Has(kMayYield) || (groups_ != nullptr && groups_->pausing())) &&
+            request.command->Has(kMayYield) ||
+            (groups_ != nullptr && (groups_->pausing() || groups_->has_locks()))) &&
            MustBeLateNow(request);
   }
   bool MustBeLateNow(const RemoteBatch::Request& request);
-  // Another node of the cluster is about to serve the key.
-  bool AwaitsHandOver(const RemoteBatch::Request& request) const;
+  // Another node of the cluster is about to serve the key, or a transaction has it.
+  bool AwaitsCluster(const RemoteBatch::Request& request) const;
   bool MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request);
   // What was just served goes back when log and groups have come as far as its replies tell.
   void HoldServed(RemoteBatch& batch);

@@ -99,6 +99,7 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
       limits_(shard, options, &clients_, this),
       tick_(loop, &shard->clock(), &options->hz, [this] { OnTick(); }),
       deadline_timer_(loop, &shard->clock()),
+      transaction_timer_(loop, &shard->clock()),
       replication_(shard, &clients_),
       log_(&shard->feed(), shard->index(), &replication_.stream()),
       borrower_(shard, &log_),
@@ -129,6 +130,7 @@ void ShardLoop::Serve(Stream stream, ClientId id) {
   if (!serves_busy()) shard_->BeginTurn();
   shard_->Welcome(connection->session(), connection->session().id);
   connection->session().encrypted = connection->stream().encrypted();
+  connection->session().standalone = (id.value() & kStandaloneClientBit) != 0;
   connection->session().ipv6 =
       groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
   connection->stream().ShareReads();
@@ -192,6 +194,7 @@ void ShardLoop::BeginTurn() {
 }
 
 void ShardLoop::EndTurn() {
+  if (groups_ != nullptr) groups_->transactions().Work();
   if (background_work_) background_work_ = shard_->Tick();
   const TurnSlices::Background background = slices_.EndTurn();
   if (groups_ != nullptr && background.moves) background_work_ |= groups_->WorkBetweenTurns();
@@ -212,7 +215,12 @@ void ShardLoop::EndTurn() {
     replication_.Feed();
     CollectOutput();
   }
-  if (groups_ != nullptr) groups_->HandOver();
+  if (groups_ != nullptr) {
+    groups_->HandOver();
+    const cluster::ShardTransactions& transactions = groups_->transactions();
+    transaction_timer_.WatchBy(transactions.due().value(),
+                               [&] { return transactions.now().value(); });
+  }
   if (forwarder_ != nullptr) forwarder_->Flush();
   if (group_ == nullptr) return;
   remote_.Flush();
@@ -359,7 +367,8 @@ void ShardLoop::Execute() {
   }
   NoteExecuting(outer);
   if (groups_ != nullptr) HoldForGroups(work);
-  if (run < work.command_count || session.blocked != nullptr) {
+  if (run < work.command_count || session.blocked != nullptr ||
+      (groups_ != nullptr && run > 0 && IsCoordinated(session))) {
     return connection.ParseAgainBehind(run);
   }
   connection.Consume(work.wire_bytes, run);
@@ -387,12 +396,13 @@ void ShardLoop::Finish(const Work& work) {
   sender_.TakeBuffer(session);
   if (connection.ended()) {
     // Who said farewell is heard to the end, and answered; of who was killed nothing more runs.
-    const bool goes_on = !connection.forwarded.blocks &&
-                         (has_more || session.replies.awaited() > 0 || session.replies.held() ||
-                          connection.waiting != Waiting::kNothing);
+    const bool goes_on = !connection.forwarded.blocks && !IsBlocked(session) &&
+                         (has_more || IsCoordinated(session) || session.replies.awaited() > 0 ||
+                          session.replies.held() || connection.waiting != Waiting::kNothing);
     if (!goes_on || session.close_after_reply || connection.killed()) return Close(&connection);
   }
-  if (session.close_after_reply && connection.drained()) return Close(&connection);
+  if (session.close_after_reply && connection.drained() && !IsCoordinated(session))
+    return Close(&connection);
   if (limits_.IsOverOutput(connection)) return Close(&connection);
   if (session.replies.held() && !connection.held) {
     connection.held = true;

@@ -155,7 +155,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   // A whole turn within the one whose command yields.
   void TurnWithin();
   // The command that yielded is done: who stood back is served.
-  void EndYield();
+  void RetryEverywhere();
   void RetryStoodBack();
   // Requests of other shards' clients that were taken out of their batches.
   void RunLate();
@@ -183,6 +183,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   ClientLimits limits_;
   TickTimer tick_;
   DeadlineTimer deadline_timer_;
+  DeadlineTimer transaction_timer_;
   LoopStats stats_;
   CommandBatch batch_;
   ReplySender sender_;

@@ -34,11 +34,8 @@ void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAcce
 void ShardLoop::BeginGroups() {
   if (groups_->BeginTurn()) ReleaseHeld();
   if (!groups_->TakeResumed()) return;
-  RetryDeferred();
-  if (group_ == nullptr) return;
-  for (ShardLoop* loop : group_->loops) {
-    if (loop != this) router_.Notify(loop->shard_->index(), [loop] { loop->RetryDeferred(); });
-  }
+  if (group_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
+  RetryEverywhere();
 }
 
 void ShardLoop::HoldForGroups(const Work& work) {

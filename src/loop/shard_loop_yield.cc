@@ -57,7 +57,7 @@ void ShardLoop::TurnWithin() {
   batch_ = std::move(outer);
 }
 
-void ShardLoop::EndYield() {
+void ShardLoop::RetryEverywhere() {
   RetryStoodBack();
   if (group_ == nullptr) return;
   for (ShardLoop* loop : group_->loops) {
@@ -72,7 +72,7 @@ void ShardLoop::RetryStoodBack() {
 
 void ShardLoop::RunLate() {
   while (!stop_requested() && remote_.RunNextLate()) {
-    if (long_command_.TakeYield()) EndYield();
+    if (long_command_.TakeYield()) RetryEverywhere();
     remote_.AnswerLate();
   }
 }

@@ -19,6 +19,21 @@ enum class DriverBug : uint8_t {
   kUndoSkipped,        // a deposed primary keeps the changes that were given up
   kLogHeldBack,        // entries count as kept while they wait in the process to be written
   kReplayedTwice,      // a node that starts does twice what its log has
+  // --- Transactions (txn/README.md)
+  kLocksIgnored,         // a lock is granted although another transaction has it
+  kPlainIgnoresLocks,    // a plain command does not wait for a lock
+  kReadsNotConfirmed,    // a transaction that only reads does not ask whether it has kept its locks
+  kPrepareWithoutLocks,  // a secondary that has lost the locks says yes
+  kPrepareNotHeld,       // it says yes before its intent is committed
+  kCommitNotHeld,        // the primary tells the secondaries before its decision is committed
+  kIntentNotRestored,    // a new leader forgets the intents in its partition
+  kIntentNotLocked,      // it does not lock their keys
+  kDecisionNotRestored,  // it forgets the decisions
+  kIntentExpires,        // a secondary gives an intent up when the coordinator is silent
+  kAbortWhileLocked,     // the primary says "aborted" of a transaction that can still commit
+  kDoubtTakenForAbort,   // the coordinator runs it again when the primary's leader was deposed
+  kForgottenEarly,       // the primary forgets its decision before the coordinator has heard it
+  kAppliedNotHeld,       // a secondary says "applied" before that is committed
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

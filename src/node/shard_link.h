@@ -76,6 +76,7 @@ struct ToShard {
     kSeed,       // number: the cluster's hash seed, which the node has just learned
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
     kFlushDone,  // a RemoteFlush is
+    kTxn,        // number: a node; payloads[0]: its message of a transaction (txn/txn_message.h)
   };
   Kind kind{};
   PartitionId partition{};
@@ -100,6 +101,7 @@ struct ToConsensus {
     kRead,      // term, number: is this still the primary?
     kAwaitAll,  // term, number: of a unit that all copies are to have, as far as they can be reached
     kPublish,   // payload: EncodeMessage
+    kTxn,       // number: a node; term: its shard; payload: a message of a transaction
     kPaused,    // term
     kStopped,
     kSaveBegan,        // number: of the request; the state has the units before this message

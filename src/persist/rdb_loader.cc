@@ -135,7 +135,8 @@ void RdbLoader::ReadOpcode(uint8_t opcode) {
       return;
     case RdbOpcode::kSelectDb: {
       const uint64_t db = reader_->Length();
-      if (reader_->ok() && db >= static_cast<uint64_t>(options_.databases)) {
+      const bool is_system = options_.with_system && db == kSystemDb.value();
+      if (reader_->ok() && !is_system && db >= static_cast<uint64_t>(options_.databases)) {
         reader_->Fail(Format("database %llu is beyond the %lld that 'databases' allows",
                              static_cast<unsigned long long>(db),
                              static_cast<long long>(options_.databases)));

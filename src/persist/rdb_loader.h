@@ -48,6 +48,7 @@ class RdbLoader {
     bool keep_expired = false;  // a replica's file, or the base of a log: their DEL comes later
     bool replace = false;       // keys that exist give way; false: that is an error
     int64_t databases = 16;     // more are an error
+    bool with_system = false;   // kSystemDb is none
     UnixMs now;
     // Gets the source of each library of functions; without, they are passed over.
     std::function<Status(std::string_view)> add_function = {};

@@ -66,6 +66,7 @@ void SnapshotProducer::SelectDb(DbIndex db, RdbWriter& writer) {
 void SnapshotProducer::Visit(DbIndex db, const Entry& entry) {
   // To find an entry in memory and to look for what repeats in it takes as long as so many bytes.
   constexpr size_t kEntryWorkBytes = 256;
+  if (db == kSystemDb && !options_.with_system) return;
   ++key_count_;
   const TypeOps& ops = keyspace_->ops(entry);
   work_bytes_ += kEntryWorkBytes + entry.size_bytes() + ops.outside_bytes(entry);

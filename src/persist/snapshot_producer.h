@@ -29,6 +29,7 @@ enum class RdbAccess : uint8_t { kNone, kIdleTime, kFrequency };
 struct SnapshotOptions {
   bool compress = true;
   RdbAccess access = RdbAccess::kNone;
+  bool with_system = false;  // kSystemDb goes along
   bool walks = true;  // false: its owner shows it the entries (Visit), and it takes no snapshot
 };
 

@@ -64,7 +64,7 @@ StatusOr<std::vector<Listener>> Listeners::OpenPorts(const ServerOptions& option
   TORC_RETURN_IF_ERROR(OpenTcp(options, options.http_port, Kind::kHttp, &opened));
   for (const auto& [port, kind] : further_) {
     // CONFIG SET may have switched TLS off.
-    if (kind != Kind::kTls || tls_port != 0)
+    if ((kind != Kind::kTls && kind != Kind::kStandaloneTls) || tls_port != 0)
       TORC_RETURN_IF_ERROR(OpenTcp(options, port, kind, &opened));
   }
   return opened;

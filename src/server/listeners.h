@@ -17,7 +17,7 @@ namespace torc {
 
 class Listeners {
  public:
-  enum class Kind : uint8_t { kPlain, kTls, kHttp };
+  enum class Kind : uint8_t { kPlain, kTls, kHttp, kStandalone, kStandaloneTls };
   using OnAccept = std::function<void(Stream, Kind)>;
   Listeners(EventLoop* loop, OnAccept on_accept) : loop_(loop), on_accept_(std::move(on_accept)) {}
 

@@ -257,6 +257,9 @@ Status Server::Start() {
   if (cluster_options_.enabled) {
     listeners_->AddPort(cluster_options_.replica_port, Listeners::Kind::kPlain);
     listeners_->AddPort(cluster_options_.replica_tls_port, Listeners::Kind::kTls);
+    listeners_->AddPort(cluster_options_.standalone_port, Listeners::Kind::kStandalone);
+    listeners_->AddPort(cluster_options_.standalone_tls_port, Listeners::Kind::kStandaloneTls);
+    last_standalone_client_ = FirstStandaloneClient(entropy_.Seed());
   }
   TORC_RETURN_IF_ERROR(listeners_->Open(options_, tls_.port()));
   supervision_.Started();
@@ -497,7 +500,7 @@ bool Server::IsProtectedFrom(const Stream& stream) const {
 
 void Server::Accept(Stream stream, Listeners::Kind kind) {
   if (kind == Listeners::Kind::kHttp) return AcceptHttp(std::move(stream));
-  const bool encrypted = kind == Listeners::Kind::kTls;
+  const bool encrypted = kind == Listeners::Kind::kTls || kind == Listeners::Kind::kStandaloneTls;
   ClientTable& clients = shard_loop_->clients();
   size_t client_count = 0;
   for (ShardLoop* loop : shard_loops_) client_count += loop->clients().count();
@@ -511,7 +514,8 @@ void Server::Accept(Stream stream, Listeners::Kind kind) {
     if (!encrypted) stream.TryWrite("-" + std::string(errors::kProtectedMode) + "\r\n");
     return;
   }
-  const ClientId id(++last_client_);
+  const ClientId id(kind >= Listeners::Kind::kStandalone ? ++last_standalone_client_
+                                                         : ++last_client_);
   // One listener deals them out: libuv 1.44 has no flag for a socket that several threads accept from.
   const size_t shard = next_shard_++ % shard_loops_.size();
   if (shard > 0) {

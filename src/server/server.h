@@ -173,6 +173,7 @@ class Server final : public ServerControl {
   std::vector<LoggedShard*> logged_shards_;  // the same, for the log
   std::vector<std::unique_ptr<AllClients>> clients_;
   uint64_t last_client_ = 0;
+  uint64_t last_standalone_client_ = 0;
   size_t next_shard_ = 0;
   std::unique_ptr<UserRecord> user_record_;  // of a cluster's node
   std::unique_ptr<ClusterMember> cluster_;   // null: this is no cluster's node

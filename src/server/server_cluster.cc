@@ -9,6 +9,13 @@
 #include "server/server.h"
 
 namespace torc {
+namespace {
+
+bool HasStandalonePort(const cluster::ClusterOptions& options) {
+  return options.standalone_port != 0 || options.standalone_tls_port != 0;
+}
+
+}  // namespace
 
 // The write-ahead log takes the place of log and snapshots. What these have left in the folder is
 // somebody's data: it is not passed over, as if there were none.
@@ -32,15 +39,29 @@ Status Server::CheckNothingIsPassedOver() {
 }
 
 Status Server::PrepareCluster() {
+  const int64_t standalone_port = cluster_options_.given_standalone_port.Above(options_.port);
+  const int64_t standalone_tls_port = cluster_options_.given_standalone_tls_port.Above(tls_.port());
+  if (std::max(standalone_port, standalone_tls_port) > UINT16_MAX) {
+    return Status::InvalidArgument(
+        "standalone-port or standalone-tls-port comes to more than 65535");
+  }
+  cluster_options_.standalone_port = static_cast<uint16_t>(standalone_port);
+  cluster_options_.standalone_tls_port = static_cast<uint16_t>(standalone_tls_port);
   if (!cluster_options_.enabled) {
+    if (HasStandalonePort(cluster_options_)) {
+      return Status::InvalidArgument(
+          "standalone-port is for a node of a cluster: a single server is standalone on its port");
+    }
     if (!cluster_options_.recovers_unsafely) return Status::Ok();
     return Status::InvalidArgument("--unsafe-recover is for a node of a cluster");
   }
-  if (cluster_options_.forwards && cluster_options_.secret.empty() &&
+  if ((cluster_options_.forwards || HasStandalonePort(cluster_options_)) &&
+      cluster_options_.secret.empty() &&
       !cluster::CheckExposure(options_.bind, cluster::BusProtection::kNone).ok()) {
     return Status::InvalidArgument(
-        "cluster-forward takes a cluster-secret, with tls-cluster as well: by it nodes let one "
-        "another speak for their clients");
+        std::string(cluster_options_.forwards ? "cluster-forward" : "standalone-port") +
+        " takes a cluster-secret, with tls-cluster as well: by it nodes let one another speak for "
+        "their clients");
   }
   TORC_RETURN_IF_ERROR(cluster::CheckClusterPorts(
       cluster_options_,
@@ -70,9 +91,10 @@ Status Server::CheckCluster() {
 }
 
 std::optional<NodeAccess> Server::AccessToNodes(bool encrypts) {
-  if (!cluster_options_.forwards) return std::nullopt;
+  if (!cluster_options_.forwards && !HasStandalonePort(cluster_options_)) return std::nullopt;
   return NodeAccess{.proof = &cluster_->link_proof(),
                     .tls = [this] { return PeerTls(); },
+                    .for_all_clients = cluster_options_.forwards,
                     .encrypts = encrypts,
                     .commands_forwarded = cluster_->commands_forwarded()};
 }
@@ -90,6 +112,7 @@ Status Server::StartCluster() {
     shard.groups.config = &config_;
     shard.groups.live = &cluster_options_.live;
     shard.groups.forwards = cluster_options_.forwards;
+    shard.groups.standalone_port = cluster_options_.standalone_port;
     shard.groups.write_copies = &cluster_options_.write_copies;
     shard.groups.counts_slots = &cluster_options_.counts_slots;
     shard.groups.clock = cluster_clock_.get();

@@ -37,6 +37,10 @@ using EntryTable = Table<EntryTraits>;
 
 class Keyspace;
 
+// A database that clients cannot reach, for a cluster's own records. It moves and is checkpointed with
+// its partition, but is never flushed, evicted, counted among the keys or put into a user's snapshot.
+inline constexpr DbIndex kSystemDb(INT32_MAX);
+
 // One partition of one database: its entries, what is counted of them, and where it stands in a
 // snapshot. All of it moves to another keyspace without a look at any entry.
 struct PartitionTable : EntryTable {

@@ -42,6 +42,7 @@ Keyspace::Keyspace(const KeyspaceOptions* options, const TypeTable* types, Effec
       rng_(options->hash_seed + 2) {}
 
 Keyspace::~Keyspace() {
+  databases_.push_back(std::move(system_));
   graveyard_.FreeAll(databases_);
 }
 
@@ -53,18 +54,20 @@ KeyRef Keyspace::Ref(std::string_view key) const {
 }
 
 Database* Keyspace::Get(DbIndex db) const {
-  return db.value() < databases_.size() ? databases_[db.value()].get() : nullptr;
+  if (db.value() < databases_.size()) [[likely]]
+    return databases_[db.value()].get();
+  return db == kSystemDb ? system_.get() : nullptr;
 }
 
 Database& Keyspace::GetOrMake(DbIndex db) {
-  if (db.value() >= databases_.size()) databases_.resize(db.value() + 1);
-  auto& database = databases_[db.value()];
-  if (database == nullptr) {
-    database = std::make_unique<Database>();
-    database->tables.reserve(static_cast<size_t>(options_->partition_count));
-    for (int i = 0; i < options_->partition_count; ++i) {
-      database->tables.emplace_back(options_->hash_seed);
-    }
+  if (Database* const known = Get(db)) [[likely]]
+    return *known;
+  if (db != kSystemDb && db.value() >= databases_.size()) databases_.resize(db.value() + 1);
+  auto& database = db == kSystemDb ? system_ : databases_[db.value()];
+  database = std::make_unique<Database>();
+  database->tables.reserve(static_cast<size_t>(options_->partition_count));
+  for (int i = 0; i < options_->partition_count; ++i) {
+    database->tables.emplace_back(options_->hash_seed);
   }
   return *database;
 }

@@ -170,6 +170,7 @@ class Keyspace {
   Rng rng_;
   TextPacker packer_;
   std::vector<std::unique_ptr<Database>> databases_;  // by number; null while never used
+  std::unique_ptr<Database> system_;                  // kSystemDb; likewise
   Keyspace* twin_ = nullptr;
   UndoLog* undo_log_ = nullptr;
   bool writes_are_shown_ = false;  // to a snapshot, or to undo_log_

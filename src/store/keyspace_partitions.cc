@@ -17,8 +17,9 @@ void KeyspacePartitions::SetTwin(Keyspace* twin) {
 PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
   TORC_CHECK(!keyspace_->usage_.is_writing(), "between commands");
   PartitionData data;
-  for (uint32_t i = 0; i < keyspace_->databases_.size(); ++i) {
-    Database* const database = keyspace_->databases_[i].get();
+  for (uint32_t i = 0; i <= keyspace_->databases_.size(); ++i) {
+    const DbIndex db = i < keyspace_->databases_.size() ? DbIndex(i) : kSystemDb;
+    Database* const database = keyspace_->Get(db);
     if (database == nullptr) continue;
     PartitionTable& table = database->tables[partition.value()];
     database->key_count -= table.size();
@@ -26,7 +27,7 @@ PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
     database->parts_deadline_count -= table.parts_deadline_count;
     keyspace_->usage_.CountOut(table);
     PartitionTable taken = std::exchange(table, PartitionTable(keyspace_->options_->hash_seed));
-    if (!taken.empty()) data.emplace_back(DbIndex(i), std::move(taken));
+    if (!taken.empty()) data.emplace_back(db, std::move(taken));
   }
   return data;
 }
@@ -68,6 +69,19 @@ void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
   database.expiry_count -= table.expiry_count;
   database.parts_deadline_count -= table.parts_deadline_count;
   keyspace_->undo_.KeepFlushed(db, partition, &table);
+}
+
+void KeyspacePartitions::Swap(DbIndex a, DbIndex b, PartitionId partition) {
+  if (a == b || KeyCount(a, partition) + KeyCount(b, partition) == 0) return;
+  for (const DbIndex db : {a, b}) {
+    keyspace_->snapshot_.ShowAll(&keyspace_->GetOrMake(db).tables[partition.value()]);
+  }
+  PartitionData data = TakePartition(partition);
+  for (auto& [db, table] : data) {
+    if (db == a || db == b) db = db == a ? b : a;
+  }
+  PutPartition(partition, std::move(data));
+  if (keyspace_->undo_log_ != nullptr) keyspace_->undo_log_->AddSwap(a, b, partition);
 }
 
 void KeyspacePartitions::Reserve(DbIndex db, PartitionId partition, size_t key_count) {

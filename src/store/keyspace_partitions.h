@@ -19,6 +19,7 @@ class KeyspacePartitions {
   void PutPartition(PartitionId partition, PartitionData data);
   void DropPartition(PartitionData data);         // its memory goes in slices, from Reclaim
   void Flush(DbIndex db, PartitionId partition);  // only while there is an UndoLog
+  void Swap(DbIndex a, DbIndex b, PartitionId partition);
   size_t KeyCount(DbIndex db, PartitionId partition) const;
   // Flushes of whole databases so far: each may be the end of a table that TableOf has returned.
   uint64_t flush_count() const { return flush_count_; }

@@ -30,12 +30,7 @@ UndoLog* KeyspaceUndo::BeforePatch(DbIndex db, PartitionId partition, Entry* ent
 }
 
 void KeyspaceUndo::KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table) {
-  if (table->owed_to != nullptr) {
-    table->ForEach([&](Entry* entry) {
-      if (entry->mark() != table->mark) keyspace_->snapshot_.Show(*table, entry);
-    });
-    table->owed_to = nullptr;
-  }
+  keyspace_->snapshot_.ShowAll(table);
   if (table->empty()) return;
   keyspace_->undo_log_->AddTable(
       db, partition, std::exchange(*table, PartitionTable(keyspace_->options_->hash_seed)));
@@ -52,6 +47,8 @@ void KeyspaceUndo::KeepFlushed(DbIndex db, std::unique_ptr<Database> database) {
 }
 
 void KeyspaceUndo::UndoOne(UndoImage& image) {
+  if (image.kind == UndoImage::Kind::kSwap)
+    return keyspace_->partitions_.Swap(image.db, image.other_db, image.partition);
   if (image.kind == UndoImage::Kind::kTable) {
     // What came into being after the flush has images of its own, which were behind this one.
     // Its bytes still count where it was flushed.

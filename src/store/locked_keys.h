@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,12 @@ class KeyLocks {
     std::erase(locks_, keys);
     keys_are_locked_ = borrowed_locks_ || !locks_.empty();
   }
+  // A pinned key neither expires nor is evicted either. Who may change it is not the keyspace's
+  // affair: a transaction of a cluster has it (node/txn/lock_table.h). Pins are counted.
+  void Pin(uint64_t hash) { ++pins_[hash]; }
+  void Unpin(uint64_t hash) {
+    if (--pins_.at(hash) == 0) pins_.erase(hash);
+  }
   bool locks_keys() const { return !locks_.empty(); }
   // Whether this shard, or one that its thread has borrowed, locks keys.
   bool keys_are_locked() const { return keys_are_locked_; }
@@ -55,18 +62,20 @@ class KeyLocks {
     keys_are_locked_ = any || !locks_.empty();
   }
   bool IsLocked(uint64_t hash) const {
-    if (locks_.empty()) [[likely]]
+    if (locks_.empty() && pins_.empty()) [[likely]]
       return false;
-    return std::any_of(locks_.begin(), locks_.end(),
+    return pins_.contains(hash) ||
+           std::any_of(locks_.begin(), locks_.end(),
                        [hash](const LockedKeys* keys) { return keys->Has(hash); });
   }
   bool IsLocked(const Entry& entry) const {
-    return !locks_.empty() && IsLocked(HashBytes(entry.key(), *hash_seed_));
+    return (!locks_.empty() || !pins_.empty()) && IsLocked(HashBytes(entry.key(), *hash_seed_));
   }
 
  private:
   const uint64_t* hash_seed_;
   std::vector<const LockedKeys*> locks_;
+  std::unordered_map<uint64_t, uint32_t> pins_;
   bool borrowed_locks_ = false;
   bool keys_are_locked_ = false;
 };

@@ -14,10 +14,11 @@ void SnapshotWalk::Begin(SnapshotVisitor* visitor) {
   walk_ = {.under_way = true, .visitor = visitor, .databases = {}, .partition = 0, .hash = 0};
   keyspace_->NoteWhoIsShownWrites();
   // The walk takes the last first: databases in ascending order.
-  for (size_t i = keyspace_->databases_.size(); i-- > 0;) {
-    Database* const database = keyspace_->databases_[i].get();
+  for (size_t i = keyspace_->databases_.size() + 1; i-- > 0;) {
+    const DbIndex db =
+        i < keyspace_->databases_.size() ? DbIndex(static_cast<uint32_t>(i)) : kSystemDb;
+    Database* const database = keyspace_->Get(db);
     if (database == nullptr) continue;
-    const DbIndex db(static_cast<uint32_t>(i));
     walk_.databases.emplace_back(db, database);
     for (PartitionTable& table : database->tables) {
       TORC_CHECK(table.owed_to == nullptr, "twins begin their snapshots together");
@@ -33,6 +34,14 @@ void SnapshotWalk::Show(const PartitionTable& table, Entry* entry) {
   SnapshotVisitor* const visitor = table.owed_to->snapshot_.walk_.visitor;
   if (visitor != nullptr) visitor->Visit(table.snapshot_db, *entry);
   entry->set_mark(table.mark);
+}
+
+void SnapshotWalk::ShowAll(PartitionTable* table) {
+  if (table->owed_to == nullptr) return;
+  table->ForEach([&](Entry* entry) {
+    if (entry->mark() != table->mark) Show(*table, entry);
+  });
+  table->owed_to = nullptr;
 }
 
 // The table at the walk's place, wherever it is now; null if the snapshot lacks nothing of it.

@@ -49,6 +49,8 @@ class SnapshotWalk {
   // For Keyspace and its other parts.
   // Shows an entry of a table that is owed to some snapshot, of this keyspace or of its twin.
   static void Show(const PartitionTable& table, Entry* entry);
+  // All that it lacks of a table which is about to leave its database.
+  static void ShowAll(PartitionTable* table);
   // Whether a database that is flushed must be kept because the snapshot has not passed it.
   bool Needs(const Database* database) const;
   // A table that is owed has become the only one of `database`: the walk comes there last.

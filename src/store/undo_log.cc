@@ -62,7 +62,7 @@ std::vector<UndoImage> UndoLog::TakeAll() {
 
 std::vector<UndoImage> UndoLog::TakeOf(DbIndex db, std::string_view key, Rest rest) {
   const auto belongs = [&](const UndoImage& image) {
-    return image.kind != UndoImage::Kind::kTable && image.db == db && image.key_text() == key;
+    return !image.is_of_table() && image.db == db && image.key_text() == key;
   };
   const auto first = std::stable_partition(images_.begin(), images_.end(),
                                            [&](const UndoImage& image) { return !belongs(image); });

@@ -39,16 +39,18 @@ struct UndoPatch {
 
 // One key, or all of one table, as it was.
 struct UndoImage {
-  enum class Kind : uint8_t { kEntry, kAbsent, kTable, kExpiry, kBytes };
+  enum class Kind : uint8_t { kEntry, kAbsent, kTable, kExpiry, kBytes, kSwap };
   Kind kind = Kind::kAbsent;
   DbIndex db{};
   PartitionId partition{};
-  Entry* entry = nullptr;                   // kEntry: owned; Keyspace::Forget frees it
-  const Entry* original = nullptr;          // kEntry: where it was
-  std::string key{};                        // kAbsent, kExpiry, kBytes
+  DbIndex other_db{};               // kSwap: the partition's tables in the two were exchanged
+  Entry* entry = nullptr;           // kEntry: owned; Keyspace::Forget frees it
+  const Entry* original = nullptr;  // kEntry: where it was
+  std::string key{};                // kAbsent, kExpiry, kBytes
   std::unique_ptr<PartitionTable> table{};  // kTable: it was emptied by a flush
   std::unique_ptr<UndoPatch> patch{};       // kExpiry, kBytes
 
+  bool is_of_table() const { return kind == Kind::kTable || kind == Kind::kSwap; }
   std::string_view key_text() const { return entry != nullptr ? entry->key() : key; }
 };
 
@@ -59,6 +61,10 @@ class UndoLog {
   // `entry` has just come into being.
   void AddAbsent(DbIndex db, PartitionId partition, std::string_view key, const Entry* entry);
   void AddTable(DbIndex db, PartitionId partition, PartitionTable table);
+  void AddSwap(DbIndex db, DbIndex other_db, PartitionId partition) {
+    images_.push_back(
+        {.kind = UndoImage::Kind::kSwap, .db = db, .partition = partition, .other_db = other_db});
+  }
   // Returns the patch, to be filled in before the unit ends. It does not cover the entry.
   UndoPatch* AddPatch(UndoImage::Kind kind, DbIndex db, PartitionId partition,
                       std::string_view key);

@@ -10,12 +10,20 @@
 #include "command/cluster/available_policy.h"
 #include "node/driver/messages.h"
 #include "node/transfer/snapshot_transfer.h"
+#include "node/txn/txn_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size_bytes);
   if (const auto words = DecodeCopyWords(bytes)) {
     TORC_CHECK(DecodeCopyWords(EncodeCopyWords(*words)) == words, "words about copies come back");
+  }
+  if (const auto message = DecodeTxnMessage(bytes)) {
+    TORC_CHECK(DecodeTxnMessage(EncodeTxnMessage(*message)) == message,
+               "a transaction's message comes back");
+  }
+  if (const auto record = DecodeTxnRecord(bytes)) {
+    TORC_CHECK(DecodeTxnRecord(EncodeTxnRecord(*record)) == record, "its record comes back");
   }
   if (const auto holds = DecodeHold(bytes)) {
     TORC_CHECK(DecodeHold(EncodeHold(*holds)) == holds, "a hold comes back");

@@ -12,7 +12,7 @@ build_packages=(
 # To check it as well: tests, the peer they compare with, format and lint.
 check_packages=(
   "${build_packages[@]}"
-  git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools
+  git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools haproxy
   python3-redis python3-rq python3-django-redis php-cli php-redis php-predis php-symfony-cache
   php-illuminate-redis php-illuminate-cache php-illuminate-queue prometheus-redis-exporter prometheus
   clang-format-14 clang-tidy-14 clang-16 libclang-rt-16-dev llvm-16 mold flake8 mypy shellcheck

@@ -5,6 +5,9 @@
 namespace torc::cluster {
 namespace {
 
+constexpr uint8_t kRests = 1;
+constexpr uint8_t kKnowsTransactions = 2;
+
 std::string NodeMetadataName(NodeId id) {
   return std::string(NodeMetadata::kPrefix) + std::to_string(id.value());
 }
@@ -15,15 +18,22 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   TopologyCommand command{.kind = TopologyCommand::Kind::kSetPolicy, .name = NodeMetadataName(id)};
   ByteWriter writer(&command.bytes);
   writer.U32(node_metadata.memory_mb);
-  writer.U8(node_metadata.rests ? 1 : 0);
+  writer.U8((node_metadata.rests ? kRests : 0) |
+            (node_metadata.lacks_transactions ? 0 : kKnowsTransactions));
   writer.Blob(node_metadata.hostname);
   writer.Blob(node_metadata.client_ipv4);
   writer.Blob(node_metadata.client_ipv6);
   writer.U16(node_metadata.client_port);
   writer.U16(node_metadata.client_tls_port);
-  if (node_metadata.replica_port == 0 && node_metadata.replica_tls_port == 0) return command;
+  const bool is_standalone =
+      node_metadata.standalone_port != 0 || node_metadata.standalone_tls_port != 0;
+  if (node_metadata.replica_port == 0 && node_metadata.replica_tls_port == 0 && !is_standalone)
+    return command;
   writer.U16(node_metadata.replica_port);
   writer.U16(node_metadata.replica_tls_port);
+  if (!is_standalone) return command;
+  writer.U16(node_metadata.standalone_port);
+  writer.U16(node_metadata.standalone_tls_port);
   return command;
 }
 
@@ -31,7 +41,9 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   ByteReader reader(bytes);
   NodeMetadata node_metadata;
   node_metadata.memory_mb = reader.U32();
-  node_metadata.rests = (reader.U8() & 1) != 0;
+  const uint8_t flags = reader.U8();
+  node_metadata.rests = (flags & kRests) != 0;
+  node_metadata.lacks_transactions = (flags & kKnowsTransactions) == 0;
   node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);
@@ -44,6 +56,8 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
     node_metadata.replica_port = replica_port;
     node_metadata.replica_tls_port = replica_tls_port;
   }
+  node_metadata.standalone_port = reader.U16();
+  node_metadata.standalone_tls_port = reader.U16();
   return node_metadata;
 }
 

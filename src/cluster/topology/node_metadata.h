@@ -27,6 +27,9 @@ struct NodeMetadata {
   // Where clients know it as a replica; 0: nowhere.
   uint16_t replica_port = 0;
   uint16_t replica_tls_port = 0;
+  uint16_t standalone_port = 0;
+  uint16_t standalone_tls_port = 0;
+  bool lacks_transactions = false;  // it was written by a release from before standalone-port
   bool operator==(const NodeMetadata&) const = default;
 };
 

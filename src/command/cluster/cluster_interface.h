@@ -57,6 +57,10 @@ struct ClusterNodeView {
   // Where clients know it as a replica; 0: nowhere.
   uint16_t replica_port = 0;
   uint16_t replica_tls_port = 0;
+  uint64_t id = 0;
+  uint16_t standalone_port = 0;
+  uint16_t standalone_tls_port = 0;
+  bool lacks_transactions = false;  // it runs a release from before standalone-port
   bool operator==(const ClusterNodeView&) const = default;
 };
 
@@ -85,6 +89,8 @@ struct ClusterMap {
   int copies = 1;
   EndpointType endpoint_type = EndpointType::kIp;
   std::vector<ClusterNodeView> nodes;
+  uint64_t own_id = 0;
+  bool lacks_transactions = false;  // some member does
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
   // By partition, places in `nodes`: who leads it, and who else should have a copy.
@@ -221,6 +227,19 @@ class ClusterInterface {
   // One that tells each node the same finds it done, which is no error then.
   virtual bool HasJustFollowed(ClusterText kind, std::string_view name) const = 0;
   virtual ClusterSession& SessionOf(Session& session) = 0;
+  // --- For clients of standalone-port
+  // Begins a call whose route is kCoordinated. The reply comes by the session's outbox.
+  virtual void Coordinate(Session& /*session*/, const Command& /*command*/, Argv /*argv*/) {}
+  // The session of such a call ends.
+  virtual void Abandon(Session& /*session*/) {}
+  // Ends its wait for keys: with this error, or as by its timeout. With the session's shard.
+  virtual void Unblock(const Session& /*session*/, std::string_view /*error*/) {}
+  // Whether a transaction has locked a key that the call needs. With the shards of its keys.
+  virtual bool IsLocked(const Command& /*command*/, Argv /*argv*/) { return false; }
+  // A keyspace event of the unit under way, for subscribers on the standalone ports of other nodes.
+  virtual void Announce(std::string_view /*channel*/, std::string_view /*message*/) {}
+  // The keys of an invalidation, in RESP, for a client that another node may have.
+  virtual void Redirect(ClientId /*target*/, std::string_view /*keys*/) {}
   virtual void Ask(AdminRequest admin_request) = 0;
   // Who says that it is another node, to run what its clients want, has to answer this with the
   // cluster's secret, on the same connection.

@@ -8,7 +8,10 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -37,6 +40,28 @@ struct RemoteFlush {
   std::atomic<bool> is_done = false;
 };
 
+// The ids of clients of standalone-port are the cluster's: this bit, a number that the process has
+// drawn, and a counter. They stay below 2^53, for clients that keep numbers in a double.
+inline constexpr uint64_t kStandaloneClientBit = uint64_t{1} << 52;
+inline uint64_t FirstStandaloneClient(uint64_t random) {
+  return kStandaloneClientBit | (random >> 45) << 32;
+}
+
+// Whether the second is the id of such a client of another process than the first.
+inline bool IsClientOfAnotherNode(ClientId own, ClientId other) {
+  return (own.value() & other.value() & kStandaloneClientBit) != 0 &&
+         own.value() >> 32 != other.value() >> 32;
+}
+
+// The keys that a client of standalone-port watches, at their leaders. The coordinator of its shard
+// shares them, and ends the watches once the client has let go.
+struct RemoteWatches {
+  uint64_t number = 0;
+  std::set<std::pair<DbIndex, std::string>> keys{};
+};
+
+class ScriptCalls;
+
 struct ClusterSession {
   // Those since the last WAIT, or WAITAOF.
   struct Writes {
@@ -60,6 +85,13 @@ struct ClusterSession {
   std::vector<bool> flushed;
   // A command that was blocked when its slot moved. It runs again before the client's next one.
   std::vector<std::string> again;
+
+  // --- Of a client of standalone-port (node/txn/)
+  uint64_t coordinated = 0;  // names the command that it waits for; 0: none
+  bool is_blocked = false;   // that command waits for keys
+  std::shared_ptr<RemoteWatches> watches;
+  std::string_view known_reply;         // while such a command is concluded
+  ScriptCalls* script_calls = nullptr;  // of the session that stands in for it while a script runs
 };
 
 }  // namespace torc

@@ -49,7 +49,7 @@ std::string ClientFlagLetters(const Session& session, const Transport& transport
   if (session.monitor) letters += 'O';
   if (session.subscriptions != nullptr) letters += 'P';
   if (session.transaction != nullptr) letters += 'x';
-  if (session.blocked != nullptr) letters += 'b';
+  if (IsBlocked(session)) letters += 'b';
   if (session.tracking != nullptr) {
     letters += 't';
     if (session.tracking->redirect_broken) letters += 'R';

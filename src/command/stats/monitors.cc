@@ -19,7 +19,13 @@ void Monitors::Feed(int64_t unix_time_us, DbIndex db, std::string_view source, A
     line.append(" \"").append(redacted ? "(redacted)" : Escaped(argv[i])).append("\"");
   }
   line += "\r\n";
+  if (has_relay()) relay_(line);
+  Show(line, Audience::kAll);
+}
+
+void Monitors::Show(std::string_view line, Audience audience) {
   for (Session* session : sessions_) {
+    if (audience == Audience::kStandalone && !session->standalone) continue;
     // Behind the reply to its QUIT a client gets nothing more.
     if (session->reply_mode != ReplyMode::kOn || session->close_after_reply) continue;
     outbox_->Send(*session, line);

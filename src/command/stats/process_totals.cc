@@ -5,8 +5,6 @@
 #include <unordered_set>
 #include <utility>
 
-#include "command/pubsub.h"
-
 namespace torc {
 
 CommandFigures TotalFigures(const Services& services, const Command& command) {
@@ -67,8 +65,8 @@ void OnFirstShard(const Services& services, std::function<void()> work) {
 }
 
 size_t PublishToAll(const Services& services, ChannelKind kind, std::string_view channel,
-                    std::string_view message) {
-  size_t receivers = services.pubsub->Publish(kind, channel, message);
+                    std::string_view message, Audience audience) {
+  size_t receivers = services.pubsub->Publish(kind, channel, message, audience);
   if (services.router == nullptr) [[likely]]
     return receivers;
   for (size_t i = 0; i < services.process->shards.size(); ++i) {
@@ -78,8 +76,9 @@ size_t PublishToAll(const Services& services, ChannelKind kind, std::string_view
     receivers += count;
     if (count == 0) continue;
     // Also with the process to itself: what others have published before may still be on its way.
-    services.router->Notify(i, [pubsub = shard.pubsub, kind, to = std::string(channel),
-                                text = std::string(message)] { pubsub->Publish(kind, to, text); });
+    services.router->Notify(
+        i, [pubsub = shard.pubsub, kind, audience, to = std::string(channel),
+            text = std::string(message)] { pubsub->Publish(kind, to, text, audience); });
   }
   return receivers;
 }

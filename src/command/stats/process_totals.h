@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "command/pubsub.h"
 #include "command/services.h"
 #include "command/stats/command_stats.h"
 #include "command/subscriptions.h"
@@ -35,6 +36,6 @@ void OnFirstShard(const Services& services, std::function<void()> work);
 // Sends a message to its subscribers on all shards; returns how many there are. To be called from
 // any shard, at any time: what concerns another shard's sessions is delivered there, soon.
 size_t PublishToAll(const Services& services, ChannelKind kind, std::string_view channel,
-                    std::string_view message);
+                    std::string_view message, Audience audience = Audience::kAll);
 
 }  // namespace torc

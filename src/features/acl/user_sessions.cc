@@ -33,7 +33,7 @@ void DisconnectSessions(CommandContext& context, const std::function<bool(const 
     if (!fits(session)) return;
     session.user = nobody;
     session.authenticated = false;
-    if (&session == &context.session) {
+    if (session.id == context.session.id) {
       session.close_after_reply = true;
     } else {
       others.push_back(session.id);

@@ -29,6 +29,10 @@ void ConfigGet(CommandContext& context, ArgCursor args) {
   context.reply.Map(values.size());
   for (const ConfigValue& value : values) {
     context.reply.Bulk(value.name);
+    if (context.session.standalone && EqualsIgnoreCase(value.name, "databases")) {
+      context.reply.BulkInteger(DatabasesOfNode(*context.services.process->options));
+      continue;
+    }
     // ACL commands, `user` lines and aclfile override it.
     const AclUsers& users = context.services.process->access->users;
     const bool is_void =

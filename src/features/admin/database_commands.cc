@@ -114,7 +114,7 @@ void Swapdb(CommandContext& context, ArgCursor args) {
     return context.reply.Error("ERR SWAPDB is not allowed in cluster mode");
   }
   // Both must be numbers before either's range matters.
-  const int64_t count = context.services.process->options->databases;
+  const int64_t count = DatabasesOf(context.session, *context.services.process->options);
   ArgCursor again = args;
   constexpr int64_t kIntMin = std::numeric_limits<int32_t>::min();
   constexpr int64_t kIntMax = std::numeric_limits<int32_t>::max();

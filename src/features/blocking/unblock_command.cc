@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/dispatcher.h"
 #include "features/blocking/blocking_commands.h"
@@ -23,8 +24,13 @@ void ClientUnblock(CommandContext& context, ArgCursor args) {
   ClientDirectory* clients = context.services.clients;
   Session* target =
       clients == nullptr ? nullptr : clients->SessionOf(ClientId(static_cast<uint64_t>(id)));
-  const bool waits = target != nullptr && target->blocked != nullptr;
-  if (waits) context.services.dispatcher->EndWait(*target, error);
+  const bool waits = target != nullptr && IsBlocked(*target) &&
+                     (target->standalone || !context.session.standalone);
+  if (waits && IsCoordinated(*target)) {
+    context.services.cluster->Unblock(*target, error);
+  } else if (waits) {
+    context.services.dispatcher->EndWait(*target, error);
+  }
   context.reply.Integer(waits ? 1 : 0);
 }
 

@@ -27,7 +27,9 @@ void RunClusterCommand(CommandContext& context, ArgCursor args) {
 
 // READONLY, READWRITE: whether the connection may read copies. ASKING: nothing moves by ASK here.
 void SetConnectionMode(CommandContext& context, ArgCursor args) {
-  if (context.services.cluster == nullptr) return context.reply.Error(errors::kClusterDisabled);
+  if (context.services.cluster == nullptr || context.session.standalone) {
+    return context.reply.Error(errors::kClusterDisabled);
+  }
   if (!args.Done(context.reply)) return;
   if (context.command.spec.name == "readonly") context.session.reads = {ReadCopies::kOne};
   if (context.command.spec.name == "readwrite") context.session.reads = {};

@@ -27,8 +27,8 @@ void Admit(CommandContext& context, std::string_view answer) {
 void ServeFor(CommandContext& context, ArgCursor args) {
   Session& session = context.session;
   const std::string_view name = args.Next();
-  const int64_t db =
-      args.IntegerIn(0, context.services.process->options->databases - 1, "ERR no such database");
+  const int64_t db = args.IntegerIn(0, DatabasesOfNode(*context.services.process->options) - 1,
+                                    "ERR no such database");
   const int64_t protocol = args.IntegerIn(2, 3, "ERR no such protocol");
   const int64_t write_copies =
       args.IntegerIn(0, static_cast<int64_t>(WriteCopies::kAll), "ERR no such write-copies");

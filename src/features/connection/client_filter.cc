@@ -147,6 +147,8 @@ bool ClientFilter::FitsSocket(const Session& session, UnixMs now,
 
 bool ClientFilter::Fits(const CommandContext& context, const Session& session,
                         const ClientSocket& socket) const {
+  // The others are the node's own, and their ids are not the cluster's.
+  if (context.session.standalone && !session.standalone) return false;
   const UnixMs now = context.time_of_day();
   const auto is = [](const std::string& own) {
     return [&own](std::string_view text) { return own == text; };

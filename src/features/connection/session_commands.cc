@@ -102,7 +102,7 @@ void Hello(CommandContext& context, ArgCursor args) {
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(session.id.value()));
   reply.Bulk("mode");
-  reply.Bulk(context.services.cluster == nullptr ? "standalone" : "cluster");
+  reply.Bulk(context.services.cluster == nullptr || session.standalone ? "standalone" : "cluster");
   reply.Bulk("role");
   reply.Bulk(follows ? "replica" : "master");
   reply.Bulk("modules");
@@ -188,9 +188,9 @@ void Select(CommandContext& context, ArgCursor args) {
                     index > std::numeric_limits<int32_t>::max())) {
     args.Fail("ERR value is out of range, value must between -2147483648 and 2147483647");
   }
-  if (args.ok() && (index < 0 || index >= context.services.process->options->databases)) {
-    const bool has_one =
-        context.services.cluster != nullptr && context.services.process->options->databases == 1;
+  const int64_t count = DatabasesOf(context.session, *context.services.process->options);
+  if (args.ok() && (index < 0 || index >= count)) {
+    const bool has_one = context.services.cluster != nullptr && count == 1;
     args.Fail(has_one ? "ERR SELECT is not allowed in cluster mode" : errors::kDbIndexOutOfRange);
   }
   if (!args.Done(context.reply)) return;

@@ -108,7 +108,7 @@ constexpr CommandSpec kRenamenx = {.name = "renamenx",
 
 // The database an argument names, or a replied error.
 std::optional<DbIndex> DbFrom(CommandContext& context, int64_t number) {
-  if (number >= 0 && number < context.services.process->options->databases) {
+  if (number >= 0 && number < DatabasesOf(context.session, *context.services.process->options)) {
     return DbIndex(static_cast<uint32_t>(number));
   }
   context.reply.Error(errors::kDbIndexOutOfRange);
@@ -167,8 +167,8 @@ CopyOptions ParseCopyOptions(ArgCursor& args, DbIndex db, int64_t databases) {
 void Copy(CommandContext& context, ArgCursor args) {
   const Place from{context.session.db, context.Key(args.Key())};
   const KeyRef to_key = context.Key(args.Key());
-  const CopyOptions options =
-      ParseCopyOptions(args, from.db, context.services.process->options->databases);
+  const CopyOptions options = ParseCopyOptions(
+      args, from.db, DatabasesOf(context.session, *context.services.process->options));
   if (!args.Done(context.reply)) return;
   const auto db = DbFrom(context, options.db);
   if (!db) return;

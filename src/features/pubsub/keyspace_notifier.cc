@@ -1,6 +1,7 @@
 #include "features/pubsub/keyspace_notifier.h"
 
 #include "base/text.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/stats/process_totals.h"
 
 namespace torc {
@@ -98,6 +99,7 @@ void KeyspaceNotifier::Follow() {
 
 void KeyspaceNotifier::Publish(const std::string& channel, std::string_view message) const {
   PublishToAll(*services_, ChannelKind::kChannel, channel, message);
+  if (services_->cluster != nullptr) services_->cluster->Announce(channel, message);
 }
 
 void KeyspaceNotifier::OnEffect(const Effect& effect) {

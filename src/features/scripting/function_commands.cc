@@ -81,11 +81,18 @@ bool MayShare(CommandContext& context, size_t bytes) {
   return refusal.empty();
 }
 
+// Only a cluster client repeats the command on every node.
+bool HasJustFollowed(const CommandContext& context, std::string_view name) {
+  const ClusterInterface* const cluster = context.services.cluster;
+  return cluster != nullptr && !context.session.standalone &&
+         cluster->HasJustFollowed(ClusterText::kLibrary, name);
+}
+
 // The name of the library with this code, if another node's client has just loaded it.
 std::string JustLoaded(const CommandContext& context, std::string_view code) {
   for (const auto& [name, library] : Libraries(context).libraries()) {
     if (library.code != code) continue;
-    return context.services.cluster->HasJustFollowed(ClusterText::kLibrary, name) ? name : "";
+    return HasJustFollowed(context, name) ? name : "";
   }
   return {};
 }
@@ -144,10 +151,7 @@ void Delete(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
   const Codes before = CodesOf(context);
   if (!Libraries(context).Delete(name)) {
-    const ClusterInterface* const cluster = context.services.cluster;
-    if (cluster != nullptr && cluster->HasJustFollowed(ClusterText::kLibrary, name)) {
-      return context.reply.Ok();
-    }
+    if (HasJustFollowed(context, name)) return context.reply.Ok();
     return context.reply.Error("ERR Library not found");
   }
   context.ChangedSilently();

@@ -15,6 +15,7 @@ constexpr uint64_t kIncrement = 0xB;
 constexpr uint64_t kMask = (uint64_t{1} << 48) - 1;
 constexpr uint64_t kSeedTail = 0x330E;
 constexpr uint64_t kFirstState = 0x1234ABCD0000 | kSeedTail;
+constexpr const char* kRandomStateName = "torc.random";  // in the registry
 
 // The state is a number in upvalue 1, a table of one element that both functions share.
 uint64_t ReadState(lua_State* lua) {
@@ -70,10 +71,19 @@ int RandomSeed(lua_State* lua) {
 
 }  // namespace
 
+void SeedMathRandom(lua_State* lua, uint32_t seed) {
+  lua_getfield(lua, LUA_REGISTRYINDEX, kRandomStateName);
+  lua_pushnumber(lua, static_cast<lua_Number>(uint64_t{seed} << 16 | kSeedTail));
+  lua_rawseti(lua, -2, 1);
+  lua_pop(lua, 1);
+}
+
 void GuardMathLibrary(lua_State* lua) {
   lua_createtable(lua, 1, 0);
   lua_pushnumber(lua, static_cast<lua_Number>(kFirstState));
   lua_rawseti(lua, -2, 1);
+  lua_pushvalue(lua, -1);
+  lua_setfield(lua, LUA_REGISTRYINDEX, kRandomStateName);
   lua_pushliteral(lua, "random");
   lua_pushvalue(lua, -2);
   lua_pushcclosure(lua, Random, 1);

@@ -80,6 +80,11 @@ int CallCommand(lua_State* lua, OnError on_error) {
                   false);
   }
   const std::string_view refusal = run->Execute();
+  if (run->is_killed()) {
+    // Whoever catches this is interrupted at its next instruction.
+    lua_sethook(lua, ScriptRun::OnInstructions, LUA_MASKCOUNT, 1);
+    return Refuse(lua, "ERR The script was stopped", OnError::kRaise, true);
+  }
   if (!refusal.empty()) {
     CommandStats* const stats = run->context().services.stats;
     if (stats != nullptr) stats->CountError(refusal);
@@ -151,6 +156,8 @@ int WriteLog(lua_State* lua) {
         level < static_cast<int>(LogLevel::kWarning) + 1)) {
     return PushErrorTable(lua, "ERR Invalid debug level.");
   }
+  const ScriptRun* const run = LuaVm::Of(lua).run;
+  if (run != nullptr && run->remote() != nullptr && run->remote()->is_repeated()) return 0;
   std::string text;
   for (int i = 2; i <= count; ++i) {
     if (lua_isstring(lua, i) == 0) continue;

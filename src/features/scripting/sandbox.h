@@ -9,6 +9,7 @@
 // table.insert) know such tables (lua_guards.cc). Globals are one of them.
 
 #include <cstddef>
+#include <cstdint>
 
 struct lua_State;
 
@@ -50,5 +51,7 @@ void GuardStringLibrary(lua_State* lua);
 void GuardTableLibrary(lua_State* lua);
 void GuardCoroutineLibrary(lua_State* lua);
 void GuardMathLibrary(lua_State* lua);
+// As math.randomseed does.
+void SeedMathRandom(lua_State* lua, uint32_t seed);
 
 }  // namespace torc

@@ -49,6 +49,8 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
     : scripting_(scripting),
       context_(context),
       session_(session),
+      remote_(context->session.cluster == nullptr ? nullptr
+                                                  : context->session.cluster->script_calls),
       identity_(identity),
       keys_(keys),
       began_ns_(context->services.dispatcher->command_began_ns()),
@@ -60,6 +62,7 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
   session_->authenticated = true;
   session_->internal = caller.internal;
   session_->no_touch = caller.no_touch;
+  session_->standalone = caller.standalone;
   session_->user = caller.user;
   session_->name = caller.name;
   session_->script_caller = &caller;
@@ -73,6 +76,11 @@ ScriptRun::~ScriptRun() {
   session_->field_sets.reset();
   session_->replies.Consume(session_->replies.bytes().size());
   if (slow_) context_->services.process->gate.busy = {};
+}
+
+// Once it has written it may go on: half of a script is worse than a little too much memory.
+bool ScriptRun::may_grow() const {
+  return wrote_ || session_->internal || (identity_.flags & kScriptAllowOom) != 0;
 }
 
 bool ScriptRun::KeysAreDeclared(const Command& command) const {
@@ -110,15 +118,14 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
     if (!session_->internal && !gate.log_failure.empty()) return gate.log_failure;
     if (!session_->internal && !gate.replication_refusal.empty()) return gate.replication_refusal;
   }
-  // Once it has written it may go on: half of a script is worse than a little too much memory.
-  const bool may_grow = wrote_ || session_->internal || (identity_.flags & kScriptAllowOom) != 0;
-  if (memory_full_ && command.Has(kDenyOom) && !may_grow) return errors::kOom;
+  if (memory_full_ && command.Has(kDenyOom) && !may_grow()) return errors::kOom;
   if ((identity_.flags & kScriptOnlyDeclaredKeys) != 0 && !KeysAreDeclared(command)) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }
   ClusterInterface* const cluster = context_->services.cluster;
-  return cluster == nullptr ? std::string_view()
-                            : cluster->RefusalInScript(session_->db, command, argv_);
+  return cluster == nullptr || remote_ != nullptr
+             ? std::string_view()
+             : cluster->RefusalInScript(session_->db, command, argv_);
 }
 
 std::string_view ScriptRun::Execute() {
@@ -135,7 +142,11 @@ std::string_view ScriptRun::Execute() {
   } else {
     refusal = RefusalOf(*command);
   }
-  if (command != nullptr && refusal.empty()) {
+  if (command != nullptr && refusal.empty() && remote_ != nullptr) {
+    killed_ = remote_->Call(*context_, *session_, *command, argv_, may_grow()) ==
+              ScriptCalls::Answer::kStop;
+    wrote_ |= command->Has(kWrite);
+  } else if (command != nullptr && refusal.empty()) {
     wrote_ |= command->Has(kWrite);
     context_->services.dispatcher->RunForScript(*context_, *session_, *command, argv_);
   } else if (command != nullptr && context_->services.stats != nullptr) {
@@ -173,6 +184,7 @@ void ScriptRun::BecomeSlow(int64_t now_ns) {
 
 const char* ScriptRun::Look() {
   if (killed_) return kKilledText;
+  if (remote_ != nullptr) return remote_->MustStop() ? kKilledText : nullptr;
   const Services& services = context_->services;
   const int64_t limit_ms = scripting_->options().busy_reply_threshold_ms;
   if (!slow_) {

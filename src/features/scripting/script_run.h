@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "command/cluster/script_calls.h"
 #include "command/context.h"
 #include "features/scripting/script_flags.h"
 
@@ -59,7 +60,10 @@ class ScriptRun {
   Session& session() { return *session_; }
   CommandContext& context() { return *context_; }
   const ScriptIdentity& identity() const { return identity_; }
+  // Null unless its calls go to the nodes of a cluster.
+  ScriptCalls* remote() const { return remote_; }
   // --- Stopping it
+  bool is_killed() const { return killed_; }
   enum class KillAnswer : uint8_t { kKilled, kHasWritten };
   KillAnswer Kill();
   int64_t duration_ms() const;
@@ -70,12 +74,14 @@ class ScriptRun {
 
  private:
   std::string_view RefusalOf(const Command& command);
+  bool may_grow() const;
   bool KeysAreDeclared(const Command& command) const;
   void BecomeSlow(int64_t now_ns);
 
   Scripting* scripting_;
   CommandContext* context_;
   Session* session_;
+  ScriptCalls* remote_;
   ScriptIdentity identity_;
   Argv keys_;
   Arguments argv_;

@@ -6,6 +6,7 @@
 #include "command/blocking.h"
 #include "features/scripting/lua_entry.h"
 #include "features/scripting/reply_conversion.h"
+#include "features/scripting/sandbox.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -132,6 +133,7 @@ void Scripting::Run(CommandContext& context, const Call& call) {
   context.services.feed->BeginUnit();
   {
     const LuaVm::Grace grace(vm);
+    if (run.remote() != nullptr) SeedMathRandom(lua, run.remote()->seed());
     lua_rawgeti(lua, LUA_REGISTRYINDEX, call.function);
     PushArguments(vm, call);
   }

@@ -50,7 +50,8 @@ std::optional<TrackingRequest> ParseTracking(CommandContext& context, ArgCursor 
       mode.redirect = ClientId(static_cast<uint64_t>(id));
       const bool there = context.services.clients != nullptr &&
                          context.services.clients->SessionOf(mode.redirect) != nullptr;
-      if (!there) args.Fail("ERR The client ID you want redirect to does not exist");
+      if (!there && !IsClientOfAnotherNode(context.session.id, mode.redirect))
+        args.Fail("ERR The client ID you want redirect to does not exist");
     } else if (args.Take("BCAST")) {
       mode.broadcast = true;
     } else if (args.Take("OPTIN")) {

@@ -62,7 +62,8 @@ int64_t NodeForwarder::NowNs() const {
 
 // --- Where a command goes
 
-bool NodeForwarder::MayForward(const Session& session, const Command& command) {
+bool NodeForwarder::MayForward(const Session& session, const Command& command) const {
+  if (!parts_.access.for_all_clients && !session.standalone) return false;
   const bool needs_session = command.Has(kOwnSession) && command.Has(kWrite);
   return session.forward_round == 0 && session.tracking == nullptr && !command.SpeaksByPushes() &&
          !needs_session;
@@ -216,7 +217,11 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
 
 Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv, Route route) {
   Connection& connection = *parts_.batch->current().connection;
+  if (!parts_.access.for_all_clients && !session.standalone) return route;
   if (connection.forwarded.blocks) return AwaitReplies(connection);
+  if (route.kind == Route::Kind::kCoordinated) {
+    return session.replies.awaited() > 0 ? AwaitReplies(connection) : route;
+  }
   const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
     return is_elsewhere ? Route() : route;  // queued here; EXEC is routed for all

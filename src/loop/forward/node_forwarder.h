@@ -37,7 +37,8 @@ class RemoteRequests;
 struct NodeAccess {
   const cluster::LinkProof* proof = nullptr;
   std::function<StatusOr<const TlsContext*>()> tls{};
-  bool encrypts = false;  // where a node has a port for that; else where it has no other
+  bool for_all_clients = false;  // cluster-forward; else only for those of standalone-port
+  bool encrypts = false;         // where a node has a port for that; else where it has no other
   std::atomic<uint64_t>* commands_forwarded = nullptr;
 };
 
@@ -78,7 +79,7 @@ class NodeForwarder final : public Forwarder {
 
   // Its clients' commands may go on to other nodes: not what another node has sent, nor what needs
   // more of the session than goes along.
-  static bool MayForward(const Session& session, const Command& command);
+  bool MayForward(const Session& session, const Command& command) const;
   Route RouteLocal(Connection& connection, const Command& command, Route route);
   Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
   Route RouteWatch(Connection& connection, Argv argv, Route route);

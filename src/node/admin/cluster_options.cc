@@ -187,6 +187,22 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
                  &options->tombstone_grace_s);
 }
 
+// A port, or +N for so much above another one: then nodes on one machine can share a file.
+void DeclareRelativePort(ConfigRegistry& config, std::string_view name, GivenPort* port) {
+  const auto set = [=](ConfigWords words, ConfigSource) {
+    const std::string_view text = words.empty() ? std::string_view() : words[0];
+    const std::optional<uint64_t> number = ParseUint64(text.substr(text.starts_with('+') ? 1 : 0));
+    if (!number || *number > UINT16_MAX) {
+      return Status::InvalidArgument(
+          "argument must be a port, 0 for none, or +N for N above the clients' port");
+    }
+    *port = {static_cast<uint16_t>(*number), text.starts_with('+')};
+    return Status::Ok();
+  };
+  const auto get = [=] { return (port->is_relative ? "+" : "") + std::to_string(port->number); };
+  config.Custom({.name = name, .immutable = true}, {.set = set, .get = get, .one_word = true});
+}
+
 }  // namespace
 
 StatusOr<NodeAddress> ParseNodeAddress(const std::string& text, int64_t usual_bus_port) {
@@ -263,6 +279,8 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
                  &options->port);
   config.Integer(immutable("cluster-replica-port"), &options->replica_port);
   config.Integer(immutable("cluster-replica-tls-port"), &options->replica_tls_port);
+  DeclareRelativePort(config, "standalone-port", &options->given_standalone_port);
+  DeclareRelativePort(config, "standalone-tls-port", &options->given_standalone_tls_port);
   config.Enum(immutable("cluster-durability"), kDurabilities, &options->durability);
   config.Text({.name = "cluster-secret", .immutable = true, .sensitive = true}, &options->secret);
   config.Text(immutable("cluster-announce-ip"), &options->announce_host, {}, CheckAnnouncedHost);

@@ -48,6 +48,14 @@ struct LiveOptions {
 };
 inline const LiveOptions kUsualLiveOptions;
 
+struct GivenPort {
+  uint16_t number = 0;
+  bool is_relative = false;
+  int64_t Above(int64_t base) const {
+    return is_relative ? (base == 0 ? 0 : base + number) : number;
+  }
+};
+
 struct ClusterOptions {
   LiveOptions live{};
   bool enabled = false;
@@ -63,6 +71,12 @@ struct ClusterOptions {
   // Further ports for clients, under which the node is shown as a replica; 0: none.
   uint16_t replica_port = 0;
   uint16_t replica_tls_port = 0;
+  // Further ports, on which the node is one server with all the data; 0: none.
+  uint16_t standalone_port = 0;
+  uint16_t standalone_tls_port = 0;
+  // The same as they were given, which may be relative to port and tls-port.
+  GivenPort given_standalone_port{};
+  GivenPort given_standalone_tls_port{};
   DurabilitySetting durability = DurabilitySetting::kOs;
   std::string secret{};
   std::string announce_host{};  // cluster-announce-ip

@@ -23,17 +23,6 @@ constexpr std::string_view kNotWritten =
     "MISCONF Available keys cannot be written down just now: see the log of the server";
 constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
 
-// Where MOVE and COPY put their last key; for all others `db`.
-DbIndex TargetDb(DbIndex db, const Command& command, Argv argv) {
-  std::string_view text;
-  if (command.full_name == "move") text = argv[2];
-  for (size_t i = 3; command.full_name == "copy" && i + 1 < argv.size(); ++i) {
-    if (EqualsIgnoreCase(argv[i], "DB")) text = argv[i + 1];
-  }
-  const std::optional<int64_t> index = ParseInt64(text);
-  return index && *index >= 0 && *index <= INT32_MAX ? DbIndex(static_cast<uint32_t>(*index)) : db;
-}
-
 // What read-copies says is for strong keys: here only a client asks for more than one copy.
 bool ReadsSeveral(const Session& session, const Command& command) {
   const ReadLevel& level = session.reads;

@@ -103,6 +103,7 @@ ClusterMap BuildClusterMap(const Node& node) {
   ClusterMap cluster_map;
   cluster_map.founded = node.founded();
   cluster_map.epoch = node.epoch().value();
+  cluster_map.own_id = node.id().value();
   Places places;
   for (NodeView& view : node.Nodes()) {
     view.address = AddressOrLast(node, view);
@@ -129,7 +130,13 @@ ClusterMap BuildClusterMap(const Node& node) {
                                  .client_port = node_metadata.client_port,
                                  .client_tls_port = node_metadata.client_tls_port,
                                  .replica_port = node_metadata.replica_port,
-                                 .replica_tls_port = node_metadata.replica_tls_port});
+                                 .replica_tls_port = node_metadata.replica_tls_port,
+                                 .id = view.id.value(),
+                                 .standalone_port = node_metadata.standalone_port,
+                                 .standalone_tls_port = node_metadata.standalone_tls_port,
+                                 .lacks_transactions = node_metadata.lacks_transactions});
+    cluster_map.lacks_transactions |=
+        node_metadata.lacks_transactions && cluster_map.nodes.back().status != "dead";
   }
   const PlacementTable* const placement = node.placement();
   if (placement == nullptr) return cluster_map;

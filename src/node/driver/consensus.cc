@@ -70,6 +70,7 @@ MonoUs Consensus::Turn() {
   available_.Turn();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
   mover_->Pump(now.mono);
+  txn_post_.Flush(now.mono);
   PostMessages(now.mono);
   // Behind the messages: when others hear who leads now, and send clients here, the shards know it.
   context_.bus->Flush();
@@ -168,6 +169,10 @@ bool Consensus::TakeMessages() {
       }
       if (message.kind == ToConsensus::Kind::kPublish) {
         ForwardPublished(message.payload);
+        continue;
+      }
+      if (message.kind == ToConsensus::Kind::kTxn) {
+        txn_post_.Take(&message);
         continue;
       }
       if (message.kind > ToConsensus::Kind::kStopped) {
@@ -551,6 +556,7 @@ void Consensus::OnSelf(const NodeAddress& address) {
 void Consensus::OnPeerReset(NodeId peer) {
   mover_->sender().PeerReset(peer);
   mover_->memory().NoteGone(peer);
+  txn_post_.PeerReset(peer);
   context_.node->PeerReset(peer, context_.Now());
 }
 

@@ -34,6 +34,7 @@
 #include "node/driver/node_addresses.h"
 #include "node/driver/partition_mover.h"
 #include "node/driver/remote_flushes.h"
+#include "node/driver/txn_post.h"
 
 namespace torc::cluster {
 
@@ -130,6 +131,7 @@ class Consensus final : private BusHandler {
   ClockKeeper clocks_{&context_};
   MetadataSync metadata_{&context_};
   AvailableDriver available_{&context_};
+  TxnPost txn_post_{&context_};
   ClusterGate gate_;
   FrameIdentity identity_;
   std::unique_ptr<EndMarks> marks_;

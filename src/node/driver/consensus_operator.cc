@@ -149,6 +149,8 @@ void Consensus::DescribeSelf(GossipNow now) {
   if (node_metadata.replica_port == 0) node_metadata.replica_port = context_.options->replica_port;
   if (node_metadata.replica_tls_port == 0)
     node_metadata.replica_tls_port = context_.options->replica_tls_port;
+  node_metadata.standalone_port = context_.options->standalone_port;
+  node_metadata.standalone_tls_port = context_.options->standalone_tls_port;
   const size_t limit = context_.settings.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : context_.settings.machine_memory_bytes;
   node_metadata.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));

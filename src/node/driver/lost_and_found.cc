@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/small_file.h"
 #include "persist/aof_encoder.h"
+#include "store/database.h"
 
 namespace torc::cluster {
 namespace {
@@ -32,7 +33,7 @@ void LostAndFound::Add(const SharedBytes& payload) {
   std::optional<DbIndex> selected;
   for (const UnitEffect& effect : view.effects) {
     // It concerned one partition: sent again it would empty all of them.
-    if (IsFlush(view.Args(effect)[0])) continue;
+    if (IsOfWholePartition(view.Args(effect)[0]) || effect.db == kSystemDb) continue;
     if (std::exchange(selected, effect.db) != effect.db) {
       const std::string db = std::to_string(effect.db.value());
       AppendAofCommand(&commands_, std::array<std::string_view, 2>{"SELECT", db});

@@ -15,6 +15,9 @@
 
 namespace torc::cluster {
 
+// The first byte of a frame of txn_post.h.
+inline constexpr char kTxnFrameKind = 20;
+
 // A message for the subscribers of a channel, on whatever node they are.
 std::string EncodeMessage(std::string_view channel, std::string_view message);
 // Nothing if the bytes are not exactly that. Views into them.

@@ -10,6 +10,7 @@
 #include "node/available/available_node.h"
 #include "node/driver/messages.h"
 #include "node/driver_bug.h"
+#include "node/txn/txn_coordinator.h"
 #include "resp/errors.h"
 
 namespace torc::cluster {
@@ -63,6 +64,44 @@ void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopi
 
 }  // namespace
 
+CallRouter::CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator)
+    : state_(state), metadata_(metadata), coordinator_(coordinator) {
+  state_->coordinator = coordinator;
+}
+
+void CallRouter::Coordinate(Session& session, const Command& command, Argv argv) {
+  SessionOf(session);
+  const bool may_write = command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command);
+  if (may_write) NoteWrite(session, std::nullopt, WriteCopies::kMost, state_->parts);
+  coordinator_->Begin(session, command, argv);
+}
+
+void CallRouter::Abandon(Session& session) {
+  coordinator_->Forget(session);
+}
+
+void CallRouter::Unblock(const Session& session, std::string_view error) {
+  for (const ShardState* shard : state_->shards) {
+    if (shard->parts.shard->services().outbox == session.outbox)
+      shard->coordinator->Unblock(session, error);
+  }
+}
+
+void CallRouter::Announce(std::string_view channel, std::string_view message) {
+  if (std::ranges::any_of(state_->cluster_map.nodes, HearsEvents))
+    state_->events.Add(channel, message);
+}
+
+void CallRouter::Redirect(ClientId target, std::string_view keys) {
+  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+    if (!HearsEvents(node)) continue;
+    PostTxnMessage(state_, {NodeId(node.id), 0},
+                   {.kind = TxnMessage::Kind::kRedirected,
+                    .serial = target.value(),
+                    .answers = {std::string(keys)}});
+  }
+}
+
 ClusterSession& CallRouter::SessionOf(Session& session) {
   return ClusterPartOf(session, state_->parts);
 }
@@ -78,7 +117,7 @@ bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
 
 bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
   const LocalGroup& group = state_->groups[partition.value()];
-  const bool is_usual = group.leading && state_->paused.empty() &&
+  const bool is_usual = group.leading && state_->paused.empty() && !state_->locks.Has(partition) &&
                         state_->cluster_map.policy == nullptr &&
                         (session.forward_round == 0 || !HasRefused(session)) && !session.forwards &&
                         !IsPlanted(DriverBug::kReadNotHeld);
@@ -121,6 +160,10 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
     }
     if (!route.is_local()) return route;
   }
+  if (session.standalone) [[unlikely]] {
+    state_->slot = kNoSlot;
+    if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+  }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
   const bool fits =
@@ -130,19 +173,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
                              ? *state_->parts.write_copies
                              : session.write_copies;
   if (!fits) return Route::Refused(errors::kCrossSlot);
-  if (slot == kNoSlot) {
-    const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
-    if (publishes && state_->parts.shared_state->messages_out.is_full()) return kRetryRoute;
-    if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;
-    if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
-      const Route route = JudgeWholeNode(session, command, argv, came_us);
-      if (!route.is_local()) return route;
-    }
-    const bool may_write =
-        command.Has(kWrite) || runs_queue || command.spec.group == torc::Group::kScripting;
-    if (may_write) NoteWrite(session, std::nullopt, state_->write_copies, state_->parts);
-    return {};
-  }
+  if (slot == kNoSlot) return JudgeWithoutSlot(session, command, argv, came_us);
   if (session.forward_round != 0 && HasRefused(session)) [[unlikely]]
     return Route::Refused(kBehindRefused);
   const PartitionId partition = state_->PartitionOfSlot(slot);
@@ -158,6 +189,10 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   }
   if (!command.Has(kReadonly)) NoteWrite(session, partition, state_->write_copies, state_->parts);
   if (state_->GroupOf(partition).leading) {
+    if (runs_queue || (state_->Holds(partition) && state_->Of(partition).locks.Has(partition)) ||
+        command.reach == Reach::kProcess) [[unlikely]] {
+      if (const auto route = JudgeLocks(session, command, argv)) return *route;
+    }
     // Another shard's is judged again where it runs, once that shard has it or is borrowed.
     // What else reads, too: a script, a transaction.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
@@ -177,11 +212,30 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   return JudgeElsewhere(session, command, came_us);
 }
 
+Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
+                                   std::optional<int64_t> came_us) {
+  const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
+  if (publishes && state_->parts.shared_state->messages_out.is_full()) return kRetryRoute;
+  if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;
+  if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
+    const Route route = JudgeWholeNode(session, command, argv, came_us);
+    if (!route.is_local()) return route;
+  }
+  const bool may_write = command.Has(kWrite) ||
+                         (command.Has(kRunsQueue) && session.transaction != nullptr) ||
+                         command.spec.group == torc::Group::kScripting;
+  if (!may_write) return {};
+  if (const auto route = JudgeLocks(session, command, argv)) return *route;
+  NoteWrite(session, std::nullopt, state_->write_copies, state_->parts);
+  return {};
+}
+
 Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
                                  std::optional<int64_t> came_us) {
   if (session.forward_round != 0) NoteRefused(session);
   const PartitionId partition = state_->PartitionOfSlot(state_->slot);
-  if (session.forward_round != 0 || session.visiting) return Elsewhere(partition);
+  if (session.forward_round != 0 || session.visiting || session.standalone)
+    return Elsewhere(partition);
   if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
     // A library that was just loaded here is still on its way to the node that runs the call.
     const int64_t now_us = state_->parts.now().value();

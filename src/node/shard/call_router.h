@@ -15,11 +15,16 @@
 
 namespace torc::cluster {
 
+class TxnCoordinator;
+
 class CallRouter final : public ClusterInterface {
  public:
-  CallRouter(ShardState* state, ShardMetadata* metadata) : state_(state), metadata_(metadata) {}
+  CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator);
 
   ShardAvailable& available() { return state_->available; }
+
+  // Whether RouteOf would have another shard's client wait for a lock in this partition.
+  bool AwaitsLock(const Command& command, Argv argv);
 
   // --- ClusterInterface
   Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
@@ -49,6 +54,12 @@ class CallRouter final : public ClusterInterface {
     return metadata_->HasJustFollowed(kind, name);
   }
   ClusterSession& SessionOf(Session& session) override;
+  void Coordinate(Session& session, const Command& command, Argv argv) override;
+  void Abandon(Session& session) override;
+  void Unblock(const Session& session, std::string_view error) override;
+  bool IsLocked(const Command& command, Argv argv) override;
+  void Announce(std::string_view channel, std::string_view message) override;
+  void Redirect(ClientId target, std::string_view keys) override;
   void Ask(AdminRequest admin_request) override;
   std::vector<ClusterLinkView> links() const override {
     return state_->parts.shared_state->links.Get();
@@ -65,6 +76,8 @@ class CallRouter final : public ClusterInterface {
   bool SlotOfQueue(const Session& session, int* slot) const;
   // RouteOf but for the slot, which it leaves in the state.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  Route JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
+                         std::optional<int64_t> came_us);
   // The route to the leader of a partition that is not led here.
   Route Elsewhere(PartitionId partition) const;
   // Another node's clients sent a command over `session` whose slot is not served here.
@@ -75,6 +88,12 @@ class CallRouter final : public ClusterInterface {
   // Nothing if a call that may bring data can run now.
   std::optional<Route> JudgeGrowth(const Session& session, const Command& command, Argv argv);
 
+  // --- call_router_locks.cc: plain commands beside transactions (node/txn/)
+  // Since when a lock has been in the call's way; nothing if none is. It is tried again when one goes.
+  std::optional<MonoUs> LockedSince(const Command& command, Argv argv, int slot);
+  // Nothing if the call may run.
+  std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
+
   // --- call_router_former_leads.cc. The Judge… return a local route if the call may run.
   Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
                        std::optional<int64_t> came_us);
@@ -84,6 +103,7 @@ class CallRouter final : public ClusterInterface {
 
   ShardState* state_;
   ShardMetadata* metadata_;
+  TxnCoordinator* coordinator_;
   std::string redirect_;
   // By connection of another node: the round in which a command of it was refused last.
   std::map<uint64_t, uint32_t> refused_rounds_;

@@ -25,14 +25,16 @@ bool VisitUnit(std::string_view unit, const SlotRun& slots, const ChangeVisitor&
   if (!view.Decode(unit)) return true;
   bool wants_more = true;
   for (const UnitEffect& effect : view.effects) {
+    if (effect.db == kSystemDb) continue;
     const auto args = view.Args(effect);
-    if (!IsFlush(args[0])) {
+    if (!IsOfWholePartition(args[0])) {
       wants_more = visit(effect.db, args);
       continue;
     }
     const std::string first = std::to_string(slots.first);
     const std::string last = std::to_string(slots.end - 1);
-    const std::string_view words[] = {args[0], "SLOTS", first, last};
+    std::vector<std::string_view> words(args.begin(), args.end());
+    words.insert(words.end(), {"SLOTS", first, last});
     wants_more = visit(effect.db, words);
   }
   return wants_more;

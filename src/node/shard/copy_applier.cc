@@ -22,6 +22,7 @@ constexpr size_t kReplayedBytesMax = size_t{64} << 10;
 CopyApplier::CopyApplier(ShardState* state) : state_(state) {
   state_->copy_shard->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
+  replay_session_.standalone = true;  // MOVE and COPY reach all of its databases
   replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // commands tell a copy by it
 }
 
@@ -57,10 +58,14 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     const auto args = view_.Args(effect);
     // Earlier releases log it within a transaction, although functions are not a partition's.
     if (EqualsIgnoreCase(args[0], "FUNCTION")) continue;
-    const bool is_flush = IsFlush(args[0]);
-    if (effect.db != replay_session_.db || is_flush) Replay();
+    const bool is_of_partition = IsOfWholePartition(args[0]);
+    if (effect.db != replay_session_.db || is_of_partition) Replay();
     replay_session_.db = effect.db;
-    if (is_flush) {
+    if (const auto swapped = is_of_partition ? SwappedBy(args) : std::nullopt) {
+      state_->copies().partitions().Swap(swapped->first, swapped->second, partition);
+      continue;
+    }
+    if (is_of_partition) {
       FlushCopies(partition, effect.db, args[0].size() == std::string_view("FLUSHALL").size());
       continue;
     }
@@ -105,10 +110,13 @@ void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
   Keyspace& copies = state_->copy_shard->keyspace();
   PartitionData data = copies.partitions().TakePartition(partition);
   PartitionData kept;
+  const auto stays = [&](const auto& part) {
+    return all ? part.first == kSystemDb : part.first != db;
+  };
   for (auto& part : data) {
-    if (!all && part.first != db) kept.push_back(std::move(part));
+    if (stays(part)) kept.push_back(std::move(part));
   }
-  std::erase_if(data, [&](const auto& part) { return !all && part.first != db; });
+  std::erase_if(data, stays);
   copies.partitions().DropPartition(std::move(data));
   copies.partitions().PutPartition(partition, std::move(kept));
   InvalidateCopy(partition);

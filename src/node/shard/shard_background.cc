@@ -34,7 +34,9 @@ bool ShardGroups::TakeResumed() {
   const bool has_fetched = state_.available.TakeFetched();
   const bool may_publish = std::exchange(may_publish_, false);
   const bool may_write = state_.window.TakeOpened();
-  return state_.paused.TakeResumed() || has_news || has_fetched || may_publish || may_write;
+  const bool is_unlocked = state_.locks.TakeResumed();
+  return state_.paused.TakeResumed() || is_unlocked || has_news || has_fetched || may_publish ||
+         may_write;
 }
 
 bool ShardGroups::WorkBetweenTurns() {
@@ -98,7 +100,7 @@ void ShardGroups::EveryTick() {
        .store = {.types = state_.parts.types,
                  .keyspace = options.keyspace,
                  .clock = ClockKindOf(options.eviction.policy),
-                 .databases = options.command.databases},
+                 .databases = DatabasesOfNode(options.command)},
        .memory_limit_bytes = MemoryLimitBytes(options),
        .machine_memory_bytes = options.machine_memory_bytes,
        .may_evict = state_.parts.shard->eviction().may_evict()});

@@ -33,6 +33,7 @@ bool ShardCheckpoint::Begin(std::span<Keyspace* const> all, const std::string& p
   options.file.checksum = true;
   // It is made again after each 64 MB of log: compressing it took 4 % of a busy node's time.
   options.snapshot.compress = false;
+  options.snapshot.with_system = true;
   job_ = std::make_unique<SnapshotJob>(all, parts_.disk, parts_.queue, std::move(options));
   parts_.snapshots->set_other_job(job_.get());
   return true;
@@ -65,7 +66,8 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
   RdbReader reader(&source, *size_bytes);
   RdbLoader loader(&reader, services.process->types, &owner(PartitionId(0)), owner,
                    {.keep_expired = true,
-                    .databases = services.process->options->databases,
+                    .databases = DatabasesOfNode(*services.process->options),
+                    .with_system = true,
                     .now = UnixMs(services.process->clock->WallMs()),
                     .add_function = FunctionAdder(services)});
   const MonoUs began_at = BootNow();

@@ -33,6 +33,7 @@ ShardGroups::ShardGroups(Parts parts)
                    .queue = state_.parts.queue}) {
   TrackingTable* const tracking = state_.parts.shard->services().process->tracking;
   state_.copy_shard->services().process->tracking = tracking;
+  copies_ear_.HearsCopies();
   tracking->AddFeed(&copies_ear_);
   Eviction& eviction = state_.parts.shard->eviction();
   for (LocalGroup& group : state_.groups) group.tail.Attach(&eviction.budget(), &state_.window);
@@ -81,6 +82,7 @@ bool ShardGroups::BeginTurn() {
     slots = counts_slots ? std::make_unique<SlotFigures>() : nullptr;
   }
   HandleMessages();
+  transactions_.Work();
   if (std::exchange(checkpoint_waits_, false))
     state_.parts.run_alone([this] { BeginCheckpoint(); });
   return TakeRelease();
@@ -255,6 +257,8 @@ void ShardGroups::HandleForNode(ToShard& message) {
     case ToShard::Kind::kSeed:
       awaits_seed_ = true;
       return state_.parts.run_alone([this, seed = message.number] { AdoptSeed(seed); });
+    case ToShard::Kind::kTxn:
+      return transactions_.Receive(NodeId(message.number), message.payloads[0]);
     case ToShard::Kind::kFlushDone:
       return state_.copy_reads.NoteNews();
     case ToShard::Kind::kClusterMap:
@@ -306,7 +310,7 @@ void ShardGroups::AdoptSeed(uint64_t seed) {
     options.shares_seed = true;
     // Empty tables have a seed, too.
     for (Keyspace* keyspace : all) {
-      for (uint32_t db = 0; db < state_.parts.options->command.databases; ++db) {
+      for (uint32_t db = 0; db < DatabasesOfNode(state_.parts.options->command); ++db) {
         keyspace->Flush(DbIndex(db), Keyspace::FlushMode::kNow);
       }
     }
@@ -325,6 +329,7 @@ void ShardGroups::Commit(PartitionId partition, UnitNumber number) {
   LocalGroup& group = state_.GroupOf(partition);
   group.committed = std::max(group.committed, number);
   group.tail.Commit(number, &state_.parts.shard->keyspace());
+  if (!state_.events.empty()) SendEvents(&state_, state_.events.TakeCommitted(partition, number));
   group.tail.ReleaseUnits(number, [this](GroupWait wait) { state_.Met(wait); });
 }
 

@@ -30,6 +30,7 @@
 #include "node/shard/shard_state.h"
 #include "node/shard/unit_proposer.h"
 #include "node/transfer/move_slices.h"
+#include "node/txn/shard_transactions.h"
 
 namespace torc::cluster {
 
@@ -69,12 +70,14 @@ class ShardGroups final : public BackgroundWork {
   // Whether messages could be handled that were not, or what they asked for could go on.
   bool HasMessages() const {
     return (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) ||
-           checkpoint_waits_ ||
+           checkpoint_waits_ || transactions_.has_work() ||
            (state_.saver.busy() && !move_slices_.is_spread() &&
             !state_.parts.shard->keyspace().locks().locks_keys());
   }
   class PutAside;  // put_aside.h
   void DropTouches();
+  ShardTransactions& transactions() { return transactions_; }
+  bool has_locks() const { return !state_.locks.empty(); }
   CommitWaits& waits() { return state_.waits; }
   Keyspace& copies() { return state_.copies(); }  // partitions that others lead
 
@@ -136,7 +139,8 @@ class ShardGroups final : public BackgroundWork {
   std::vector<ShardGroups*> shards_{this};
   TrackingFeed copies_ear_;  // for clients that keep what they read of copies
   ShardMetadata metadata_{&state_};
-  CallRouter router_{&state_, &metadata_};
+  ShardTransactions transactions_{&state_, [this] { return EndRun(false); }};
+  CallRouter router_{&state_, &metadata_, &transactions_.coordinator()};
   UnitProposer proposer_{&state_};
   CopyApplier applier_{&state_};
   ShardCheckpoint checkpoint_;

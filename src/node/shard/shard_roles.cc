@@ -43,6 +43,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.committed = group.proposed;  // what an earlier term of ours had left open was given up
   group.units.Clear();
   state_.paused.Resume(partition);
+  transactions_.participant().Lead(partition);
 }
 
 void ShardGroups::Pause(PartitionId partition) {
@@ -55,6 +56,8 @@ void ShardGroups::Pause(PartitionId partition) {
 void ShardGroups::Follow(PartitionId partition) {
   LocalGroup& group = state_.GroupOf(partition);
   if (group.leading) {
+    transactions_.participant().Follow(partition);
+    state_.events.Drop(partition);
     Keyspace& served = state_.parts.shard->keyspace();
     const size_t before_bytes = served.usage().data_bytes();
     PartitionData data = served.partitions().TakePartition(partition);
@@ -119,7 +122,8 @@ void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber num
   Keyspace& keyspace = state_.parts.shard->keyspace();
   const LocalGroup& group = state_.GroupOf(partition);
   const bool may_flush = group.leading && group.term == term && !state_.paused.Has(partition) &&
-                         !keyspace.locks().locks_keys() && services.process->gate.busy.empty() &&
+                         !state_.locks.Has(partition) && !keyspace.locks().locks_keys() &&
+                         services.process->gate.busy.empty() &&
                          !services.process->pause.ActiveAt(state_.parts.shard->now()) &&
                          db.value_or(DbIndex()).value() < state_.parts.options->command.databases;
   if (may_flush) {

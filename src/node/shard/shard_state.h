@@ -27,9 +27,14 @@
 #include "node/shard_link.h"
 #include "node/shared_node_state.h"
 #include "node/transfer/partition_saver.h"
+#include "node/txn/lock_table.h"
+#include "node/txn/pending_events.h"
 #include "store/undo_log.h"
 
 namespace torc::cluster {
+
+class RemoteListeners;
+class TxnCoordinator;
 
 struct ShardGroupsParts {
   Shard* shard = nullptr;
@@ -41,6 +46,7 @@ struct ShardGroupsParts {
   const WriteCopies* write_copies = &kUsualWriteCopies;  // as configured
   const bool* counts_slots = nullptr;                    // likewise; null: never
   bool forwards = false;                                 // cluster-forward
+  uint16_t standalone_port = 0;
   Clock* clock = nullptr;
   Mailbox<ToShard>* in = nullptr;
   Mailbox<ToConsensus>* out = nullptr;
@@ -116,6 +122,11 @@ struct ShardState {
   TouchedPartitions touched{groups.size()};  // since the last EndRun
   std::vector<PartitionId> unsettled;        // may have units that are not committed
   PausedPartitions paused{groups.size()};
+  LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
+  PendingEvents events;
+  TxnCoordinator* coordinator = nullptr;
+  RemoteListeners* listeners = nullptr;
+  size_t blocked_standalone_count = 0;  // of its own clients
   ClusterMap cluster_map;
   std::atomic<uint64_t> cluster_map_count = 0;  // of those with slots; other shards read it
   ShardAvailable available{

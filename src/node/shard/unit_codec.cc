@@ -50,6 +50,18 @@ bool IsFlush(std::string_view name) {
   return EqualsIgnoreCase(name, "FLUSHALL") || EqualsIgnoreCase(name, "FLUSHDB");
 }
 
+bool IsOfWholePartition(std::string_view name) {
+  return IsFlush(name) || name == "SWAPDB";
+}
+
+std::optional<std::pair<DbIndex, DbIndex>> SwappedBy(std::span<const std::string_view> effect) {
+  if (effect.size() != 3 || effect[0] != "SWAPDB") return std::nullopt;
+  const auto number = [](std::string_view text) {
+    return DbIndex(static_cast<uint16_t>(ParseUint64(text).value_or(0)));
+  };
+  return std::pair(number(effect[1]), number(effect[2]));
+}
+
 SharedBytes UncutValue::Cut() {
   const std::string_view piece = rest_.substr(0, kUnitPartBytes);
   rest_.remove_prefix(piece.size());

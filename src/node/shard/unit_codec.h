@@ -60,6 +60,10 @@ class UnitAssembly {
 
 // Whether an effect of this name is about all keys of the partition, or of one of its databases.
 bool IsFlush(std::string_view name);
+// The same, or it exchanges two of them.
+bool IsOfWholePartition(std::string_view name);
+// Those two; nothing if it is no SWAPDB.
+std::optional<std::pair<DbIndex, DbIndex>> SwappedBy(std::span<const std::string_view> effect);
 
 // A long value in the middle of a unit, still in the memory of its key: to copy it at once would
 // hold up all other clients.

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "command/key_extraction.h"
+#include "node/txn/txn_link.h"
 #include "types/string/string.h"
 
 namespace torc::cluster {
@@ -68,7 +69,7 @@ void UnitProposer::OnEffect(const Effect& effect) {
     unit_key_ = effect.args[1];
     unit_rest_ = effect.args[0] == "DEL" ? UndoLog::Rest::kNothing : UndoLog::Rest::kValue;
   }
-  if (IsFlush(effect.args[0])) {
+  if (IsOfWholePartition(effect.args[0])) {
     if (state_->flushed_alone)
       return PartOf(*state_->flushed_alone).encoder.Add(effect.db, effect.args);
     for (size_t i = 0; i < state_->groups.size(); ++i) {
@@ -84,7 +85,7 @@ void UnitProposer::OnEffect(const Effect& effect) {
 }
 
 void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
-  if (unit_.empty()) return;
+  if (unit_.empty()) return SendEvents(state_, state_->events.TakeNew());
   // Commands that changed nothing leave images, too, also of other partitions.
   state_->ForEachHeld([this](ShardState& shard) {
     auto images = unit_cause_ == Cause::kCommand
@@ -131,6 +132,8 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
       shard.outgoing.back().uncut = std::move(part.uncut);
     }
   }
+  if (state_->events.has_new())
+    shard.events.Hold(partition, group.proposed, state_->events.TakeNew());
   if (shard.saver.busy()) shard.saver.NoteUnit(partition, images);
   const int64_t leaving_bytes =
       unit_cause_ == Cause::kEviction

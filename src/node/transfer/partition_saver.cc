@@ -36,7 +36,8 @@ struct PartitionSaver::Save {
   Save(Keyspace* keyspace, PartitionId of, UnitNumber asked_as, RdbAccess access)
       : partition(of),
         number(asked_as),
-        records(keyspace, {.compress = false, .access = access, .walks = false}) {}
+        records(keyspace,
+                {.compress = false, .access = access, .with_system = true, .walks = false}) {}
 
   PartitionId partition;
   UnitNumber number;
@@ -88,7 +89,9 @@ void PartitionSaver::Begin(const ToShard& message, EvictionPolicy policy) {
   WriteRdbHeader({}, {}, &head);
   RdbWriter writer(&head, {.compress = false});
   for (const Keyspace* keyspace : {served_, copies_}) {
-    for (const DbIndex db : keyspace->NonEmptyDatabases()) {
+    std::vector<DbIndex> databases = keyspace->NonEmptyDatabases();
+    if (keyspace->KeyCount(kSystemDb) > 0) databases.push_back(kSystemDb);
+    for (const DbIndex db : databases) {
       const PartitionTable& table = *keyspace->TableOf(db, partition);
       if (table.empty()) continue;
       save.left[db];
@@ -109,6 +112,7 @@ void PartitionSaver::NoteUnit(PartitionId partition, std::span<const UndoImage> 
     if (save->partition != partition) continue;
     KeySet patched;
     for (const UndoImage& image : images) {
+      if (image.kind == UndoImage::Kind::kSwap) return GiveUp(partition);
       const auto db = save->left.find(image.db);
       if (db == save->left.end()) continue;
       if (image.kind == UndoImage::Kind::kTable) return GiveUp(partition);

@@ -74,6 +74,7 @@ StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState 
                    {.verify_checksum = false,
                     .keep_expired = true,
                     .databases = settings.databases,
+                    .with_system = true,
                     .now = now});
   while (loader.Step(kKeysInStep)) {
   }

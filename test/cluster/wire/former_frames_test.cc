@@ -70,7 +70,8 @@ TEST_CASE("what nodes of earlier releases say is understood") {
     const std::string bytes{std::istreambuf_iterator<char>(file), {}};
     for (std::string_view rest = bytes; !rest.empty();) {
       REQUIRE(rest.size() >= kFrameHeadBytes);
-      FrameIdentity identity{.cluster = ClusterTag(LoadLe<uint64_t>(rest.data() + 12))};
+      FrameIdentity identity;
+      identity.cluster = ClusterTag(LoadLe<uint64_t>(rest.data() + 12));
       const auto head = PeekFrame(rest, identity);
       REQUIRE(head.has_value());
       const std::string_view frame = rest.substr(0, head->frame_bytes);

@@ -28,6 +28,21 @@ std::vector<std::string> CommandOf(const Access& access) {
   return {"LRANGE", key, "0", "-1"};
 }
 
+// It declares no key, and each call waits for the reply to the one before.
+std::vector<std::string> ScriptOf(const std::vector<Access>& accesses) {
+  std::vector<std::string> words = {
+      "EVAL",
+      "local out = {} for i = 1, #ARGV, 2 do "
+      "if ARGV[i + 1] == '0' then out[#out + 1] = redis.call('LRANGE', ARGV[i], 0, -1) "
+      "else out[#out + 1] = redis.call('RPUSH', ARGV[i], ARGV[i + 1]) "
+      "if out[#out] == 1 then redis.call('EXISTS', ARGV[1]) end end end return out",
+      "0"};
+  for (const Access& access : accesses) {
+    words.insert(words.end(), {DriverClients::NameOfKey(access.key), std::to_string(access.value)});
+  }
+  return words;
+}
+
 uint32_t NumberOf(const RespValue& value) {
   return value.is_null ? 0 : static_cast<uint32_t>(std::stoul(value.text));
 }
@@ -49,6 +64,7 @@ void DriverClients::GoOn(uint32_t client) {
   world_->After(world_->rng.Between(1, 60'000), [this, client] {
     if (is_stopped_) return;
     Rng& rng = world_->rng;
+    if (world_->has_standalone && rng.Chance(0.6)) return BeginStandalone(client);
     const auto key = static_cast<uint32_t>(rng.Below(kKeys));
     const bool is_list = key >= kKeys / 2;
     std::vector<Access> accesses(is_list ? 1 + rng.Below(3) : 1);
@@ -66,14 +82,38 @@ void DriverClients::GoOn(uint32_t client) {
   });
 }
 
+// The first and the last list are in different slots, so that no single leader runs it.
+void DriverClients::BeginStandalone(uint32_t client) {
+  constexpr uint32_t kLists = kKeys / 2;
+  Rng& rng = world_->rng;
+  const double write_share = rng.Chance(0.3) ? 0 : 0.7;
+  std::vector<Access> accesses(2 + rng.Below(3));
+  for (Access& access : accesses) {
+    const bool writes = rng.Chance(write_share);
+    access.kind = writes ? Access::Kind::kAppend : Access::Kind::kReadList;
+    access.key = kLists + static_cast<uint32_t>(rng.Below(kLists));
+    access.value = writes ? ++last_value_ : 0;
+  }
+  if (accesses.back().key / 2 == accesses[0].key / 2) {
+    accesses.back().key = kLists + (accesses[0].key + 2) % kLists;
+  }
+  Begin(client, std::move(accesses), rng.Chance(0.5) ? Form::kMulti : Form::kScript);
+}
+
+void DriverClients::BeginOneOff() {
+  BeginStandalone(static_cast<uint32_t>(leaders_.size()) + one_off_count_++);
+}
+
 size_t DriverClients::Read(uint32_t key) {
   const Access::Kind kind = key < kKeys / 2 ? Access::Kind::kGet : Access::Kind::kReadList;
   return Begin(0, {{.kind = kind, .key = key, .list = {}}});
 }
 
-size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses) {
+size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses, Form form) {
   const size_t id = history_.size();
-  const size_t machine = leaders_[client][accesses[0].key];
+  const size_t machine = form == Form::kCluster ? leaders_[client][accesses[0].key]
+                                                : world_->rng.Below(world_->machines.size());
+  forms_.push_back(form);
   history_.push_back({.id = static_cast<uint32_t>(id),
                       .client = client,
                       .called = world_->now(),
@@ -86,11 +126,13 @@ size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses) {
 
 void DriverClients::Send(size_t id, size_t machine, int hops_left) {
   const std::vector<Access>& accesses = history_[id].accesses;
-  leaders_[history_[id].client][accesses[0].key] = machine;
+  if (forms_[id] == Form::kCluster) leaders_[history_[id].client][accesses[0].key] = machine;
   DriverCall call{.key = NameOfKey(accesses[0].key), .commands = {}, .answer = {}};
   if (accesses.size() > 1) call.commands.push_back({"MULTI"});
   for (const Access& access : accesses) call.commands.push_back(CommandOf(access));
   if (accesses.size() > 1) call.commands.push_back({"EXEC"});
+  if (forms_[id] == Form::kScript) call.commands = {ScriptOf(accesses)};
+  call.is_standalone = forms_[id] != Form::kCluster;
   call.answer = [this, id, hops_left](std::optional<std::string> bytes) {
     world_->After(world_->Delay(100), [this, id, hops_left, bytes = std::move(bytes)] {
       if (!is_open_[id]) return;
@@ -114,7 +156,8 @@ void DriverClients::TakeReplies(size_t id, const std::string& bytes, int hops_le
     const std::string address = reply.text.substr(reply.text.rfind(' ') + 1);
     const bool is_moved = reply.text.starts_with("MOVED ") && address.starts_with("10.0.0.");
     if (is_moved && hops_left > 0) return Send(id, MachineAt(address), hops_left - 1);
-    if (!is_moved && !reply.text.starts_with("CLUSTERDOWN "))
+    if (!is_moved && !reply.text.starts_with("CLUSTERDOWN ") &&
+        !reply.text.starts_with("TRYAGAIN The command could not get"))
       world_->Violate("a client got " + reply.text);
     return End(id, Ending::kNoEffect);
   }
@@ -134,6 +177,7 @@ void DriverClients::End(size_t id, Ending ending) {
   Operation& operation = history_[id];
   operation.ending = ending;
   if (ending != Ending::kUnknown) operation.ended = world_->now();
+  if (operation.client >= leaders_.size()) return;
   if (ending != Ending::kOk) {
     leaders_[operation.client][operation.accesses[0].key] =
         world_->rng.Below(world_->machines.size());

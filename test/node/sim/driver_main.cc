@@ -1,9 +1,10 @@
-// The shipped driver in simulation: sim_driver [SEEDS [FIRST]]. A seed that fails is printed with its
+// The shipped driver in simulation: sim_driver [SEEDS [FIRST [transactions]]]. A seed that fails is printed with its
 // faults, and makes the exit status 1. A single seed is played with the nodes' log.
 
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
+#include <string_view>
 
 #include "base/log.h"
 #include "node/sim/driver_run.h"
@@ -11,6 +12,10 @@
 int main(int argc, char** argv) {
   const uint64_t seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1000;
   const uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 1;
+  using torc::cluster::sim::Workload;
+  const Workload workload = argc > 3 && std::string_view(argv[3]) == "transactions"
+                                ? Workload::kTransactions
+                                : Workload::kOneSlot;
   if (seeds > 1) torc::SetLogLevel(torc::LogLevel::kNothing);
   uint64_t failures = 0;
   uint64_t operations = 0;
@@ -18,7 +23,7 @@ int main(int argc, char** argv) {
   uint64_t traces = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     std::fprintf(stderr, "seed %" PRIu64 "\r", seed);  // a failed check ends the process
-    const torc::cluster::sim::DriverResult result = torc::cluster::sim::RunDriver(seed);
+    const torc::cluster::sim::DriverResult result = torc::cluster::sim::RunDriver(seed, workload);
     operations += result.operations;
     operations_ok += result.operations_ok;
     traces ^= result.trace;

@@ -134,10 +134,13 @@ void DriverProcess::TurnAt(size_t thread, SimTime at) {
 void DriverProcess::ConsensusTurn() {
   host_.Deliver();
   const MonoUs next = consensus_.Turn();
-  if (next == MonoUs(INT64_MAX)) return;
-  // The server's timer counts whole milliseconds.
-  const int64_t left_us = std::max<int64_t>(next - host_.Mono(), 0);
-  TurnAt(sides_.size(), world_->now() + (left_us / 1000 + 1) * 1000);
+  if (next != MonoUs(INT64_MAX)) TurnAt(sides_.size(), TimerFor(next));
+}
+
+// The server's timers count whole milliseconds.
+SimTime DriverProcess::TimerFor(MonoUs due) {
+  const int64_t left_us = std::max<int64_t>(due - host_.Mono(), 0);
+  return world_->now() + (left_us / 1000 + 1) * 1000;
 }
 
 DriverProcess::ShardSide& DriverProcess::SideOf(const std::string& key) {
@@ -149,6 +152,7 @@ void DriverProcess::Receive(DriverCall call) {
   Running& running = side.calls.emplace_back();
   running.call = std::move(call);
   side.shard->Welcome(running.session, ClientId(++last_client_));
+  running.session.standalone = running.call.is_standalone;
   side.port.wake();
 }
 
@@ -162,6 +166,9 @@ void DriverProcess::ShardTurn(size_t index) {
   for (Running& running : side.calls) {
     if (is_resumed || !running.is_deferred) Execute(side, running);
   }
+  groups.transactions().Work();
+  std::vector<Session*> noted;
+  side.shard->outbox().Take(&noted);
   side.calls.remove_if([&side](Running& running) { return Answer(side, running); });
   bool is_busy = groups.WorkBetweenTurns();
   if (world_->now() >= side.tick_at) {
@@ -170,15 +177,21 @@ void DriverProcess::ShardTurn(size_t index) {
     if (index == 0) groups.EveryTick();
   }
   groups.HandOver();
-  if (is_busy || groups.HasMessages()) return Wake(index);
+  if (is_busy || groups.HasMessages() || !noted.empty()) return Wake(index);
   const bool polls = groups.pausing() || groups.copy_reads().waiting();
   TurnAt(index, polls ? world_->now() + kShardPollUs : side.tick_at);
+  const MonoUs due = groups.transactions().due();
+  if (due != MonoUs(INT64_MAX)) TurnAt(index, TimerFor(due));
 }
 
 void DriverProcess::Execute(ShardSide& side, Running& running) {
-  if (running.next == running.call.commands.size()) return;
+  const auto may_go_on = [&] {
+    return running.next < running.call.commands.size() && !IsCoordinated(running.session) &&
+           !running.session.close_after_reply;
+  };
+  if (!may_go_on()) return;
   running.is_deferred = false;
-  while (running.next < running.call.commands.size() && !running.is_deferred) {
+  while (may_go_on() && !running.is_deferred) {
     const std::vector<std::string>& words = running.call.commands[running.next];
     const std::vector<std::string_view> argv(words.begin(), words.end());
     running.is_deferred = side.shard->Execute(running.session, argv) == Outcome::kDeferred;
@@ -191,9 +204,10 @@ void DriverProcess::Execute(ShardSide& side, Running& running) {
 bool DriverProcess::Answer(ShardSide& side, Running& running) {
   CommitWaits& waits = side.groups->waits();
   const bool has_failed =
+      running.session.close_after_reply ||
       std::ranges::any_of(running.tickets, [&](uint64_t ticket) { return waits.Failed(ticket); });
   const bool is_done =
-      running.next == running.call.commands.size() &&
+      running.next == running.call.commands.size() && !IsCoordinated(running.session) &&
       std::ranges::all_of(running.tickets, [&](uint64_t ticket) { return waits.Done(ticket); });
   if (!has_failed && !is_done) return false;
   running.call.answer(has_failed
@@ -201,6 +215,13 @@ bool DriverProcess::Answer(ShardSide& side, Running& running) {
                           : std::optional(std::string(running.session.replies.bytes().view())));
   side.shard->Farewell(running.session);
   return true;
+}
+
+bool DriverProcess::HasTransactions() {
+  return std::ranges::any_of(sides_, [](ShardSide& side) {
+    return side.groups->has_locks() || side.shard->keyspace().KeyCount(kSystemDb) > 0 ||
+           side.groups->copies().KeyCount(kSystemDb) > 0;
+  });
 }
 
 std::optional<uint64_t> DriverProcess::DigestOf(const std::string& key) {

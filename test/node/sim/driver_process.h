@@ -24,6 +24,7 @@ struct DriverCall {
   std::vector<std::vector<std::string>> commands;
   // With the bytes of all replies; with nothing if the node closes the connection.
   std::function<void(std::optional<std::string>)> answer;
+  bool is_standalone = false;  // it comes by standalone-port
 };
 
 class DriverProcess {
@@ -46,6 +47,8 @@ class DriverProcess {
 
   // Of the key's value here, served or a copy; nothing if there is none.
   std::optional<uint64_t> DigestOf(const std::string& key);
+  // Whether a lock, an intent or a decision is left here.
+  bool HasTransactions();
   std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }
 
  private:
@@ -73,6 +76,7 @@ class DriverProcess {
   ShardSide& SideOf(const std::string& key);
   void Wake(size_t thread) { TurnAt(thread, world_->now() + world_->Delay(30)); }
   void TurnAt(size_t thread, SimTime at);
+  SimTime TimerFor(MonoUs due);
   void ConsensusTurn();
   void ShardTurn(size_t index);
   static void Execute(ShardSide& side, Running& running);

@@ -21,7 +21,9 @@ constexpr int64_t kAwaitStepUs = 100'000;
 
 class DriverCluster {
  public:
-  explicit DriverCluster(uint64_t seed) : world_(seed) {}
+  DriverCluster(uint64_t seed, Workload workload) : world_(seed) {
+    world_.has_standalone = workload == Workload::kTransactions;
+  }
 
   DriverResult Run() {
     Choose();
@@ -30,14 +32,22 @@ class DriverCluster {
     // The others join under the faults.
     for (size_t i = kFounders; i < processes_.size(); ++i) StartLater(i);
     clients_.Start(static_cast<uint32_t>(world_.rng.Between(3, 6)));
-    for (int64_t count = world_.rng.Between(3, 14); count > 0; --count) {
-      world_.After(world_.rng.Between(0, kFaultsUs), [this] { Strike(); });
+    for (int64_t count = world_.rng.Between(3, world_.has_standalone ? 30 : 14); count > 0;
+         --count) {
+      const int64_t in_us = world_.rng.Between(0, kFaultsUs);
+      world_.After(in_us, [this] { Strike(); });
+      if (world_.has_standalone) BeginTransactionsBefore(in_us);
     }
     world_.RunFor(kFaultsUs + kFaultUsMax);
     clients_.Stop();
     Await("the cluster does not become safe again", [this] { return IsSafe(); });
     for (uint32_t key = 0; key < DriverClients::kKeys; ++key) ReadAtLast(key);
     Await("the copies of a key differ", [this] { return AreCopiesEqual(); });
+    Await("a lock or a record of a transaction stays", [this] {
+      return std::ranges::none_of(processes_, [](const auto& process) {
+        return process != nullptr && process->HasTransactions();
+      });
+    });
     for (size_t i = 0; i < processes_.size() && !world_.violation().empty(); ++i) {
       if (processes_[i] == nullptr) continue;
       for (const auto& finding : processes_[i]->health()->findings)
@@ -88,6 +98,16 @@ class DriverCluster {
                     options.durability == DurabilitySetting::kOs ? "os" : "disk",
                     world_.reads_by_lease ? "leases" : "no leases",
                     static_cast<long long>(options.live.log_memory_bytes));
+  }
+
+  // So that a fault finds some in each of their phases.
+  void BeginTransactionsBefore(int64_t fault_in_us) {
+    constexpr int kCount = 4;
+    for (int i = 0; i < kCount; ++i) {
+      const int64_t ahead_us = world_.rng.Between(0, 12 * world_.network_us + 1'000);
+      world_.After(std::max<int64_t>(fault_in_us - ahead_us, 0),
+                   [this] { clients_.BeginOneOff(); });
+    }
   }
 
   void Start(size_t machine) {
@@ -240,8 +260,8 @@ class DriverCluster {
 
 }  // namespace
 
-DriverResult RunDriver(uint64_t seed) {
-  return DriverCluster(seed).Run();
+DriverResult RunDriver(uint64_t seed, Workload workload) {
+  return DriverCluster(seed, workload).Run();
 }
 
 }  // namespace torc::cluster::sim

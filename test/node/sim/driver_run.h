@@ -4,7 +4,8 @@
 // nodes are killed, restarted, held up, cut off, drained, and lose power or their disk. No fault
 // goes beyond what the settings promise to survive. When all is mended:
 //   - the cluster becomes safe again, serves every key, and all copies of each are equal;
-//   - the strings' history is linearizable, and that of the lists strictly serializable.
+//   - the strings' history is linearizable, and that of the lists strictly serializable;
+//   - no lock, intent or decision of a transaction is left.
 
 #include <cstdint>
 #include <string>
@@ -19,6 +20,8 @@ struct DriverResult {
   std::string story;  // the settings, and a line for each fault
 };
 
-DriverResult RunDriver(uint64_t seed);
+// kTransactions: beside the cluster's clients, those of the standalone port, and more faults.
+enum class Workload : bool { kOneSlot, kTransactions };
+DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 
 }  // namespace torc::cluster::sim

@@ -83,6 +83,7 @@ class DriverWorld {
   Rng rng;
   ClusterOptions options;  // of all nodes
   bool reads_by_lease = true;
+  bool has_standalone = false;
   int64_t network_us = 200;
   std::vector<DriverMachine> machines;
   std::multiset<std::pair<size_t, size_t>> cuts;  // from, to

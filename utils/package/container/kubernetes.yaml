@@ -15,6 +15,7 @@ data:
     cluster-nodes torc-0.torc-nodes:6379 torc-1.torc-nodes:6379 torc-2.torc-nodes:6379
     cluster-copies 3
     port 6379
+    standalone-port 6380
     http-port 8080
     bind *
     dir /var/lib/torc
@@ -35,7 +36,7 @@ spec:
     - {name: redis, port: 6379}
     - {name: bus, port: 16379}
 ---
-# Where clients begin; a library for Redis Cluster learns the nodes from any of them.
+# Where clients connect: to 6380 as to a single Redis. A library for Redis Cluster learns the nodes from 6379.
 apiVersion: v1
 kind: Service
 metadata:
@@ -45,6 +46,7 @@ spec:
   selector: {app: torc}
   ports:
     - {name: redis, port: 6379}
+    - {name: standalone, port: 6380}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -117,6 +119,7 @@ spec:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
           ports:
             - {name: redis, containerPort: 6379}
+            - {name: standalone, containerPort: 6380}
             - {name: bus, containerPort: 16379}
             - {name: http, containerPort: 8080}
           startupProbe:

@@ -1,0 +1,46 @@
+#!/usr/bin/env python3
+"""The differential test against three nodes behind HAProxy, so that each connection is at another node.
+
+standalone_differential.py --server PATH --differential PATH [--restarts] [differential's flags, --peer among them]
+
+With --restarts a fourth node, which has no clients, is stopped and started all the time, so leads keep moving.
+"""
+import argparse
+import os
+import signal
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from standalone_cluster import StandaloneCluster, find_haproxy  # noqa: E402
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
+    parser.add_argument("--server", required=True)
+    parser.add_argument("--differential", required=True)
+    parser.add_argument("--restarts", action="store_true")
+    options, flags = parser.parse_known_args()
+    if find_haproxy() is None:
+        print("skipped: haproxy is not installed")
+        return 77
+    cluster = StandaloneCluster(os.path.abspath(options.server), 4 if options.restarts else 3,
+                                ("cluster-partitions 64", "enable-debug-command yes"))
+    try:
+        cluster.start_placed()
+        flags += ["--ours", str(cluster.start_proxy()), "--no-places", "--no-encodings"]
+        with subprocess.Popen([options.differential, *flags]) as test:
+            while options.restarts and test.poll() is None:
+                cluster.nodes[3].kill(signal.SIGTERM)
+                cluster.nodes[3].start()
+                cluster.wait_placed()
+        if len(cluster.running()) < len(cluster.nodes):
+            print(cluster.logs())
+            return 1
+        return test.returncode
+    finally:
+        cluster.stop()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

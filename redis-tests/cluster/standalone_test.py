@@ -1,0 +1,484 @@
+#!/usr/bin/env python3
+"""standalone-port: every node of a cluster is one Redis with all the data.
+
+standalone_test.py --server PATH [unittest's arguments]
+"""
+import os
+import signal
+import sys
+import time
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
+from server_under_test import take_flags  # noqa: E402
+from standalone_cluster import StandaloneCluster  # noqa: E402
+
+SERVER = "torc-server"
+KEYS = [f"key:{i}" for i in range(200)]
+
+
+class StandaloneTest(unittest.TestCase):
+    """The tests of a class share one cluster, whose nodes have one, two and three threads."""
+
+    lines = ("cluster-partitions 64",)
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = StandaloneCluster(SERVER, lines=cls.lines)
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.start_placed()
+
+    def setUp(self):
+        self.a, self.b, self.c = self.all = [self.link(node) for node in self.cluster.nodes]
+        self.assertEqual(self.a.call("FLUSHALL"), "OK")
+
+    def tearDown(self):
+        self.assertEqual(self.cluster.running(), self.cluster.nodes, self.cluster.logs())
+
+    def link(self, node):
+        link = Client(node.standalone_port, 30)
+        self.addCleanup(link.close)
+        return link
+
+    def until(self, condition, timeout_s=20):
+        end = time.monotonic() + timeout_s
+        while not condition():
+            self.assertLess(time.monotonic(), end, "in vain")
+            time.sleep(0.01)  # one step of a bounded poll
+
+    def fill(self):
+        self.assertEqual(self.a.call("MSET", *[word for key in KEYS for word in (key, key)]), "OK")
+
+    def refused(self, link, text, *words):
+        with self.assertRaisesRegex(ReplyError, text):
+            link.call(*words)
+
+    def await_blocked(self, count):
+        self.until(lambda: f"blocked_clients:{count}\r".encode() in self.c.call("INFO", "clients"))
+
+    @staticmethod
+    def transact(link, *commands):
+        link.send(("MULTI",), *commands, ("EXEC",))
+        return [link.read_item() for _ in range(len(commands) + 2)][-1]
+
+    @staticmethod
+    def scan(links, *options, between=lambda: None):
+        """Each call goes to another node."""
+        keys, cursor, calls = [], b"0", 0
+        while cursor != b"0" or calls == 0:
+            cursor, found = links[calls % len(links)].call("SCAN", cursor, *options)
+            assert int(cursor) < 2 ** 53
+            keys += [key.decode() for key in found]
+            calls += 1
+            between()
+        return keys, calls
+
+
+class Face(StandaloneTest):
+    def test_each_node_says_that_it_is_a_standalone_primary(self):
+        self.fill()
+        self.b.call("SET", "fleeting", 1, "EX", 100)
+        for node, link in zip(self.cluster.nodes, self.all):
+            info = link.call("INFO").decode()
+            for line in ("redis_mode:standalone", "cluster_enabled:0", "role:master", f"tcp_port:{node.standalone_port}"):
+                self.assertIn(f"\r\n{line}\r\n", info)
+            self.assertIn("\r\ndb0:keys=201,expires=1,", info)
+            self.assertIn(b"standalone", link.call("HELLO"))
+            self.assertEqual(link.call("ROLE")[0], b"master")
+            self.refused(link, "cluster support disabled", "CLUSTER", "SLOTS")
+
+    def test_the_cluster_port_stays_as_it_is(self):
+        self.fill()
+        link = Client(self.cluster.nodes[0].port)
+        self.addCleanup(link.close)
+        self.refused(link, "^CROSSSLOT", "MGET", *KEYS)
+        self.refused(link, "not allowed in cluster mode", "SELECT", 1)
+        link.send(*[("GET", key) for key in KEYS])
+        self.assertTrue(any(str(link.read_item()).startswith("MOVED ") for _ in KEYS[:50]))
+        self.assertEqual(sum(node.call("DBSIZE") for node in self.cluster.nodes), len(KEYS))
+
+    def test_sixteen_databases(self):
+        self.assertEqual(self.a.call("CONFIG", "GET", "databases"), [b"databases", b"16"])
+        self.refused(self.a, "out of range", "SELECT", 16)
+        self.fill()
+        self.assertEqual([self.a.call("MOVE", key, 15) for key in KEYS[:20]], [1] * 20)
+        self.assertEqual(self.a.call("COPY", KEYS[50], "copy", "DB", 15), 1)
+        self.b.call("SELECT", 15)
+        self.assertEqual(self.b.call("DBSIZE"), 21)
+        self.assertEqual([self.b.call("GET", key) for key in KEYS[:20]], [key.encode() for key in KEYS[:20]])
+        self.b.call("FLUSHDB")
+        self.assertEqual((self.b.call("DBSIZE"), self.c.call("DBSIZE")), (0, 180))
+        self.assertEqual(self.transact(self.c, ("SELECT", 3), ("SET", "k", 1), ("DBSIZE",)), ["OK", "OK", 1])
+        self.assertEqual(self.c.call("GET", "k"), b"1")
+
+    def test_databases_are_exchanged_at_once(self):
+        self.fill()
+        self.b.call("SELECT", 1)
+        self.b.send(("BLPOP", "jobs", 0))
+        self.await_blocked(1)
+        replies = self.transact(self.a, ("RPUSH", "jobs", "one", "two"), ("SWAPDB", 0, 1), ("SET", "new", 1), ("KEYS", "*"))
+        self.assertEqual(replies, [2, "OK", "OK", [b"new"]])
+        self.assertEqual(self.b.read(), [b"jobs", b"one"])
+        self.assertEqual((self.b.call("DBSIZE"), self.c.call("DBSIZE")), (len(KEYS) + 1, 1))
+
+    def test_commands_over_the_database_see_each_key_once(self):
+        self.fill()
+        self.assertCountEqual(self.scan(self.all)[0], KEYS)
+        self.assertEqual(self.scan(self.all, "COUNT", 1000)[1], 1)
+        self.assertCountEqual(self.scan(self.all, "MATCH", "key:1?", "COUNT", 3)[0], KEYS[10:20])
+        self.assertEqual(self.scan(self.all, "TYPE", "list")[0], [])
+        self.assertCountEqual(self.b.call("KEYS", "*"), [key.encode() for key in KEYS])
+        self.assertGreater(len({self.c.call("RANDOMKEY") for _ in range(100)}), 50)
+        self.assertEqual(self.c.call("SCAN", 2 ** 63), [b"0", []])
+        self.refused(self.c, "invalid cursor", "SCAN", "x")
+        self.c.call("FLUSHALL")
+        self.assertEqual((self.a.call("DBSIZE"), self.b.call("RANDOMKEY")), (0, None))
+
+    def test_what_would_be_a_partial_answer_is_refused(self):
+        self.refused(self.a, "only one node's part", "SYNC")
+        self.refused(self.a, "not supported on standalone-port", "HIMPORT", "DISCARDALL")
+
+    def test_clients_are_the_clusters(self):
+        ids = [link.call("CLIENT", "ID") for link in self.all]
+        self.assertEqual(len(set(ids)), 3)
+        self.c.call("CLIENT", "SETNAME", "far")
+        listed = self.a.call("CLIENT", "LIST").decode()
+        for client_id in ids:
+            self.assertIn(f"id={client_id} ", listed)
+        self.assertIn(" name=far ", listed)
+        self.b.send(("BLPOP", "one", "two", 0))
+        self.await_blocked(1)
+        self.assertEqual(self.a.call("CLIENT", "UNBLOCK", ids[1], "ERROR"), 1)
+        self.assertRegex(str(self.b.read_item()), "^UNBLOCKED")
+        self.assertEqual(self.a.call("CLIENT", "KILL", "ID", ids[2]), 1)
+        with self.assertRaises(OSError):
+            self.c.read()
+        self.assertEqual(self.b.call("CLIENT", "KILL", "ID", ids[1], "SKIPME", "no"), 1)
+        with self.assertRaises(OSError):
+            self.b.read()
+
+    def test_rights_hold_in_transactions_scripts_and_patterns(self):
+        self.a.call("MSET", "secret:1", "hidden", "app:1", "open")
+        self.a.call("RPUSH", "app:list", 1)
+        self.b.call("ACL", "SETUSER", "app", "on", ">secret", "~app:*", "+@all")
+        self.a.call("AUTH", "app", "secret")
+        self.refused(self.a, "^NOPERM", "MGET", "app:1", "secret:1")
+        self.refused(self.a, "ACL failure", "EVAL", "return redis.call('GET', 'secret:1')", 0)
+        self.refused(self.a, "denied", "SORT", "app:list", "GET", "secret:*")
+        self.assertEqual(self.a.call("MGET", "app:1", "app:2"), [b"open", None])
+        self.a.send(("BLPOP", "app:jobs", 0))
+        self.await_blocked(1)
+        self.b.call("ACL", "SETUSER", "app", "resetkeys")
+        self.b.call("RPUSH", "app:jobs", "job")
+        self.assertRegex(str(self.a.read_item()), "^NOPERM")
+        self.assertEqual(self.b.call("LLEN", "app:jobs"), 1)
+
+
+class Messages(StandaloneTest):
+    def subscriber(self, node, *words):
+        link = self.link(node)
+        link.call(*words)
+        return link
+
+    def test_publish_counts_and_reaches_all_nodes(self):
+        links = [self.subscriber(node, "SUBSCRIBE", "news") for node in self.cluster.nodes]
+        patterns = [self.subscriber(node, "PSUBSCRIBE", "n*") for node in self.cluster.nodes[:2]]
+        sharded = [self.subscriber(node, "SSUBSCRIBE", "part") for node in self.cluster.nodes]
+        self.assertEqual(self.b.call("PUBLISH", "news", "one"), 5)
+        self.assertEqual(self.transact(self.c, ("SET", "k", 1), ("PUBLISH", "news", "two")), ["OK", 5])
+        self.assertEqual(self.a.call("SPUBLISH", "part", "three"), 3)
+        for link in links + patterns:
+            self.assertEqual([link.read()[-1], link.read()[-1]], [b"one", b"two"])
+        self.assertEqual([link.read()[-1] for link in sharded], [b"three"] * 3)
+        self.assertEqual(self.a.call("PUBSUB", "NUMSUB", "news", "none"), [b"news", 3, b"none", 0])
+        self.assertEqual(self.b.call("PUBSUB", "CHANNELS"), [b"news"])
+        self.assertEqual(self.c.call("PUBSUB", "NUMPAT"), 1)
+
+    def test_a_script_publishes_once_and_only_if_it_commits(self):
+        link = self.subscriber(self.cluster.nodes[2], "SUBSCRIBE", "out")
+        script = "redis.call('PUBLISH', 'out', ARGV[1]) for i = 1, 5 do redis.call('GET', 'k' .. i) end"
+        self.b.call("WATCH", "k")
+        self.a.call("SET", "k", 1)
+        self.assertIsNone(self.transact(self.b, ("EVAL", script, 0, "never")))
+        for text in ("first", "second"):
+            self.b.call("EVAL", script, 0, text)
+        self.assertEqual([link.read()[-1], link.read()[-1]], [b"first", b"second"])
+
+    def test_each_keyspace_event_comes_once_to_every_node(self):
+        self.addCleanup(self.a.call, "CONFIG", "SET", "notify-keyspace-events", "")
+        self.b.call("CONFIG", "SET", "notify-keyspace-events", "KA")
+        links = [self.subscriber(node, "PSUBSCRIBE", "__keyspace@0__:*") for node in self.cluster.nodes]
+        expected = {}
+        for key in KEYS[:10]:
+            self.a.call("SET", key, 1)
+            self.b.call("RENAME", key, key + "!")
+            self.c.call("PEXPIRE", key + "!", 1000)
+            expected[key], expected[key + "!"] = ["set", "rename_from"], ["rename_to", "expire", "expired"]
+        for link in links:
+            seen = {}
+            for _ in range(50):
+                _, _, channel, event = link.read()
+                seen.setdefault(channel.decode().split("__:")[1], []).append(event.decode())
+            self.assertEqual(seen, expected)
+            self.assertEqual(link.call("PING"), [b"pong", b""])
+
+
+class Listening(StandaloneTest):
+    def track(self, *options):
+        """Link a tracks. Its invalidations go to the returned connection, at another node."""
+        ear = self.link(self.cluster.nodes[1])
+        target = ear.call("CLIENT", "ID")
+        ear.call("SUBSCRIBE", "__redis__:invalidate")
+        self.assertEqual(self.a.call("CLIENT", "TRACKING", "ON", "REDIRECT", target, *options), "OK")
+        return ear
+
+    @staticmethod
+    def invalidated(ear, last):
+        """The keys that are invalidated until `last` is; None stands for all."""
+        keys = []
+        while last not in keys:
+            keys += ear.read()[2] or [None]
+        return keys
+
+    def test_a_cached_key_is_invalidated_whichever_node_leads_it(self):
+        ear = self.track("NOLOOP")
+        for key in KEYS[:12]:
+            self.a.call("MGET", key, "own")
+            self.a.call("SET", "own", 1)
+            self.c.call("MSET", key, 1, "unread", 1)
+            self.assertLessEqual(set(self.invalidated(ear, key.encode())), {key.encode(), None})
+        self.a.call("GET", KEYS[0])
+        self.c.call("FLUSHALL")
+        self.invalidated(ear, None)
+
+    def test_broadcasts_come_from_all_nodes(self):
+        ear = self.track("BCAST", "PREFIX", "key:")
+        for key in KEYS[:12]:
+            self.c.call("SET", key, 1)
+            self.invalidated(ear, key.encode())
+
+    def test_a_lost_node_invalidates_everything(self):
+        ear = self.track()
+        self.a.call("MGET", *KEYS)
+        self.cluster.nodes[2].kill()
+        self.invalidated(ear, None)
+        self.cluster.nodes[2].start()
+        self.cluster.wait_placed()
+
+    def test_a_monitor_sees_each_command_of_all_nodes_once(self):
+        self.assertEqual(self.a.call("MONITOR"), "OK")
+        for key in KEYS[:6]:
+            self.b.call("SET", key, 1)
+        self.b.call("EVAL", "redis.call('DEL', 'x', 'y')", 0)
+        lines = [self.a.read() for _ in range(8)]
+        expected = [f'"SET" "{key}" "1"' for key in KEYS[:6]]
+        expected += ['"EVAL" "redis.call(\'DEL\', \'x\', \'y\')" "0"', '"DEL" "x" "y"']
+        self.assertEqual([line.split("] ")[1] for line in lines], expected)
+        self.assertIn(f":{self.b.socket.getsockname()[1]}]", lines[0])
+        self.assertIn(" lua]", lines[7])
+
+
+class Keys(StandaloneTest):
+    def test_commands_over_keys_of_all_nodes(self):
+        self.fill()
+        self.assertEqual(self.b.call("MGET", *KEYS, "none"), [key.encode() for key in KEYS] + [None])
+        self.assertEqual(self.c.call("MSETNX", "new", 1, KEYS[7], 2), 0)
+        self.assertEqual(self.c.call("EXISTS", "new", KEYS[7], KEYS[7]), 2)
+        self.a.call("EXPIRE", KEYS[0], 100)
+        self.assertEqual(self.a.call("RENAME", KEYS[0], "renamed"), "OK")
+        self.assertIn(self.b.call("TTL", "renamed"), range(80, 101))
+        self.assertEqual(self.b.call("DEL", *KEYS), len(KEYS) - 1)
+
+    def test_sort_reads_keys_of_all_nodes(self):
+        self.a.call("RPUSH", "ids", *range(20))
+        for i in range(20):
+            self.a.call("SET", f"weight:{i}", -i)
+            self.a.call("HSET", f"object:{i}", "name", f"n{i}")
+        self.assertEqual(self.b.call("SORT", "ids", "BY", "weight:*", "GET", "object:*->name", "STORE", "out"), 20)
+        self.assertEqual(self.c.call("LRANGE", "out", 0, -1), [b"n%d" % i for i in reversed(range(20))])
+
+    def test_a_transaction_sees_its_own_writes(self):
+        self.fill()
+        replies = self.transact(self.b, ("SET", "x", 1), ("RENAME", "x", "y"), ("INCR", "y"), ("LPUSH", "y", 1),
+                                ("DEL", *KEYS[1:]), ("KEYS", "*"), ("FLUSHALL",), ("SET", "z", 1), ("DBSIZE",))
+        self.assertEqual(replies[:3] + replies[4:5] + replies[6:], ["OK", "OK", 2, 199, "OK", "OK", 1])
+        self.assertRegex(str(replies[3]), "^WRONGTYPE")
+        self.assertCountEqual(replies[5], [b"y", b"key:0"])
+        self.assertEqual(self.c.call("KEYS", "*"), [b"z"])
+
+    def test_watch_of_keys_on_all_nodes(self):
+        for changed in KEYS[:6]:
+            self.a.call("WATCH", *KEYS[:6])
+            self.b.call("SET", changed, 1)
+            self.assertIsNone(self.transact(self.a, ("INCR", "count")))
+        self.a.call("MSET", KEYS[0], 2, KEYS[1], 2)
+        self.a.call("WATCH", *KEYS[:6])
+        self.b.call("SET", KEYS[7], 1)
+        self.assertEqual(self.transact(self.a, ("INCR", "count")), [1])
+        self.a.call("WATCH", KEYS[0])
+        self.b.call("SET", KEYS[0], 3)
+        self.a.call("UNWATCH")
+        self.assertEqual(self.transact(self.a, ("INCR", "count")), [2])
+
+    def test_waiters_on_all_nodes_are_served_in_their_order(self):
+        waiters = [self.link(self.cluster.nodes[i % 3]) for i in range(6)]
+        for i, waiter in enumerate(waiters):
+            waiter.send(("BLPOP", "high", "middle", "low", 0))
+            self.await_blocked(i + 1)
+        waiters.pop(0).close()
+        self.await_blocked(5)
+        self.a.call("RPUSH", "low", *range(7))
+        self.assertEqual([waiter.read() for waiter in waiters], [[b"low", b"%d" % i] for i in range(5)])
+        self.assertEqual(self.b.call("LLEN", "low"), 2)
+        self.assertIsNone(self.c.call("BLMOVE", "none", "low", "LEFT", "LEFT", 0.05))
+
+    def test_a_blocked_read_of_streams_gets_what_is_new(self):
+        self.a.call("XADD", "first", "1-1", "old", 1)
+        self.b.send(("XREAD", "BLOCK", 0, "STREAMS", "first", "second", "$", "$"))
+        self.await_blocked(1)
+        self.c.call("XADD", "second", "2-2", "new", 1)
+        self.assertEqual(self.b.read(), [[b"second", [[b"2-2", [b"new", b"1"]]]]])
+
+    def test_a_client_of_the_cluster_port_is_woken_by_a_transaction(self):
+        client = ClusterClient([node.port for node in self.cluster.nodes])
+        self.addCleanup(client.close)
+        for key in KEYS[:6]:
+            client.call("DEL", key)
+            node = next(node for node in self.cluster.nodes if node.port == client.where[key])
+            client.link(node.port).send(("BLPOP", key, 0))
+            self.until(lambda: node.figures("INFO", "clients")["blocked_clients"] == "1")
+            self.transact(self.a, ("RPUSH", key, "job"), ("INCR", "count"))
+            self.assertEqual(client.link(node.port).read(), [key.encode(), b"job"])
+
+    def test_a_large_value_does_not_travel(self):
+        self.a.call("SETRANGE", "{large}text", 140 << 20, "x")
+        self.assertEqual(self.transact(self.b, ("STRLEN", "{large}text"), ("INCR", "count")), [(140 << 20) + 1, 1])
+        with self.assertRaisesRegex(ReplyError, "at most 128 MB"):
+            self.b.call("MGET", "{large}text", "count")
+        self.assertEqual(self.c.call("DEL", "{large}text", "count"), 2)
+
+    def test_values_longer_than_a_frame_and_many_keys(self):
+        value = os.urandom(9 << 20)
+        self.assertEqual(self.a.call("MSET", "one", value, "two", value), "OK")
+        self.assertEqual(self.b.call("MGET", "one", "two"), [value, value])
+        many = [f"many:{i}" for i in range(10_000)]
+        self.assertEqual(self.c.call("MSET", *[word for key in many for word in (key, 1)]), "OK")
+        self.assertEqual(self.a.call("DEL", *many), len(many))
+
+    def test_a_client_that_says_farewell_is_heard_to_the_end(self):
+        self.a.send(("MSET", "one", 1, "two", 2), ("MSET", "three", 3, "four", 4))
+        self.a.socket.shutdown(1)
+        self.assertEqual([self.a.read(), self.a.read()], ["OK", "OK"])
+
+
+class Scripts(StandaloneTest):
+    def test_a_script_is_known_at_every_node(self):
+        digest = self.a.call("SCRIPT", "LOAD", "return redis.call('INCR', KEYS[1])")
+        self.assertEqual([link.call("EVALSHA", digest, 1, "k") for link in self.all], [1, 2, 3])
+        self.b.call("SCRIPT", "FLUSH")
+        self.assertEqual(self.c.call("SCRIPT", "EXISTS", digest), [0])
+        self.refused(self.a, "^NOSCRIPT", "EVALSHA", digest, 1, "k")
+        self.b.call("EVAL", "return redis.call('INCR', KEYS[1])", 1, "k")
+        self.assertEqual(self.c.call("EVALSHA", digest, 1, "k"), 5)
+
+    def test_a_script_finds_a_new_key_at_every_call(self):
+        self.a.call("MSET", *[word for i in range(100) for word in (KEYS[i], KEYS[i + 1])])
+        script = "local key, n = KEYS[1], 0 while true do local to = redis.call('GET', key) " \
+                 "if not to then return n end redis.call('DEL', key) key, n = to, n + 1 end"
+        self.assertEqual(self.b.call("EVAL", script, 1, KEYS[0]), 100)
+        self.assertEqual(self.c.call("DBSIZE"), 0)
+
+    def test_a_wrong_guess_has_no_effect(self):
+        script = "if redis.call('EXISTS', 'flag') == 1 then return redis.call('INCR', 'yes') end " \
+                 "return redis.call('INCR', 'no')"
+        for i in range(6):
+            self.a.call(*(("SET", "flag", 1) if i % 2 else ("DEL", "flag")))
+            self.assertEqual(self.a.call("EVAL", script, 0), i // 2 + 1)
+
+    def test_a_guess_that_loops_for_ever_is_left(self):
+        self.a.call("SET", "n", 5)
+        script = "local n = redis.call('INCR', 'n') while n == 1 do end return n"
+        self.assertEqual(self.a.call("EVAL", script, 0), 6)
+
+    def test_many_calls_time_and_chance(self):
+        script = "local t, r = redis.call('TIME'), math.random(1e9) " \
+                 "for i = 1, 3000 do redis.call('SET', 'k' .. i, t[2] .. r) end " \
+                 "return {redis.call('GET', 'k1') == t[2] .. r, redis.call('DBSIZE'), r}"
+        first, second = self.b.call("EVAL", script, 0), self.b.call("EVAL", script, 0)
+        self.assertEqual(first[:2], [1, 3000])
+        self.assertNotEqual(first[2], second[2])
+
+    def test_a_script_that_fails_keeps_what_it_wrote_and_one_that_never_ends_nothing(self):
+        self.refused(self.a, "not an integer", "EVAL", "redis.call('SET', 'a', 'x') redis.call('INCR', 'a')", 0)
+        self.assertEqual(self.b.call("GET", "a"), b"x")
+        endless = "redis.call('SET', 'b', 1) while true do pcall(function() while true do end end) end"
+        self.refused(self.b, "stopped after 5 seconds", "EVAL", endless, 0)
+        self.assertEqual(self.c.call("EXISTS", "b"), 0)
+
+    def test_a_function_over_keys_of_all_nodes(self):
+        self.fill()
+        code = "#!lua name=l\nredis.register_function('count', function(keys) return redis.call('EXISTS', unpack(keys)) end)"
+        self.a.call("FUNCTION", "LOAD", "REPLACE", code)
+        self.assertEqual([link.call("FCALL", "count", len(KEYS), *KEYS) for link in self.all], [len(KEYS)] * 3)
+
+
+class FullMemory(StandaloneTest):
+    def test_out_of_memory_at_one_participant_leaves_no_half(self):
+        self.fill()
+        full = self.cluster.nodes[1]
+        self.addCleanup(full.call, "CONFIG", "SET", "maxmemory", 0)
+        full.call("CONFIG", "SET", "maxmemory", "100kb")
+        self.refused(self.a, "^OOM", "MSET", *[word for key in KEYS for word in (key, "new")])
+        self.assertRegex(str(self.transact(self.a, *[("SET", key, "new") for key in KEYS])), "^EXECABORT.*OOM")
+        self.assertEqual(self.c.call("MGET", *KEYS), [key.encode() for key in KEYS])
+        self.assertEqual(self.c.call("DEL", *KEYS), len(KEYS))
+
+
+class Failover(StandaloneTest):
+    def restart(self, node, how=signal.SIGKILL):
+        node.kill(how)
+        node.start()
+        self.cluster.wait_ok()
+
+    def test_a_cursor_is_good_across_a_failover(self):
+        self.fill()
+        faults = [lambda: self.restart(self.cluster.nodes[2]), lambda: None, lambda: None]
+        keys, _ = self.scan(self.all[:2], between=lambda: faults and faults.pop()())
+        self.assertCountEqual(keys, KEYS)
+        self.cluster.wait_placed()
+
+    def test_watch_of_a_key_that_moves_makes_exec_nil(self):
+        self.a.call("WATCH", *KEYS)
+        self.restart(self.cluster.nodes[1], signal.SIGTERM)
+        self.a.call("WATCH", *KEYS)
+        self.assertIsNone(self.transact(self.a, ("INCR", "count")))
+        self.cluster.wait_placed()
+
+    def test_a_blocked_client_of_another_node_goes_on(self):
+        waiters = [self.link(self.cluster.nodes[0]) for _ in range(10)]
+        for key, waiter in zip(KEYS, waiters):
+            waiter.send(("BRPOP", key, 0))
+        self.await_blocked(10)
+        self.cluster.nodes[2].kill()
+        self.assertEqual(self.transact(self.b, *[("LPUSH", key, "job") for key in KEYS[:10]]), [1] * 10)
+        self.assertEqual([waiter.read()[1] for waiter in waiters], [b"job"] * 10)
+        self.cluster.nodes[2].start()
+        self.cluster.wait_placed()
+
+    def test_all_databases_come_back_from_the_log_and_from_other_nodes(self):
+        self.a.call("SELECT", 9)
+        self.fill()
+        self.a.call("COPY", KEYS[0], "{key:0}copy", "DB", 10)
+        for node in self.cluster.nodes:
+            node.kill()
+        self.cluster.nodes[0].wipe()
+        self.cluster.start_placed()
+        link = self.link(self.cluster.nodes[0])
+        self.assertEqual(self.transact(link, ("SELECT", 9), ("DBSIZE",), ("SELECT", 10), ("DBSIZE",)), ["OK", 200, "OK", 1])
+
+
+if __name__ == "__main__":
+    for server in take_flags(sys.argv, "--server"):
+        SERVER = os.path.abspath(server)
+    unittest.main()

@@ -1,0 +1,86 @@
+"""A cluster whose nodes have a standalone port, and HAProxy with conf/haproxy.cfg in front of it."""
+import os
+import shutil
+import subprocess
+import time
+
+from cluster_under_test import Client, Cluster, ReplyError
+from free_ports import free_port
+
+HAPROXY_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conf", "haproxy.cfg")
+
+
+def find_haproxy():
+    return shutil.which("haproxy", path=os.environ.get("PATH", "") + ":/usr/sbin")
+
+
+class StandaloneCluster(Cluster):
+    def __init__(self, binary, count=3, lines=("cluster-partitions 64",), threads=(1, 2, 3)):
+        self.proxy = None
+        self.port = None
+        super().__init__(binary, count, lines, threads)
+
+    def add(self, port=None):
+        node = super().add(port)
+        node.standalone_port = free_port()
+        node.options += ["--standalone-port", str(node.standalone_port)]
+        return node
+
+    def start_placed(self):
+        self.start()
+        self.wait_ok()
+        self.wait_placed()
+
+    def start_proxy(self):
+        """Returns its port. Only the addresses differ from the shipped file."""
+        self.port = free_port()
+        with open(HAPROXY_CONFIG, encoding="utf-8") as file:
+            text = file.read().replace("127.0.0.1:6379", f"127.0.0.1:{self.port}")
+        for i, node in enumerate(self.nodes[:3]):
+            text = text.replace(f"127.0.0.1:800{i + 1}\n", f"127.0.0.1:{node.standalone_port}\n")
+        config = os.path.join(self.folder, "haproxy.cfg")
+        with open(config, "w", encoding="utf-8") as file:
+            file.write(text)
+        with open(os.path.join(self.folder, "haproxy.log"), "wb") as log:
+            self.proxy = subprocess.Popen([find_haproxy(), "-db", "-f", config], stdout=log, stderr=log)
+        end = time.monotonic() + 20
+        while not answers(self.port):
+            if time.monotonic() > end or self.proxy.poll() is not None:
+                raise TimeoutError("HAProxy does not come up")
+            time.sleep(0.01)  # one step of a bounded poll
+        return self.port
+
+    def stop(self, keep=False):
+        if self.proxy is not None:
+            self.proxy.kill()
+            self.proxy.wait()
+        super().stop(keep)
+
+
+class BalancedCluster(StandaloneCluster):
+    """Started, behind its proxy, and with the face of server_under_test.Server."""
+
+    def __init__(self, binary):
+        super().__init__(binary)
+        try:
+            self.start_placed()
+            self.start_proxy()
+        except BaseException:
+            self.stop()
+            raise
+
+    @property
+    def process(self):
+        """One that has ended, if any has."""
+        return max((node.process for node in self.nodes), key=lambda process: process.poll() is not None)
+
+
+def answers(port):
+    try:
+        client = Client(port)
+        try:
+            return client.call("PING") == "PONG"
+        finally:
+            client.close()
+    except (OSError, ReplyError):
+        return False

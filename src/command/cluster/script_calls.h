@@ -1,0 +1,36 @@
+#pragma once
+
+// ScriptCalls: where the calls of a script go whose keys may be on any node of a cluster. Such a
+// script changes nothing while it runs, and may be stopped and run again (node/txn/script_driver.h).
+
+#include <cstdint>
+
+#include "command/arg_cursor.h"
+
+namespace torc {
+
+class CommandContext;
+struct Command;
+struct Session;
+
+class ScriptCalls {
+ public:
+  enum class Answer : uint8_t {
+    kReplied,  // in the session's replies
+    kStop,     // the script must end now
+  };
+  // A call that the script may make. `may_grow`: also if memory is full.
+  virtual Answer Call(CommandContext& outer, Session& session, const Command& command, Argv argv,
+                      bool may_grow) = 0;
+  // Asked now and then while it computes.
+  virtual bool MustStop() = 0;
+  // It has come by here before, or may never truly do so: it writes nothing to the server's log.
+  virtual bool is_repeated() const = 0;
+  // For math.random.
+  virtual uint32_t seed() const = 0;
+
+ protected:
+  ~ScriptCalls() = default;
+};
+
+}  // namespace torc

@@ -1,0 +1,47 @@
+#pragma once
+
+// TxnPost: carries the messages of transactions (node/txn/) between the shards of all nodes. Those of
+// a turn for one node share a frame. A long one travels in pieces, no faster than the link takes them,
+// so that it does not push Raft's frames out. Messages arrive in order, or not at all.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "node/driver/driver_context.h"
+
+namespace torc::cluster {
+
+class TxnPost {
+ public:
+  // `context` must outlive it.
+  explicit TxnPost(DriverContext* context) : context_(context) {}
+
+  // A message of kTxn.
+  void Take(ToConsensus* message);
+  // At the end of a turn.
+  void Flush(MonoUs now);
+  // False if the payload of the forward frame is of another kind.
+  bool Receive(NodeId from, std::string_view payload);
+  void PeerReset(NodeId peer) { partial_.erase(peer); }
+
+ private:
+  struct Carried {
+    uint64_t shard = 0;
+    uint64_t serial = 0;
+    std::string bytes{};
+    size_t size_bytes = 0;  // arriving: of the whole. Leaving: what has been sent
+    MonoUs taken_at{};
+  };
+  void FlushTo(NodeId to, std::deque<Carried>* queue, MonoUs now);
+  void Deliver(NodeId from, uint64_t shard, std::string bytes);
+
+  DriverContext* context_;
+  uint64_t last_serial_ = 0;
+  std::map<NodeId, std::deque<Carried>> leaving_;
+  std::map<NodeId, Carried> partial_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,94 @@
+// CallRouter: a plain command waits while a transaction (node/txn/) has a lock in its way.
+
+#include <algorithm>
+
+#include "base/key_slot.h"
+#include "command/session.h"
+#include "node/driver_bug.h"
+#include "node/shard/call_router.h"
+#include "node/txn/call_keys.h"
+#include "node/txn/txn_times.h"
+
+namespace torc::cluster {
+namespace {
+
+void KeepOldest(std::optional<MonoUs>* oldest, std::optional<MonoUs> other) {
+  if (other.has_value()) *oldest = std::min(oldest->value_or(*other), *other);
+}
+
+}  // namespace
+
+std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv, int slot) {
+  if (IsPlanted(DriverBug::kPlainIgnoresLocks)) return std::nullopt;
+  LockSet needed;
+  std::optional<MonoUs> since;
+  const bool is_script = RunsScript(command);
+  if (IsFlush(command.full_name) || (is_script && slot == kNoSlot) ||
+      ReadsByPattern(command, argv)) {
+    needed.AddWhole(LockMode::kExclusive);
+    state_->ForEachHeld([&](ShardState& shard) {
+      for (const PartitionId partition : shard.locks.Partitions()) {
+        KeepOldest(&since, shard.locks.BlockedSince(partition, needed));
+      }
+    });
+    return since;
+  }
+  if (slot == kNoSlot) return std::nullopt;
+  const PartitionId partition = state_->PartitionOfSlot(slot);
+  if (!state_->Holds(partition) || !state_->Of(partition).locks.Has(partition)) return std::nullopt;
+  // A script may touch any key of its slot.
+  if (is_script) needed.AddWhole(LockMode::kExclusive);
+  for (const CallKey& key : KeysOfCall(command, DbIndex(0), argv)) {
+    needed.Add(state_->parts.shard->keyspace().HashOf(key.text), key.mode);
+  }
+  return state_->Of(partition).locks.BlockedSince(partition, needed);
+}
+
+std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Command& command,
+                                            Argv argv) {
+  bool has_locks = false;
+  state_->ForEachHeld([&](const ShardState& shard) { has_locks |= !shard.locks.empty(); });
+  if (!has_locks) return std::nullopt;
+  std::optional<MonoUs> since;
+  if (session.transaction == nullptr) {
+    since = LockedSince(command, argv, state_->slot);
+  } else if (command.Has(kRunsQueue)) {
+    std::vector<std::string_view> views;
+    for (size_t i = 0; i < session.transaction->size(); ++i) {
+      KeepOldest(&since, LockedSince(session.transaction->command(i),
+                                     session.transaction->Args(i, &views), state_->slot));
+    }
+    // What it watches may be about to change by a transaction that has committed.
+    for (const auto& [table, watch] : session.watches) {
+      const std::string_view exists[] = {"EXISTS", watch.record->key};
+      KeepOldest(&since, LockedSince(*state_->parts.commands->FindOwn("exists"), exists,
+                                     KeySlot(watch.record->key).value()));
+    }
+  }
+  if (!since.has_value()) return std::nullopt;
+  // The lock may stay for as long as another partition is down. Others' commands must not wait behind
+  // this one, so it goes back to where its client is, and is sent again.
+  const bool holds_up_others = session.forward_round != 0 || session.visiting;
+  const bool is_stuck = state_->parts.now() >= *since + kLockIsStuckUs;
+  if (!is_stuck || state_->slot == kNoSlot || (!holds_up_others && !session.standalone)) {
+    return kRetryRoute;
+  }
+  if (session.forward_round != 0) NoteRefused(session);
+  const std::vector<ClusterNodeView>& nodes = state_->cluster_map.nodes;
+  return Route::Redirect(
+      static_cast<uint16_t>(std::ranges::find_if(nodes, &ClusterNodeView::myself) - nodes.begin()));
+}
+
+bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
+  int slot = kNoSlot;
+  if (!SlotOfCall(command, argv, {}, &slot)) return false;
+  const std::optional<MonoUs> since = LockedSince(command, argv, slot);
+  return since.has_value() && state_->parts.now() < *since + kLockIsStuckUs;
+}
+
+bool CallRouter::IsLocked(const Command& command, Argv argv) {
+  int slot = kNoSlot;
+  return SlotOfCall(command, argv, {}, &slot) && LockedSince(command, argv, slot).has_value();
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,310 @@
+#include "node/txn/attempt.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/driver_bug.h"
+#include "node/txn/txn_times.h"
+
+namespace torc::cluster {
+namespace {
+
+// So few partitions are locked one by one; of more, growing batches are tried without waiting.
+constexpr size_t kLockedSinglyMax = 4;
+
+size_t BytesOfWords(const Words& words) {
+  constexpr size_t kWordBytes = 8;
+  size_t bytes = 0;
+  for (const std::string& word : words) bytes += word.size() + kWordBytes;
+  return bytes;
+}
+
+}  // namespace
+
+Attempt::Attempt(Parts parts)
+    : parts_(parts),
+      time_(parts.link->state().parts.shard->now()),
+      keep_at_(parts.link->now() + kLockKeepUs) {
+  if (!parts_.locks_first) return;
+  for (const auto& [partition, locks] : parts_.known->partitions) unlocked_.push_back(partition);
+  std::ranges::reverse(unlocked_);
+  phase_ = Phase::kLocking;
+  LockNext();
+}
+
+// --- Rounds
+
+uint64_t Attempt::Add(PartitionId partition, Step step, const LockRequest& locks,
+                      std::string* answer) {
+  Party& party = parties_[partition];
+  if (party.next.steps.empty()) unsent_.push_back(partition);
+  KnownLocks::OfPartition& known = parts_.known->partitions[partition];
+  for (const auto& [key, mode] : locks.keys) {
+    LockMode& known_mode = known.keys[key];
+    known_mode = std::max(known_mode, mode);
+    party.next.locks.keys.emplace_back(key, mode);
+  }
+  known.whole = std::max(known.whole, locks.whole);
+  party.next.locks.whole = std::max(party.next.locks.whole, locks.whole);
+  const uint64_t number = ++last_serial_;
+  if (step.op < Step::Op::kWatch) step.number = number;
+  bytes_ += BytesOfWords(step.args);
+  party.next.steps.push_back(std::move(step));
+  party.answers.push_back(answer);
+  return number;
+}
+
+void Attempt::AddForNode(NodeId node, Step step, bool may_be_silent, std::string* answer) {
+  if (BytesOfWords(step.args) > kTxnBytesMax) {
+    bytes_ = SIZE_MAX / 2;
+    return;
+  }
+  node_calls_[++last_serial_] = {node, may_be_silent, answer, parts_.link->now()};
+  const auto shard = static_cast<uint32_t>(parts_.link->state().parts.shard->index());
+  TxnMessage call{.kind = TxnMessage::Kind::kNodeCall, .id = parts_.id, .serial = last_serial_};
+  call.steps.push_back(std::move(step));
+  parts_.link->Send({node, shard}, std::move(call));
+}
+
+void Attempt::Void(PartitionId partition, uint64_t number) {
+  parties_.at(partition).next.voided.push_back(number);
+}
+
+bool Attempt::Request(PartitionId partition, Party* party, TxnMessage::Kind kind) {
+  const std::optional<ShardAddress> leader = parts_.link->LeaderOf(partition);
+  if (!leader.has_value()) {
+    Fail(State::kNoLeader);
+    return false;
+  }
+  TxnMessage message = std::exchange(party->next, {});
+  message.kind = kind;
+  message.id = parts_.id;
+  message.partition = partition;
+  message.serial = party->awaited = ++last_serial_;
+  message.copies = parts_.copies;
+  party->leader = leader->node;
+  party->heard_at = parts_.link->now();
+  ++awaited_count_;
+  state_ = State::kRunning;
+  parts_.link->Send(*leader, std::move(message));
+  return true;
+}
+
+bool Attempt::RequestSteps(PartitionId partition, bool may_wait) {
+  Party& party = parties_[partition];
+  party.next.is_first = !std::exchange(party.is_held, true);
+  party.next.may_wait = may_wait;
+  party.next.releases = !parts_.holds_locks;
+  party.next.now = time_;
+  return Request(partition, &party, TxnMessage::Kind::kRun);
+}
+
+void Attempt::Send() {
+  if (bytes_ > kTxnBytesMax) return Fail(State::kTooLarge);
+  const bool is_next_in_order = unsent_.size() == 1 && parties_.rbegin()->first == unsent_[0] &&
+                                !parties_.rbegin()->second.is_held;
+  const bool may_wait = is_next_in_order || !parts_.holds_locks;
+  if (!node_calls_.empty()) state_ = State::kRunning;
+  for (const PartitionId partition : std::exchange(unsent_, {})) {
+    if (!RequestSteps(partition, may_wait)) return;
+  }
+}
+
+void Attempt::LockNext() {
+  if (conflict_.has_value()) {
+    // Nothing has been read yet, so what is above the conflict can be given back and taken again.
+    while (!parties_.empty() && parties_.rbegin()->first >= *conflict_) {
+      auto party = parties_.extract(std::prev(parties_.end()));
+      Release(party.key(), &party.mapped());
+      unlocked_.push_back(party.key());
+    }
+    conflict_.reset();
+    batch_count_ = 1;
+  }
+  if (unlocked_.empty()) {
+    phase_ = Phase::kSteps;
+    state_ = State::kIdle;
+    time_ = parts_.link->state().parts.shard->now();
+    return;
+  }
+  const size_t count =
+      unlocked_.size() <= kLockedSinglyMax ? 1 : std::min(batch_count_, unlocked_.size());
+  batch_count_ = 2 * count;
+  for (size_t i = 0; i < count; ++i) {
+    const PartitionId partition = unlocked_.back();
+    unlocked_.pop_back();
+    const KnownLocks::OfPartition& known = parts_.known->partitions.at(partition);
+    parties_[partition].next.locks = {{known.keys.begin(), known.keys.end()}, known.whole};
+    if (!RequestSteps(partition, count == 1)) return;
+  }
+}
+
+void Attempt::Receive(TxnMessage message) {
+  if (state_ == State::kDeciding) return TakeDecision(message);
+  if (state_ != State::kRunning) return;
+  if (message.kind == TxnMessage::Kind::kNodeAnswer) {
+    const auto call = node_calls_.extract(message.serial);
+    if (call.empty()) return;
+    if (!message.answers.empty()) *call.mapped().answer = std::move(message.answers[0]);
+    return EndRound();
+  }
+  const auto found = parties_.find(message.partition);
+  if (found == parties_.end() || found->second.awaited == 0) return;
+  found->second.heard_at = parts_.link->now();
+  if (message.kind == TxnMessage::Kind::kAnswer && message.serial == found->second.awaited) {
+    TakeAnswer(&message, &found->second);
+  }
+}
+
+void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
+  using Verdict = TxnMessage::Verdict;
+  party->awaited = 0;
+  --awaited_count_;
+  if (message->verdict == Verdict::kConflict && phase_ == Phase::kLocking) {
+    conflict_ = std::min(conflict_.value_or(message->partition), message->partition);
+    return EndRound();
+  }
+  if (message->verdict == Verdict::kConflict) return Fail(State::kConflict);
+  bytes_ += BytesOfWords(message->answers);
+  if (message->verdict == Verdict::kTooLarge || bytes_ > kTxnBytesMax)
+    return Fail(State::kTooLarge);
+  if (message->verdict != Verdict::kOk || message->answers.size() != party->answers.size()) {
+    return Fail(State::kNoLeader);
+  }
+  for (size_t i = 0; i < party->answers.size(); ++i) {
+    *party->answers[i] = std::move(message->answers[i]);
+  }
+  party->answers.clear();
+  if (phase_ == Phase::kSteps) party->has_effects = message->has_effects;
+  const bool has_let_go = phase_ == Phase::kPreparing ? !party->has_effects : !parts_.holds_locks;
+  if (has_let_go) party->is_held = false;
+  EndRound();
+}
+
+void Attempt::EndRound() {
+  if (awaited_count_ > 0 || !node_calls_.empty()) return;
+  if (phase_ == Phase::kLocking) return LockNext();
+  if (phase_ == Phase::kPreparing) return Decide();
+  state_ = State::kIdle;
+}
+
+// --- Commit
+
+// Every partition confirms that it has held its locks up to now, after the last of them was granted.
+// That is the instant at which the transaction has read.
+void Attempt::Commit() {
+  phase_ = Phase::kPreparing;
+  for (const auto& [partition, party] : parties_) {
+    // The lead of this node's own partitions is known here for certain, and is nearest.
+    const bool is_near = parts_.link->state().GroupOf(partition).leading;
+    if (party.has_effects && (!primary_.has_value() || is_near)) primary_ = partition;
+  }
+  const bool needs_no_word = parties_.size() == 1 || !parts_.holds_locks ||
+                             (!primary_.has_value() && IsPlanted(DriverBug::kReadsNotConfirmed));
+  for (auto& [partition, party] : parties_) {
+    if (partition == primary_) continue;
+    if (needs_no_word) {
+      Release(partition, &party);
+      continue;
+    }
+    party.next.other = primary_.value_or(PartitionId());
+    if (!Request(partition, &party, TxnMessage::Kind::kPrepare)) return;
+  }
+  if (awaited_count_ == 0) Decide();
+}
+
+void Attempt::Decide() {
+  if (!primary_.has_value()) {
+    state_ = State::kCommitted;
+    return;
+  }
+  const MonoUs now = parts_.link->now();
+  if (std::exchange(state_, State::kDeciding) != State::kDeciding) decided_at_ = now;
+  keep_at_ = now + kLockKeepUs;
+  TxnMessage decide{.kind = TxnMessage::Kind::kDecide,
+                    .id = parts_.id,
+                    .partition = *primary_,
+                    .copies = parts_.copies,
+                    .voided = parties_.at(*primary_).next.voided};
+  for (const auto& [partition, party] : parties_) {
+    if (party.has_effects && partition != *primary_) decide.secondaries.push_back(partition);
+  }
+  parts_.link->SendToLeader(std::move(decide));
+}
+
+void Attempt::TakeDecision(const TxnMessage& message) {
+  if (message.kind != TxnMessage::Kind::kAnswer || message.serial != 0) return;
+  const MonoUs now = parts_.link->now();
+  if (message.verdict == TxnMessage::Verdict::kOk) {
+    state_ = State::kCommitted;
+    parts_.link->Send(message.from,
+                      {.kind = TxnMessage::Kind::kForget, .id = parts_.id, .partition = *primary_});
+  } else if (message.verdict != TxnMessage::Verdict::kLost) {
+    if (IsPlanted(DriverBug::kDoubtTakenForAbort)) return Fail(State::kNoLeader);
+    keep_at_ = std::min(keep_at_, now + kTxnRetryUs);
+  } else if (now < decided_at_ + kDecisionTrustedUs) {
+    Fail(State::kNoLeader);
+  } else {
+    state_ = State::kUnknown;
+  }
+}
+
+// --- What goes wrong
+
+void Attempt::Release(PartitionId partition, Party* party) {
+  if (!std::exchange(party->is_held, false)) return;
+  TxnMessage release{.kind = TxnMessage::Kind::kRelease, .id = parts_.id, .partition = partition};
+  parts_.link->SendToLeader(std::move(release));
+}
+
+void Attempt::Abort() {
+  for (auto& [partition, party] : parties_) Release(partition, &party);
+}
+
+void Attempt::Fail(State why) {
+  Abort();
+  state_ = why;
+}
+
+void Attempt::Look() {
+  const MonoUs now = parts_.link->now();
+  if (state_ == State::kDeciding) {
+    if (now >= decided_at_ + kTxnPatienceUs) state_ = State::kUnknown;
+    if (state_ == State::kDeciding && now >= keep_at_) Decide();
+    return;
+  }
+  if (state_ > State::kRunning) return;
+  const bool keeps = now >= keep_at_;
+  if (keeps) keep_at_ = now + kLockKeepUs;
+  for (auto& [partition, party] : parties_) {
+    if (!party.is_held) continue;
+    const std::optional<ShardAddress> leader = parts_.link->LeaderOf(partition);
+    const bool is_prepared =
+        phase_ == Phase::kPreparing && partition != primary_ && party.awaited == 0;
+    if (is_prepared) continue;
+    if (!leader.has_value() || leader->node != party.leader) return Fail(State::kNoLeader);
+    if (party.awaited != 0 && now >= party.heard_at + parts_.silence_us)
+      return Fail(State::kSilent);
+    if (!keeps) continue;
+    parts_.link->Send(*leader,
+                      {.kind = TxnMessage::Kind::kKeep, .id = parts_.id, .partition = partition});
+  }
+  LookAtNodes(now);
+}
+
+void Attempt::LookAtNodes(MonoUs now) {
+  const std::vector<ClusterNodeView>& nodes = parts_.link->state().cluster_map.nodes;
+  bool lacks_answer = false;
+  const size_t ended = std::erase_if(node_calls_, [&](const auto& numbered) {
+    const NodeCall& call = numbered.second;
+    const auto node = std::ranges::find(nodes, call.node.value(), &ClusterNodeView::id);
+    if (node == nodes.end() || node->failed || node->suspect) return true;
+    const bool is_silent = now >= call.sent_at + kNodeSilenceUs;
+    lacks_answer |= is_silent && !call.may_be_silent;
+    return is_silent;
+  });
+  if (lacks_answer) return Fail(State::kNodeSilent);
+  if (ended > 0) EndRound();
+}
+
+}  // namespace torc::cluster

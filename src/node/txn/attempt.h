@@ -1,0 +1,128 @@
+#pragma once
+
+// Attempt: one try of a transaction, as its coordinator drives it (README.md). Steps go to the
+// partitions' leaders in rounds and take their locks there; Commit runs two-phase commit.
+//
+// No deadlock can arise: a request waits for locks only if it is the one request under way and its
+// partition is above all that are held. Any other conflict fails the attempt, and the next one first
+// takes all locks that are known by then, in the order of partitions.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/txn/txn_link.h"
+
+namespace torc::cluster {
+
+// The locks that attempts of a transaction have asked for.
+struct KnownLocks {
+  struct OfPartition {
+    std::map<std::string, LockMode, std::less<>> keys;
+    LockMode whole = LockMode::kNone;
+  };
+  std::map<PartitionId, OfPartition> partitions;
+};
+
+class Attempt {
+ public:
+  enum class State : uint8_t {
+    kIdle,     // all steps have their answers
+    kRunning,  // requests are under way; nothing has happened that Abort cannot take back
+    kDeciding,
+    kCommitted,
+    kUnknown,  // the primary has not told whether it committed
+    // --- It has aborted
+    kConflict,
+    kNoLeader,  // or the locks were lost with the leader
+    kSilent,
+    kTooLarge,
+    kNodeSilent,
+  };
+  struct Parts {
+    TxnLink* link = nullptr;
+    TxnId id;
+    KnownLocks* known = nullptr;
+    bool locks_first = false;  // takes the known locks before it is idle
+    // Locks last only as long as their steps: for reads that need not see one instant.
+    bool holds_locks = true;
+    WriteCopies copies = WriteCopies::kConfigured;
+    int64_t silence_us = 0;
+  };
+  // The link and the known locks must outlive it.
+  explicit Attempt(Parts parts);
+
+  State state() const { return state_; }
+  TxnId id() const { return parts_.id; }
+  UnixMs time() const { return time_; }
+
+  // --- While it is idle. `answer` is filled in when it is idle again, and must live until then.
+  // Returns the number of the step's effects.
+  uint64_t Add(PartitionId partition, Step step, const LockRequest& locks, std::string* answer);
+  // The answer stays empty if the node has failed, or is silent and `may_be_silent`.
+  void AddForNode(NodeId node, Step step, bool may_be_silent, std::string* answer);
+  // The step's effects do not count.
+  void Void(PartitionId partition, uint64_t number);
+  // Sends what was added.
+  void Send();
+  void Commit();
+
+  // Not once it is deciding.
+  void Abort();
+  void Receive(TxnMessage message);
+  // Keeps locks alive, and notices what will not be answered.
+  void Look();
+
+ private:
+  enum class Phase : uint8_t { kLocking, kSteps, kPreparing };
+  struct Party {
+    bool is_held = false;  // a request has been sent
+    bool has_effects = false;
+    uint64_t awaited = 0;  // the serial of a request
+    NodeId leader;         // where that went
+    MonoUs heard_at;
+    TxnMessage next;
+    std::vector<std::string*> answers;
+  };
+  struct NodeCall {
+    NodeId node;
+    bool may_be_silent;
+    std::string* answer;
+    MonoUs sent_at;
+  };
+
+  // False if the attempt has failed.
+  bool Request(PartitionId partition, Party* party, TxnMessage::Kind kind);
+  bool RequestSteps(PartitionId partition, bool may_wait);
+  void LockNext();
+  void TakeAnswer(TxnMessage* message, Party* party);
+  void EndRound();
+  void Decide();
+  void TakeDecision(const TxnMessage& message);
+  void Release(PartitionId partition, Party* party);
+  void Fail(State why);
+  void LookAtNodes(MonoUs now);
+
+  Parts parts_;
+  UnixMs time_;
+  State state_ = State::kIdle;
+  Phase phase_ = Phase::kSteps;
+  std::map<PartitionId, Party> parties_;
+  std::vector<PartitionId> unsent_;
+  std::map<uint64_t, NodeCall> node_calls_;  // by serial
+  size_t awaited_count_ = 0;                 // of parties
+  uint64_t last_serial_ = 0;
+  size_t bytes_ = 0;
+  MonoUs keep_at_;
+  // kLocking: the partitions that are left, the lowest last; how many are asked for at once; and the
+  // lowest that was taken.
+  std::vector<PartitionId> unlocked_;
+  size_t batch_count_ = 1;
+  std::optional<PartitionId> conflict_;
+  std::optional<PartitionId> primary_;
+  MonoUs decided_at_;
+};
+
+}  // namespace torc::cluster

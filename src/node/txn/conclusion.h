@@ -1,0 +1,20 @@
+#pragma once
+
+// The end of a coordinated command, on its client's connection: the reply, and what a command that has
+// run leaves behind, such as figures and lines for monitors.
+
+#include <string_view>
+
+#include "node/txn/txn_program.h"
+
+namespace torc::cluster {
+
+// Whether that can be done only with all shards of the process.
+bool ConclusionNeedsAll(const Services& services, const TxnRequest& request);
+// The transaction has committed. An EXEC's commands that concern only the connection run now.
+void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program);
+// It has had no effect: `reply` is an error or nil.
+void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,
+                     std::string_view reply);
+
+}  // namespace torc::cluster

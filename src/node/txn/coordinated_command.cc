@@ -1,0 +1,261 @@
+#include "node/txn/coordinated_command.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "command/acl/access.h"
+#include "node/txn/blocking_call.h"
+#include "node/txn/conclusion.h"
+#include "node/txn/txn_times.h"
+#include "resp/errors.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr std::string_view kTxnTooLarge =
+    "ERR A command or transaction over several slots can move at most 128 MB between nodes. "
+    "Nothing was changed";
+constexpr std::string_view kTxnTooSlow =
+    "TRYAGAIN The command could not get and keep the locks on its keys for 10 seconds. Nothing was "
+    "changed";
+constexpr std::string_view kScriptRanTooLong =
+    "ERR The script was stopped after 5 seconds, the limit on standalone-port. Nothing was changed";
+constexpr std::string_view kNodeIsSilent =
+    "TRYAGAIN A node of the cluster does not answer. The others have run the command";
+
+std::string NilArrayFor(const Session& client) {
+  return client.protocol == 2 ? "*-1\r\n" : "_\r\n";
+}
+
+}  // namespace
+
+CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t number,
+                                       Session* client, TxnRequest request)
+    : parts_(parts),
+      number_(number),
+      client_(client),
+      user_(client->user),
+      copies_(client->write_copies),
+      request_(std::move(request)),
+      silence_us_(kParticipantSilenceUs),
+      began_at_(parts->link->now()),
+      due_(began_at_) {
+  if (request_.is_queue) return;
+  const TxnRequest::Item& item = request_.items[0];
+  const std::vector<std::string_view> argv = ViewsOf(item.args);
+  const std::optional<BlockingCall> blocking = BlockingCallOf(*item.command, argv);
+  if (!blocking.has_value()) return;
+  request_.interest = number;
+  for (const std::string_view key : blocking->keys) {
+    request_.awaited.insert(request_.awaited.end(),
+                            {std::string(key), blocking->takes ? "1" : "0"});
+  }
+  if (blocking->timeout_us != 0) wait_until_ = began_at_ + blocking->timeout_us;
+}
+
+CoordinatedCommand::~CoordinatedCommand() {
+  ShardState& state = parts_->link->state();
+  if (request_.has_waited) --state.blocked_standalone_count;
+  std::set<PartitionId> partitions;
+  for (size_t i = 0; i < request_.awaited.size(); i += 2) {
+    partitions.insert(state.parts.shard->keyspace().Ref(request_.awaited[i]).partition);
+  }
+  for (const PartitionId partition : partitions) {
+    parts_->link->SendToLeader(
+        {.kind = TxnMessage::Kind::kDrop, .id = {parts_->origin, number_}, .partition = partition});
+  }
+}
+
+void CoordinatedCommand::Receive(TxnMessage message) {
+  if (message.kind == TxnMessage::Kind::kWake) {
+    is_woken_ = true;
+  } else if (attempt_ != nullptr && attempt_->id() == message.id) {
+    attempt_->Receive(std::move(message));
+  }
+}
+
+void CoordinatedCommand::Unblock(std::string_view error) {
+  unblocked_ = error;
+}
+
+void CoordinatedCommand::BeginAttempt() {
+  const TxnRequest::Item* const alone = request_.is_queue ? nullptr : request_.items.data();
+  const bool only_looks =
+      alone != nullptr && ((alone->row.way == Way::kDatabase && !alone->command->Has(kWrite)) ||
+                           alone->command->full_name == "watch");
+  is_woken_ = false;
+  // A wait of many days comes round to old numbers, long after their messages have died.
+  const uint64_t number = number_ + 1 + attempt_count_++ % (kNumbers - 1);
+  attempt_ = std::make_unique<Attempt>(Attempt::Parts{.link = parts_->link,
+                                                      .id = {parts_->origin, number},
+                                                      .known = &known_,
+                                                      .locks_first = has_conflicted_,
+                                                      .holds_locks = !only_looks,
+                                                      .copies = copies_,
+                                                      .silence_us = silence_us_});
+  program_ = std::make_unique<TxnProgram>(TxnProgram::Parts{
+      .stage = {&parts_->link->state(), parts_->scratch, attempt_.get(), client_, parts_->rng},
+      .link = parts_->link,
+      .table = parts_->table,
+      .guesses = parts_->guesses,
+      .request = &request_});
+}
+
+void CoordinatedCommand::EndAttempt() {
+  if (attempt_ != nullptr && attempt_->state() <= Attempt::State::kRunning) attempt_->Abort();
+  program_.reset();
+  attempt_.reset();
+}
+
+CoordinatedCommand::Next CoordinatedCommand::Advance() {
+  while (true) {
+    const MonoUs now = parts_->link->now();
+    const bool is_decided =
+        attempt_ != nullptr && (attempt_->state() == Attempt::State::kDeciding ||
+                                attempt_->state() == Attempt::State::kCommitted);
+    if (client_ == nullptr && !is_decided) {
+      EndAttempt();
+      return Next::kOver;
+    }
+    if (reply_.has_value()) return Conclude();
+    if (attempt_ != nullptr) {
+      if (const std::optional<Next> next = AdvanceAttempt(now)) return *next;
+    } else if (request_.has_waited && is_wait_over(now)) {
+      const bool has_error = unblocked_.has_value() && !unblocked_->empty();
+      reply_ = has_error ? "-" + *unblocked_ + "\r\n" : NilArrayFor(*client_);
+    } else if (now >= due_ || is_woken_) {
+      BeginAttempt();
+      due_ = now + kTxnLookUs;
+    } else {
+      return Next::kWait;
+    }
+  }
+}
+
+std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceAttempt(MonoUs now) {
+  using State = Attempt::State;
+  if (now >= due_) {
+    due_ = now + kTxnLookUs;
+    attempt_->Look();
+  }
+  const State state = attempt_->state();
+  if (state == State::kCommitted) return Committed(now);
+  if (state == State::kUnknown) {
+    // Nobody but the client can find out, and silence says just that.
+    if (client_ != nullptr) client_->close_after_reply = true;
+    EndAttempt();
+    reply_ = "";
+    return std::nullopt;
+  }
+  if (state > State::kUnknown) return Failed(now);
+  if (state != State::kDeciding && now >= began_at_ + kTxnPatienceUs) {
+    GiveUp(kTxnTooSlow, false);
+    return std::nullopt;
+  }
+  return state == State::kIdle ? AdvanceProgram() : Next::kWait;
+}
+
+// Its user was removed, or may no longer run what it is blocked in.
+bool CoordinatedCommand::HasLostRights() const {
+  const TxnRequest::Item* const alone = request_.is_queue ? nullptr : request_.items.data();
+  if (client_->user != user_) return alone == nullptr || alone->row.way != Way::kNodes;
+  return request_.has_waited && !MayDoEverything(*client_) &&
+         !CheckAccess(*client_, *request_.command, ViewsOf(request_.items[0].args)).allowed();
+}
+
+std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
+  if (HasLostRights()) {
+    GiveUp("NOPERM The rights of this user changed while the command waited", true);
+    return std::nullopt;
+  }
+  switch (program_->Advance()) {
+    case TxnProgram::Progress::kAsks:
+      attempt_->Send();
+      break;
+    case TxnProgram::Progress::kNeedsAllShards:
+      return Next::kAllShards;
+    case TxnProgram::Progress::kDone:
+      if (client_->tracking != nullptr) {
+        if (!parts_->link->state().parts.shard->exclusive()) return Next::kAllShards;
+        tracked_ = program_->RememberReads(*client_);
+        invalidation_count_ = client_->tracking->sent_count;
+      }
+      attempt_->Commit();
+      break;
+    case TxnProgram::Progress::kWatchFailed:
+      EndAttempt();
+      reply_ = NilArrayFor(*client_);
+      break;
+    case TxnProgram::Progress::kOutOfMemory:
+      GiveUp(errors::kOom, true);
+      break;
+    case TxnProgram::Progress::kScriptTooLong:
+      GiveUp(kScriptRanTooLong, true);
+      break;
+  }
+  return std::nullopt;
+}
+
+std::optional<CoordinatedCommand::Next> CoordinatedCommand::Committed(MonoUs now) {
+  if (client_ == nullptr || request_.awaited.empty() || !IsNull(*program_->ReplyOf(0))) {
+    return Conclude();
+  }
+  EndAttempt();
+  BeginWait(now);
+  return std::nullopt;
+}
+
+void CoordinatedCommand::BeginWait(MonoUs now) {
+  if (!std::exchange(request_.has_waited, true)) ++parts_->link->state().blocked_standalone_count;
+  client_->cluster->is_blocked = true;
+  due_ = std::min(now + kWaitPollUs, wait_until_);
+  began_at_ = due_;
+  has_conflicted_ = false;
+  silence_us_ = kParticipantSilenceUs;
+}
+
+std::optional<CoordinatedCommand::Next> CoordinatedCommand::Failed(MonoUs now) {
+  using State = Attempt::State;
+  const State why = attempt_->state();
+  EndAttempt();
+  has_conflicted_ |= why == State::kConflict;
+  if (why == State::kSilent) silence_us_ *= 2;
+  due_ = why == State::kNoLeader ? now + kTxnRetryUs : now;
+  if (why == State::kTooLarge) GiveUp(kTxnTooLarge, true);
+  if (why == State::kNodeSilent) GiveUp(kNodeIsSilent, true);
+  if (why == State::kNoLeader && now >= began_at_ + kTxnDownUs)
+    GiveUp(errors::kSlotNotServed, false);
+  return std::nullopt;
+}
+
+void CoordinatedCommand::GiveUp(std::string_view error, bool is_final) {
+  EndAttempt();
+  if (client_ == nullptr) return;
+  if (request_.has_waited && !is_final) return BeginWait(parts_->link->now());
+  const bool is_of_queue = request_.is_queue && is_final;
+  if (is_of_queue && StartsWith(error, "ERR ")) error.remove_prefix(4);
+  reply_ = (is_of_queue ? "-EXECABORT Transaction discarded because of: " : "-") +
+           std::string(error) + "\r\n";
+}
+
+CoordinatedCommand::Next CoordinatedCommand::Conclude() {
+  const Shard& shard = *parts_->link->state().parts.shard;
+  const Services& services = parts_->link->state().parts.shard->services();
+  if (!shard.exclusive() && ConclusionNeedsAll(services, request_)) return Next::kAllShards;
+  if (!reply_.has_value()) program_->Publish();
+  if (client_ == nullptr) return Next::kOver;
+  Session& client = *client_;
+  client.cluster->coordinated = 0;
+  client.cluster->is_blocked = false;
+  reply_.has_value() ? ConcludeWithout(parts_->link, client, request_, *reply_)
+                     : ConcludeWith(parts_->link, client, request_, program_.get());
+  // An invalidation that has overtaken the reply may be about what that says.
+  if (client.tracking != nullptr && !tracked_.empty() &&
+      client.tracking->sent_count != invalidation_count_) {
+    services.process->tracking->InvalidateFor(client, ViewsOf(tracked_));
+  }
+  return Next::kOver;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,88 @@
+#pragma once
+
+// CoordinatedCommand: one command of a client of the standalone port, from its arrival to its reply.
+// It makes attempts until one commits, and between them waits for keys if the command blocks.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "node/txn/txn_program.h"
+
+namespace torc::cluster {
+
+// What the commands of one shard share. All of it outlives them.
+struct CoordinatorParts {
+  TxnLink* link = nullptr;
+  Scratch* scratch = nullptr;
+  const CommandTable* table = nullptr;
+  ScriptGuesses* guesses = nullptr;
+  Rng* rng = nullptr;
+  uint64_t origin = 0;
+};
+
+class CoordinatedCommand {
+ public:
+  // Its attempts are numbered from `number` on; the next command's number is this much higher.
+  static constexpr uint64_t kNumbers = uint64_t{1} << 20;
+
+  CoordinatedCommand(const CoordinatorParts* parts, uint64_t number, Session* client,
+                     TxnRequest request);
+  ~CoordinatedCommand();
+  CoordinatedCommand(const CoordinatedCommand&) = delete;
+  CoordinatedCommand& operator=(const CoordinatedCommand&) = delete;
+
+  void Receive(TxnMessage message);
+  // The client has gone. What is being decided goes on; anything else is given up.
+  void Abandon() { client_ = nullptr; }
+  // CLIENT UNBLOCK: the wait ends with this error, or as by its timeout if that is empty.
+  void Unblock(std::string_view error);
+
+  enum class Next : uint8_t { kWait, kAllShards, kOver };
+  // Does all that can be done now.
+  Next Advance();
+  // Then at the latest it is to advance again.
+  MonoUs due() const { return due_; }
+
+ private:
+  void BeginAttempt();
+  void EndAttempt();
+  // Each returns nothing if there is more to do at once.
+  std::optional<Next> AdvanceAttempt(MonoUs now);
+  std::optional<Next> AdvanceProgram();
+  bool HasLostRights() const;
+  std::optional<Next> Committed(MonoUs now);
+  std::optional<Next> Failed(MonoUs now);
+  // Without effect. A blocking command that has waited goes on waiting unless `is_final`.
+  void GiveUp(std::string_view error, bool is_final);
+  void BeginWait(MonoUs now);
+  Next Conclude();
+  bool is_wait_over(MonoUs now) const { return unblocked_.has_value() || now >= wait_until_; }
+
+  const CoordinatorParts* parts_;
+  uint64_t number_;
+  uint64_t attempt_count_ = 0;
+  Session* client_;      // null: it has gone
+  const AclUser* user_;  // the client's when the command came; only compared
+  WriteCopies copies_;
+  TxnRequest request_;
+  KnownLocks known_;
+  std::unique_ptr<Attempt> attempt_;  // null: the next begins at `due_`
+  std::unique_ptr<TxnProgram> program_;
+  bool has_conflicted_ = false;
+  int64_t silence_us_;
+  MonoUs began_at_;  // since the last wait
+  MonoUs due_;
+  std::optional<std::string> reply_;  // of a command that has had no effect
+  // Of a client that tracks: the keys it has read, and how many invalidations it had got by then.
+  Words tracked_;
+  uint64_t invalidation_count_ = 0;
+  // Of a blocking command.
+  MonoUs wait_until_{INT64_MAX};
+  bool is_woken_ = false;
+  std::optional<std::string> unblocked_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,215 @@
+// Plans for commands over a whole database: each partition is asked once, at its leader.
+//
+// A SCAN cursor is a partition and a position in the order of its keys' hashes, as on a single server
+// with several threads. All nodes have one hash seed, so it is good at any node and after any move.
+
+#include <algorithm>
+
+#include "base/key_slot.h"
+#include "base/text.h"
+#include "command/scan_args.h"
+#include "node/txn/plan.h"
+#include "resp/errors.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr uint64_t kAllKeys = INT64_MAX;
+
+uint64_t NumberOf(const std::string& text) {
+  return ParseUint64(text).value_or(0);
+}
+
+KeyList ListOf(const std::string& answer) {
+  return DecodeKeyList(answer).value_or(KeyList());
+}
+
+void AskForCounts(Stage& stage, size_t first, size_t end) {
+  for (size_t partition = first; partition < end; ++partition) {
+    stage.OnPartition(Step::Op::kCount, partition, {});
+  }
+}
+
+void AskForKeys(Stage& stage, size_t partition, uint64_t position, uint64_t count,
+                const ScanOptions& options) {
+  Words args = {std::to_string(position), std::to_string(count), std::string(options.pattern)};
+  if (options.type) args.emplace_back(*options.type);
+  stage.OnPartition(Step::Op::kList, partition, std::move(args));
+}
+
+void WriteKeys(ReplyWriter& reply, std::span<const std::string> keys) {
+  reply.Array(keys.size());
+  for (const std::string& key : keys) reply.Bulk(key);
+}
+
+void PlanDbsize(Stage& stage) {
+  if (stage.number() == 0) {
+    AskForCounts(stage, 0, stage.partition_count());
+    return stage.IsLast();
+  }
+  uint64_t sum = 0;
+  for (const std::string& count : stage.answers()) sum += NumberOf(count);
+  stage.ReplyInteger(static_cast<int64_t>(sum));
+}
+
+void PlanKeys(Stage& stage) {
+  if (stage.number() == 0) {
+    for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
+      AskForKeys(stage, partition, 0, kAllKeys, {.pattern = stage.argv()[1], .type = {}});
+    }
+    return stage.IsLast();
+  }
+  Words keys;
+  for (const std::string& answer : stage.answers()) {
+    std::ranges::move(ListOf(answer).keys, std::back_inserter(keys));
+  }
+  stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
+}
+
+// FLUSHDB, FLUSHALL and SWAPDB.
+void PlanFlush(Stage& stage) {
+  if (stage.number() > 0) return stage.Reply(std::move(stage.call().memory[0]));
+  stage.call().memory = {stage.ReplyWithoutKeys()};
+  if (IsError(stage.call().memory[0])) return stage.Reply(stage.call().memory[0]);
+  Words args = {Uppercase(stage.name())};
+  if (!IsFlush(args[0])) args.insert(args.end(), {stage.call().args[1], stage.call().args[2]});
+  for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
+    stage.OnPartition(Step::Op::kFlush, partition, args);
+  }
+  stage.IsLast();
+}
+
+// A partition in proportion to its keys, then one of a stretch of them. The memory has the counts.
+void PlanRandomKey(Stage& stage) {
+  constexpr int kTriesMax = 16;
+  constexpr uint64_t kStretchKeys = 64;
+  Words& counts = stage.call().memory;
+  if (stage.number() == 0) return AskForCounts(stage, 0, stage.partition_count());
+  if (stage.number() == 1) {
+    counts = std::move(stage.answers());
+  } else if (const Words keys = ListOf(stage.answers()[0]).keys; !keys.empty()) {
+    const std::string& key = keys[stage.rng().Below(keys.size())];
+    return stage.ReplyBy([&](ReplyWriter& reply) { reply.Bulk(key); });
+  }
+  uint64_t total = 0;
+  for (const std::string& count : counts) total += NumberOf(count);
+  if (total == 0 || stage.number() > kTriesMax) {
+    return stage.ReplyBy([](ReplyWriter& reply) { reply.Null(); });
+  }
+  size_t partition = 0;
+  for (uint64_t at = stage.rng().Below(total); at >= NumberOf(counts[partition]); ++partition) {
+    at -= NumberOf(counts[partition]);
+  }
+  const bool is_small = NumberOf(counts[partition]) <= kStretchKeys;
+  const uint64_t position = is_small ? 0 : stage.rng().Below(uint64_t{1} << kTablePositionBits);
+  AskForKeys(stage, partition, position, kStretchKeys, {});
+  // If all of its keys have expired, the next try takes another.
+  if (is_small) counts[partition] = "0";
+}
+
+// Even stages ask for keys, odd ones for the sizes of the partitions that follow, so that a call passes
+// over empty ones as on a single server. The memory has the state and then the keys so far.
+class ScanWalk {
+ public:
+  ScanWalk(Stage* stage, const ScanOptions& options) : stage_(stage), options_(options) {
+    Words& memory = stage->call().memory;
+    if (memory.empty()) memory.resize(kStateWords);
+    partition_ = NumberOf(memory[0]);
+    seen_ = NumberOf(memory[1]);
+  }
+  ~ScanWalk() {
+    stage_->call().memory[0] = std::to_string(partition_);
+    stage_->call().memory[1] = std::to_string(seen_);
+  }
+  ScanWalk(const ScanWalk&) = delete;
+  ScanWalk& operator=(const ScanWalk&) = delete;
+
+  void Begin(uint64_t cursor) {
+    partition_ = cursor >> kTablePositionBits;
+    if (partition_ >= stage_->partition_count()) return End(0);
+    AskForKeys(*stage_, partition_, cursor & ((uint64_t{1} << kTablePositionBits) - 1), wanted(),
+               options_);
+  }
+  // `partition_` is the last that was asked.
+  void TakeKeys() {
+    KeyList list;
+    for (const std::string& answer : stage_->answers()) {
+      list = ListOf(answer);
+      seen_ += list.seen;
+      std::ranges::move(list.keys, std::back_inserter(stage_->call().memory));
+    }
+    if (list.next != 0) return End(list.next);
+    ++partition_;
+    GoOn();
+  }
+  // `partition_` is the first that was asked.
+  void TakeCounts() {
+    const std::vector<std::string>& counts = stage_->answers();
+    uint64_t left = wanted() - seen_;
+    std::optional<uint64_t> last;
+    for (size_t i = 0; i < counts.size() && left > 0; ++i) {
+      const uint64_t count = NumberOf(counts[i]);
+      if (count == 0) continue;
+      last = partition_ + i;
+      // Only the last may end in its middle, even if keys have come meanwhile.
+      AskForKeys(*stage_, *last, 0, count > left ? left : kAllKeys, options_);
+      left -= std::min(left, count);
+    }
+    if (last.has_value()) {
+      partition_ = left == 0 ? *last : partition_ + counts.size() - 1;
+      return;
+    }
+    partition_ += counts.size();
+    ++stage_->call().stage;
+    GoOn();
+  }
+
+ private:
+  static constexpr size_t kStateWords = 2;
+  static constexpr size_t kFirstWindow = 16;
+
+  uint64_t wanted() const { return static_cast<uint64_t>(options_.count); }
+  void GoOn() {
+    const size_t partition_count = stage_->partition_count();
+    if (seen_ >= wanted() || partition_ >= partition_count) return End(0);
+    const size_t window = kFirstWindow << std::min(stage_->number() - 1, kSlotBits);
+    AskForCounts(*stage_, partition_, std::min(partition_count, partition_ + window));
+  }
+  void End(uint64_t position) {
+    const bool is_over = partition_ >= stage_->partition_count();
+    const uint64_t cursor = is_over ? 0 : partition_ << kTablePositionBits | position;
+    stage_->ReplyBy([&](ReplyWriter& reply) {
+      reply.Array(2);
+      reply.Bulk(std::to_string(cursor));
+      WriteKeys(reply, std::span(stage_->call().memory).subspan(kStateWords));
+    });
+  }
+
+  Stage* stage_;
+  ScanOptions options_;
+  uint64_t partition_;
+  uint64_t seen_;
+};
+
+void PlanScan(Stage& stage) {
+  ArgCursor args(stage.argv(), 1);
+  const std::optional<uint64_t> cursor = ParseScanCursor(args.Next());
+  const ScanOptions options = ParseScanOptions(args, ScanKind::kKeys);
+  if (!cursor || !args.ok() || !args.AtEnd()) return stage.Reply(stage.ReplyWithoutKeys());
+  ScanWalk walk(&stage, options);
+  if (stage.number() == 0) return walk.Begin(*cursor);
+  stage.number() % 2 == 1 ? walk.TakeKeys() : walk.TakeCounts();
+}
+
+}  // namespace
+
+Plan DatabasePlanOf(const Command& command) {
+  const std::string& name = command.full_name;
+  if (name == "dbsize") return PlanDbsize;
+  if (name == "keys") return PlanKeys;
+  if (name == "scan") return PlanScan;
+  if (name == "randomkey") return PlanRandomKey;
+  return IsFlush(name) || name == "swapdb" ? PlanFlush : nullptr;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,65 @@
+#pragma once
+
+// KeyInterests: what clients of the standalone port, on any node, want to know about keys that this
+// shard leads. A WATCH is asked about at EXEC; a blocked command is woken when one of its keys changes.
+// An interest ends with the term, or when its client's node has been silent for a while.
+
+#include <list>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/txn/txn_link.h"
+
+namespace torc::cluster {
+
+class KeyInterests final : private EffectSink {
+ public:
+  // `state` must outlive it.
+  explicit KeyInterests(ShardState* state) : state_(state) {}
+  ~KeyInterests() override;
+  KeyInterests(const KeyInterests&) = delete;
+  KeyInterests& operator=(const KeyInterests&) = delete;
+
+  // A step of kWatch, kCheckWatch or kAwait of this request. Returns its answer.
+  std::string Run(const TxnMessage& request, const Step& step);
+  void Refresh(PartitionId partition, TxnId id);
+  void Drop(PartitionId partition, TxnId id);
+  // The term is over. Those who wait are woken, and look for the next leader.
+  void DropAll(PartitionId partition);
+  void DropSilent(MonoUs now);
+  bool empty() const { return interests_.empty(); }
+
+ private:
+  using Key = std::pair<DbIndex, std::string>;
+  using Name = std::pair<PartitionId, TxnId>;
+  struct Waiter {
+    TxnId id;
+    ShardAddress client;
+    // It removes what it finds, so it is woken only as the first of its kind.
+    bool takes = false;
+    bool is_woken = false;
+  };
+  struct Interest {
+    MonoUs until;
+    std::map<Key, WatchTable::Watch> watches;
+    std::map<Key, std::list<Waiter>::iterator> waits;
+  };
+
+  void OnEffect(const Effect& effect) override;
+  void OnUnitEnd(uint64_t /*unit*/) override {}
+  bool follows_keys() const override { return true; }
+  Keyspace& keyspace() const { return state_->parts.shard->keyspace(); }
+  void Await(const TxnMessage& request, const Step& step, Interest* interest);
+  void Wake(Waiter* waiter);
+  void WakeAll(PartitionId partition);
+  void WakeFirstTaker(std::list<Waiter>* waiters);
+  void End(const Interest& interest);
+
+  ShardState* state_;
+  std::map<Name, Interest> interests_;
+  std::map<Key, std::list<Waiter>> waiters_;  // in order of arrival
+};
+
+}  // namespace torc::cluster

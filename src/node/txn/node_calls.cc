@@ -1,0 +1,128 @@
+#include "node/txn/node_calls.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "command/stats/process_totals.h"
+#include "node/txn/plan.h"
+#include "node/txn/remote_listeners.h"
+
+namespace torc::cluster {
+namespace {
+
+std::string RunNodeCommand(const ShardState& state, const Step& step) {
+  const Services& services = state.parts.shard->services();
+  const std::vector<std::string_view> argv = ViewsOf(step.args);
+  const Command* const command = CommandOf(*state.parts.commands, argv);
+  const auto is_allowed = [&] {
+    if (step.op == Step::Op::kDigest)
+      return command->full_name == "acl|getuser" || command->full_name == "function|dump";
+    return NodePlanOf(*command) != nullptr && !ListensToNodes(*command);
+  };
+  if (command == nullptr || !is_allowed()) {
+    return "-ERR another node has asked for a command that this one does not run for it\r\n";
+  }
+  // It stands in for the client, whose rights were checked where it is connected.
+  Session proxy;
+  proxy.id = ClientId(step.client);
+  proxy.db = step.db;
+  proxy.authenticated = true;
+  proxy.standalone = true;
+  state.parts.shard->BeginBatch();
+  RunHandler(services, proxy, *command, argv, state.parts.shard->now());
+  if (proxy.close_after_reply && services.clients != nullptr) {
+    if (Session* const client = services.clients->SessionOf(proxy.id))
+      client->close_after_reply = true;
+  }
+  return std::string(proxy.replies.bytes().view());
+}
+
+size_t PublishOrCount(const Services& services, const Step& step) {
+  if (step.args.size() != 3) return 0;
+  const ChannelKind kind = EqualsIgnoreCase(step.args[0], "SPUBLISH") ? ChannelKind::kShardChannel
+                                                                      : ChannelKind::kChannel;
+  if (step.op == Step::Op::kPublish)
+    return PublishToAll(services, kind, step.args[1], step.args[2]);
+  size_t count = 0;
+  for (const Services* shard : services.process->shards) {
+    count += shard->pubsub->ReceiverCount(kind, step.args[1]);
+  }
+  return count;
+}
+
+std::string PatternsOf(const Services& services) {
+  const std::vector<std::string_view> patterns = AllChannels(services, ChannelKind::kPattern);
+  Buffer bytes;
+  ReplyWriter writer(&bytes, 2);
+  writer.Array(patterns.size());
+  for (const std::string_view pattern : patterns) writer.Bulk(pattern);
+  return std::string(bytes.view());
+}
+
+NodeFigures FiguresOf(const ShardState& state) {
+  NodeFigures figures;
+  for (const ShardState* shard : state.shards) {
+    figures.partitions_led += static_cast<uint64_t>(std::ranges::count_if(
+        shard->groups, [](const LocalGroup& group) { return group.leading.load(); }));
+    figures.blocked_clients += shard->blocked_standalone_count;
+    Keyspace& keyspace = shard->parts.shard->keyspace();
+    for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+      const int64_t ttl_ms = keyspace.sampler().AverageTtlMs(db, state.parts.shard->now());
+      figures.databases.push_back({db, keyspace.KeyCount(db), keyspace.usage().ExpiryCount(db),
+                                   static_cast<uint64_t>(std::max<int64_t>(ttl_ms, 0))});
+    }
+  }
+  return figures;
+}
+
+std::string AnswerToNodeStep(const ShardState& state, const Step& step) {
+  const Services& services = state.parts.shard->services();
+  switch (step.op) {
+    case Step::Op::kNodeCommand:
+      return RunNodeCommand(state, step);
+    case Step::Op::kDigest:
+      return std::to_string(HashBytes(RunNodeCommand(state, step), 0));
+    case Step::Op::kPublish:
+    case Step::Op::kCountReceivers:
+      return std::to_string(PublishOrCount(services, step));
+    case Step::Op::kPatterns:
+      return PatternsOf(services);
+    case Step::Op::kFigures:
+      return EncodeNodeFigures(FiguresOf(state));
+    default:
+      return {};
+  }
+}
+
+}  // namespace
+
+bool NodeCallNeedsAll(const TxnMessage& message) {
+  return message.kind > TxnMessage::Kind::kEvents ||
+         std::ranges::any_of(message.steps, [](const Step& step) {
+           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
+         });
+}
+
+void ServeNodeCall(TxnLink* link, const TxnMessage& message) {
+  const Services& services = link->state().parts.shard->services();
+  for (size_t i = 0; message.kind == TxnMessage::Kind::kEvents && i + 1 < message.answers.size();
+       i += 2) {
+    PublishToAll(services, ChannelKind::kChannel, message.answers[i], message.answers[i + 1],
+                 Audience::kStandalone);
+  }
+  if (message.kind > TxnMessage::Kind::kEvents) link->state().listeners->Receive(message);
+  if (message.steps.empty()) return;
+  if (message.steps[0].op == Step::Op::kListen)
+    link->state().listeners->Listen(message.from.node, message.steps[0]);
+  std::string answer = AnswerToNodeStep(link->state(), message.steps[0]);
+  if (message.serial == 0) return;
+  if (answer.size() > kTxnBytesMax) answer = "-ERR the reply of another node is too large\r\n";
+  link->SendWhenKept(message.from, {.kind = TxnMessage::Kind::kNodeAnswer,
+                                    .id = message.id,
+                                    .serial = message.serial,
+                                    .answers = {std::move(answer)}});
+}
+
+}  // namespace torc::cluster

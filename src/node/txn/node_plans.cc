@@ -1,0 +1,287 @@
+// Plans for commands about what each node has for itself: subscribers, scripts, clients, settings.
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "base/text.h"
+#include "node/txn/plan.h"
+#include "node/txn/remote_listeners.h"
+
+namespace torc::cluster {
+namespace {
+
+using Nodes = Stage::Nodes;
+
+// True once the nodes' replies are there, and none is an error. This node's is the first.
+bool HasAllReplies(Stage& stage, Nodes nodes) {
+  if (stage.number() == 0) {
+    stage.OnNodes(nodes, Step::Op::kNodeCommand, stage.call().args);
+    return false;
+  }
+  std::erase(stage.answers(), "");
+  return !stage.PassesOnError();
+}
+
+// Inside a transaction the message leaves after the commit (TxnProgram::Publish).
+void PlanPublish(Stage& stage) {
+  if (stage.number() == 0) {
+    const Step::Op op = stage.call().is_inside ? Step::Op::kCountReceivers : Step::Op::kPublish;
+    stage.OnNodes(Nodes::kAllThatAnswer, op, stage.call().args);
+    return stage.IsLast();
+  }
+  int64_t sum = 0;
+  for (const std::string& count : stage.answers()) sum += ParseInt64(count).value_or(0);
+  stage.ReplyInteger(sum);
+}
+
+std::set<std::string_view> UnionOf(const std::vector<std::string>& arrays) {
+  std::set<std::string_view> all;
+  for (const std::string& array : arrays) {
+    for (const std::string_view element : ElementsOf(array)) all.insert(element);
+  }
+  return all;
+}
+
+void PlanChannels(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  const std::set<std::string_view> channels = UnionOf(stage.answers());
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(channels.size());
+    for (const std::string_view channel : channels) reply.Raw(channel);
+  });
+}
+
+void PlanPatternCount(Stage& stage) {
+  if (stage.number() == 0) return stage.OnNodes(Nodes::kAll, Step::Op::kPatterns, {});
+  stage.ReplyInteger(std::ssize(UnionOf(stage.answers())));
+}
+
+// Arrays of one shape, whose integers are added: PUBSUB NUMSUB; or of which any 1 counts: SCRIPT EXISTS.
+void PlanAddedArrays(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  const std::vector<std::string_view> own = ElementsOf(stage.answers()[0]);
+  std::vector<int64_t> sums(own.size());
+  for (const std::string& answer : stage.answers()) {
+    const std::vector<std::string_view> elements = ElementsOf(answer);
+    for (size_t i = 0; i < std::min(sums.size(), elements.size()); ++i)
+      sums[i] += IntegerOf(elements[i]);
+  }
+  const int64_t sum_max = stage.name() == "script|exists" ? 1 : INT64_MAX;
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(own.size());
+    for (size_t i = 0; i < own.size(); ++i) {
+      own[i].starts_with(':') ? reply.Integer(std::min(sums[i], sum_max)) : reply.Raw(own[i]);
+    }
+  });
+}
+
+// A node that misses a SCRIPT LOAD gets the script when it needs it (PlanFetchScript).
+void PlanEverywhere(Stage& stage) {
+  const Nodes nodes = stage.name() == "script|load" ? Nodes::kAllThatAnswer : Nodes::kAll;
+  if (HasAllReplies(stage, nodes)) stage.Reply(std::move(stage.answers()[0]));
+}
+
+// Integers are added. Else the first reply counts that is no error.
+void PlanAnywhere(Stage& stage) {
+  if (stage.number() == 0) {
+    return stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, stage.call().args);
+  }
+  std::vector<std::string>& answers = stage.answers();
+  std::erase(answers, "");
+  int64_t sum = 0;
+  for (const std::string& answer : answers) sum += IntegerOf(answer);
+  if (answers[0].starts_with(':')) return stage.ReplyInteger(sum);
+  const auto found = std::ranges::find_if_not(answers, IsError);
+  stage.Reply(std::move(found == answers.end() ? answers[0] : *found));
+}
+
+void PlanClientList(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  std::string lines;
+  for (const std::string& answer : stage.answers()) lines += TextOf(answer);
+  stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", lines); });
+}
+
+// Users and libraries reach other nodes with the topology, a heartbeat after its commit. The reply
+// waits for that, since the client's next connection may be to any node.
+void PlanSharedText(Stage& stage) {
+  constexpr int64_t kPatienceMs = 1000;
+  Call& call = stage.call();
+  if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, call.args);
+  std::vector<std::string>& answers = stage.answers();
+  const int64_t now_ms = stage.state().parts.shard->now().value();
+  if (stage.number() == 1) {
+    if (stage.PassesOnError()) return;
+    call.memory = {std::move(answers[0]), std::to_string(now_ms + kPatienceMs)};
+  } else {
+    std::erase(answers, "");
+    const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
+    if (is_same || now_ms >= ParseInt64(call.memory[1]))
+      return stage.Reply(std::move(call.memory[0]));
+  }
+  const std::string& user = stage.name() == "acl|setuser" ? call.args[2] : call.args.back();
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest,
+                call.command->own_name() == "acl" ? Words{"ACL", "GETUSER", user}
+                                                  : Words{"FUNCTION", "DUMP"});
+}
+
+// CLIENT TRACKING and MONITOR, before they run on the connection.
+void PlanListen(Stage& stage) {
+  if (stage.number() > 0) return stage.Reply({});
+  const bool monitors = stage.name() == "monitor";
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kListen,
+                {std::string(monitors ? RemoteListeners::kCommands : RemoteListeners::kKeys)});
+}
+
+// Settings that decide what commands do to data. Those of a machine, like maxmemory, stay the node's.
+bool IsSharedConfig(std::string_view name) {
+  constexpr std::string_view kPrefixes[] = {"notify-keyspace-events",
+                                            "maxmemory-policy",
+                                            "maxmemory-samples",
+                                            "lfu-",
+                                            "hash-max-",
+                                            "set-max-",
+                                            "zset-max-",
+                                            "list-max-",
+                                            "list-compress-depth",
+                                            "stream-",
+                                            "hll-sparse-",
+                                            "lazyfree-",
+                                            "proto-max-bulk-len"};
+  const std::string lower = Lowercase(name);
+  return std::ranges::any_of(kPrefixes, [&](auto prefix) { return lower.starts_with(prefix); });
+}
+
+void PlanConfigSet(Stage& stage) {
+  const Words& args = stage.call().args;
+  if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, args);
+  if (stage.PassesOnError()) return;
+  if (stage.number() > 1) return stage.Reply(std::move(stage.answers()[0]));
+  Words shared = {args[0], args[1]};
+  for (size_t i = 2; i + 1 < args.size(); i += 2) {
+    if (IsSharedConfig(args[i])) shared.insert(shared.end(), {args[i], args[i + 1]});
+  }
+  stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, std::move(shared));
+}
+
+// --- INFO is this node's, but for its mode, the blocked clients and the keys.
+
+void ReplaceField(std::string* info, std::string_view name, std::string_view value) {
+  const size_t line = info->find("\r\n" + std::string(name) + ":");
+  if (line == std::string::npos) return;
+  const size_t from = line + name.size() + 3;
+  info->replace(from, info->find('\r', from) - from, value);
+}
+
+std::string KeyspaceLines(const std::vector<NodeFigures>& nodes, size_t partition_count) {
+  std::map<DbIndex, NodeFigures::Database> sums;
+  uint64_t partitions_led = 0;
+  for (const NodeFigures& node : nodes) {
+    partitions_led += node.partitions_led;
+    for (const NodeFigures::Database& database : node.databases) {
+      NodeFigures::Database& sum = sums[database.db];
+      sum.keys += database.keys;
+      sum.expires += database.expires;
+      sum.average_ttl_ms = std::max(sum.average_ttl_ms, database.average_ttl_ms);
+    }
+  }
+  // INFO must not wait for a failover: clients send it to see whether the server is ready.
+  if (partitions_led != partition_count) return "keyspace_unknown:1\r\n";
+  std::string lines;
+  for (const auto& [db, sum] : sums) {
+    lines += Format("db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", db.value(),
+                    static_cast<unsigned long long>(sum.keys),
+                    static_cast<unsigned long long>(sum.expires),
+                    static_cast<unsigned long long>(sum.average_ttl_ms));
+  }
+  return lines;
+}
+
+void PlanInfo(Stage& stage) {
+  constexpr std::string_view kKeyspace = "# Keyspace\r\n";
+  if (stage.number() == 0) {
+    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
+  }
+  if (stage.number() == 1) stage.call().memory = {std::string(TextOf(stage.answers()[0]))};
+  std::string& info = stage.call().memory[0];
+  const size_t keyspace = info.find(kKeyspace);
+  const bool has_sums =
+      keyspace != std::string::npos || info.find("\nblocked_clients:") != std::string::npos;
+  if (stage.number() == 1 && has_sums) {
+    return stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kFigures, {});
+  }
+  std::vector<NodeFigures> nodes;
+  uint64_t blocked_clients = 0;
+  for (const std::string& answer : stage.answers()) {
+    blocked_clients +=
+        nodes.emplace_back(DecodeNodeFigures(answer).value_or(NodeFigures())).blocked_clients;
+  }
+  if (keyspace != std::string::npos) {
+    const size_t from = keyspace + kKeyspace.size();
+    const size_t end = std::min(info.find("\r\n# ", from), info.size());
+    info.replace(from, end - from, KeyspaceLines(nodes, stage.partition_count()));
+  }
+  ReplaceField(&info, "blocked_clients", std::to_string(blocked_clients));
+  ReplaceField(&info, "redis_mode", "standalone");
+  ReplaceField(&info, "cluster_enabled", "0");
+  ReplaceField(&info, "tcp_port", std::to_string(stage.state().parts.standalone_port));
+  stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", info); });
+}
+
+}  // namespace
+
+bool SetsSharedConfig(Argv argv) {
+  for (size_t i = 2; i + 1 < argv.size(); i += 2) {
+    if (IsSharedConfig(argv[i])) return true;
+  }
+  return false;
+}
+
+void PlanFetchScript(Stage& stage) {
+  if (stage.number() == 0) {
+    return stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kNodeCommand,
+                         {"SCRIPT", "SHOW", stage.call().args[0]});
+  }
+  const auto text = std::ranges::find_if(
+      stage.answers(), [](const std::string& one) { return one.starts_with('$'); });
+  if (stage.number() > 1 || text == stage.answers().end()) return stage.Reply({});
+  stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand,
+                {"SCRIPT", "LOAD", std::string(TextOf(*text))});
+}
+
+bool ChangesSharedText(const Command& command) {
+  constexpr std::string_view kNames[] = {"acl|setuser",     "acl|deluser",    "function|load",
+                                         "function|delete", "function|flush", "function|restore"};
+  return std::ranges::count(kNames, command.full_name) > 0;
+}
+
+Plan NodePlanOf(const Command& command) {
+  if (ChangesSharedText(command)) return PlanSharedText;
+  static constexpr std::pair<std::string_view, Plan> kPlans[] = {
+      {"publish", PlanPublish},
+      {"spublish", PlanPublish},
+      {"pubsub|channels", PlanChannels},
+      {"pubsub|shardchannels", PlanChannels},
+      {"pubsub|numsub", PlanAddedArrays},
+      {"pubsub|shardnumsub", PlanAddedArrays},
+      {"pubsub|numpat", PlanPatternCount},
+      {"script|load", PlanEverywhere},
+      {"script|flush", PlanEverywhere},
+      {"script|exists", PlanAddedArrays},
+      {"script|show", PlanAnywhere},
+      {"client|list", PlanClientList},
+      {"client|kill", PlanAnywhere},
+      {"client|unblock", PlanAnywhere},
+      {"client|tracking", PlanListen},
+      {"monitor", PlanListen},
+      {"config|set", PlanConfigSet},
+      {"info", PlanInfo}};
+  for (const auto& [name, plan] : kPlans) {
+    if (name == command.full_name) return plan;
+  }
+  return nullptr;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,262 @@
+#include "node/txn/participant.h"
+
+#include <algorithm>
+
+#include "node/driver_bug.h"
+#include "node/txn/txn_times.h"
+#include "resp/errors.h"
+
+namespace torc::cluster {
+
+Participant::Participant(TxnLink* link, Scratch* scratch)
+    : link_(link), scratch_(scratch), store_(&link->state()), interests_(&link->state()) {}
+
+// A unit in the middle of a hand-over would end the term.
+bool Participant::Serves(PartitionId partition) const {
+  return partition.value() < state().groups.size() && &state().Of(partition) == &state() &&
+         state().GroupOf(partition).leading && !state().paused.Has(partition);
+}
+
+// A majority at least: other partitions act on what this one says.
+WriteCopies Participant::CopiesOf(const TxnMessage& request) const {
+  const bool is_configured = request.copies == WriteCopies::kConfigured;
+  return std::max(is_configured ? *state().parts.write_copies : request.copies, WriteCopies::kMost);
+}
+
+TxnMessage Participant::AnswerTo(const TxnMessage& request, TxnMessage::Verdict verdict) {
+  return {.kind = TxnMessage::Kind::kAnswer,
+          .id = request.id,
+          .partition = request.partition,
+          .serial = request.serial,
+          .verdict = verdict};
+}
+
+void Participant::Answer(const TxnMessage& request, TxnMessage::Verdict verdict) {
+  link_->Send(request.from, AnswerTo(request, verdict));
+}
+
+void Participant::AnswerWhenSafe(const TxnMessage& request, TxnMessage answer) {
+  const bool writes = request.kind != TxnMessage::Kind::kRun;
+  link_->SendWhenSafe(request.partition, writes ? CopiesOf(request) : WriteCopies::kMost,
+                      request.from, std::move(answer));
+}
+
+void Participant::Receive(TxnMessage message) {
+  using Kind = TxnMessage::Kind;
+  const Kind kind = message.kind;
+  if (kind == Kind::kKeep) return Keep(message);
+  if (kind == Kind::kRefresh) return interests_.Refresh(message.partition, message.id);
+  if (kind == Kind::kDrop) return interests_.Drop(message.partition, message.id);
+  if (kind == Kind::kRelease) return Abort(message);
+  if (kind == Kind::kForget || kind == Kind::kApplied) return NoteForDecision(message);
+  if (!Serves(message.partition)) {
+    if (kind != Kind::kAsk && kind != Kind::kCommit)
+      Answer(message, TxnMessage::Verdict::kNotLeader);
+    return;
+  }
+  if (kind == Kind::kPrepare) return Prepare(message);
+  if (kind == Kind::kDecide) return Decide(message);
+  if (kind == Kind::kCommit) return Commit(message);
+  if (kind == Kind::kAsk) return AnswerAsk(message);
+  Enqueue(std::move(message));
+}
+
+void Participant::Enqueue(TxnMessage message) {
+  LockSet locks;
+  locks.AddWhole(message.locks.whole);
+  for (const auto& [key, mode] : message.locks.keys) {
+    locks.Add(state().parts.shard->keyspace().HashOf(key), mode);
+  }
+  const PartitionId partition = message.partition;
+  queues_[partition].push_back({std::move(message), std::move(locks), link_->now() + kLockLeaseUs});
+  changed_.insert(partition);
+}
+
+void Participant::Keep(const TxnMessage& message) {
+  const MonoUs until = link_->now() + kLockLeaseUs;
+  const auto hold = holds_.find({message.partition, message.id});
+  if (hold != holds_.end() && !hold->second.primary.has_value()) hold->second.due = until;
+  const auto queue = queues_.find(message.partition);
+  if (queue == queues_.end()) return;
+  for (Request& request : queue->second) {
+    if (request.message.id != message.id) continue;
+    request.until = until;
+    link_->Send(
+        message.from,
+        {.kind = TxnMessage::Kind::kWaiting, .id = message.id, .partition = message.partition});
+  }
+}
+
+void Participant::GrantWaiting() {
+  for (const PartitionId partition : state().locks.EndCourtesy()) changed_.insert(partition);
+  while (!changed_.empty()) Grant(changed_.extract(changed_.begin()).value());
+}
+
+// Like a client's command it waits for room in the write window, and for the end of CLIENT PAUSE.
+bool Participant::MustHoldBack(const TxnMessage& request) {
+  size_t growth_bytes = 0;
+  for (const Step& step : request.steps) {
+    if (!step.checks_memory) continue;
+    for (const std::string& arg : step.args) growth_bytes += arg.size();
+  }
+  if (growth_bytes > 0 && !state().window.Admits(growth_bytes)) return true;
+  const PauseState& pause = state().parts.shard->pause();
+  if (!pause.ActiveAt(state().parts.shard->now())) return false;
+  const auto writes = [](const auto& key) { return key.second == LockMode::kExclusive; };
+  return pause.mode == PauseMode::kAll || request.locks.whole == LockMode::kExclusive ||
+         std::ranges::any_of(request.locks.keys, writes);
+}
+
+// First come, first served among those whose locks conflict.
+void Participant::Grant(PartitionId partition) {
+  auto queue = queues_.extract(partition);
+  if (queue.empty()) return;
+  LockSet ahead;
+  queue.mapped().remove_if([&](const Request& request) {
+    const TxnMessage& message = request.message;
+    const bool is_holder = holds_.contains({partition, message.id});
+    if (!Serves(partition) || (!is_holder && !message.is_first)) {
+      Answer(message,
+             Serves(partition) ? TxnMessage::Verdict::kLost : TxnMessage::Verdict::kNotLeader);
+      return true;
+    }
+    if (MustHoldBack(message)) return false;
+    const bool conflicts = state().locks.Conflicts(partition, message.id, request.locks) ||
+                           (!is_holder && request.locks.Conflicts(ahead));
+    if (!conflicts || IsPlanted(DriverBug::kLocksIgnored)) {
+      Run(message, request.locks);
+      return true;
+    }
+    if (message.may_wait) {
+      ahead.Merge(request.locks);
+      return false;
+    }
+    Answer(message, TxnMessage::Verdict::kConflict);
+    return true;
+  });
+  if (!queue.mapped().empty()) queues_.insert(std::move(queue));
+}
+
+bool Participant::IsFull() {
+  Eviction& eviction = state().parts.shard->eviction();
+  if (!eviction.limited()) return false;
+  const bool is_full = eviction.MakeRoom(0) == Eviction::Outcome::kFull;
+  eviction.EndCommand();
+  return is_full;
+}
+
+void Participant::Void(const TxnMessage& request, Hold* hold) {
+  if (request.voided.empty()) return;
+  const std::set<uint64_t> voided(request.voided.begin(), request.voided.end());
+  std::erase_if(hold->effects, [&](const auto& effect) { return voided.contains(effect.step); });
+}
+
+// A locked key does not expire, so one that is past its time goes before it is locked.
+void Participant::ExpireKeysOf(const TxnMessage& request) {
+  Keyspace& keyspace = state().parts.shard->keyspace();
+  const UnixMs now = state().parts.shard->now();
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    if (keyspace.usage().ExpiryCount(db) == 0) continue;
+    for (const auto& [key, mode] : request.locks.keys) {
+      const KeyRef ref = keyspace.Ref(key);
+      const Keyspace::Found found = keyspace.Peek(db, ref);
+      if (ref.partition != request.partition || !found || !found.entry->ExpiredAt(now)) continue;
+      keyspace.Find(db, ref, now);
+    }
+  }
+}
+
+void Participant::Run(const TxnMessage& request, const LockSet& locks) {
+  const Name name{request.partition, request.id};
+  const MonoUs now = link_->now();
+  // Never earlier than what this shard has done before, which a time to live would show.
+  const UnixMs time = std::max(request.now, state().parts.shard->now());
+  Hold& hold = holds_.try_emplace(name, Hold{time, now}).first->second;
+  hold.due = now + kLockLeaseUs;
+  Void(request, &hold);
+  ExpireKeysOf(request);
+  const LockSet& held = state().locks.Grant(request.partition, request.id, locks, now);
+  const bool is_full = std::ranges::any_of(request.steps, &Step::checks_memory) && IsFull();
+  TxnMessage answer = AnswerTo(request, TxnMessage::Verdict::kOk);
+  size_t answer_bytes = 0;
+  if (!request.steps.empty()) {
+    Trial trial({&state(), scratch_, request.partition, hold.now, &held, &hold.effects});
+    for (const Step& step : request.steps) {
+      if (step.checks_memory && is_full) {
+        answer.answers.push_back("-" + std::string(errors::kOom) + "\r\n");
+      } else {
+        answer.answers.push_back(step.op >= Step::Op::kWatch ? interests_.Run(request, step)
+                                                             : trial.Run(step));
+      }
+      answer_bytes += answer.answers.back().size();
+      if (answer_bytes > kTxnBytesMax) break;
+    }
+  }
+  if (answer_bytes > kTxnBytesMax) answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
+  answer.has_effects = !hold.effects.empty();
+  if (request.releases) {
+    state().locks.Release(request.partition, request.id);
+    holds_.erase(name);
+  }
+  AnswerWhenSafe(request, std::move(answer));
+}
+
+void Participant::Unlock(const Name& name) {
+  holds_.erase(name);
+  state().locks.Release(name.first, name.second);
+  const auto queue = queues_.find(name.first);
+  if (queue == queues_.end()) return;
+  queue->second.remove_if(
+      [&](const Request& request) { return request.message.id == name.second; });
+  changed_.insert(name.first);
+}
+
+void Participant::Follow(PartitionId partition) {
+  const auto is_there = [=](const auto& named) { return named.first.first == partition; };
+  while (true) {
+    const auto hold = holds_.lower_bound({partition, {}});
+    if (hold == holds_.end() || !is_there(*hold)) break;
+    state().locks.Release(partition, hold->first.second);
+    holds_.erase(hold);
+  }
+  std::erase_if(decisions_, is_there);
+  interests_.DropAll(partition);
+  // Its requests are answered, and none is left for a later term.
+  auto queue = queues_.extract(partition);
+  if (queue.empty()) return;
+  for (const Request& request : queue.mapped()) {
+    PostTxnMessage(&state(), request.message.from,
+                   AnswerTo(request.message, TxnMessage::Verdict::kNotLeader));
+  }
+}
+
+void Participant::Look() {
+  const MonoUs now = link_->now();
+  std::vector<Name> silent;
+  for (auto& [name, hold] : holds_) {
+    if (now < hold.due) continue;
+    if (!hold.primary.has_value()) {
+      silent.push_back(name);
+    } else if (IsPlanted(DriverBug::kIntentExpires)) {
+      silent.push_back(name);
+    } else {
+      hold.due = now + kInDoubtUs;
+      link_->SendToLeader({.kind = TxnMessage::Kind::kAsk,
+                           .id = name.second,
+                           .partition = *hold.primary,
+                           .other = name.first});
+    }
+  }
+  for (const Name& name : silent) Unlock(name);
+  for (auto& [partition, queue] : queues_) {
+    queue.remove_if([=](const Request& request) { return request.until <= now; });
+    changed_.insert(partition);
+  }
+  state().locks.RemindWaiting();
+  LookAtDecisions(now);
+  if (now < interests_at_) return;
+  interests_at_ = now + kWaitPollUs;
+  interests_.DropSilent(now);
+}
+
+}  // namespace torc::cluster

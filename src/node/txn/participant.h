@@ -1,0 +1,104 @@
+#pragma once
+
+// Participant: a shard's part in the transactions that touch partitions which it leads (README.md).
+// participant.cc grants locks and tries steps; participant_commit.cc is two-phase commit.
+
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "node/txn/key_interests.h"
+#include "node/txn/trial.h"
+#include "node/txn/txn_link.h"
+#include "node/txn/txn_store.h"
+
+namespace torc::cluster {
+
+class Participant {
+ public:
+  // Both must outlive it.
+  Participant(TxnLink* link, Scratch* scratch);
+
+  // The shard leads the partition now: its intents get their locks back, its decisions are sent on.
+  void Lead(PartitionId partition);
+  void Follow(PartitionId partition);
+
+  void Receive(TxnMessage message);
+  // Lets requests run that need wait no longer.
+  void GrantWaiting();
+  // Expires locks and interests, and repeats what has not been answered.
+  void Look();
+  bool has_work() const { return !changed_.empty(); }
+  bool is_idle() const {
+    return holds_.empty() && queues_.empty() && decisions_.empty() && changed_.empty() &&
+           state().locks.empty();
+  }
+  bool has_interests() const { return !interests_.empty(); }
+
+ private:
+  using Name = std::pair<PartitionId, TxnId>;
+  // A transaction that has locks in a partition.
+  struct Hold {
+    UnixMs now;
+    MonoUs due;  // it is given up then; once it is prepared, the primary is asked
+    std::vector<PendingEffect> effects{};
+    std::optional<PartitionId> primary{};  // it is prepared
+  };
+  struct Request {
+    TxnMessage message;
+    LockSet locks;
+    MonoUs until;
+  };
+  // A transaction that has committed with this partition as its primary.
+  struct Decision {
+    std::set<PartitionId> unapplied;
+    MonoUs due;         // of the next kCommit
+    MonoUs kept_until;  // for the coordinator
+  };
+
+  ShardState& state() const { return link_->state(); }
+  bool Serves(PartitionId partition) const;
+  WriteCopies CopiesOf(const TxnMessage& request) const;
+  void Answer(const TxnMessage& request, TxnMessage::Verdict verdict);
+  void AnswerWhenSafe(const TxnMessage& request, TxnMessage answer);
+  static TxnMessage AnswerTo(const TxnMessage& request, TxnMessage::Verdict verdict);
+
+  void Enqueue(TxnMessage message);
+  void Keep(const TxnMessage& message);
+  void Grant(PartitionId partition);
+  bool MustHoldBack(const TxnMessage& request);
+  bool IsFull();
+  void ExpireKeysOf(const TxnMessage& request);
+  void Run(const TxnMessage& request, const LockSet& locks);
+  // Gives up the transaction's locks and requests in the partition.
+  void Unlock(const Name& name);
+  static void Void(const TxnMessage& request, Hold* hold);
+
+  // --- participant_commit.cc
+  static std::vector<KeptEffect> TakeEffects(Hold* hold);
+  void Prepare(const TxnMessage& request);
+  void Decide(const TxnMessage& request);
+  void Commit(const TxnMessage& message);
+  void Abort(const TxnMessage& message);
+  void AnswerAsk(const TxnMessage& message);
+  void NoteForDecision(const TxnMessage& message);
+  void SendCommits(const Name& name, Decision* decision);
+  // Serves clients that are blocked on keys which a commit has changed.
+  void ServeBlocked();
+  void LookAtDecisions(MonoUs now);
+
+  TxnLink* link_;
+  Scratch* scratch_;
+  TxnStore store_;
+  KeyInterests interests_;
+  std::map<Name, Hold> holds_;
+  std::map<PartitionId, std::list<Request>> queues_;  // in order of arrival; none is empty
+  std::set<PartitionId> changed_;                     // their queues are to be looked at
+  std::map<Name, Decision> decisions_;
+  MonoUs interests_at_{INT64_MIN};
+};
+
+}  // namespace torc::cluster

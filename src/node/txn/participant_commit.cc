@@ -1,0 +1,177 @@
+// Participant: two-phase commit. Secondaries log their effects as intents; the primary's log entry
+// with its own effects and the decision is the commit.
+
+#include <algorithm>
+#include <array>
+
+#include "node/driver_bug.h"
+#include "node/txn/participant.h"
+#include "node/txn/txn_times.h"
+
+namespace torc::cluster {
+
+std::vector<KeptEffect> Participant::TakeEffects(Hold* hold) {
+  std::vector<KeptEffect> effects;
+  effects.reserve(hold->effects.size());
+  for (PendingEffect& pending : hold->effects) effects.push_back(std::move(pending.effect));
+  hold->effects.clear();
+  return effects;
+}
+
+void Participant::Lead(PartitionId partition) {
+  const MonoUs now = link_->now();
+  const Keyspace& keyspace = state().parts.shard->keyspace();
+  for (TxnRecord& record : store_.RecordsOf(partition)) {
+    const Name name{partition, record.id};
+    if (!record.primary.has_value()) {
+      if (IsPlanted(DriverBug::kDecisionNotRestored)) continue;
+      decisions_[name] = {
+          {record.secondaries.begin(), record.secondaries.end()}, now, now + kDecisionKeptUs};
+      continue;
+    }
+    if (IsPlanted(DriverBug::kIntentNotRestored)) continue;
+    Hold& hold = holds_[name] = {.now = {}, .due = now, .primary = record.primary};
+    LockSet locks;
+    for (KeptEffect& effect : record.effects) {
+      if (IsOfWholePartition(effect.args[0])) locks.AddWhole(LockMode::kExclusive);
+      for (const CallKey& key : KeysOfEffect(*state().parts.commands, effect)) {
+        locks.Add(keyspace.HashOf(key.text), LockMode::kExclusive);
+      }
+      hold.effects.push_back({0, std::move(effect)});
+    }
+    if (!IsPlanted(DriverBug::kIntentNotLocked))
+      state().locks.Grant(partition, record.id, locks, now);
+  }
+}
+
+void Participant::Prepare(const TxnMessage& request) {
+  const Name name{request.partition, request.id};
+  const auto found = holds_.find(name);
+  if (found == holds_.end()) {
+    const bool passes = IsPlanted(DriverBug::kPrepareWithoutLocks);
+    return Answer(request, passes ? TxnMessage::Verdict::kOk : TxnMessage::Verdict::kLost);
+  }
+  Hold& hold = found->second;
+  Void(request, &hold);
+  if (hold.effects.empty()) {
+    Unlock(name);
+  } else {
+    TxnRecord intent{.id = request.id, .primary = request.other, .effects = TakeEffects(&hold)};
+    store_.Write(request.partition, {}, &intent, {});
+    for (KeptEffect& effect : intent.effects) hold.effects.push_back({0, std::move(effect)});
+    hold.primary = request.other;
+    hold.due = link_->now() + kInDoubtUs;
+  }
+  if (IsPlanted(DriverBug::kPrepareNotHeld)) return Answer(request, TxnMessage::Verdict::kOk);
+  AnswerWhenSafe(request, AnswerTo(request, TxnMessage::Verdict::kOk));
+}
+
+// It may come any number of times, in any term.
+void Participant::Decide(const TxnMessage& request) {
+  const Name name{request.partition, request.id};
+  if (const auto found = holds_.find(name); found != holds_.end()) {
+    Void(request, &found->second);
+    const TxnRecord record{.id = request.id, .secondaries = request.secondaries};
+    store_.Write(request.partition, TakeEffects(&found->second), &record, {});
+    Unlock(name);
+    Decision& decision = decisions_[name];
+    decision.unapplied = {record.secondaries.begin(), record.secondaries.end()};
+    decision.kept_until = link_->now() + kDecisionKeptUs;
+    SendCommits(name, &decision);
+    ServeBlocked();
+  }
+  const bool is_committed = decisions_.contains(name);
+  AnswerWhenSafe(request, AnswerTo(request, is_committed ? TxnMessage::Verdict::kOk
+                                                         : TxnMessage::Verdict::kLost));
+}
+
+void Participant::SendCommits(const Name& name, Decision* decision) {
+  decision->due = link_->now() + kInDoubtUs;
+  for (const PartitionId secondary : decision->unapplied) {
+    const std::optional<ShardAddress> leader = link_->LeaderOf(secondary);
+    if (!leader.has_value()) continue;
+    TxnMessage commit{.kind = TxnMessage::Kind::kCommit,
+                      .id = name.second,
+                      .partition = secondary,
+                      .other = name.first};
+    if (IsPlanted(DriverBug::kCommitNotHeld)) {
+      link_->Send(*leader, std::move(commit));
+    } else {
+      link_->SendWhenSafe(name.first, WriteCopies::kMost, *leader, std::move(commit));
+    }
+  }
+}
+
+void Participant::Commit(const TxnMessage& message) {
+  const Name name{message.partition, message.id};
+  if (const auto found = holds_.find(name); found != holds_.end()) {
+    store_.Write(message.partition, TakeEffects(&found->second), nullptr, {&message.id, 1});
+    Unlock(name);
+    ServeBlocked();
+  }
+  TxnMessage applied{.kind = TxnMessage::Kind::kApplied,
+                     .id = message.id,
+                     .partition = message.other,
+                     .other = message.partition};
+  if (IsPlanted(DriverBug::kAppliedNotHeld)) return link_->Send(message.from, std::move(applied));
+  link_->SendWhenSafe(message.partition, WriteCopies::kMost, message.from, std::move(applied));
+}
+
+void Participant::Abort(const TxnMessage& message) {
+  const Name name{message.partition, message.id};
+  const auto found = holds_.find(name);
+  if (found != holds_.end() && found->second.primary.has_value()) {
+    if (!Serves(message.partition)) return;  // the next leader asks
+    store_.Write(message.partition, {}, nullptr, {&message.id, 1});
+  }
+  Unlock(name);
+}
+
+// Without locks and decision the transaction can never commit: kDecide needs the one or the other,
+// and no later term gets the locks.
+void Participant::AnswerAsk(const TxnMessage& message) {
+  const Name name{message.partition, message.id};
+  if (holds_.contains(name) && !IsPlanted(DriverBug::kAbortWhileLocked)) return;
+  const bool is_committed = decisions_.contains(name);
+  link_->SendWhenSafe(
+      message.partition, WriteCopies::kMost, message.from,
+      {.kind = is_committed ? TxnMessage::Kind::kCommit : TxnMessage::Kind::kRelease,
+       .id = message.id,
+       .partition = message.other,
+       .other = message.partition});
+}
+
+void Participant::NoteForDecision(const TxnMessage& message) {
+  const auto found = decisions_.find({message.partition, message.id});
+  if (found == decisions_.end()) return;
+  Decision& decision = found->second;
+  if (message.kind == TxnMessage::Kind::kApplied) {
+    decision.unapplied.erase(message.other);
+    if (!IsPlanted(DriverBug::kForgottenEarly)) return;
+  }
+  decision.kept_until = MonoUs(INT64_MIN);
+}
+
+void Participant::ServeBlocked() {
+  const Services& services = state().parts.shard->services();
+  if (services.process->exclusive) services.dispatcher->ServeGone();
+}
+
+// Decisions that nobody needs any more go together, in one unit for each partition.
+void Participant::LookAtDecisions(MonoUs now) {
+  std::map<PartitionId, std::vector<TxnId>> erased;
+  for (auto next = decisions_.begin(); next != decisions_.end();) {
+    auto& [name, decision] = *next;
+    const bool is_served = Serves(name.first);
+    if (is_served && decision.unapplied.empty() && decision.kept_until <= now) {
+      erased[name.first].push_back(name.second);
+      next = decisions_.erase(next);
+      continue;
+    }
+    if (is_served && decision.due <= now) SendCommits(name, &decision);
+    ++next;
+  }
+  for (const auto& [partition, ids] : erased) store_.Write(partition, {}, nullptr, ids);
+}
+
+}  // namespace torc::cluster

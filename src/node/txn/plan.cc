@@ -1,0 +1,153 @@
+#include "node/txn/plan.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "resp/reply_scanner.h"
+
+namespace torc::cluster {
+namespace {
+
+// Behind the type byte, up to the line's end.
+std::string_view FirstLineOf(std::string_view reply) {
+  return reply.empty() ? reply : reply.substr(1, reply.find("\r\n") - 1);
+}
+
+}  // namespace
+
+int64_t IntegerOf(std::string_view reply) {
+  return reply.starts_with(':') ? ParseInt64(FirstLineOf(reply)).value_or(0) : 0;
+}
+
+std::string_view TextOf(std::string_view reply) {
+  const std::string_view line = FirstLineOf(reply);
+  if (reply.starts_with('+')) return line;
+  const size_t frame_bytes = line.size() + 5;
+  if (!reply.starts_with('$') || reply.size() < frame_bytes) return {};
+  return reply.substr(line.size() + 3, reply.size() - frame_bytes);
+}
+
+std::vector<std::string_view> ElementsOf(std::string_view reply) {
+  std::vector<std::string_view> elements;
+  if (!reply.starts_with('*') && !reply.starts_with('%')) return elements;
+  std::string_view rest = reply.substr(std::min(reply.size(), FirstLineOf(reply).size() + 3));
+  ReplyScanner scanner;
+  while (const size_t size_bytes = scanner.Find(rest)) {
+    elements.push_back(rest.substr(0, size_bytes));
+    rest.remove_prefix(size_bytes);
+  }
+  return elements;
+}
+
+Stage::Stage(const Parts& parts, Call* call)
+    : parts_(parts), call_(call), argv_(ViewsOf(call->args)), answers_(std::move(call->answers)) {}
+
+Stage::~Stage() {
+  if (uses_scratch_) parts_.scratch->End();
+  TORC_CHECK(call_->reply.has_value() == added_.empty(), "a stage replies or asks");
+  ++call_->stage;
+  call_->answers.assign(added_.size(), {});
+  for (size_t i = 0; i < added_.size(); ++i) {
+    Added& added = added_[i];
+    std::string* const answer = &call_->answers[i];
+    if (added.node.has_value()) {
+      parts_.attempt->AddForNode(*added.node, std::move(added.step), added.may_be_silent, answer);
+      continue;
+    }
+    call_->numbers.emplace_back(
+        added.partition,
+        parts_.attempt->Add(added.partition, std::move(added.step), added.locks, answer));
+  }
+}
+
+PartitionId Stage::PartitionOf(std::string_view key) const {
+  return parts_.state->parts.shard->keyspace().Ref(key).partition;
+}
+
+Step& Stage::Ask(DbIndex db, Words args) {
+  Added added{.step = {.db = db,
+                       .no_touch = call_->no_touch,
+                       .in_script = call_->of_script,
+                       .client = parts_.client->id.value(),
+                       .args = std::move(args)}};
+  const std::vector<std::string_view> words = ViewsOf(added.step.args);
+  const Command* const command = CommandOf(*parts_.state->parts.commands, words);
+  TORC_CHECK(command != nullptr, "a plan asks for commands that exist");
+  for (const CallKey& key : KeysOfCall(*command, db, words)) {
+    added.partition = PartitionOf(key.text);
+    added.locks.keys.emplace_back(key.text, std::max(key.mode, KeyMode()));
+  }
+  added.step.checks_memory = call_->checks_memory && command->Has(kDenyOom);
+  return added_.emplace_back(std::move(added)).step;
+}
+
+void Stage::OnKey(Step::Op op, DbIndex db, Words args) {
+  const PartitionId partition = PartitionOf(args[0]);
+  LockRequest locks{.keys = {{args[0], KeyMode()}}};
+  added_.push_back(
+      {.step = {.op = op, .db = db, .number = call_->interest, .args = std::move(args)},
+       .locks = std::move(locks),
+       .partition = partition});
+}
+
+void Stage::OnPartition(Step::Op op, size_t partition, Words args) {
+  const LockMode mode = op == Step::Op::kFlush ? LockMode::kExclusive : LockMode::kShared;
+  added_.push_back({.step = {.op = op, .db = call_->db, .args = std::move(args)},
+                    .locks = {.whole = mode},
+                    .partition = PartitionId(static_cast<uint16_t>(partition))});
+}
+
+// This node comes first. One that is only suspected still gets a message that is published.
+void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
+  const ClusterMap& cluster_map = parts_.state->cluster_map;
+  const Step step{
+      .op = op, .db = call_->db, .client = parts_.client->id.value(), .args = std::move(args)};
+  added_.push_back({.step = step, .node = NodeId(cluster_map.own_id)});
+  for (const ClusterNodeView& node : cluster_map.nodes) {
+    if (nodes == Nodes::kThis || node.myself || node.failed || node.lacks_transactions) continue;
+    if (node.suspect) {
+      TxnMessage unawaited{.kind = TxnMessage::Kind::kNodeCall, .steps = {step}};
+      PostTxnMessage(parts_.state, {NodeId(node.id), 0}, std::move(unawaited));
+      continue;
+    }
+    added_.push_back(
+        {.step = step, .node = NodeId(node.id), .may_be_silent = nodes == Nodes::kAllThatAnswer});
+  }
+}
+
+void Stage::VoidSteps() {
+  for (const auto& [partition, number] : call_->numbers) parts_.attempt->Void(partition, number);
+  call_->numbers.clear();
+}
+
+bool Stage::PassesOnError() {
+  const auto error = std::ranges::find_if(answers_, IsError);
+  if (error != answers_.end()) Reply(*error);
+  return error != answers_.end();
+}
+
+Scratch& Stage::BeginScratch() {
+  if (std::exchange(uses_scratch_, true)) parts_.scratch->End();
+  parts_.scratch->Begin(parts_.attempt->time());
+  return *parts_.scratch;
+}
+
+Scratch::Result Stage::RunInScratch() {
+  for (const CallKey& key : KeysOfCall(*call_->command, call_->db, argv_)) {
+    parts_.scratch->Admit(key.db, key.text);
+  }
+  return parts_.scratch->Run(*call_->command,
+                             {.db = call_->db,
+                              .protocol = call_->protocol,
+                              .in_script = call_->of_script,
+                              .args = call_->args},
+                             parts_.client->user);
+}
+
+std::string Stage::ReplyWithoutKeys() {
+  BeginScratch();
+  return RunInScratch().reply;
+}
+
+}  // namespace torc::cluster

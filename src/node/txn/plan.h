@@ -1,0 +1,164 @@
+#pragma once
+
+// A plan turns one call of a command into steps for partitions and nodes, and their answers into its
+// reply. It runs in stages: each is called with the answers to the steps of the one before.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "node/txn/attempt.h"
+#include "node/txn/scratch.h"
+
+namespace torc::cluster {
+
+class Stage;
+using Plan = void (*)(Stage& stage);
+
+struct Call {
+  Plan plan = nullptr;
+  const Command* command = nullptr;
+  Words args{};
+  DbIndex db{};
+  uint8_t protocol = 2;
+  bool no_touch = false;
+  bool checks_memory = false;
+  bool locks_exclusively = false;
+  bool is_inside = false;   // of MULTI or a script
+  bool has_waited = false;  // a blocking command that has found nothing before
+  bool of_script = false;   // OOM is its reply, and not the end of the transaction
+  uint64_t interest = 0;    // for kWatch, kCheckWatch and kAwait
+  std::optional<std::string> reply{};
+
+  int stage = 0;
+  bool is_last_stage = false;  // its answers make the reply: later calls need not wait for them
+  std::vector<std::string> answers{};
+  Words memory{};                                           // what the plan keeps between stages
+  std::vector<std::pair<PartitionId, uint64_t>> numbers{};  // of all its steps
+};
+
+// What a plan is given.
+class Stage {
+ public:
+  struct Parts {
+    ShardState* state = nullptr;
+    Scratch* scratch = nullptr;
+    Attempt* attempt = nullptr;
+    const Session* client = nullptr;
+    Rng* rng = nullptr;
+  };
+  Stage(const Parts& parts, Call* call);
+  // Hands the steps to the attempt.
+  ~Stage();
+  Stage(const Stage&) = delete;
+  Stage& operator=(const Stage&) = delete;
+
+  Call& call() const { return *call_; }
+  int number() const { return call_->stage; }
+  Argv argv() const { return argv_; }
+  const std::string& name() const { return call_->command->full_name; }
+  // To the steps of the stage before, in their order. Of nodes, only those that have come.
+  std::vector<std::string>& answers() { return answers_; }
+  ShardState& state() const { return *parts_.state; }
+  Rng& rng() const { return *parts_.rng; }
+  PartitionId PartitionOf(std::string_view key) const;
+  size_t partition_count() const { return parts_.state->groups.size(); }
+
+  // --- Steps. A returned step may be changed until the next is added.
+  // A command whose keys are in one partition, in RESP2.
+  Step& Ask(Words args) { return Ask(call_->db, std::move(args)); }
+  Step& Ask(DbIndex db, Words args);
+  // The same in the client's protocol, for a reply that is passed on.
+  void AskForClient(Words args) { Ask(std::move(args)).protocol = call_->protocol; }
+  void OnKey(Step::Op op, DbIndex db, Words args);
+  void OnPartition(Step::Op op, size_t partition, Words args);
+  enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer };
+  void OnNodes(Nodes nodes, Step::Op op, Words args);
+  // No step follows those of this stage.
+  void IsLast() { call_->is_last_stage = true; }
+  // The steps so far have no effect after all.
+  void VoidSteps();
+
+  // --- The reply
+  void Reply(std::string bytes) { call_->reply = std::move(bytes); }
+  template <typename Write>
+  void ReplyBy(const Write& write) {
+    Buffer bytes;
+    ReplyWriter writer(&bytes, call_->protocol);
+    write(writer);
+    Reply(std::string(bytes.view()));
+  }
+  void ReplyInteger(int64_t value) { Reply(":" + std::to_string(value) + "\r\n"); }
+  // Replies with the first answer that is an error, if there is one.
+  bool PassesOnError();
+
+  // --- The scratch shard, for a try with the call's own arguments
+  Scratch& BeginScratch();
+  Scratch::Result RunInScratch();
+  // What the call replies where none of its keys exists: an error if its arguments are wrong.
+  std::string ReplyWithoutKeys();
+
+ private:
+  struct Added {
+    Step step;
+    LockRequest locks{};
+    PartitionId partition{};
+    std::optional<NodeId> node{};
+    bool may_be_silent = false;
+  };
+  LockMode KeyMode() const {
+    return call_->locks_exclusively ? LockMode::kExclusive : LockMode::kShared;
+  }
+
+  Parts parts_;
+  Call* call_;
+  std::vector<std::string_view> argv_;
+  std::vector<std::string> answers_;
+  std::vector<Added> added_;
+  bool uses_scratch_ = false;
+};
+
+// --- Replies, as a partition's leader gives them
+inline bool IsError(std::string_view reply) {
+  return reply.starts_with('-');
+}
+inline bool IsNull(std::string_view reply) {
+  return reply == "$-1\r\n" || reply == "*-1\r\n" || reply == "_\r\n";
+}
+// 0 if it is none.
+int64_t IntegerOf(std::string_view reply);
+// Of a bulk or simple string; empty if it is neither.
+std::string_view TextOf(std::string_view reply);
+// Of an array or a map, each a reply.
+std::vector<std::string_view> ElementsOf(std::string_view reply);
+
+// --- The plans
+// key_plans.cc: for any command with keys.
+Plan KeyPlanOf(const Command& command);
+void PlanOverCopies(Stage& stage);
+void PlanWatch(Stage& stage);
+// Of a call that is no command: its args are the keys, behind each a database.
+void PlanCheckWatches(Stage& stage);
+// Likewise: keys, behind each "1" if the client takes what it finds.
+void PlanAwait(Stage& stage);
+// pop_plans.cc: commands that move, pop or read streams; null for others.
+Plan PopPlanOf(const Command& command);
+// Replaces each "$" in the args of an XREAD by the id of its stream's last entry.
+void PlanLastIds(Stage& stage);
+// database_plans.cc and node_plans.cc; null if the command has none there.
+Plan DatabasePlanOf(const Command& command);
+Plan NodePlanOf(const Command& command);
+// Its plan only prepares the nodes: the command itself runs on the connection.
+inline bool ListensToNodes(const Command& command) {
+  return command.full_name == "monitor" || command.full_name == "client|tracking";
+}
+// Of users or libraries. Inside MULTI it runs after the commit, since it must not run twice.
+bool ChangesSharedText(const Command& command);
+// Whether a CONFIG SET changes a setting that all nodes are to share.
+bool SetsSharedConfig(Argv argv);
+// args: a digest. Loads the script on this node, if another one has it.
+void PlanFetchScript(Stage& stage);
+
+}  // namespace torc::cluster

@@ -1,0 +1,60 @@
+#pragma once
+
+// ShardTransactions: all that a shard does for the standalone port (README.md): as coordinator for its
+// own clients, and as participant for those of any node.
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "node/txn/participant.h"
+#include "node/txn/remote_listeners.h"
+#include "node/txn/txn_coordinator.h"
+
+namespace torc::cluster {
+
+class ShardTransactions {
+ public:
+  // As TxnLink takes them.
+  ShardTransactions(ShardState* state, std::function<uint64_t()> end_run);
+
+  TxnCoordinator& coordinator() { return coordinator_; }
+  Participant& participant() { return participant_; }
+
+  void Receive(NodeId from, std::string_view bytes);
+  // At the beginning and at the end of each turn, between commands.
+  void Work() {
+    if (!is_quiet()) WorkOn();
+  }
+  // Whether the next Work has something to do, whatever time it is.
+  bool has_work() const;
+  // When it has at the latest, by ShardGroupsParts::now.
+  MonoUs due() const;
+  MonoUs now() const { return link_.now(); }
+
+ private:
+  bool is_quiet() const {
+    return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) &&
+           !listeners_.has_flushed() && link_.is_idle() && participant_.is_idle() &&
+           coordinator_.is_idle();
+  }
+  // A command that takes long is in its middle.
+  bool MustStandStill() const;
+  bool NeedsAllShards(const TxnMessage& message) const;
+  void WorkOn();
+  void Deliver(TxnMessage message);
+
+  ShardState* state_;
+  TxnLink link_;
+  Scratch scratch_;
+  Participant participant_{&link_, &scratch_};
+  TxnCoordinator coordinator_{&link_, &scratch_};
+  RemoteListeners listeners_{state_};
+  std::vector<TxnMessage> for_all_shards_;
+  bool has_asked_for_all_ = false;
+  MonoUs look_at_{INT64_MAX};
+  MonoUs listen_at_{INT64_MAX};
+};
+
+}  // namespace torc::cluster

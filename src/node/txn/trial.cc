@@ -1,0 +1,202 @@
+#include "node/txn/trial.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/glob.h"
+#include "base/text.h"
+#include "resp/errors.h"
+#include "store/undo_copies.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr std::string_view kMalformedStep = "-ERR another node has sent a malformed request\r\n";
+
+}  // namespace
+
+void EmitKept(EffectFeed* feed, const KeptEffect& effect) {
+  const std::vector<std::string_view> args = ViewsOf(effect.args);
+  std::vector<std::vector<std::string_view>> parts;
+  std::vector<KeyEvent> events;
+  parts.reserve(effect.events.size());
+  events.reserve(effect.events.size());
+  for (const KeptEvent& event : effect.events) {
+    events.push_back({event.event_class, event.name, event.key, event.db,
+                      parts.emplace_back(ViewsOf(event.parts))});
+  }
+  feed->BeginUnit();
+  feed->Emit({.db = effect.db, .args = args, .events = events, .client = ClientId(effect.client)});
+  feed->EndUnit();
+}
+
+Trial::Trial(Parts parts) : parts_(parts), served_(&parts.state->parts.shard->keyspace()) {
+  parts_.scratch->Begin(parts_.now);
+  for (const auto& [step, effect] : *parts_.effects) {
+    if (IsOfWholePartition(effect.args[0])) {
+      ApplyToAll(effect);
+      continue;
+    }
+    for (const CallKey& key : KeysOfEffect(*parts_.state->parts.commands, effect)) {
+      Load(key.db, key.text);
+    }
+    parts_.scratch->Replay(effect.db, ViewsOf(effect.args));
+  }
+}
+
+// For eviction and INFO a try counts as a use, whether or not it commits.
+Trial::~Trial() {
+  Keyspace& tried = parts_.scratch->keyspace();
+  for (const auto& [db, key] : parts_.scratch->keys()) {
+    const Keyspace::Found copy = tried.Peek(db, served_->Ref(key));
+    Entry* const original = OriginalOf(db, key);
+    if (copy && original != nullptr) original->set_clock(copy.entry->clock());
+  }
+  served_->stats().hits += std::exchange(tried.stats().hits, 0);
+  served_->stats().misses += std::exchange(tried.stats().misses, 0);
+  parts_.scratch->End();
+}
+
+std::optional<DbIndex> Trial::SourceOf(DbIndex db) const {
+  if (is_all_flushed_) return std::nullopt;
+  const auto found = sources_.find(db);
+  return found == sources_.end() ? db : found->second;
+}
+
+Entry* Trial::OriginalOf(DbIndex db, std::string_view key) const {
+  const std::optional<DbIndex> source = SourceOf(db);
+  return source.has_value() ? served_->Peek(*source, served_->Ref(key)).entry : nullptr;
+}
+
+void Trial::Load(DbIndex db, std::string_view key) {
+  const Entry* const original = parts_.scratch->Admit(db, key) ? OriginalOf(db, key) : nullptr;
+  if (original == nullptr) return;
+  parts_.scratch->keyspace().Adopt(db, served_->Ref(key),
+                                   SharingCopy(*served_, *original, original->expiry_ms()));
+}
+
+void Trial::ApplyToAll(const KeptEffect& effect) {
+  if (const auto swapped = SwappedBy(ViewsOf(effect.args))) {
+    const auto [a, b] = *swapped;
+    const std::optional<DbIndex> source_of_a = SourceOf(a);
+    const std::optional<DbIndex> source_of_b = SourceOf(b);
+    sources_[a] = source_of_b;
+    sources_[b] = source_of_a;
+    return parts_.scratch->Swap(a, b, parts_.partition);
+  }
+  is_all_flushed_ |= effect.args[0] == "FLUSHALL";
+  sources_[effect.db] = std::nullopt;
+  for (const Scratch::Key& key : parts_.scratch->keys()) {
+    if (is_all_flushed_ || key.first == effect.db) parts_.scratch->Remove(key);
+  }
+}
+
+// Where it finds no key it has no effect.
+void Trial::RunOnAll(const Step& step) {
+  std::vector<DbIndex> concerned = {step.db};
+  if (const auto swapped = SwappedBy(ViewsOf(step.args))) {
+    if (swapped->first == swapped->second) return;
+    concerned = {swapped->first, swapped->second};
+  }
+  const int64_t db_count = DatabasesOfNode(parts_.state->parts.options->command);
+  for (uint32_t db = 0; step.args[0] == "FLUSHALL" && db < db_count; ++db)
+    concerned.emplace_back(db);
+  if (std::ranges::none_of(concerned, [this](DbIndex db) { return Count(db) > 0; })) return;
+  const KeptEffect effect{.db = step.db, .args = step.args};
+  ApplyToAll(effect);
+  parts_.effects->push_back({step.number, effect});
+}
+
+std::string Trial::Run(const Step& step) {
+  if (step.db.value() >= DatabasesOfNode(parts_.state->parts.options->command)) {
+    return "-" + std::string(errors::kDbIndexOutOfRange) + "\r\n";
+  }
+  if (step.op == Step::Op::kCommand) return RunCommand(step);
+  if (step.op == Step::Op::kCount) return std::to_string(Count(step.db));
+  if (step.op == Step::Op::kList && step.args.size() >= 3) return EncodeKeyList(List(step));
+  const bool is_flush = step.args.size() == 1 && IsFlush(step.args[0]);
+  if (step.op != Step::Op::kFlush || (!is_flush && !SwappedBy(ViewsOf(step.args)))) {
+    return std::string(kMalformedStep);
+  }
+  RunOnAll(step);
+  return {};
+}
+
+std::string Trial::RunCommand(const Step& step) {
+  const std::vector<std::string_view> argv = ViewsOf(step.args);
+  const Command* const command = CommandOf(*parts_.state->parts.commands, argv);
+  const auto keys =
+      command == nullptr ? std::vector<CallKey>() : KeysOfCall(*command, step.db, argv);
+  const auto is_here = [this](const CallKey& key) {
+    return served_->Ref(key.text).partition == parts_.partition;
+  };
+  if (keys.empty() || !std::ranges::all_of(keys, is_here)) return std::string(kMalformedStep);
+  for (const CallKey& key : keys) Load(key.db, key.text);
+  Scratch::Result result = parts_.scratch->Run(*command, step);
+  Keep(step, &result);
+  return std::move(result.reply);
+}
+
+void Trial::Keep(const Step& step, Scratch::Result* result) {
+  bool has_told = false;
+  for (size_t i = 0; i < result->effects.size(); ++i) {
+    KeptEffect& effect = result->effects[i];
+    if (effect.args.empty()) {
+      EmitKept(&parts_.state->parts.shard->feed(), effect);
+      continue;
+    }
+    if (result->causes[i] != Cause::kCommand) {
+      // Other readers of the key may have an earlier time.
+      if (!parts_.locks->IsExclusive(served_->HashOf(effect.args[1]))) continue;
+    } else if (step.events.has_value()) {
+      effect.events = std::exchange(has_told, true) ? std::vector<KeptEvent>() : *step.events;
+    }
+    effect.client = step.client;
+    parts_.effects->push_back({step.number, std::move(effect)});
+  }
+}
+
+size_t Trial::Count(DbIndex db) {
+  const size_t tried = parts_.scratch->keyspace().partitions().KeyCount(db, parts_.partition);
+  const std::optional<DbIndex> source = SourceOf(db);
+  if (!source.has_value()) return tried;
+  const auto replaced = std::ranges::count_if(parts_.scratch->keys(), [&](const Scratch::Key& key) {
+    return key.first == db && OriginalOf(db, key.second) != nullptr;
+  });
+  return served_->partitions().KeyCount(*source, parts_.partition) - static_cast<size_t>(replaced) +
+         tried;
+}
+
+// The keys of the scratch shard stand in for their originals, and come at the partition's end.
+KeyList Trial::List(const Step& step) {
+  constexpr uint64_t kStretchesPerKey = 10;
+  constexpr uint64_t kPositionMask = (uint64_t{1} << kTablePositionBits) - 1;
+  KeyList list{.next = ParseUint64(step.args[0]).value_or(0) & kPositionMask};
+  const uint64_t count = ParseUint64(step.args[1]).value_or(1);
+  const std::string& pattern = step.args[2];
+  const auto take = [&](const Entry& entry) {
+    ++list.seen;
+    const bool fits =
+        !entry.ExpiredAt(parts_.now) && (pattern == "*" || GlobMatch(pattern, entry.key())) &&
+        (step.args.size() == 3 || EqualsIgnoreCase(served_->ops(entry).name, step.args[3]));
+    if (fits) list.keys.emplace_back(entry.key());
+  };
+  const std::set<Scratch::Key>& tried = parts_.scratch->keys();
+  const std::optional<DbIndex> source = SourceOf(step.db);
+  if (!source.has_value()) list.next = 0;
+  for (uint64_t stretches = 1; source.has_value(); ++stretches) {
+    list.next = served_->partitions().ScanPartition(
+        *source, parts_.partition, list.next, [&](const Entry& entry) {
+          if (tried.empty() || !tried.contains({step.db, std::string(entry.key())})) take(entry);
+        });
+    if (list.next == 0 || list.seen >= count || stretches / kStretchesPerKey >= count) break;
+  }
+  if (list.next != 0) return list;
+  for (const auto& [db, key] : tried) {
+    const Keyspace::Found found = parts_.scratch->keyspace().Peek(db, served_->Ref(key));
+    if (db == step.db && found) take(*found.entry);
+  }
+  return list;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,62 @@
+#pragma once
+
+// Trial: a participant tries steps on one partition as the transaction sees it, with its earlier
+// effects applied. The partition itself stays as it is.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/txn/scratch.h"
+
+namespace torc::cluster {
+
+// An effect that is applied if its transaction commits.
+struct PendingEffect {
+  uint64_t step = 0;
+  KeptEffect effect;
+};
+
+class Trial {
+ public:
+  struct Parts {
+    ShardState* state = nullptr;
+    Scratch* scratch = nullptr;
+    PartitionId partition;
+    UnixMs now;
+    const LockSet* locks = nullptr;                 // that the transaction holds there
+    std::vector<PendingEffect>* effects = nullptr;  // its earlier ones; new ones are appended
+  };
+  // All parts must outlive it.
+  explicit Trial(Parts parts);
+  ~Trial();
+  Trial(const Trial&) = delete;
+  Trial& operator=(const Trial&) = delete;
+
+  // A step of kCommand, kCount, kList or kFlush. Returns its answer.
+  std::string Run(const Step& step);
+
+ private:
+  // Copies the key into the scratch shard, unless it has been or is flushed.
+  void Load(DbIndex db, std::string_view key);
+  // The database of the partition whose keys the transaction sees in `db`; nothing: it was flushed.
+  std::optional<DbIndex> SourceOf(DbIndex db) const;
+  Entry* OriginalOf(DbIndex db, std::string_view key) const;
+  void ApplyToAll(const KeptEffect& effect);
+  void RunOnAll(const Step& step);
+  std::string RunCommand(const Step& step);
+  void Keep(const Step& step, Scratch::Result* result);
+  size_t Count(DbIndex db);
+  KeyList List(const Step& step);
+
+  Parts parts_;
+  Keyspace* served_;
+  bool is_all_flushed_ = false;
+  std::map<DbIndex, std::optional<DbIndex>> sources_;  // where it is not the same
+};
+
+// Tells the shard's sinks of an effect that has been applied, or of a miss.
+void EmitKept(EffectFeed* feed, const KeptEffect& effect);
+
+}  // namespace torc::cluster

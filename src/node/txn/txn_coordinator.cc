@@ -1,0 +1,225 @@
+#include "node/txn/txn_coordinator.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "command/acl/access.h"
+#include "node/txn/txn_times.h"
+#include "resp/errors.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr Route kCoordinatedRoute{.kind = Route::Kind::kCoordinated};
+constexpr std::string_view kAwaitsUpgrade =
+    "CLUSTERDOWN standalone-port serves keys once all nodes run a release that has it";
+
+// The process's first hash seed is drawn at random.
+uint64_t OriginOf(const ShardGroupsParts& parts) {
+  return HashBytes(std::to_string(parts.shard->index()), parts.options->keyspace.hash_seed);
+}
+
+}  // namespace
+
+TxnCoordinator::TxnCoordinator(TxnLink* link, Scratch* scratch)
+    : state_(&link->state()),
+      table_(*state_->parts.commands),
+      rng_(OriginOf(state_->parts)),
+      parts_{link, scratch, &table_, &guesses_, &rng_, OriginOf(state_->parts)} {}
+
+// --- Which way a command goes
+
+std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Command& command,
+                                             Argv argv) const {
+  const CommandTable::Row row = table_.Of(command, argv);
+  if (row.way == Way::kRefused) return Route::Refused(row.refusal);
+  const bool is_queued = client.transaction != nullptr && !command.Has(kNeverQueued);
+  const bool runs_queue = client.transaction != nullptr && command.Has(kRunsQueue);
+  if (row.way == Way::kLocal && !runs_queue && !is_queued) {
+    return command.SpeaksByPushes() ? std::optional(Route()) : std::nullopt;
+  }
+  if (row.way != Way::kNodes && row.way != Way::kLocal) {
+    if (state_->cluster_map.primaries.empty()) return Route::Refused(errors::kClusterDown);
+    if (state_->cluster_map.lacks_transactions) return Route::Refused(kAwaitsUpgrade);
+  }
+  if (runs_queue) return RouteOfQueue(client);
+  if (client.transaction != nullptr) {
+    return row.refusal.empty() ? Route() : Route::Refused(row.refusal);
+  }
+  int slot = kNoSlot;
+  if (row.way == Way::kKeys && (!IsObservedHere(client) || !row.refusal.empty()) &&
+      (command.has_one_key || SlotOfCall(command, argv, {}, &slot))) {
+    return std::nullopt;
+  }
+  return row.refusal.empty() ? kCoordinatedRoute : Route::Refused(row.refusal);
+}
+
+// A forwarded command leaves no trace on its client's node.
+bool TxnCoordinator::IsObservedHere(const Session& client) const {
+  return client.tracking != nullptr || state_->parts.shard->services().process->monitors->any();
+}
+
+// One leader can run a queue that has only keys of one slot.
+std::optional<Route> TxnCoordinator::RouteOfQueue(const Session& client) const {
+  const Transaction& queue = *client.transaction;
+  if (queue.aborted) return Route();
+  if (client.cluster != nullptr && client.cluster->watches != nullptr) return kCoordinatedRoute;
+  int slot = kNoSlot;
+  bool has_local = false;
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const Argv argv = queue.Args(i, &views);
+    const Way way = table_.Of(queue.command(i), argv).way;
+    has_local |= way == Way::kLocal;
+    if (way == Way::kLocal) continue;
+    if (way != Way::kKeys || !SlotOfCall(queue.command(i), argv, {}, &slot))
+      return kCoordinatedRoute;
+  }
+  if (slot == kNoSlot) return Route();
+  return has_local || IsObservedHere(client) ? std::optional(kCoordinatedRoute) : std::nullopt;
+}
+
+// --- A command begins
+
+TxnRequest::Item TxnCoordinator::ItemOf(const Command& command, Argv argv, DbIndex db) const {
+  TxnRequest::Item item{&command, {argv.begin(), argv.end()}, db, table_.Of(command, argv)};
+  if (state_->parts.commands->has_renamed()) item.args[0] = command.own_name();
+  return item;
+}
+
+void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
+  Transaction& queue = *client.transaction;
+  request->is_queue = true;
+  request->watches = client.cluster->watches;
+  DbIndex db = client.db;
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const Argv argv = queue.Args(i, &views);
+    TxnRequest::Item& item = request->items.emplace_back(ItemOf(queue.command(i), argv, db));
+    if (ChangesSharedText(queue.command(i))) item.row = {};
+    queue.selected = db;
+    if (!MayDoEverything(client) && !CheckAccess(client, queue.command(i), argv).allowed()) {
+      item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";
+    } else if (queue.command(i).full_name == "select") {
+      const int64_t index = ParseInt64(argv[1]).value_or(-1);
+      const bool exists = index >= 0 && index < DatabasesOfNode(state_->parts.options->command);
+      if (exists) db = DbIndex(static_cast<uint32_t>(index));
+    }
+  }
+  queue.selected.reset();
+}
+
+// A key that is watched already is not sent again: after a failover that would hide a change.
+void TxnCoordinator::AddWatches(Session& client, uint64_t number, TxnRequest* request) {
+  std::shared_ptr<RemoteWatches>& watches = client.cluster->watches;
+  if (watches == nullptr) {
+    watches = std::make_shared<RemoteWatches>(RemoteWatches{.number = number});
+    const MonoUs now = parts_.link->now();
+    watches_.push_back({watches, now + kWatchRefreshUs});
+    watches_at_ = std::min(watches_at_, now + kTxnLookUs);
+  }
+  request->interest = watches->number;
+  Words& args = request->items[0].args;
+  const auto is_known = [&](const std::string& key) {
+    return !watches->keys.emplace(client.db, key).second;
+  };
+  args.erase(std::remove_if(args.begin() + 1, args.end(), is_known), args.end());
+}
+
+void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
+  const uint64_t number = last_number_ += CoordinatedCommand::kNumbers;
+  TxnRequest request;
+  request.command = &command;
+  if (command.Has(kRunsQueue)) {
+    AddQueue(client, &request);
+  } else {
+    request.items.push_back(ItemOf(command, argv, client.db));
+  }
+  if (command.full_name == "watch") AddWatches(client, number, &request);
+  client.cluster->coordinated = number;
+  commands_[number] = {
+      std::make_unique<CoordinatedCommand>(&parts_, number, &client, std::move(request)), {}};
+  ready_.insert(number);
+}
+
+void TxnCoordinator::Forget(Session& client) {
+  const auto found = commands_.find(std::exchange(client.cluster->coordinated, 0));
+  if (found == commands_.end()) return;
+  found->second.command->Abandon();
+  ready_.insert(found->first);
+}
+
+void TxnCoordinator::Unblock(const Session& client, std::string_view error) {
+  const auto found = commands_.find(client.cluster->coordinated);
+  if (found == commands_.end()) return;
+  found->second.command->Unblock(error);
+  // The shard may be borrowed, and about to sleep.
+  PostTxnMessage(
+      state_,
+      {NodeId(state_->cluster_map.own_id), static_cast<uint32_t>(state_->parts.shard->index())},
+      {.kind = TxnMessage::Kind::kWaiting, .id = {parts_.origin, found->first}});
+}
+
+// --- It goes on
+
+void TxnCoordinator::Receive(TxnMessage message) {
+  const auto found = commands_.find(message.id.number & ~(CoordinatedCommand::kNumbers - 1));
+  if (message.id.origin != parts_.origin || found == commands_.end()) return;
+  found->second.command->Receive(std::move(message));
+  ready_.insert(found->first);
+}
+
+MonoUs TxnCoordinator::due() const {
+  return due_.empty() ? watches_at_ : std::min(watches_at_, due_.begin()->first);
+}
+
+void TxnCoordinator::Advance() {
+  const MonoUs now = parts_.link->now();
+  while (!due_.empty() && due_.begin()->first <= now) {
+    ready_.insert(due_.extract(due_.begin()).value().second);
+  }
+  if (state_->parts.shard->exclusive()) ready_.merge(needing_all_);
+  if (state_->parts.shard->exclusive()) needing_all_.clear();
+  while (!ready_.empty()) Advance(ready_.extract(ready_.begin()).value());
+  if (now >= watches_at_) LookAtWatches(now);
+}
+
+void TxnCoordinator::Advance(uint64_t number) {
+  const auto found = commands_.find(number);
+  if (found == commands_.end()) return;
+  Entry& entry = found->second;
+  const CoordinatedCommand::Next next = entry.command->Advance();
+  if (next == CoordinatedCommand::Next::kOver || entry.due != entry.command->due()) {
+    due_.erase({entry.due, number});
+  }
+  if (next == CoordinatedCommand::Next::kOver) {
+    commands_.erase(found);
+  } else if (next == CoordinatedCommand::Next::kAllShards) {
+    needing_all_.insert(number);
+  } else {
+    due_.emplace(entry.due = entry.command->due(), number);
+  }
+}
+
+void TxnCoordinator::LookAtWatches(MonoUs now) {
+  watches_.remove_if([&](Watches& watches) {
+    const bool is_over = watches.keys.use_count() == 1;
+    if (!is_over && now < watches.refresh_at) return false;
+    watches.refresh_at = now + kWatchRefreshUs;
+    std::set<PartitionId> partitions;
+    for (const auto& [db, key] : watches.keys->keys) {
+      partitions.insert(state_->parts.shard->keyspace().Ref(key).partition);
+    }
+    for (const PartitionId partition : partitions) {
+      parts_.link->SendToLeader(
+          {.kind = is_over ? TxnMessage::Kind::kDrop : TxnMessage::Kind::kRefresh,
+           .id = {parts_.origin, watches.keys->number},
+           .partition = partition});
+    }
+    return is_over;
+  });
+  watches_at_ = watches_.empty() ? MonoUs(INT64_MAX) : now + kTxnLookUs;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,199 @@
+#pragma once
+
+// What the parties of a transaction over several partitions tell one another (README.md), and the
+// records that it leaves in those partitions. The bytes are in node/FORMAT.md.
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/ids.h"
+#include "command/cluster/quorum.h"
+#include "store/effects.h"
+
+namespace torc::cluster {
+
+using Words = std::vector<std::string>;
+
+// Of the arguments and replies of all calls of one transaction together.
+inline constexpr size_t kTxnBytesMax = size_t{128} << 20;
+// Keys travel twice, and each word has its length.
+inline constexpr size_t kTxnMessageBytesMax = 3 * kTxnBytesMax;
+
+// Names one attempt of a transaction, or a client's interest in keys.
+struct TxnId {
+  uint64_t origin = 0;  // drawn by the coordinator's shard when its process starts
+  uint64_t number = 0;
+  auto operator<=>(const TxnId&) const = default;
+};
+
+struct ShardAddress {
+  NodeId node{};
+  uint32_t shard = 0;  // modulo the node's number of shards, so a partition's number will do
+  bool operator==(const ShardAddress&) const = default;
+};
+
+// KeyEvent and Effect (store/effects.h), owning their texts.
+struct KeptEvent {
+  EventClass event_class = EventClass::kGeneric;
+  std::string name{};
+  std::string key{};
+  DbIndex db{};
+  Words parts{};
+  bool operator==(const KeptEvent&) const = default;
+};
+struct KeptEffect {
+  DbIndex db{};
+  Words args{};
+  std::vector<KeptEvent> events{};
+  uint64_t client = 0;
+  bool operator==(const KeptEffect&) const = default;
+};
+
+enum class LockMode : uint8_t { kNone, kShared, kExclusive };
+
+// Locks in one partition. A key's lock holds in all databases.
+struct LockRequest {
+  std::vector<std::pair<std::string, LockMode>> keys{};
+  LockMode whole = LockMode::kNone;
+  bool operator==(const LockRequest&) const = default;
+};
+
+// One piece of work for a partition's leader, or for a node. Each gets one answer.
+struct Step {
+  enum class Op : uint8_t {
+    // --- For a partition
+    kCommand,     // args: a command whose keys are all there. The answer is its reply
+    kCount,       // the number of keys, in decimal
+    kList,        // args: position, count, pattern and perhaps a type. The answer is a KeyList
+    kFlush,       // args: FLUSHDB, FLUSHALL, or SWAPDB and two numbers
+    kWatch,       // args: a key
+    kCheckWatch,  // args: a key. "1" if it is watched and unchanged, else "0"
+    kAwait,       // args: a key, and "1" for a waiter that takes what it finds
+    // --- For a node
+    kNodeCommand,     // args: a command that touches no key
+    kDigest,          // the same; the answer is a hash of the reply
+    kPublish,         // args: PUBLISH or SPUBLISH, a channel and a message. Receivers, in decimal
+    kCountReceivers,  // the same without sending it
+    kPatterns,        // the patterns that are subscribed to, as a RESP array
+    kListen,          // args: what the asking node wants to be told of (remote_listeners.h)
+    kFigures,         // NodeFigures
+  };
+  Op op = Op::kCommand;
+  DbIndex db{};
+  uint8_t protocol = 2;
+  bool no_touch = false;
+  bool in_script = false;
+  bool checks_memory = false;  // the answer is OOM if the node is full
+  uint64_t client = 0;
+  // Of kCommand and kFlush it names the step's effects; of the others an interest.
+  uint64_t number = 0;
+  Words args{};
+  // Told in place of the command's own: it writes back the result of another command.
+  std::optional<std::vector<KeptEvent>> events{};
+  bool operator==(const Step&) const = default;
+};
+
+struct TxnMessage {
+  enum class Kind : uint8_t {
+    // --- From the coordinator to a participant
+    kRun,      // takes locks and tries steps
+    kKeep,     // the coordinator is alive
+    kPrepare,  // logs the effects as an intent; without effects, confirms and gives up the locks
+    kDecide,   // to the primary: commits
+    kRelease,  // aborts; also the primary's answer to kAsk
+    kForget,   // to the primary: the coordinator knows the outcome
+    kRefresh,  // id: an interest that is still wanted
+    kDrop,     // id: one that is not
+    // --- Between participants
+    kAsk,      // to the primary: what became of it?
+    kCommit,   // from the primary
+    kApplied,  // to the primary; `other` has committed
+    // --- To a node
+    kNodeCall,    // one step
+    kEvents,      // answers: channels and messages of keyspace events, in turn
+    kChanged,     // serial; answers: writers and keys, in turn; has_effects: a flush
+    kMonitored,   // answers: a line for monitors
+    kRedirected,  // serial: a client; answers: the keys of an invalidation for it
+    // --- To the coordinator
+    kAnswer,      // to kRun, kPrepare and kDecide
+    kNodeAnswer,  // serial: of the kNodeCall
+    kWaiting,     // to kKeep: the request waits for locks
+    kWake,        // id: an interest whose key has changed
+  };
+  enum class Verdict : uint8_t {
+    kOk,
+    kConflict,   // another transaction has the locks, and the request may not wait
+    kNotLeader,  // after kDecide the outcome is open
+    kLost,       // the locks are gone: the attempt can never commit
+    kTooLarge,
+  };
+  Kind kind{};
+  TxnId id{};
+  PartitionId partition{};
+  PartitionId other{};  // kPrepare: the primary. kAsk, kApplied: the sender's. kCommit: likewise
+  uint64_t serial = 0;  // of a request, repeated by its answer
+  ShardAddress from{};  // the transport fills in the node
+  WriteCopies copies = WriteCopies::kConfigured;
+
+  bool is_first = false;  // kRun: nothing is held in the partition yet
+  bool may_wait = false;  // kRun
+  bool releases = false;  // kRun: the locks go as soon as the steps have run
+  UnixMs now{};           // kRun
+  LockRequest locks{};
+  std::vector<Step> steps{};
+  std::vector<uint64_t> voided{};          // numbers of earlier steps that do not count
+  std::vector<PartitionId> secondaries{};  // kDecide
+
+  Verdict verdict = Verdict::kOk;
+  bool has_effects = false;
+  Words answers{};
+  bool operator==(const TxnMessage&) const = default;
+};
+
+std::string EncodeTxnMessage(const TxnMessage& message);
+// Nothing if the bytes are not exactly one.
+std::optional<TxnMessage> DecodeTxnMessage(std::string_view bytes);
+
+// What a partition keeps of a transaction in kSystemDb: a secondary's intent, or the primary's
+// decision to commit.
+struct TxnRecord {
+  TxnId id{};
+  std::optional<PartitionId> primary{};    // of an intent
+  std::vector<KeptEffect> effects{};       // of an intent
+  std::vector<PartitionId> secondaries{};  // of a decision
+  bool operator==(const TxnRecord&) const = default;
+};
+std::string EncodeTxnRecord(const TxnRecord& record);
+std::optional<TxnRecord> DecodeTxnRecord(std::string_view bytes);
+
+// The answer to kList.
+struct KeyList {
+  uint64_t next = 0;  // position; 0 at the partition's end
+  uint64_t seen = 0;  // keys, matching or not
+  Words keys{};
+};
+std::string EncodeKeyList(const KeyList& list);
+std::optional<KeyList> DecodeKeyList(std::string_view bytes);
+
+// The answer to kFigures.
+struct NodeFigures {
+  struct Database {
+    DbIndex db{};
+    uint64_t keys = 0;
+    uint64_t expires = 0;
+    uint64_t average_ttl_ms = 0;
+  };
+  uint64_t partitions_led = 0;
+  uint64_t blocked_clients = 0;
+  std::vector<Database> databases{};
+};
+std::string EncodeNodeFigures(const NodeFigures& figures);
+std::optional<NodeFigures> DecodeNodeFigures(std::string_view bytes);
+
+}  // namespace torc::cluster

@@ -1,0 +1,45 @@
+#pragma once
+
+// The times of transactions. Only kDecisionKeptUs and kDecisionTrustedUs matter for what is right;
+// the others say how soon things go on after a fault.
+
+#include <cstdint>
+
+namespace torc::cluster {
+
+// Between two looks at what waits.
+inline constexpr int64_t kTxnLookUs = 50'000;
+// A participant gives up locks that are not prepared when it has not heard of them for so long.
+inline constexpr int64_t kLockLeaseUs = 800'000;
+inline constexpr int64_t kLockKeepUs = 150'000;
+// A secondary asks the primary about an intent of this age, and a primary repeats its kCommit.
+inline constexpr int64_t kInDoubtUs = 100'000;
+// A forwarded command does not hold up its link for a lock of this age: it is sent again.
+inline constexpr int64_t kLockIsStuckUs = 200'000;
+
+// A coordinator begins again when a participant has been silent for so long; it doubles each time.
+inline constexpr int64_t kParticipantSilenceUs = 1'000'000;
+inline constexpr int64_t kNodeSilenceUs = 3'000'000;
+inline constexpr int64_t kTxnRetryUs = 10'000;
+// Then the client gets an error: without a leader, and in any case.
+inline constexpr int64_t kTxnDownUs = 5'000'000;
+inline constexpr int64_t kTxnPatienceUs = 10'000'000;
+
+// The primary keeps a decision so long for a coordinator that has not heard of it. So "no such
+// transaction" means "aborted" only if it arrives well within that time after the first kDecide.
+inline constexpr int64_t kDecisionKeptUs = 30'000'000;
+inline constexpr int64_t kDecisionTrustedUs = 15'000'000;
+
+// A blocked command tries again so often without being woken, which renews its interest.
+inline constexpr int64_t kWaitPollUs = 1'000'000;
+inline constexpr int64_t kWaitLeaseUs = 3'000'000;
+inline constexpr int64_t kWatchRefreshUs = 5'000'000;
+inline constexpr int64_t kWatchLeaseUs = 30'000'000;
+
+// A node asks so often to be told of changed keys and of commands, and is told for so long.
+inline constexpr int64_t kListenRenewUs = 500'000;
+inline constexpr int64_t kListenLeaseUs = 3'000'000;
+inline constexpr int64_t kListenStartUs = 300'000;
+inline constexpr int64_t kSpeakerSilenceUs = 1'500'000;
+
+}  // namespace torc::cluster
