@@ -366,6 +366,16 @@ class Keys(StandaloneTest):
         self.assertEqual(self.c.call("MSET", *[word for key in many for word in (key, 1)]), "OK")
         self.assertEqual(self.a.call("DEL", *many), len(many))
 
+    def test_transactions_and_their_waits_are_counted(self):
+        def total(name):
+            return sum(int(node.figures()[f"cluster_stats_{name}"]) for node in self.cluster.nodes)
+        before = {name: total(name) for name in ("transactions", "lock_wait_us")}
+        for link in self.all:
+            link.send(*[("MSET", *[word for key in KEYS[:6] for word in (key, "v")])] * 30)
+        self.assertEqual([link.read() for link in self.all for _ in range(30)], ["OK"] * 90)
+        self.assertEqual(total("transactions") - before["transactions"], 90)
+        self.assertGreater(total("lock_wait_us"), before["lock_wait_us"])
+
     def test_a_client_that_says_farewell_is_heard_to_the_end(self):
         self.a.send(("MSET", "one", 1, "two", 2), ("MSET", "three", 3, "four", 4))
         self.a.socket.shutdown(1)
@@ -476,6 +486,55 @@ class Failover(StandaloneTest):
         self.cluster.start_placed()
         link = self.link(self.cluster.nodes[0])
         self.assertEqual(self.transact(link, ("SELECT", 9), ("DBSIZE",), ("SELECT", 10), ("DBSIZE",)), ["OK", 200, "OK", 1])
+
+
+class Sentinels(StandaloneTest):
+    lines = (*StandaloneTest.lines, "sentinel-master-names cache jobs")
+
+    def master_at(self, link):
+        address = link.call("SENTINEL", "get-master-addr-by-name", "cache")
+        return address and int(address[1])
+
+    def test_all_name_one_master_and_tell_of_the_next(self):
+        self.until(lambda: len({self.master_at(link) for link in self.all}) == 1)
+        port = self.master_at(self.a)
+        master = next(node for node in self.cluster.nodes if node.standalone_port == port)
+        others = [node for node in self.cluster.nodes if node is not master]
+        asker, listener = self.link(others[0]), self.link(others[1])
+        listed = [dict(zip(fields[::2], fields[1::2])) for fields in asker.call("SENTINEL", "MASTERS")]
+        self.assertEqual([(one[b"name"], one[b"flags"]) for one in listed], [(b"cache", b"master"), (b"jobs", b"master")])
+        self.assertEqual(int(listed[0][b"port"]), port)
+        self.assertCountEqual([int(fields[5]) for fields in asker.call("SENTINEL", "SENTINELS", "cache")],
+                              [port, others[1].standalone_port])
+        listener.call("SUBSCRIBE", "+switch-master")
+        master.kill()
+        while (words := listener.read()[2].split())[0] != b"cache":
+            pass
+        self.assertEqual(int(words[2]), port)
+        self.assertIn(int(words[4]), [node.standalone_port for node in others])
+        self.until(lambda: self.master_at(asker) in [node.standalone_port for node in others])
+        others[1].kill()
+        self.until(lambda: self.master_at(asker) is None)
+        self.assertIn(b"s_down", asker.call("SENTINEL", "MASTER", "cache")[9])
+        for node in (master, others[1]):
+            node.start()
+        self.cluster.wait_ok()
+        self.cluster.wait_placed()
+
+    def test_what_is_not_answered(self):
+        self.assertIsNone(self.a.call("SENTINEL", "get-master-addr-by-name", "other"))
+        self.refused(self.a, "No such master", "SENTINEL", "MASTER", "other")
+        self.refused(self.a, "answers only", "SENTINEL", "FAILOVER", "cache")
+        self.refused(self.cluster.nodes[0], "unknown command 'SENTINEL'", "SENTINEL", "MASTERS")
+        self.addCleanup(self.a.call, "CONFIG", "SET", "sentinel-master-names", "cache jobs")
+        self.a.call("CONFIG", "SET", "sentinel-master-names", "")
+        self.until(lambda: self.master_at_or_error() == "unknown")
+
+    def master_at_or_error(self):
+        try:
+            return self.master_at(self.a)
+        except ReplyError as error:
+            return str(error).split()[1]
 
 
 if __name__ == "__main__":

@@ -121,7 +121,11 @@ void PubsubRegistry::UnsubscribeAll(Session& session) {
 
 void PubsubRegistry::SendToAll(const Channel& channel, Message& message, Audience audience) {
   for (Session* session : channel.subscribers) {
-    if (audience == Audience::kStandalone && !session->standalone) continue;
+    if (audience != Audience::kAll) [[unlikely]] {
+      const Audience own =
+          session->encrypted ? Audience::kStandaloneTls : Audience::kStandalonePlain;
+      if (!session->standalone || (audience != Audience::kStandalone && audience != own)) continue;
+    }
     outbox_->Send(*session, message.Bytes(session->protocol));
   }
 }

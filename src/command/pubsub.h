@@ -22,8 +22,8 @@
 
 namespace torc {
 
-// kStandalone: only clients of a cluster's standalone-port.
-enum class Audience : bool { kAll, kStandalone };
+// Beyond kAll: only clients of a cluster's standalone ports, or of one of the two.
+enum class Audience : uint8_t { kAll, kStandalone, kStandalonePlain, kStandaloneTls };
 
 class PubsubRegistry {
  public:

@@ -218,6 +218,8 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
                       "arring", "arscan", "arseek", "arset",
                       // Redis 8.2 and Valkey 9.1, in a cluster
                       "cluster|forward", "cluster|slot-stats", "clusterscan",
+                      // Of Redis only as a Sentinel
+                      "sentinel",
                       // Redis 8.10
                       "blmovem", "lmovem", "sdiffcard", "sunioncard", "himport", "himport|discard",
                       "himport|discardall", "himport|help", "himport|prepare", "himport|set",

@@ -88,6 +88,7 @@ struct ClusterMap {
   int partition_count = 1;
   int copies = 1;
   EndpointType endpoint_type = EndpointType::kIp;
+  std::vector<std::string> master_names;  // sentinel-master-names
   std::vector<ClusterNodeView> nodes;
   uint64_t own_id = 0;
   bool lacks_transactions = false;  // some member does
@@ -133,6 +134,10 @@ struct ClusterFigures {
   uint64_t partitions_lacking_copies = 0;
   WriteCopies write_copies = kUsualWriteCopies;  // as configured
   uint64_t commands_forwarded = 0;               // to other nodes
+  uint64_t transactions = 0;                     // coordinated here, and committed
+  uint64_t transaction_conflicts = 0;
+  uint64_t transaction_retries = 0;  // for any reason
+  uint64_t lock_wait_us = 0;         // of any node's transactions, at this one
   uint64_t elections_won = 0;
   uint64_t writes_given_up = 0;  // when another primary took over
   uint64_t link_overflows = 0;

@@ -10,6 +10,7 @@
 #include "features/cluster/cluster_operator_commands.h"
 #include "features/cluster/cluster_slot_commands.h"
 #include "features/cluster/cluster_view_commands.h"
+#include "features/cluster/sentinel_command.h"
 #include "features/cluster/version_commands.h"
 #include "resp/errors.h"
 
@@ -223,6 +224,7 @@ void RegisterClusterCommands(CommandRegistry& registry) {
   registry.Add(kClusterSpec, nullptr);
   for (const CommandSpec& spec : kClusterSubSpecs) registry.Add(spec, RunClusterCommand);
   RegisterClusterScan(registry);
+  RegisterSentinelCommand(registry);
   RegisterAvailableKeyCommands(registry);
   RegisterVersionCommands(registry);
   registry.Add(kQuorumSpec, SetQuorum);

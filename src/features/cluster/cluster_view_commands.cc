@@ -269,6 +269,10 @@ void Info(CommandContext& context, ArgCursor args) {
   text += "cluster_move_targets:" + CountsText(figures.move.targets) + "\r\n";
   text += "cluster_move_sources:" + CountsText(figures.move.sources) + "\r\n";
   line("cluster_stats_bytes_moved", figures.move.bytes_sent);
+  line("cluster_stats_transactions", figures.transactions);
+  line("cluster_stats_transaction_conflicts", figures.transaction_conflicts);
+  line("cluster_stats_transaction_retries", figures.transaction_retries);
+  line("cluster_stats_lock_wait_us", figures.lock_wait_us);
   line("cluster_stats_elections_won", figures.elections_won);
   line("cluster_stats_writes_given_up", figures.writes_given_up);
   line("cluster_stats_partitions_recovered", figures.health->recovered_from_copy);

@@ -147,6 +147,24 @@ Status CheckIp(const std::string& text) {
                                                     : "Invalid IPv6 address");
 }
 
+void DeclareMasterNames(ConfigRegistry& config, std::vector<std::string>* names) {
+  const auto set = [=](ConfigWords words, ConfigSource) {
+    names->clear();
+    for (const std::string& word : words) {
+      for (const std::string_view name : Split(word, ' ')) {
+        if (!name.empty() && std::ranges::count(*names, name) == 0) names->emplace_back(name);
+      }
+    }
+    return Status::Ok();
+  };
+  const auto get = [=] {
+    std::string text;
+    for (const std::string& name : *names) text += (text.empty() ? "" : " ") + name;
+    return text;
+  };
+  config.Custom({.name = "sentinel-master-names"}, {.set = set, .get = get});
+}
+
 void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   const auto port = [](std::string_view name) {
     return ParameterSpec{.name = name, .max = kMaxPort};
@@ -166,6 +184,7 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Integer(port("cluster-announce-bus-port"), &options->announce_bus_port);
   config.Integer(port("cluster-announce-tls-port"), &options->announce_tls_port);
   config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);
+  DeclareMasterNames(config, &options->master_names);
   config.Enum({.name = "cluster-on-quorum-loss"}, kOnQuorumLoss, &options->on_quorum_loss);
   config.Enum({.name = "read-copies"}, kReadCopies, &options->reads.copies);
   config.Integer({.name = "read-max-age", .min = ReadLevel::kAnyAge, .max = INT32_MAX},

@@ -34,6 +34,7 @@ struct LiveOptions {
   uint16_t announce_bus_port = 0;
   uint16_t announce_tls_port = 0;
   EndpointType endpoint_type = EndpointType::kIp;
+  std::vector<std::string> master_names{};
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   int64_t move_partitions = 8;
   int64_t move_bytes_per_s = 0;        // 0: no limit

@@ -510,6 +510,7 @@ void Consensus::PublishClusterMap() {
 
 void Consensus::Publish(ClusterMap cluster_map) {
   cluster_map.endpoint_type = context_.settings.cluster.endpoint_type;
+  cluster_map.master_names = context_.settings.cluster.master_names;
   cluster_map.policy = context_.available->policy();
   if (!cluster_map.founded) cluster_map.claims = claims_;
   for (const std::string& news : NewsOf(context_.cluster_map, cluster_map)) {

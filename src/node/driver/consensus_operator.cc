@@ -169,8 +169,10 @@ void Consensus::DescribeSelf(GossipNow now) {
     context_.node->Describe(node_metadata, static_cast<uint32_t>(context_.settings.cluster.weight),
                             now);
   }
-  if (context_.cluster_map.endpoint_type != context_.settings.cluster.endpoint_type)
+  if (context_.cluster_map.endpoint_type != context_.settings.cluster.endpoint_type ||
+      context_.cluster_map.master_names != context_.settings.cluster.master_names) {
     PublishClusterMap();
+  }
   const bool is_at_rest =
       rests_ && std::ranges::none_of(context_.trackers, &ProposalTracker::leading);
   if (is_at_rest != std::exchange(said_rests_, is_at_rest) && is_at_rest) {

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/prefetch.h"
+#include "command/cluster/sentinel_view.h"
 #include "command/stats/process_totals.h"
 #include "host/scheduling.h"
 #include "node/driver_bug.h"
@@ -262,6 +263,8 @@ void ShardGroups::HandleForNode(ToShard& message) {
     case ToShard::Kind::kFlushDone:
       return state_.copy_reads.NoteNews();
     case ToShard::Kind::kClusterMap:
+      AnnounceSwitches(state_.cluster_map, *message.cluster_map,
+                       state_.parts.shard->services().pubsub);
       state_.cluster_map = std::move(*message.cluster_map);
       if (!state_.cluster_map.primaries.empty()) ++state_.cluster_map_count;
       if (state_.copy_reads.waiting()) state_.copy_reads.NoteNews();

@@ -219,6 +219,8 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Failed(MonoUs now) {
   using State = Attempt::State;
   const State why = attempt_->state();
   EndAttempt();
+  SharedNodeState& node = *parts_->link->state().parts.shared_state;
+  if (why == State::kConflict) ++node.transaction_conflicts;
   has_conflicted_ |= why == State::kConflict;
   if (why == State::kSilent) silence_us_ *= 2;
   due_ = why == State::kNoLeader ? now + kTxnRetryUs : now;
@@ -226,6 +228,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Failed(MonoUs now) {
   if (why == State::kNodeSilent) GiveUp(kNodeIsSilent, true);
   if (why == State::kNoLeader && now >= began_at_ + kTxnDownUs)
     GiveUp(errors::kSlotNotServed, false);
+  if (!reply_.has_value()) ++node.transaction_retries;
   return std::nullopt;
 }
 
@@ -243,7 +246,11 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const Shard& shard = *parts_->link->state().parts.shard;
   const Services& services = parts_->link->state().parts.shard->services();
   if (!shard.exclusive() && ConclusionNeedsAll(services, request_)) return Next::kAllShards;
-  if (!reply_.has_value()) program_->Publish();
+  if (!reply_.has_value()) {
+    program_->Publish();
+    const bool is_of_keys = request_.is_queue || request_.items[0].row.way != Way::kNodes;
+    if (is_of_keys) ++parts_->link->state().parts.shared_state->transactions;
+  }
   if (client_ == nullptr) return Next::kOver;
   Session& client = *client_;
   client.cluster->coordinated = 0;

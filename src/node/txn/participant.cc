@@ -112,7 +112,7 @@ void Participant::Grant(PartitionId partition) {
   auto queue = queues_.extract(partition);
   if (queue.empty()) return;
   LockSet ahead;
-  queue.mapped().remove_if([&](const Request& request) {
+  queue.mapped().remove_if([&](Request& request) {
     const TxnMessage& message = request.message;
     const bool is_holder = holds_.contains({partition, message.id});
     if (!Serves(partition) || (!is_holder && !message.is_first)) {
@@ -124,10 +124,15 @@ void Participant::Grant(PartitionId partition) {
     const bool conflicts = state().locks.Conflicts(partition, message.id, request.locks) ||
                            (!is_holder && request.locks.Conflicts(ahead));
     if (!conflicts || IsPlanted(DriverBug::kLocksIgnored)) {
+      if (request.waits_since.has_value()) {
+        state().parts.shared_state->lock_wait_us +=
+            static_cast<uint64_t>(link_->now().value() - request.waits_since->value());
+      }
       Run(message, request.locks);
       return true;
     }
     if (message.may_wait) {
+      if (!request.waits_since.has_value()) request.waits_since = link_->now();
       ahead.Merge(request.locks);
       return false;
     }

@@ -51,6 +51,7 @@ class Participant {
     TxnMessage message;
     LockSet locks;
     MonoUs until;
+    std::optional<MonoUs> waits_since{};  // for a lock
   };
   // A transaction that has committed with this partition as its primary.
   struct Decision {

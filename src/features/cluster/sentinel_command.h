@@ -1,0 +1,11 @@
+#pragma once
+
+// SENTINEL on standalone-port: clients that know Sentinel find a node without a load balancer.
+
+namespace torc {
+
+class CommandRegistry;
+
+void RegisterSentinelCommand(CommandRegistry& registry);
+
+}  // namespace torc
