@@ -376,6 +376,34 @@ class Keys(StandaloneTest):
         self.assertEqual(total("transactions") - before["transactions"], 90)
         self.assertGreater(total("lock_wait_us"), before["lock_wait_us"])
 
+    def test_a_key_of_another_type_does_not_end_the_wait_of_xread(self):
+        for link, keys in ((self.a, ["log"]), (self.b, ["other", "log"])):
+            link.send(("XREAD", "BLOCK", 0, "STREAMS", *keys, *["$"] * len(keys)))
+        self.await_blocked(2)
+        self.c.call("SET", "log", "text")
+        self.c.call("XADD", "other", "1-1", "field", "value")
+        self.assertEqual(self.b.read()[0][0], b"other")
+        self.transact(self.c, ("DEL", "log"), ("XADD", "log", "1-1", "field", "value"))
+        self.assertEqual(self.a.read()[0][0], b"log")
+
+    def test_a_pause_holds_writes_at_every_node(self):
+        self.a.call("CLIENT", "PAUSE", 60_000, "WRITE")
+        self.addCleanup(self.a.call, "CLIENT", "UNPAUSE")
+        writers = [self.link(node) for node in self.cluster.nodes]
+        for writer in writers:
+            writer.send(("MSET", "a", "1", "b", "1"))
+        self.await_blocked(3)
+        self.assertEqual(self.b.call("MGET", "a", "b"), [None, None])
+        self.c.call("CLIENT", "UNPAUSE")
+        self.assertEqual([writer.read() for writer in writers], ["OK"] * 3)
+        self.assertEqual(self.a.call("CLIENT", "PAUSE", 50), "OK")
+        self.assertEqual(self.transact(self.b, ("DEL", "a"), ("CLIENT", "PAUSE", 60_000, "WRITE"), ("DEL", "b")), [1, "OK", 1])
+        self.b.call("CLIENT", "LIST")  # it reaches every node behind the pause
+        for key in KEYS[:20]:
+            self.link(self.cluster.nodes[0]).send(("SET", key, "1"))
+        self.await_blocked(20)
+        self.assertEqual([self.a.call("GET", key) for key in KEYS[:20]], [None] * 20)
+
     def test_a_client_that_says_farewell_is_heard_to_the_end(self):
         self.a.send(("MSET", "one", 1, "two", 2), ("MSET", "three", 3, "four", 4))
         self.a.socket.shutdown(1)

@@ -207,6 +207,12 @@ Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv arg
   }
   if (route.kind == Route::Kind::kRetry) return route;
   if (services_->forwarder != nullptr && !session.visiting) {
+    // Paused at the other node, it would hold up the reads of all who share the link.
+    if (session.standalone && route.is_for_another_node() &&
+        services_->process->pause.mode != PauseMode::kNone &&
+        MustWait(session, command, argv, UnixMs(services_->process->clock->WallUs() / 1000))) {
+      return {.kind = Route::Kind::kRetry};
+    }
     route = services_->forwarder->Reroute(session, command, argv, route);
   }
   if (route.is_for_another_node() || route.kind == Route::Kind::kRefused) {

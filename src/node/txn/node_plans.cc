@@ -274,6 +274,8 @@ Plan NodePlanOf(const Command& command) {
       {"client|list", PlanClientList},
       {"client|kill", PlanAnywhere},
       {"client|unblock", PlanAnywhere},
+      {"client|pause", PlanEverywhere},
+      {"client|unpause", PlanEverywhere},
       {"client|tracking", PlanListen},
       {"monitor", PlanListen},
       {"config|set", PlanConfigSet},

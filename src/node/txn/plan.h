@@ -156,6 +156,10 @@ inline bool ListensToNodes(const Command& command) {
 }
 // Of users or libraries. Inside MULTI it runs after the commit, since it must not run twice.
 bool ChangesSharedText(const Command& command);
+// In a transaction it runs behind the commit, which it would hold up.
+inline bool Pauses(const Command& command) {
+  return command.full_name == "client|pause";
+}
 // Whether a CONFIG SET changes a setting that all nodes are to share.
 bool SetsSharedConfig(Argv argv);
 // args: a digest. Loads the script on this node, if another one has it.

@@ -80,7 +80,10 @@ void PlanStreamRead(Stage& stage) {
   Call& call = stage.call();
   const std::optional<StreamRead> read = StreamReadOf(stage.argv());
   if (!read) return stage.Reply(stage.ReplyWithoutKeys());
-  if (read->has_total_limit || read->key_count == 1) return PlanOverCopies(stage);
+  // A key that has come with another type does not end the wait of an XREAD.
+  const bool skips_others = call.has_waited && stage.name() == "xread";
+  if (read->has_total_limit || (read->key_count == 1 && !skips_others))
+    return PlanOverCopies(stage);
   if (stage.number() == 0) {
     const auto options_end = call.args.begin() + static_cast<ptrdiff_t>(read->first_key);
     for (size_t i = read->first_key; i < read->first_key + read->key_count; ++i) {
@@ -89,6 +92,9 @@ void PlanStreamRead(Stage& stage) {
       stage.AskForClient(std::move(args));
     }
     return;
+  }
+  for (std::string& answer : stage.answers()) {
+    if (skips_others && answer.starts_with("-WRONGTYPE")) answer = "*-1\r\n";
   }
   if (stage.PassesOnError()) return stage.VoidSteps();
   size_t count = 0;

@@ -97,7 +97,7 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
   for (size_t i = 0; i < queue.size(); ++i) {
     const Argv argv = queue.Args(i, &views);
     TxnRequest::Item& item = request->items.emplace_back(ItemOf(queue.command(i), argv, db));
-    if (ChangesSharedText(queue.command(i))) item.row = {};
+    if (ChangesSharedText(queue.command(i)) || Pauses(queue.command(i))) item.row = {};
     queue.selected = db;
     if (!MayDoEverything(client) && !CheckAccess(client, queue.command(i), argv).allowed()) {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";

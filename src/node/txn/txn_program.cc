@@ -124,16 +124,21 @@ Words TxnProgram::RememberReads(Session& client) {
 void TxnProgram::Publish() {
   ShardState& state = *parts_.stage.state;
   const auto shard = static_cast<uint32_t>(state.parts.shard->index());
+  const auto tell_nodes = [&](const Step& step, bool with_own) {
+    for (const ClusterNodeView& node : state.cluster_map.nodes) {
+      if (node.failed || (node.myself && !with_own)) continue;
+      parts_.link->Send({NodeId(node.id), shard},
+                        {.kind = TxnMessage::Kind::kNodeCall, .steps = {step}});
+    }
+  };
   for (size_t i = 0; i < calls_.size(); ++i) {
     const Call& call = calls_[i];
-    if (!call.is_inside || !call.command->Has(kPubsub) || !call.command->Has(kMayReplicate))
-      continue;
-    for (const ClusterNodeView& node : state.cluster_map.nodes) {
-      if (node.failed) continue;
-      parts_.link->Send({NodeId(node.id), shard},
-                        {.kind = TxnMessage::Kind::kNodeCall,
-                         .steps = {{.op = Step::Op::kPublish, .args = call.args}}});
-    }
+    if (call.is_inside && call.command->Has(kPubsub) && call.command->Has(kMayReplicate))
+      tell_nodes({.op = Step::Op::kPublish, .args = call.args}, true);
+  }
+  for (const TxnRequest::Item& item : parts_.request->items) {
+    if (parts_.request->is_queue && Pauses(*item.command) && item.refusal.empty())
+      tell_nodes({.op = Step::Op::kNodeCommand, .args = item.args}, false);
   }
 }
 
