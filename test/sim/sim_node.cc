@@ -389,6 +389,7 @@ void SimNode::EndLife(bool forgets) {
   taken_.Clear();
   watch_->Ended(index_, id());
   if (!forgets) return;
+  watch_->Forgot(id());
   disk_.Wipe();
   if (world_->options.is_diskless) bootstrap_.clear();
   if (!world_->options.replica.planted.Has(PlantedBug::kRejoinAsVoter)) NewIncarnation();

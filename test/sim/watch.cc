@@ -42,6 +42,7 @@ void Watch::Reported(const SimNode& node) {
 // The survivors are the nodes that the recovering one has reports of.
 void Watch::NoteRecovery(uint32_t node, uint32_t group) {
   committed_[group].clear();
+  knowers_[group].clear();
   Break& noted = world_->breaks[group].emplace_back();
   noted.at = world_->now;
   noted.keeps_nothing = world_->options.on_quorum_loss == OnQuorumLoss::kEmpty;
@@ -74,8 +75,12 @@ void Watch::Committed(uint32_t node, const Replica& replica) {
   // A recovery gives up what only the lost copies had agreed on.
   uint64_t& generation = world_->generations[group];
   if (GenerationOf(replica.term()) < generation) return;
-  if (GenerationOf(replica.term()) > generation) NoteRecovery(node, group);
+  // A generation that nobody remembers may be begun again.
+  const bool begins_again = generation > 0 && knowers_[group].empty() &&
+                            replica.self().birth == FirstVersionOf(FirstTermOf(generation));
+  if (GenerationOf(replica.term()) > generation || begins_again) NoteRecovery(node, group);
   generation = GenerationOf(replica.term());
+  knowers_[group].insert(replica.self().node);
   LogIndex& checked = checked_[{group, replica.self()}];
   auto& places = committed_[group];
   for (LogIndex i = checked + 1; i <= replica.committed(); ++i) {
@@ -119,6 +124,10 @@ void Watch::AcknowledgedEarly(uint32_t node, GroupId group, const LogEntry& entr
 void Watch::Ended(uint32_t node, NodeId id) {
   std::erase_if(checked_, [&](const auto& item) { return item.first.second.node == id; });
   std::erase_if(early_, [&](const auto& item) { return item.second == node; });
+}
+
+void Watch::Forgot(NodeId id) {
+  for (auto& [group, nodes] : knowers_) nodes.erase(id);
 }
 
 std::string Watch::MissingEarly() const {

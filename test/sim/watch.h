@@ -31,6 +31,8 @@ class Watch {
   // The node's process ended: what it alone had acknowledged early is excused, and what it says is
   // committed is compared anew.
   void Ended(uint32_t node, NodeId id);
+  // The node has lost all that it had.
+  void Forgot(NodeId id);
   // Notes what the node has of the partitions that it reports as unserved.
   void Reported(const SimNode& node);
   // No node remembers the cluster: what comes is another one.
@@ -58,8 +60,9 @@ class Watch {
   std::map<std::pair<NodeId, GroupId>, Survivor> survivors_;
   std::map<std::pair<uint32_t, uint64_t>, uint32_t> primaries_;  // (group, term) -> node
   std::vector<std::vector<Place>> committed_;                    // [group][index - 1]
-  std::map<std::pair<uint32_t, Member>, LogIndex> checked_;      // compared up to here
-  std::map<std::pair<uint32_t, uint64_t>, uint32_t> early_;      // (group, entry hash) -> node
+  std::map<uint32_t, std::set<NodeId>> knowers_;  // of a commit in the group's generation
+  std::map<std::pair<uint32_t, Member>, LogIndex> checked_;  // compared up to here
+  std::map<std::pair<uint32_t, uint64_t>, uint32_t> early_;  // (group, entry hash) -> node
 };
 
 }  // namespace torc::cluster::sim
