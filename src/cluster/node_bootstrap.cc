@@ -34,6 +34,7 @@ void NodeBootstrap::SetUp(BootstrapState state) {
 }
 
 void NodeBootstrap::Tick() {
+  protocol_.set_promises_lapse(health_->condition().is_diskless);
   if (turn_->mono() >= settings_->founds_from) Take(protocol_.Tick(turn_->mono()));
   if (protocol_.IsUnderWay()) turn_->LookAgain(Bootstrap::Options().retry_us);
 }

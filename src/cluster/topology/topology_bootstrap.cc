@@ -78,12 +78,12 @@ BootstrapOutput Bootstrap::Tick(MonoUs now) {
     out.save = true;
   }
   for (size_t place = 1; place < options_.founders; ++place) {
-    if (promised_.contains(place)) continue;
+    if (promised_.contains(place) && !promises_lapse_) continue;
     BootstrapMessage message = To(place, BootstrapKind::kAsk);
     message.section = options_.section;
     out.messages.push_back(std::move(message));
   }
-  if (promised_.size() == options_.founders) Found(MakeRecord(), &out);
+  if (HasAllPromises(now)) Found(MakeRecord(), &out);
   return out;
 }
 
@@ -95,7 +95,7 @@ BootstrapOutput Bootstrap::Receive(const BootstrapMessage& message, MonoUs now) 
       OnAsk(message, &out);
       break;
     case BootstrapKind::kPromise:
-      OnPromise(message, &out);
+      OnPromise(message, now, &out);
       break;
     case BootstrapKind::kFound:
       OnFound(message, now, &out);
@@ -188,10 +188,19 @@ void Bootstrap::OnAsk(const BootstrapMessage& message, BootstrapOutput* out) {
   out->messages.push_back(std::move(promise));
 }
 
-void Bootstrap::OnPromise(const BootstrapMessage& message, BootstrapOutput* out) {
+void Bootstrap::OnPromise(const BootstrapMessage& message, MonoUs now, BootstrapOutput* out) {
   if (!Leads() || done() || message.cluster_id != leading_id_) return;
   promised_[message.from] = message.self;
-  if (promised_.size() == options_.founders && promised_.contains(0)) Found(MakeRecord(), out);
+  promised_at_[message.from] = now;
+  if (HasAllPromises(now)) Found(MakeRecord(), out);
+}
+
+bool Bootstrap::HasAllPromises(MonoUs now) const {
+  const auto has_lapsed = [&](const auto& heard) {
+    return heard.second + 3 * options_.retry_us < now;
+  };
+  return promised_.size() == options_.founders &&
+         !(promises_lapse_ && std::ranges::any_of(promised_at_, has_lapsed));
 }
 
 BootstrapRecord Bootstrap::MakeRecord() const {

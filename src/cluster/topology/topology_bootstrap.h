@@ -110,6 +110,9 @@ class Bootstrap {
   BootstrapOutput Tick(MonoUs now);
   BootstrapOutput Receive(const BootstrapMessage& message, MonoUs now);
 
+  // Without disks a founder that has promised may be a member of a running cluster a moment later.
+  // Then the leader keeps asking all, and counts only promises that it has just heard.
+  void set_promises_lapse(bool lapse) { promises_lapse_ = lapse; }
   // The node has become a member of a cluster otherwise: it founds no other.
   BootstrapOutput Join(uint64_t cluster_id);
   // Somebody has come back: it may need to be told at once.
@@ -126,7 +129,8 @@ class Bootstrap {
   bool Leads() const { return options_.place == 0; }
   BootstrapMessage To(size_t place, BootstrapMessage::Kind kind) const;
   void OnAsk(const BootstrapMessage& message, BootstrapOutput* out);
-  void OnPromise(const BootstrapMessage& message, BootstrapOutput* out);
+  void OnPromise(const BootstrapMessage& message, MonoUs now, BootstrapOutput* out);
+  bool HasAllPromises(MonoUs now) const;
   void OnFound(const BootstrapMessage& message, MonoUs now, BootstrapOutput* out);
   void OnRefuse(const BootstrapMessage& message, BootstrapOutput* out);
   void Found(const BootstrapRecord& record, BootstrapOutput* out);
@@ -138,7 +142,9 @@ class Bootstrap {
   BootstrapState state_;
   uint64_t leading_id_ = 0;                  // the id we ask promises for
   std::map<size_t, TopologyNode> promised_;  // founders that promised it
-  std::set<size_t> unaware_;                 // founders that may not know what was founded
+  std::map<size_t, MonoUs> promised_at_;     // when the others last said so
+  bool promises_lapse_ = false;
+  std::set<size_t> unaware_;  // founders that may not know what was founded
   MonoUs retry_at_{INT64_MIN};
   int64_t tell_us_ = 0;  // until they are told again
 };

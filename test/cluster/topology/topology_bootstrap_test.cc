@@ -141,5 +141,28 @@ TEST_CASE("founders that keep their disks found one cluster in the end, whatever
   }
 }
 
+TEST_CASE("without disks an old promise founds nothing") {
+  std::vector<Bootstrap> founders;
+  for (size_t place = 0; place < 3; ++place) {
+    Bootstrap::Options options;
+    options.founders = 3;
+    options.place = place;
+    options.self.id = NodeId(place + 1);
+    founders.emplace_back(options, BootstrapState()).set_promises_lapse(true);
+  }
+  const auto ask = [&](size_t place, MonoUs now) {
+    for (const BootstrapMessage& question : founders[0].Tick(now).messages) {
+      if (question.to != place) continue;
+      founders[0].Receive(founders[place].Receive(question, now).messages.at(0), now);
+    }
+  };
+  ask(2, MonoUs(0));
+  // It may have joined a running cluster since.
+  ask(1, MonoUs(1'000'000));
+  CHECK(!founders[0].done());
+  ask(2, MonoUs(1'100'000));
+  CHECK(founders[0].done());
+}
+
 }  // namespace
 }  // namespace torc::cluster
