@@ -3,13 +3,15 @@
 # Repeats of a test of the default check with another number of threads.
 torc_full_only(redis_clients_threads redis_ecosystem_threads redis_differential_threads_2 redis_differential_containers_threads
   redis_differential_log_1 redis_differential_hash_deadline_1 redis_differential_pauses_1 redis_long_commands_1
-  redis_atomicity redis_atomicity_threads_2 redis_held_replies_1)
+  redis_atomicity redis_atomicity_threads_2 redis_held_replies_1 redis_replication_threads)
 # Repeats with another fsync policy.
 torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_answered_writes_everysec)
 # redis_cluster_operators restarts nodes one after the other too.
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
 torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_ecosystem)
+# For the 25 minutes. The default check has the simulators, the log's unit tests, redis_import_cluster and redis_operations_full_cache.
+torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files redis_import_single redis_memory_soak)
 
 torc_test_costs(
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
