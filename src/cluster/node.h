@@ -190,8 +190,8 @@ class Node {
         TakeTopology(std::move(first));
       }};
   TopologyProposer proposer_{&settings_, &view_, &gossip_, &groups_, &health_, &rng_, &turn_};
-  TopologyGovernor governor_{settings_.keeper, &view_,   &health_, &groups_,
-                             &copy_,           &leader_, &turn_};
+  TopologyGovernor governor_{settings_.keeper, &view_, &health_, &gossip_,
+                             &groups_,         &copy_, &leader_, &turn_};
   MembershipCheck memberships_{&view_, &groups_, &rng_, &turn_};
   HeartbeatExchange heartbeats_{&groups_, &turn_};
 

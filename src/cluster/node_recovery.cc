@@ -18,10 +18,11 @@ void Node::LookAtHealth() {
   health_at_ = turn_.mono() + HealthWatch::kLookUs;
   RetireSuperseded();
   const bool was_suspended = healing_.WasSuspended(turn_.mono());
-  if (was_suspended) health_.reports().ForgetAll();
+  if (was_suspended) health_.Wake();
   const bool has_no_topology = health_.UnservedUs(kTopologyGroup, turn_.mono()) > 0;
   const HealthWatch::Known known{follower_.IsBehind(),
-                                 has_no_topology ? NewestTopology().epoch() : epoch()};
+                                 has_no_topology ? NewestTopology().epoch() : epoch(),
+                                 healing_.KnownGenerations(gossip_.board(), ordered_)};
   for (const auto& [to, message] : health_.Look(known, turn_.mono())) {
     std::string payload;
     EncodeReport(message, &payload);
@@ -39,6 +40,7 @@ void Node::LookAtHealth() {
   groups_.SetFenced(healing_.is_fenced(), turn_.mono());
   if (ordered_.empty()) {
     ordered_ = healing_.Plan(turn_.mono());
+    if (!ordered_.empty() && !health_.ConfirmReports(turn_.mono())) ordered_.clear();
     ordered_until_ = turn_.mono() + kOrderUs;
     if (!ordered_.empty()) turn_.output().complaints.push_back(HealingText(ordered_));
   }
@@ -53,7 +55,7 @@ void Node::LookAtHealth() {
 }
 
 void Node::OnReport(NodeId from, const NodeAddress& source, ReportMessage message) {
-  const auto acknowledgement = health_.reports().Receive(from, std::move(message));
+  const auto acknowledgement = health_.reports().Receive(from, std::move(message), turn_.mono());
   if (!acknowledgement.has_value()) return;
   std::string payload;
   EncodeReport(*acknowledgement, &payload);
@@ -120,10 +122,7 @@ void Node::RetireSuperseded() {
     } else if (const auto announced = gossip_.board().Of(PartitionOfGroup(group))) {
       generation = GenerationOf(announced->term);
     }
-    // One that was born to begin a generation has no term of it yet.
-    const bool is_older = GenerationOf(replica->term()) < generation &&
-                          replica->self().birth < FirstVersionOf(FirstTermOf(generation));
-    if (is_older) superseded.push_back(group);
+    if (IsSuperseded(*replica, generation)) superseded.push_back(group);
   }
   if (superseded.empty()) return;
   DrainGroups();

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <set>
 
+#include "cluster/raft/generation.h"
 #include "cluster/topology/metadata_record.h"
 
 namespace torc::cluster {
@@ -60,6 +61,10 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
   std::vector<TopologyCommand> commands =
       keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
   std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));
+  const uint64_t generation = GenerationOf(gossip_->board().highest_term());
+  if (generation > view_->topology().partition_generation()) {
+    commands.push_back(TopologyState::SetPartitionGeneration(generation));
+  }
   // Of two proposals for the next version of a text only one is granted.
   std::set<std::string> named;
   for (TopologyCommand& proposal : *proposals) {

@@ -18,10 +18,12 @@ namespace torc::cluster {
 class TopologyGovernor {
  public:
   TopologyGovernor(const KeeperOptions& options, const ClusterView* view, const HealthWatch* health,
-                   GroupTable* groups, TopologyCopy* copy, GroupLeader* leader, NodeTurn* turn)
+                   const Gossip* gossip, GroupTable* groups, TopologyCopy* copy,
+                   GroupLeader* leader, NodeTurn* turn)
       : keeper_(options),
         view_(view),
         health_(health),
+        gossip_(gossip),
         groups_(groups),
         copy_(copy),
         leader_(leader),
@@ -40,6 +42,7 @@ class TopologyGovernor {
   TopologyKeeper keeper_;
   const ClusterView* view_;
   const HealthWatch* health_;
+  const Gossip* gossip_;
   GroupTable* groups_;
   TopologyCopy* copy_;
   GroupLeader* leader_;

@@ -145,6 +145,7 @@ void SimClient::BeginFinalRead() {
 
 void SimClient::Send(bool is_retry) {
   request_.attempt = ++attempts_;
+  request_.bootstrap_count = world_->bootstrap_count;
   uint32_t node = primary_guess_[request_.group];
   const bool goes_anywhere = request_.consistency == Consistency::kSession;
   if (node == UINT32_MAX || goes_anywhere || (is_retry && world_->rng.Chance(0.2))) {

@@ -133,7 +133,8 @@ void SimCluster::HandleNode(const Event& event, SimNode* node) {
     }
     case EventKind::kRequest: {
       Request request = world_.requests.Take(event.arg);
-      if (!is_lost) node->OnRequest(std::move(request));
+      const bool is_over = request.bootstrap_count != world_.bootstrap_count;
+      if (!is_lost && !is_over) node->OnRequest(std::move(request));
       return;
     }
     case EventKind::kSnapshot: {

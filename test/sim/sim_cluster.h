@@ -117,6 +117,7 @@ class SimCluster {
   int64_t SuspectDelay() {
     return world_.rng.Between(world_.options.suspect_us_min, world_.options.suspect_us_max);
   }
+  void BeginAnew();
   void ResetAll(uint32_t node);
   void Restart(uint32_t node);
   void Move(uint32_t group, uint64_t seed);

@@ -313,11 +313,23 @@ void SimCluster::Crash(uint32_t index, Demise demise, bool wipe) {
   const auto remembers = [](const auto& other) {
     return other->alive() && other->machine()->founded();
   };
-  if (world_.options.is_diskless && std::ranges::none_of(nodes_, remembers)) watch_.BeginAnew();
+  if (world_.options.is_diskless && std::ranges::none_of(nodes_, remembers)) BeginAnew();
   for (const auto& [kind, event] : waiting) HandleNode(event, &node);
   // A process's connections are reset by its kernel; a machine just falls silent.
   if (demise == Demise::kProcess) ResetAll(index);
   Suspect(index);
+}
+
+// The server's ClusterGate keeps a cluster's gossip from a node that has not joined it. There is none
+// here, so a node that has heard announcements of the old cluster starts again.
+void SimCluster::BeginAnew() {
+  watch_.BeginAnew();
+  for (const auto& node : nodes_) {
+    if (!node->alive() || node->machine()->gossip().board().digests() == Digests()) continue;
+    node->Kill();
+    ResetAll(node->index());
+    Restart(node->index());
+  }
 }
 
 void SimCluster::ResetAll(uint32_t node) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "cluster/raft/generation.h"
 #include "cluster/wire/replication_codec.h"
 
 namespace torc::cluster::sim {
@@ -260,6 +261,10 @@ void SimNode::CheckLease(const Replica& replica) {
   if (!HoldsLease(replica.group())) return;
   for (const SimNode* other : world_->nodes) {
     if (other == this || !other->HoldsLease(replica.group())) continue;
+    // A group is recovered beside a leader that can commit nothing, and so answers nobody.
+    const Replica& rival = *other->Find(world_->PlaceOf(replica.group()));
+    const Replica& older = rival.term() < replica.term() ? rival : replica;
+    if (GenerationOf(rival.term()) != GenerationOf(replica.term()) && !older.Established()) continue;
     world_->Violate("leases overlap: group " + std::to_string(replica.group().value()) + " nodes " +
                     std::to_string(index_) + " until " + std::to_string(LeaseEnd(replica.group())) +
                     " us and " + std::to_string(other->index_) + " until " +

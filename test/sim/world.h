@@ -41,6 +41,7 @@ struct Request {
   LogIndex known;  // what the client knows to be committed
   UnitId unit;
   std::vector<Access> accesses;
+  uint64_t bootstrap_count = 0;  // no connection outlives all nodes
 };
 
 struct Response {

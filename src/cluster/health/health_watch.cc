@@ -21,6 +21,9 @@ constexpr int64_t kSteadyUs = 3'000'000;
 // From then on a starting node does not wait for a group that is down: at a cold start it may be the
 // first, and others may be started only when it is ready.
 constexpr int64_t kStartAloneUs = 5'000'000;
+// Gossip may take many seconds to tell a node that it is cut off, so the fence does not wait for it.
+constexpr int64_t kRemindUs = 400'000;
+constexpr int64_t kUnheardUs = 1'000'000;
 
 void SortOnce(std::vector<NodeId>* nodes) {
   std::ranges::sort(*nodes);
@@ -34,6 +37,11 @@ NodeHealth HealthBy(Ailment ailment) {
 
 bool HasKnownLoss(const Replica& replica) {
   return replica.state().lost_tail.has_value() && replica.state().lost_tail->is_known_loss();
+}
+
+bool LeadsTopology(const NodeReport& report) {
+  return std::ranges::count(report.safe, kTopologyGroup) > 0 ||
+         std::ranges::count(report.at_risk, kTopologyGroup) > 0;
 }
 
 }  // namespace
@@ -119,7 +127,8 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   }
   NodeReport report{.ailment = condition_.ailment,
                     .is_diskless = condition_.is_diskless,
-                    .on_quorum_loss = condition_.on_quorum_loss};
+                    .on_quorum_loss = condition_.on_quorum_loss,
+                    .generations = known.generations};
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);
     const bool serves = condition_.may_serve || group == kTopologyGroup;
@@ -128,6 +137,7 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   SortOnce(&report.voters);
   SortOnce(&report.needed);
   JudgeGroups(report, now);
+  KeepInTouch(report, now);
   is_steady_ = now >= changed_at_ + kSteadyUs;
   for (size_t i = 0; i < watched_.size(); ++i) {
     if (UnservedUs(GroupAt(i), now) < kDownUs) continue;
@@ -140,6 +150,23 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   std::vector<NodeId> peers = live_;
   std::erase(peers, view_->self());
   return reports_.Due(peers, now);
+}
+
+void HealthWatch::Wake() {
+  reports_.ForgetAll();
+  awake_number_ = reports_.Renew();
+}
+
+bool HealthWatch::ConfirmReports(MonoUs now) {
+  if (now >= asked_at_ + 4 * kLookUs + 2 * ReportExchange::IntervalUs(live_.size())) {
+    asked_at_ = now;
+    asked_number_ = reports_.Renew();
+  }
+  return std::ranges::all_of(live_, [&](NodeId id) {
+    const NodeReport* const report = id == view_->self() ? nullptr : ReportOf(id);
+    return report == nullptr ||
+           (reports_.HasAnswered(id, asked_number_) && !LeadsTopology(*report));
+  });
 }
 
 // --- This node's report
@@ -196,9 +223,11 @@ UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) con
     unserved.last_index = LogIndex(known.newest.value());
     return unserved;
   }
-  if (const auto announced = gossip_->board().Of(PartitionOfGroup(group))) {
-    unserved.generation = std::max(unserved.generation, GenerationOf(announced->term));
-  }
+  // Unannounced since a cold start, it may be in any generation that there has been.
+  const auto announced = gossip_->board().Of(PartitionOfGroup(group));
+  unserved.generation = std::max(unserved.generation,
+                                 announced.has_value() ? GenerationOf(announced->term)
+                                                       : view_->topology().partition_generation());
   if (replica == nullptr || !HasCopy(*replica) || replica->log().last_index() == LogIndex(0)) {
     return unserved;
   }
@@ -249,6 +278,51 @@ void HealthWatch::JudgeGroups(const NodeReport& own, MonoUs now) {
     if (was_down != (group.health == GroupHealth::kDown)) changed_at_ = now;
   }
   if (!is_any_silent) silent_since_ = now;
+}
+
+std::optional<MonoUs> HealthWatch::LastTouch(const NodeReport& own, MonoUs now) const {
+  const auto has_answered = [this](NodeId id) {
+    return id != view_->self() && ReportOf(id) != nullptr &&
+           reports_.HasAnswered(id, awake_number_);
+  };
+  std::optional<MonoUs> last;
+  for (const NodeId id : live_) {
+    if (!has_answered(id) || !LeadsTopology(*ReportOf(id))) continue;
+    last = std::max(last, std::optional(reports_.HeardAt(id)));
+  }
+  if (!LeadsTopology(own)) return last;
+  // A leader at rest does not notice that it has been deposed.
+  const std::vector<Member>& voters = groups_->Find(kTopologyGroup)->membership().voters;
+  std::vector<MonoUs> heard = {now};
+  for (const Member& voter : voters) {
+    if (has_answered(voter.node)) heard.push_back(reports_.HeardAt(voter.node));
+  }
+  std::ranges::sort(heard, std::greater());
+  const size_t quorum = MajorityOf(voters.size());
+  return heard.size() < quorum ? last : std::max(last, std::optional(heard[quorum - 1]));
+}
+
+void HealthWatch::KeepInTouch(const NodeReport& own, MonoUs now) {
+  const bool heals = condition_.on_quorum_loss != OnQuorumLoss::kWait;
+  const std::optional<MonoUs> last = LastTouch(own, now);
+  if (!touched_at_.has_value() || !heals) touched_at_ = now;
+  touched_at_ = std::max(touched_at_, last);
+  const bool is_in_touch = last.has_value() && now < *touched_at_ + kUnheardUs;
+  out_of_touch_since_ = is_in_touch ? std::nullopt : touched_at_;
+  if (!heals) return;
+  const Replica* const led = LeadsTopology(own) ? groups_->Find(kTopologyGroup) : nullptr;
+  for (const NodeId id : live_) {
+    const NodeReport* const report = id == view_->self() ? nullptr : ReportOf(id);
+    if (report == nullptr || now < reports_.HeardAt(id) + kRemindUs) continue;
+    const bool is_voter = led != nullptr && led->membership().OnNode(id).has_value();
+    if (!is_in_touch || is_voter || LeadsTopology(*report)) reports_.Remind(id);
+  }
+}
+
+size_t HealthWatch::UnheardCount(MonoUs now) const {
+  return static_cast<size_t>(std::ranges::count_if(live_, [&](NodeId id) {
+    return id != view_->self() && now >= reports_.HeardAt(id) + kUnheardUs;
+  }));
 }
 
 bool HealthWatch::IsWholeHere(GroupId group, MonoUs now) const {

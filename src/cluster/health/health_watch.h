@@ -40,13 +40,19 @@ class HealthWatch {
   const NodeCondition& condition() const { return condition_; }
   ReportExchange& reports() { return reports_; }
 
-  // What the node knows of the topology, for its report.
+  // What the node knows of the topology and of recoveries, for its report.
   struct Known {
     bool is_behind = false;  // another node has a newer one
     Epoch newest;            // here, agreed on or not
+    std::vector<GroupGeneration> generations{};
   };
   // Every kLookUs: judges anew. Returns the reports to be sent.
   std::vector<std::pair<NodeId, ReportMessage>> Look(const Known& known, MonoUs now);
+  // The process has stood still: the reports that it has, or that wait in its sockets, are void.
+  void Wake();
+  // Asks all live nodes to repeat their reports. True once they have, a moment ago, and none of
+  // them leads the topology.
+  bool ConfirmReports(MonoUs now);
 
   // --- The judgement, as of the last look
   // A change of primary that takes less than a second does not show.
@@ -54,6 +60,11 @@ class HealthWatch {
   bool IsServed(GroupId group) const { return !watched_[PlaceOf(group)].unserved_since; }
   // For how long no node has reported the group; 0 while one does.
   int64_t UnservedUs(GroupId group, MonoUs now) const;
+  // When this node last had proof that it is in touch with a leader of the topology; nothing if that
+  // was a moment ago. Only a node that is set to heal keeps asking for it.
+  std::optional<MonoUs> out_of_touch_since() const { return out_of_touch_since_; }
+  // Of the live nodes. Meaningful while it is out of touch: it asks all of them then.
+  size_t UnheardCount(MonoUs now) const;
   // For some seconds no node has come or gone, and no group has gone down or come up.
   bool is_steady() const { return is_steady_; }
   int64_t SteadyUs(MonoUs now) const { return now - changed_at_; }
@@ -102,6 +113,9 @@ class HealthWatch {
   void ReportLed(const Replica& primary, MonoUs now, NodeReport* report) const;
   UnservedGroup ReportUnserved(GroupId group, const Known& known) const;
   void JudgeGroups(const NodeReport& own, MonoUs now);
+  // When the topology's leader was last heard, or here, a majority of its voters.
+  std::optional<MonoUs> LastTouch(const NodeReport& own, MonoUs now) const;
+  void KeepInTouch(const NodeReport& own, MonoUs now);
   bool IsWholeHere(GroupId group, MonoUs now) const;
   Unready JudgeReadiness(const Known& known, MonoUs now);
   Indispensable JudgeStop() const;
@@ -118,6 +132,11 @@ class HealthWatch {
   std::vector<Watched> watched_;        // by PlaceOf
   MonoUs silent_since_{INT64_MIN / 2};  // the last look at which all live members had reported
   MonoUs changed_at_{INT64_MIN / 2};    // for is_steady_
+  std::optional<MonoUs> touched_at_;
+  std::optional<MonoUs> out_of_touch_since_;
+  uint64_t awake_number_ = 1;  // of the first report since the start, or since Wake
+  uint64_t asked_number_ = 0;  // of the report that ConfirmReports had sent
+  MonoUs asked_at_{INT64_MIN / 2};
   bool is_steady_ = false;
   std::optional<bool> began_empty_;
   Unready unready_ = Unready::kNoCluster;  // once kNone it stays so, unless damage is found

@@ -27,6 +27,12 @@ bool IsPlacedToLead(GroupId group, NodeId node, const ClusterView& view) {
 
 }  // namespace
 
+// One that was born to begin a generation has no term of it yet.
+bool IsSuperseded(const Replica& replica, uint64_t generation) {
+  return GenerationOf(replica.term()) < generation &&
+         replica.self().birth < FirstVersionOf(FirstTermOf(generation));
+}
+
 std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& view,
                                             const HealthWatch& health, FailingNodes failing) {
   std::optional<RecoveryPlan::Step> best;

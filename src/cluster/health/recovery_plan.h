@@ -35,4 +35,7 @@ enum class FailingNodes : uint8_t { kChosen, kPassedOver };
 std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& view,
                                             const HealthWatch& health, FailingNodes failing);
 
+// Whether the replica's group, which is in that generation, has gone on without it.
+bool IsSuperseded(const Replica& replica, uint64_t generation);
+
 }  // namespace torc::cluster

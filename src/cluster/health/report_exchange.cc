@@ -16,16 +16,39 @@ const NodeReport* ReportExchange::Of(NodeId peer) const {
                                                                     : &*found->second.report;
 }
 
-std::optional<ReportMessage> ReportExchange::Receive(NodeId from, ReportMessage message) {
+std::optional<ReportMessage> ReportExchange::Receive(NodeId from, ReportMessage message,
+                                                     MonoUs now) {
   Peer& peer = peers_[from];
+  peer.heard_at = now;
   peer.unanswered = 0;
   peer.acknowledged = message.held;
-  if (!message.report.has_value()) return std::nullopt;
-  if (message.own.run != peer.held.run || message.own.number > peer.held.number) {
+  const bool has_report = message.report.has_value();
+  if (has_report && (message.own.run != peer.held.run || message.own.number > peer.held.number)) {
     peer.held = message.own;
     peer.report = std::move(message.report);
   }
+  if (message.own == peer.held && message.held.run == stamp_.run) {
+    peer.answered = std::max(peer.answered, message.held.number);
+  }
+  if (!has_report) return std::nullopt;
   return ReportMessage{.own = stamp_, .held = peer.held};
+}
+
+bool ReportExchange::HasAnswered(NodeId peer, uint64_t number) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.answered >= number;
+}
+
+MonoUs ReportExchange::HeardAt(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ? Peer().heard_at : found->second.heard_at;
+}
+
+void ReportExchange::Remind(NodeId peer) {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || !found->second.report.has_value()) return;
+  found->second.acknowledged = {};
+  found->second.unanswered = std::min(found->second.unanswered, 2);
 }
 
 int64_t ReportExchange::IntervalUs(size_t peer_count) {

@@ -1,8 +1,10 @@
 #include "cluster/health/self_healing.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/text.h"
+#include "cluster/raft/generation.h"
 #include "cluster/topology/topology_voters.h"
 #include "cluster/wire/address_text.h"
 
@@ -36,14 +38,52 @@ void SelfHealing::Look(bool was_suspended, MonoUs now) {
   const bool has_restarted =
       !looked_at_.has_value() && std::ranges::any_of(groups_->replicas(), has_entries);
   looked_at_ = now;
-  const int64_t unserved_us = health_->UnservedUs(kTopologyGroup, now);
-  const int64_t cut_off_us = unserved_us > 0 && TakeCensus().gone > 0 ? unserved_us : 0;
+  const std::optional<MonoUs> since = health_->out_of_touch_since();
+  // While it misses only the leader, the others vouch for it there.
+  const bool is_cut_off =
+      since.has_value() && (TakeCensus().gone > 0 || health_->UnheardCount(now) > 1);
+  const int64_t cut_off_us = is_cut_off ? now - *since : 0;
   const bool heals = health_->condition().on_quorum_loss != OnQuorumLoss::kWait;
   fenced_from_ = heals ? now + (FenceAfterUs() - cut_off_us) : MonoUs(INT64_MAX);
   if (has_restarted || was_suspended || cut_off_us >= FenceAfterUs()) out_of_touch_at_ = now;
   if (!out_of_touch_at_.has_value()) return;
-  if (!health_->IsServed(kTopologyGroup)) out_of_touch_at_ = now;
+  if (since.has_value() || HasSupersededCopy()) out_of_touch_at_ = now;
   if (now >= *out_of_touch_at_ + kInTouchUs) out_of_touch_at_.reset();
+}
+
+std::vector<GroupGeneration> SelfHealing::KnownGenerations(
+    const AnnouncementBoard& board, const std::vector<RecoveryPlan::Step>& steps) const {
+  if (health_->condition().on_quorum_loss == OnQuorumLoss::kWait) return {};
+  std::map<GroupId, uint64_t> ordered;
+  for (const RecoveryPlan::Step& step : steps) {
+    ordered[step.order.from.group] = step.order.generation;
+  }
+  std::vector<GroupGeneration> generations;
+  for (uint32_t i = 0; i < view_->topology().partition_count(); ++i) {
+    const GroupId group(i);
+    const auto announced = board.Of(PartitionOfGroup(group));
+    uint64_t generation = announced.has_value() ? GenerationOf(announced->term) : 0;
+    if (const Replica* const replica = groups_->Find(group)) {
+      generation = std::max(generation, GenerationOf(replica->term()));
+    }
+    if (const auto order = ordered.find(group); order != ordered.end()) {
+      generation = std::max(generation, order->second);
+    }
+    if (generation > 0) generations.push_back({group, generation});
+  }
+  return generations;
+}
+
+// Gossip will bring the announcement that retires it, but perhaps later than the reports came.
+bool SelfHealing::HasSupersededCopy() const {
+  const auto is_superseded = [this](const GroupGeneration& known) {
+    const Replica* const replica = groups_->Find(known.group);
+    return replica != nullptr && IsSuperseded(*replica, known.generation);
+  };
+  return std::ranges::any_of(health_->live(), [&](NodeId id) {
+    const NodeReport* const report = health_->ReportOf(id);
+    return report != nullptr && std::ranges::any_of(report->generations, is_superseded);
+  });
 }
 
 bool SelfHealing::HasSuccessor(const TopologyNode& node) const {
@@ -77,7 +117,9 @@ std::vector<RecoveryPlan::Step> SelfHealing::Plan(MonoUs now) const {
   const bool may_heal = own.on_quorum_loss != OnQuorumLoss::kWait || own.is_diskless;
   if (!may_heal || !view_->topology().founded() || !health_->is_steady()) return {};
   const Replica* const topology = groups_->Find(kTopologyGroup);
-  const bool governs = topology != nullptr && topology->Established();
+  // Votes can arrive before gossip does: a new leader may still take the nodes that elected it for gone.
+  const bool governs =
+      topology != nullptr && topology->Established() && !health_->out_of_touch_since().has_value();
   const bool stands_in =
       health_->Of(kTopologyGroup) == GroupHealth::kDown && health_->live().front() == view_->self();
   if (!governs && !stands_in) return {};

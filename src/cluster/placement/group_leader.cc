@@ -1,6 +1,7 @@
 #include "cluster/placement/group_leader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/topology/node_metadata.h"
 #include "cluster/topology/topology_voters.h"
@@ -33,6 +34,9 @@ bool GroupLeader::HasRoom(NodeId learner) const {
 
 std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
   leaving |= NodeMetadataOf(view_->topology(), view_->self()).rests;
+  if (std::exchange(epoch_, view_->topology().epoch()) != view_->topology().epoch()) {
+    epoch_since_ = now;
+  }
   std::ranges::sort(noticed_);
   noticed_.erase(std::unique(noticed_.begin(), noticed_.end()), noticed_.end());
   std::vector<Announcement> news;
@@ -98,7 +102,7 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
   if (!step.has_value()) return false;
   if (step->transfer_to.has_value()) {
     (void)replica->Transfer(*step->transfer_to, now);
-  } else {
+  } else if (!IsTooEarly(*replica, step->change, now)) {
     // One that has begun goes on: it may need several newcomers.
     const bool begins = step->change.kind == MembershipChange::Kind::kAddLearner &&
                         replica->group() != kTopologyGroup && !Teaches(*replica);
@@ -114,6 +118,19 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
   }
   groups_->Flush(replica, now);
   return true;
+}
+
+// A new placement may be for the successor of a node whose end nobody has noticed yet. Two voters of
+// which that node is one would be no quorum, so the third stays until its last answer has grown stale.
+bool GroupLeader::IsTooEarly(const Replica& replica, const MembershipChange& change,
+                             MonoUs now) const {
+  const Membership& present = replica.membership();
+  const auto is_leaving = [&](const Member& voter) {
+    return voter.node == change.node && voter.incarnation == change.incarnation;
+  };
+  return change.kind == MembershipChange::Kind::kRemove && present.voters.size() == 3 &&
+         std::ranges::any_of(present.voters, is_leaving) && view_->IsAlive(change.node) &&
+         now < epoch_since_ + replica.leader_state().FreshUs();
 }
 
 bool GroupLeader::MayLead(NodeId node) const {

@@ -48,6 +48,7 @@ class GroupLeader {
   bool LeadGroup(GroupId group, bool leaving, MonoUs now, std::vector<Announcement>* news);
   bool LeadToPlacement(Replica* replica, bool leaving, MonoUs now);
   void HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
+  bool IsTooEarly(const Replica& replica, const MembershipChange& change, MonoUs now) const;
   bool MayLead(NodeId node) const;
   bool Teaches(const Replica& replica) const;
   void CountLearners();
@@ -62,6 +63,8 @@ class GroupLeader {
   std::vector<GroupId> noticed_;
   int64_t taught_ = 0;                  // groups led here that have learners
   std::map<NodeId, int64_t> learners_;  // of these, by where they are
+  Epoch epoch_;
+  MonoUs epoch_since_{INT64_MIN / 2};
   int64_t learners_max_ = kTaughtMax;
 };
 

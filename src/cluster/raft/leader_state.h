@@ -59,6 +59,8 @@ class LeaderState {
   // --- What is known of the members
   std::optional<LogIndex> MatchOf(const Member& member) const;
   bool Reachable(const Member& member, MonoUs now) const;
+  // For so long an answer counts towards the quorum that a change of voters must leave.
+  int64_t FreshUs() const;
   bool QuorumHeard(MonoUs now) const;
   // Up to here, at most `index`, the log is known to all members that can be reached; what comes
   // behind it somebody still needs.

@@ -45,14 +45,16 @@ Result LeaderState::ChangeAllowed(const MembershipChange& change) const {
   return Result::kNoSuchMember;
 }
 
+int64_t LeaderState::FreshUs() const {
+  return kFreshHeartbeats * state_->options.heartbeat_us + state_->options.lease_us / 2;
+}
+
 // A change that too few of the next voters could agree to would leave the group without a majority,
 // while the present voters may still have one.
 bool LeaderState::WouldHaveQuorum(const Membership& next, MonoUs now) const {
-  const int64_t fresh_us =
-      kFreshHeartbeats * state_->options.heartbeat_us + state_->options.lease_us / 2;
   const auto answers = [&](const Member& voter) {
     const PeerProgress* peer = peers_.Find(voter);
-    return voter == state_->self || (peer != nullptr && now < peer->answered_at + fresh_us);
+    return voter == state_->self || (peer != nullptr && now < peer->answered_at + FreshUs());
   };
   const auto count = std::count_if(next.voters.begin(), next.voters.end(), answers);
   return static_cast<size_t>(count) >= MajorityOf(next.voters.size());

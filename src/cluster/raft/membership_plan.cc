@@ -44,7 +44,8 @@ std::optional<MembershipStep> NextStep(const Membership& present, const Member& 
     if (!is_wanted(learner) && learner != self) return Step(ChangeKind::kRemove, learner, epoch);
   }
   for (const WantedOwner& owner : wanted) {
-    if (IsPresent(owner, present)) continue;
+    // On the leader's own node it is an earlier incarnation, of a placement that is out of date.
+    if (IsPresent(owner, present) || owner.node == self.node) continue;
     MembershipStep step = Step(ChangeKind::kAddLearner, {owner.node, owner.incarnation, 0}, epoch);
     step.change.is_witness = owner.is_witness;
     return step;

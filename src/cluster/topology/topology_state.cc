@@ -7,6 +7,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr const char* kGenerationPolicy = "generation";
+constexpr const char* kPartitionGenerationPolicy = "partition-generation";
 
 void WriteNode(const TopologyNode& node, ByteWriter* writer) {
   writer->U64(node.id.value());
@@ -169,6 +170,17 @@ TopologyResult TopologyState::SetPolicy(const TopologyCommand& command) {
 uint64_t TopologyState::generation() const {
   const auto found = policies_.find(kGenerationPolicy);
   return found == policies_.end() ? 0 : ParseUint64(found->second).value_or(0);
+}
+
+uint64_t TopologyState::partition_generation() const {
+  const auto found = policies_.find(kPartitionGenerationPolicy);
+  return found == policies_.end() ? 0 : ParseUint64(found->second).value_or(0);
+}
+
+TopologyCommand TopologyState::SetPartitionGeneration(uint64_t highest) {
+  return {.kind = TopologyCommand::Kind::kSetPolicy,
+          .name = kPartitionGenerationPolicy,
+          .bytes = std::to_string(highest)};
 }
 
 void TopologyState::BeginGeneration(uint64_t next) {

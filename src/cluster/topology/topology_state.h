@@ -95,6 +95,9 @@ class TopologyState {
   uint64_t generation() const;
   // The group goes on from this state, whose epoch leaps beyond any that the lost voters had reached.
   void BeginGeneration(uint64_t next);
+  // The highest of any partition. Announcements do not outlive a restart of all nodes; this does.
+  uint64_t partition_generation() const;
+  static TopologyCommand SetPartitionGeneration(uint64_t highest);
 
   std::string Encode() const;
   static std::optional<TopologyState> Decode(std::string_view bytes);

@@ -28,7 +28,7 @@ size_t Exchange(ReportExchange* first, ReportExchange* second, MonoUs now) {
   const auto send = [&](ReportExchange* from, NodeId id, ReportExchange* to, NodeId peer) {
     for (const auto& [receiver, message] : from->Due(std::array{peer}, now)) {
       ++count;
-      from->Receive(peer, *to->Receive(id, message));
+      from->Receive(peer, *to->Receive(id, message, now), now);
     }
   };
   send(first, NodeId(1), second, NodeId(2));
@@ -87,8 +87,32 @@ TEST_CASE("a late report does not take the place of a newer one") {
   const ReportMessage late = first.Due(kOnlySecond, MonoUs(0)).at(0).second;
   first.SetOwn(SomeReport());
   Exchange(&first, &second, MonoUs(1'000'000));
-  second.Receive(NodeId(1), late);
+  second.Receive(NodeId(1), late, MonoUs(1'000'000));
   CHECK(*second.Of(NodeId(1)) == SomeReport());
+}
+
+TEST_CASE("a report that was on its way is no answer to a renewed one") {
+  ReportExchange first(11);
+  ReportExchange second(22);
+  Exchange(&first, &second, MonoUs(0));
+  second.SetOwn(SomeReport());
+  const ReportMessage on_its_way = second.Due(kOnlyFirst, MonoUs(1'000'000)).at(0).second;
+  const uint64_t number = first.Renew();
+  first.Receive(NodeId(2), on_its_way, MonoUs(1'000'000));
+  CHECK(!first.HasAnswered(NodeId(2), number));
+  Exchange(&first, &second, MonoUs(2'000'000));
+  CHECK(first.HasAnswered(NodeId(2), number));
+}
+
+TEST_CASE("generations follow a report that is otherwise as it was") {
+  NodeReport report = SomeReport();
+  std::string plain;
+  EncodeReport({.own = {5, 6}, .report = report}, &plain);
+  report.generations = {{GroupId(3), 2}, {GroupId(9), 65535}};
+  std::string bytes;
+  EncodeReport({.own = {5, 6}, .report = report}, &bytes);
+  CHECK(bytes.starts_with(plain));
+  CHECK(DecodeReport(bytes)->report == report);
 }
 
 TEST_CASE("a peer that never answers is asked seldom") {
