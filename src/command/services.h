@@ -86,6 +86,8 @@ class ServerControl {
   virtual void ResetStats() = 0;
   // Lets the calling shard's thread stand still for so long (DEBUG SLEEP).
   virtual void Sleep(int64_t duration_us) = 0;
+  // Of all shards: those that wait for keys, or for a pause to end. With all shards.
+  virtual size_t BlockedClientCount() const { return 0; }
   // Begins to connect to another server; null: there is no way to any.
   virtual std::unique_ptr<PeerTalk> Talk(const std::string& host, uint16_t port) {
     (void)host;

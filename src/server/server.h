@@ -71,6 +71,7 @@ class Server final : public ServerControl {
   Status RewriteConfig() override;
   void PauseChanged() override;
   void ResetStats() override;
+  size_t BlockedClientCount() const override;
   void Sleep(int64_t duration_us) override;
   std::unique_ptr<PeerTalk> Talk(const std::string& host, uint16_t port) override;
 

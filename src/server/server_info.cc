@@ -75,6 +75,12 @@ void Server::InfoServer(InfoWriter& out) {
   }
 }
 
+size_t Server::BlockedClientCount() const {
+  size_t count = shard_->services().process->blocking->session_count();
+  for (ShardLoop* loop : shard_loops_) count += loop->deferred_count();
+  return count;
+}
+
 void Server::InfoClients(InfoWriter& out) {
   ClientTable::BufferPeaks peaks;
   size_t count = 0;
@@ -88,9 +94,7 @@ void Server::InfoClients(InfoWriter& out) {
   out.Field("client_recent_max_input_buffer", uint64_t{peaks.input_bytes});
   out.Field("client_recent_max_output_buffer", uint64_t{peaks.output_bytes});
   const BlockingTable& blocking = *shard_->services().process->blocking;
-  size_t paused = 0;
-  for (ShardLoop* loop : shard_loops_) paused += loop->deferred_count();
-  out.Field("blocked_clients", uint64_t{blocking.session_count() + paused});
+  out.Field("blocked_clients", uint64_t{BlockedClientCount()});
   out.Field("tracking_clients", uint64_t{shard_->services().process->tracking->client_count()});
   out.Field("clients_in_timeout_table", 0);
   out.Field("total_blocking_keys", uint64_t{blocking.key_count()});

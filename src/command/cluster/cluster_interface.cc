@@ -38,6 +38,14 @@ void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, En
   out->append(DecimalText(PortFor(node, client.encrypted)).view());
 }
 
+std::vector<bool> ClusterMap::Leaders() const {
+  std::vector<bool> leads(nodes.size());
+  for (const uint16_t primary : primaries) {
+    if (primary != kNobody) leads[primary] = true;
+  }
+  return leads;
+}
+
 bool ClusterMap::IsLedHere(int slot) const {
   if (primaries.empty()) return false;
   const PartitionId partition = PartitionOf(Slot(static_cast<uint16_t>(slot)), partition_count);

@@ -100,6 +100,8 @@ struct ClusterMap {
   std::shared_ptr<const AvailablePolicy> policy;  // null: all keys are strong
 
   bool IsLedHere(int slot) const;
+  // By place in `nodes`: whether it leads a partition.
+  std::vector<bool> Leaders() const;
   // Slots whose partition nobody is known to lead, or a node that has failed.
   size_t SlotsWithoutPrimary() const;
 };

@@ -29,10 +29,7 @@ std::string_view MasterHost(const ClusterMap& cluster_map, const ClusterNodeView
 // A node that leads nothing is still joining, or about to leave.
 const ClusterNodeView* MasterNamed(const ClusterMap& cluster_map, std::string_view name,
                                    bool encrypted) {
-  std::vector<bool> leads(cluster_map.nodes.size());
-  for (const uint16_t primary : cluster_map.primaries) {
-    if (primary != ClusterMap::kNobody) leads[primary] = true;
-  }
+  const std::vector<bool> leads = cluster_map.Leaders();
   const ClusterNodeView* best = nullptr;
   std::pair<bool, uint64_t> best_rank;
   for (size_t i = 0; i < cluster_map.nodes.size(); ++i) {

@@ -229,10 +229,7 @@ void Info(CommandContext& context, ArgCursor args) {
   const ClusterFigures figures = context.services.cluster->figures();
   // The cluster map by which this shard routes may be a moment older.
   const size_t lost = std::max(figures.health->slots_down, cluster_map.SlotsWithoutPrimary());
-  std::vector<bool> leads(cluster_map.nodes.size());
-  for (const uint16_t primary : cluster_map.primaries) {
-    if (primary != ClusterMap::kNobody) leads[primary] = true;
-  }
+  const std::vector<bool> leads = cluster_map.Leaders();
   std::string text;
   const auto line = [&text](const char* name, uint64_t value) {
     text += Format("%s:%llu\r\n", name, static_cast<unsigned long long>(value));

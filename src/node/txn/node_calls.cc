@@ -61,20 +61,11 @@ std::string PatternsOf(const Services& services) {
   return std::string(bytes.view());
 }
 
-// Those that the server knows of: paused ones, and the clients of other ports.
-uint64_t BlockedAtServer(const ShardState& state) {
-  constexpr std::string_view kField = "\nblocked_clients:";
-  const std::string info =
-      RunNodeCommand(state, {.op = Step::Op::kNodeCommand, .args = {"INFO", "clients"}});
-  const size_t line = info.find(kField);
-  if (line == std::string::npos) return 0;
-  const std::string_view rest = std::string_view(info).substr(line + kField.size());
-  return ParseUint64(rest.substr(0, rest.find('\r'))).value_or(0);
-}
-
 NodeFigures FiguresOf(const ShardState& state) {
   NodeFigures figures;
-  figures.blocked_clients = BlockedAtServer(state);
+  if (const ServerControl* const server = state.parts.shard->services().process->server) {
+    figures.blocked_clients = server->BlockedClientCount();
+  }
   for (const ShardState* shard : state.shards) {
     figures.partitions_led += static_cast<uint64_t>(std::ranges::count_if(
         shard->groups, [](const LocalGroup& group) { return group.leading.load(); }));
