@@ -10,6 +10,7 @@ of both accounts. Others read all accounts at once, or pop jobs that transaction
   - a transfer that was acknowledged is in both lists once, one that was refused in neither, any other in both or neither;
   - one order of all transfers fits all lists, and puts none before one that was acknowledged before it began;
   - each job is popped once, but for those that were on their way to a client whose own node failed;
+  - writes within one slot run exactly once, also while the links between nodes break;
   - no client loses its connection unless its own node was struck.
 """
 import argparse
@@ -24,6 +25,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Client, ReplyError  # noqa: E402
+from once_clients import Tally, cut_links  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 ACCOUNTS = [f"account:{i}" for i in range(10)]
@@ -45,7 +47,8 @@ class Run:
         self.cluster, self.seed = cluster, seed
         self.is_over = False
         self.transfers, self.popped, self.faults = [], [], []
-        self.reads = self.lost_pops = 0
+        self.reads = self.lost_pops = self.pipelines = 0
+        self.tallies = {}  # by client; a new one after a pipeline whose outcome is open
         self.strikes = collections.Counter()  # by node: odd while it is struck
 
     def client(self, number, act):
@@ -118,6 +121,17 @@ class Run:
         if job is not None:
             self.popped.append(job[1].decode())
 
+    def count(self, link, rng, name):
+        client = name.split(".")[0]
+        tally = self.tallies.pop(client, None) or Tally(f"tally:{name}")
+        wrong = tally.run(link, rng)
+        if any("CLUSTERDOWN " in one for one in wrong):
+            return
+        self.faults += wrong
+        self.pipelines += 1
+        self.tallies[client] = tally
+        time.sleep(0.005)  # a rate, not a wait
+
     def fill_log(self, link, rng, _name):
         """So that checkpoints are made, and nodes that come back get whole partitions."""
         try:
@@ -127,6 +141,7 @@ class Run:
         time.sleep(0.03)  # a rate, not a wait
 
     def strike(self, rng):
+        cut_links(rng.choice(self.cluster.nodes))
         kind = rng.choice(["kill", "kill", "stop", "pause", "wipe", "kill all"])
         nodes = self.cluster.nodes if kind == "kill all" else [rng.choice(self.cluster.nodes)]
         self.strikes.update(nodes)
@@ -147,7 +162,7 @@ class Run:
         self.strikes.update(nodes)
 
     def play(self, seconds):
-        acts = [self.transfer] * 6 + [self.read] * 2 + [self.pop] * 3 + [self.fill_log]
+        acts = [self.transfer] * 6 + [self.read] * 2 + [self.pop] * 3 + [self.count] * 3 + [self.fill_log]
         threads = [threading.Thread(target=self.client, args=pair) for pair in enumerate(acts)]
         for thread in threads:
             thread.start()
@@ -229,11 +244,12 @@ def main():
         run.play(options.seconds)
         faults = run.faults + list(check(run))
         outcomes = collections.Counter(transfer.outcome for transfer in run.transfers)
-        if min(outcomes["done"], run.reads, len(run.popped)) == 0:
+        if min(outcomes["done"], run.reads, len(run.popped), run.pipelines) == 0:
             faults.append("some kind of client got nothing done")
         checkpoints = sum(node.log().count("the log begins anew") for node in cluster.nodes)
         print(f"seed {options.seed}: transfers {dict(outcomes)}, {run.reads} reads, {len(run.popped)} jobs, "
-              f"{sum(run.strikes.values()) // 2} nodes struck, {checkpoints} checkpoints, {len(faults)} faults")
+              f"{run.pipelines} pipelines, {sum(run.strikes.values()) // 2} nodes struck, {checkpoints} checkpoints, "
+              f"{len(faults)} faults")
         if faults:
             print("\n".join(faults[:20]), cluster.logs(), sep="\n")
         return 1 if faults else 0

@@ -3,14 +3,18 @@
 
 standalone_test.py --server PATH [unittest's arguments]
 """
+import concurrent.futures
 import os
+import random
 import signal
 import sys
+import threading
 import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
+from once_clients import Relay, Tally, cut_links  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
@@ -514,6 +518,82 @@ class Failover(StandaloneTest):
         self.cluster.start_placed()
         link = self.link(self.cluster.nodes[0])
         self.assertEqual(self.transact(link, ("SELECT", 9), ("DBSIZE",), ("SELECT", 10), ("DBSIZE",)), ["OK", 200, "OK", 1])
+
+
+class ExactlyOnce(StandaloneTest):
+    """Writes within one slot, of clients whose own node is left alone."""
+
+    def play(self, home, strike):
+        is_over, rounds = threading.Event(), [0] * 6
+
+        def repeat(number, act):
+            while not is_over.is_set():
+                self.assertEqual(act(), [])
+                rounds[number] += 1
+
+        def tally(number):
+            own, link, rng = Tally(f"tally{number}"), self.link(home), random.Random(number)
+            return lambda: own.run(link, rng)
+
+        def relay(keys):
+            relays, links, rng = [Relay(key) for key in keys], (self.link(home), self.link(home)), random.Random(0)
+            return lambda: rng.choice(relays).run(*links)
+
+        def go_on():
+            before = list(rounds)
+            self.until(lambda: any(run.done() for run in runs) or all(now > then + 2 for now, then in zip(rounds, before)))
+
+        acts = [tally(number) for number in range(4)] + [relay(KEYS[:10]), relay(KEYS[10:20])]
+        with concurrent.futures.ThreadPoolExecutor(len(acts)) as pool:
+            runs = [pool.submit(repeat, *pair) for pair in enumerate(acts)]
+            try:
+                go_on()
+                strike(go_on)
+                go_on()
+            finally:
+                is_over.set()
+            for run in runs:
+                run.result()
+
+    def test_links_that_break_while_the_leaders_stay(self):
+        def strike(go_on):
+            for _ in range(25):
+                for node in self.cluster.nodes:
+                    cut_links(node)
+                go_on()
+
+        self.play(self.cluster.nodes[1], strike)
+
+    def test_a_leader_that_is_killed_and_one_that_stands_still(self):
+        home, killed, stopped = self.cluster.nodes
+
+        def strike(go_on):
+            killed.kill()
+            go_on()
+            killed.start()
+            self.cluster.wait_ok()
+            self.cluster.wait_placed()
+            stopped.process.send_signal(signal.SIGSTOP)
+            try:
+                go_on()
+            finally:
+                stopped.process.send_signal(signal.SIGCONT)
+            self.cluster.wait_ok()
+            self.cluster.wait_placed()
+
+        self.play(home, strike)
+
+    def test_receipts_are_no_keys_and_long_ones_do_not_stay(self):
+        def used_bytes():
+            texts = [node.call("INFO", "memory") for node in self.cluster.nodes]
+            return sum(int(text.split(b"used_memory_dataset:")[1].split()[0]) for text in texts)
+
+        before = used_bytes()
+        for key in KEYS[:100]:
+            self.a.call("SET", key, b"v" * 300_000)
+            self.assertEqual(len(self.a.call("GETDEL", key)), 300_000)
+        self.assertEqual([self.a.call("DBSIZE"), self.a.call("KEYS", "*"), self.a.call("RANDOMKEY")], [0, [], None])
+        self.until(lambda: used_bytes() < before + 20_000_000)
 
 
 class Sentinels(StandaloneTest):

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
+#include "command/cluster/stamp.h"
 #include "store/type_ops.h"
 
 namespace torc {
@@ -28,6 +30,7 @@ struct BlockedCommand {
   bool needs_key = false;             // ends, with its error, when its key goes or changes type
   bool found_nothing = false;         // it ran again and asked to wait again
   std::string supply;                 // what it takes from, if not whatever the keys hold
+  std::optional<Stamp> stamp;         // of a write that another node has forwarded
   uint64_t arrival = 0;               // its place among all that wait; set by the table
 
   // When something is to be done without an event; 0: never.

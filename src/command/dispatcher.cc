@@ -17,6 +17,18 @@
 #include "resp/errors.h"
 
 namespace torc {
+namespace {
+
+[[gnu::noinline]] Outcome ExecuteStamped(Dispatcher* dispatcher, const Services& services,
+                                         Session& link, const Stamp& stamp, Argv argv, UnixMs now) {
+  link.stamp = &stamp;
+  const Outcome outcome = dispatcher->Execute(link, argv, Prepare(services, link, argv), now);
+  link.stamp = nullptr;
+  if (outcome == Outcome::kBlocked && link.blocked != nullptr) link.blocked->stamp = stamp;
+  return outcome;
+}
+
+}  // namespace
 
 bool Dispatcher::IsCalm(const Session& session) const {
   const ProcessServices& process = *services_->process;
@@ -29,6 +41,12 @@ bool Dispatcher::IsCalm(const Session& session) const {
 
 Outcome Dispatcher::Execute(Session& session, Argv argv, const PreparedCommand& prepared,
                             UnixMs now) {
+  if (prepared.command == nullptr && session.forward_round != 0 && session.stamp == nullptr &&
+      argv.size() > 1) [[unlikely]] {
+    if (const std::optional<Stamp> stamp = ParseStamp(argv[0])) {
+      return ExecuteStamped(this, *services_, session, *stamp, argv.subspan(1), now);
+    }
+  }
   return ExecuteAs<false>(session, argv, prepared, now);
 }
 
@@ -168,7 +186,7 @@ void NoteDuration(const Services& services, const CommandContext& context, int64
                                                size_t reply_bytes) const {
   const Services& services = *services_;
   NoteDuration(services, context, duration_ns);
-  NoteIn(&Services::large_requests, services, context, BytesOf(context.argv));
+  NoteIn(&Services::large_requests, services, context, RequestBytes(context.argv));
   NoteIn(&Services::large_replies, services, context, static_cast<int64_t>(reply_bytes));
   if (services.stats->hot_keys) services.stats->hot_keys->Note(context, duration_ns, reply_bytes);
   if (services.stats->slots) services.stats->slots->Note(context, duration_ns, reply_bytes);

@@ -120,6 +120,8 @@ class Dispatcher final : public NewKeyListener {
                    ReplyWriter& reply);
   Outcome Coordinate(Session& session, const Command& command, Argv argv, UnixMs now);
   Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
+  // --- dispatcher_stamp.cc: Run for a session with a stamp.
+  void RunStamped(CommandContext& context, const KeyRef& hint, size_t reply_from);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.
   bool Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
   bool PermitInside(const CommandContext& outer, const Command& command, Argv argv,
@@ -147,7 +149,6 @@ class Dispatcher final : public NewKeyListener {
   bool RunAgain(Session& session, UnixMs now);
   void Account(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
   static void CountCall(CommandStats& stats, const CommandContext& context, int64_t duration_ns);
-  static int64_t BytesOf(Argv argv);
   template <bool kCalm>
   bool NeedsRoute(Session& session, const Command& command, const KeyRef& key);
   void NoteNotable(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) const;
@@ -173,6 +174,7 @@ class Dispatcher final : public NewKeyListener {
   ChangeRecord changes_;
   int64_t last_ns_ = 0;
   bool yielding_ = false;
+  bool has_stamped_unit_ = false;                            // RunStamped has begun one
   std::vector<std::pair<DbIndex, std::string>> not_served_;  // keys that became ready meanwhile
   std::optional<int64_t> http_logged_ns_;
 };

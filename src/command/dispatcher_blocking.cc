@@ -72,6 +72,7 @@ bool Dispatcher::RunAgain(Session& session, UnixMs now) {
   session.blocked->found_nothing = false;
   BeginBatch();
   const int64_t begin_ns = last_ns_;
+  if (session.blocked->stamp.has_value()) session.stamp = &*session.blocked->stamp;
   Run(context, {});
   const bool served = !session.blocked->found_nothing;
   if (served) {

@@ -15,7 +15,7 @@
 
 namespace torc {
 
-inline int64_t Dispatcher::BytesOf(Argv argv) {
+inline int64_t RequestBytes(Argv argv) {
   size_t bytes = argv[0].size();
   for (const std::string_view arg : argv.subspan(1)) bytes += arg.size();
   return static_cast<int64_t>(bytes);
@@ -38,7 +38,7 @@ inline int64_t Dispatcher::BytesOf(Argv argv) {
   CommandStats& stats = *services.stats;
   CountCall(stats, context, duration_ns);
   const bool is_notable = duration_ns >= kNsPerMs || services.slowlog->Wants(duration_ns / 1000) ||
-                          services.large_requests->Wants(BytesOf(context.argv)) ||
+                          services.large_requests->Wants(RequestBytes(context.argv)) ||
                           services.large_replies->Wants(static_cast<int64_t>(reply_bytes)) ||
                           stats.hot_keys != nullptr || stats.slots != nullptr;
   if (is_notable) [[unlikely]]
@@ -48,6 +48,8 @@ inline int64_t Dispatcher::BytesOf(Argv argv) {
 template <bool kCalm>
 [[gnu::always_inline]] inline void Dispatcher::RunAs(CommandContext& context, const KeyRef& hint,
                                                      size_t reply_from) {
+  if (!kCalm && context.session.stamp != nullptr) [[unlikely]]
+    return RunStamped(context, hint, reply_from);
   const Command& command = context.command;
   context.set_key_hint(hint);
   const bool runs_again = context.session.blocked != nullptr;  // monitors have seen it

@@ -77,11 +77,15 @@ int64_t Dispatcher::LetOthersRun(CommandContext& context, const LockedKeys& lock
   // What the command has noted so far (a miss, say) is told behind it.
   ChangeRecord own = std::exchange(changes_, {});
   const int64_t begin_ns = services_->process->clock->MonoNs();
+  const bool has_unit = std::exchange(has_stamped_unit_, false);
+  if (has_unit) services_->feed->EndUnit();
   yielding_ = true;
   for (Keyspace* shard : owners) shard->locks().Lock(&locked);
   services_->busy_host->Yield();
   for (Keyspace* shard : owners) shard->locks().Unlock(&locked);
   yielding_ = false;
+  if (has_unit) services_->feed->BeginUnit();
+  has_stamped_unit_ = has_unit;
   // With several shards who waits is served with all of them borrowed, when the command is done.
   if (services_->router == nullptr) MakeUnservedReady();
   changes_ = std::move(own);

@@ -1,6 +1,7 @@
 #include "command/prepared_command.h"
 
 #include "base/bytes.h"
+#include "command/cluster/stamp.h"
 #include "command/key_extraction.h"
 #include "store/keyspace.h"
 #include "store/part_prefetcher.h"
@@ -25,6 +26,9 @@ uint32_t LikelyKeyPosition(const KeySpec& spec, size_t argc) {
 
 [[gnu::noinline, gnu::flatten]] CallShape ShapeOf(const Services& services, const Session& session,
                                                   Argv argv) {
+  if (session.forward_round != 0 && argv.size() > 2 && ParseStamp(argv[0]).has_value()) {
+    return {.likely_key_position = 2};
+  }
   const Command* const command = FindCalled(services, session, argv[0]);
   if (command == nullptr) return {};
   return {.command = command,

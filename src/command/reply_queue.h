@@ -96,6 +96,7 @@ class ReplyQueue {
     return out;
   }
   bool empty() const { return bytes_.empty() && slots_ == nullptr; }
+  uint64_t sent_bytes() const { return sent_; }
   bool held() const { return holds_ != nullptr; }
   // The ticket that what leaves next waits for in vain: it will never be known what became of the
   // commands. 0: there is none.

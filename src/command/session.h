@@ -55,6 +55,7 @@ struct Transport {
 
 class CommandLog;
 struct Services;
+struct Stamp;
 
 struct Session {
   ClientId id;
@@ -81,6 +82,7 @@ struct Session {
   // Not 0: its client is another node, which sends what its own clients want. Another number each
   // time it begins anew after a refusal.
   uint32_t forward_round = 0;
+  const Stamp* stamp = nullptr;  // of such a client's command in hand, until it runs
   ReplyMode reply_mode = ReplyMode::kOn;
   const AclUser* user = nullptr;  // of AclUsers; null: the engine's own session, which may do all
   std::string name;

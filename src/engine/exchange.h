@@ -77,6 +77,10 @@ class Exchange {
   }
   // The same for a large one that fills `block`, which it takes if there is room.
   RemoteBatch::Request* AddWhole(size_t shard, Argv argv, Buffer* block);
+  // For the request that was just added, and is filled in.
+  void AddStamp(size_t shard, const RemoteBatch::Request& last, const Stamp& stamp) {
+    lanes_[shard]->open->AddStamp(last, stamp);
+  }
   // Runs there, between commands.
   void Notify(size_t shard, std::function<void()> notice);
   // Sends the notices. Before a reply that tells that they were given: who hears of it may cause

@@ -26,7 +26,8 @@ static_assert(alignof(std::string_view) <= alignof(RemoteBatch::Request));
 
 RemoteBatch::Request& RemoteBatch::AddWhole(Argv argv, Buffer block) {
   const size_t size_bytes = SizeBytes(argv.size(), 0);
-  if (size_bytes > bytes_.free_bytes()) Grow(size_bytes);
+  // Its views must not be moved.
+  if (size_bytes + sizeof(Stamp) > bytes_.free_bytes()) Grow(size_bytes + sizeof(Stamp));
   char* const at = bytes_.Reserve(size_bytes);
   auto* const views = reinterpret_cast<std::string_view*>(at + sizeof(Request));
   std::uninitialized_copy(argv.begin(), argv.end(), views);
@@ -47,6 +48,18 @@ void RemoteBatch::AddCopy(const Request& request) {
   for (size_t i = 0; i < args.size(); ++i) {
     if (request.args[i].data() == request.key.text.data()) copy.key.text = args[i];
   }
+  if (request.is_stamped) AddStamp(copy, *StampOf(request));
+}
+
+void RemoteBatch::AddStamp(const Request& last, const Stamp& given) {
+  static_assert(sizeof(Stamp) % alignof(Request) == 0 && alignof(Stamp) <= alignof(Request));
+  const size_t offset = bytes_.size() - last.size_bytes;
+  if (sizeof(Stamp) > bytes_.free_bytes()) Grow(sizeof(Stamp));
+  new (bytes_.data() + bytes_.size()) Stamp(given);
+  bytes_.Commit(sizeof(Stamp));
+  Request& request = *Iterator(bytes_.data() + offset);
+  request.size_bytes += sizeof(Stamp);
+  request.is_stamped = true;
 }
 
 // All that views the text moves with it.

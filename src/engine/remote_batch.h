@@ -28,6 +28,7 @@
 #include "base/ids.h"
 #include "command/arg_cursor.h"
 #include "command/cluster/quorum.h"
+#include "command/cluster/stamp.h"
 #include "command/command_registry.h"
 #include "store/keyspace.h"
 #include "store/request_block.h"
@@ -61,8 +62,9 @@ class RemoteBatch {
     uint32_t forward_round = 0;
     int16_t moved_slot = kNoSlot;  // set by who serves it, if the reply is a redirect
     bool wants_reply = true;
-    bool late = false;   // it is answered later, by a batch of its own
-    bool whole = false;  // its arguments lie in the batch's request_block
+    bool late = false;        // it is answered later, by a batch of its own
+    bool whole = false;       // its arguments lie in the batch's request_block
+    bool is_stamped = false;  // its last bytes are a Stamp
     // The sender's: where the reply goes.
     uint32_t slot = 0;
     void* origin = nullptr;
@@ -144,6 +146,12 @@ class RemoteBatch {
   }
   // A large one that fills `block`: that is sent as it is, and no other request behind it.
   Request& AddWhole(Argv argv, Buffer block);
+  // For the request that was added last, which may move.
+  void AddStamp(const Request& last, const Stamp& given);
+  static const Stamp* StampOf(const Request& request) {
+    const char* const end = reinterpret_cast<const char*>(&request) + request.size_bytes;
+    return reinterpret_cast<const Stamp*>(end - sizeof(Stamp));
+  }
   RequestBlock* request_block() { return &request_block_; }
   // One of another batch.
   void AddCopy(const Request& request);

@@ -60,6 +60,8 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->slot = session.replies.OpenSlot(&spare_slots_);
   request->origin = &connection;
   ++session.commands;
+  if (session.stamp != nullptr) [[unlikely]]
+    exchange_->AddStamp(shard, *request, *session.stamp);
   return true;
 }
 

@@ -92,6 +92,11 @@ inline constexpr std::string_view kClusterDisabled =
 inline constexpr std::string_view kClusterDown = "CLUSTERDOWN The cluster is down";
 // Before the reason, for another node: what one of its clients wants did not run.
 inline constexpr std::string_view kNotRun = "NOTRUN ";
+// Before the error of a write that it has sent again: this is the write's own, not a refusal of it.
+inline constexpr std::string_view kRan = "-RAN ";
+inline std::string AsRun(std::string_view error_reply) {
+  return std::string(kRan).append(error_reply);
+}
 inline constexpr std::string_view kSlotNotServed = "CLUSTERDOWN Hash slot not served";
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot";

@@ -96,7 +96,8 @@ std::optional<NodeAccess> Server::AccessToNodes(bool encrypts) {
                     .tls = [this] { return PeerTls(); },
                     .for_all_clients = cluster_options_.forwards,
                     .encrypts = encrypts,
-                    .commands_forwarded = cluster_->commands_forwarded()};
+                    .commands_forwarded = cluster_->commands_forwarded(),
+                    .entropy = &entropy_};
 }
 
 Status Server::StartCluster() {

@@ -19,6 +19,7 @@
 #include "command/cluster/available_policy.h"
 #include "command/cluster/cluster_session.h"
 #include "command/cluster/quorum.h"
+#include "command/cluster/stamp.h"
 #include "command/route.h"
 #include "store/database.h"
 
@@ -243,6 +244,11 @@ class ClusterInterface {
   virtual void Unblock(const Session& /*session*/, std::string_view /*error*/) {}
   // Whether a transaction has locked a key that the call needs. With the shards of its keys.
   virtual bool IsLocked(const Command& /*command*/, Argv /*argv*/) { return false; }
+  // The reply to a stamped write that must not run, because it has or is void; else empty.
+  virtual std::string Recall(const Session& /*link*/, const Stamp& /*stamp*/) { return {}; }
+  // It has run, and its unit is still open. `reply`: empty if that is not at hand.
+  virtual void KeepReceipt(const Stamp& /*stamp*/, std::string_view /*reply*/,
+                           bool /*has_effects*/) {}
   // A keyspace event of the unit under way, for subscribers on the standalone ports of other nodes.
   virtual void Announce(std::string_view /*channel*/, std::string_view /*message*/) {}
   // The keys of an invalidation, in RESP, for a client that another node may have.

@@ -1,9 +1,11 @@
 #include "loop/forward/forwarded_scripts.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include <optional>
 #include <string>
-#include <vector>
 
+#include "command/cluster/stamp.h"
 #include "features/scripting/scripting.h"
 #include "persist/aof_encoder.h"
 
@@ -36,20 +38,26 @@ void KeepScript(const Services& services, const Command& command, Argv argv) {
   scripts.Get(*text, is_load ? ScriptCache::Source::kLoad : ScriptCache::Source::kEval, &error);
 }
 
-void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv) {
+void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv,
+                     bool is_stamped) {
   const bool is_by_sha = command.spec.group == Group::kScripting &&
                          (command.full_name == "evalsha" || command.full_name == "evalsha_ro");
-  if (!is_by_sha) return AppendAofCommand(out, argv);
+  if (!is_by_sha && !is_stamped) return AppendAofCommand(out, argv);
+  const Stamp room;
+  absl::InlinedVector<std::string_view, 8> words;
+  if (is_stamped) words.push_back(WordOf(room));
+  const size_t name = words.size();
+  words.insert(words.end(), argv.begin(), argv.end());
+  if (!is_by_sha) return AppendAofCommand(out, words);
   const ScriptCache& scripts = services.process->scripting->scripts();
   const Command& by_text =
       *services.process->commands->FindOwn(command.full_name == "evalsha" ? "eval" : "eval_ro");
-  std::vector<std::string_view> words(argv.begin(), argv.end());
   const CachedScript* const script = scripts.Peek(argv[1]);
   if (script != nullptr && !by_text.hidden()) {
-    words[0] = by_text.called;
-    words[1] = script->body;
+    words[name] = by_text.called;
+    words[name + 1] = script->body;
   } else if (script == nullptr && scripts.WasFlushed(argv[1])) {
-    words[1] = kShaOfNoScript;  // the other node may still have it
+    words[name + 1] = kShaOfNoScript;  // the other node may still have it
   }
   AppendAofCommand(out, words);
 }

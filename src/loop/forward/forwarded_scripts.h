@@ -18,6 +18,8 @@ bool BringsScript(const Services& services, const Command& command, Argv argv);
 // Keeps that script, if it compiles. Needs all shards.
 void KeepScript(const Services& services, const Command& command, Argv argv);
 // The call as another node is to run it.
-void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv);
+// `is_stamped`: with room for a stamp before its name.
+void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv,
+                     bool is_stamped);
 
 }  // namespace torc

@@ -10,6 +10,7 @@
 #include "engine/shard.h"
 #include "loop/forward/forwarded_scripts.h"
 #include "loop/remote_requests.h"
+#include "node/txn/txn_times.h"
 #include "persist/aof_encoder.h"
 #include "resp/errors.h"
 
@@ -22,16 +23,31 @@ constexpr int64_t kGiveUpNs = 5000 * kNsPerMs;
 constexpr int64_t kConnectNs = 2000 * kNsPerMs;
 // A client sends no second command to a node that is so far behind.
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
+// Beyond so many, any slot counts as read.
+constexpr size_t kReadSlotsMax = 256;
 
-void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue) {
+void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue,
+                       bool is_stamped) {
+  const Stamp room;
   const std::array<std::string_view, 1> multi = {"MULTI"};
-  const std::array<std::string_view, 1> exec = {"EXEC"};
+  const std::array<std::string_view, 2> exec = {WordOf(room), "EXEC"};
   std::vector<std::string_view> views;
   AppendAofCommand(out, multi);
   for (size_t i = 0; i < queue.size(); ++i) {
-    AppendForwarded(out, services, queue.command(i), queue.Args(i, &views));
+    AppendForwarded(out, services, queue.command(i), queue.Args(i, &views), false);
   }
-  AppendAofCommand(out, exec);
+  AppendAofCommand(out, std::span(exec).subspan(is_stamped ? 0 : 1));
+}
+
+// A read has no receipt. Sent again, it would see a later write of its client that has one.
+bool FollowsRead(const ForwardedCalls& calls, int slot) {
+  return calls.read_slots.size() >= kReadSlotsMax || std::ranges::count(calls.read_slots, slot) > 0;
+}
+
+void NoteRead(ForwardedCalls* calls, int slot) {
+  std::vector<int>& slots = calls->read_slots;
+  if (slots.size() < kReadSlotsMax && (slots.empty() || slots.back() != slot))
+    slots.push_back(slot);
 }
 
 bool OnlyReads(const Transaction& queue) {
@@ -54,7 +70,9 @@ void NoteForwards(Connection& connection) {
 }  // namespace
 
 NodeForwarder::NodeForwarder(Parts parts)
-    : parts_(std::move(parts)), retry_(parts_.loop, [this] { retry_due_ = true; }) {}
+    : parts_(std::move(parts)),
+      retry_(parts_.loop, [this] { retry_due_ = true; }),
+      lanes_(parts_.access.entropy->Seed()) {}
 
 int64_t NodeForwarder::NowNs() const {
   return parts_.shard->clock().MonoNs();
@@ -143,7 +161,7 @@ Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) 
   if (route.is_local()) return route;
   return Send(connection,
               {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
-              [&](Buffer* out) { AppendAofCommand(out, argv); });
+              [&](Buffer* out, bool /*is_stamped*/) { AppendAofCommand(out, argv); });
 }
 
 Route NodeForwarder::FailTransaction(Connection& connection) {
@@ -209,19 +227,20 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
       .reply_count = static_cast<uint32_t>(queue.size() + 2),
       .only_reads = OnlyReads(queue),
   };
-  route = Send(connection, call,
-               [&](Buffer* out) { AppendTransaction(out, parts_.shard->services(), queue); });
+  route = Send(connection, call, [&](Buffer* out, bool is_stamped) {
+    AppendTransaction(out, parts_.shard->services(), queue, is_stamped);
+  });
   if (route.kind == Route::Kind::kSent) session.transaction.reset();
   return route;
 }
 
 Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv, Route route) {
   Connection& connection = *parts_.batch->current().connection;
-  if (!parts_.access.for_all_clients && !session.standalone) return route;
-  if (connection.forwarded.blocks) return AwaitReplies(connection);
   if (route.kind == Route::Kind::kCoordinated) {
     return session.replies.awaited() > 0 ? AwaitReplies(connection) : route;
   }
+  if (!parts_.access.for_all_clients && !session.standalone) return route;
+  if (connection.forwarded.blocks) return AwaitReplies(connection);
   const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
     return is_elsewhere ? Route() : route;  // queued here; EXEC is routed for all
@@ -242,8 +261,9 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
     return {.kind = Route::Kind::kWait};
   }
-  return Send(connection, call,
-              [&](Buffer* out) { AppendForwarded(out, parts_.shard->services(), command, argv); });
+  return Send(connection, call, [&](Buffer* out, bool is_stamped) {
+    AppendForwarded(out, parts_.shard->services(), command, argv, is_stamped);
+  });
 }
 
 bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request& request) {
@@ -259,8 +279,12 @@ bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request
       .wants_reply = request.wants_reply,
       .only_reads = request.command->Has(kReadonly),
   };
+  call.is_stamped =
+      session.standalone && !call.only_reads && !FollowsRead(connection.forwarded, call.hash_slot);
+  if (session.standalone && call.only_reads) NoteRead(&connection.forwarded, call.hash_slot);
   Buffer command;
-  AppendAofCommand(&command, request.args);
+  AppendForwarded(&command, parts_.shard->services(), *request.command, request.args,
+                  call.is_stamped);
   NoteAwaited(connection);
   Park(call, std::move(command));
   return true;
@@ -299,6 +323,9 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   if (MustAwait(connection, call.use)) return AwaitReplies(connection);
   Session& session = connection.session();
   ForwardedCalls& calls = connection.forwarded;
+  call.is_stamped = session.standalone && !call.only_reads && call.hash_slot != kNoSlot &&
+                    call.use != NodeLink::Use::kUsesWatch;
+  if (call.is_stamped && FollowsRead(calls, call.hash_slot)) return AwaitReplies(connection);
   call.client = &connection;
   call.caller = CallerOf(session, session.write_copies);
   NodeLink* const link = LinkFor(call);
@@ -308,17 +335,26 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
   call.reply_slot = session.replies.OpenSlot(parts_.remote->spare_slots());
   ++session.commands;
+  if (session.standalone && call.only_reads) NoteRead(&calls, call.hash_slot);
   NoteAwaited(connection);
   if (link == nullptr) {
     Buffer command;
-    write(&command);
+    write(&command, call.is_stamped);
     Park(call, std::move(command));
   } else {
-    write(link->Begin(call.caller));
-    link->Add(call);
+    write(link->Begin(call.caller), call.is_stamped);
+    Add(link, call);
     if (filled_.empty() || filled_.back() != link) filled_.push_back(link);
   }
   return {.kind = Route::Kind::kSent};
+}
+
+void NodeForwarder::Add(NodeLink* link, Call call) {
+  if (call.is_stamped || call.use == NodeLink::Use::kBlocks) call.sent_ns = NowNs();
+  if (!call.is_stamped) return link->Add(call);
+  if (link->lane == nullptr) link->lane = lanes_.Take();
+  const Stamp stamp = StampLanes::Open(link->lane, call.hash_slot, &call.place);
+  link->Add(call, &stamp);
 }
 
 NodeLink* NodeForwarder::LinkFor(const Call& call) {
@@ -414,28 +450,46 @@ void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
     Release(client, outcome.fate == NodeLink::Fate::kAnswered ? Reuse::kYes : Reuse::kNo);
   }
   if (client.killed()) return Finish(call, {});
-  switch (outcome.fate) {
-    case NodeLink::Fate::kAnswered:
-      return Finish(call, outcome.reply);
-    case NodeLink::Fate::kNotRun: {
-      // Nobody has watched the keys since.
-      if (call.use == NodeLink::Use::kUsesWatch) return Finish(call, NothingFor(client.session()));
-      Buffer command;
-      command.Append(outcome.command);
-      return Park(call, std::move(command));
-    }
-    case NodeLink::Fate::kUnknown:
-      client.Kill();
-      return Finish(call, {});
+  if (outcome.fate == NodeLink::Fate::kAnswered) return Answer(call, outcome.reply);
+  // Nobody has watched the keys since.
+  if (outcome.fate == NodeLink::Fate::kNotRun && call.use == NodeLink::Use::kUsesWatch) {
+    return Finish(call, NothingFor(client.session()));
   }
+  SendAgain(outcome);
+}
+
+void NodeForwarder::Answer(const Call& call, std::string_view reply) {
+  if (!call.place.in_doubt || !reply.starts_with('-')) return Finish(call, reply);
+  // Another error says nothing of the first time that it was sent.
+  if (!reply.starts_with(errors::kRan)) return Disconnect(call);
+  Finish(call, reply.substr(errors::kRan.size()));
+}
+
+void NodeForwarder::SendAgain(const NodeLink::Outcome& outcome) {
+  Call call = outcome.call;
+  const bool blocks = call.use == NodeLink::Use::kBlocks;
+  const int64_t away_ns = NowNs() - call.sent_ns;
+  if (outcome.fate == NodeLink::Fate::kUnknown) {
+    // One that blocks has run, if at all, when its link last worked.
+    const bool has_receipt = blocks || away_ns / 1000 < cluster::kReceiptKeptUs / 2;
+    if (!call.is_stamped || !has_receipt) return Disconnect(call);
+    StampLanes::Doubt(&call.place);
+  }
+  if (!call.place.in_doubt) lanes_.Close(&call.place);
+  if (blocks && away_ns > kConnectNs * 3 / 2) call.give_up_ns = 0;  // a node had taken it
+  Buffer command;
+  command.Append(outcome.command);
+  Park(call, std::move(command));
+}
+
+void NodeForwarder::Disconnect(const Call& call) {
+  call.client->Kill();
+  Finish(call, {});
 }
 
 void NodeForwarder::Park(Call call, Buffer command) {
   // Who has hung up may have said something else elsewhere by now: this must not come behind it.
-  if (call.client->ended()) {
-    call.client->Kill();
-    return Finish(call, {});
-  }
+  if (call.client->ended()) return Disconnect(call);
   const int64_t now_ns = NowNs();
   if (call.give_up_ns == 0) call.give_up_ns = now_ns + kGiveUpNs;
   if (now_ns >= call.give_up_ns) return GiveUp(call);
@@ -445,6 +499,7 @@ void NodeForwarder::Park(Call call, Buffer command) {
 }
 
 void NodeForwarder::GiveUp(const Call& call) {
+  if (call.place.in_doubt) return Disconnect(call);
   const std::string reply = "-" + std::string(errors::kSlotNotServed) + "\r\n";
   Finish(call, reply);
 }
@@ -459,7 +514,7 @@ void NodeForwarder::RetryParked() {
       continue;
     }
     link->Begin(call.caller)->Append(parked.command.view());
-    link->Add(call);
+    Add(link, call);
     link->Flush();
   }
 }
@@ -467,7 +522,9 @@ void NodeForwarder::RetryParked() {
 void NodeForwarder::Finish(const Call& call, std::string_view reply) {
   Connection& connection = *call.client;
   ForwardedCalls& calls = connection.forwarded;
-  --calls.awaited;
+  LanePlace place = call.place;
+  lanes_.Close(&place);
+  if (--calls.awaited == 0) calls.read_slots.clear();
   NoteForwards(connection);
   parts_.remote->Answer(connection, call.reply_slot, call.wants_reply ? reply : std::string_view());
 }
@@ -509,6 +566,7 @@ void NodeForwarder::RemoveEnded() {
   std::erase_if(links_, [&](const auto& link) {
     if (!is_done(link.get())) return false;
     if (!link->serves()) Complain(*link);
+    if (link->lane != nullptr) lanes_.GiveBack(link->lane);
     return true;
   });
 }

@@ -5,9 +5,9 @@
 // node carries what all of them send; who blocks or watches keys there gets one of its own.
 //
 // What a node did not run, because the slot had just moved or the node was gone, waits until
-// somebody leads the slot, and is sent there. Nobody but its client can know whether a write that
-// was on its way when a node ended took effect: the client's connection ends, as its connection to
-// that node would have.
+// somebody leads the slot, and is sent there. So is a write that was on its way when a node ended, if it
+// has a stamp, as those of standalone-port have: the leader knows whether it ran. Of another write nobody
+// but its client can know that: the client's connection ends, as its connection to that node would have.
 
 #include <atomic>
 #include <cstdint>
@@ -27,6 +27,7 @@
 #include "net/timer.h"
 #include "node/link_proof.h"
 #include "node/shard/shard_groups.h"
+#include "torc/env.h"
 #include "torc/status.h"
 
 namespace torc {
@@ -40,6 +41,7 @@ struct NodeAccess {
   bool for_all_clients = false;  // cluster-forward; else only for those of standalone-port
   bool encrypts = false;         // where a node has a port for that; else where it has no other
   std::atomic<uint64_t>* commands_forwarded = nullptr;
+  Entropy* entropy = nullptr;  // any thread
 };
 
 class NodeForwarder final : public Forwarder {
@@ -98,9 +100,11 @@ class NodeForwarder final : public Forwarder {
   bool KeepScripts(Session& session, const Command& command, Argv argv);
   // Whether a command with this use would overtake others of the connection.
   bool MustAwait(const Connection& connection, NodeLink::Use use) const;
-  // `write`: puts the command into a buffer.
+  // `write`: puts the command into a buffer, with room for a stamp if it is told so.
   template <typename Write>
   Route Send(Connection& connection, Call call, const Write& write);
+  // The command has been written to the link.
+  void Add(NodeLink* link, Call call);
   // One more reply of the connection's comes from another node.
   void NoteAwaited(Connection& connection);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);
@@ -110,6 +114,10 @@ class NodeForwarder final : public Forwarder {
   NodeLink* LinkTo(uint16_t place, bool is_shared);
   void NoteNews(NodeLink* link) { news_.push_back(link); }
   void Deliver(NodeLink* link, const NodeLink::Outcome& outcome);
+  void Answer(const Call& call, std::string_view reply);
+  void SendAgain(const NodeLink::Outcome& outcome);
+  // Nobody can tell its client what became of it.
+  void Disconnect(const Call& call);
   void Park(Call call, Buffer command);
   void RetryParked();
   void GiveUp(const Call& call);
@@ -125,6 +133,7 @@ class NodeForwarder final : public Forwarder {
 
   Parts parts_;
   Timer retry_;
+  StampLanes lanes_;
   bool retry_due_ = false;
   uint64_t seen_roles_ = 0;
   uint64_t uncounted_ = 0;  // forwarded since the last Flush

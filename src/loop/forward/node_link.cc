@@ -123,7 +123,15 @@ Buffer* NodeLink::Begin(const Caller* caller) {
   return &commands_;
 }
 
-void NodeLink::Add(const Call& call) {
+void NodeLink::Add(const Call& call, const Stamp* stamp) {
+  if (stamp != nullptr) {
+    // It is the first word of the last command: of EXEC, if there are several.
+    constexpr size_t kBeforeBytes = std::string_view("\n$32\r\n").size();
+    constexpr size_t kBehindBytes = std::string_view("\r\n$4\r\nEXEC\r\n").size();
+    const size_t at = call.reply_count > 1 ? commands_.size() - kBehindBytes - sizeof(Stamp)
+                                           : commands_.view().find('\n', begun_) + kBeforeBytes;
+    StoreLe(commands_.data() + at, *stamp);
+  }
   pending_.push_back({.call = call, .size_bytes = commands_.size() - begun_});
 }
 

@@ -15,6 +15,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "command/cluster/quorum.h"
+#include "loop/forward/stamp_lanes.h"
 #include "net/connector.h"
 #include "net/stream.h"
 #include "node/link_proof.h"
@@ -51,7 +52,10 @@ class NodeLink final : private StreamHandler {
     uint32_t reply_count = 1;  // of MULTI, what it queues, and EXEC: the last is for the client
     bool wants_reply = true;
     bool only_reads = false;  // it may run twice
+    bool is_stamped = false;  // it has room for a stamp, and may be sent twice
     int64_t give_up_ns = 0;   // set once a node has not run it
+    int64_t sent_ns = 0;      // of one that is stamped, or blocks
+    LanePlace place{};
   };
   enum class Fate : uint8_t { kAnswered, kNotRun, kUnknown };
   struct Outcome {
@@ -74,7 +78,8 @@ class NodeLink final : private StreamHandler {
   // --- Commands
   // Where the next command is to be written; then Add. Of the caller a copy is not made.
   Buffer* Begin(const Caller* caller);
-  void Add(const Call& call);
+  // With this stamp in the room that the command has for one.
+  void Add(const Call& call, const Stamp* stamp = nullptr);
   // Sends what was added, as far as the connection takes it.
   void Flush();
   // Takes what has come. True with what has become of the first command: `outcome` is good until the
@@ -97,6 +102,7 @@ class NodeLink final : private StreamHandler {
   Connection* holder = nullptr;  // for whom alone it is just now
   bool is_shared = false;
   int64_t began_ns = 0;
+  StampLane* lane = nullptr;
 
  private:
   enum class Phase : uint8_t { kConnects, kGreets, kProves, kServes };

@@ -10,6 +10,7 @@
 #include "node/available/available_node.h"
 #include "node/driver/messages.h"
 #include "node/driver_bug.h"
+#include "node/txn/receipts.h"
 #include "node/txn/txn_coordinator.h"
 #include "resp/errors.h"
 
@@ -85,6 +86,32 @@ void CallRouter::Unblock(const Session& session, std::string_view error) {
     if (shard->parts.shard->services().outbox == session.outbox)
       shard->coordinator->Unblock(session, error);
   }
+}
+
+std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
+  using Kind = Receipts::Recalled::Kind;
+  constexpr std::string_view kReplyLost = "-ERR the reply to this write was not kept\r\n";
+  const PartitionId partition = state_->PartitionOfSlot(stamp.slot);
+  if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) {
+    return std::string(stamp.is_repeat == 0 ? std::string_view() : kReplyLost);
+  }
+  Receipts::Recalled recalled =
+      state_->Of(partition).receipts->Recall(partition, stamp, &state_->parts.shard->feed());
+  if (recalled.kind == Kind::kNew) return {};
+  if (recalled.kind == Kind::kVoid) {
+    NoteRefused(link);
+    return "-" + std::string(errors::kNotRun) + "its round is over\r\n";
+  }
+  if (recalled.reply.empty()) return std::string(kReplyLost);
+  return recalled.reply.starts_with('-') ? errors::AsRun(recalled.reply)
+                                         : std::move(recalled.reply);
+}
+
+void CallRouter::KeepReceipt(const Stamp& stamp, std::string_view reply, bool has_effects) {
+  const PartitionId partition = state_->PartitionOfSlot(stamp.slot);
+  if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) return;
+  state_->Of(partition).receipts->Keep(partition, stamp, reply, has_effects,
+                                       &state_->parts.shard->feed());
 }
 
 void CallRouter::Announce(std::string_view channel, std::string_view message) {

@@ -58,6 +58,8 @@ class CallRouter final : public ClusterInterface {
   void Abandon(Session& session) override;
   void Unblock(const Session& session, std::string_view error) override;
   bool IsLocked(const Command& command, Argv argv) override;
+  std::string Recall(const Session& link, const Stamp& stamp) override;
+  void KeepReceipt(const Stamp& stamp, std::string_view reply, bool has_effects) override;
   void Announce(std::string_view channel, std::string_view message) override;
   void Redirect(ClientId target, std::string_view keys) override;
   void Ask(AdminRequest admin_request) override;

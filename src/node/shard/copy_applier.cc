@@ -59,8 +59,9 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     // Earlier releases log it within a transaction, although functions are not a partition's.
     if (EqualsIgnoreCase(args[0], "FUNCTION")) continue;
     const bool is_of_partition = IsOfWholePartition(args[0]);
-    if (effect.db != replay_session_.db || is_of_partition) Replay();
-    replay_session_.db = effect.db;
+    const bool is_record = effect.db == kSystemDb;
+    if (!is_record && (effect.db != db_ || is_of_partition)) Replay();
+    if (!is_record) db_ = effect.db;
     if (const auto swapped = is_of_partition ? SwappedBy(args) : std::nullopt) {
       state_->copies().partitions().Swap(swapped->first, swapped->second, partition);
       continue;
@@ -69,14 +70,15 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
       FlushCopies(partition, effect.db, args[0].size() == std::string_view("FLUSHALL").size());
       continue;
     }
-    batch_.commands.push_back(
-        {static_cast<uint32_t>(batch_.args.size()), static_cast<uint32_t>(args.size()), 0});
-    batch_.args.insert(batch_.args.end(), args.begin(), args.end());
-    if (batch_.commands.size() == kReplayedTogether) Replay();
+    RequestBatch& batch = is_record ? records_ : batch_;
+    batch.commands.push_back(
+        {static_cast<uint32_t>(batch.args.size()), static_cast<uint32_t>(args.size()), 0});
+    batch.args.insert(batch.args.end(), args.begin(), args.end());
+    if (batch.commands.size() == kReplayedTogether) Replay();
   }
   // What is long does not wait for more.
   if (unit->size() <= kReplayedBytesMax && !block.has_value()) {
-    if (!batch_.empty()) batch_units_.push_back(std::move(payload));
+    if (has_batched()) batch_units_.push_back(std::move(payload));
     return;
   }
   Replay();
@@ -86,15 +88,23 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
 }
 
 void CopyApplier::Replay() {
-  if (batch_.empty()) return;
+  if (!has_batched()) return;
+  Run(db_, &batch_);
+  Run(kSystemDb, &records_);
+  batch_units_.clear();
+}
+
+void CopyApplier::Run(DbIndex db, RequestBatch* batch) {
+  if (batch->empty()) return;
+  replay_session_.db = db;
   prepared_.clear();
-  state_->copy_shard->Prepare(replay_session_, batch_, 0, batch_.commands.size(), &prepared_);
+  state_->copy_shard->Prepare(replay_session_, *batch, 0, batch->commands.size(), &prepared_);
   state_->copy_shard->Prefetch(prepared_);
   state_->copy_shard->BeginBatch();
   Buffer& replies = replay_session_.replies.bytes();
-  for (size_t i = 0; i < batch_.commands.size(); ++i) {
+  for (size_t i = 0; i < batch->commands.size(); ++i) {
     const size_t from = replies.size();
-    state_->copy_shard->Replay(replay_session_, batch_.Args(batch_.commands[i]), prepared_[i]);
+    state_->copy_shard->Replay(replay_session_, batch->Args(batch->commands[i]), prepared_[i]);
     if (replies.size() > from && replies.data()[from] == '-') {
       Log(LogLevel::kWarning, "A replicated command failed here: %.*s",
           static_cast<int>(std::min<size_t>(replies.size() - from, 200)), replies.data() + from);
@@ -102,8 +112,7 @@ void CopyApplier::Replay() {
     }
   }
   replies.Clear();
-  batch_.Clear();
-  batch_units_.clear();
+  batch->Clear();
 }
 
 void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
@@ -132,8 +141,9 @@ void CopyApplier::InvalidateCopy(PartitionId partition) {
 }
 
 void CopyApplier::ReleaseSpareRoom() {
-  if (!batch_.empty()) return;
+  if (has_batched()) return;
   batch_ = {};
+  records_ = {};
   prepared_ = std::vector<PreparedCommand>();
   ReleaseRoom(&batch_units_);
 }

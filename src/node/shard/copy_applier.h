@@ -25,6 +25,8 @@ class CopyApplier {
   void ReleaseSpareRoom();
 
  private:
+  bool has_batched() const { return !batch_.empty() || !records_.empty(); }
+  void Run(DbIndex db, RequestBatch* batch);
   void FlushCopies(PartitionId partition, DbIndex db, bool all);
   // The copy is another all at once: clients that have keys of it in a cache are told.
   void InvalidateCopy(PartitionId partition);
@@ -32,8 +34,10 @@ class CopyApplier {
   ShardState* state_;
   Session replay_session_;
   UnitView view_;
+  DbIndex db_;  // of batch_
   RequestBatch batch_;
-  std::vector<SharedBytes> batch_units_;  // which the batch has views into
+  RequestBatch records_;  // effects in kSystemDb, whose order among the others does not matter
+  std::vector<SharedBytes> batch_units_;  // which these have views into
   std::vector<PreparedCommand> prepared_;
 };
 

@@ -43,7 +43,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.committed = group.proposed;  // what an earlier term of ours had left open was given up
   group.units.Clear();
   state_.paused.Resume(partition);
-  transactions_.participant().Lead(partition);
+  transactions_.Lead(partition);
 }
 
 void ShardGroups::Pause(PartitionId partition) {
@@ -56,7 +56,7 @@ void ShardGroups::Pause(PartitionId partition) {
 void ShardGroups::Follow(PartitionId partition) {
   LocalGroup& group = state_.GroupOf(partition);
   if (group.leading) {
-    transactions_.participant().Follow(partition);
+    transactions_.Follow(partition);
     state_.events.Drop(partition);
     Keyspace& served = state_.parts.shard->keyspace();
     const size_t before_bytes = served.usage().data_bytes();
@@ -100,13 +100,15 @@ void ShardGroups::EndListening(PartitionId partition, Loss loss) {
     return state_.parts.shard->keyspace().Ref(key).partition == partition;
   };
   for (Session* session : services.process->blocking->WaitingForAny(is_there)) {
-    if (loss == Loss::kDeposed && !state_.parts.forwards) {
+    if (loss == Loss::kDeposed && !state_.parts.forwards && !session->standalone) {
       services.dispatcher->EndWait(*session, kWaitOver);
       continue;
     }
     // Like a new command it waits until the next leader is known, and gets MOVED or is forwarded.
     const std::unique_ptr<BlockedCommand> blocked = services.process->blocking->Remove(*session);
     session->reply_mode = blocked->reply_mode;
+    if (blocked->stamp.has_value())
+      blocked->args.emplace(blocked->args.begin(), WordOf(*blocked->stamp));
     router_.SessionOf(*session).again = std::move(blocked->args);
     services.outbox->NoteOutput(*session);
   }

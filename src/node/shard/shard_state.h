@@ -33,6 +33,7 @@
 
 namespace torc::cluster {
 
+class Receipts;
 class RemoteListeners;
 class TxnCoordinator;
 
@@ -125,6 +126,7 @@ struct ShardState {
   LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
   PendingEvents events;
   TxnCoordinator* coordinator = nullptr;
+  Receipts* receipts = nullptr;
   RemoteListeners* listeners = nullptr;
   size_t blocked_standalone_count = 0;  // of its own clients
   ClusterMap cluster_map;

@@ -10,7 +10,19 @@
 namespace torc::cluster {
 
 ShardTransactions::ShardTransactions(ShardState* state, std::function<uint64_t()> end_run)
-    : state_(state), link_(state, std::move(end_run)), scratch_(state->parts) {}
+    : state_(state), link_(state, std::move(end_run)), scratch_(state->parts) {
+  state_->receipts = &receipts_;
+}
+
+void ShardTransactions::Lead(PartitionId partition) {
+  participant_.Lead(partition);
+  receipts_.Lead(partition);
+}
+
+void ShardTransactions::Follow(PartitionId partition) {
+  participant_.Follow(partition);
+  receipts_.Follow(partition);
+}
 
 void ShardTransactions::Receive(NodeId from, std::string_view bytes) {
   std::optional<TxnMessage> message = DecodeTxnMessage(bytes);
@@ -33,8 +45,8 @@ bool ShardTransactions::has_work() const {
 }
 
 MonoUs ShardTransactions::due() const {
-  const MonoUs due =
-      std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_, coordinator_.due()});
+  const MonoUs due = std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_,
+                               coordinator_.due(), receipts_.due()});
   const bool is_late = due != MonoUs(INT64_MAX) && MustStandStill();
   return is_late ? std::max(due, link_.now() + kTxnRetryUs) : due;
 }
@@ -73,6 +85,7 @@ void ShardTransactions::WorkOn() {
     look_at_ = MonoUs(INT64_MAX);
     participant_.Look();
   }
+  receipts_.Look(now);
   participant_.GrantWaiting();
   coordinator_.Advance();
   if (!participant_.is_idle()) look_at_ = std::min(look_at_, now + kTxnLookUs);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/txn/participant.h"
+#include "node/txn/receipts.h"
 #include "node/txn/remote_listeners.h"
 #include "node/txn/txn_coordinator.h"
 
@@ -20,7 +21,8 @@ class ShardTransactions {
   ShardTransactions(ShardState* state, std::function<uint64_t()> end_run);
 
   TxnCoordinator& coordinator() { return coordinator_; }
-  Participant& participant() { return participant_; }
+  void Lead(PartitionId partition);
+  void Follow(PartitionId partition);
 
   void Receive(NodeId from, std::string_view bytes);
   // At the beginning and at the end of each turn, between commands.
@@ -37,7 +39,7 @@ class ShardTransactions {
   bool is_quiet() const {
     return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) &&
            !listeners_.has_flushed() && link_.is_idle() && participant_.is_idle() &&
-           coordinator_.is_idle();
+           coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX);
   }
   // A command that takes long is in its middle.
   bool MustStandStill() const;
@@ -50,6 +52,7 @@ class ShardTransactions {
   Scratch scratch_;
   Participant participant_{&link_, &scratch_};
   TxnCoordinator coordinator_{&link_, &scratch_};
+  Receipts receipts_{state_};
   RemoteListeners listeners_{state_};
   std::vector<TxnMessage> for_all_shards_;
   bool has_asked_for_all_ = false;

@@ -1,5 +1,6 @@
 #include "node/txn/txn_store.h"
 
+#include <algorithm>
 #include <array>
 
 #include "base/bytes.h"
@@ -7,18 +8,64 @@
 #include "node/txn/trial.h"
 
 namespace torc::cluster {
+namespace {
 
-std::string TxnStore::KeyOf(PartitionId partition, TxnId id) {
-  std::string& tag = tags_[partition];
+constexpr size_t kTxnNameBytes = 2 * sizeof(uint64_t);
+
+std::string RecordName(TxnId id) {
+  std::string name;
+  ByteWriter writer(&name);
+  writer.U64(id.origin);
+  writer.U64(id.number);
+  return name;
+}
+
+}  // namespace
+
+const std::string& TxnStore::TagOf(PartitionId partition) {
+  tags_.resize(state_->groups.size());
+  std::string& tag = tags_[partition.value()];
   for (uint32_t number = 0; tag.empty(); ++number) {
     const std::string tried = "{" + std::to_string(number) + "}";
     if (state_->parts.shard->keyspace().Ref(tried).partition == partition) tag = tried;
   }
-  std::string key = tag;
-  ByteWriter writer(&key);
-  writer.U64(id.origin);
-  writer.U64(id.number);
-  return key;
+  return tag;
+}
+
+Words TxnStore::NamesOf(PartitionId partition, size_t name_bytes) {
+  const PartitionTable* const table = state_->parts.shard->keyspace().TableOf(kSystemDb, partition);
+  if (table == nullptr) return {};
+  Words names;
+  table->ForEach([&](const Entry* entry) {
+    const std::string_view name = entry->key().substr(entry->key().find('}') + 1);
+    if (name.size() == name_bytes) names.emplace_back(name);
+  });
+  std::ranges::sort(names);
+  return names;
+}
+
+std::string_view TxnStore::Get(PartitionId partition, std::string_view name) {
+  const std::array<std::string_view, 2> get = {"GET", key_.assign(TagOf(partition)).append(name)};
+  const std::string_view bulk = replayer_.Apply(kSystemDb, get);
+  const size_t from = bulk.find('\n') + 1;
+  return bulk.substr(from, bulk.size() - from - 2);
+}
+
+void TxnStore::Put(PartitionId partition, std::string_view name, std::string_view value,
+                   EffectFeed* feed) {
+  const std::array<std::string_view, 3> set = {"SET", key_.assign(TagOf(partition)).append(name),
+                                               value};
+  replayer_.Apply(kSystemDb, set);
+  state_->parts.shard->eviction().EndCommand();
+  feed->BeginUnit();
+  feed->Emit({.db = kSystemDb, .args = set, .events = {}});
+  feed->EndUnit();
+}
+
+void TxnStore::Erase(PartitionId partition, const Words& names) {
+  KeptEffect erasure{.db = kSystemDb, .args = {"DEL"}};
+  for (const std::string& name : names) erasure.args.push_back(TagOf(partition) + name);
+  if (!names.empty()) Apply(partition, erasure);
 }
 
 void TxnStore::Flush(PartitionId partition, const KeptEffect& flush) {
@@ -53,30 +100,20 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
   state_->flushed_alone = partition;
   shard.feed().BeginUnit();
   for (const KeptEffect& effect : effects) Apply(partition, effect);
-  if (record != nullptr) {
-    Apply(partition, {.db = kSystemDb,
-                      .args = {"SET", KeyOf(partition, record->id), EncodeTxnRecord(*record)}});
-  }
-  KeptEffect erasure{.db = kSystemDb, .args = {"DEL"}};
-  for (const TxnId id : erased) erasure.args.push_back(KeyOf(partition, id));
-  if (!erased.empty()) Apply(partition, erasure);
+  if (record != nullptr)
+    Put(partition, RecordName(record->id), EncodeTxnRecord(*record), &shard.feed());
+  Words names;
+  for (const TxnId id : erased) names.push_back(RecordName(id));
+  Erase(partition, names);
   shard.feed().EndUnit();
   state_->flushed_alone.reset();
   shard.eviction().EndCommand();
 }
 
 std::vector<TxnRecord> TxnStore::RecordsOf(PartitionId partition) {
-  Words keys;
-  const PartitionTable* const table = state_->parts.shard->keyspace().TableOf(kSystemDb, partition);
-  if (table != nullptr)
-    table->ForEach([&](const Entry* entry) { keys.emplace_back(entry->key()); });
-  std::ranges::sort(keys);
   std::vector<TxnRecord> records;
-  for (const std::string& key : keys) {
-    const std::array<std::string_view, 2> get = {"GET", key};
-    const std::string_view bulk = replayer_.Apply(kSystemDb, get);
-    const size_t from = bulk.find('\n') + 1;
-    std::optional<TxnRecord> record = DecodeTxnRecord(bulk.substr(from, bulk.size() - from - 2));
+  for (const std::string& name : NamesOf(partition, kTxnNameBytes)) {
+    std::optional<TxnRecord> record = DecodeTxnRecord(Get(partition, name));
     TORC_CHECK(record.has_value(), "a record that is committed can be read");
     records.push_back(std::move(*record));
   }

@@ -1,9 +1,8 @@
 #pragma once
 
 // TxnStore: what a participant writes to its partitions. A transaction's record is a string in
-// kSystemDb, so the log, checkpoints, moves and undo carry it like any key. Each call is one unit.
+// kSystemDb, so the log, checkpoints, moves and undo carry it like any key.
 
-#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -17,19 +16,28 @@ class TxnStore {
   // `state` must outlive it.
   explicit TxnStore(ShardState* state) : state_(state), replayer_(state->parts.shard) {}
 
-  // Applies the effects, and writes the record if there is one; then removes those of `erased`.
+  // One unit: applies the effects, writes the record if there is one, and removes those of `erased`.
   void Write(PartitionId partition, std::span<const KeptEffect> effects, const TxnRecord* record,
              std::span<const TxnId> erased);
   std::vector<TxnRecord> RecordsOf(PartitionId partition);
 
+  // --- Any record, by its name. The kinds of records differ in the length of their names
+  Words NamesOf(PartitionId partition, size_t name_bytes);
+  // Of one that exists. Valid until the next call.
+  std::string_view Get(PartitionId partition, std::string_view name);
+  // `feed`: of the shard that holds this one. These two join the unit that is open.
+  void Put(PartitionId partition, std::string_view name, std::string_view value, EffectFeed* feed);
+  void Erase(PartitionId partition, const Words& names);
+
  private:
-  std::string KeyOf(PartitionId partition, TxnId id);
+  const std::string& TagOf(PartitionId partition);
   void Apply(PartitionId partition, const KeptEffect& effect);
   void Flush(PartitionId partition, const KeptEffect& flush);
 
   ShardState* state_;
   EffectReplayer replayer_;
-  std::map<PartitionId, std::string> tags_;  // a hash tag in each
+  std::vector<std::string> tags_;  // by partition: a hash tag in it, once one was needed
+  std::string key_;
 };
 
 }  // namespace torc::cluster

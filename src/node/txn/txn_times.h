@@ -1,7 +1,7 @@
 #pragma once
 
-// The times of transactions. Only kDecisionKeptUs and kDecisionTrustedUs matter for what is right;
-// the others say how soon things go on after a fault.
+// The times of transactions. Only those for which decisions and receipts are kept matter for what is
+// right; the others say how soon things go on after a fault.
 
 #include <cstdint>
 
@@ -29,6 +29,10 @@ inline constexpr int64_t kTxnPatienceUs = 10'000'000;
 // transaction" means "aborted" only if it arrives well within that time after the first kDecide.
 inline constexpr int64_t kDecisionKeptUs = 30'000'000;
 inline constexpr int64_t kDecisionTrustedUs = 15'000'000;
+
+// A leader keeps the receipts of a silent sender so long, and a write is sent again for half of that.
+inline constexpr int64_t kReceiptKeptUs = 600'000'000;
+inline constexpr int64_t kReceiptLookUs = 1'000'000;
 
 // A blocked command tries again so often without being woken, which renews its interest.
 inline constexpr int64_t kWaitPollUs = 1'000'000;
