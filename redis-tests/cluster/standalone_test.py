@@ -4,16 +4,22 @@
 standalone_test.py --server PATH [unittest's arguments]
 """
 import concurrent.futures
+import http.client
+import json
 import os
 import random
+import shutil
 import signal
+import ssl
 import sys
 import threading
 import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from certificates import Certificates  # noqa: E402
 from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
+from free_ports import free_port  # noqa: E402
 from once_clients import Relay, Tally, cut_links  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
@@ -594,6 +600,54 @@ class ExactlyOnce(StandaloneTest):
             self.assertEqual(len(self.a.call("GETDEL", key)), 300_000)
         self.assertEqual([self.a.call("DBSIZE"), self.a.call("KEYS", "*"), self.a.call("RANDOMKEY")], [0, [], None])
         self.until(lambda: used_bytes() < before + 20_000_000)
+
+
+class OtherPorts(StandaloneTest):
+    def restart(self, node, *options):
+        node.kill(signal.SIGTERM)
+        node.options += [str(option) for option in options]
+        node.start()
+        self.cluster.wait_ok()
+        self.cluster.wait_placed()
+
+    def test_the_tls_twin(self):
+        files, port = Certificates(), free_port()
+        self.addCleanup(shutil.rmtree, files.folder)
+        self.restart(self.cluster.nodes[1], "--tls-port", free_port(), "--standalone-tls-port", port,
+                     "--tls-cert-file", files["server.crt"], "--tls-key-file", files["server.key"],
+                     "--tls-ca-cert-file", files["ca.crt"], "--tls-auth-clients", "no")
+        context = ssl.create_default_context(cafile=files["ca.crt"])
+        context.check_hostname = False
+        link = Client(port, 30)
+        link.reader.close()
+        link.socket = context.wrap_socket(link.socket)
+        link.reader = link.socket.makefile("rb")
+        self.addCleanup(link.close)
+        self.assertIn(b"standalone", link.call("HELLO"))
+        self.assertEqual([link.call("INCR", key) for key in KEYS[:30]], [1] * 30)
+        self.assertEqual(link.call("MGET", *KEYS[:30]), [b"1"] * 30)
+
+    def test_http_serves_all_keys_and_the_nodes_own_figures(self):
+        port = free_port()
+        self.restart(self.cluster.nodes[2], "--http-port", port)
+        web = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
+        self.addCleanup(web.close)
+
+        def ask(method, path, body=None):
+            web.request(method, path, body)
+            reply = web.getresponse()
+            return reply.status, reply.read()
+
+        for key in KEYS[:30]:
+            self.assertEqual(ask("PUT", f"/v1/keys/{key}?write-copies=all", key)[0], 204)
+            self.assertEqual(ask("GET", f"/v1/keys/{key}"), (200, key.encode()))
+        self.assertEqual(self.a.call("DBSIZE"), 30)
+        self.a.call("MSET", "a", 1, "b", 2)
+        self.assertIn(b"redis_cluster_enabled 1", ask("GET", "/metrics")[1])
+        self.assertIn("cluster_stats_transactions", json.loads(ask("GET", "/v1/status")[1])["cluster"]["info"])
+        batch = json.loads(ask("GET", "/v1/keys?" + "&".join(f"key={key}" for key in KEYS[:31]))[1])
+        self.assertEqual([one["status"] for one in batch], [200] * 30 + [404])
+        self.until(lambda: {ask("GET", f"/v1/keys/{key}?read-copies=1")[0] for key in KEYS[:30]} == {200})
 
 
 class Sentinels(StandaloneTest):

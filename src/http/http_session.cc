@@ -52,6 +52,7 @@ void HttpSession::Answer(HttpRequest request) {
   }
   const auto& methods = route->methods;
   if (std::find(methods.begin(), methods.end(), request_.method) != methods.end()) {
+    if (!route->path.starts_with("/v1/keys")) LookAt(ShardClient::Sees::kNode);
     return (this->*route->handler)();
   }
   std::string allowed;
@@ -65,9 +66,19 @@ void HttpSession::Answer(HttpRequest request) {
 // --- The client of the shards
 
 void HttpSession::OpenClient() {
-  client_ = ShardClient::Open(parts_->loop, parts_->connect);
+  client_ = ShardClient::Open(parts_->loop, parts_->connect, sees_);
   client_authorization_.reset();
   client_quorum_ = {};
+}
+
+void HttpSession::LookAt(ShardClient::Sees sees) {
+  if (!parts_->has_standalone_port || std::exchange(sees_, sees) == sees) return;
+  client_.reset();
+}
+
+// Only the node's own port reads copies.
+void HttpSession::LookAtKeys(const KeyQuorum& quorum) {
+  LookAt(quorum.read_copies.has_value() ? ShardClient::Sees::kNode : ShardClient::Sees::kCluster);
 }
 
 bool HttpSession::IsLoggedIn() const {
@@ -126,6 +137,7 @@ void HttpSession::AnswerKey() {
   if (RefusesName()) return;
   KeyCommand command = CommandForKey(request_);
   if (command.words.empty()) return done_(command.refusal);
+  LookAtKeys(command.quorum);
   key_command_ = std::move(command.words);
   const bool is_read = key_command_[0] == std::string_view("GET");
   if (is_read && command.quorum == KeyQuorum{} && IsLoggedIn()) {
@@ -158,6 +170,7 @@ void HttpSession::AnswerBatch() {
     batch->Add(reply);
     if (batch->complete()) done_(batch->Finish());
   };
+  LookAtKeys(batch->quorum());
   Prepare(batch->quorum(), [this, batch, take] {
     for (const std::string& key : batch->keys())
       client_->Queue(ShardClient::Command{"GET", key}, take);

@@ -31,6 +31,7 @@ class HttpSession final : private SharedReads::Reader {
     EventLoop* loop = nullptr;
     SharedReads* shared_reads = nullptr;
     ShardClient::Connect connect;
+    bool has_standalone_port = false;
     Clock* clock;
     const std::atomic<bool>* serving;  // the data set is there, and the end has not begun
     // Nothing is being loaded; at most a second old. It is for probes, which have no password to ask
@@ -72,6 +73,9 @@ class HttpSession final : private SharedReads::Reader {
   bool RefusesName() const;
   void RunKeyCommand();
   void OpenClient();
+  // Drops client_ if it sees something else.
+  void LookAt(ShardClient::Sees sees);
+  void LookAtKeys(const KeyQuorum& quorum);
   // Asks without saying who asks.
   void Probe(std::vector<ShardClient::Command> commands, const ShardClient::OnReplies& then);
 
@@ -96,6 +100,7 @@ class HttpSession final : private SharedReads::Reader {
   HttpRequest request_;               // that is being answered
   ShardClient::Command key_command_;  // of request_, if that is for one key
   std::unique_ptr<ShardClient> client_;
+  ShardClient::Sees sees_ = ShardClient::Sees::kNode;  // of client_
   // The header that client_ has logged in with, which may be none at all; nothing: it has not.
   std::optional<std::string> client_authorization_;
   KeyQuorum client_quorum_;

@@ -29,11 +29,13 @@ class ShardClient final : private StreamHandler {
   using OnReplies = std::function<void(std::vector<Reply>)>;
   // Nothing if the server has closed the connection.
   using OnReply = std::function<void(std::optional<Reply>)>;
+  // The whole cluster, as a client of standalone-port does, only where the node has that port.
+  enum class Sees : bool { kNode, kCluster };
   // Takes over a connected socket to be served as a new client's. Any thread.
-  using Connect = std::function<void(int descriptor)>;
+  using Connect = std::function<void(int descriptor, Sees sees)>;
 
   // Null if the process has no descriptors left. `loop` must outlive the client.
-  static std::unique_ptr<ShardClient> Open(EventLoop* loop, const Connect& connect);
+  static std::unique_ptr<ShardClient> Open(EventLoop* loop, const Connect& connect, Sees sees);
 
   // Runs the commands one behind the other, each only when the one before it is answered: what they
   // take together holds up nobody. `then` runs within RunOnce and may destroy the client. One call

@@ -86,7 +86,7 @@ class Server final : public ServerControl {
   void Accept(Stream stream, Listeners::Kind kind);
   void AcceptHttp(Stream stream);
   // Those that ask the shards for HTTP clients are clients like any others.
-  void AcceptFromHttp(int descriptor);
+  void AcceptFromHttp(int descriptor, ShardClient::Sees sees);
   void NoteReadiness();
   // While no password is set, clients from other machines are refused.
   bool IsProtectedFrom(const Stream& stream) const;

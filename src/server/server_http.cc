@@ -18,11 +18,12 @@ void Server::AcceptHttp(Stream stream) {
     return;
   }
   if (http_ == nullptr) {
-    const auto connect = [this](int descriptor) {
-      loop_->Post([this, descriptor] { AcceptFromHttp(descriptor); });
+    const auto connect = [this](int descriptor, ShardClient::Sees sees) {
+      loop_->Post([this, descriptor, sees] { AcceptFromHttp(descriptor, sees); });
     };
     auto port = HttpPort::Start(
         {.connect = connect,
+         .has_standalone_port = cluster_options_.has_standalone_port(),
          .clock = &clock_,
          .serving = &serving_,
          .has_all_keys = &has_all_keys_,
@@ -45,11 +46,15 @@ void Server::NoteReadiness() {
   has_all_keys_ = !shard_->gate().loading;
 }
 
-void Server::AcceptFromHttp(int descriptor) {
+void Server::AcceptFromHttp(int descriptor, ShardClient::Sees sees) {
   Stream stream = Stream::Adopt(loop_.get(), descriptor);
   if (!stream.open() || loop_->stop_requested()) return;
   NoteReadiness();
-  Accept(std::move(stream), Listeners::Kind::kPlain);
+  // During an upgrade the node serves its own keys, as it did before.
+  const bool is_standalone = sees == ShardClient::Sees::kCluster && cluster_ != nullptr &&
+                             cluster_options_.has_standalone_port() &&
+                             !cluster_->groups(0).cluster_map().lacks_transactions;
+  Accept(std::move(stream), is_standalone ? Listeners::Kind::kStandalone : Listeners::Kind::kPlain);
 }
 
 }  // namespace torc

@@ -76,6 +76,7 @@ struct ClusterOptions {
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
   // The same as they were given, which may be relative to port and tls-port.
+  bool has_standalone_port() const { return standalone_port != 0 || standalone_tls_port != 0; }
   GivenPort given_standalone_port{};
   GivenPort given_standalone_tls_port{};
   DurabilitySetting durability = DurabilitySetting::kOs;
