@@ -650,6 +650,47 @@ class OtherPorts(StandaloneTest):
         self.until(lambda: {ask("GET", f"/v1/keys/{key}?read-copies=1")[0] for key in KEYS[:30]} == {200})
 
 
+class AcrossSlots(StandaloneTest):
+    """cluster-cross-slot, for clients of port."""
+
+    lines = ("cluster-partitions 64", "cluster-cross-slot yes")
+
+    def setUp(self):
+        super().setUp()
+        self.ports = [Client(node.port, 30) for node in self.cluster.nodes]
+        for link in self.ports:
+            self.addCleanup(link.close)
+
+    def test_keys_of_several_slots_are_served_and_those_of_one_redirected(self):
+        for link in self.ports:
+            self.assertEqual(link.call("MSET", *[word for key in KEYS for word in (key, key)]), "OK")
+            self.assertEqual(link.call("MGET", *KEYS), [key.encode() for key in KEYS])
+            self.assertEqual(link.call("EVAL", "return redis.call('DEL', unpack(KEYS))", len(KEYS), *KEYS), len(KEYS))
+        for link in self.ports:
+            link.send(("MGET", "{a}1", "{a}2"), ("MULTI",), ("INCR", "a"), ("EXEC",))
+        replies = [[str(link.read_item()).split()[0] for _ in range(4)] for link in self.ports]
+        self.assertCountEqual(replies, [["[None,", "OK", "QUEUED", "[1]"]] + [["MOVED", "OK", "QUEUED", "MOVED"]] * 2)
+
+    def test_multi_watch_and_blocking(self):
+        for link in self.ports:
+            link.call("WATCH", *KEYS[:9])
+            self.a.call("SET", KEYS[3], 0)
+            self.assertIsNone(self.transact(link, ("INCR", "a")))
+            link.call("WATCH", KEYS[0])
+            self.assertEqual(self.transact(link, ("SET", "a", 1), ("SET", "b", 2)), ["OK", "OK"])
+            link.send(("BLPOP", *KEYS[10:20], 0))
+            self.await_blocked(1)
+            self.a.call("RPUSH", KEYS[15], "job")
+            self.assertEqual(link.read(), [KEYS[15].encode(), b"job"])
+
+    def test_a_pipeline_keeps_its_order(self):
+        node, link = self.cluster.nodes[2], self.ports[2]
+        link.send(*[("GET", key) for key in KEYS])
+        own = [key for key in KEYS if link.read_item() is None]
+        link.send(*[("SET", key, node.port) for key in own], ("MGET", *own))
+        self.assertEqual([link.read() for _ in range(len(own) + 1)][-1], [b"%d" % node.port] * len(own))
+
+
 class Sentinels(StandaloneTest):
     lines = (*StandaloneTest.lines, "sentinel-master-names cache jobs")
 

@@ -9,13 +9,6 @@
 #include "server/server.h"
 
 namespace torc {
-namespace {
-
-bool HasStandalonePort(const cluster::ClusterOptions& options) {
-  return options.standalone_port != 0 || options.standalone_tls_port != 0;
-}
-
-}  // namespace
 
 // The write-ahead log takes the place of log and snapshots. What these have left in the folder is
 // somebody's data: it is not passed over, as if there were none.
@@ -48,14 +41,14 @@ Status Server::PrepareCluster() {
   cluster_options_.standalone_port = static_cast<uint16_t>(standalone_port);
   cluster_options_.standalone_tls_port = static_cast<uint16_t>(standalone_tls_port);
   if (!cluster_options_.enabled) {
-    if (HasStandalonePort(cluster_options_)) {
+    if (cluster_options_.has_standalone_port()) {
       return Status::InvalidArgument(
           "standalone-port is for a node of a cluster: a single server is standalone on its port");
     }
     if (!cluster_options_.recovers_unsafely) return Status::Ok();
     return Status::InvalidArgument("--unsafe-recover is for a node of a cluster");
   }
-  if ((cluster_options_.forwards || HasStandalonePort(cluster_options_)) &&
+  if ((cluster_options_.forwards || cluster_options_.has_standalone_port()) &&
       cluster_options_.secret.empty() &&
       !cluster::CheckExposure(options_.bind, cluster::BusProtection::kNone).ok()) {
     return Status::InvalidArgument(
@@ -91,7 +84,9 @@ Status Server::CheckCluster() {
 }
 
 std::optional<NodeAccess> Server::AccessToNodes(bool encrypts) {
-  if (!cluster_options_.forwards && !HasStandalonePort(cluster_options_)) return std::nullopt;
+  const bool is_needed = cluster_options_.forwards || cluster_options_.crosses_slots ||
+                         cluster_options_.has_standalone_port();
+  if (!is_needed) return std::nullopt;
   return NodeAccess{.proof = &cluster_->link_proof(),
                     .tls = [this] { return PeerTls(); },
                     .for_all_clients = cluster_options_.forwards,
@@ -113,6 +108,7 @@ Status Server::StartCluster() {
     shard.groups.config = &config_;
     shard.groups.live = &cluster_options_.live;
     shard.groups.forwards = cluster_options_.forwards;
+    shard.groups.crosses_slots = cluster_options_.crosses_slots;
     shard.groups.standalone_port = cluster_options_.standalone_port;
     shard.groups.write_copies = &cluster_options_.write_copies;
     shard.groups.counts_slots = &cluster_options_.counts_slots;

@@ -286,6 +286,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
       },
       CheckSlotStats);
   config.YesNo(immutable("cluster-forward"), &options->forwards);
+  config.YesNo(immutable("cluster-cross-slot"), &options->crosses_slots);
   config.Words(immutable("cluster-available-prefix"), &options->available_prefixes);
   config.Integer({.name = "cluster-partitions", .min = 1, .max = kSlotCount, .immutable = true},
                  &options->partitions);

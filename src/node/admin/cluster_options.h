@@ -86,7 +86,8 @@ struct ClusterOptions {
   // cluster-slot-stats-enabled: no, yes, or, as later releases have it, which figures.
   std::vector<std::string> slot_stats{"no"};
   bool counts_slots = false;
-  bool forwards = false;  // cluster-forward
+  bool forwards = false;       // cluster-forward
+  bool crosses_slots = false;  // cluster-cross-slot
   std::vector<std::string> available_prefixes{};
   bool recovers_unsafely = false;  // this start only: see forced_recovery.h
 };

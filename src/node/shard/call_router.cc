@@ -190,6 +190,9 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   if (session.standalone) [[unlikely]] {
     state_->slot = kNoSlot;
     if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+  } else if (state_->parts.crosses_slots) [[unlikely]] {
+    state_->slot = kNoSlot;
+    if (const auto route = coordinator_->RouteAcrossSlots(session, command, argv)) return *route;
   }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;

@@ -47,6 +47,7 @@ struct ShardGroupsParts {
   const WriteCopies* write_copies = &kUsualWriteCopies;  // as configured
   const bool* counts_slots = nullptr;                    // likewise; null: never
   bool forwards = false;                                 // cluster-forward
+  bool crosses_slots = false;                            // cluster-cross-slot
   uint16_t standalone_port = 0;
   Clock* clock = nullptr;
   Mailbox<ToShard>* in = nullptr;

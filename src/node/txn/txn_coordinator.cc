@@ -55,6 +55,36 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
   return row.refusal.empty() ? kCoordinatedRoute : Route::Refused(row.refusal);
 }
 
+// Only what Redis Cluster refuses takes another way. So does WATCH, for an EXEC that may follow.
+std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, const Command& command,
+                                                      Argv argv) const {
+  const ClusterMap& cluster_map = state_->cluster_map;
+  const bool has_watches = client.cluster != nullptr && client.cluster->watches != nullptr;
+  if (client.visiting || client.forward_round != 0 || !client.watches.empty()) return std::nullopt;
+  if (!has_watches && (client.tracking != nullptr || cluster_map.lacks_transactions)) {
+    return std::nullopt;
+  }
+  int slot = kNoSlot;
+  if (client.transaction == nullptr) {
+    const bool fits = command.has_one_key || SlotOfCall(command, argv, {}, &slot);
+    return fits && command.full_name != "watch" ? std::nullopt : RouteOf(client, command, argv);
+  }
+  // Where its commands run is decided by EXEC.
+  if (!command.Has(kRunsQueue) || client.transaction->aborted) return Route();
+  bool fits = !has_watches;
+  std::string_view refusal;
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < client.transaction->size(); ++i) {
+    const Command& queued = client.transaction->command(i);
+    const Argv args = client.transaction->Args(i, &views);
+    fits &= SlotOfCall(queued, args, {}, &slot);
+    if (refusal.empty()) refusal = table_.Of(queued, args).refusal;
+  }
+  if (fits) return std::nullopt;
+  if (cluster_map.primaries.empty()) refusal = errors::kClusterDown;
+  return refusal.empty() ? kCoordinatedRoute : Route::Refused(refusal);
+}
+
 // A forwarded command leaves no trace on its client's node.
 bool TxnCoordinator::IsObservedHere(const Session& client) const {
   return client.tracking != nullptr || state_->parts.shard->services().process->monitors->any();
@@ -103,7 +133,7 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";
     } else if (queue.command(i).full_name == "select") {
       const int64_t index = ParseInt64(argv[1]).value_or(-1);
-      const bool exists = index >= 0 && index < DatabasesOfNode(state_->parts.options->command);
+      const bool exists = index >= 0 && index < DatabasesOf(client, state_->parts.options->command);
       if (exists) db = DbIndex(static_cast<uint32_t>(index));
     }
   }
@@ -141,7 +171,7 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
   commands_[number] = {
       std::make_unique<CoordinatedCommand>(&parts_, number, &client, std::move(request)), {}};
   ready_.insert(number);
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the map owns it
 
 void TxnCoordinator::Forget(Session& client) {
   const auto found = commands_.find(std::exchange(client.cluster->coordinated, 0));

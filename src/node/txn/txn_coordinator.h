@@ -23,6 +23,9 @@ class TxnCoordinator {
 
   // The route of a call of a standalone client; nothing if it is that of any client's.
   std::optional<Route> RouteOf(const Session& client, const Command& command, Argv argv) const;
+  // The same for a cluster client, with cluster-cross-slot.
+  std::optional<Route> RouteAcrossSlots(const Session& client, const Command& command,
+                                        Argv argv) const;
   // For a route of kCoordinated. The client's further commands wait until it has the reply.
   void Begin(Session& client, const Command& command, Argv argv);
   void Forget(Session& client);
