@@ -30,13 +30,15 @@ def wait_settled(cluster, timeout_s=120):
         time.sleep(0.05)  # one step of a bounded poll
 
 
-def change_all(cluster, binary, seconds):
+def change_all(cluster, binary, seconds, flags=()):
     """Node after node goes on with another binary, on its own disk."""
     for node in cluster.nodes:
         wait_settled(cluster)
         node.kill(signal.SIGTERM)
-        node.binary = binary
+        node.binary, usual = binary, node.options
+        node.options = [*usual, *flags]
         node.start()
+        node.options = usual
         wait_settled(cluster)
         print(f"{node.port} runs {binary}", flush=True)
         time.sleep(seconds)  # both releases under load
@@ -60,8 +62,10 @@ def main():
         cluster.wait_ok()
         load.start(1)
         try:
-            for binary in (server, former, server):
-                change_all(cluster, binary, options.seconds)
+            change_all(cluster, server, options.seconds)
+            change_all(cluster, former, options.seconds)
+            # An operator may bring a new directive along.
+            change_all(cluster, server, options.seconds, ("--cluster-on-quorum-loss", "best-copy"))
         finally:
             load.end()
         load.check_end()

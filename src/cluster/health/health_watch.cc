@@ -304,7 +304,9 @@ std::optional<MonoUs> HealthWatch::LastTouch(const NodeReport& own, MonoUs now) 
 
 void HealthWatch::KeepInTouch(const NodeReport& own, MonoUs now) {
   const bool heals = condition_.on_quorum_loss != OnQuorumLoss::kWait;
-  const std::optional<MonoUs> last = LastTouch(own, now);
+  // During an upgrade there may be nobody to answer, and nothing is healed.
+  const bool is_trusted = condition_.has_former_peer && IsServed(kTopologyGroup);
+  const std::optional<MonoUs> last = is_trusted ? now : LastTouch(own, now);
   if (!touched_at_.has_value() || !heals) touched_at_ = now;
   touched_at_ = std::max(touched_at_, last);
   const bool is_in_touch = last.has_value() && now < *touched_at_ + kUnheardUs;

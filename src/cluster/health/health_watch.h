@@ -26,6 +26,7 @@ struct NodeCondition {
   bool has_applied = true;  // its stores have what its replicas had missed
   bool is_diskless = false;
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
+  bool has_former_peer = false;  // it is connected to a member whose release sends no reports
 };
 
 class HealthWatch {

@@ -28,11 +28,17 @@ Ailment Consensus::OwnAilment(MonoUs now) const {
 }
 
 NodeCondition Consensus::PresentCondition(MonoUs now) const {
+  const auto is_of_former_release = [this](const auto& member) {
+    return context_.bus->Connected(member.first) &&
+           !context_.bus->PeerClusterId(member.first).has_value();
+  };
   return {.ailment = OwnAilment(now),
           .may_serve = clocks_.is_set(),
           .has_applied = !started_at_.has_value(),
           .is_diskless = IsDiskless(*context_.options),
-          .on_quorum_loss = context_.settings.cluster.on_quorum_loss};
+          .on_quorum_loss = context_.settings.cluster.on_quorum_loss,
+          .has_former_peer =
+              std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release)};
 }
 
 void Consensus::LookAtHealth(GossipNow now) {
