@@ -264,7 +264,8 @@ void SimNode::CheckLease(const Replica& replica) {
     // A group is recovered beside a leader that can commit nothing, and so answers nobody.
     const Replica& rival = *other->Find(world_->PlaceOf(replica.group()));
     const Replica& older = rival.term() < replica.term() ? rival : replica;
-    if (GenerationOf(rival.term()) != GenerationOf(replica.term()) && !older.Established()) continue;
+    if (GenerationOf(rival.term()) != GenerationOf(replica.term()) && !older.Established())
+      continue;
     world_->Violate("leases overlap: group " + std::to_string(replica.group().value()) + " nodes " +
                     std::to_string(index_) + " until " + std::to_string(LeaseEnd(replica.group())) +
                     " us and " + std::to_string(other->index_) + " until " +
