@@ -29,6 +29,8 @@ class ClusterView {
   // The topology has another one.
   void ReadPlacement();
 
+  uint64_t LowestGenerationOf(GroupId group) const { return groups_->LowestGenerationOf(group); }
+
   // See Node.
   std::optional<NodeId> PrimaryOf(PartitionId partition) const;
   std::optional<NodeAddress> AddressOf(NodeId node) const;

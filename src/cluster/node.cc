@@ -388,7 +388,7 @@ void Node::Look() {
   bootstrap_.LookForPlace();
   proposer_.AskToJoinOrLeave();
   proposer_.RepeatRequests();
-  governor_.Govern(bootstrap_.state().founded, &proposer_.received());
+  governor_.Govern(bootstrap_.state().founded, ordered_, &proposer_.received());
   Announce(leader_.Lead(leaving_, turn_.mono()));
   memberships_.Ask();
 }

@@ -21,8 +21,7 @@ void Node::LookAtHealth() {
   if (was_suspended) health_.Wake();
   const bool has_no_topology = health_.UnservedUs(kTopologyGroup, turn_.mono()) > 0;
   const HealthWatch::Known known{follower_.IsBehind(),
-                                 has_no_topology ? NewestTopology().epoch() : epoch(),
-                                 healing_.KnownGenerations(gossip_.board(), ordered_)};
+                                 has_no_topology ? NewestTopology().epoch() : epoch()};
   for (const auto& [to, message] : health_.Look(known, turn_.mono())) {
     std::string payload;
     EncodeReport(message, &payload);
@@ -42,10 +41,17 @@ void Node::LookAtHealth() {
     ordered_ = healing_.Plan(turn_.mono());
     if (!ordered_.empty() && !health_.ConfirmReports(turn_.mono())) ordered_.clear();
     ordered_until_ = turn_.mono() + kOrderUs;
-    if (!ordered_.empty()) turn_.output().complaints.push_back(HealingText(ordered_));
+    if (!ordered_.empty()) {
+      turn_.output().complaints.push_back(HealingText(ordered_));
+      turn_.Hurry();
+    }
   }
   std::map<NodeId, std::vector<RecoveryOrder>> orders;
-  for (const RecoveryPlan::Step& step : ordered_) orders[step.node].push_back(step.order);
+  for (const RecoveryPlan::Step& step : ordered_) {
+    const bool is_recorded =
+        groups_.LowestGenerationOf(step.order.from.group) >= step.order.generation;
+    if (is_recorded || !step.waits_for_topology) orders[step.node].push_back(step.order);
+  }
   for (const auto& [to, of_node] : orders) {
     if (to == id()) Obey(of_node);
     std::string payload;

@@ -49,7 +49,9 @@ void Node::OnTopology(const TopologyState& before) {
   if (placement() == nullptr || topology().placement() != before.placement()) view_.ReadPlacement();
   Feed(GossipAnnounceEpoch{epoch()});
   turn_.output().routes_changed = true;
-  if (topology().generation() != before.generation()) health_at_ = turn_.mono();
+  groups_.SetLowestGenerations(topology().PartitionGenerations(), turn_.mono());
+  if (topology().generation() != before.generation() || !ordered_.empty())
+    health_at_ = turn_.mono();
   ReviewGroups();
 }
 

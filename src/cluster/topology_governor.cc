@@ -16,12 +16,15 @@ constexpr int64_t kVoterStepUs = 50'000;
 }  // namespace
 
 void TopologyGovernor::Govern(const std::optional<BootstrapRecord>& record,
+                              const std::vector<RecoveryPlan::Step>& ordered,
                               std::vector<TopologyCommand>* proposals) {
   Replica* const replica = groups_->Find(kTopologyGroup);
   if (replica == nullptr || !replica->Established() || !copy_->IsSettled(*replica)) return;
   if (copy_->state().generation() < view_->topology().generation())
     return;  // it is about to be retired
-  for (const TopologyCommand& command : Decide(*replica, record, proposals)) {
+  std::vector<TopologyCommand> commands = Decide(*replica, record, proposals);
+  if (auto raise = RaiseGenerations(ordered)) commands.push_back(std::move(*raise));
+  for (const TopologyCommand& command : commands) {
     if (replica->CanPropose() != Result::kOk) break;
     copy_->Propose(command, replica, turn_->mono(), groups_->output());
   }
@@ -30,6 +33,28 @@ void TopologyGovernor::Govern(const std::optional<BootstrapRecord>& record,
   if (!copy_->state().founded()) return;
   const auto wanted = WantedTopologyVoters(view_->topology(), replica->membership());
   if (leader_->Approach(replica, wanted, turn_->mono())) turn_->LookAgain(kVoterStepUs);
+}
+
+std::optional<TopologyCommand> TopologyGovernor::RaiseGenerations(
+    const std::vector<RecoveryPlan::Step>& ordered) const {
+  const TopologyState& topology = copy_->state();
+  std::vector<uint64_t> generations = topology.PartitionGenerations();
+  bool is_raised = false;
+  const auto raise = [&](GroupId group, uint64_t generation) {
+    if (generation == 0) return;
+    generations.resize(topology.partition_count());
+    is_raised |= generation > generations[group.value()];
+    generations[group.value()] = std::max(generations[group.value()], generation);
+  };
+  for (uint32_t i = 0; i < topology.partition_count(); ++i) {
+    const auto announced = gossip_->board().Of(PartitionOfGroup(GroupId(i)));
+    if (announced.has_value()) raise(GroupId(i), GenerationOf(announced->term));
+  }
+  for (const RecoveryPlan::Step& step : ordered) {
+    if (step.waits_for_topology) raise(step.order.from.group, step.order.generation);
+  }
+  if (!is_raised) return std::nullopt;
+  return TopologyState::SetPartitionGenerations(generations);
 }
 
 std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
@@ -61,10 +86,6 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
   std::vector<TopologyCommand> commands =
       keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
   std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));
-  const uint64_t generation = GenerationOf(gossip_->board().highest_term());
-  if (generation > view_->topology().partition_generation()) {
-    commands.push_back(TopologyState::SetPartitionGeneration(generation));
-  }
   // Of two proposals for the next version of a text only one is granted.
   std::set<std::string> named;
   for (TopologyCommand& proposal : *proposals) {

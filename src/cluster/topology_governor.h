@@ -8,6 +8,7 @@
 
 #include "cluster/cluster_view.h"
 #include "cluster/health/health_watch.h"
+#include "cluster/health/recovery_plan.h"
 #include "cluster/node_turn.h"
 #include "cluster/placement/group_leader.h"
 #include "cluster/topology/topology_copy.h"
@@ -31,13 +32,17 @@ class TopologyGovernor {
 
   // Acts only while this node leads the topology group and all of its log is committed; then
   // `proposals` is emptied. `record`: of the bootstrap, which becomes the log's first command.
+  // `ordered`: the recoveries that this node has decided on.
   void Govern(const std::optional<BootstrapRecord>& record,
+              const std::vector<RecoveryPlan::Step>& ordered,
               std::vector<TopologyCommand>* proposals);
 
  private:
   std::vector<TopologyCommand> Decide(const Replica& replica,
                                       const std::optional<BootstrapRecord>& record,
                                       std::vector<TopologyCommand>* proposals);
+  std::optional<TopologyCommand> RaiseGenerations(
+      const std::vector<RecoveryPlan::Step>& ordered) const;
 
   TopologyKeeper keeper_;
   const ClusterView* view_;

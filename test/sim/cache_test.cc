@@ -72,6 +72,16 @@ TEST_CASE("after a cold start a partition is healed in a generation that it has 
                      {SimTime(20'050'000), 18'000'000, Fault::Kind::kIsolate, 4, 0}})) > 0);
 }
 
+TEST_CASE("after a cold start a copy that was left behind is not served") {
+  // Node 4 has the old copies. Two of the other nodes are missing, with whatever new copies they have.
+  for (const uint32_t missing : {0b0011U, 0b1100U}) {
+    CHECK(Play(Struck(OnQuorumLoss::kEmpty,
+                      {{SimTime(3'000'000), 20'050'000, Fault::Kind::kIsolate, 4, 0},
+                       {SimTime(23'000'000), 100'000, Fault::Kind::kKillAll, 0, 0},
+                       {SimTime(23'050'000), 10'000'000, Fault::Kind::kSplit, missing, 0}})) > 0);
+  }
+}
+
 TEST_CASE("seeds in which healing once overlapped a leader, or left a group stuck") {
   for (const uint64_t seed : {64U, 221U, 1297U, 1531U, 1532U, 2449U, 2591U, 3981U}) {
     Play(PlanCacheCluster(seed));

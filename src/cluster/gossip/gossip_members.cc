@@ -1,6 +1,5 @@
 #include "cluster/gossip/gossip_members.h"
 
-#include <algorithm>
 #include <tuple>
 
 #include "base/bytes.h"
@@ -97,7 +96,6 @@ bool AnnouncementBoard::Post(const Announcement& announcement) {
   if (known.primary != NodeId()) digest ^= DigestOf(known);
   digest ^= DigestOf(announcement);
   known = announcement;
-  highest_term_ = std::max(highest_term_, announcement.term);
   return true;
 }
 

@@ -71,7 +71,6 @@ class AnnouncementBoard {
   // Nothing when nobody has announced the partition yet.
   std::optional<Announcement> Of(PartitionId partition) const;
   const EpochUpdate& epoch() const { return epoch_; }
-  Term highest_term() const { return highest_term_; }
 
   static size_t BucketOf(PartitionId partition) { return partition.value() % kDigestBuckets; }
   // The epoch is in every bucket.
@@ -81,7 +80,6 @@ class AnnouncementBoard {
  private:
   std::vector<Announcement> posted_;  // by partition; primary 0: none
   EpochUpdate epoch_;
-  Term highest_term_;
   Digests digests_{};
 };
 

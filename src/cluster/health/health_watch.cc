@@ -127,8 +127,8 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   }
   NodeReport report{.ailment = condition_.ailment,
                     .is_diskless = condition_.is_diskless,
-                    .on_quorum_loss = condition_.on_quorum_loss,
-                    .generations = known.generations};
+                    .on_quorum_loss = condition_.on_quorum_loss};
+  if (condition_.on_quorum_loss != OnQuorumLoss::kWait) report.epoch = view_->topology().epoch();
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);
     const bool serves = condition_.may_serve || group == kTopologyGroup;
@@ -223,11 +223,9 @@ UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) con
     unserved.last_index = LogIndex(known.newest.value());
     return unserved;
   }
-  // Unannounced since a cold start, it may be in any generation that there has been.
-  const auto announced = gossip_->board().Of(PartitionOfGroup(group));
-  unserved.generation = std::max(unserved.generation,
-                                 announced.has_value() ? GenerationOf(announced->term)
-                                                       : view_->topology().partition_generation());
+  if (const auto announced = gossip_->board().Of(PartitionOfGroup(group))) {
+    unserved.generation = std::max(unserved.generation, GenerationOf(announced->term));
+  }
   if (replica == nullptr || !HasCopy(*replica) || replica->log().last_index() == LogIndex(0)) {
     return unserved;
   }

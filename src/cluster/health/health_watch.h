@@ -41,11 +41,10 @@ class HealthWatch {
   const NodeCondition& condition() const { return condition_; }
   ReportExchange& reports() { return reports_; }
 
-  // What the node knows of the topology and of recoveries, for its report.
+  // What the node knows of the topology, for its report.
   struct Known {
     bool is_behind = false;  // another node has a newer one
     Epoch newest;            // here, agreed on or not
-    std::vector<GroupGeneration> generations{};
   };
   // Every kLookUs: judges anew. Returns the reports to be sent.
   std::vector<std::pair<NodeId, ReportMessage>> Look(const Known& known, MonoUs now);

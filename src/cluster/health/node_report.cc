@@ -74,15 +74,6 @@ UnservedGroup ReadUnserved(ByteReader* reader) {
   return unserved;
 }
 
-void WriteGeneration(const GroupGeneration& known, ByteWriter* writer) {
-  WriteReportedGroup(known.group, writer);
-  writer->Varint(known.generation);
-}
-
-GroupGeneration ReadGeneration(ByteReader* reader) {
-  return {ReadReportedGroup(reader), ReadUpTo(reader, kGenerationMax)};
-}
-
 NodeReport ReadNodeReport(ByteReader* reader) {
   NodeReport report;
   report.ailment =
@@ -99,9 +90,7 @@ NodeReport ReadNodeReport(ByteReader* reader) {
   report.needed = ReadList(reader, TopologyState::kNodesMax, ReadReportedNode);
   report.unserved = ReadList(reader, kReportedGroupsMax, ReadUnserved);
   if (!std::ranges::is_sorted(report.unserved, {}, &UnservedGroup::group)) reader->Invalidate();
-  if (reader->remaining() > 0) {
-    report.generations = ReadList(reader, kReportedGroupsMax, ReadGeneration);
-  }
+  if (reader->remaining() > 0) report.epoch = Epoch(reader->Varint());
   return report;
 }
 
@@ -132,7 +121,7 @@ void EncodeReport(const ReportMessage& message, std::string* out) {
   WriteList(report.voters, &writer, WriteReportedNode);
   WriteList(report.needed, &writer, WriteReportedNode);
   WriteList(report.unserved, &writer, WriteUnserved);
-  if (!report.generations.empty()) WriteList(report.generations, &writer, WriteGeneration);
+  if (report.epoch > Epoch(0)) writer.Varint(report.epoch.value());
 }
 
 std::optional<ReportMessage> DecodeReport(std::string_view bytes) {

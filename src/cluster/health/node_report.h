@@ -34,13 +34,6 @@ struct UnservedGroup {
   bool operator==(const UnservedGroup&) const = default;
 };
 
-// A partition that has been recovered, or is about to be.
-struct GroupGeneration {
-  GroupId group;
-  uint64_t generation = 0;
-  bool operator==(const GroupGeneration&) const = default;
-};
-
 // All lists ascend.
 struct NodeReport {
   Ailment ailment = Ailment::kNone;
@@ -54,7 +47,7 @@ struct NodeReport {
   std::vector<NodeId> voters{};  // of any of these
   std::vector<NodeId> needed{};  // a group at risk would be down without one of them
   std::vector<UnservedGroup> unserved{};
-  std::vector<GroupGeneration> generations{};  // only of a node that is set to heal
+  Epoch epoch{};  // of its topology; only of a node that is set to heal
   bool operator==(const NodeReport&) const = default;
 };
 

@@ -27,16 +27,10 @@ bool IsPlacedToLead(GroupId group, NodeId node, const ClusterView& view) {
 
 }  // namespace
 
-// One that was born to begin a generation has no term of it yet.
-bool IsSuperseded(const Replica& replica, uint64_t generation) {
-  return GenerationOf(replica.term()) < generation &&
-         replica.self().birth < FirstVersionOf(FirstTermOf(generation));
-}
-
 std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& view,
                                             const HealthWatch& health, FailingNodes failing) {
   std::optional<RecoveryPlan::Step> best;
-  uint64_t highest = 0;
+  uint64_t highest = view.LowestGenerationOf(group);
   const auto rank = [&](NodeId node, const UnservedGroup& found) {
     return std::tuple(found.copy != UnservedGroup::Copy::kNone, found.last_term, found.last_index,
                       health.Of(node) < NodeHealth::kFailing, view.topology().Find(node) != nullptr,

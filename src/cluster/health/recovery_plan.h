@@ -18,6 +18,7 @@ struct RecoveryPlan {
   struct Step {
     NodeId node;  // that has the best copy; if there is none, where the group begins empty
     RecoveryOrder order;
+    bool waits_for_topology = false;  // it is ordered once the topology has its generation
   };
   std::vector<Step> steps;     // for the groups that all live nodes find unserved, ascending
   std::vector<NodeId> lost;    // members that are gone: confirming declares them dead
@@ -34,8 +35,5 @@ enum class FailingNodes : uint8_t { kChosen, kPassedOver };
 // Nothing unless all live nodes find the group unserved.
 std::optional<RecoveryPlan::Step> PlanGroup(GroupId group, const ClusterView& view,
                                             const HealthWatch& health, FailingNodes failing);
-
-// Whether the replica's group, which is in that generation, has gone on without it.
-bool IsSuperseded(const Replica& replica, uint64_t generation);
 
 }  // namespace torc::cluster

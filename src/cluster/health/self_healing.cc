@@ -1,10 +1,8 @@
 #include "cluster/health/self_healing.h"
 
 #include <algorithm>
-#include <map>
 
 #include "base/text.h"
-#include "cluster/raft/generation.h"
 #include "cluster/topology/topology_voters.h"
 #include "cluster/wire/address_text.h"
 
@@ -47,42 +45,15 @@ void SelfHealing::Look(bool was_suspended, MonoUs now) {
   fenced_from_ = heals ? now + (FenceAfterUs() - cut_off_us) : MonoUs(INT64_MAX);
   if (has_restarted || was_suspended || cut_off_us >= FenceAfterUs()) out_of_touch_at_ = now;
   if (!out_of_touch_at_.has_value()) return;
-  if (since.has_value() || HasSupersededCopy()) out_of_touch_at_ = now;
-  if (now >= *out_of_touch_at_ + kInTouchUs) out_of_touch_at_.reset();
+  if (since.has_value()) out_of_touch_at_ = now;
+  if (now >= *out_of_touch_at_ + kInTouchUs && !LacksTopology()) out_of_touch_at_.reset();
 }
 
-std::vector<GroupGeneration> SelfHealing::KnownGenerations(
-    const AnnouncementBoard& board, const std::vector<RecoveryPlan::Step>& steps) const {
-  if (health_->condition().on_quorum_loss == OnQuorumLoss::kWait) return {};
-  std::map<GroupId, uint64_t> ordered;
-  for (const RecoveryPlan::Step& step : steps) {
-    ordered[step.order.from.group] = step.order.generation;
-  }
-  std::vector<GroupGeneration> generations;
-  for (uint32_t i = 0; i < view_->topology().partition_count(); ++i) {
-    const GroupId group(i);
-    const auto announced = board.Of(PartitionOfGroup(group));
-    uint64_t generation = announced.has_value() ? GenerationOf(announced->term) : 0;
-    if (const Replica* const replica = groups_->Find(group)) {
-      generation = std::max(generation, GenerationOf(replica->term()));
-    }
-    if (const auto order = ordered.find(group); order != ordered.end()) {
-      generation = std::max(generation, order->second);
-    }
-    if (generation > 0) generations.push_back({group, generation});
-  }
-  return generations;
-}
-
-// Gossip will bring the announcement that retires it, but perhaps later than the reports came.
-bool SelfHealing::HasSupersededCopy() const {
-  const auto is_superseded = [this](const GroupGeneration& known) {
-    const Replica* const replica = groups_->Find(known.group);
-    return replica != nullptr && IsSuperseded(*replica, known.generation);
-  };
+// Gossip will bring it, but perhaps later than the reports came.
+bool SelfHealing::LacksTopology() const {
   return std::ranges::any_of(health_->live(), [&](NodeId id) {
     const NodeReport* const report = health_->ReportOf(id);
-    return report != nullptr && std::ranges::any_of(report->generations, is_superseded);
+    return report != nullptr && report->epoch > view_->topology().epoch();
   });
 }
 
@@ -127,7 +98,10 @@ std::vector<RecoveryPlan::Step> SelfHealing::Plan(MonoUs now) const {
   // When all members have restarted without disks there is nothing to wait for, or to lose.
   const bool is_allowed = census.on_quorum_loss != OnQuorumLoss::kWait || census.live == 0;
   if (!census.is_complete || !is_allowed) return {};
-  return governs ? PlanPartitions(census, now) : PlanTopology(census, now);
+  if (!governs) return PlanTopology(census, now);
+  std::vector<RecoveryPlan::Step> steps = PlanPartitions(census, now);
+  for (RecoveryPlan::Step& step : steps) step.waits_for_topology = true;
+  return steps;
 }
 
 std::vector<RecoveryPlan::Step> SelfHealing::PlanTopology(const Census& census, MonoUs now) const {

@@ -5,9 +5,10 @@
 //
 //   Healing   Only the topology's leader orders it, so only the side with the topology's majority heals,
 //             and only if no live member is set to wait, and all have just repeated their reports.
+//             The topology records a partition's new generation before the order goes out.
 //   Fencing   A node that has lost touch with that majority leads no partition. It stops after half of
 //             cluster-replace-after, before the other side may go on without it. It leads again when
-//             it is in touch, and has no copy of a generation that others have left behind.
+//             it is in touch and has the newest topology, but never a copy of an earlier generation.
 //
 // Nodes without disks cannot come back, and a successor at a node's address proves that it has ended.
 // When that explains every missing node, nothing is waited for, and the topology itself may be recovered:
@@ -37,9 +38,6 @@ class SelfHealing {
   // From then on the node is fenced, unless a Look comes first and finds it in touch.
   MonoUs fenced_from() const { return fenced_from_; }
 
-  // For this node's report. `steps`: what it has ordered.
-  std::vector<GroupGeneration> KnownGenerations(const AnnouncementBoard& board,
-                                                const std::vector<RecoveryPlan::Step>& steps) const;
   // What this node is to order now; as a rule nothing.
   std::vector<RecoveryPlan::Step> Plan(MonoUs now) const;
 
@@ -54,7 +52,7 @@ class SelfHealing {
   };
 
   int64_t FenceAfterUs() const;
-  bool HasSupersededCopy() const;
+  bool LacksTopology() const;
   bool HasSuccessor(const TopologyNode& node) const;
   Census TakeCensus() const;
   bool IsDue(GroupId group, const Census& census, MonoUs now) const;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/key_slot.h"
+#include "cluster/raft/generation.h"
 
 namespace torc::cluster {
 
@@ -33,6 +34,12 @@ std::vector<MessageBatch> Bundle(std::vector<RaftMessage>* messages) {
   }
   messages->clear();
   return batches;
+}
+
+// One that was born to begin a generation has no term of it yet.
+bool IsSuperseded(const Replica& replica, uint64_t generation) {
+  return GenerationOf(replica.term()) < generation &&
+         replica.self().birth < FirstVersionOf(FirstTermOf(generation));
 }
 
 GroupTable::GroupTable(NodeId node, Incarnation incarnation, const ReplicaOptions& options,
@@ -131,10 +138,11 @@ void GroupTable::Tick(MonoUs now) {
   if (heartbeat_due) heartbeat_at_ = now + options_.heartbeat_us;
   due_at_ = heartbeat_at_;
   const auto tick = [&](Replica* replica) {
-    if (replica == nullptr) return;
     due_at_ = std::min(due_at_, replica->Tick(now, heartbeat_due, &output_));
   };
-  if (!is_fenced_) std::ranges::for_each(by_number_, tick);
+  for (Replica* replica : by_number_) {
+    if (replica != nullptr && !IsFenced(*replica)) tick(replica);
+  }
   const auto others = replicas_.lower_bound(GroupId(kSlotCount));
   std::for_each(others, replicas_.end(), [&](const auto& other) { tick(other.second.get()); });
   due_at_ = std::max(due_at_, now + kTickUs);
@@ -152,11 +160,21 @@ void GroupTable::PeerLost(NodeId node, MonoUs now) {
   }
 }
 
+bool GroupTable::IsFenced(const Replica& replica) const {
+  return is_fenced_ || (!lowest_generations_.empty() &&
+                        IsSuperseded(replica, LowestGenerationOf(replica.group())));
+}
+
+void GroupTable::SetLowestGenerations(std::vector<uint64_t> generations, MonoUs now) {
+  lowest_generations_ = std::move(generations);
+  SetFenced(is_fenced_, now);
+}
+
 void GroupTable::SetFenced(bool is_fenced, MonoUs now) {
   is_fenced_ = is_fenced;
-  if (!is_fenced) return;
+  if (!is_fenced && lowest_generations_.empty()) return;
   for (Replica* replica : by_number_) {
-    if (replica == nullptr || replica->role() != Role::kPrimary) continue;
+    if (replica == nullptr || replica->role() != Role::kPrimary || !IsFenced(*replica)) continue;
     replica->BecomeFollower(std::nullopt, now, &output_);
     Flush(replica, now);
   }

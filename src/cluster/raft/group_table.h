@@ -30,6 +30,9 @@ inline constexpr size_t kBatchMessagesMax = 16'384;
 inline constexpr size_t kBatchBytesMax = 1 << 20;
 std::vector<MessageBatch> Bundle(std::vector<RaftMessage>* messages);
 
+// Whether the replica's group, which is in that generation, has gone on without it.
+bool IsSuperseded(const Replica& replica, uint64_t generation);
+
 class GroupTable {
  public:
   static constexpr int64_t kTickUs = 10'000;
@@ -55,6 +58,11 @@ class GroupTable {
   // While it is fenced, replicas of partitions neither lead nor stand for election. They still vote.
   void SetFenced(bool is_fenced, MonoUs now);
   bool is_fenced() const { return is_fenced_; }
+  // By partition. A replica of a lower generation is fenced by itself, for good.
+  void SetLowestGenerations(std::vector<uint64_t> generations, MonoUs now);
+  uint64_t LowestGenerationOf(GroupId group) const {
+    return group.value() < lowest_generations_.size() ? lowest_generations_[group.value()] : 0;
+  }
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
 
@@ -93,12 +101,14 @@ class GroupTable {
  private:
   Replica* FindOrBear(const RaftMessage& message, MonoUs now);
   Replica* Put(GroupId group, Recovered recovered, MonoUs now);
+  bool IsFenced(const Replica& replica) const;
 
   NodeId node_;
   Incarnation incarnation_;
   ReplicaOptions options_;
   Rng rng_;
   bool is_fenced_ = false;
+  std::vector<uint64_t> lowest_generations_;
   MonoUs due_at_{INT64_MIN};
   MonoUs heartbeat_at_{INT64_MIN};
   std::map<GroupId, std::unique_ptr<Replica>> replicas_;

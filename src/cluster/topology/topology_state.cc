@@ -1,13 +1,16 @@
 #include "cluster/topology/topology_state.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "base/text.h"
+#include "cluster/raft/generation.h"
 
 namespace torc::cluster {
 namespace {
 
 constexpr const char* kGenerationPolicy = "generation";
-constexpr const char* kPartitionGenerationPolicy = "partition-generation";
+constexpr const char* kPartitionGenerationsPolicy = "partition-generations";
 
 void WriteNode(const TopologyNode& node, ByteWriter* writer) {
   writer->U64(node.id.value());
@@ -172,15 +175,23 @@ uint64_t TopologyState::generation() const {
   return found == policies_.end() ? 0 : ParseUint64(found->second).value_or(0);
 }
 
-uint64_t TopologyState::partition_generation() const {
-  const auto found = policies_.find(kPartitionGenerationPolicy);
-  return found == policies_.end() ? 0 : ParseUint64(found->second).value_or(0);
+std::vector<uint64_t> TopologyState::PartitionGenerations() const {
+  const auto found = policies_.find(kPartitionGenerationsPolicy);
+  std::vector<uint64_t> generations;
+  if (found == policies_.end()) return generations;
+  ByteReader reader(found->second);
+  while (reader.ok() && reader.remaining() > 0 && generations.size() < partition_count_) {
+    generations.push_back(std::min(reader.Varint(), kGenerationMax));
+  }
+  return generations;
 }
 
-TopologyCommand TopologyState::SetPartitionGeneration(uint64_t highest) {
-  return {.kind = TopologyCommand::Kind::kSetPolicy,
-          .name = kPartitionGenerationPolicy,
-          .bytes = std::to_string(highest)};
+TopologyCommand TopologyState::SetPartitionGenerations(const std::vector<uint64_t>& generations) {
+  TopologyCommand command{.kind = TopologyCommand::Kind::kSetPolicy,
+                          .name = kPartitionGenerationsPolicy};
+  ByteWriter writer(&command.bytes);
+  for (const uint64_t generation : generations) writer.Varint(generation);
+  return command;
 }
 
 void TopologyState::BeginGeneration(uint64_t next) {

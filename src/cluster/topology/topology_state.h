@@ -95,9 +95,10 @@ class TopologyState {
   uint64_t generation() const;
   // The group goes on from this state, whose epoch leaps beyond any that the lost voters had reached.
   void BeginGeneration(uint64_t next);
-  // The highest of any partition. Announcements do not outlive a restart of all nodes; this does.
-  uint64_t partition_generation() const;
-  static TopologyCommand SetPartitionGeneration(uint64_t highest);
+  // By partition, the generation below which no replica may lead; partitions past the end have 0.
+  // Announcements do not outlive a restart of all nodes; this does.
+  std::vector<uint64_t> PartitionGenerations() const;
+  static TopologyCommand SetPartitionGenerations(const std::vector<uint64_t>& generations);
 
   std::string Encode() const;
   static std::optional<TopologyState> Decode(std::string_view bytes);

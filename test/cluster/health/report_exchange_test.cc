@@ -104,11 +104,11 @@ TEST_CASE("a report that was on its way is no answer to a renewed one") {
   CHECK(first.HasAnswered(NodeId(2), number));
 }
 
-TEST_CASE("generations follow a report that is otherwise as it was") {
+TEST_CASE("the epoch follows a report that is otherwise as it was") {
   NodeReport report = SomeReport();
   std::string plain;
   EncodeReport({.own = {5, 6}, .report = report}, &plain);
-  report.generations = {{GroupId(3), 2}, {GroupId(9), 65535}};
+  report.epoch = Epoch(70'000);
   std::string bytes;
   EncodeReport({.own = {5, 6}, .report = report}, &bytes);
   CHECK(bytes.starts_with(plain));
