@@ -23,6 +23,8 @@ from cluster_under_test import Cluster, ClusterClient  # noqa: E402
 from link import Link  # noqa: E402
 from redis_cluster import RedisCluster  # noqa: E402
 from replicas import NodesTest, await_that, run_tests  # noqa: E402
+from standalone_cluster import StandaloneCluster  # noqa: E402
+from transfers import Transfers  # noqa: E402
 
 BACKUP = os.path.join(HERE, "..", "..", "utils", "backup")
 MANUAL = os.path.join(HERE, "..", "..", "conf", "manual", "BACKUP.md")
@@ -299,6 +301,18 @@ class ClusterBackupTest(Backups):
         kept = sorted(int(key[4:]) for key in target.ask("KEYS", "*"))
         self.assertTrue(0 < len(kept) <= written)
         self.assertEqual(kept, list(range(len(kept))))
+
+    def test_no_transaction_is_in_it_in_part(self):
+        cluster, target = StandaloneCluster(replicas.SERVER), self.node()
+        self.addCleanup(cluster.stop)
+        cluster.start_placed()
+        with Transfers(cluster) as transfers:
+            for _ in range(4):
+                transfers.await_more()
+                self.run_tool("save", place(cluster.nodes[0]), self.file)
+                self.run_tool("restore", self.file, place(target), "--replace")
+                self.assertEqual(sum(int(value or 0) for value in target.ask("MGET", *transfers.accounts)), 0)
+        self.assertGreater(target.ask("DBSIZE"), 0)
 
     def test_keys_that_move_meanwhile_are_noticed(self):
         cluster = RedisCluster(replicas.PEER)

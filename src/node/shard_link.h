@@ -56,7 +56,7 @@ struct ToShard {
     kResume,      // the hand-over was given up
     kFollow,      //
     kUndoAfter,   // number; units that are not committed, beyond it
-    kCommitted,   // number
+    kCommitted,   // number; index: of that unit in the log
     kKeptByAll,   // number: units up to it have come to all copies
     kReadsDone,   // number: reads up to it may be answered
     kSave,        // number: names the request; the partition's state is wanted, as it is now
@@ -82,6 +82,7 @@ struct ToShard {
   PartitionId partition{};
   Term term{};
   UnitNumber number = 0;
+  LogIndex index{};
   SharedBytes unit{};
   std::vector<std::string> payloads{};
   std::unique_ptr<ClusterMap> cluster_map{};

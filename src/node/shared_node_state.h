@@ -77,6 +77,7 @@ class SharedNodeState {
   std::atomic<uint64_t> transaction_conflicts = 0;
   std::atomic<uint64_t> transaction_retries = 0;
   std::atomic<uint64_t> lock_wait_us = 0;
+  std::atomic<uint64_t> intents = 0;
   std::atomic<uint64_t> text_bytes = 0;  // of all texts that the nodes share
 
   std::atomic<uint64_t> elections_won = 0;

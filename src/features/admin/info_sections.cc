@@ -300,6 +300,7 @@ void RegisterAdminInfo(InfoSections& info, const Services* services) {
   add("slotstats", Shown::kOnlyByName, WriteSlotStats);
   add("cluster", Shown::kByDefault, [](InfoWriter& out, const Services& of) {
     out.Field("cluster_enabled", of.cluster == nullptr ? 0 : 1);
+    if (of.cluster != nullptr) out.Field("transactions_prepared", of.cluster->figures().intents);
   });
   add("keyspace", Shown::kByDefault, KeyspaceSection);
   RegisterHotkeysInfo(info, services);

@@ -66,10 +66,12 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
 
 void ProposalTracker::Committed(LogIndex index, std::vector<ToShard>* out) {
   UnitNumber number = 0;
+  LogIndex last;
   for (; !units_.empty() && units_.front().index <= index; units_.pop_front()) {
     number = units_.front().number;
+    last = units_.front().index;
   }
-  if (number > 0) Send({.kind = ToShard::Kind::kCommitted, .number = number}, out);
+  if (number > 0) Send({.kind = ToShard::Kind::kCommitted, .number = number, .index = last}, out);
 }
 
 void ProposalTracker::Lead(Term term, std::vector<ToShard>* out) {

@@ -405,6 +405,7 @@ ClusterFigures CallRouter::figures() const {
           .transaction_conflicts = shared_state.transaction_conflicts,
           .transaction_retries = shared_state.transaction_retries,
           .lock_wait_us = shared_state.lock_wait_us,
+          .intents = shared_state.intents,
           .elections_won = shared_state.elections_won,
           .writes_given_up = shared_state.writes_given_up,
           .link_overflows = shared_state.link_overflows,

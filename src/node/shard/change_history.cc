@@ -8,6 +8,8 @@
 #include "base/key_slot.h"
 #include "base/parse_hex.h"
 #include "base/text.h"
+#include "node/txn/call_keys.h"
+#include "node/txn/txn_store.h"
 
 namespace torc::cluster {
 namespace {
@@ -18,27 +20,6 @@ constexpr size_t kKeptUnitBytes = 64;
 constexpr size_t kUnitsAtOnce = 1000;
 // A call ends when it has looked at so much, whether the client wanted it or not.
 constexpr size_t kReadBytesMax = size_t{8} << 20;
-
-// False if the visitor has enough.
-bool VisitUnit(std::string_view unit, const SlotRun& slots, const ChangeVisitor& visit) {
-  UnitView view;
-  if (!view.Decode(unit)) return true;
-  bool wants_more = true;
-  for (const UnitEffect& effect : view.effects) {
-    if (effect.db == kSystemDb) continue;
-    const auto args = view.Args(effect);
-    if (!IsOfWholePartition(args[0])) {
-      wants_more = visit(effect.db, args);
-      continue;
-    }
-    const std::string first = std::to_string(slots.first);
-    const std::string last = std::to_string(slots.end - 1);
-    std::vector<std::string_view> words(args.begin(), args.end());
-    words.insert(words.end(), {"SLOTS", first, last});
-    wants_more = visit(effect.db, words);
-  }
-  return wants_more;
-}
 
 }  // namespace
 
@@ -160,31 +141,118 @@ bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mar
   return true;
 }
 
+// One call's way through units that were collected.
+class ChangeHistory::Reading {
+ public:
+  Reading(Place* place, const ChangeVisitor* visit) : place_(place), visit_(visit) {}
+
+  bool wants_more() const { return wants_more_ && read_bytes_ < kReadBytesMax; }
+  void Take(PartitionId id, std::vector<Unit> units) {
+    Queue queue{.id = id, .units = std::move(units)};
+    Advance(&queue);
+    if (queue.next < queue.units.size()) waiting_.push_back(std::move(queue));
+  }
+  // Goes on with those that waited for other partitions, as long as any can.
+  void Finish() {
+    for (bool has_moved = true; has_moved;) {
+      has_moved = false;
+      for (Queue& queue : waiting_) has_moved |= Advance(&queue);
+    }
+  }
+
+ private:
+  struct Queue {
+    PartitionId id;
+    std::vector<Unit> units;
+    size_t next = 0;
+    std::optional<TxnRecord> record{};  // of the next unit, while it waits
+  };
+
+  // A partition that the client does not follow holds nothing up.
+  bool IsFollowed(const TxnPart& part) const {
+    return part.partition.value() < place_->marks.size() &&
+           place_->marks[part.partition.value()].has_value();
+  }
+  bool MustWait(const std::optional<TxnRecord>& record) const {
+    return record.has_value() && std::ranges::any_of(record->parts, [this](const TxnPart& part) {
+             if (!IsFollowed(part)) return false;
+             const Mark& mark = *place_->marks[part.partition.value()];
+             return std::pair(mark.term, mark.index) < std::pair(part.term, part.index);
+           });
+  }
+
+  bool Advance(Queue* queue) {
+    const size_t first = queue->next;
+    while (queue->next < queue->units.size() && wants_more() && !MustWait(queue->record)) {
+      const Unit& unit = queue->units[queue->next];
+      if (!view_.Decode(unit.bytes)) view_.effects.clear();
+      for (const UnitEffect& effect : view_.effects) {
+        if (effect.db != kSystemDb || queue->record.has_value()) continue;
+        queue->record = RecordWrittenBy(view_.Args(effect));
+      }
+      if (MustWait(queue->record)) break;
+      TellUnit(queue->id, std::exchange(queue->record, {}).value_or(TxnRecord()));
+      read_bytes_ += unit.bytes.size();
+      place_->marks[queue->id.value()] = unit.mark;
+      ++queue->next;
+    }
+    return queue->next > first;
+  }
+
+  void TellUnit(PartitionId id, const TxnRecord& record) {
+    const bool was_told =
+        record.primary.has_value() && !record.parts.empty() && IsFollowed(record.parts[0]);
+    for (const UnitEffect& effect : view_.effects) {
+      if (effect.db != kSystemDb && !was_told) Tell(id, effect.db, view_.Args(effect));
+    }
+    for (const TxnPart& part : record.parts) {
+      if (!IsFollowed(part)) continue;
+      for (const KeptEffect& effect : part.effects) Tell(part.partition, effect.db, ViewsOf(effect.args));
+    }
+  }
+
+  void Tell(PartitionId id, DbIndex db, Argv args) {
+    if (args.empty()) return;
+    if (!IsOfWholePartition(args[0])) {
+      wants_more_ = (*visit_)(db, args);
+      return;
+    }
+    const SlotRun slots = SlotsOf(id, static_cast<int>(place_->marks.size()));
+    const std::string first = std::to_string(slots.first);
+    const std::string last = std::to_string(slots.end - 1);
+    std::vector<std::string_view> words(args.begin(), args.end());
+    words.insert(words.end(), {"SLOTS", first, last});
+    wants_more_ = (*visit_)(db, words);
+  }
+
+  Place* place_;
+  const ChangeVisitor* visit_;
+  std::vector<Queue> waiting_;
+  UnitView view_;
+  size_t read_bytes_ = 0;
+  bool wants_more_ = true;
+};
+
 ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit) const {
   std::unique_lock lock(mutex_);
   if (!is_on()) return ChangesRead::kNotKept;
   if (cluster_id_ == 0) return ChangesRead::kNoCluster;
   std::optional<Place> place = Decode(*text);
   if (!place) return ChangesRead::kNoPlace;
-  std::vector<Unit> units;
-  size_t read_bytes = 0;
-  bool wants_more = true;
-  for (size_t i = 0; i < partition_count_ && wants_more && is_on(); ++i) {
+  Reading reading(&*place, &visit);
+  for (size_t i = 0; i < partition_count_ && reading.wants_more() && is_on(); ++i) {
     const PartitionId id(static_cast<uint16_t>(place->first));
-    std::optional<Mark>& mark = place->marks[id.value()];
     place->first = (place->first + 1) % partition_count_;
-    if (!Collect(partitions_[id.value()], &mark, &units)) return ChangesRead::kGap;
+    std::vector<Unit> units;
+    if (!Collect(partitions_[id.value()], &place->marks[id.value()], &units)) return ChangesRead::kGap;
     if (units.empty()) continue;
     lock.unlock();
-    const SlotRun slots = SlotsOf(id, static_cast<int>(partition_count_));
-    for (auto unit = units.begin(); unit != units.end() && wants_more; ++unit) {
-      read_bytes += unit->bytes.size();
-      wants_more = VisitUnit(unit->bytes, slots, visit) && read_bytes < kReadBytesMax;
-      mark = unit->mark;
-    }
-    units.clear();
+    reading.Take(id, std::move(units));
     lock.lock();
   }
+  lock.unlock();
+  reading.Finish();
+  lock.lock();
   *text = Encode(*place);
   return ChangesRead::kOk;
 }

@@ -4,8 +4,14 @@
 // the same index in the log at every copy, so a client's place, an index for each partition, is good
 // at any node that has kept enough: behind a failover, a move or a restart.
 //
+// A transaction over several partitions is told whole with its primary's unit, which then has the
+// secondaries' effects too. That unit waits until the place has passed their intents, and their own
+// units, which tell nothing, until it has passed the decision: so each slot's changes stay in order.
+// These waits follow real time, and cannot go round in a circle.
+//
 // The consensus thread adds, and any shard reads. The oldest units of all partitions go first.
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -28,7 +34,6 @@ class ChangeHistory {
   // --- The consensus thread's
   // With no bytes nothing is kept, and nothing below takes time.
   void Configure(uint64_t cluster_id, size_t bytes_max);
-  bool is_on() const { return bytes_max_ > 0; }
   // Takes what the replica has committed since the last call; null: this node has no copy.
   void Follow(PartitionId partition, const Replica* replica);
   // Whether this node has a whole copy, and so will get what follows.
@@ -37,6 +42,7 @@ class ChangeHistory {
   void Recover(PartitionId partition, LogIndex index, const LogEntry& entry);
 
   // --- Any thread
+  bool is_on() const { return bytes_max_ > 0; }
   // As ClusterInterface::ReadChanges.
   ChangesRead Read(std::string* place, const ChangeVisitor& visit) const;
   size_t size_bytes() const;
@@ -68,6 +74,8 @@ class ChangeHistory {
     std::vector<std::optional<Mark>> marks{};
   };
 
+  class Reading;
+
   void Add(PartitionId id, LogIndex index, const LogEntry& entry);
   void Restart(Partition* partition, Mark from);
   void Trim();
@@ -81,7 +89,7 @@ class ChangeHistory {
   mutable std::mutex mutex_;
   // By the lock; the consensus thread, which alone changes them, reads them without.
   uint64_t cluster_id_ = 0;
-  size_t bytes_max_ = 0;
+  std::atomic<size_t> bytes_max_ = 0;
   size_t size_bytes_ = 0;
   std::vector<Partition> partitions_;  // none while nothing is kept
   std::deque<PartitionId> order_;      // of all units

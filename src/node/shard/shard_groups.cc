@@ -211,6 +211,7 @@ void ShardGroups::Handle(ToShard& message) {
       if (IsPlanted(DriverBug::kUndoSkipped)) return group.tail.Commit(UINT64_MAX, &copies);
       return group.tail.UndoAfter(message.number, &copies);
     case ToShard::Kind::kCommitted:
+      group.committed_index = message.index;
       return Commit(partition, message.number);
     case ToShard::Kind::kKeptByAll:
       return group.tail.ReleaseAll(message.number, [this](GroupWait wait) { state_.Met(wait); });

@@ -39,6 +39,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.leading = true;
   ++role_changes_;
   group.term = term;
+  group.committed_index = LogIndex(0);
   group.first_slot = SlotsOf(partition, static_cast<int>(state_.groups.size())).first;
   group.committed = group.proposed;  // what an earlier term of ours had left open was given up
   group.units.Clear();

@@ -73,6 +73,7 @@ struct LocalGroup {
   Term term;
   UnitNumber proposed = 0;  // the last unit
   UnitNumber committed = 0;
+  LogIndex committed_index;  // of that unit, if it is of this term; else 0
   GroupTail tail;
   UnitAssembly units;
 };

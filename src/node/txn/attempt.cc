@@ -166,6 +166,10 @@ void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
   }
   if (message->verdict == Verdict::kConflict) return Fail(State::kConflict);
   bytes_ += BytesOfWords(message->answers);
+  for (TxnPart& part : message->parts) {
+    for (const KeptEffect& effect : part.effects) bytes_ += BytesOfWords(effect.args);
+    prepared_.push_back(std::move(part));
+  }
   if (message->verdict == Verdict::kTooLarge || bytes_ > kTxnBytesMax)
     return Fail(State::kTooLarge);
   if (message->verdict != Verdict::kOk || message->answers.size() != party->answers.size()) {
@@ -225,7 +229,8 @@ void Attempt::Decide() {
                     .id = parts_.id,
                     .partition = *primary_,
                     .copies = parts_.copies,
-                    .voided = parties_.at(*primary_).next.voided};
+                    .voided = parties_.at(*primary_).next.voided,
+                    .parts = prepared_};
   for (const auto& [partition, party] : parties_) {
     if (party.has_effects && partition != *primary_) decide.secondaries.push_back(partition);
   }

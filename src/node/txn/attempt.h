@@ -122,6 +122,7 @@ class Attempt {
   size_t batch_count_ = 1;
   std::optional<PartitionId> conflict_;
   std::optional<PartitionId> primary_;
+  std::vector<TxnPart> prepared_;
   MonoUs decided_at_;
 };
 

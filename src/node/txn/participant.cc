@@ -92,6 +92,11 @@ void Participant::GrantWaiting() {
   while (!changed_.empty()) Grant(changed_.extract(changed_.begin()).value());
 }
 
+bool Participant::IsPaused(bool writes) const {
+  const PauseState& pause = state().parts.shard->pause();
+  return pause.ActiveAt(state().parts.shard->now()) && (writes || pause.mode == PauseMode::kAll);
+}
+
 // Like a client's command it waits for room in the write window, and for the end of CLIENT PAUSE.
 bool Participant::MustHoldBack(const TxnMessage& request) {
   size_t growth_bytes = 0;
@@ -100,11 +105,9 @@ bool Participant::MustHoldBack(const TxnMessage& request) {
     for (const std::string& arg : step.args) growth_bytes += arg.size();
   }
   if (growth_bytes > 0 && !state().window.Admits(growth_bytes)) return true;
-  const PauseState& pause = state().parts.shard->pause();
-  if (!pause.ActiveAt(state().parts.shard->now())) return false;
   const auto writes = [](const auto& key) { return key.second == LockMode::kExclusive; };
-  return pause.mode == PauseMode::kAll || request.locks.whole == LockMode::kExclusive ||
-         std::ranges::any_of(request.locks.keys, writes);
+  return IsPaused(request.locks.whole == LockMode::kExclusive ||
+                  std::ranges::any_of(request.locks.keys, writes));
 }
 
 // First come, first served among those whose locks conflict.
@@ -199,16 +202,18 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   }
   if (answer_bytes > kTxnBytesMax) answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
   answer.has_effects = !hold.effects.empty();
-  if (request.releases) {
-    state().locks.Release(request.partition, request.id);
-    holds_.erase(name);
-  }
+  if (request.releases) EraseHold(name);
   AnswerWhenSafe(request, std::move(answer));
 }
 
-void Participant::Unlock(const Name& name) {
-  holds_.erase(name);
+void Participant::EraseHold(const Name& name) {
+  const auto hold = holds_.extract(name);
+  if (!hold.empty() && hold.mapped().primary.has_value()) --state().parts.shared_state->intents;
   state().locks.Release(name.first, name.second);
+}
+
+void Participant::Unlock(const Name& name) {
+  EraseHold(name);
   const auto queue = queues_.find(name.first);
   if (queue == queues_.end()) return;
   queue->second.remove_if(
@@ -221,8 +226,7 @@ void Participant::Follow(PartitionId partition) {
   while (true) {
     const auto hold = holds_.lower_bound({partition, {}});
     if (hold == holds_.end() || !is_there(*hold)) break;
-    state().locks.Release(partition, hold->first.second);
-    holds_.erase(hold);
+    EraseHold(Name(hold->first));
   }
   std::erase_if(decisions_, is_there);
   interests_.DropAll(partition);

@@ -58,6 +58,7 @@ class Participant {
     std::set<PartitionId> unapplied;
     MonoUs due;         // of the next kCommit
     MonoUs kept_until;  // for the coordinator
+    std::set<PartitionId> carried{};  // secondaries whose effects its record has
   };
 
   ShardState& state() const { return link_->state(); }
@@ -70,12 +71,14 @@ class Participant {
   void Enqueue(TxnMessage message);
   void Keep(const TxnMessage& message);
   void Grant(PartitionId partition);
+  bool IsPaused(bool writes) const;
   bool MustHoldBack(const TxnMessage& request);
   bool IsFull();
   void ExpireKeysOf(const TxnMessage& request);
   void Run(const TxnMessage& request, const LockSet& locks);
   // Gives up the transaction's locks and requests in the partition.
   void Unlock(const Name& name);
+  void EraseHold(const Name& name);
   static void Void(const TxnMessage& request, Hold* hold);
 
   // --- participant_commit.cc
@@ -86,6 +89,8 @@ class Participant {
   void Abort(const TxnMessage& message);
   void AnswerAsk(const TxnMessage& message);
   void NoteForDecision(const TxnMessage& message);
+  void AddDecision(PartitionId partition, const TxnRecord& record);
+  static TxnMessage CommitFor(PartitionId secondary, const Name& name, const Decision& decision);
   void SendCommits(const Name& name, Decision* decision);
   // Serves clients that are blocked on keys which a commit has changed.
   void ServeBlocked();

@@ -2,7 +2,7 @@
 // with its own effects and the decision is the commit.
 
 #include <algorithm>
-#include <array>
+#include <utility>
 
 #include "node/driver_bug.h"
 #include "node/txn/participant.h"
@@ -24,13 +24,12 @@ void Participant::Lead(PartitionId partition) {
   for (TxnRecord& record : store_.RecordsOf(partition)) {
     const Name name{partition, record.id};
     if (!record.primary.has_value()) {
-      if (IsPlanted(DriverBug::kDecisionNotRestored)) continue;
-      decisions_[name] = {
-          {record.secondaries.begin(), record.secondaries.end()}, now, now + kDecisionKeptUs};
+      if (!IsPlanted(DriverBug::kDecisionNotRestored)) AddDecision(partition, record);
       continue;
     }
     if (IsPlanted(DriverBug::kIntentNotRestored)) continue;
     Hold& hold = holds_[name] = {.now = {}, .due = now, .primary = record.primary};
+    ++state().parts.shared_state->intents;
     LockSet locks;
     for (KeptEffect& effect : record.effects) {
       if (IsOfWholePartition(effect.args[0])) locks.AddWhole(LockMode::kExclusive);
@@ -53,17 +52,33 @@ void Participant::Prepare(const TxnMessage& request) {
   }
   Hold& hold = found->second;
   Void(request, &hold);
+  TxnMessage answer = AnswerTo(request, TxnMessage::Verdict::kOk);
   if (hold.effects.empty()) {
     Unlock(name);
+  } else if (IsPaused(true)) {
+    // It begins again, and waits for its locks. So a backup finds a moment without intents.
+    return Answer(request, TxnMessage::Verdict::kConflict);
   } else {
     TxnRecord intent{.id = request.id, .primary = request.other, .effects = TakeEffects(&hold)};
     store_.Write(request.partition, {}, &intent, {});
+    if (state().parts.shared_state->changes.is_on()) {
+      TxnPart& part = answer.parts.emplace_back(TxnPart{.partition = request.partition});
+      for (const KeptEffect& effect : intent.effects) part.effects.push_back({effect.db, effect.args});
+    }
     for (KeptEffect& effect : intent.effects) hold.effects.push_back({0, std::move(effect)});
-    hold.primary = request.other;
+    if (!std::exchange(hold.primary, request.other)) ++state().parts.shared_state->intents;
     hold.due = link_->now() + kInDoubtUs;
   }
   if (IsPlanted(DriverBug::kPrepareNotHeld)) return Answer(request, TxnMessage::Verdict::kOk);
-  AnswerWhenSafe(request, AnswerTo(request, TxnMessage::Verdict::kOk));
+  AnswerWhenSafe(request, std::move(answer));
+}
+
+void Participant::AddDecision(PartitionId partition, const TxnRecord& record) {
+  Decision& decision = decisions_[{partition, record.id}];
+  decision = {.unapplied = {record.secondaries.begin(), record.secondaries.end()},
+              .due = link_->now(),
+              .kept_until = link_->now() + kDecisionKeptUs};
+  for (const TxnPart& part : record.parts) decision.carried.insert(part.partition);
 }
 
 // It may come any number of times, in any term.
@@ -71,13 +86,11 @@ void Participant::Decide(const TxnMessage& request) {
   const Name name{request.partition, request.id};
   if (const auto found = holds_.find(name); found != holds_.end()) {
     Void(request, &found->second);
-    const TxnRecord record{.id = request.id, .secondaries = request.secondaries};
+    const TxnRecord record{.id = request.id, .secondaries = request.secondaries, .parts = request.parts};
     store_.Write(request.partition, TakeEffects(&found->second), &record, {});
     Unlock(name);
-    Decision& decision = decisions_[name];
-    decision.unapplied = {record.secondaries.begin(), record.secondaries.end()};
-    decision.kept_until = link_->now() + kDecisionKeptUs;
-    SendCommits(name, &decision);
+    AddDecision(request.partition, record);
+    SendCommits(name, &decisions_[name]);
     ServeBlocked();
   }
   const bool is_committed = decisions_.contains(name);
@@ -85,15 +98,21 @@ void Participant::Decide(const TxnMessage& request) {
                                                          : TxnMessage::Verdict::kLost));
 }
 
+TxnMessage Participant::CommitFor(PartitionId secondary, const Name& name, const Decision& decision) {
+  TxnMessage commit{.kind = TxnMessage::Kind::kCommit,
+                    .id = name.second,
+                    .partition = secondary,
+                    .other = name.first};
+  if (decision.carried.contains(secondary)) commit.parts.push_back({.partition = name.first});
+  return commit;
+}
+
 void Participant::SendCommits(const Name& name, Decision* decision) {
   decision->due = link_->now() + kInDoubtUs;
   for (const PartitionId secondary : decision->unapplied) {
     const std::optional<ShardAddress> leader = link_->LeaderOf(secondary);
     if (!leader.has_value()) continue;
-    TxnMessage commit{.kind = TxnMessage::Kind::kCommit,
-                      .id = name.second,
-                      .partition = secondary,
-                      .other = name.first};
+    TxnMessage commit = CommitFor(secondary, name, *decision);
     if (IsPlanted(DriverBug::kCommitNotHeld)) {
       link_->Send(*leader, std::move(commit));
     } else {
@@ -105,7 +124,9 @@ void Participant::SendCommits(const Name& name, Decision* decision) {
 void Participant::Commit(const TxnMessage& message) {
   const Name name{message.partition, message.id};
   if (const auto found = holds_.find(name); found != holds_.end()) {
-    store_.Write(message.partition, TakeEffects(&found->second), nullptr, {&message.id, 1});
+    // For CHANGES alone: the same unit erases it.
+    const TxnRecord told{.id = message.id, .primary = message.other, .parts = message.parts};
+    store_.Write(message.partition, TakeEffects(&found->second), told.parts.empty() ? nullptr : &told, {&message.id, 1});
     Unlock(name);
     ServeBlocked();
   }
@@ -132,13 +153,11 @@ void Participant::Abort(const TxnMessage& message) {
 void Participant::AnswerAsk(const TxnMessage& message) {
   const Name name{message.partition, message.id};
   if (holds_.contains(name) && !IsPlanted(DriverBug::kAbortWhileLocked)) return;
-  const bool is_committed = decisions_.contains(name);
-  link_->SendWhenSafe(
-      message.partition, WriteCopies::kMost, message.from,
-      {.kind = is_committed ? TxnMessage::Kind::kCommit : TxnMessage::Kind::kRelease,
-       .id = message.id,
-       .partition = message.other,
-       .other = message.partition});
+  TxnMessage outcome{.kind = TxnMessage::Kind::kRelease, .id = message.id, .partition = message.other, .other = message.partition};
+  if (const auto found = decisions_.find(name); found != decisions_.end()) {
+    outcome = CommitFor(message.other, name, found->second);
+  }
+  link_->SendWhenSafe(message.partition, WriteCopies::kMost, message.from, std::move(outcome));
 }
 
 void Participant::NoteForDecision(const TxnMessage& message) {

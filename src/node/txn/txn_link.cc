@@ -52,21 +52,30 @@ void TxnLink::SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to,
 
 void TxnLink::SendWhenKept(ShardAddress to, TxnMessage message) {
   const uint64_t ticket = end_run_() & ~CommitWaits::kTicketBit;
-  if (ticket == 0) return Send(to, std::move(message));
+  if (ticket == 0) return SendKept(to, std::move(message));
   held_.push_back({ticket, to, std::move(message)});
+}
+
+void TxnLink::SendKept(ShardAddress to, TxnMessage message) {
+  for (TxnPart& own : message.parts) {
+    own.term = state_->GroupOf(own.partition).term;
+    own.index = state_->GroupOf(own.partition).committed_index;
+  }
+  Send(to, std::move(message));
 }
 
 void TxnLink::Release() {
   CommitWaits& waits = state_->waits;
   std::erase_if(held_, [&](Held& held) {
     if (waits.Done(held.ticket)) {
-      Send(held.to, std::move(held.message));
+      SendKept(held.to, std::move(held.message));
       return true;
     }
     if (!waits.Failed(held.ticket)) return false;
     waits.Forget(held.ticket);
     held.message.verdict = TxnMessage::Verdict::kNotLeader;
     held.message.answers.clear();
+    held.message.parts.clear();
     if (held.message.kind == TxnMessage::Kind::kAnswer) Send(held.to, std::move(held.message));
     return true;
   });

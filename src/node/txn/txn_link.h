@@ -29,6 +29,7 @@ class TxnLink {
   void SendToLeader(TxnMessage message);
   // Sends the message once this node is known to lead `led`, and all that has been done there is
   // committed. If the term ends first, an answer says kNotLeader and anything else is dropped.
+  // The message's part gets the place that the log has reached then.
   void SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to, TxnMessage message);
   // The same for what commands have just done, such as a change of a user.
   void SendWhenKept(ShardAddress to, TxnMessage message);
@@ -47,6 +48,8 @@ class TxnLink {
     ShardAddress to;
     TxnMessage message;
   };
+
+  void SendKept(ShardAddress to, TxnMessage message);
 
   ShardState* state_;
   std::function<uint64_t()> end_run_;

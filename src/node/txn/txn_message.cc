@@ -27,6 +27,9 @@ void Fields(auto& io, Like<KeptEffect> auto& v) {
 void Fields(auto& io, Like<std::pair<std::string, LockMode>> auto& v) {
   io(v.first, v.second);
 }
+void Fields(auto& io, Like<TxnPart> auto& v) {
+  io(v.partition, v.term, v.index, v.effects);
+}
 void Fields(auto& io, Like<Step> auto& v) {
   io(v.op, v.db, v.protocol, v.no_touch, v.in_script, v.checks_memory);
   io(v.client, v.number, v.args, v.events);
@@ -35,9 +38,11 @@ void Fields(auto& io, Like<TxnMessage> auto& v) {
   io(v.kind, v.id, v.partition, v.other, v.serial, v.from.shard, v.copies);
   io(v.is_first, v.may_wait, v.releases, v.now, v.locks.keys, v.locks.whole, v.steps, v.voided);
   io(v.secondaries, v.verdict, v.has_effects, v.answers);
+  io.Last(v.parts);
 }
 void Fields(auto& io, Like<TxnRecord> auto& v) {
   io(v.id, v.primary, v.effects, v.secondaries);
+  io.Last(v.parts);
 }
 void Fields(auto& io, Like<KeyList> auto& v) {
   io(v.next, v.seen, v.keys);
@@ -52,7 +57,7 @@ void Fields(auto& io, Like<NodeFigures> auto& v) {
 template <typename T>
 concept Scalar = std::is_integral_v<T> || std::is_enum_v<T>;
 template <typename T>
-concept Strong = Like<T, DbIndex> || Like<T, PartitionId> || Like<T, UnixMs>;
+concept Strong = Like<T, DbIndex> || Like<T, PartitionId> || Like<T, UnixMs> || Like<T, Term> || Like<T, LogIndex>;
 
 constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
@@ -84,6 +89,10 @@ class FieldWriter {
  public:
   explicit FieldWriter(std::string* out) : writer_(out) {}
   void operator()(const auto&... fields) { (Put(fields), ...); }
+  // A list at the very end, which is left out if it is empty.
+  void Last(const auto& items) {
+    if (!items.empty()) Put(items);
+  }
 
  private:
   void Put(const std::string& text) { writer_.Blob(text); }
@@ -115,6 +124,11 @@ class FieldReader {
  public:
   explicit FieldReader(std::string_view bytes) : reader_(bytes) {}
   void operator()(auto&... fields) { (Take(fields), ...); }
+  void Last(auto& items) {
+    if (reader_.remaining() == 0) return;
+    Take(items);
+    if (items.empty()) reader_.Invalidate();
+  }
   bool done() const { return reader_.done(); }
 
  private:

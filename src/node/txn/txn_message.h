@@ -55,6 +55,16 @@ struct KeptEffect {
   bool operator==(const KeptEffect&) const = default;
 };
 
+// For CHANGES, which tells a transaction whole with its decision (shard/change_history.h): a place in a
+// partition's log that the part there had reached, and of a secondary what it is to apply.
+struct TxnPart {
+  PartitionId partition{};
+  Term term{};
+  LogIndex index{};
+  std::vector<KeptEffect> effects{};
+  bool operator==(const TxnPart&) const = default;
+};
+
 enum class LockMode : uint8_t { kNone, kShared, kExclusive };
 
 // Locks in one partition. A key's lock holds in all databases.
@@ -153,6 +163,8 @@ struct TxnMessage {
   Verdict verdict = Verdict::kOk;
   bool has_effects = false;
   Words answers{};
+  // Only where changes are kept. The answer to kPrepare: its own; kDecide: those; kCommit: the primary's.
+  std::vector<TxnPart> parts{};
   bool operator==(const TxnMessage&) const = default;
 };
 
@@ -167,6 +179,8 @@ struct TxnRecord {
   std::optional<PartitionId> primary{};    // of an intent
   std::vector<KeptEffect> effects{};       // of an intent
   std::vector<PartitionId> secondaries{};  // of a decision
+  // Of a decision, the secondaries'. An intent has the primary's in the unit that applies it.
+  std::vector<TxnPart> parts{};
   bool operator==(const TxnRecord&) const = default;
 };
 std::string EncodeTxnRecord(const TxnRecord& record);

@@ -20,7 +20,17 @@ std::string RecordName(TxnId id) {
   return name;
 }
 
+std::string_view NameInKey(std::string_view key) {
+  return key.substr(key.find('}') + 1);
+}
+
 }  // namespace
+
+std::optional<TxnRecord> RecordWrittenBy(Argv effect) {
+  const bool writes =
+      effect.size() == 3 && effect[0] == "SET" && NameInKey(effect[1]).size() == kTxnNameBytes;
+  return writes ? DecodeTxnRecord(effect[2]) : std::nullopt;
+}
 
 const std::string& TxnStore::TagOf(PartitionId partition) {
   tags_.resize(state_->groups.size());
@@ -37,7 +47,7 @@ Words TxnStore::NamesOf(PartitionId partition, size_t name_bytes) {
   if (table == nullptr) return {};
   Words names;
   table->ForEach([&](const Entry* entry) {
-    const std::string_view name = entry->key().substr(entry->key().find('}') + 1);
+    const std::string_view name = NameInKey(entry->key());
     if (name.size() == name_bytes) names.emplace_back(name);
   });
   std::ranges::sort(names);

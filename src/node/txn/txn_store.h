@@ -3,6 +3,7 @@
 // TxnStore: what a participant writes to its partitions. A transaction's record is a string in
 // kSystemDb, so the log, checkpoints, moves and undo carry it like any key.
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -39,5 +40,8 @@ class TxnStore {
   std::vector<std::string> tags_;  // by partition: a hash tag in it, once one was needed
   std::string key_;
 };
+
+// The record that an effect in kSystemDb writes, if it does.
+std::optional<TxnRecord> RecordWrittenBy(Argv effect);
 
 }  // namespace torc::cluster

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "node/txn/txn_message.h"
+
 namespace torc::cluster {
 namespace {
 
@@ -21,6 +23,13 @@ struct History {
     return std::string(unit.bytes());
   }
   void Del(uint16_t partition, std::string_view key) { Add(partition, UnitOf({"DEL", key})); }
+  void DelWith(uint16_t partition, std::string_view key, const TxnRecord& record) {
+    UnitEncoder unit;
+    if (!key.empty()) unit.Add(DbIndex(), std::vector<std::string_view>{"DEL", key});
+    unit.Add(kSystemDb,
+             std::vector<std::string_view>{"SET", "{0}0123456789abcdef", EncodeTxnRecord(record)});
+    Add(partition, std::string(unit.bytes()));
+  }
   // The second word of each change, or what failed.
   std::string Read(std::string* place, size_t count = 100) const {
     std::string told;
@@ -63,6 +72,42 @@ TEST_CASE("a place is good at another copy, and each change comes once") {
     std::string text = wrong;
     CHECK(one.Read(&text) == "(refused)");
   }
+}
+
+TEST_CASE("a transaction comes whole, and in the order of each of its partitions") {
+  const std::vector<KeptEffect> of_secondary = {{DbIndex(), {"DEL", "S"}}};
+  History primary;
+  History secondary;
+  History both;
+  primary.Del(0, "-");
+  secondary.Del(1, "-");
+  both.Del(0, "-");
+  both.Del(1, "-");
+  std::string place = "$";
+  CHECK(both.Read(&place).empty());
+  for (History* copy : {&primary, &both}) {
+    copy->DelWith(0, "P", {.parts = {{PartitionId(1), Term(1), LogIndex(3), of_secondary}}});
+    copy->Del(0, "p");
+  }
+  for (History* copy : {&secondary, &both}) {
+    copy->Del(1, "a");
+    copy->DelWith(1, "", {.primary = PartitionId(0), .effects = of_secondary});
+    copy->DelWith(1, "S",
+                  {.primary = PartitionId(0), .parts = {{PartitionId(0), Term(1), LogIndex(2)}}});
+    copy->Del(1, "s");
+  }
+  SUBCASE("from one node") {
+    CHECK(both.Read(&place, 2) == "aPS");
+    CHECK(both.Read(&place) == "ps");
+  }
+  SUBCASE("from two") {
+    CHECK(primary.Read(&place).empty());
+    CHECK(secondary.Read(&place) == "a");
+    CHECK(secondary.Read(&place).empty());
+    CHECK(primary.Read(&place) == "PSp");
+    CHECK(secondary.Read(&place) == "s");
+  }
+  CHECK(both.Read(&place).empty());
 }
 
 TEST_CASE("who has read all at one copy can go on at a new one") {
