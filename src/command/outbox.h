@@ -24,6 +24,10 @@ class Outbox {
     if (to.outbox != nullptr && to.outbox != this) return to.outbox->Send(to, bytes);
     if (&to == executing_) return own_.Append(bytes);
     if (&to == suspended_) return aside_.Append(bytes);
+    if (to.cluster != nullptr && to.cluster->postponed.has_value()) [[unlikely]] {
+      to.cluster->postponed->append(bytes);
+      return;
+    }
     to.replies.bytes().Append(bytes);
     NoteOutput(to);
   }

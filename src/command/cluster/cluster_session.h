@@ -89,6 +89,8 @@ struct ClusterSession {
   // --- Of a client of standalone-port (node/txn/)
   uint64_t coordinated = 0;  // names the command that it waits for; 0: none
   bool is_blocked = false;   // that command waits for keys
+  std::optional<std::string>
+      postponed;  // while it is set, pushes wait here for that command's reply
   std::shared_ptr<RemoteWatches> watches;
   std::string_view known_reply;         // while such a command is concluded
   ScriptCalls* script_calls = nullptr;  // of the session that stands in for it while a script runs

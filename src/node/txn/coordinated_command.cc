@@ -41,6 +41,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
       silence_us_(kParticipantSilenceUs),
       began_at_(parts->link->now()),
       due_(began_at_) {
+  client_->cluster->postponed.emplace();
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
   const std::vector<std::string_view> argv = ViewsOf(item.args);
@@ -73,6 +74,12 @@ void CoordinatedCommand::Receive(TxnMessage message) {
   } else if (attempt_ != nullptr && attempt_->id() == message.id) {
     attempt_->Receive(std::move(message));
   }
+}
+
+void CoordinatedCommand::EndPostponing() {
+  if (client_ == nullptr || !client_->cluster->postponed.has_value()) return;
+  const std::string pushes = *std::exchange(client_->cluster->postponed, std::nullopt);
+  if (!pushes.empty()) parts_->link->state().parts.shard->outbox().Send(*client_, pushes);
 }
 
 void CoordinatedCommand::Unblock(std::string_view error) {
@@ -118,6 +125,7 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       EndAttempt();
       return Next::kOver;
     }
+    if (now >= began_at_ + kPostponeUs) EndPostponing();
     if (reply_.has_value()) return Conclude();
     if (attempt_ != nullptr) {
       if (const std::optional<Next> next = AdvanceAttempt(now)) return *next;
@@ -209,6 +217,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Committed(MonoUs now
 void CoordinatedCommand::BeginWait(MonoUs now) {
   if (!std::exchange(request_.has_waited, true)) ++parts_->link->state().blocked_standalone_count;
   client_->cluster->is_blocked = true;
+  EndPostponing();
   due_ = std::min(now + kWaitPollUs, wait_until_);
   began_at_ = due_;
   has_conflicted_ = false;
@@ -255,10 +264,12 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   Session& client = *client_;
   client.cluster->coordinated = 0;
   client.cluster->is_blocked = false;
+  const bool has_postponed = client.cluster->postponed.has_value();
   reply_.has_value() ? ConcludeWithout(parts_->link, client, request_, *reply_)
                      : ConcludeWith(parts_->link, client, request_, program_.get());
+  EndPostponing();
   // An invalidation that has overtaken the reply may be about what that says.
-  if (client.tracking != nullptr && !tracked_.empty() &&
+  if (!has_postponed && client.tracking != nullptr && !tracked_.empty() &&
       client.tracking->sent_count != invalidation_count_) {
     services.process->tracking->InvalidateFor(client, ViewsOf(tracked_));
   }

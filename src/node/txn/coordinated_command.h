@@ -58,6 +58,8 @@ class CoordinatedCommand {
   // Without effect. A blocking command that has waited goes on waiting unless `is_final`.
   void GiveUp(std::string_view error, bool is_final);
   void BeginWait(MonoUs now);
+  // Messages and invalidations follow the reply, as on a single server, unless that takes long.
+  void EndPostponing();
   Next Conclude();
   bool is_wait_over(MonoUs now) const { return unblocked_.has_value() || now >= wait_until_; }
 

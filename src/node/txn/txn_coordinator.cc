@@ -175,6 +175,7 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
 
 void TxnCoordinator::Forget(Session& client) {
   const auto found = commands_.find(std::exchange(client.cluster->coordinated, 0));
+  client.cluster->postponed.reset();
   if (found == commands_.end()) return;
   found->second.command->Abandon();
   ready_.insert(found->first);

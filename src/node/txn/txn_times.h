@@ -25,6 +25,9 @@ inline constexpr int64_t kTxnRetryUs = 10'000;
 inline constexpr int64_t kTxnDownUs = 5'000'000;
 inline constexpr int64_t kTxnPatienceUs = 10'000'000;
 
+// So long messages and invalidations wait for the reply to their client's command.
+inline constexpr int64_t kPostponeUs = 200'000;
+
 // The primary keeps a decision so long for a coordinator that has not heard of it. So "no such
 // transaction" means "aborted" only if it arrives well within that time after the first kDecide.
 inline constexpr int64_t kDecisionKeptUs = 30'000'000;
