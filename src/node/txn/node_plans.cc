@@ -135,23 +135,24 @@ void PlanListen(Stage& stage) {
                 {std::string(monitors ? RemoteListeners::kCommands : RemoteListeners::kKeys)});
 }
 
-// Settings that decide what commands do to data. Those of a machine, like maxmemory, stay the node's.
+// All but those that name a machine's addresses, files or place. The password goes by the topology.
 bool IsSharedConfig(std::string_view name) {
-  constexpr std::string_view kPrefixes[] = {"notify-keyspace-events",
-                                            "maxmemory-policy",
-                                            "maxmemory-samples",
-                                            "lfu-",
-                                            "hash-max-",
-                                            "set-max-",
-                                            "zset-max-",
-                                            "list-max-",
-                                            "list-compress-depth",
-                                            "stream-",
-                                            "hll-sparse-",
-                                            "lazyfree-",
-                                            "proto-max-bulk-len"};
+  constexpr std::string_view kPrefixes[] = {"bind",
+                                            "port",
+                                            "http-port",
+                                            "standalone-",
+                                            "tls-",
+                                            "dir",
+                                            "dbfilename",
+                                            "encryption-",
+                                            "cluster-announce-",
+                                            "replica-announce",
+                                            "slave-announce",
+                                            "cluster-zone",
+                                            "cluster-weight",
+                                            "requirepass"};
   const std::string lower = Lowercase(name);
-  return std::ranges::any_of(kPrefixes, [&](auto prefix) { return lower.starts_with(prefix); });
+  return std::ranges::none_of(kPrefixes, [&](auto prefix) { return lower.starts_with(prefix); });
 }
 
 void PlanConfigSet(Stage& stage) {
@@ -279,6 +280,8 @@ Plan NodePlanOf(const Command& command) {
       {"client|tracking", PlanListen},
       {"monitor", PlanListen},
       {"config|set", PlanConfigSet},
+      {"config|resetstat", PlanEverywhere},
+      {"config|rewrite", PlanEverywhere},
       {"info", PlanInfo}};
   for (const auto& [name, plan] : kPlans) {
     if (name == command.full_name) return plan;
