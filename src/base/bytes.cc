@@ -2,7 +2,7 @@
 
 namespace torc {
 
-uint64_t ByteReader::Varint() {
+uint64_t ByteReader::LongVarint() {
   uint64_t value = 0;
   for (unsigned shift = 0; shift < 64; shift += 7) {
     const uint8_t byte = U8();
@@ -14,7 +14,7 @@ uint64_t ByteReader::Varint() {
   return Fail<uint64_t>();
 }
 
-void ByteWriter::Varint(uint64_t value) {
+void ByteWriter::LongVarint(uint64_t value) {
   while (value >= 0x80) {
     U8(static_cast<uint8_t>(value | 0x80));
     value >>= 7;

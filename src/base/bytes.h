@@ -50,7 +50,10 @@ class ByteReader {
   uint32_t U32() { return Fixed<uint32_t>(); }
   uint64_t U64() { return Fixed<uint64_t>(); }
   // LEB128 of at most 64 bits; a longer or an overflowing one fails.
-  uint64_t Varint();
+  uint64_t Varint() {
+    const bool is_short = !rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80;
+    return is_short ? U8() : LongVarint();
+  }
   // A view into the input of exactly `size_bytes` bytes; empty after a failure.
   std::string_view Bytes(size_t size_bytes) {
     if (rest_.size() < size_bytes) return Fail<std::string_view>();
@@ -72,6 +75,7 @@ class ByteReader {
   size_t remaining() const { return rest_.size(); }
 
  private:
+  uint64_t LongVarint();
   template <typename T>
   T Fail() {
     ok_ = false;
@@ -96,7 +100,9 @@ class ByteWriter {
   void U16(uint16_t v) { Fixed(v); }
   void U32(uint32_t v) { Fixed(v); }
   void U64(uint64_t v) { Fixed(v); }
-  void Varint(uint64_t value);
+  void Varint(uint64_t value) {
+    value < 0x80 ? U8(static_cast<uint8_t>(value)) : LongVarint(value);
+  }
   void Bytes(std::string_view bytes) { out_->append(bytes); }
   void Blob(std::string_view bytes) {
     Varint(bytes.size());
@@ -104,6 +110,8 @@ class ByteWriter {
   }
 
  private:
+  void LongVarint(uint64_t value);
+
   std::string* out_;
 };
 

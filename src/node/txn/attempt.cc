@@ -139,7 +139,7 @@ void Attempt::LockNext() {
   }
 }
 
-void Attempt::Receive(TxnMessage message) {
+void Attempt::Receive(TxnMessage&& message) {
   if (state_ == State::kDeciding) return TakeDecision(message);
   if (state_ != State::kRunning) return;
   if (message.kind == TxnMessage::Kind::kNodeAnswer) {

@@ -71,7 +71,7 @@ class Attempt {
 
   // Not once it is deciding.
   void Abort();
-  void Receive(TxnMessage message);
+  void Receive(TxnMessage&& message);
   // Keeps locks alive, and notices what will not be answered.
   void Look();
 

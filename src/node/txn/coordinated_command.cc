@@ -68,7 +68,7 @@ CoordinatedCommand::~CoordinatedCommand() {
   }
 }
 
-void CoordinatedCommand::Receive(TxnMessage message) {
+void CoordinatedCommand::Receive(TxnMessage&& message) {
   if (message.kind == TxnMessage::Kind::kWake) {
     is_woken_ = true;
   } else if (attempt_ != nullptr && attempt_->id() == message.id) {

@@ -34,7 +34,7 @@ class CoordinatedCommand {
   CoordinatedCommand(const CoordinatedCommand&) = delete;
   CoordinatedCommand& operator=(const CoordinatedCommand&) = delete;
 
-  void Receive(TxnMessage message);
+  void Receive(TxnMessage&& message);
   // The client has gone. What is being decided goes on; anything else is given up.
   void Abandon() { client_ = nullptr; }
   // CLIENT UNBLOCK: the wait ends with this error, or as by its timeout if that is empty.

@@ -4,10 +4,11 @@
 // memory only and end with the term. A locked key neither expires nor is evicted. Plain commands take
 // no locks: they run in one piece, and wait while a lock is in their way.
 
+#include <absl/container/flat_hash_map.h>
+
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <unordered_map>
 #include <vector>
 
 #include "node/txn/txn_message.h"
@@ -25,12 +26,12 @@ class LockSet {
   bool empty() const { return keys_.empty() && whole_ == LockMode::kNone; }
   bool Conflicts(const LockSet& other) const;
   bool IsExclusive(uint64_t hash) const;
-  const std::unordered_map<uint64_t, LockMode>& keys() const { return keys_; }
+  const absl::flat_hash_map<uint64_t, LockMode>& keys() const { return keys_; }
 
  private:
   bool WholeConflicts(const LockSet& other) const;
 
-  std::unordered_map<uint64_t, LockMode> keys_;
+  absl::flat_hash_map<uint64_t, LockMode> keys_;
   LockMode whole_ = LockMode::kNone;
   bool has_exclusive_ = false;
 };

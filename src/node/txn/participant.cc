@@ -35,13 +35,13 @@ void Participant::Answer(const TxnMessage& request, TxnMessage::Verdict verdict)
   link_->Send(request.from, AnswerTo(request, verdict));
 }
 
-void Participant::AnswerWhenSafe(const TxnMessage& request, TxnMessage answer) {
+void Participant::AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer) {
   const bool writes = request.kind != TxnMessage::Kind::kRun;
   link_->SendWhenSafe(request.partition, writes ? CopiesOf(request) : WriteCopies::kMost,
                       request.from, std::move(answer));
 }
 
-void Participant::Receive(TxnMessage message) {
+void Participant::Receive(TxnMessage&& message) {
   using Kind = TxnMessage::Kind;
   const Kind kind = message.kind;
   if (kind == Kind::kKeep) return Keep(message);
@@ -61,7 +61,7 @@ void Participant::Receive(TxnMessage message) {
   Enqueue(std::move(message));
 }
 
-void Participant::Enqueue(TxnMessage message) {
+void Participant::Enqueue(TxnMessage&& message) {
   LockSet locks;
   locks.AddWhole(message.locks.whole);
   for (const auto& [key, mode] : message.locks.keys) {
@@ -203,6 +203,8 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   if (answer_bytes > kTxnBytesMax) answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
   answer.has_effects = !hold.effects.empty();
   if (request.releases) EraseHold(name);
+  // Locks alone tell nothing, and whatever follows finds out if they are lost.
+  if (request.steps.empty()) return link_->Send(request.from, std::move(answer));
   AnswerWhenSafe(request, std::move(answer));
 }
 

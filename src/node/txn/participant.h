@@ -26,7 +26,7 @@ class Participant {
   void Lead(PartitionId partition);
   void Follow(PartitionId partition);
 
-  void Receive(TxnMessage message);
+  void Receive(TxnMessage&& message);
   // Lets requests run that need wait no longer.
   void GrantWaiting();
   // Expires locks and interests, and repeats what has not been answered.
@@ -56,8 +56,8 @@ class Participant {
   // A transaction that has committed with this partition as its primary.
   struct Decision {
     std::set<PartitionId> unapplied;
-    MonoUs due;         // of the next kCommit
-    MonoUs kept_until;  // for the coordinator
+    MonoUs due;                       // of the next kCommit
+    MonoUs kept_until;                // for the coordinator
     std::set<PartitionId> carried{};  // secondaries whose effects its record has
   };
 
@@ -65,10 +65,10 @@ class Participant {
   bool Serves(PartitionId partition) const;
   WriteCopies CopiesOf(const TxnMessage& request) const;
   void Answer(const TxnMessage& request, TxnMessage::Verdict verdict);
-  void AnswerWhenSafe(const TxnMessage& request, TxnMessage answer);
+  void AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer);
   static TxnMessage AnswerTo(const TxnMessage& request, TxnMessage::Verdict verdict);
 
-  void Enqueue(TxnMessage message);
+  void Enqueue(TxnMessage&& message);
   void Keep(const TxnMessage& message);
   void Grant(PartitionId partition);
   bool IsPaused(bool writes) const;
@@ -94,6 +94,8 @@ class Participant {
   void SendCommits(const Name& name, Decision* decision);
   // Serves clients that are blocked on keys which a commit has changed.
   void ServeBlocked();
+  // Forgets the partition's decisions that nobody needs any more, and returns them for erasing.
+  std::vector<TxnId> TakeSettled(PartitionId partition, MonoUs now);
   void LookAtDecisions(MonoUs now);
 
   TxnLink* link_;

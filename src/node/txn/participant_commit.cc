@@ -60,10 +60,11 @@ void Participant::Prepare(const TxnMessage& request) {
     return Answer(request, TxnMessage::Verdict::kConflict);
   } else {
     TxnRecord intent{.id = request.id, .primary = request.other, .effects = TakeEffects(&hold)};
-    store_.Write(request.partition, {}, &intent, {});
+    store_.Write(request.partition, {}, &intent, TakeSettled(request.partition, link_->now()));
     if (state().parts.shared_state->changes.is_on()) {
       TxnPart& part = answer.parts.emplace_back(TxnPart{.partition = request.partition});
-      for (const KeptEffect& effect : intent.effects) part.effects.push_back({effect.db, effect.args});
+      for (const KeptEffect& effect : intent.effects)
+        part.effects.push_back({effect.db, effect.args});
     }
     for (KeptEffect& effect : intent.effects) hold.effects.push_back({0, std::move(effect)});
     if (!std::exchange(hold.primary, request.other)) ++state().parts.shared_state->intents;
@@ -86,8 +87,10 @@ void Participant::Decide(const TxnMessage& request) {
   const Name name{request.partition, request.id};
   if (const auto found = holds_.find(name); found != holds_.end()) {
     Void(request, &found->second);
-    const TxnRecord record{.id = request.id, .secondaries = request.secondaries, .parts = request.parts};
-    store_.Write(request.partition, TakeEffects(&found->second), &record, {});
+    const TxnRecord record{
+        .id = request.id, .secondaries = request.secondaries, .parts = request.parts};
+    store_.Write(request.partition, TakeEffects(&found->second), &record,
+                 TakeSettled(request.partition, link_->now()));
     Unlock(name);
     AddDecision(request.partition, record);
     SendCommits(name, &decisions_[name]);
@@ -98,7 +101,8 @@ void Participant::Decide(const TxnMessage& request) {
                                                          : TxnMessage::Verdict::kLost));
 }
 
-TxnMessage Participant::CommitFor(PartitionId secondary, const Name& name, const Decision& decision) {
+TxnMessage Participant::CommitFor(PartitionId secondary, const Name& name,
+                                  const Decision& decision) {
   TxnMessage commit{.kind = TxnMessage::Kind::kCommit,
                     .id = name.second,
                     .partition = secondary,
@@ -126,7 +130,8 @@ void Participant::Commit(const TxnMessage& message) {
   if (const auto found = holds_.find(name); found != holds_.end()) {
     // For CHANGES alone: the same unit erases it.
     const TxnRecord told{.id = message.id, .primary = message.other, .parts = message.parts};
-    store_.Write(message.partition, TakeEffects(&found->second), told.parts.empty() ? nullptr : &told, {&message.id, 1});
+    store_.Write(message.partition, TakeEffects(&found->second),
+                 told.parts.empty() ? nullptr : &told, {&message.id, 1});
     Unlock(name);
     ServeBlocked();
   }
@@ -153,7 +158,10 @@ void Participant::Abort(const TxnMessage& message) {
 void Participant::AnswerAsk(const TxnMessage& message) {
   const Name name{message.partition, message.id};
   if (holds_.contains(name) && !IsPlanted(DriverBug::kAbortWhileLocked)) return;
-  TxnMessage outcome{.kind = TxnMessage::Kind::kRelease, .id = message.id, .partition = message.other, .other = message.partition};
+  TxnMessage outcome{.kind = TxnMessage::Kind::kRelease,
+                     .id = message.id,
+                     .partition = message.other,
+                     .other = message.partition};
   if (const auto found = decisions_.find(name); found != decisions_.end()) {
     outcome = CommitFor(message.other, name, found->second);
   }
@@ -176,21 +184,31 @@ void Participant::ServeBlocked() {
   if (services.process->exclusive) services.dispatcher->ServeGone();
 }
 
-// Decisions that nobody needs any more go together, in one unit for each partition.
-void Participant::LookAtDecisions(MonoUs now) {
-  std::map<PartitionId, std::vector<TxnId>> erased;
-  for (auto next = decisions_.begin(); next != decisions_.end();) {
-    auto& [name, decision] = *next;
-    const bool is_served = Serves(name.first);
-    if (is_served && decision.unapplied.empty() && decision.kept_until <= now) {
-      erased[name.first].push_back(name.second);
-      next = decisions_.erase(next);
-      continue;
-    }
-    if (is_served && decision.due <= now) SendCommits(name, &decision);
-    ++next;
+std::vector<TxnId> Participant::TakeSettled(PartitionId partition, MonoUs now) {
+  std::vector<TxnId> settled;
+  auto next = decisions_.lower_bound({partition, {}});
+  while (next != decisions_.end() && next->first.first == partition) {
+    const bool is_settled = next->second.unapplied.empty() && next->second.kept_until <= now;
+    if (is_settled) settled.push_back(next->first.second);
+    next = is_settled ? decisions_.erase(next) : std::next(next);
   }
-  for (const auto& [partition, ids] : erased) store_.Write(partition, {}, nullptr, ids);
+  return settled;
+}
+
+// A settled decision goes with its partition's next record, or after a while in a unit of its own.
+void Participant::LookAtDecisions(MonoUs now) {
+  std::set<PartitionId> untouched;
+  for (auto& [name, decision] : decisions_) {
+    if (now < decision.due || !Serves(name.first)) continue;
+    if (!decision.unapplied.empty()) {
+      SendCommits(name, &decision);
+    } else if (now >= std::max(decision.kept_until, decision.due + kSettledUs)) {
+      untouched.insert(name.first);
+    }
+  }
+  for (const PartitionId partition : untouched) {
+    store_.Write(partition, {}, nullptr, TakeSettled(partition, now));
+  }
 }
 
 }  // namespace torc::cluster

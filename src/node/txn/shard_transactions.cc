@@ -8,6 +8,11 @@
 #include "node/txn/txn_times.h"
 
 namespace torc::cluster {
+namespace {
+
+constexpr size_t kInboxRoomMax = 512;
+
+}  // namespace
 
 ShardTransactions::ShardTransactions(ShardState* state, std::function<uint64_t()> end_run)
     : state_(state), link_(state, std::move(end_run)), scratch_(state->parts) {
@@ -60,7 +65,7 @@ bool ShardTransactions::NeedsAllShards(const TxnMessage& message) const {
          AnybodyObserves(state_->parts.shard->services());
 }
 
-void ShardTransactions::Deliver(TxnMessage message) {
+void ShardTransactions::Deliver(TxnMessage&& message) {
   if (NeedsAllShards(message)) {
     for_all_shards_.push_back(std::move(message));
   } else if (message.kind >= TxnMessage::Kind::kAnswer) {
@@ -79,7 +84,9 @@ void ShardTransactions::WorkOn() {
   if (state_->parts.shard->exclusive()) {
     for (TxnMessage& message : std::exchange(for_all_shards_, {})) Deliver(std::move(message));
   }
-  for (TxnMessage& message : std::exchange(link_.inbox(), {})) Deliver(std::move(message));
+  std::vector<TxnMessage> arrived = std::exchange(link_.inbox(), {});
+  link_.inbox().reserve(std::min(arrived.size(), kInboxRoomMax));
+  for (TxnMessage& message : arrived) Deliver(std::move(message));
   const MonoUs now = link_.now();
   if (now >= look_at_) {
     look_at_ = MonoUs(INT64_MAX);

@@ -45,7 +45,7 @@ class ShardTransactions {
   bool MustStandStill() const;
   bool NeedsAllShards(const TxnMessage& message) const;
   void WorkOn();
-  void Deliver(TxnMessage message);
+  void Deliver(TxnMessage&& message);
 
   ShardState* state_;
   TxnLink link_;

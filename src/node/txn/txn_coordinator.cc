@@ -194,7 +194,7 @@ void TxnCoordinator::Unblock(const Session& client, std::string_view error) {
 
 // --- It goes on
 
-void TxnCoordinator::Receive(TxnMessage message) {
+void TxnCoordinator::Receive(TxnMessage&& message) {
   const auto found = commands_.find(message.id.number & ~(CoordinatedCommand::kNumbers - 1));
   if (message.id.origin != parts_.origin || found == commands_.end()) return;
   found->second.command->Receive(std::move(message));

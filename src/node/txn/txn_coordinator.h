@@ -31,7 +31,7 @@ class TxnCoordinator {
   void Forget(Session& client);
   void Unblock(const Session& client, std::string_view error);
 
-  void Receive(TxnMessage message);
+  void Receive(TxnMessage&& message);
   // Advances the commands that have news or are due, as far as the shards at hand allow.
   void Advance();
   bool is_idle() const { return commands_.empty() && watches_.empty(); }

@@ -4,7 +4,7 @@
 
 namespace torc::cluster {
 
-void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage message) {
+void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage&& message) {
   message.from.shard = static_cast<uint32_t>(state->parts.shard->index());
   state->outgoing.push_back({.kind = ToConsensus::Kind::kTxn,
                              .term = Term(to.shard),
@@ -31,7 +31,7 @@ std::optional<ShardAddress> TxnLink::LeaderOf(PartitionId partition) const {
                       partition.value()};
 }
 
-void TxnLink::Send(ShardAddress to, TxnMessage message) {
+void TxnLink::Send(ShardAddress to, TxnMessage&& message) {
   const size_t shard = state_->parts.shard->index();
   if (to.node.value() != state_->cluster_map.own_id || to.shard % state_->shards.size() != shard) {
     return PostTxnMessage(state_, to, std::move(message));
@@ -40,23 +40,23 @@ void TxnLink::Send(ShardAddress to, TxnMessage message) {
   inbox_.push_back(std::move(message));
 }
 
-void TxnLink::SendToLeader(TxnMessage message) {
+void TxnLink::SendToLeader(TxnMessage&& message) {
   if (const auto leader = LeaderOf(message.partition)) Send(*leader, std::move(message));
 }
 
 void TxnLink::SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to,
-                           TxnMessage message) {
+                           TxnMessage&& message) {
   state_->touched.Add(led, copies);
   SendWhenKept(to, std::move(message));
 }
 
-void TxnLink::SendWhenKept(ShardAddress to, TxnMessage message) {
+void TxnLink::SendWhenKept(ShardAddress to, TxnMessage&& message) {
   const uint64_t ticket = end_run_() & ~CommitWaits::kTicketBit;
   if (ticket == 0) return SendKept(to, std::move(message));
   held_.push_back({ticket, to, std::move(message)});
 }
 
-void TxnLink::SendKept(ShardAddress to, TxnMessage message) {
+void TxnLink::SendKept(ShardAddress to, TxnMessage&& message) {
   for (TxnPart& own : message.parts) {
     own.term = state_->GroupOf(own.partition).term;
     own.index = state_->GroupOf(own.partition).committed_index;

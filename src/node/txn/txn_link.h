@@ -24,15 +24,15 @@ class TxnLink {
   // Nothing if no leader is known.
   std::optional<ShardAddress> LeaderOf(PartitionId partition) const;
 
-  void Send(ShardAddress to, TxnMessage message);
+  void Send(ShardAddress to, TxnMessage&& message);
   // To the leader of the message's partition, if there is one.
-  void SendToLeader(TxnMessage message);
+  void SendToLeader(TxnMessage&& message);
   // Sends the message once this node is known to lead `led`, and all that has been done there is
   // committed. If the term ends first, an answer says kNotLeader and anything else is dropped.
   // The message's part gets the place that the log has reached then.
-  void SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to, TxnMessage message);
+  void SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to, TxnMessage&& message);
   // The same for what commands have just done, such as a change of a user.
-  void SendWhenKept(ShardAddress to, TxnMessage message);
+  void SendWhenKept(ShardAddress to, TxnMessage&& message);
   // Sends what has become safe.
   void Release();
   // What the reply to a client's commands since the last call has to wait for.
@@ -49,7 +49,7 @@ class TxnLink {
     TxnMessage message;
   };
 
-  void SendKept(ShardAddress to, TxnMessage message);
+  void SendKept(ShardAddress to, TxnMessage&& message);
 
   ShardState* state_;
   std::function<uint64_t()> end_run_;
@@ -59,7 +59,7 @@ class TxnLink {
 
 // The same as TxnLink::Send, always by way of the consensus thread, which wakes the receiver: for a
 // thread that has only borrowed the shard.
-void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage message);
+void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage&& message);
 // Whether keyspace events go to this node, which is another one and has a standalone port.
 inline bool HearsEvents(const ClusterNodeView& node) {
   return !node.myself && !node.failed &&

@@ -36,8 +36,12 @@ void Fields(auto& io, Like<Step> auto& v) {
 }
 void Fields(auto& io, Like<TxnMessage> auto& v) {
   io(v.kind, v.id, v.partition, v.other, v.serial, v.from.shard, v.copies);
-  io(v.is_first, v.may_wait, v.releases, v.now, v.locks.keys, v.locks.whole, v.steps, v.voided);
-  io(v.secondaries, v.verdict, v.has_effects, v.answers);
+  if (v.kind == TxnMessage::Kind::kRun)
+    io(v.is_first, v.may_wait, v.releases, v.now, v.locks.keys, v.locks.whole);
+  if (v.kind == TxnMessage::Kind::kRun || v.kind == TxnMessage::Kind::kNodeCall) io(v.steps);
+  if (v.kind == TxnMessage::Kind::kDecide) io(v.secondaries);
+  if (v.kind <= TxnMessage::Kind::kDecide) io(v.voided);
+  if (v.kind > TxnMessage::Kind::kNodeCall) io(v.verdict, v.has_effects, v.answers);
   io.Last(v.parts);
 }
 void Fields(auto& io, Like<TxnRecord> auto& v) {
@@ -57,7 +61,8 @@ void Fields(auto& io, Like<NodeFigures> auto& v) {
 template <typename T>
 concept Scalar = std::is_integral_v<T> || std::is_enum_v<T>;
 template <typename T>
-concept Strong = Like<T, DbIndex> || Like<T, PartitionId> || Like<T, UnixMs> || Like<T, Term> || Like<T, LogIndex>;
+concept Strong = Like<T, DbIndex> || Like<T, PartitionId> || Like<T, UnixMs> || Like<T, Term> ||
+    Like<T, LogIndex>;
 
 constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
@@ -166,7 +171,9 @@ class FieldReader {
 
 template <typename T>
 std::string EncodeFields(const T& value) {
+  constexpr size_t kUsualBytes = 128;
   std::string bytes;
+  bytes.reserve(kUsualBytes);
   FieldWriter writer(&bytes);
   writer(kTxnFormat, value);
   return bytes;

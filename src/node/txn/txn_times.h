@@ -14,6 +14,8 @@ inline constexpr int64_t kLockLeaseUs = 800'000;
 inline constexpr int64_t kLockKeepUs = 150'000;
 // A secondary asks the primary about an intent of this age, and a primary repeats its kCommit.
 inline constexpr int64_t kInDoubtUs = 100'000;
+// So long the erasure of a decision waits for a unit to join.
+inline constexpr int64_t kSettledUs = 1'000'000;
 // A forwarded command does not hold up its link for a lock of this age: it is sent again.
 inline constexpr int64_t kLockIsStuckUs = 200'000;
 
