@@ -167,68 +167,24 @@ void PlanConfigSet(Stage& stage) {
   stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, std::move(shared));
 }
 
-// --- INFO is this node's, but for its mode, the blocked clients and the keys.
-
-void ReplaceField(std::string* info, std::string_view name, std::string_view value) {
-  const size_t line = info->find("\r\n" + std::string(name) + ":");
-  if (line == std::string::npos) return;
-  const size_t from = line + name.size() + 3;
-  info->replace(from, info->find('\r', from) - from, value);
-}
-
-std::string KeyspaceLines(const std::vector<NodeFigures>& nodes, size_t partition_count) {
-  std::map<DbIndex, NodeFigures::Database> sums;
-  uint64_t partitions_led = 0;
-  for (const NodeFigures& node : nodes) {
-    partitions_led += node.partitions_led;
-    for (const NodeFigures::Database& database : node.databases) {
-      NodeFigures::Database& sum = sums[database.db];
-      sum.keys += database.keys;
-      sum.expires += database.expires;
-      sum.average_ttl_ms = std::max(sum.average_ttl_ms, database.average_ttl_ms);
+// The newest entries of all nodes.
+void PlanSlowlog(Stage& stage) {
+  constexpr int64_t kUsualCount = 10;
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  std::multimap<int64_t, std::string_view, std::greater<>> by_time;
+  for (const std::string& answer : stage.answers()) {
+    for (const std::string_view entry : ElementsOf(answer)) {
+      const std::vector<std::string_view> fields = ElementsOf(entry);
+      if (fields.size() > 1) by_time.emplace(IntegerOf(fields[1]), entry);
     }
   }
-  // INFO must not wait for a failover: clients send it to see whether the server is ready.
-  if (partitions_led != partition_count) return "keyspace_unknown:1\r\n";
-  std::string lines;
-  for (const auto& [db, sum] : sums) {
-    lines += Format("db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", db.value(),
-                    static_cast<unsigned long long>(sum.keys),
-                    static_cast<unsigned long long>(sum.expires),
-                    static_cast<unsigned long long>(sum.average_ttl_ms));
-  }
-  return lines;
-}
-
-void PlanInfo(Stage& stage) {
-  constexpr std::string_view kKeyspace = "# Keyspace\r\n";
-  if (stage.number() == 0) {
-    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
-  }
-  if (stage.number() == 1) stage.call().memory = {std::string(TextOf(stage.answers()[0]))};
-  std::string& info = stage.call().memory[0];
-  const size_t keyspace = info.find(kKeyspace);
-  const bool has_sums =
-      keyspace != std::string::npos || info.find("\nblocked_clients:") != std::string::npos;
-  if (stage.number() == 1 && has_sums) {
-    return stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kFigures, {});
-  }
-  std::vector<NodeFigures> nodes;
-  uint64_t blocked_clients = 0;
-  for (const std::string& answer : stage.answers()) {
-    blocked_clients +=
-        nodes.emplace_back(DecodeNodeFigures(answer).value_or(NodeFigures())).blocked_clients;
-  }
-  if (keyspace != std::string::npos) {
-    const size_t from = keyspace + kKeyspace.size();
-    const size_t end = std::min(info.find("\r\n# ", from), info.size());
-    info.replace(from, end - from, KeyspaceLines(nodes, stage.partition_count()));
-  }
-  ReplaceField(&info, "blocked_clients", std::to_string(blocked_clients));
-  ReplaceField(&info, "redis_mode", "standalone");
-  ReplaceField(&info, "cluster_enabled", "0");
-  ReplaceField(&info, "tcp_port", std::to_string(stage.state().parts.standalone_port));
-  stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", info); });
+  const Words& args = stage.call().args;
+  const int64_t wanted = args.size() > 2 ? ParseInt64(args[2]).value_or(0) : kUsualCount;
+  while (wanted >= 0 && std::ssize(by_time) > wanted) by_time.erase(std::prev(by_time.end()));
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(by_time.size());
+    for (const auto& [time, entry] : by_time) reply.Raw(entry);
+  });
 }
 
 }  // namespace
@@ -282,6 +238,9 @@ Plan NodePlanOf(const Command& command) {
       {"config|set", PlanConfigSet},
       {"config|resetstat", PlanEverywhere},
       {"config|rewrite", PlanEverywhere},
+      {"slowlog|get", PlanSlowlog},
+      {"slowlog|len", PlanAnywhere},
+      {"slowlog|reset", PlanEverywhere},
       {"info", PlanInfo}};
   for (const auto& [name, plan] : kPlans) {
     if (name == command.full_name) return plan;

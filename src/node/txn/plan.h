@@ -150,6 +150,7 @@ void PlanLastIds(Stage& stage);
 // database_plans.cc and node_plans.cc; null if the command has none there.
 Plan DatabasePlanOf(const Command& command);
 Plan NodePlanOf(const Command& command);
+void PlanInfo(Stage& stage);
 // Its plan only prepares the nodes: the command itself runs on the connection.
 inline bool ListensToNodes(const Command& command) {
   return command.full_name == "monitor" || command.full_name == "client|tracking";
