@@ -141,7 +141,7 @@ struct ClusterFigures {
   uint64_t transaction_conflicts = 0;
   uint64_t transaction_retries = 0;  // for any reason
   uint64_t lock_wait_us = 0;         // of any node's transactions, at this one
-  uint64_t intents = 0;  // parts of transactions that are prepared here
+  uint64_t intents = 0;              // parts of transactions that are prepared here
   uint64_t elections_won = 0;
   uint64_t writes_given_up = 0;  // when another primary took over
   uint64_t link_overflows = 0;

@@ -207,7 +207,8 @@ class ChangeHistory::Reading {
     }
     for (const TxnPart& part : record.parts) {
       if (!IsFollowed(part)) continue;
-      for (const KeptEffect& effect : part.effects) Tell(part.partition, effect.db, ViewsOf(effect.args));
+      for (const KeptEffect& effect : part.effects)
+        Tell(part.partition, effect.db, ViewsOf(effect.args));
     }
   }
 
@@ -244,7 +245,8 @@ ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit) c
     const PartitionId id(static_cast<uint16_t>(place->first));
     place->first = (place->first + 1) % partition_count_;
     std::vector<Unit> units;
-    if (!Collect(partitions_[id.value()], &place->marks[id.value()], &units)) return ChangesRead::kGap;
+    if (!Collect(partitions_[id.value()], &place->marks[id.value()], &units))
+      return ChangesRead::kGap;
     if (units.empty()) continue;
     lock.unlock();
     reading.Take(id, std::move(units));

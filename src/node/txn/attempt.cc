@@ -271,6 +271,27 @@ void Attempt::Fail(State why) {
   state_ = why;
 }
 
+// What coordinator or participant may need for the data that has travelled.
+int64_t Attempt::WorkUs() const {
+  return std::min(static_cast<int64_t>(std::min(bytes_, kTxnBytesMax) >> 20) * kWorkUsPerMb,
+                  kWorkUsMax);
+}
+
+void Attempt::Keep(PartitionId partition) {
+  parts_.link->SendToLeader({.kind = TxnMessage::Kind::kKeep,
+                             .id = parts_.id,
+                             .partition = partition,
+                             .serial = static_cast<uint64_t>(WorkUs())});
+}
+
+bool Attempt::ExtendsLeases() {
+  if (std::exchange(extended_us_, WorkUs()) == WorkUs()) return false;
+  for (const auto& [partition, party] : parties_) {
+    if (party.is_held) Keep(partition);
+  }
+  return true;
+}
+
 void Attempt::Look() {
   const MonoUs now = parts_.link->now();
   if (state_ == State::kDeciding) {
@@ -288,11 +309,9 @@ void Attempt::Look() {
         phase_ == Phase::kPreparing && partition != primary_ && party.awaited == 0;
     if (is_prepared) continue;
     if (!leader.has_value() || leader->node != party.leader) return Fail(State::kNoLeader);
-    if (party.awaited != 0 && now >= party.heard_at + parts_.silence_us)
+    if (party.awaited != 0 && now >= party.heard_at + parts_.silence_us + WorkUs())
       return Fail(State::kSilent);
-    if (!keeps) continue;
-    parts_.link->Send(*leader,
-                      {.kind = TxnMessage::Kind::kKeep, .id = parts_.id, .partition = partition});
+    if (keeps) Keep(partition);
   }
   LookAtNodes(now);
 }

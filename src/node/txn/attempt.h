@@ -74,6 +74,9 @@ class Attempt {
   void Receive(TxnMessage&& message);
   // Keeps locks alive, and notices what will not be answered.
   void Look();
+  // Before work on much data, during which no kKeep leaves: asks for longer leases. True if it has, and
+  // the turn has to end for that to be sent.
+  bool ExtendsLeases();
 
  private:
   enum class Phase : uint8_t { kLocking, kSteps, kPreparing };
@@ -103,6 +106,8 @@ class Attempt {
   void TakeDecision(const TxnMessage& message);
   void Release(PartitionId partition, Party* party);
   void Fail(State why);
+  void Keep(PartitionId partition);
+  int64_t WorkUs() const;
   void LookAtNodes(MonoUs now);
 
   Parts parts_;
@@ -116,6 +121,7 @@ class Attempt {
   uint64_t last_serial_ = 0;
   size_t bytes_ = 0;
   MonoUs keep_at_;
+  int64_t extended_us_ = 0;
   // kLocking: the partitions that are left, the lowest last; how many are asked for at once; and the
   // lowest that was taken.
   std::vector<PartitionId> unlocked_;

@@ -41,7 +41,6 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
       silence_us_(kParticipantSilenceUs),
       began_at_(parts->link->now()),
       due_(began_at_) {
-  client_->cluster->postponed.emplace();
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
   const std::vector<std::string_view> argv = ViewsOf(item.args);
@@ -92,6 +91,10 @@ void CoordinatedCommand::BeginAttempt() {
       alone != nullptr && ((alone->row.way == Way::kDatabase && !alone->command->Has(kWrite)) ||
                            alone->command->full_name == "watch");
   is_woken_ = false;
+  if (!client_->cluster->postponed.has_value()) {
+    client_->cluster->postponed.emplace();
+    postponed_until_ = parts_->link->now() + kPostponeUs;
+  }
   // A wait of many days comes round to old numbers, long after their messages have died.
   const uint64_t number = number_ + 1 + attempt_count_++ % (kNumbers - 1);
   attempt_ = std::make_unique<Attempt>(Attempt::Parts{.link = parts_->link,
@@ -125,7 +128,7 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       EndAttempt();
       return Next::kOver;
     }
-    if (now >= began_at_ + kPostponeUs) EndPostponing();
+    if (now >= postponed_until_) EndPostponing();
     if (reply_.has_value()) return Conclude();
     if (attempt_ != nullptr) {
       if (const std::optional<Next> next = AdvanceAttempt(now)) return *next;
@@ -161,7 +164,10 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceAttempt(MonoU
     GiveUp(kTxnTooSlow, false);
     return std::nullopt;
   }
-  return state == State::kIdle ? AdvanceProgram() : Next::kWait;
+  if (state != State::kIdle) return Next::kWait;
+  if (!attempt_->ExtendsLeases()) return AdvanceProgram();
+  due_ = now + kTxnRetryUs;
+  return Next::kWait;
 }
 
 // Its user was removed, or may no longer run what it is blocked in.

@@ -77,6 +77,7 @@ class CoordinatedCommand {
   int64_t silence_us_;
   MonoUs began_at_;  // since the last wait
   MonoUs due_;
+  MonoUs postponed_until_;
   std::optional<std::string> reply_;  // of a command that has had no effect
   // Of a client that tracks: the keys it has read, and how many invalidations it had got by then.
   Words tracked_;

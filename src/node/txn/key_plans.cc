@@ -11,6 +11,12 @@ namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kOkReply = "+OK\r\n";
+// As DUMP has them. The shard's other clients wait while they are built again: about a second.
+constexpr size_t kCopiedCollectionBytesMax = size_t{16} << 20;
+constexpr std::string_view kCopiesTooLarge =
+    "-ERR A command can copy at most 16 MB of lists, sets, sorted sets, hashes and streams between "
+    "partitions: "
+    "give its keys a common {hash tag}. Nothing was changed\r\n";
 
 // True if the call is within one partition, and so has been dealt with.
 bool SendsWhole(Stage& stage) {
@@ -100,6 +106,16 @@ void Fetch(Stage& stage, std::set<Scratch::Key>* known, DbIndex db, std::string_
   memory.insert(memory.end(), {std::to_string(db.value()), std::string(key), "", ""});
   stage.Ask(db, {"DUMP", std::string(key)});
   stage.Ask(db, {"PEXPIRETIME", std::string(key)});
+}
+
+bool HasFetchedTooMuch(Stage& stage) {
+  size_t bytes = 0;
+  for (size_t i = 0; i < stage.answers().size(); i += 2) {
+    const std::string& dump = stage.answers()[i];
+    const bool is_string = IsNull(dump) || TextOf(dump).starts_with('\0');
+    if (!is_string) bytes += dump.size();
+  }
+  return bytes > kCopiedCollectionBytesMax;
 }
 
 // Puts what has been fetched into the scratch shard.
@@ -213,6 +229,7 @@ void PlanOverCopies(Stage& stage) {
   }
   if (stage.PassesOnError()) return;
   if (call.is_last_stage) return stage.Reply(std::move(call.memory[0]));
+  if (HasFetchedTooMuch(stage)) return stage.Reply(std::string(kCopiesTooLarge));
   Scratch& scratch = Restore(stage);
   const bool has_patterns = stage.number() == 1 && ReadsByPattern(*call.command, stage.argv());
   if (has_patterns && FetchByPatterns(stage, scratch)) return;

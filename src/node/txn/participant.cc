@@ -73,7 +73,8 @@ void Participant::Enqueue(TxnMessage&& message) {
 }
 
 void Participant::Keep(const TxnMessage& message) {
-  const MonoUs until = link_->now() + kLockLeaseUs;
+  const auto work_us = static_cast<int64_t>(std::min<uint64_t>(message.serial, kWorkUsMax));
+  const MonoUs until = link_->now() + kLockLeaseUs + work_us;
   const auto hold = holds_.find({message.partition, message.id});
   if (hold != holds_.end() && !hold->second.primary.has_value()) hold->second.due = until;
   const auto queue = queues_.find(message.partition);
@@ -180,7 +181,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   // Never earlier than what this shard has done before, which a time to live would show.
   const UnixMs time = std::max(request.now, state().parts.shard->now());
   Hold& hold = holds_.try_emplace(name, Hold{time, now}).first->second;
-  hold.due = now + kLockLeaseUs;
+  hold.due = std::max(hold.due, now + kLockLeaseUs);
   Void(request, &hold);
   ExpireKeysOf(request);
   const LockSet& held = state().locks.Grant(request.partition, request.id, locks, now);

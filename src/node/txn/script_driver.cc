@@ -9,6 +9,8 @@ namespace torc::cluster {
 namespace {
 
 constexpr size_t kFirstGuessesMax = 64;
+// Of any one round, for which the leaders' other clients wait.
+constexpr size_t kGuessesMax = 16'384;
 // A guess may send a script into a loop that the true reply would not.
 constexpr int64_t kGuessingNs = 2 * kNsPerMs;
 // Others wait meanwhile, and nobody can say SCRIPT KILL. Nothing has been changed, so it is stopped.
@@ -55,7 +57,7 @@ ScriptDriver::Progress ScriptDriver::Run() {
   RunHandler(services(), caller, *parts_.command, ViewsOf(*parts_.args),
              calls.parts().attempt->time());
   if (is_guessing_) {
-    guesses_max_ = std::max(kFirstGuessesMax, 2 * guess_count_);
+    guesses_max_ = std::clamp(2 * guess_count_, kFirstGuessesMax, kGuessesMax);
     return Progress::kCalls;
   }
   if (is_stopped_) return Progress::kTooLong;

@@ -113,7 +113,7 @@ struct TxnMessage {
   enum class Kind : uint8_t {
     // --- From the coordinator to a participant
     kRun,      // takes locks and tries steps
-    kKeep,     // the coordinator is alive
+    kKeep,     // the coordinator is alive; serial: microseconds beyond the usual lease
     kPrepare,  // logs the effects as an intent; without effects, confirms and gives up the locks
     kDecide,   // to the primary: commits
     kRelease,  // aborts; also the primary's answer to kAsk

@@ -12,6 +12,9 @@ inline constexpr int64_t kTxnLookUs = 50'000;
 // A participant gives up locks that are not prepared when it has not heard of them for so long.
 inline constexpr int64_t kLockLeaseUs = 800'000;
 inline constexpr int64_t kLockKeepUs = 150'000;
+// A transaction that moves megabytes has so much more time, for its locks and for answers.
+inline constexpr int64_t kWorkUsPerMb = 200'000;
+inline constexpr int64_t kWorkUsMax = 4'000'000;
 // A secondary asks the primary about an intent of this age, and a primary repeats its kCommit.
 inline constexpr int64_t kInDoubtUs = 100'000;
 // So long the erasure of a decision waits for a unit to join.
