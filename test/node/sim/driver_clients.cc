@@ -11,6 +11,8 @@ namespace {
 using testing::RespValue;
 
 constexpr int64_t kPatienceUs = 1'000'000;
+// Longer than locks last, so that it shows what a transaction makes of losing them.
+constexpr int64_t kTxnClientPatienceUs = 2'000'000;
 constexpr int kHopsMax = 3;
 
 std::vector<std::string> CommandOf(const Access& access) {
@@ -119,7 +121,8 @@ size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses, Form 
                       .called = world_->now(),
                       .accesses = std::move(accesses)});
   is_open_.push_back(true);
-  world_->After(kPatienceUs, [this, id] { End(id, Ending::kUnknown); });
+  world_->After(form == Form::kCluster ? kPatienceUs : kTxnClientPatienceUs,
+                [this, id] { End(id, Ending::kUnknown); });
   Send(id, machine, kHopsMax);
   return id;
 }

@@ -1,13 +1,16 @@
 #include "node/sim/driver_run.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "base/text.h"
 #include "node/sim/driver_clients.h"
 #include "node/sim/driver_process.h"
+#include "node/txn/txn_times.h"
 #include "sim/check_linearizable.h"
 #include "sim/check_list_append.h"
 
@@ -21,8 +24,15 @@ constexpr int64_t kAwaitStepUs = 100'000;
 
 class DriverCluster {
  public:
-  DriverCluster(uint64_t seed, Workload workload) : world_(seed) {
+  DriverCluster(uint64_t seed, Workload workload, std::optional<Ambush> only)
+      : world_(seed), only_(only) {
     world_.has_standalone = workload == Workload::kTransactions;
+    world_.on_txn_message = [this](TxnMessage::Kind kind, size_t from, size_t to) {
+      if (ambush_.has_value() && ambush_->kind == kind) Spring(from, to);
+      const auto stalled = stalled_until_.find({from, to});
+      return stalled == stalled_until_.end() ? 0
+                                             : std::max<int64_t>(stalled->second - world_.now(), 0);
+    };
   }
 
   DriverResult Run() {
@@ -32,13 +42,10 @@ class DriverCluster {
     // The others join under the faults.
     for (size_t i = kFounders; i < processes_.size(); ++i) StartLater(i);
     clients_.Start(static_cast<uint32_t>(world_.rng.Between(3, 6)));
-    for (int64_t count = world_.rng.Between(3, world_.has_standalone ? 30 : 14); count > 0;
-         --count) {
-      const int64_t in_us = world_.rng.Between(0, kFaultsUs);
-      world_.After(in_us, [this] { Strike(); });
-      if (world_.has_standalone) BeginTransactionsBefore(in_us);
-    }
-    world_.RunFor(kFaultsUs + kFaultUsMax);
+    PlanFaults();
+    world_.RunFor(kFaultsUs);
+    ambush_.reset();
+    world_.RunFor(kFaultUsMax);
     clients_.Stop();
     Await("the cluster does not become safe again", [this] { return IsSafe(); });
     for (uint32_t key = 0; key < DriverClients::kKeys; ++key) ReadAtLast(key);
@@ -61,7 +68,8 @@ class DriverCluster {
     world_.Violate(CheckLinearizable(of_strings).violation);
     world_.Violate(CheckListAppend(history).violation);
     const auto ok = std::ranges::count(history, Ending::kOk, &Operation::ending);
-    return {world_.violation(), world_.trace(), history.size(), static_cast<uint64_t>(ok), story_};
+    return {world_.violation(),        world_.trace(), history.size(),
+            static_cast<uint64_t>(ok), ambush_count_,  story_};
   }
 
  private:
@@ -100,6 +108,80 @@ class DriverCluster {
                     static_cast<long long>(options.live.log_memory_bytes));
   }
 
+  void PlanFaults() {
+    Rng& rng = world_.rng;
+    // Among many other faults an ambush would seldom find a transaction that gets far.
+    const bool has_only_ambushes = only_.has_value() || (world_.has_standalone && rng.Chance(0.4));
+    const int64_t count_max = world_.has_standalone && !has_only_ambushes ? 30 : 14;
+    for (int64_t count = rng.Between(3, count_max); count > 0; --count) {
+      const int64_t in_us = rng.Between(0, kFaultsUs);
+      if (has_only_ambushes || (world_.has_standalone && rng.Chance(0.2))) {
+        world_.After(in_us, [this] { Lurk(); });
+        continue;
+      }
+      world_.After(in_us, [this] { Strike(); });
+      if (world_.has_standalone) BeginTransactionsBefore(in_us);
+    }
+  }
+
+  void Lurk() {
+    using Kind = TxnMessage::Kind;
+    constexpr Kind kKinds[] = {Kind::kRun,    Kind::kRun,     Kind::kPrepare, Kind::kDecide,
+                               Kind::kCommit, Kind::kApplied, Kind::kAnswer};
+    Rng& rng = world_.rng;
+    const auto blow =
+        static_cast<Ambush::Blow>(rng.Below(static_cast<uint64_t>(Ambush::Blow::kCount)));
+    ambush_ = only_.value_or(Ambush{kKinds[rng.Below(std::size(kKinds))],
+                                    rng.Chance(0.4) ? Ambush::Blow::kStallLink : blow});
+    clients_.BeginOneOff();
+  }
+
+  // Called within the sender's turn.
+  void Spring(size_t from, size_t to) {
+    using Blow = Ambush::Blow;
+    const Ambush ambush = *std::exchange(ambush_, std::nullopt);
+    ++ambush_count_;
+    Tell(from, Format("sends message %d to %s, and blow %d falls", static_cast<int>(ambush.kind),
+                      HostOf(to).c_str(), static_cast<int>(ambush.blow))
+                   .c_str());
+    if (ambush.blow == Blow::kStallLink) return Stall(from, to);
+    if (ambush.blow == Blow::kSeverSender || ambush.blow == Blow::kEndSender) Sever(from, to);
+    world_.AfterInLife(from, 0, [this, ambush, from, to] {
+      if (ambush.blow == Blow::kEndSender) Kill(from);
+      if (ambush.blow == Blow::kIsolateSender) Cut(from, kFaultUsMax, true);
+      if (ambush.blow == Blow::kKillReceiver && processes_[to] != nullptr) Kill(to);
+      if (ambush.blow == Blow::kRestartSender)
+        processes_[from]->Leave([this, from] { Kill(from); });
+      if (ambush.blow == Blow::kKillAll) KillAll();
+    });
+  }
+
+  // Half of the time the sender's other links follow, behind what this turn sends.
+  void Stall(size_t from, size_t to) {
+    const SimTime until = world_.now() + kLockLeaseUs + world_.rng.Between(30'000, 190'000);
+    stalled_until_[{from, to}] = until;
+    for (size_t other = world_.rng.Chance(0.5) ? 0 : processes_.size(); other < processes_.size();
+         ++other) {
+      world_.After(1, [this, from, other, until] { stalled_until_[{from, other}] = until; });
+    }
+    // Others are to want the keys whose locks run out.
+    for (int i = 0; i < 8; ++i) {
+      world_.After(kLockLeaseUs + world_.rng.Between(0, 100'000),
+                   [this] { clients_.BeginOneOff(); });
+    }
+  }
+
+  void Sever(size_t machine, size_t spared) {
+    const int64_t for_us = world_.rng.Between(kFaultUsMax / 3, kFaultUsMax);
+    for (size_t other = 0; other < processes_.size(); ++other) {
+      if (other == spared) continue;
+      for (auto* links : {&world_.cuts, &world_.severed}) {
+        world_.After(for_us,
+                     [links, link = links->insert({machine, other})] { links->erase(link); });
+      }
+    }
+  }
+
   // So that a fault finds some in each of their phases.
   void BeginTransactionsBefore(int64_t fault_in_us) {
     constexpr int kCount = 4;
@@ -120,6 +202,11 @@ class DriverCluster {
   void Kill(size_t machine) {
     processes_[machine]->host().ResetPeers();
     Drop(machine);
+  }
+  void KillAll() {
+    for (size_t i = 0; i < processes_.size(); ++i) {
+      if (processes_[i] != nullptr) Kill(i);
+    }
   }
   // What destructors write does not reach the disk.
   void Drop(size_t machine) {
@@ -159,10 +246,7 @@ class DriverCluster {
         return Kill(machine);
       case 1:
         Tell(machine, "is killed with all others");
-        for (size_t i = 0; i < processes_.size(); ++i) {
-          if (processes_[i] != nullptr) Kill(i);
-        }
-        return;
+        return KillAll();
       case 2:
         Tell(machine, "is restarted in order");
         return process->Leave([this, machine] { Kill(machine); });
@@ -180,7 +264,7 @@ class DriverCluster {
         Tell(machine, "is drained");
         return process->Receive({"", {{"CLUSTER", "DRAIN"}}, [](const auto&) {}});
       default:
-        return Cut(machine, for_us);
+        return Cut(machine, for_us, world_.rng.Chance(0.6));
     }
   }
 
@@ -200,9 +284,8 @@ class DriverCluster {
   }
 
   // From all others, or from one; in both directions, or in one.
-  void Cut(size_t machine, int64_t for_us) {
+  void Cut(size_t machine, int64_t for_us, bool is_whole) {
     Tell(machine, "is cut off");
-    const bool is_whole = world_.rng.Chance(0.6);
     for (size_t other = 0; other < processes_.size(); ++other) {
       for (const auto& link : {std::pair(machine, other), std::pair(other, machine)}) {
         if (!is_whole && world_.rng.Chance(0.5)) continue;
@@ -253,6 +336,10 @@ class DriverCluster {
   DriverWorld world_;
   DriverClients clients_{&world_};
   std::vector<std::unique_ptr<DriverProcess>> processes_;  // by machine
+  std::optional<Ambush> only_;
+  std::optional<Ambush> ambush_;  // that waits
+  uint64_t ambush_count_ = 0;
+  std::map<std::pair<size_t, size_t>, SimTime> stalled_until_;  // by sender and receiver
   std::string story_;
   bool has_lost_writes_ = false;
   bool has_drained_ = false;
@@ -261,7 +348,11 @@ class DriverCluster {
 }  // namespace
 
 DriverResult RunDriver(uint64_t seed, Workload workload) {
-  return DriverCluster(seed, workload).Run();
+  return DriverCluster(seed, workload, std::nullopt).Run();
+}
+
+DriverResult RunDriver(uint64_t seed, Ambush ambush) {
+  return DriverCluster(seed, Workload::kTransactions, ambush).Run();
 }
 
 }  // namespace torc::cluster::sim

@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <string>
 
+#include "node/txn/txn_message.h"
+
 namespace torc::cluster::sim {
 
 struct DriverResult {
@@ -17,11 +19,30 @@ struct DriverResult {
   uint64_t trace = 0;     // a hash of all frames and replies, and their times
   uint64_t operations = 0;
   uint64_t operations_ok = 0;
-  std::string story;  // the settings, and a line for each fault
+  uint64_t ambushes = 0;  // that were sprung
+  std::string story;      // the settings, and a line for each fault
 };
 
 // kTransactions: beside the cluster's clients, those of the standalone port, and more faults.
 enum class Workload : bool { kOneSlot, kTransactions };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
+
+// A fault that waits for the next message of a kind between two machines.
+struct Ambush {
+  enum class Blow : uint8_t {
+    kStallLink,      // the message is late by about as long as locks last
+    kSeverSender,    // nothing of the sender's arrives any more, but at the message's receiver
+    kEndSender,      // the same, and the sender is killed
+    kIsolateSender,  // from all, behind the message
+    kKillReceiver,
+    kRestartSender,  // in order, so its partitions get other leaders
+    kKillAll,
+    kCount,
+  };
+  TxnMessage::Kind kind{};
+  Blow blow{};
+};
+// Transactions, with this fault again and again and no other.
+DriverResult RunDriver(uint64_t seed, Ambush ambush);
 
 }  // namespace torc::cluster::sim

@@ -44,6 +44,39 @@ TEST_CASE_FIXTURE(Quiet, "transactions over several partitions break no rule und
   CHECK(operations_ok > operations / 3);
 }
 
+void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {
+  uint64_t ambushes = 0;
+  for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {
+    const DriverResult result = RunDriver(seed, {kind, blow});
+    INFO("seed ", seed, ": ", result.story);
+    CHECK(result.violation == "");
+    ambushes += result.ambushes;
+  }
+  CHECK(ambushes > 0);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a coordinator that dies after some PREPAREs") {
+  PlayTrap(TxnMessage::Kind::kPrepare, Ambush::Blow::kEndSender);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a participant that moves or loses its lead between lock and PREPARE") {
+  PlayTrap(TxnMessage::Kind::kAnswer, Ambush::Blow::kRestartSender);
+  PlayTrap(TxnMessage::Kind::kPrepare, Ambush::Blow::kKillReceiver);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a lock of an old term") {
+  PlayTrap(TxnMessage::Kind::kAnswer, Ambush::Blow::kIsolateSender);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a lock that runs out before PREPARE") {
+  PlayTrap(TxnMessage::Kind::kPrepare, Ambush::Blow::kStallLink);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a cold start of all nodes with undecided transactions") {
+  PlayTrap(TxnMessage::Kind::kAnswer, Ambush::Blow::kKillAll);
+  PlayTrap(TxnMessage::Kind::kCommit, Ambush::Blow::kKillAll);
+}
+
 TEST_CASE_FIXTURE(Quiet, "a seed of the shipped driver gives one trace") {
   const uint64_t trace = RunDriver(6).trace;
   CHECK(RunDriver(7).trace != trace);

@@ -15,6 +15,7 @@
 #include "base/hash.h"
 #include "base/rng.h"
 #include "node/admin/cluster_options.h"
+#include "node/txn/txn_message.h"
 #include "persist/sim_disk.h"
 #include "sim/event_queue.h"
 #include "sim/sim_time.h"
@@ -87,6 +88,10 @@ class DriverWorld {
   int64_t network_us = 200;
   std::vector<DriverMachine> machines;
   std::multiset<std::pair<size_t, size_t>> cuts;  // from, to
+  // Those of `cuts` that also lose the frames which are on their way.
+  std::multiset<std::pair<size_t, size_t>> severed;
+  // Hears of each message of a transaction that leaves a machine, and returns how long its link stalls.
+  std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
 
  private:
   SimTime now_{0};

@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/check.h"
+#include "node/driver/messages.h"
 #include "node/sim/driver_process.h"
 
 namespace torc::cluster::sim {
@@ -77,13 +79,15 @@ class SimTransport final : public Transport {
     if (world_->IsCut(from, target)) return;
     SimTime& last =
         last_arrival_[{target, kind == FrameKind::kTransfer ? -1 : static_cast<int>(lane)}];
-    last = std::max(last, world_->now() + world_->Delay(world_->network_us));
+    const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
+    last = std::max(last, world_->now() + stall_us + world_->Delay(world_->network_us));
     world_->AfterInLife(
         target, last - world_->now(),
         [world = world_, from, target, to, kind, sender = self_, id = cluster_id_,
          bytes = std::string(payload)] {
           SimTransport* const peer = At(*world, target);
           if (peer == nullptr || (to != NodeId() && to != peer->self_)) return;
+          if (world->severed.contains({from, target})) return;
           peer->host_->Post([=] { peer->Receive(sender, {from, id, true}, kind, bytes); });
         });
   }
@@ -131,6 +135,18 @@ class SimTransport final : public Transport {
   static SimTransport* At(const DriverWorld& world, size_t machine) {
     DriverProcess* const process = world.machines[machine].process;
     return process == nullptr ? nullptr : process->host().transport_;
+  }
+  // The frame is one of txn_post.h, if it is any.
+  int64_t TellOfTransactions(std::string_view payload, size_t target) {
+    if (!world_->on_txn_message || !payload.starts_with(kTxnFrameKind)) return 0;
+    int64_t stall_us = 0;
+    for (ByteReader reader(payload.substr(1)); reader.remaining() > 0;) {
+      for (int numbers = 0; numbers < 4; ++numbers) reader.Varint();
+      if (const auto message = DecodeTxnMessage(reader.Blob(SIZE_MAX))) {
+        stall_us = world_->on_txn_message(message->kind, host_->machine_, target);
+      }
+    }
+    return stall_us;
   }
   void Receive(NodeId from, const Peer& peer, FrameKind kind, std::string_view payload) {
     peers_[from] = peer;
