@@ -1,18 +1,23 @@
 #!/usr/bin/env python3
 """What commands over several nodes cost on standalone-port, beside a forwarded GET and SET.
 
-utils/bench/standalone.py SERVER [--rounds 3] [--requests 20000]
+utils/bench/standalone.py SERVER [--rounds 3] [--requests 20000] [--jobs 2000]
 
 Three nodes of SERVER on this machine, one thread each; redis-benchmark sends to one of them from 50 clients, without pipelining,
 with 100-byte values. What counts is the CPU time of all nodes together, the median of the rounds, in each of which all loads run.
+
+With --jobs, so many jobs go through BullMQ and through Sidekiq instead, with and without a hash tag for all their keys. That
+needs bullmq in NODE_PATH, and Debian's ruby-sidekiq and ruby-redis-namespace.
 """
 import argparse
 import os
 import statistics
+import subprocess
 import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
+from cluster_cost import cpu_s  # noqa: E402
 from forwarding import cost_us, leader_of  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
@@ -31,11 +36,24 @@ def loads(tag: str) -> dict[str, list[str]]:
             "MSET of the same ten keys by all clients": ["MSET"] + [word for i in range(10) for word in (f"hot:{i}", VALUE)]}
 
 
+def measure_jobs(pids: list[int], port: int, tag: str, count: int, rounds: int) -> None:
+    folder = os.path.join(os.path.dirname(os.path.abspath(__file__)), "jobs")
+    print("| CPU for a job, µs | any keys | one hash tag |\n|---|---|---|")
+    for runner, program in (("node", "bullmq.js"), ("ruby", "sidekiq.rb")):
+        costs: dict[str, list[float]] = {"jobs": [], tag: []}
+        for name in list(costs) * rounds:
+            before = cpu_s(pids)
+            subprocess.run([runner, os.path.join(folder, program), str(port), name, str(count)], check=True, timeout=600)
+            costs[name].append((cpu_s(pids) - before) / count * 1e6)
+        print(f"| {program} |", *[f"{statistics.median(runs):.0f} |" for runs in costs.values()], flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--requests", type=int, default=20_000)
+    parser.add_argument("--jobs", type=int)
     options = parser.parse_args()
     cluster = StandaloneCluster(os.path.abspath(options.server), lines=(), threads=(1,))
     try:
@@ -43,6 +61,8 @@ def main() -> None:
         node = cluster.nodes[0]
         tag = next(f"{{{i}}}" for i in range(100) if leader_of(f"{{{i}}}", node.port) != node.port)
         pids = [one.process.pid for one in cluster.nodes]
+        if options.jobs:
+            return measure_jobs(pids, node.standalone_port, tag, options.jobs, options.rounds)
         results: dict[str, list[tuple[float, float]]] = {name: [] for name in loads(tag)}
         for _ in range(options.rounds):
             for name, words in loads(tag).items():
