@@ -317,9 +317,17 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --groups connection,generic,string,bitmap,transaction,list,set,hash,zset,geo,stream,blocking)
   add_test(NAME redis_cluster_standalone_ecosystem COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/ecosystem_test.py --cluster --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_standalone_ecosystem_kills COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/ecosystem_test.py --kills --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_standalone_traps COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_traps.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_standalone_large COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_traps.py --server $<TARGET_FILE:torc-server> --large BadInput)
   set_tests_properties(redis_cluster_standalone redis_cluster_standalone_faults redis_cluster_standalone_differential
+    redis_cluster_standalone_traps
     PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
-  set_tests_properties(redis_cluster_standalone_ecosystem PROPERTIES TIMEOUT 900)
+  set_tests_properties(redis_cluster_standalone_ecosystem redis_cluster_standalone_ecosystem_kills
+    redis_cluster_standalone_large PROPERTIES TIMEOUT 900)
   add_test(NAME redis_cluster_messages COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/messages_test.py --server $<TARGET_FILE:torc-server>)
   # What operators and applications do to a cluster: each file is one test.

@@ -9,7 +9,8 @@ torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_ans
 # redis_cluster_operators restarts nodes one after the other too.
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
-torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_ecosystem)
+torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_ecosystem
+  redis_cluster_standalone_ecosystem_kills redis_cluster_standalone_large)
 # For the 25 minutes. The default check has the simulators, the log's unit tests, redis_import_cluster and redis_operations_full_cache.
 torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files redis_import_single redis_memory_soak)
 
@@ -23,4 +24,5 @@ torc_test_costs(
   redis_cluster_operators 25  redis_cluster_policy 25  redis_monitoring 25  redis_encryption 25  redis_operations_effects 25
   redis_operations_identity 25  redis_last_snapshot 25  redis_durability_interchange 25  redis_sentinel 20
   redis_cluster_rolling_restart 70  redis_cluster_standalone 60  redis_cluster_standalone_faults 25
-  redis_cluster_standalone_ecosystem 200)
+  redis_cluster_standalone_ecosystem 200  redis_cluster_standalone_ecosystem_kills 300
+  redis_cluster_standalone_traps 40  redis_cluster_standalone_large 100)

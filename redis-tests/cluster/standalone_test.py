@@ -168,6 +168,25 @@ class Face(StandaloneTest):
         with self.assertRaises(OSError):
             self.b.read()
 
+    def test_counts_and_the_slow_log_are_the_clusters(self):
+        self.addCleanup(self.a.call, "CONFIG", "SET", "slowlog-log-slower-than", 10_000)
+        self.a.call("CONFIG", "RESETSTAT")
+        self.a.call("CONFIG", "SET", "slowlog-log-slower-than", 0)
+        for key in KEYS[:30]:
+            self.b.call("STRLEN", key)
+        info = self.c.call("INFO", "stats", "commandstats").decode()
+        self.assertRegex(info, r"\ncmdstat_strlen:calls=30,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=0,")
+        self.assertIn("\nkeyspace_misses:30\r", info)
+        logged = [entry[3][1].decode() for entry in self.c.call("SLOWLOG", "GET", -1) if entry[3][0].upper() == b"STRLEN"]
+        self.assertCountEqual(logged, KEYS[:30])
+        self.assertEqual(len(self.c.call("SLOWLOG", "GET")), 10)
+
+    def test_a_setting_changes_at_all_nodes_unless_it_names_a_machine(self):
+        self.addCleanup(self.a.call, "CONFIG", "SET", "maxmemory", 0, "replica-announce-ip", "")
+        self.a.call("CONFIG", "SET", "maxmemory", 10 ** 9, "replica-announce-ip", "10.0.0.1")
+        self.assertEqual([link.call("CONFIG", "GET", "maxmemory")[1] for link in self.all], [b"1000000000"] * 3)
+        self.assertEqual([link.call("CONFIG", "GET", "replica-announce-ip")[1] for link in self.all], [b"10.0.0.1", b"", b""])
+
     def test_rights_hold_in_transactions_scripts_and_patterns(self):
         self.a.call("MSET", "secret:1", "hidden", "app:1", "open")
         self.a.call("RPUSH", "app:list", 1)
@@ -261,6 +280,17 @@ class Listening(StandaloneTest):
         self.a.call("GET", KEYS[0])
         self.c.call("FLUSHALL")
         self.invalidated(ear, None)
+
+    def test_what_a_client_causes_itself_follows_its_reply(self):
+        self.a.call("HELLO", 3)
+        self.a.call("CLIENT", "TRACKING", "ON")
+        for key in KEYS[:20]:
+            self.assertIsNone(self.a.call("GET", key))
+            self.assertEqual(self.a.call("INCR", key), 1)
+            self.assertEqual(self.a.read(), [b"invalidate", [key.encode()]])
+        self.a.call("SUBSCRIBE", "own")
+        self.assertEqual(self.a.call("PUBLISH", "own", "words"), 1)
+        self.assertEqual(self.a.read(), [b"message", b"own", b"words"])
 
     def test_broadcasts_come_from_all_nodes(self):
         ear = self.track("BCAST", "PREFIX", "key:")

@@ -2,13 +2,15 @@
 """Client libraries, job queues, caches and tools of many languages, at the tasks people give them.
 
 Run against any server:   ecosystem_test.py [--server PATH] [--server-arg ARG]… [--quick] [--modules FOLDER] [TEST]…
-With --cluster the server is three nodes of Torc, whose standalone ports are behind HAProxy.
+With --cluster the server is three nodes of Torc, whose standalone ports are behind HAProxy; with --kills one of them is killed
+and returns again and again.
 
 The libraries come unmodified from Debian (utils/lib/packages.sh names the packages) and, for Node.js, from npm:
 `npm ci` puts the versions that package-lock.json pins into FOLDER (default build/ecosystem), once. --quick leaves out
 what takes long or needs npm or a compiler. What is not installed is said and skipped; so is each task that needs a
 command which the server does not have, and the end of the output lists those.
 """
+import contextlib
 import os
 import re
 import subprocess
@@ -18,13 +20,14 @@ import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
+from cluster_under_test import Client  # noqa: E402
 from libraries import LibraryTest, modules, need_modules, use_modules  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
-from standalone_cluster import BalancedCluster  # noqa: E402
+from standalone_cluster import BalancedCluster, StruckCluster  # noqa: E402
 
 SERVER = "redis-server"
 SERVER_ARGS = []
-IS_CLUSTER = False
+CLUSTER = None  # its class
 EXAMPLES = os.path.join(HERE, "..", "..", "conf", "start")  # what conf/manual/START.md shows
 TIMEOUT_S = 180
 LACKING = set()  # what skipped tasks said they need
@@ -32,7 +35,7 @@ LACKING = set()  # what skipped tasks said they need
 
 class WithServer(LibraryTest):
     def setUp(self):
-        self.server = BalancedCluster(SERVER) if IS_CLUSTER else Server(SERVER, *SERVER_ARGS)
+        self.server = CLUSTER(SERVER) if CLUSTER else Server(SERVER, *SERVER_ARGS)
         self.addCleanup(self.server.stop)
 
     def tearDown(self):
@@ -40,11 +43,17 @@ class WithServer(LibraryTest):
 
     def run_tasks(self, command, **environment):
         """Runs a test program of another language; its output is shown when it fails."""
-        environment = dict(os.environ, TORC_TEST_PORT=str(self.server.port), **environment)
-        done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              timeout=TIMEOUT_S, check=False)
-        out = done.stdout.decode(errors="replace")
-        self.assertEqual(done.returncode, 0, out)
+        environment = {**os.environ, "TORC_TEST_PORT": str(self.server.port), **environment}
+        kills = getattr(self.server, "kills", None)
+        while True:
+            done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  timeout=TIMEOUT_S, check=False)
+            out = done.stdout.decode(errors="replace")
+            self.assertEqual(done.returncode, 0, out)
+            if kills is None or self.server.kills > kills:
+                break
+            with contextlib.closing(Client(self.server.port, 30)) as link:
+                link.call("FLUSHALL")
         LACKING.update(re.findall(r"needs ([A-Z, ]+)", out))
         return out
 
@@ -139,10 +148,12 @@ class QuickPhp(WithServer):
 
 class QuickExporter(WithServer):
     def test_redis_exporter(self):
-        if IS_CLUSTER:
-            self.skipTest("an exporter has to ask one node each time, not a load balancer")
+        if CLUSTER is StruckCluster:
+            self.skipTest("a node that is killed takes its counts with it, as a single server does")
         self.need("prometheus-redis-exporter", "prometheus-redis-exporter")
-        self.run_tasks([sys.executable, os.path.join(HERE, "exporter_tasks.py")])
+        # It names the process that it watches, so it is given one node and not the load balancer.
+        port = self.server.nodes[0].standalone_port if CLUSTER else self.server.port
+        self.run_tasks([sys.executable, os.path.join(HERE, "exporter_tasks.py")], TORC_TEST_PORT=str(port))
 
 
 class Ruby(WithServer):
@@ -180,11 +191,12 @@ def slow_ones_left_out():
 
 
 def main():
-    global SERVER, IS_CLUSTER
+    global SERVER, CLUSTER
     argv = sys.argv[:]
-    if "--cluster" in argv:
-        argv.remove("--cluster")
-        IS_CLUSTER = True
+    for flag, kind in (("--cluster", BalancedCluster), ("--kills", StruckCluster)):
+        if flag in argv:
+            argv.remove(flag)
+            CLUSTER = kind
     for server in take_flags(argv, "--server"):
         SERVER = os.path.abspath(server) if os.sep in server else server
     SERVER_ARGS.extend(take_flags(argv, "--server-arg"))

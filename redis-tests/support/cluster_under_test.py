@@ -28,7 +28,7 @@ def encoded(*commands):
 
 
 class Client:
-    """One connection that speaks RESP2; commands in, replies as Python values out."""
+    """One connection that speaks RESP2, and of RESP3 nulls, maps and pushes; commands in, replies as Python values out."""
 
     def __init__(self, port, timeout_s=5):
         self.socket = socket.create_connection((ADDRESSES.get(port, "127.0.0.1"), port), timeout=timeout_s)
@@ -53,8 +53,10 @@ class Client:
             if len(data) != int(rest) + 2:
                 raise ConnectionError("the server closed the connection")
             return data[:-2]
-        if kind == b"*":
-            return None if rest == b"-1" else [self.read_item() for _ in range(int(rest))]
+        if kind in b"*>%":
+            return None if rest == b"-1" else [self.read_item() for _ in range(int(rest) * (2 if kind == b"%" else 1))]
+        if kind == b"_":
+            return None
         return rest.decode()
 
     def read_item(self):

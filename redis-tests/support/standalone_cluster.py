@@ -1,7 +1,9 @@
 """A cluster whose nodes have a standalone port, and HAProxy with conf/haproxy.cfg in front of it."""
 import os
+import random
 import shutil
 import subprocess
+import threading
 import time
 
 from cluster_under_test import Client, Cluster, ReplyError
@@ -31,13 +33,13 @@ class StandaloneCluster(Cluster):
         self.wait_ok()
         self.wait_placed()
 
-    def start_proxy(self):
-        """Returns its port. Only the addresses differ from the shipped file."""
+    def start_proxy(self, count=3):
+        """Returns its port. Only the addresses differ from the shipped file. Clients reach the first `count` nodes."""
         self.port = free_port()
         with open(HAPROXY_CONFIG, encoding="utf-8") as file:
             text = file.read().replace("127.0.0.1:6379", f"127.0.0.1:{self.port}")
-        for i, node in enumerate(self.nodes[:3]):
-            text = text.replace(f"127.0.0.1:800{i + 1}\n", f"127.0.0.1:{node.standalone_port}\n")
+        for i in range(3):
+            text = text.replace(f"127.0.0.1:800{i + 1}\n", f"127.0.0.1:{self.nodes[i % count].standalone_port}\n")
         config = os.path.join(self.folder, "haproxy.cfg")
         with open(config, "w", encoding="utf-8") as file:
             file.write(text)
@@ -60,11 +62,11 @@ class StandaloneCluster(Cluster):
 class BalancedCluster(StandaloneCluster):
     """Started, behind its proxy, and with the face of server_under_test.Server."""
 
-    def __init__(self, binary):
+    def __init__(self, binary, count=3):
         super().__init__(binary)
         try:
             self.start_placed()
-            self.start_proxy()
+            self.start_proxy(count)
         except BaseException:
             self.stop()
             raise
@@ -73,6 +75,39 @@ class BalancedCluster(StandaloneCluster):
     def process(self):
         """One that has ended, if any has."""
         return max((node.process for node in self.nodes), key=lambda process: process.poll() is not None)
+
+
+class StruckCluster(BalancedCluster):
+    """Its third node leads a third of the keys, and is killed and returns again and again. It has no clients: whether a
+    library sends a command again after it has lost its connection is that library's choice."""
+
+    def __init__(self, binary):
+        self.is_over = threading.Event()
+        self.kills = 0
+        self.striker = None
+        super().__init__(binary, 2)
+        self.striker = threading.Thread(target=self.strike)
+        self.striker.start()
+
+    def strike(self):
+        node = self.nodes[2]
+        while not self.is_over.wait(random.uniform(0.05, 0.5)):
+            node.kill()
+            self.kills += 1
+            self.is_over.wait(1)
+            node.start()
+            self.wait_ok()
+            self.wait_placed()
+
+    @property
+    def process(self):
+        return max((node.process for node in self.nodes[:2]), key=lambda process: process.poll() is not None)
+
+    def stop(self, keep=False):
+        self.is_over.set()
+        if self.striker is not None:
+            self.striker.join()
+        super().stop(keep)
 
 
 def answers(port):
