@@ -387,7 +387,12 @@ std::string AclSelector::DatabasesText() const {
 }
 
 std::string AclSelector::Rules() const {
-  std::string text = KeysText();
+  // As a rule "~*" means all keys, behind which no pattern is taken. Here it is one of the patterns.
+  std::string text;
+  const std::string keys = KeysText();
+  for (const std::string_view word : Split(keys, ' ')) {
+    if (!word.empty()) Join(&text, word == "~*" && !all_keys_ ? "%RW~*" : word);
+  }
   if (!all_channels_) Join(&text, "resetchannels");
   if (all_channels_ || !channels_.empty()) Join(&text, ChannelsText());
   if (databases_) Join(&text, DatabasesText());

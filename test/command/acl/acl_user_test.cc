@@ -70,6 +70,13 @@ TEST_CASE("rules are shown in one form however they were given") {
   CHECK(f.New("+get ( +set ) clearselectors") == "off sanitize-payload resetchannels -@all +get");
 }
 
+TEST_CASE("the rules that are shown can be given again") {
+  Fixture f;
+  const std::string rules = f.New("%W~* %R~* ~s* (%RW~* ~t*)");
+  CHECK(rules.starts_with("off sanitize-payload %RW~* ~s* "));
+  CHECK(f.New(rules) == rules);
+}
+
 TEST_CASE("of command rules those stay that mean something") {
   Fixture f;
   const auto commands = [&](std::string_view rules) {
