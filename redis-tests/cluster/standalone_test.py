@@ -181,6 +181,12 @@ class Face(StandaloneTest):
         self.assertCountEqual(logged, KEYS[:30])
         self.assertEqual(len(self.c.call("SLOWLOG", "GET")), 10)
 
+    def test_a_user_that_a_transaction_changes_is_known_at_every_node(self):
+        self.addCleanup(self.a.call, "ACL", "DELUSER", "worker")
+        for i in range(5):
+            self.assertEqual(self.transact(self.a, ("INCR", "count"), ("ACL", "SETUSER", "worker", f"~k{i}")), [i + 1, "OK"])
+            self.assertEqual([str(link.call("ACL", "GETUSER", "worker")).count("~k") for link in self.all], [i + 1] * 3)
+
     def test_a_setting_changes_at_all_nodes_unless_it_names_a_machine(self):
         self.addCleanup(self.a.call, "CONFIG", "SET", "maxmemory", 0, "replica-announce-ip", "")
         self.a.call("CONFIG", "SET", "maxmemory", 10 ** 9, "replica-announce-ip", "10.0.0.1")

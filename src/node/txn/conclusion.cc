@@ -21,11 +21,12 @@ void ReplyAsKnown(CommandContext& context, ArgCursor /*args*/) {
 // One for each command that ends. Whatever is written in its time is the command's reply.
 class Conclusion {
  public:
-  Conclusion(TxnLink* link, Session* client, const TxnRequest& request)
+  Conclusion(TxnLink* link, Session* client, const TxnRequest& request, KeptReply* kept = nullptr)
       : link_(link),
         shard_(link->state().parts.shard),
         client_(client),
         request_(&request),
+        kept_(kept),
         mode_(std::exchange(client->reply_mode, ReplyMode::kOn)),
         reply_from_(client->replies.bytes().size()),
         before_(shard_->outbox().BeginExecuting(client)),
@@ -45,6 +46,11 @@ class Conclusion {
     if (mode_ == ReplyMode::kOff) client_->reply_mode = mode_;
     client_->last_used_unix_ms = shard_->now().value();
     shard_->outbox().EndExecuting(before_);
+    if (kept_ != nullptr) {
+      *kept_ = {std::string(client_->replies.bytes().view().substr(reply_from_)), link_->EndRun()};
+      client_->replies.bytes().Truncate(reply_from_);
+      return;
+    }
     client_->replies.HoldNew(link_->EndRun());
     shard_->outbox().NoteOutput(*client_);
   }
@@ -78,6 +84,7 @@ class Conclusion {
   Shard* shard_;
   Session* client_;
   const TxnRequest* request_;
+  KeptReply* kept_;
   ReplyMode mode_;
   size_t reply_from_;
   Session* before_;
@@ -104,8 +111,9 @@ bool ConclusionNeedsAll(const Services& services, const TxnRequest& request) {
          });
 }
 
-void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program) {
-  Conclusion conclusion(link, &client, request);
+void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
+                  KeptReply* kept) {
+  Conclusion conclusion(link, &client, request, kept);
   if (request.is_queue) {
     client.transaction->executing = true;
     conclusion.reply().Array(request.items.size());
@@ -127,6 +135,12 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
     }
   }
   if (request.is_queue) conclusion.RunItself({});
+}
+
+void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept) {
+  client.replies.bytes().Append(kept.bytes);
+  client.replies.HoldNew(kept.awaited);
+  link->state().parts.shard->outbox().NoteOutput(client);
 }
 
 void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,

@@ -9,10 +9,18 @@
 
 namespace torc::cluster {
 
+// A reply that ConcludeWith leaves here, where it is given one, and not with the client.
+struct KeptReply {
+  std::string bytes;
+  uint64_t awaited = 0;  // for ReplyQueue::HoldNew
+};
+
 // Whether that can be done only with all shards of the process.
 bool ConclusionNeedsAll(const Services& services, const TxnRequest& request);
 // The transaction has committed. An EXEC's commands that concern only the connection run now.
-void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program);
+void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
+                  KeptReply* kept);
+void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept);
 // It has had no effect: `reply` is an error or nil.
 void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,
                      std::string_view reply);

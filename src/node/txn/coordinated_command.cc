@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "node/txn/blocking_call.h"
-#include "node/txn/conclusion.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
 
@@ -190,7 +189,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
     case TxnProgram::Progress::kNeedsAllShards:
       return Next::kAllShards;
     case TxnProgram::Progress::kDone:
-      if (client_->tracking != nullptr) {
+      if (client_->tracking != nullptr && !kept_.has_value()) {
         if (!parts_->link->state().parts.shard->exclusive()) return Next::kAllShards;
         tracked_ = program_->RememberReads(*client_);
         invalidation_count_ = client_->tracking->sent_count;
@@ -257,22 +256,46 @@ void CoordinatedCommand::GiveUp(std::string_view error, bool is_final) {
            std::string(error) + "\r\n";
 }
 
+void CoordinatedCommand::AwaitSharedTexts() {
+  EndAttempt();
+  request_.watches = nullptr;
+  std::erase_if(request_.items,
+                [](const TxnRequest::Item& item) { return !ChangesSharedText(*item.command); });
+  for (TxnRequest::Item& item : request_.items) item.row = {Way::kNodes, PlanAwaitSharedText};
+  has_conflicted_ = false;
+  began_at_ = due_ = parts_->link->now();
+}
+
 CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const Shard& shard = *parts_->link->state().parts.shard;
   const Services& services = parts_->link->state().parts.shard->services();
   if (!shard.exclusive() && ConclusionNeedsAll(services, request_)) return Next::kAllShards;
-  if (!reply_.has_value()) {
+  if (!reply_.has_value() && !kept_.has_value()) {
     program_->Publish();
     const bool is_of_keys = request_.is_queue || request_.items[0].row.way != Way::kNodes;
     if (is_of_keys) ++parts_->link->state().parts.shared_state->transactions;
   }
   if (client_ == nullptr) return Next::kOver;
   Session& client = *client_;
+  const auto is_text = [](const TxnRequest::Item& item) {
+    return ChangesSharedText(*item.command);
+  };
+  if (request_.is_queue && !reply_.has_value() && !kept_.has_value() &&
+      std::ranges::any_of(request_.items, is_text)) {
+    ConcludeWith(parts_->link, client, request_, program_.get(), &kept_.emplace());
+    AwaitSharedTexts();
+    return Next::kWait;
+  }
   client.cluster->coordinated = 0;
   client.cluster->is_blocked = false;
-  const bool has_postponed = client.cluster->postponed.has_value();
-  reply_.has_value() ? ConcludeWithout(parts_->link, client, request_, *reply_)
-                     : ConcludeWith(parts_->link, client, request_, program_.get());
+  const bool has_postponed = client.cluster->postponed.has_value() && !kept_.has_value();
+  if (kept_.has_value()) {
+    GiveKeptReply(parts_->link, client, *kept_);
+  } else if (reply_.has_value()) {
+    ConcludeWithout(parts_->link, client, request_, *reply_);
+  } else {
+    ConcludeWith(parts_->link, client, request_, program_.get(), nullptr);
+  }
   EndPostponing();
   // An invalidation that has overtaken the reply may be about what that says.
   if (!has_postponed && client.tracking != nullptr && !tracked_.empty() &&

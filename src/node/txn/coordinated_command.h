@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "node/txn/conclusion.h"
 #include "node/txn/txn_program.h"
 
 namespace torc::cluster {
@@ -61,6 +62,8 @@ class CoordinatedCommand {
   // Messages and invalidations follow the reply, as on a single server, unless that takes long.
   void EndPostponing();
   Next Conclude();
+  // A queue has changed users or libraries: the request becomes one that waits for the other nodes.
+  void AwaitSharedTexts();
   bool is_wait_over(MonoUs now) const { return unblocked_.has_value() || now >= wait_until_; }
 
   const CoordinatorParts* parts_;
@@ -79,6 +82,7 @@ class CoordinatedCommand {
   MonoUs due_;
   MonoUs postponed_until_;
   std::optional<std::string> reply_;  // of a command that has had no effect
+  std::optional<KeptReply> kept_;     // during that wait
   // Of a client that tracks: the keys it has read, and how many invalidations it had got by then.
   Words tracked_;
   uint64_t invalidation_count_ = 0;

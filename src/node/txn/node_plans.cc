@@ -105,16 +105,14 @@ void PlanClientList(Stage& stage) {
 }
 
 // Users and libraries reach other nodes with the topology, a heartbeat after its commit. The reply
-// waits for that, since the client's next connection may be to any node.
-void PlanSharedText(Stage& stage) {
+// waits for that, since the client's next connection may be to any node. `reply`: at the first stage.
+void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
   constexpr int64_t kPatienceMs = 1000;
   Call& call = stage.call();
-  if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, call.args);
   std::vector<std::string>& answers = stage.answers();
   const int64_t now_ms = stage.state().parts.shard->now().value();
-  if (stage.number() == 1) {
-    if (stage.PassesOnError()) return;
-    call.memory = {std::move(answers[0]), std::to_string(now_ms + kPatienceMs)};
+  if (reply.has_value()) {
+    call.memory = {*std::move(reply), std::to_string(now_ms + kPatienceMs)};
   } else {
     std::erase(answers, "");
     const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
@@ -125,6 +123,13 @@ void PlanSharedText(Stage& stage) {
   stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest,
                 call.command->own_name() == "acl" ? Words{"ACL", "GETUSER", user}
                                                   : Words{"FUNCTION", "DUMP"});
+}
+
+void PlanSharedText(Stage& stage) {
+  if (stage.number() == 0)
+    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
+  if (stage.number() > 1) return AwaitSharedText(stage, std::nullopt);
+  if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
 }
 
 // CLIENT TRACKING and MONITOR, before they run on the connection.
@@ -206,6 +211,10 @@ void PlanFetchScript(Stage& stage) {
   if (stage.number() > 1 || text == stage.answers().end()) return stage.Reply({});
   stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand,
                 {"SCRIPT", "LOAD", std::string(TextOf(*text))});
+}
+
+void PlanAwaitSharedText(Stage& stage) {
+  AwaitSharedText(stage, stage.number() == 0 ? std::optional<std::string>("") : std::nullopt);
 }
 
 bool ChangesSharedText(const Command& command) {

@@ -157,6 +157,8 @@ inline bool ListensToNodes(const Command& command) {
 }
 // Of users or libraries. Inside MULTI it runs after the commit, since it must not run twice.
 bool ChangesSharedText(const Command& command);
+// For such a command that has run: waits until the other nodes have its change.
+void PlanAwaitSharedText(Stage& stage);
 // In a transaction it runs behind the commit, which it would hold up.
 inline bool Pauses(const Command& command) {
   return command.full_name == "client|pause";
