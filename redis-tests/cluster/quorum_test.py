@@ -68,7 +68,7 @@ class Direct(Levels):
 
     def test_wait_counts_the_copies_that_have_a_write(self):
         link = self.writer
-        self.assertEqual(link.call("WAIT", 1, 0), 1)
+        self.assertIn(link.call("WAIT", 1, 0), (1, 2))  # both may answer at once
         self.assertEqual(link.call("WAIT", 2, 0), 2)
         self.assertEqual(link.call("WAITAOF", 1, 2, 0), [1, 2])
         self.others[0].process.send_signal(signal.SIGSTOP)
