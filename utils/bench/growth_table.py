@@ -8,8 +8,8 @@ another client's PING took meanwhile, with "MB" what the peak of memory grew by.
 smaller's: much more than the ratio of the sizes is more than the job. Servers run on free ports of this machine and end with
 their row.
 
-With --cluster Torc is three nodes with one partition, and the figures are its leader's. A job that a cluster refuses (keys of several
-slots, SWAPDB) shows the error; the starts are left out.
+With --cluster Torc is three nodes with one partition, and the figures are its leader's. Keys of one command have a common hash tag.
+The starts, and the jobs that need several databases, are left out.
 """
 import argparse
 import itertools
@@ -119,10 +119,12 @@ class Contestant:
         pinger = Pinger(self.server.port)
         pinger.start()
         before_ms = self.cpu_ms()
-        yield figure
-        figure.cpu_ms = self.cpu_ms() - before_ms
-        pinger.done.set()
-        pinger.join()
+        try:
+            yield figure
+            figure.cpu_ms = self.cpu_ms() - before_ms
+        finally:
+            pinger.done.set()
+            pinger.join()
         figure.stall_ms = pinger.longest_ms
         figure.peak_mb = self.memory_mb("VmHWM") - before_mb
 
@@ -237,7 +239,7 @@ def workers_of_group(server: Contestant, count: int) -> list[socket.socket]:
 
 
 def ten_keys(i: int) -> Words:
-    return ("BLPOP", *(f"q:{i}:{j}" for j in range(10)), 0)
+    return ("BLPOP", *(f"q:{{{i}}}:{j}" for j in range(10)), 0)
 
 
 VALUE = b"v" * (4 << 20)
@@ -246,7 +248,7 @@ VALUE = b"v" * (4 << 20)
 def mset(server: Contestant, count: int) -> None:
     server.link.socket.sendall(b"*%d\r\n$4\r\nMSET\r\n" % (2 * count + 1))
     for i in range(count):
-        server.link.socket.sendall(b"$5\r\nk%04d\r\n$%d\r\n" % (i, len(VALUE)))
+        server.link.socket.sendall(b"$7\r\n{k}%04d\r\n$%d\r\n" % (i, len(VALUE)))
         server.link.socket.sendall(VALUE)
         server.link.socket.sendall(b"\r\n")
     assert server.link.read() == b"OK"
@@ -267,7 +269,7 @@ def acknowledge(server: Contestant, _count: int) -> None:
 
 
 def small_hyperloglogs(server: Contestant, count: int) -> None:
-    server.pipeline(("PFADD", f"h{i}", i, i + 1, i + 2) for i in range(count))
+    server.pipeline(("PFADD", f"{{h}}{i}", i, i + 1, i + 2) for i in range(count))
 
 
 def libraries(server: Contestant, count: int) -> None:
@@ -372,27 +374,27 @@ ROWS = [
     Row(4, "FLUSHALL, N clients wait for ten keys each", (1_000, 10_000),
         job(lambda server, size: waiting(server, size, ten_keys), repeat(1, "FLUSHALL"))),
     Row(4, "SWAPDB, N clients wait for ten keys each", (1_000, 10_000),
-        job(lambda server, size: waiting(server, size, ten_keys), repeat(1, "SWAPDB", 0, 1))),
+        job(lambda server, size: waiting(server, size, ten_keys), repeat(1, "SWAPDB", 0, 1)), in_cluster=False),
     Row(5, "MSET of N values of 4 MB", (10, 100), job(nothing, mset)),
     Row(5, "MSET of N values of 4 MB: stall", (10, 100), job(nothing, mset), "stall_ms"),
     Row(5, "MSET of N values of 4 MB: MB", (10, 100), job(nothing, mset), "peak_mb"),
     Row(5, "MGET of N values of 4 MB: stall", (10, 100),
-        job(mset, lambda server, size: read_all("MGET", *(f"k{i:04}" for i in range(size)))(server, size)), "stall_ms"),
+        job(mset, lambda server, size: read_all("MGET", *(f"{{k}}{i:04}" for i in range(size)))(server, size)), "stall_ms"),
     Row(5, "RPUSH of N elements", (100_000, 1_000_000), job(nothing, push_all)),
     Row(6, "WATCH of N keys", (3_000, 30_000),
-        job(nothing, lambda server, size: server.link.ask("WATCH", *range(size)))),
+        job(nothing, lambda server, size: server.link.ask("WATCH", *(f"{{w}}{i}" for i in range(size))))),
     Row(7, "ZADD of 300,000 to N members", (1_000_000, 8_000_000),
         job(lambda server, size: fill(server, size, "ZADD", "z", lambda i: (i * 7919 % 1000003, f"m{i}")),
             lambda server, size: server.pipeline(("ZADD", "z", i * 7919 % 1000003, f"n{i}") for i in range(300_000)))),
     Row(8, "SORT STORE of N", (300_000, 3_000_000),
         job(lambda server, size: fill(server, size, "RPUSH", "l", lambda i: (i * 7919 % 10000019,)),
-            repeat(1, "SORT", "l", "STORE", "to"))),
+            repeat(1, "SORT", "l", "STORE", "{l}to"))),
     Row(8, "SORT STORE of N: MB", (300_000, 3_000_000),
         job(lambda server, size: fill(server, size, "RPUSH", "l", lambda i: (i * 7919 % 10000019,)),
-            repeat(1, "SORT", "l", "STORE", "to")), "peak_mb"),
+            repeat(1, "SORT", "l", "STORE", "{l}to")), "peak_mb"),
     Row(9, "100 × PFCOUNT of N small HyperLogLogs", (10, 100),
         job(small_hyperloglogs,
-            lambda server, size: repeat(100, "PFCOUNT", *(f"h{i}" for i in range(size)))(server, size))),
+            lambda server, size: repeat(100, "PFCOUNT", *(f"{{h}}{i}" for i in range(size)))(server, size))),
     Row(10, "XACK of 5,000 entries, N groups", (1_000, 10_000), job(many_groups, acknowledge)),
     Row(10, "N × XGROUP CREATE", (1_000, 10_000), job(nothing, many_groups)),
     Row(11, "FUNCTION RESTORE of N libraries", (1_000, 10_000),
@@ -409,7 +411,8 @@ ROWS = [
         job(nothing, lambda server, size: server.pipeline(
             ("ACL", "SETUSER", f"u{i}", "on", ">secret", "~a:*", "+@read") for i in range(size)))),
     Row(14, "a user with N selectors", (1_000, 10_000), job(nothing, selectors)),
-    Row(14, "INFO all with N databases", (1_000, 10_000), job(one_key_each, repeat(10, "INFO", "all"), "--databases", "10001")),
+    Row(14, "INFO all with N databases", (1_000, 10_000), job(one_key_each, repeat(10, "INFO", "all"), "--databases", "10001"),
+        in_cluster=False),
     Row(15, "HGETALL of N fields: stall", (100_000, 1_000_000),
         job(lambda server, size: fill(server, size, "HSET", "h", lambda i: (f"f{i}", i)), read_all("HGETALL", "h")),
         "stall_ms"),

@@ -315,7 +315,7 @@ std::unique_ptr<ClonedValue> CloneStream(const Entry& entry) {
   constexpr uint64_t kPendingMax = 1000;
   const StreamValue& stream = StreamOf(entry);
   uint64_t pending = 0;
-  for (size_t i = 0; i < stream.group_count(); ++i) {
+  for (size_t i = 0; i < stream.group_count() && pending <= kPendingMax; ++i) {
     pending += (*stream.groups())[i].pending_count() + 1;
   }
   constexpr size_t kProducerBytesMax = 128 << 10;
