@@ -34,6 +34,9 @@ enum class DriverBug : uint8_t {
   kDoubtTakenForAbort,   // the coordinator runs it again when the primary's leader was deposed
   kForgottenEarly,       // the primary forgets its decision before the coordinator has heard it
   kAppliedNotHeld,       // a secondary says "applied" before that is committed
+  kChangedWatchHanded,   // a leader hands over a watch whose key has changed
+  // --- Elections
+  kInheritedTailApplied,  // a new leader applies entries of an earlier one before they are committed
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

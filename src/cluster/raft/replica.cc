@@ -218,7 +218,12 @@ void Replica::OnReply(const RaftMessage& message, MonoUs now, Output* out) {
   }
   const bool is_current =
       message.term == state_.term || state_.Has(PlantedBug::kOldTermReplyCounted);
-  if (IsPrimary() && is_current) leader_state_.OnReply(message, now);
+  if (!IsPrimary() || !is_current) return;
+  // A new primary's store has only what it knows to be committed, and a state before the base of a
+  // dropped copy's log is of no use there.
+  if (message.transfer && state_.log.Matches(message.commit, message.index_term))
+    state_.Commit(message.commit, out);
+  leader_state_.OnReply(message, now);
 }
 
 void Replica::PeerLost(NodeId node, MonoUs now) {

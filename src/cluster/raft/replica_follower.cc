@@ -14,8 +14,11 @@ RaftMessage RefusalOf(const ReplicaState& state, const RaftMessage& message) {
   RaftMessage reply = state.Reply(message, RaftMessage::Kind::kAppendReply);
   reply.index = message.index;
   reply.hint = message.index > state.log.last_index() ? state.log.last_index() : state.committed;
-  reply.transfer = state.is_dropped;
-  if (state.is_dropped) reply.hint = LogIndex(0);  // for a primary that does not read the flag
+  if (!state.is_dropped) return reply;
+  reply.transfer = true;
+  reply.hint = LogIndex(0);  // for a primary that does not read the flag
+  reply.commit = state.committed;
+  reply.index_term = state.log.TermAt(state.committed);
   return reply;
 }
 

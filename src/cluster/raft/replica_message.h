@@ -22,7 +22,8 @@ struct RaftMessage {
     kAppend,  // index, index_term: what precedes `entries`; commit, round; hint: up to here all
               // members have the log, or for a witness all that can be reached
     kAppendReply,  // yes: index is how far the log is the primary's and kept; no: index is what was
-                   // asked, hint is where to try, transfer: only a whole state helps; round
+                   // asked, hint is where to try, transfer: only a whole state helps, and
+                   // commit, index_term are its last committed entry; round
     kHeartbeat,  // commit, round; index, index_term: how far the receiver is known to be; hint: as in
                  // kAppend; quiesce: "shall we fall silent?"
     kHeartbeatReply,  // index: as in kAppendReply; round; quiesce: "I have"

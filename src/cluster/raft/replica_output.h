@@ -81,7 +81,7 @@ struct StoreStep {
   };
   Kind kind{};
   GroupId group;
-  LogIndex first;
+  LogIndex first;  // kApply; kReload: the first entry that was given up, with effects or without
   LogIndex last;
   Checkpoint checkpoint;  // kInstall, kReload
 };

@@ -211,7 +211,7 @@ void ReplicaState::Truncate(LogIndex first, Output* out) {
   if (Has(PlantedBug::kTailNotReloaded)) {
     applied = last;
   } else {
-    out->store_steps.push_back({StoreStep::Kind::kReload, group, {}, {}, checkpoint});
+    out->store_steps.push_back({StoreStep::Kind::kReload, group, first, {}, checkpoint});
   }
 }
 

@@ -318,9 +318,14 @@ void Consensus::DoStoreSteps(const Output& output) {
     // What a state takes the place of at a follower is in that state, as a rule.
     if (lost.replaced || !context_.Tracker(lost.group).settled()) lost_->Add(lost.entry.payload);
   }
-  for (const LostEntry& lost : output.lost) {
-    context_.Tracker(lost.group).Lost(lost.index);
-    compactor_.NoteLost(lost.group, lost.index);
+  const auto give_up = [this](GroupId group, LogIndex first) {
+    context_.Tracker(group).Lost(first);
+    compactor_.NoteLost(group, first);
+  };
+  for (const LostEntry& lost : output.lost) give_up(lost.group, lost.index);
+  // An entry without effects is not among the lost ones, but one with effects may take its place.
+  for (const StoreStep& step : output.store_steps) {
+    if (step.kind == StoreStep::Kind::kReload) give_up(step.group, step.first);
   }
   // Before anybody yields: whoever waits for what is committed has an answer.
   for (const CommitAdvance& advance : output.commits) {
@@ -345,13 +350,19 @@ void Consensus::DoStoreSteps(const Output& output) {
     if (tracker.leading() && !leads) tracker.Yield(context_.Messages(partition));
     tracker.StoreStep(step, replica, std::move(loaded), context_.Messages(partition));
   }
+  for (const CommitAdvance& advance : output.commits) {
+    ProposalTracker& tracker = context_.Tracker(advance.group);
+    if (!tracker.is_behind()) continue;
+    if (const Replica* const replica = context_.node->groups().Find(advance.group))
+      tracker.ApplyCommitted(*replica, context_.Messages(tracker.partition()));
+  }
 }
 
 // A term begins for the shard when all that it has executed is committed, and not if it is about to
 // end: another node that is to take over has been told that nobody is served here. Nor before it is
 // known what time it is: a key that lives would be taken for expired.
 void Consensus::BeginLeadership(const Replica& replica, ProposalTracker* tracker) {
-  if (!clocks_.is_set()) return;
+  if (!clocks_.is_set() || tracker->is_behind()) return;
   if (replica.CanPropose() != Result::kOk || !replica.Established() || !tracker->settled()) return;
   tracker->Lead(replica.term(), context_.Messages(tracker->partition()));
 }

@@ -1,5 +1,6 @@
 #include "node/driver/proposal_tracker.h"
 
+#include "node/driver_bug.h"
 #include "node/shard/unit_codec.h"
 
 #include <algorithm>
@@ -15,7 +16,8 @@ void ProposalTracker::Send(ToShard message, std::vector<ToShard>* out) {
 // Another primary's entries took the place of ours from `index` on.
 void ProposalTracker::Lost(LogIndex index) {
   while (!units_.empty() && units_.back().index >= index) units_.pop_back();
-  if (store_index_ >= index) store_index_ = index - 1;
+  store_index_ = std::min(store_index_, index - 1);
+  due_index_ = std::min(due_index_, index - 1);
 }
 
 void ProposalTracker::Followed(LogIndex index, const LogEntry& entry) {
@@ -35,13 +37,13 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
       units_.clear();
       is_whole_ = false;
       is_dropped_ = replica != nullptr && replica->state().is_dropped;
-      store_index_ = LogIndex(0);
+      store_index_ = due_index_ = LogIndex(0);
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kClear}, out);
     case Kind::kInstall:
       units_.clear();
       is_dropped_ = false;
-      store_index_ = step.checkpoint.index;
+      store_index_ = due_index_ = step.checkpoint.index;
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
     case Kind::kReload:
@@ -53,15 +55,36 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
       break;
   }
   if (is_dropped_) return;
-  for (LogIndex i = std::max(step.first, store_index_ + 1); i <= step.last; ++i) {
-    if (!replica->log().Has(i)) continue;
-    const LogEntry& entry = replica->log().At(i);
+  // The log may have been cut since the step.
+  due_index_ = std::min(step.last, replica->state().applied);
+  ApplyCommitted(*replica, out);
+}
+
+// A primary may send a state that is committed, or one of its own term (MaySendState). So one that is
+// elected again with its own units in doubt goes on to its new no-op. Effects of another primary never
+// follow such units: that one would have told that they are committed.
+LogIndex ProposalTracker::LastToApply(const Replica& replica) const {
+  if (IsPlanted(DriverBug::kInheritedTailApplied)) return due_index_;
+  if (store_index_ <= replica.committed()) return std::min(due_index_, replica.committed());
+  LogIndex last = store_index_;
+  while (last < due_index_ && replica.log().Has(last + 1) &&
+         replica.log().At(last + 1).kind != LogEntry::Kind::kEffects) {
+    ++last;
+  }
+  return last;
+}
+
+void ProposalTracker::ApplyCommitted(const Replica& replica, std::vector<ToShard>* out) {
+  const LogIndex last = LastToApply(replica);
+  for (LogIndex i = store_index_ + 1; i <= last; ++i) {
+    if (!replica.log().Has(i)) continue;
+    const LogEntry& entry = replica.log().At(i);
     Followed(i, entry);
     if (entry.kind == LogEntry::Kind::kEffects) {
       Send({.kind = ToShard::Kind::kApply, .unit = entry.payload}, out);
     }
   }
-  store_index_ = std::max(store_index_, step.last);
+  store_index_ = std::max(store_index_, last);
 }
 
 void ProposalTracker::Committed(LogIndex index, std::vector<ToShard>* out) {

@@ -6,6 +6,9 @@
 // right where both disagree for a moment: proposals of a term that is over are not appended, and
 // what the next primary sends waits until the shard has said that no more of them will come.
 //
+// The shard can take back only its own units. So the entries that a new primary has from an earlier
+// one go to the shard when they are committed, not when the replica wants them applied.
+//
 // Pure: messages in, messages out. One for each data group, on the consensus thread.
 
 #include <memory>
@@ -32,6 +35,8 @@ class ProposalTracker {
   void StoreStep(const StoreStep& step, const Replica* replica,
                  std::unique_ptr<LoadedPartition> loaded, std::vector<ToShard>* out);
   void Committed(LogIndex index, std::vector<ToShard>* out);
+  // After the store's steps, if more is committed.
+  void ApplyCommitted(const Replica& replica, std::vector<ToShard>* out);
   // The replica leads, and has committed an entry of its own term: clients may be served.
   void Lead(Term term, std::vector<ToShard>* out);
   // Another node is to take over, or does not after all: requests wait meanwhile.
@@ -67,6 +72,8 @@ class ProposalTracker {
   bool is_told_all() const { return !stopping_; }
   // All units are committed, or given up.
   bool settled() const { return units_.empty(); }
+  // Entries wait for ApplyCommitted.
+  bool is_behind() const { return store_index_ < due_index_; }
   Term term() const { return term_; }
   // What the shard's store has, or will when it has read its messages.
   LogIndex store_index() const { return store_index_; }
@@ -78,6 +85,7 @@ class ProposalTracker {
     UnitNumber number;
     LogIndex index;
   };
+  LogIndex LastToApply(const Replica& replica) const;
   // Messages of another term wait for the shard.
   void Send(ToShard message, std::vector<ToShard>* out);
 
@@ -92,6 +100,7 @@ class ProposalTracker {
   UnitNumber appended_ = 0;
   size_t unrecorded_bytes_ = 0;
   LogIndex store_index_;
+  LogIndex due_index_;      // up to which the replica wants entries applied
   LogIndex whole_index_;    // while has_parts_: the last entry before the unit's first part
   bool has_parts_ = false;  // what was applied last has more behind it
   std::vector<ToShard> waiting_;

@@ -38,6 +38,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   CHECK(cluster.lost[0].entry.payload == "never committed");
   REQUIRE_FALSE(cluster.steps[old_primary].empty());
   CHECK(cluster.steps[old_primary][0].kind == StoreStep::Kind::kReload);
+  CHECK(cluster.steps[old_primary][0].first == cluster.lost[0].index);
   CHECK(cluster.at(old_primary).state().applied == cluster.at(new_primary).committed());
   CHECK_FALSE(cluster.at(old_primary).Dirty());
 }

@@ -8,9 +8,10 @@ namespace {
 
 // Of three voters the last has restarted, and lacks entries that only `third` still has in memory.
 struct StaleCopy {
-  StaleCopy() {
+  explicit StaleCopy(bool has_third_checkpoint = true) {
     Write(3);
     for (uint64_t node = 1; node <= 3; ++node) {
+      if (node == third && !has_third_checkpoint) continue;
       Replica& replica = cluster.at(node);
       replica.CheckpointTaken(replica.committed(), cluster.now(), cluster.table(node).output());
     }
@@ -65,6 +66,19 @@ TEST_CASE_FIXTURE(StaleCopy, "a dropped copy votes, and takes a state where entr
   cluster.Run(1'000'000);
   CHECK(HasCopy(cluster.at(stale)));
   CHECK(cluster.ResultOf(cluster.Propose(third, "y")) == Result::kOk);
+}
+
+TEST_CASE("a new primary learns from a dropped copy how much is committed") {
+  StaleCopy fixture(false);
+  TinyCluster& cluster = fixture.cluster;
+  REQUIRE(fixture.Drop());
+  cluster.stopped = {fixture.primary};
+  cluster.Restart(fixture.third);
+  const LogIndex base = cluster.at(fixture.stale).log().base_index();
+  REQUIRE(cluster.at(fixture.third).committed() < base);
+  cluster.Run(5'000'000);
+  REQUIRE(cluster.at(fixture.third).role() == Role::kPrimary);
+  CHECK(cluster.at(fixture.third).committed() >= base);
 }
 
 TEST_CASE_FIXTURE(StaleCopy, "a state that only its receiver would keep is not sent") {

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/raft/tiny_cluster.h"
+
 namespace torc::cluster {
 namespace {
 
@@ -104,6 +106,28 @@ TEST_CASE("what another primary replaced is taken back") {
                     nullptr, nullptr, &out);
   tracker.Committed(LogIndex(6), &out);
   CHECK(Text(out) == "lead follow undo>11 undo>10 committed10");
+}
+
+TEST_CASE("an entry that the shard has not executed reaches it only once it is committed") {
+  TinyCluster cluster(3);
+  const uint64_t node = cluster.RunUntilAnyPrimary();
+  cluster.Propose(node, "committed");
+  cluster.Isolate(node);
+  cluster.Propose(node, "in doubt");
+  const Replica& primary = cluster.at(node);
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  tracker.StoreStep(
+      {StoreStep::Kind::kApply, GroupId(0), LogIndex(1), primary.log().last_index(), {}}, &primary,
+      nullptr, &out);
+  CHECK(Text(out) == "apply");
+  CHECK(tracker.is_behind());
+  cluster.Heal();
+  cluster.Run(500'000);
+  REQUIRE(primary.committed() == primary.log().last_index());
+  tracker.ApplyCommitted(primary, &out);
+  CHECK(Text(out) == "apply apply");
+  CHECK_FALSE(tracker.is_behind());
 }
 
 }  // namespace

@@ -133,7 +133,9 @@ void DriverProcess::TurnAt(size_t thread, SimTime at) {
 
 void DriverProcess::ConsensusTurn() {
   host_.Deliver();
+  const uint64_t elections_won = shared_state_.elections_won;
   const MonoUs next = consensus_.Turn();
+  if (shared_state_.elections_won > elections_won) world_->on_elected(machine_);
   if (next != MonoUs(INT64_MAX)) TurnAt(sides_.size(), TimerFor(next));
 }
 
@@ -184,10 +186,12 @@ void DriverProcess::ShardTurn(size_t index) {
   if (due != MonoUs(INT64_MAX)) TurnAt(index, TimerFor(due));
 }
 
-void DriverProcess::Execute(ShardSide& side, Running& running) {
+void DriverProcess::Execute(ShardSide& side, Running& running) const {
   const auto may_go_on = [&] {
     return running.next < running.call.commands.size() && !IsCoordinated(running.session) &&
-           !running.session.close_after_reply;
+           !running.session.close_after_reply &&
+           (running.call.commands[running.next][0] != "MULTI" ||
+            world_->now() >= running.call.multi_at);
   };
   if (!may_go_on()) return;
   running.is_deferred = false;

@@ -25,6 +25,7 @@ struct DriverCall {
   // With the bytes of all replies; with nothing if the node closes the connection.
   std::function<void(std::optional<std::string>)> answer;
   bool is_standalone = false;  // it comes by standalone-port
+  SimTime multi_at{0};         // the client sends no MULTI before
 };
 
 class DriverProcess {
@@ -79,7 +80,7 @@ class DriverProcess {
   SimTime TimerFor(MonoUs due);
   void ConsensusTurn();
   void ShardTurn(size_t index);
-  static void Execute(ShardSide& side, Running& running);
+  void Execute(ShardSide& side, Running& running) const;
   // Whether the call is over.
   static bool Answer(ShardSide& side, Running& running);
 

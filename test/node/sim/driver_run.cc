@@ -33,6 +33,9 @@ class DriverCluster {
       return stalled == stalled_until_.end() ? 0
                                              : std::max<int64_t>(stalled->second - world_.now(), 0);
     };
+    world_.on_elected = [this](size_t machine) {
+      if (world_.now() < winners_struck_until_ && world_.rng.Chance(0.5)) StrikeWinner(machine);
+    };
   }
 
   DriverResult Run() {
@@ -112,6 +115,7 @@ class DriverCluster {
     Rng& rng = world_.rng;
     // Among many other faults an ambush would seldom find a transaction that gets far.
     const bool has_only_ambushes = only_.has_value() || (world_.has_standalone && rng.Chance(0.4));
+    if (!has_only_ambushes && rng.Chance(0.3)) winners_struck_until_ = world_.now() + kFaultsUs;
     const int64_t count_max = world_.has_standalone && !has_only_ambushes ? 30 : 14;
     for (int64_t count = rng.Between(3, count_max); count > 0; --count) {
       const int64_t in_us = rng.Between(0, kFaultsUs);
@@ -180,6 +184,14 @@ class DriverCluster {
                      [links, link = links->insert({machine, other})] { links->erase(link); });
       }
     }
+  }
+
+  // It is heard no more, so it keeps entries that nobody else has: perhaps beyond a restart.
+  void StrikeWinner(size_t machine) {
+    Tell(machine, "wins an election, and is cut off");
+    Sever(machine, machine);
+    if (world_.rng.Chance(0.5)) return;
+    world_.AfterInLife(machine, world_.rng.Between(1, 300'000), [this, machine] { Kill(machine); });
   }
 
   // So that a fault finds some in each of their phases.
@@ -340,6 +352,7 @@ class DriverCluster {
   std::optional<Ambush> ambush_;  // that waits
   uint64_t ambush_count_ = 0;
   std::map<std::pair<size_t, size_t>, SimTime> stalled_until_;  // by sender and receiver
+  SimTime winners_struck_until_{0};
   std::string story_;
   bool has_lost_writes_ = false;
   bool has_drained_ = false;

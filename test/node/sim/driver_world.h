@@ -92,6 +92,8 @@ class DriverWorld {
   std::multiset<std::pair<size_t, size_t>> severed;
   // Hears of each message of a transaction that leaves a machine, and returns how long its link stalls.
   std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
+  // Hears that a machine has won an election, before anybody else does.
+  std::function<void(size_t machine)> on_elected;
 
  private:
   SimTime now_{0};
