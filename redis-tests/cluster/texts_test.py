@@ -50,6 +50,23 @@ class Texts(ClusterTest):
         self.until(lambda: links[2].call("FUNCTION", "LIST") != [])
         self.assertEqual(links[2].call("FUNCTION", "RESTORE", dump), "OK")
 
+    def test_a_thousand_changes_at_once_reach_all_nodes(self):
+        link = self.link(self.cluster.nodes[0].port)
+        names = [f"many{i}" for i in range(1000)]
+        link.send(*[("ACL", "SETUSER", name, "on") for name in names])
+        self.assertEqual([link.read() for _ in names], ["OK"] * len(names))
+        for node in self.cluster.nodes:
+            self.until(lambda node=node: len([name for name in node.call("ACL", "USERS") if name.startswith(b"many")]) == 1000)
+        self.assertEqual(link.call("ACL", "DELUSER", *names), len(names))
+
+    def test_changes_on_their_way_count_for_the_limit(self):
+        link = self.link(self.cluster.nodes[0].port)
+        codes = [f"#!lua name=big{i}\nredis.register_function('big{i}', function() end) --" + "x" * 900_000 for i in range(8)]
+        link.send(*[("FUNCTION", "LOAD", code) for code in codes])
+        replies = [link.read_item() for _ in codes]
+        self.assertRegex(str(replies[-1]), "at most 4 MB")
+        self.assertEqual(link.call("FUNCTION", "FLUSH"), "OK")
+
     def change(self, node, version):
         link = self.link(node.port)
         link.call("FUNCTION", "LOAD", "REPLACE", f"#!lua name=one\nredis.register_function('f{version}', function() end)")

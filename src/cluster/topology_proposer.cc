@@ -69,9 +69,11 @@ void TopologyProposer::RepeatRequests() {
   });
   if (requests_.empty()) return;
   turn_->LookAgain(kRepeatUs);
-  if (turn_->mono() < request_at_) return;
-  request_at_ = turn_->mono() + kRepeatUs;
-  for (const Pending& request : requests_) Propose({.command = request.command});
+  for (Pending& request : requests_) {
+    if (turn_->mono() < request.send_at) continue;
+    request.send_at = turn_->mono() + kRepeatUs;
+    Propose({.command = request.command});
+  }
 }
 
 // A node that the topology does not know as it is says so until it does. A drained one may go when

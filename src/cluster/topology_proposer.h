@@ -37,7 +37,7 @@ class TopologyProposer {
   // The proposals that have reached this node as the primary; the governor takes them.
   std::vector<TopologyCommand>& received() { return received_; }
 
-  // An operator's request: it is repeated for some seconds.
+  // An operator's request: it is sent in this turn, and repeated for some seconds.
   void Request(const TopologyCommand& command);
   void RepeatRequests();
 
@@ -51,6 +51,7 @@ class TopologyProposer {
   struct Pending {
     TopologyCommand command;
     MonoUs until;
+    MonoUs send_at{INT64_MIN};
   };
 
   const NodeSettings* settings_;
@@ -65,7 +66,6 @@ class TopologyProposer {
   std::optional<NodeMetadata> metadata_;
   bool drained_ = false;  // the topology has let this node go: it does not come back by itself
   MonoUs join_at_{INT64_MIN};
-  MonoUs request_at_{INT64_MIN};
 };
 
 }  // namespace torc::cluster

@@ -78,7 +78,8 @@ class SharedNodeState {
   std::atomic<uint64_t> transaction_retries = 0;
   std::atomic<uint64_t> lock_wait_us = 0;
   std::atomic<uint64_t> intents = 0;
-  std::atomic<uint64_t> text_bytes = 0;  // of all texts that the nodes share
+  std::atomic<uint64_t> text_bytes = 0;          // of all texts that the nodes share
+  std::atomic<uint64_t> pending_text_bytes = 0;  // of changes that the topology does not have yet
 
   std::atomic<uint64_t> elections_won = 0;
   std::atomic<uint64_t> writes_given_up = 0;

@@ -80,13 +80,14 @@ bool IsSaid(const TopologyState& topology, const TopologyCommand& policy) {
 
 std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology) {
   std::vector<TopologyCommand> commands;
-  for (const auto& [name, bytes] : topology.policies()) {
-    if (!StartsWith(name, kReaderPrefix) && !StartsWith(name, NodeMetadata::kPrefix)) continue;
-    const auto id = ParseUint64(std::string_view(name).substr(name.find('/') + 1));
-    if (topology.Find(NodeId(id.value_or(0))) != nullptr) continue;
-    TopologyCommand& command = commands.emplace_back();
-    command.kind = TopologyCommand::Kind::kSetPolicy;
-    command.name = name;
+  const auto& policies = topology.policies();
+  for (const std::string_view prefix : {NodeMetadata::kPrefix, std::string_view(kReaderPrefix)}) {
+    for (auto next = policies.lower_bound(std::string(prefix));
+         next != policies.end() && StartsWith(next->first, prefix); ++next) {
+      const auto id = ParseUint64(std::string_view(next->first).substr(next->first.find('/') + 1));
+      if (topology.Find(NodeId(id.value_or(0))) != nullptr) continue;
+      commands.push_back({.kind = TopologyCommand::Kind::kSetPolicy, .name = next->first});
+    }
   }
   return commands;
 }

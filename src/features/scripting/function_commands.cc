@@ -88,13 +88,11 @@ bool HasJustFollowed(const CommandContext& context, std::string_view name) {
          cluster->HasJustFollowed(ClusterText::kLibrary, name);
 }
 
-// The name of the library with this code, if another node's client has just loaded it.
-std::string JustLoaded(const CommandContext& context, std::string_view code) {
-  for (const auto& [name, library] : Libraries(context).libraries()) {
-    if (library.code != code) continue;
-    return HasJustFollowed(context, name) ? name : "";
-  }
-  return {};
+// The name of the library with this code; empty if there is none.
+std::string NameIfLoaded(const CommandContext& context, std::string_view code) {
+  const auto& libraries = Libraries(context).libraries();
+  const auto found = libraries.find(ParseLibraryHeader(code).name);
+  return found != libraries.end() && found->second.code == code ? found->first : "";
 }
 
 // Whether those libraries of a dump that are here have just come from another node's client.
@@ -103,7 +101,7 @@ bool AreAllNewOrJustLoaded(const CommandContext& context, std::string_view paylo
   const std::string error = FunctionLibraries::ReadPayload(payload, ChecksumIf(false), &codes);
   return error.empty() && std::ranges::all_of(codes, [&](const std::string& code) {
            return !Libraries(context).libraries().contains(ParseLibraryHeader(code).name) ||
-                  !JustLoaded(context, code).empty();
+                  HasJustFollowed(context, NameIfLoaded(context, code));
          });
 }
 
@@ -127,11 +125,9 @@ void LoadFunctions(CommandContext& context, ArgCursor args) {
   // A Redis that gets it from a log or a snapshot would stumble over the mark.
   const std::string_view code = WithoutUtf8Mark(given);
   if (!MayShare(context, code.size())) return;
-  if (context.services.cluster != nullptr) {
-    const std::string known = JustLoaded(context, code);
-    if (!known.empty()) return context.reply.Bulk(known);
-  }
-  const Codes before = CodesOf(context);
+  ClusterInterface* const cluster = context.services.cluster;
+  const std::string known = cluster == nullptr ? "" : NameIfLoaded(context, code);
+  if (HasJustFollowed(context, known)) return context.reply.Bulk(known);
   std::string error;
   const std::string name = Libraries(context).Load(code, existing, &error);
   if (!error.empty()) return context.reply.Error(error);
@@ -139,7 +135,8 @@ void LoadFunctions(CommandContext& context, ArgCursor args) {
   if (code.size() != given.size()) {
     context.Replay({"FUNCTION", "LOAD", "REPLACE", std::string(code)});
   }
-  ShareChanges(context, before);
+  if (cluster != nullptr && known.empty())
+    cluster->Share(ClusterText::kLibrary, name, std::string(code));
   context.reply.Bulk(name);
 }
 
@@ -149,13 +146,13 @@ constexpr CommandSpec kLoadFunctions =
 
 void Delete(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
-  const Codes before = CodesOf(context);
   if (!Libraries(context).Delete(name)) {
     if (HasJustFollowed(context, name)) return context.reply.Ok();
     return context.reply.Error("ERR Library not found");
   }
   context.ChangedSilently();
-  ShareChanges(context, before);
+  if (context.services.cluster != nullptr)
+    context.services.cluster->Share(ClusterText::kLibrary, name, std::nullopt);
   context.reply.Ok();
 }
 

@@ -9,8 +9,9 @@
 namespace torc::cluster {
 namespace {
 
-void Move(std::vector<ClusterMetadata::Waiting>* from, std::vector<ClusterMetadata::Waiting>* to) {
-  to->insert(to->end(), from->begin(), from->end());
+void Append(const std::vector<ClusterMetadata::Waiting>& from,
+            std::vector<ClusterMetadata::Waiting>* to) {
+  to->insert(to->end(), from.begin(), from.end());
 }
 
 }  // namespace
@@ -47,32 +48,48 @@ void ClusterMetadata::Change(SharedChange change, Waiting waiting, MonoUs now) {
   pending.until = now + kKeepUs;
 }
 
+void ClusterMetadata::TakeKept(const TopologyState& topology, MonoUs now, Output* output) {
+  std::erase_if(pending_, [&](const auto& named) {
+    const auto& [name, pending] = named;
+    const auto present = pending.version == 0 ? std::nullopt : FindSharedText(topology, name);
+    if (!present.has_value() || present->version < pending.version || present->text != pending.text)
+      return false;
+    followed_[name] = HashBytes(EncodeSharedText(*present), 0);
+    Append(pending.waiting, &output->kept);
+    progress_until_ = now + kKeepUs;
+    return true;
+  });
+}
+
 void ClusterMetadata::Look(const TopologyState& topology, MonoUs now, Output* output) {
+  TakeKept(topology, now, output);
+  auto proposed = static_cast<size_t>(
+      std::ranges::count_if(pending_, [](const auto& each) { return each.second.version != 0; }));
   for (auto next = pending_.begin(); next != pending_.end();) {
     const auto at = next++;
     const std::string& name = at->first;
     Pending& pending = at->second;
-    const auto present = FindSharedText(topology, name);
-    const uint64_t version = present.has_value() ? present->version : 0;
-    if (pending.version != 0 && version >= pending.version && present->text == pending.text) {
-      followed_[name] = HashBytes(EncodeSharedText(*present), 0);
-      Move(&pending.waiting, &output->kept);
-      pending_.erase(at);
-    } else if (now >= pending.until && pending.is_edit) {
+    if (pending.version == 0) pending.until = std::max(pending.until, progress_until_);
+    if (now >= pending.until && pending.is_edit) {
       pending.version = 0;
       pending.until = now + kKeepUs;
     } else if (now >= pending.until) {
       // The cluster's is what counts: it is followed again below.
       followed_.erase(name);
-      Move(&pending.waiting, &output->failed);
+      followed_epoch_ = Epoch();
+      Append(pending.waiting, &output->failed);
       pending_.erase(at);
-    } else if (topology.founded() && (pending.version == 0 || version >= pending.version)) {
+    } else if (topology.founded() && (pending.version != 0 || proposed++ < kProposedMax)) {
+      const uint64_t version = FindSharedText(topology, name).value_or(MetadataRecord()).version;
+      if (version < pending.version) continue;
       // At first, and when another node's change came in between: the last one counts.
       pending.version = version + 1;
       output->proposals.push_back(ProposalForRecord(name, {pending.version, pending.text}));
     }
   }
-  if (topology.epoch() >= first_epoch_) Follow(topology, &output->changes);
+  if (topology.epoch() < first_epoch_) return;
+  if (std::exchange(followed_epoch_, topology.epoch()) != topology.epoch())
+    Follow(topology, &output->changes);
 }
 
 void ClusterMetadata::Follow(const TopologyState& topology, std::vector<SharedChange>* changes) {

@@ -26,8 +26,11 @@ namespace torc::cluster {
 
 class ClusterMetadata {
  public:
-  // After so long a change has failed: its client is not told that it was done.
+  // After so long a change has failed: its client is not told that it was done. One that waits for
+  // its turn has time for as long as others are kept.
   static constexpr int64_t kKeepUs = 10'000'000;
+  // Changes that are proposed at a time: TopologyProposer drops what is too much for it.
+  static constexpr size_t kProposedMax = 128;
 
   // The client of a shard that waits for a change.
   struct Waiting {
@@ -68,13 +71,16 @@ class ClusterMetadata {
     bool is_edit = false;  // nobody waits for it, and it is tried until it is kept
   };
 
+  void TakeKept(const TopologyState& topology, MonoUs now, Output* output);
   void Follow(const TopologyState& topology, std::vector<SharedChange>* changes);
 
   std::map<std::string, Pending> pending_;
   // Hashes of what this process has: a version that was not agreed on comes again with another text.
   std::map<std::string, uint64_t> followed_;
   Epoch first_epoch_;
-  std::optional<UserEdits> edits_;  // until they are shared
+  Epoch followed_epoch_;
+  MonoUs progress_until_{INT64_MIN};  // kKeepUs after the last change that was kept
+  std::optional<UserEdits> edits_;    // until they are shared
 };
 
 }  // namespace torc::cluster

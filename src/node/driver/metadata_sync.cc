@@ -38,6 +38,12 @@ void MetadataSync::NoteCommitted() {
 
 bool MetadataSync::Look(MonoUs now) {
   epoch_ = context_->node->epoch();
+  if (std::exchange(counted_epoch_, epoch_) != epoch_) {
+    uint64_t bytes = 0;
+    for (const auto& [name, text] : context_->node->topology().policies())
+      bytes += name.size() + text.size();
+    context_->shared_state->text_bytes = bytes;
+  }
   ClusterMetadata::Output output;
   records_.Look(context_->node->topology(), now, &output);
   for (const TopologyCommand& proposal : output.proposals)
@@ -54,10 +60,6 @@ bool MetadataSync::Look(MonoUs now) {
   };
   tell(output.kept, ToShard::Kind::kTextKept);
   tell(output.failed, ToShard::Kind::kTextFailed);
-  uint64_t bytes = 0;
-  for (const auto& [name, text] : context_->node->topology().policies())
-    bytes += name.size() + text.size();
-  context_->shared_state->text_bytes = bytes;
   if (records_.busy()) context_->TickBy(now + kBusyLookUs);
   return !output.proposals.empty();
 }

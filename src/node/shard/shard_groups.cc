@@ -243,8 +243,9 @@ void ShardGroups::HandleForNode(ToShard& message) {
     case ToShard::Kind::kMessage:
       return TakePublished(message.payloads);
     case ToShard::Kind::kText:
-      return state_.parts.run_alone(
-          [this, change = std::move(*message.change)] { FollowText(change); });
+      return state_.parts.run_alone([this, change = std::move(*message.change)] {
+        metadata_.FollowText(change, ShardMetadata::When::kRunning);
+      });
     case ToShard::Kind::kTextKept:
       state_.parts.shared_state->text_kept_at_us = state_.parts.now().value();
       return metadata_.EndTexts(message.number, true);

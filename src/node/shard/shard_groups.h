@@ -93,8 +93,10 @@ class ShardGroups final : public BackgroundWork {
   void Recover(ToShard message);
   void EndRecovery();
   Status LoadBase(const std::string& path);
-  // Does what a client of another node did; later on, too.
-  void FollowText(const SharedChange& change) { metadata_.FollowText(change); }
+  // Does what a client of another node did.
+  void FollowText(const SharedChange& change) {
+    metadata_.FollowText(change, ShardMetadata::When::kAtStart);
+  }
 
   // A slice of what no client waits for: shard_background.cc. True if memory is still to be freed.
   bool WorkBetweenTurns();

@@ -11,11 +11,13 @@ namespace {
 
 constexpr std::string_view kUserPrefix = "user/";
 constexpr std::string_view kLibraryPrefix = "library/";
+constexpr std::string_view kSettingPrefix = "setting/";
 constexpr size_t kNameBytesMax = 400;
 // What a moment is in HasJustFollowed.
 constexpr int64_t kJustUs = 10'000'000;
 
 std::string_view PrefixOf(ClusterText kind) {
+  if (kind == ClusterText::kSetting) return kSettingPrefix;
   return kind == ClusterText::kUser ? kUserPrefix : kLibraryPrefix;
 }
 
@@ -26,6 +28,8 @@ std::vector<std::string_view> CommandFor(const SharedChange& change) {
     if (change.text.has_value()) return {"FUNCTION", "LOAD", "REPLACE", *change.text};
     return {"FUNCTION", "DELETE", name.substr(kLibraryPrefix.size())};
   }
+  if (StartsWith(name, kSettingPrefix))
+    return {"CONFIG", "SET", name.substr(kSettingPrefix.size()), *change.text};
   const std::string_view user = name.substr(kUserPrefix.size());
   if (!change.text.has_value()) return {"ACL", "DELUSER", user};
   std::vector<std::string_view> words = {"ACL", "SETUSER", user, "reset"};
@@ -43,7 +47,8 @@ std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t byte
   if (bytes > MetadataRecord::kBytesMax) {
     return "ERR In a cluster a user or a library of functions takes at most 1 MB";
   }
-  if (state_->parts.shared_state->text_bytes + bytes > MetadataRecord::kAllBytesMax) {
+  const SharedNodeState& node = *state_->parts.shared_state;
+  if (node.text_bytes + node.pending_text_bytes + bytes > MetadataRecord::kAllBytesMax) {
     return "ERR In a cluster all users and libraries of functions take at most 4 MB";
   }
   return {};
@@ -56,12 +61,21 @@ void ShardMetadata::Share(ClusterText kind, std::string_view name,
   ToConsensus message{.kind = ToConsensus::Kind::kText, .number = ++state_->last_number};
   message.change = std::make_unique<SharedChange>();
   message.change->name = std::string(PrefixOf(kind)) + std::string(name);
+  const size_t size_bytes = message.change->name.size() + (text.has_value() ? text->size() : 0);
   message.change->text = std::move(text);
+  pending_[message.number].size_bytes = size_bytes;
+  state_->parts.shared_state->pending_text_bytes += size_bytes;
   shared_.push_back(message.number);
   state_->outgoing.push_back(std::move(message));
 }
 
-void ShardMetadata::FollowText(const SharedChange& change) {
+void ShardMetadata::FollowText(const SharedChange& change, When when) {
+  if (StartsWith(change.name, kSettingPrefix)) {
+    const std::string setting = change.name.substr(kSettingPrefix.size());
+    if (when != When::kAtStart || !change.text || state_->parts.config->WasGiven(setting)) return;
+    Log(LogLevel::kNotice, "Cluster: %s is '%s', as CONFIG SET on standalone-port has left it",
+        setting.c_str(), change.text->c_str());
+  }
   const std::vector<std::string_view> words = CommandFor(change);
   Session session;
   state_->parts.shard->Welcome(session, ClientId(0));
@@ -71,8 +85,11 @@ void ShardMetadata::FollowText(const SharedChange& change) {
   state_->parts.shard->Execute(session, words);
   follows_text_ = false;
   const MonoUs now = state_->parts.now();
-  std::erase_if(state_->followed_texts,
-                [now](const auto& text) { return text.second + kJustUs < now; });
+  if (now >= tidy_at_) {
+    tidy_at_ = now + kJustUs;
+    std::erase_if(state_->followed_texts,
+                  [now](const auto& text) { return text.second + kJustUs < now; });
+  }
   state_->followed_texts[change.name] = now;
   const std::string_view reply = session.replies.bytes().view();
   if (StartsWith(reply, "-") && change.text.has_value()) {
@@ -90,12 +107,19 @@ bool ShardMetadata::HasJustFollowed(ClusterText kind, std::string_view name) con
   return found != followed.end() && state_->parts.now() < found->second + kJustUs;
 }
 
+void ShardMetadata::Await(GroupWait wait) {
+  for (const UnitNumber number : std::exchange(shared_, {})) pending_.at(number).wait = wait;
+}
+
 void ShardMetadata::EndTexts(UnitNumber number, bool is_kept) {
-  std::erase_if(text_waits_, [&](const auto& waiting) {
-    if (waiting.first != number) return false;
-    is_kept ? state_->Met(waiting.second) : state_->Failed(waiting.second);
-    return true;
-  });
+  const auto ended = pending_.extract(number);
+  if (ended.empty()) return;
+  state_->parts.shared_state->pending_text_bytes -= ended.mapped().size_bytes;
+  if (const std::optional<GroupWait> wait = ended.mapped().wait) {
+    is_kept ? state_->Met(*wait) : state_->Failed(*wait);
+  } else {
+    std::erase(shared_, number);
+  }
 }
 
 }  // namespace torc::cluster

@@ -160,11 +160,39 @@ bool IsSharedConfig(std::string_view name) {
   return std::ranges::none_of(kPrefixes, [&](auto prefix) { return lower.starts_with(prefix); });
 }
 
+// Settings that decide what becomes of keys have to be alike on all nodes, also on one that starts later.
+void KeepSettingsOfKeys(Stage& stage) {
+  constexpr std::string_view kPrefixes[] = {"notify-keyspace-events",
+                                            "maxmemory",
+                                            "lfu-",
+                                            "hash-max-",
+                                            "set-max-",
+                                            "zset-max-",
+                                            "list-",
+                                            "stream-",
+                                            "hll-",
+                                            "proto-max-bulk-len"};
+  constexpr std::string_view kFormerWord = "ziplist";
+  if (stage.state().cluster_map.lacks_transactions) return;
+  const Words& args = stage.call().args;
+  for (size_t i = 2; i + 1 < args.size(); i += 2) {
+    std::string name = Lowercase(args[i]);
+    if (std::ranges::none_of(kPrefixes, [&](auto prefix) { return name.starts_with(prefix); }))
+      continue;
+    if (const size_t at = name.find(kFormerWord); at != std::string::npos)
+      name.replace(at, kFormerWord.size(), "listpack");
+    stage.state().parts.shard->services().cluster->Share(ClusterText::kSetting, name, args[i + 1]);
+  }
+}
+
 void PlanConfigSet(Stage& stage) {
   const Words& args = stage.call().args;
   if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, args);
   if (stage.PassesOnError()) return;
-  if (stage.number() > 1) return stage.Reply(std::move(stage.answers()[0]));
+  if (stage.number() > 1) {
+    KeepSettingsOfKeys(stage);
+    return stage.Reply(std::move(stage.answers()[0]));
+  }
   Words shared = {args[0], args[1]};
   for (size_t i = 2; i + 1 < args.size(); i += 2) {
     if (IsSharedConfig(args[i])) shared.insert(shared.end(), {args[i], args[i + 1]});

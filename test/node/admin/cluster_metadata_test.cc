@@ -103,6 +103,24 @@ TEST_CASE("what the topology never gets has failed, and the cluster's text comes
   CHECK(late.changes[0].text == "on");
 }
 
+TEST_CASE("many changes take turns, and none fails while others are kept") {
+  constexpr size_t kCount = 5 * ClusterMetadata::kProposedMax;
+  TopologyState topology = Founded();
+  ClusterMetadata texts;
+  for (size_t i = 0; i < kCount; ++i)
+    texts.Change({"user/" + std::to_string(i), "on"}, {0, i}, MonoUs(0));
+  size_t kept = 0;
+  for (int64_t turn = 0; texts.busy(); ++turn) {
+    ClusterMetadata::Output output;
+    texts.Look(topology, MonoUs(turn * ClusterMetadata::kKeepUs / 2), &output);
+    CHECK(output.proposals.size() <= ClusterMetadata::kProposedMax);
+    CHECK(output.failed.empty());
+    kept += output.kept.size();
+    for (const TopologyCommand& proposal : output.proposals) topology.Apply(proposal);
+  }
+  CHECK(kept == kCount);
+}
+
 TEST_CASE("after a start a text goes back only if it turns out not to be agreed on") {
   TopologyState older = Founded();
   older.Apply(ProposalForRecord("text/user/a", {1, "old"}));
