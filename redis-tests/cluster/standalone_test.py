@@ -353,6 +353,11 @@ class Keys(StandaloneTest):
         self.assertCountEqual(replies[5], [b"y", b"key:0"])
         self.assertEqual(self.c.call("KEYS", "*"), [b"z"])
 
+    def test_a_queued_cluster_command_fails_by_itself(self):
+        refusal, count = self.transact(self.a, ("CLUSTER", "SLOTS"), ("INCR", "count"))
+        self.assertRegex(str(refusal), "cluster support disabled")
+        self.assertEqual(count, 1)
+
     def test_watch_of_keys_on_all_nodes(self):
         for changed in KEYS[:6]:
             self.a.call("WATCH", *KEYS[:6])
@@ -532,9 +537,44 @@ class Failover(StandaloneTest):
         self.assertCountEqual(keys, KEYS)
         self.cluster.wait_placed()
 
-    def test_watch_of_a_key_that_moves_makes_exec_nil(self):
+    def test_a_node_that_starts_takes_the_settings_of_keys(self):
+        self.addCleanup(self.a.call, "CONFIG", "SET", "notify-keyspace-events", "", "hash-max-listpack-entries", 128)
+        node = self.cluster.nodes[1]
+        self.a.call("CONFIG", "SET", "notify-keyspace-events", "Ex", "hash-max-listpack-entries", 5)
+        node.kill(signal.SIGTERM)
+        self.a.call("CONFIG", "SET", "hash-max-ziplist-entries", 7)
+        node.start()
+        self.cluster.wait_placed()
+        self.assertEqual(node.call("CONFIG", "GET", "notify-keyspace-events")[1], b"xE")
+        self.assertEqual(node.call("CONFIG", "GET", "hash-max-listpack-entries")[1], b"7")
+        node.kill(signal.SIGTERM)
+        node.start("--hash-max-listpack-entries", "9")
+        self.cluster.wait_placed()
+        self.assertEqual(node.call("CONFIG", "GET", "hash-max-listpack-entries")[1], b"9")
+
+    def test_watch_of_a_key_that_moves(self):
+        self.a.call("MSET", *[word for key in KEYS[::2] for word in (key, 1)])
+        node = self.cluster.nodes[1]
+        led = [range(first, last + 1) for first, last, leader, *_ in node.call("CLUSTER", "SLOTS") if leader[1] == node.port]
+        changes = [key for key in KEYS if any(node.call("CLUSTER", "KEYSLOT", key) in slots for slots in led)][:4]
+        before, away, expired, untouched = watchers = [self.link(self.cluster.nodes[0]) for _ in range(4)]
+        self.a.call("SET", changes[2], 1, "PX", 700)
+        for watcher, key in zip(watchers, changes):
+            watcher.call("WATCH", key)
+        untouched.call("WATCH", *[key for key in KEYS if key not in changes])
+        self.a.call("SET", changes[0], 2)
+        node.kill(signal.SIGTERM)
+        self.a.call("SET", changes[1], 2)
+        node.start()
+        self.cluster.wait_placed()
+        self.until(lambda: self.a.call("PTTL", changes[2]) == -2)
+        for watcher in (before, away, expired):
+            self.assertIsNone(self.transact(watcher, ("INCR", "count")))
+        self.assertEqual(self.transact(untouched, ("INCR", "count")), [1])
+
+    def test_watch_of_a_key_whose_leader_is_killed_makes_exec_nil(self):
         self.a.call("WATCH", *KEYS)
-        self.restart(self.cluster.nodes[1], signal.SIGTERM)
+        self.restart(self.cluster.nodes[1])
         self.a.call("WATCH", *KEYS)
         self.assertIsNone(self.transact(self.a, ("INCR", "count")))
         self.cluster.wait_placed()

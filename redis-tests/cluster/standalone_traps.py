@@ -243,7 +243,7 @@ class BadInput(Traps):
     def test_sinterstore_of_two_sets_of_a_million(self):
         self.assertEqual(self.intersect(1_000_000), 500_000)
 
-    @unittest.skip("a known fault: the locks may run out during DUMP, and then the error is CLUSTERDOWN")
+    @unittest.skipUnless(IS_LARGE, "needs --large")
     def test_sinterstore_of_two_sets_of_5_million(self):
         self.assertRegex(str(self.intersect(5_000_000)), "at most 16 MB.*Nothing was changed")
 

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "node/transfer/partition_state.h"
+#include "node/txn/txn_store.h"
 #include "store/request_block.h"
 
 namespace torc::cluster {
@@ -37,6 +38,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   // What was not committed is gone with the data it was about.
   group.tail.Commit(UINT64_MAX, &copies);
   group.units.Clear();
+  group.handed_watches = std::string();
   copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
   if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
   state_->saver.GiveUp(partition);
@@ -45,7 +47,9 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
 
 void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   if (state_->saver.busy()) state_->saver.GiveUp(partition);
-  UnitAssembly& assembly = state_->GroupOf(partition).units;
+  LocalGroup& group = state_->GroupOf(partition);
+  if (!group.handed_watches.empty()) std::string().swap(group.handed_watches);
+  UnitAssembly& assembly = group.units;
   const std::optional<std::string_view> unit = assembly.Add(payload);
   if (!unit.has_value()) return;
   std::optional<RequestBlock> block;
@@ -62,6 +66,7 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     const bool is_record = effect.db == kSystemDb;
     if (!is_record && (effect.db != db_ || is_of_partition)) Replay();
     if (!is_record) db_ = effect.db;
+    if (is_record && group.handed_watches.empty()) group.handed_watches = WatchesHandedBy(args);
     if (const auto swapped = is_of_partition ? SwappedBy(args) : std::nullopt) {
       state_->copies().partitions().Swap(swapped->first, swapped->second, partition);
       continue;

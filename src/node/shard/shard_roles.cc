@@ -50,6 +50,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
 void ShardGroups::Pause(PartitionId partition) {
   const LocalGroup& group = state_.GroupOf(partition);
   if (!group.leading) return;
+  if (!state_.paused.Has(partition)) transactions_.HandOver(partition);
   state_.paused.Pause(partition, state_.parts.now() + kPauseUs);
   state_.outgoing.push_back({ToConsensus::Kind::kPaused, partition, group.term, 0, {}});
 }

@@ -76,6 +76,7 @@ struct LocalGroup {
   LogIndex committed_index;  // of that unit, if it is of this term; else 0
   GroupTail tail;
   UnitAssembly units;
+  std::string handed_watches;  // of a copy, if its last unit has any (txn/key_interests.h)
 };
 
 struct ShardState {

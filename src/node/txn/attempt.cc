@@ -47,7 +47,7 @@ uint64_t Attempt::Add(PartitionId partition, Step step, const LockRequest& locks
   known.whole = std::max(known.whole, locks.whole);
   party.next.locks.whole = std::max(party.next.locks.whole, locks.whole);
   const uint64_t number = ++last_serial_;
-  if (step.op < Step::Op::kWatch) step.number = number;
+  if (!step.is_of_interest()) step.number = number;
   bytes_ += BytesOfWords(step.args);
   party.next.steps.push_back(std::move(step));
   party.answers.push_back(answer);

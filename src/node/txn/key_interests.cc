@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
 
 namespace torc::cluster {
@@ -29,11 +30,7 @@ std::string KeyInterests::Run(const TxnMessage& request, const Step& step) {
   Interest& interest = interests_[name];
   const bool watches = step.op == Step::Op::kWatch;
   interest.until = state_->parts.now() + (watches ? kWatchLeaseUs : kWaitLeaseUs);
-  if (!watches) {
-    Await(request, step, &interest);
-  } else if (!interest.watches.contains(key)) {
-    interest.watches.emplace(key, keyspace().watches().Begin(key.first, key.second, now));
-  }
+  watches ? Watch(key, &interest) : Await(request, step, &interest);
   return "1";
 }
 
@@ -49,6 +46,44 @@ void KeyInterests::Await(const TxnMessage& request, const Step& step, Interest* 
                                                   .takes = step.args.back() == "1"});
   }
   wait->second->is_woken = false;
+}
+
+std::string KeyInterests::UnchangedWatches(PartitionId partition) const {
+  // More would hold up the hand-over.
+  constexpr size_t kHandedBytesMax = size_t{1} << 20;
+  constexpr size_t kHandedOverheadBytes = 24;
+  const UnixMs now = state_->parts.shard->now();
+  std::vector<HandedWatch> handed;
+  size_t bytes = 0;
+  for (auto next = interests_.lower_bound({partition, {}});
+       next != interests_.end() && next->first.first == partition; ++next) {
+    for (const auto& [key, watch] : next->second.watches) {
+      if (keyspace().watches().Changed(watch, now) && !IsPlanted(DriverBug::kChangedWatchHanded))
+        continue;
+      bytes += key.second.size() + kHandedOverheadBytes;
+      if (bytes > kHandedBytesMax) break;
+      handed.push_back({next->first.second, key.first, key.second, watch.existed});
+    }
+  }
+  return handed.empty() ? std::string() : EncodeHandedWatches(handed);
+}
+
+void KeyInterests::AdoptWatches(PartitionId partition, std::string_view handed) {
+  const UnixMs now = state_->parts.shard->now();
+  for (HandedWatch& each : DecodeHandedWatches(handed).value_or(std::vector<HandedWatch>())) {
+    const Keyspace::Found found = keyspace().Peek(each.db, keyspace().Ref(each.key));
+    if (static_cast<bool>(found) != each.existed || (found && found.entry->ExpiredAt(now)))
+      continue;
+    Interest& interest = interests_[{partition, each.id}];
+    interest.until = state_->parts.now() + kWatchLeaseUs;
+    Watch({each.db, std::move(each.key)}, &interest);
+  }
+}
+
+void KeyInterests::Watch(const Key& key, Interest* interest) {
+  if (interest->watches.contains(key)) return;
+  interest->watches.emplace(
+      key, keyspace().watches().Begin(key.first, key.second, state_->parts.shard->now()));
 }
 
 void KeyInterests::Refresh(PartitionId partition, TxnId id) {

@@ -3,6 +3,9 @@
 // KeyInterests: what clients of the standalone port, on any node, want to know about keys that this
 // shard leads. A WATCH is asked about at EXEC; a blocked command is woken when one of its keys changes.
 // An interest ends with the term, or when its client's node has been silent for a while.
+//
+// Watches outlive a hand-over: the leader's last unit lists those that hold. A replica keeps that list
+// until it applies another unit, so one that begins to lead with it has the keys as they were then.
 
 #include <list>
 #include <map>
@@ -26,6 +29,10 @@ class KeyInterests final : private EffectSink {
   std::string Run(const TxnMessage& request, const Step& step);
   void Refresh(PartitionId partition, TxnId id);
   void Drop(PartitionId partition, TxnId id);
+  // Of the partition, encoded; empty if none holds.
+  std::string UnchangedWatches(PartitionId partition) const;
+  // The term begins with what the last leader has left.
+  void AdoptWatches(PartitionId partition, std::string_view handed);
   // The term is over. Those who wait are woken, and look for the next leader.
   void DropAll(PartitionId partition);
   void DropSilent(MonoUs now);
@@ -51,6 +58,7 @@ class KeyInterests final : private EffectSink {
   void OnUnitEnd(uint64_t /*unit*/) override {}
   bool follows_keys() const override { return true; }
   Keyspace& keyspace() const { return state_->parts.shard->keyspace(); }
+  void Watch(const Key& key, Interest* interest);
   void Await(const TxnMessage& request, const Step& step, Interest* interest);
   void Wake(Waiter* waiter);
   void WakeAll(PartitionId partition);

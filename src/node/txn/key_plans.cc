@@ -11,12 +11,6 @@ namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kOkReply = "+OK\r\n";
-// As DUMP has them. The shard's other clients wait while they are built again: about a second.
-constexpr size_t kCopiedCollectionBytesMax = size_t{16} << 20;
-constexpr std::string_view kCopiesTooLarge =
-    "-ERR A command can copy at most 16 MB of lists, sets, sorted sets, hashes and streams between "
-    "partitions: "
-    "give its keys a common {hash tag}. Nothing was changed\r\n";
 
 // True if the call is within one partition, and so has been dealt with.
 bool SendsWhole(Stage& stage) {
@@ -104,7 +98,7 @@ void Fetch(Stage& stage, std::set<Scratch::Key>* known, DbIndex db, std::string_
   if (!is_database || !known->emplace(db, key).second) return;
   Words& memory = stage.call().memory;
   memory.insert(memory.end(), {std::to_string(db.value()), std::string(key), "", ""});
-  stage.Ask(db, {"DUMP", std::string(key)});
+  stage.Ask(db, {"DUMP", std::string(key)}).op = Step::Op::kCopy;
   stage.Ask(db, {"PEXPIRETIME", std::string(key)});
 }
 

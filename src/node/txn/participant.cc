@@ -194,8 +194,8 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
       if (step.checks_memory && is_full) {
         answer.answers.push_back("-" + std::string(errors::kOom) + "\r\n");
       } else {
-        answer.answers.push_back(step.op >= Step::Op::kWatch ? interests_.Run(request, step)
-                                                             : trial.Run(step));
+        answer.answers.push_back(step.is_of_interest() ? interests_.Run(request, step)
+                                                       : trial.Run(step));
       }
       answer_bytes += answer.answers.back().size();
       if (answer_bytes > kTxnBytesMax) break;
@@ -222,6 +222,14 @@ void Participant::Unlock(const Name& name) {
   queue->second.remove_if(
       [&](const Request& request) { return request.message.id == name.second; });
   changed_.insert(name.first);
+}
+
+void Participant::HandOver(PartitionId partition) {
+  const std::string watches = interests_.UnchangedWatches(partition);
+  if (watches.empty()) return;
+  store_.LogHandedWatches(partition, watches);
+  // No client's reply is to wait for it.
+  state().touched.EraseIf([=](PartitionId touched) { return touched == partition; });
 }
 
 void Participant::Follow(PartitionId partition) {

@@ -24,6 +24,8 @@ class Participant {
 
   // The shard leads the partition now: its intents get their locks back, its decisions are sent on.
   void Lead(PartitionId partition);
+  // It is about to hand the partition over, and writes nothing more to it.
+  void HandOver(PartitionId partition);
   void Follow(PartitionId partition);
 
   void Receive(TxnMessage&& message);

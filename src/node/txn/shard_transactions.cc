@@ -22,6 +22,11 @@ ShardTransactions::ShardTransactions(ShardState* state, std::function<uint64_t()
 void ShardTransactions::Lead(PartitionId partition) {
   participant_.Lead(partition);
   receipts_.Lead(partition);
+  if (participant_.has_interests()) look_at_ = std::min(look_at_, link_.now() + kWaitPollUs);
+}
+
+void ShardTransactions::HandOver(PartitionId partition) {
+  if (!MustStandStill()) participant_.HandOver(partition);
 }
 
 void ShardTransactions::Follow(PartitionId partition) {

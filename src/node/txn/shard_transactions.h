@@ -22,6 +22,7 @@ class ShardTransactions {
 
   TxnCoordinator& coordinator() { return coordinator_; }
   void Lead(PartitionId partition);
+  void HandOver(PartitionId partition);
   void Follow(PartitionId partition);
 
   void Receive(NodeId from, std::string_view bytes);

@@ -111,7 +111,8 @@ std::string Trial::Run(const Step& step) {
   if (step.db.value() >= DatabasesOfNode(parts_.state->parts.options->command)) {
     return "-" + std::string(errors::kDbIndexOutOfRange) + "\r\n";
   }
-  if (step.op == Step::Op::kCommand) return RunCommand(step);
+  if (step.op == Step::Op::kCopy && IsTooLargeToCopy(step)) return std::string(kCopiesTooLarge);
+  if (step.op == Step::Op::kCommand || step.op == Step::Op::kCopy) return RunCommand(step);
   if (step.op == Step::Op::kCount) return std::to_string(Count(step.db));
   if (step.op == Step::Op::kList && step.args.size() >= 3) return EncodeKeyList(List(step));
   const bool is_flush = step.args.size() == 1 && IsFlush(step.args[0]);
@@ -120,6 +121,18 @@ std::string Trial::Run(const Step& step) {
   }
   RunOnAll(step);
   return {};
+}
+
+// Told by its memory, since the DUMP alone could outlast the locks.
+bool Trial::IsTooLargeToCopy(const Step& step) {
+  constexpr size_t kMemoryPerDumpedByte = 4;
+  if (step.args.size() != 2 || served_->Ref(step.args[1]).partition != parts_.partition)
+    return false;
+  Load(step.db, step.args[1]);
+  const Entry* const entry =
+      parts_.scratch->keyspace().Peek(step.db, served_->Ref(step.args[1])).entry;
+  return entry != nullptr && entry->type() != ValueType::kString && !entry->ExpiredAt(parts_.now) &&
+         served_->usage().EntryBytes(*entry) > kMemoryPerDumpedByte * kCopiedCollectionBytesMax;
 }
 
 std::string Trial::RunCommand(const Step& step) {

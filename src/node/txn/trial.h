@@ -45,6 +45,7 @@ class Trial {
   Entry* OriginalOf(DbIndex db, std::string_view key) const;
   void ApplyToAll(const KeptEffect& effect);
   void RunOnAll(const Step& step);
+  bool IsTooLargeToCopy(const Step& step);
   std::string RunCommand(const Step& step);
   void Keep(const Step& step, Scratch::Result* result);
   size_t Count(DbIndex db);

@@ -33,8 +33,10 @@ TxnCoordinator::TxnCoordinator(TxnLink* link, Scratch* scratch)
 std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Command& command,
                                              Argv argv) const {
   const CommandTable::Row row = table_.Of(command, argv);
-  if (row.way == Way::kRefused) return Route::Refused(row.refusal);
   const bool is_queued = client.transaction != nullptr && !command.Has(kNeverQueued);
+  // A single server queues CLUSTER, and has the error among the replies of EXEC.
+  if (is_queued && row.refusal == errors::kClusterDisabled) return Route();
+  if (row.way == Way::kRefused) return Route::Refused(row.refusal);
   const bool runs_queue = client.transaction != nullptr && command.Has(kRunsQueue);
   if (row.way == Way::kLocal && !runs_queue && !is_queued) {
     return command.SpeaksByPushes() ? std::optional(Route()) : std::nullopt;
@@ -131,6 +133,8 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
     queue.selected = db;
     if (!MayDoEverything(client) && !CheckAccess(client, queue.command(i), argv).allowed()) {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";
+    } else if (item.row.way == Way::kRefused) {
+      item.refusal = "-" + std::string(item.row.refusal) + "\r\n";
     } else if (queue.command(i).full_name == "select") {
       const int64_t index = ParseInt64(argv[1]).value_or(-1);
       const bool exists = index >= 0 && index < DatabasesOf(client, state_->parts.options->command);

@@ -48,6 +48,9 @@ void Fields(auto& io, Like<TxnRecord> auto& v) {
   io(v.id, v.primary, v.effects, v.secondaries);
   io.Last(v.parts);
 }
+void Fields(auto& io, Like<HandedWatch> auto& v) {
+  io(v.id, v.db, v.key, v.existed);
+}
 void Fields(auto& io, Like<KeyList> auto& v) {
   io(v.next, v.seen, v.keys);
 }
@@ -74,7 +77,7 @@ constexpr uint64_t GreatestOf(TxnMessage::Verdict /*type*/) {
   return static_cast<uint64_t>(TxnMessage::Verdict::kTooLarge);
 }
 constexpr uint64_t GreatestOf(Step::Op /*type*/) {
-  return static_cast<uint64_t>(Step::Op::kFigures);
+  return static_cast<uint64_t>(Step::Op::kCopy);
 }
 constexpr uint64_t GreatestOf(LockMode /*type*/) {
   return static_cast<uint64_t>(LockMode::kExclusive);
@@ -203,6 +206,13 @@ std::string EncodeTxnRecord(const TxnRecord& record) {
 }
 std::optional<TxnRecord> DecodeTxnRecord(std::string_view bytes) {
   return DecodeFields<TxnRecord>(bytes);
+}
+
+std::string EncodeHandedWatches(const std::vector<HandedWatch>& watches) {
+  return EncodeFields(watches);
+}
+std::optional<std::vector<HandedWatch>> DecodeHandedWatches(std::string_view bytes) {
+  return DecodeFields<std::vector<HandedWatch>>(bytes);
 }
 
 std::string EncodeKeyList(const KeyList& list) {

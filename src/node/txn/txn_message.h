@@ -24,6 +24,12 @@ using Words = std::vector<std::string>;
 inline constexpr size_t kTxnBytesMax = size_t{128} << 20;
 // Keys travel twice, and each word has its length.
 inline constexpr size_t kTxnMessageBytesMax = 3 * kTxnBytesMax;
+// Of the collections that one command copies, as DUMP has them. The shard's other clients wait while
+// they are built again: about a second.
+inline constexpr size_t kCopiedCollectionBytesMax = size_t{16} << 20;
+inline constexpr std::string_view kCopiesTooLarge =
+    "-ERR A command can copy at most 16 MB of lists, sets, sorted sets, hashes and streams between "
+    "partitions: give its keys a common {hash tag}. Nothing was changed\r\n";
 
 // Names one attempt of a transaction, or a client's interest in keys.
 struct TxnId {
@@ -93,7 +99,10 @@ struct Step {
     kPatterns,        // the patterns that are subscribed to, as a RESP array
     kListen,          // args: what the asking node wants to be told of (remote_listeners.h)
     kFigures,         // NodeFigures
+    // --- For a partition again
+    kCopy,  // like kCommand, for a DUMP. A collection far above the limit gets kCopiesTooLarge
   };
+  bool is_of_interest() const { return op >= Op::kWatch && op <= Op::kAwait; }
   Op op = Op::kCommand;
   DbIndex db{};
   uint8_t protocol = 2;
@@ -185,6 +194,17 @@ struct TxnRecord {
 };
 std::string EncodeTxnRecord(const TxnRecord& record);
 std::optional<TxnRecord> DecodeTxnRecord(std::string_view bytes);
+
+// A watch whose key is unchanged when its partition's leader hands over (key_interests.h).
+struct HandedWatch {
+  TxnId id{};
+  DbIndex db{};
+  std::string key{};
+  bool existed = false;
+  bool operator==(const HandedWatch&) const = default;
+};
+std::string EncodeHandedWatches(const std::vector<HandedWatch>& watches);
+std::optional<std::vector<HandedWatch>> DecodeHandedWatches(std::string_view bytes);
 
 // The answer to kList.
 struct KeyList {

@@ -32,6 +32,11 @@ std::optional<TxnRecord> RecordWrittenBy(Argv effect) {
   return writes ? DecodeTxnRecord(effect[2]) : std::nullopt;
 }
 
+std::string_view WatchesHandedBy(Argv effect) {
+  const bool hands = effect.size() == 3 && effect[0] == "SET" && NameInKey(effect[1]).empty();
+  return hands ? effect[2] : std::string_view();
+}
+
 const std::string& TxnStore::TagOf(PartitionId partition) {
   tags_.resize(state_->groups.size());
   std::string& tag = tags_[partition.value()];
@@ -118,6 +123,14 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
   shard.feed().EndUnit();
   state_->flushed_alone.reset();
   shard.eviction().EndCommand();
+}
+
+void TxnStore::LogHandedWatches(PartitionId partition, std::string_view watches) {
+  EffectFeed& feed = state_->parts.shard->feed();
+  feed.BeginUnit();
+  Put(partition, {}, watches, &feed);
+  Erase(partition, {std::string()});
+  feed.EndUnit();
 }
 
 std::vector<TxnRecord> TxnStore::RecordsOf(PartitionId partition) {

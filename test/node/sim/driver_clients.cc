@@ -13,6 +13,7 @@ using testing::RespValue;
 constexpr int64_t kPatienceUs = 1'000'000;
 // Longer than locks last, so that it shows what a transaction makes of losing them.
 constexpr int64_t kTxnClientPatienceUs = 2'000'000;
+constexpr int64_t kThinkUsMax = 300'000;  // between WATCH and MULTI
 constexpr int kHopsMax = 3;
 
 std::vector<std::string> CommandOf(const Access& access) {
@@ -45,6 +46,14 @@ std::vector<std::string> ScriptOf(const std::vector<Access>& accesses) {
   return words;
 }
 
+// The last access appends, the others read.
+std::vector<std::vector<std::string>> WatchedOf(const std::vector<Access>& accesses) {
+  const std::vector<Access> reads(accesses.begin(), accesses.end() - 1);
+  std::vector<std::string> watch = {"WATCH"};
+  for (const Access& read : reads) watch.push_back(DriverClients::NameOfKey(read.key));
+  return {watch, ScriptOf(reads), {"MULTI"}, CommandOf(accesses.back()), {"EXEC"}};
+}
+
 uint32_t NumberOf(const RespValue& value) {
   return value.is_null ? 0 : static_cast<uint32_t>(std::stoul(value.text));
 }
@@ -60,6 +69,23 @@ std::string DriverClients::NameOfKey(uint32_t key) {
 void DriverClients::Start(uint32_t count) {
   leaders_.assign(count, std::vector<size_t>(kKeys));
   for (uint32_t client = 0; client < count; ++client) GoOn(client);
+  if (world_->has_standalone) GoOnWatching();
+}
+
+void DriverClients::GoOnWatching() {
+  world_->After(world_->rng.Between(1, 2 * kThinkUsMax), [this] {
+    if (is_stopped_) return;
+    const auto any_list = [this] {
+      return kKeys / 2 + static_cast<uint32_t>(world_->rng.Below(kKeys / 2));
+    };
+    const uint32_t written = any_list();
+    Begin(static_cast<uint32_t>(leaders_.size()) + one_off_count_++,
+          {{.kind = Access::Kind::kReadList, .key = any_list(), .list = {}},
+           {.kind = Access::Kind::kReadList, .key = written, .list = {}},
+           {.kind = Access::Kind::kAppend, .key = written, .value = ++last_value_, .list = {}}},
+          Form::kWatched);
+    GoOnWatching();
+  });
 }
 
 void DriverClients::GoOn(uint32_t client) {
@@ -135,6 +161,11 @@ void DriverClients::Send(size_t id, size_t machine, int hops_left) {
   for (const Access& access : accesses) call.commands.push_back(CommandOf(access));
   if (accesses.size() > 1) call.commands.push_back({"EXEC"});
   if (forms_[id] == Form::kScript) call.commands = {ScriptOf(accesses)};
+  if (forms_[id] == Form::kWatched) {
+    call.key = NameOfKey(accesses.back().key);  // if WATCH is refused, EXEC is a plain one
+    call.commands = WatchedOf(accesses);
+    call.multi_at = world_->now() + world_->rng.Between(0, kThinkUsMax);
+  }
   call.is_standalone = forms_[id] != Form::kCluster;
   call.answer = [this, id, hops_left](std::optional<std::string> bytes) {
     world_->After(world_->Delay(100), [this, id, hops_left, bytes = std::move(bytes)] {
@@ -162,7 +193,13 @@ void DriverClients::TakeReplies(size_t id, const std::string& bytes, int hops_le
     if (!is_moved && !reply.text.starts_with("CLUSTERDOWN ") &&
         !reply.text.starts_with("TRYAGAIN The command could not get"))
       world_->Violate("a client got " + reply.text);
-    return End(id, Ending::kNoEffect);
+    // An EXEC runs although the WATCH or the read before it has failed.
+    return End(id, forms_[id] == Form::kWatched ? Ending::kUnknown : Ending::kNoEffect);
+  }
+  if (forms_[id] == Form::kWatched) {
+    if (replies.back().is_null) return End(id, Ending::kNoEffect);
+    std::vector<RespValue>& results = replies.back().items;
+    results.insert(results.begin(), replies[1].items.begin(), replies[1].items.end());
   }
   std::vector<Access>& accesses = history_[id].accesses;
   const std::vector<RespValue>& results = accesses.size() > 1 ? replies.back().items : replies;

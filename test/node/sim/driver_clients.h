@@ -3,7 +3,8 @@
 // DriverClients: cluster clients that set and get strings, and append to and read lists in
 // transactions. They follow MOVED, give up after a while, and record what they saw. With
 // DriverWorld::has_standalone they also use the standalone port of any node, for transactions over
-// lists in several partitions, by MULTI or by a script.
+// lists in several partitions, by MULTI or by a script. Others WATCH two lists, read them, think, and
+// append: if EXEC succeeds, all of that counts as one transaction.
 
 #include <cstdint>
 #include <optional>
@@ -32,10 +33,11 @@ class DriverClients {
   const History& history() const { return history_; }
 
  private:
-  enum class Form : uint8_t { kCluster, kMulti, kScript };
+  enum class Form : uint8_t { kCluster, kMulti, kScript, kWatched };
 
   void GoOn(uint32_t client);
   void BeginStandalone(uint32_t client);
+  void GoOnWatching();
   size_t Begin(uint32_t client, std::vector<Access> accesses, Form form = Form::kCluster);
   void Send(size_t id, size_t machine, int hops_left);
   void TakeReplies(size_t id, const std::string& bytes, int hops_left);
