@@ -315,6 +315,10 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server>
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 10000 --epoch 5000
     --groups ${torc_differential_groups},set,hash)
+  add_test(NAME redis_cluster_standalone_differential_restarts COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server> --restarts
+    --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 100000
+    --groups ${torc_differential_groups},set,hash)
   add_test(NAME redis_cluster_standalone_differential_acl COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server>
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 50000
@@ -328,7 +332,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_cluster_standalone_large COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_traps.py --server $<TARGET_FILE:torc-server> --large BadInput)
   set_tests_properties(redis_cluster_standalone redis_cluster_standalone_faults redis_cluster_standalone_differential
-    redis_cluster_standalone_traps redis_cluster_standalone_differential_acl
+    redis_cluster_standalone_traps redis_cluster_standalone_differential_acl redis_cluster_standalone_differential_restarts
     PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
   set_tests_properties(redis_cluster_standalone_ecosystem redis_cluster_standalone_ecosystem_kills
     redis_cluster_standalone_large PROPERTIES TIMEOUT 900)

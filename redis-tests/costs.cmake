@@ -10,7 +10,8 @@ torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_ans
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
 torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_ecosystem
-  redis_cluster_standalone_ecosystem_kills redis_cluster_standalone_large redis_cluster_standalone_differential_acl)
+  redis_cluster_standalone_ecosystem_kills redis_cluster_standalone_large redis_cluster_standalone_differential_acl
+  redis_cluster_standalone_differential_restarts)
 # For the 25 minutes. The default check has the simulators, the log's unit tests, redis_import_cluster and redis_operations_full_cache.
 torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files redis_import_single redis_memory_soak)
 

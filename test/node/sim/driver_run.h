@@ -2,8 +2,8 @@
 
 // One run of the shipped driver. The seed chooses a cluster and its settings; clients use it while
 // nodes are killed, restarted, held up, cut off, drained, and lose power or their disk; some are cut
-// off the moment they win an election. No fault goes beyond
-// what the settings promise to survive. When all is mended:
+// off the moment they win an election. No fault goes beyond what the settings promise to survive.
+// When all is mended:
 //   - the cluster becomes safe again, serves every key, and all copies of each are equal;
 //   - the strings' history is linearizable, and that of the lists strictly serializable;
 //   - no lock, intent or decision of a transaction is left.
