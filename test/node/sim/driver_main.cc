@@ -1,5 +1,5 @@
-// The shipped driver in simulation: sim_driver [SEEDS [FIRST [transactions]]]. A seed that fails is printed with its
-// faults, and makes the exit status 1. A single seed is played with the nodes' log.
+// The shipped driver in simulation: sim_driver [SEEDS [FIRST [transactions | logs]]]. A seed that fails is
+// printed with its faults, and makes the exit status 1. A single seed is played with the nodes' log.
 
 #include <cinttypes>
 #include <cstdio>
@@ -13,9 +13,9 @@ int main(int argc, char** argv) {
   const uint64_t seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1000;
   const uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 1;
   using torc::cluster::sim::Workload;
-  const Workload workload = argc > 3 && std::string_view(argv[3]) == "transactions"
-                                ? Workload::kTransactions
-                                : Workload::kOneSlot;
+  const std::string_view name = argc > 3 ? argv[3] : "";
+  Workload workload = name == "logs" ? Workload::kLongLogs : Workload::kOneSlot;
+  if (name == "transactions") workload = Workload::kTransactions;
   if (seeds > 1) torc::SetLogLevel(torc::LogLevel::kNothing);
   uint64_t failures = 0;
   uint64_t operations = 0;

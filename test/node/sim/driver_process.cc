@@ -20,6 +20,10 @@ DriverProcess::DriverProcess(DriverWorld* world, size_t machine)
                     .hash_seed = host_.Seed()},
                    &clock_),
       shared_state_(static_cast<size_t>(world->options.partitions)),
+      snapshots_({.settings = &snapshot_settings_,
+                  .services = &first_shard_.shard().services(),
+                  .disk = world->machines[machine].disk.get(),
+                  .queue = &snapshot_queue_}),
       sides_(world->machines[machine].shard_count),
       consensus_(PutTogether()) {
   world_->machines[machine_].process = this;
@@ -78,7 +82,9 @@ ConsensusParts DriverProcess::PutTogether() {
                            .link_proof = &link_proof_,
                            .available = &available_,
                            .now = [this] { return host_.Mono(); },
+                           .snapshots = &snapshots_,
                            .disk = disk,
+                           .queue = &snapshot_queue_,
                            .run_alone = [](const std::function<void()>& work) { work(); }});
     all.push_back(side.groups.get());
   }
@@ -173,6 +179,7 @@ void DriverProcess::ShardTurn(size_t index) {
   side.shard->outbox().Take(&noted);
   side.calls.remove_if([&side](Running& running) { return Answer(side, running); });
   bool is_busy = groups.WorkBetweenTurns();
+  is_busy |= groups.Step();
   if (world_->now() >= side.tick_at) {
     side.tick_at = world_->now() + kShardTickUs;
     is_busy |= side.shard->Tick();

@@ -94,6 +94,9 @@ class DriverProcess {
   SharedNodeState shared_state_;
   LinkProof link_proof_{"", "torc", &host_};
   AvailableNode available_{{}, "torc", first_shard_.commands()};
+  SnapshotSettings snapshot_settings_;
+  InlineWorkQueue snapshot_queue_;
+  Snapshots snapshots_;
   std::vector<ShardSide> sides_;
   Consensus consensus_;
   uint64_t last_client_ = 0;

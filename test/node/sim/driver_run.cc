@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "node/sim/bulk_writer.h"
 #include "node/sim/driver_clients.h"
 #include "node/sim/driver_process.h"
 #include "node/txn/txn_times.h"
@@ -25,7 +26,7 @@ constexpr int64_t kAwaitStepUs = 100'000;
 class DriverCluster {
  public:
   DriverCluster(uint64_t seed, Workload workload, std::optional<Ambush> only)
-      : world_(seed), only_(only) {
+      : world_(seed), workload_(workload), only_(only) {
     world_.has_standalone = workload == Workload::kTransactions;
     world_.on_txn_message = [this](TxnMessage::Kind kind, size_t from, size_t to) {
       if (ambush_.has_value() && ambush_->kind == kind) Spring(from, to);
@@ -45,11 +46,13 @@ class DriverCluster {
     // The others join under the faults.
     for (size_t i = kFounders; i < processes_.size(); ++i) StartLater(i);
     clients_.Start(static_cast<uint32_t>(world_.rng.Between(3, 6)));
+    if (workload_ == Workload::kLongLogs) bulk_writer_.Start(makes_bases_ ? 0.7 : 0.05);
     PlanFaults();
     world_.RunFor(kFaultsUs);
     ambush_.reset();
     world_.RunFor(kFaultUsMax);
     clients_.Stop();
+    bulk_writer_.Stop();
     Await("the cluster does not become safe again", [this] { return IsSafe(); });
     for (uint32_t key = 0; key < DriverClients::kKeys; ++key) ReadAtLast(key);
     Await("the copies of a key differ", [this] { return AreCopiesEqual(); });
@@ -97,10 +100,12 @@ class DriverCluster {
     world_.network_us = rng.Chance(0.3) ? 3'000 : 200;
     world_.machines.resize(kFounders + rng.Below(3));
     processes_.resize(world_.machines.size());
+    makes_bases_ = workload_ == Workload::kLongLogs && rng.Chance(0.3);
     for (DriverMachine& machine : world_.machines) {
       machine.clock =
           NodeClock{rng.Between(0, 1'000'000'000), rng.Between(-500, 500), rng.Between(-200, 200)};
-      machine.shard_count = rng.Chance(0.25) ? 1 : 2;
+      // A base of two shards takes the router of a server.
+      machine.shard_count = rng.Chance(0.25) || makes_bases_ ? 1 : 2;
       machine.disk_us = rng.Chance(0.2) ? 5'000 : 200;
     }
     story_ = Format("%zu nodes, %d partitions, %d copies, durability %s, %s, log memory %lld\n",
@@ -330,11 +335,13 @@ class DriverCluster {
     });
   }
   bool AreCopiesEqual() const {
-    for (uint32_t key = 0; key < DriverClients::kKeys; ++key) {
+    std::vector<std::string> keys = BulkWriter::Keys();
+    for (uint32_t key = 0; key < DriverClients::kKeys; ++key)
+      keys.push_back(DriverClients::NameOfKey(key));
+    for (const std::string& key : keys) {
       std::vector<uint64_t> digests;
       for (const auto& process : processes_) {
-        const auto digest =
-            process == nullptr ? std::nullopt : process->DigestOf(DriverClients::NameOfKey(key));
+        const auto digest = process == nullptr ? std::nullopt : process->DigestOf(key);
         if (digest.has_value()) digests.push_back(*digest);
       }
       if (digests.empty()) continue;
@@ -346,7 +353,9 @@ class DriverCluster {
   }
 
   DriverWorld world_;
+  Workload workload_;
   DriverClients clients_{&world_};
+  BulkWriter bulk_writer_{&world_};
   std::vector<std::unique_ptr<DriverProcess>> processes_;  // by machine
   std::optional<Ambush> only_;
   std::optional<Ambush> ambush_;  // that waits
@@ -354,6 +363,7 @@ class DriverCluster {
   std::map<std::pair<size_t, size_t>, SimTime> stalled_until_;  // by sender and receiver
   SimTime winners_struck_until_{0};
   std::string story_;
+  bool makes_bases_ = false;
   bool has_lost_writes_ = false;
   bool has_drained_ = false;
 };

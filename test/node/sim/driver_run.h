@@ -25,7 +25,8 @@ struct DriverResult {
 };
 
 // kTransactions: beside the cluster's clients, those of the standalone port, and more faults.
-enum class Workload : bool { kOneSlot, kTransactions };
+// kLongLogs: beside the cluster's clients, a BulkWriter.
+enum class Workload : uint8_t { kOneSlot, kTransactions, kLongLogs };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 
 // A fault that waits for the next message of a kind between two machines.

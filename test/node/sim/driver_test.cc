@@ -44,6 +44,14 @@ TEST_CASE_FIXTURE(Quiet, "transactions over several partitions break no rule und
   CHECK(operations_ok > operations / 3);
 }
 
+TEST_CASE_FIXTURE(Quiet, "logs that get checkpoint records break no rule under random faults") {
+  for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {
+    const DriverResult result = RunDriver(seed, Workload::kLongLogs);
+    INFO("seed ", seed, ": ", result.story);
+    CHECK(result.violation == "");
+  }
+}
+
 void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {
   uint64_t ambushes = 0;
   for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {

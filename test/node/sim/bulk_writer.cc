@@ -1,0 +1,50 @@
+#include "node/sim/bulk_writer.h"
+
+#include "node/shard/unit_codec.h"
+#include "node/sim/driver_process.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+constexpr size_t kBulkTags = 4;
+constexpr size_t kBurstCommands = 60;
+constexpr int64_t kBetweenCallsUsMax = 100'000;
+
+}  // namespace
+
+// Of each tag a counter, and behind it a large value.
+std::vector<std::string> BulkWriter::Keys() {
+  std::vector<std::string> keys;
+  for (size_t tag = 0; tag < kBulkTags; ++tag) {
+    for (const char* name : {"}count", "}large"}) keys.push_back("{" + std::to_string(tag) + name);
+  }
+  return keys;
+}
+
+void BulkWriter::Start(double large_share) {
+  world_->After(world_->rng.Between(1, kBetweenCallsUsMax), [this, large_share] {
+    if (is_stopped_) return;
+    Write(large_share);
+    Start(large_share);
+  });
+}
+
+// It asks every node, and those that do not lead refuse.
+void BulkWriter::Write(double large_share) {
+  Rng& rng = world_->rng;
+  const bool is_large = rng.Chance(large_share);
+  DriverCall call{.key = Keys()[2 * rng.Below(kBulkTags) + (is_large ? 1 : 0)],
+                  .commands = {},
+                  .answer = [](const auto& /*replies*/) {}};
+  if (is_large) {
+    const std::string value(kWholeUnitBytesMax + 1, static_cast<char>('a' + rng.Below(26)));
+    call.commands.push_back({"SETRANGE", call.key, std::to_string(rng.Below(1000)), value});
+  } else {
+    call.commands.assign(kBurstCommands, {"INCR", call.key});
+  }
+  for (const DriverMachine& machine : world_->machines) {
+    if (machine.process != nullptr) machine.process->Receive(call);
+  }
+}
+
+}  // namespace torc::cluster::sim
