@@ -30,6 +30,9 @@ class DriverClients {
   size_t Read(uint32_t key);
   // One transaction of a client that does nothing else.
   void BeginOneOff();
+  bool IsWatched(const Operation& operation) const {
+    return forms_[operation.id] == Form::kWatched;
+  }
   const History& history() const { return history_; }
 
  private:

@@ -73,9 +73,17 @@ class DriverCluster {
     });
     world_.Violate(CheckLinearizable(of_strings).violation);
     world_.Violate(CheckListAppend(history).violation);
-    const auto ok = std::ranges::count(history, Ending::kOk, &Operation::ending);
-    return {world_.violation(),        world_.trace(), history.size(),
-            static_cast<uint64_t>(ok), ambush_count_,  story_};
+    DriverResult result{.violation = world_.violation(),
+                        .trace = world_.trace(),
+                        .ambushes = ambush_count_,
+                        .story = story_};
+    for (const Operation& operation : history) {
+      const bool is_watched = clients_.IsWatched(operation);
+      if (!is_watched) ++result.operations;
+      if (operation.ending == Ending::kOk)
+        ++(is_watched ? result.watched_ok : result.operations_ok);
+    }
+    return result;
   }
 
  private:

@@ -16,10 +16,11 @@
 namespace torc::cluster::sim {
 
 struct DriverResult {
-  std::string violation;  // empty: no rule was broken
-  uint64_t trace = 0;     // a hash of all frames and replies, and their times
-  uint64_t operations = 0;
+  std::string violation;    // empty: no rule was broken
+  uint64_t trace = 0;       // a hash of all frames and replies, and their times
+  uint64_t operations = 0;  // but for those with WATCH, which fail where nothing is wrong
   uint64_t operations_ok = 0;
+  uint64_t watched_ok = 0;
   uint64_t ambushes = 0;  // that were sprung
   std::string story;      // the settings, and a line for each fault
 };

@@ -32,16 +32,19 @@ TEST_CASE_FIXTURE(Quiet, "the shipped driver breaks no rule under random faults"
 }
 
 TEST_CASE_FIXTURE(Quiet, "transactions over several partitions break no rule under random faults") {
+  uint64_t watched_ok = 0;
   uint64_t operations = 0;
   uint64_t operations_ok = 0;
   for (uint64_t seed = 1; seed <= SeedCount(3); ++seed) {
     const DriverResult result = RunDriver(seed, Workload::kTransactions);
+    watched_ok += result.watched_ok;
     INFO("seed ", seed, ": ", result.story);
     CHECK(result.violation == "");
     operations += result.operations;
     operations_ok += result.operations_ok;
   }
   CHECK(operations_ok > operations / 3);
+  CHECK(watched_ok > 0);
 }
 
 TEST_CASE_FIXTURE(Quiet, "logs that get checkpoint records break no rule under random faults") {
