@@ -296,12 +296,7 @@ void ShardGroups::Recover(ToShard message) {
 
 void ShardGroups::EndRecovery() {
   state_.parts.shared_state->former_leads.Start(state_.NowS());
-  for (ShardGroups* groups : shards_) {
-    groups->applier_.Replay();
-    // Until the copies are weighed they count as overhead, for which other nodes would have to evict.
-    if (groups->state_.parts.shard->eviction().may_evict())
-      groups->shared_eviction_.Weigh(shards_.size(), state_.parts.now());
-  }
+  for (ShardGroups* groups : shards_) groups->applier_.Replay();
 }
 
 // A node learns the seed before it gets any key. One that has keys all the same keeps its own seed.
