@@ -260,6 +260,10 @@ class Messages(StandaloneTest):
 
 
 class Listening(StandaloneTest):
+    def setUp(self):
+        # No flush: nodes apply it after its reply, and would invalidate what a test has begun to track.
+        self.a, self.b, self.c = self.all = [self.link(node) for node in self.cluster.nodes]
+
     def track(self, *options):
         """Link a tracks. Its invalidations go to the returned connection, at another node."""
         ear = self.link(self.cluster.nodes[1])
@@ -286,11 +290,12 @@ class Listening(StandaloneTest):
         self.a.call("GET", KEYS[0])
         self.c.call("FLUSHALL")
         self.invalidated(ear, None)
+        self.assertEqual(self.a.call("KEYS", "*"), [])  # waits until all nodes have applied it
 
     def test_what_a_client_causes_itself_follows_its_reply(self):
         self.a.call("HELLO", 3)
         self.a.call("CLIENT", "TRACKING", "ON")
-        for key in KEYS[:20]:
+        for key in KEYS[-20:]:
             self.assertIsNone(self.a.call("GET", key))
             self.assertEqual(self.a.call("INCR", key), 1)
             self.assertEqual(self.a.read(), [b"invalidate", [key.encode()]])
