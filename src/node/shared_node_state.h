@@ -91,6 +91,7 @@ class SharedNodeState {
   std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, and more recent
   std::atomic<uint64_t> garbage_bytes = 0;             // in that: dropped copies, not freed yet
   std::atomic<uint64_t> checkpoint_backlog_bytes = 0;  // by the first shard
+  std::atomic<bool> may_cancel_checkpoint = false;     // likewise: what it holds on to is garbage
   std::atomic<bool> rations_keys = false;  // eviction goes by kRoom alone, not by maxmemory
   SharedWindow window;
   std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog

@@ -20,6 +20,8 @@ class Graveyard {
   // returns whether any are left.
   bool Reclaim(size_t items_max);
   bool has_garbage() const { return !graveyard_.empty() || !dropped_.empty(); }
+  // Whether tables that are gone wait for a snapshot to pass them.
+  bool keeps_for_snapshot() const { return !kept_.empty(); }
   size_t pending_reclaim_keys() const { return graveyard_keys_ + dropped_.size(); }
   // Frees an entry that is in no table, by slices if its value is large.
   void Discard(Entry* entry);

@@ -94,7 +94,11 @@ void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
     shared_state_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
     garbage -= std::min(garbage, bytes);
   }
-  if (!copies_->graveyard().has_garbage()) garbage = 0;
+  const auto frees = [this](const Keyspace* keyspace) {
+    return keyspace->graveyard().has_garbage() ||
+           (keyspace->graveyard().keeps_for_snapshot() && shared_state_->may_cancel_checkpoint);
+  };
+  if (!frees(served_) && !frees(copies_)) garbage = 0;
   shared_state_->garbage_bytes += garbage - std::exchange(garbage_bytes_, garbage);
 }
 

@@ -82,6 +82,11 @@ bool ShardGroups::Survey() {
 
 bool ShardGroups::Step() {
   if (!checkpoint_.under_way()) return false;
+  SharedNodeState& shared = *state_.parts.shared_state;
+  const size_t limit = MemoryLimitBytes(*state_.parts.options);
+  const bool holds_much = limit != 0 && shared.garbage_bytes > limit / 32;
+  if (holds_much && checkpoint_.may_cancel() && AllocatedBytes() > limit - limit / 16)
+    checkpoint_.Cancel();
   const bool more = checkpoint_.Step();
   if (const auto result = checkpoint_.TakeResult()) {
     state_.outgoing.push_back({.kind = ToConsensus::Kind::kCheckpointMade,
@@ -89,7 +94,8 @@ bool ShardGroups::Step() {
                                .number = checkpoint_number_,
                                .payload = result->ok() ? "" : result->status().message()});
   }
-  state_.parts.shared_state->checkpoint_backlog_bytes = checkpoint_.backlog_bytes();
+  shared.checkpoint_backlog_bytes = checkpoint_.backlog_bytes();
+  shared.may_cancel_checkpoint = checkpoint_.may_cancel();
   return more;
 }
 

@@ -34,16 +34,23 @@ class ShardCheckpoint {
   bool Begin(std::span<Keyspace* const> all, const std::string& path);
   bool under_way() const { return job_ != nullptr; }
   size_t backlog_bytes() const { return job_ == nullptr ? 0 : job_->backlog_bytes(); }
+  // A checkpoint holds on to partitions that were replaced or flushed after it began. A node that needs
+  // that memory cancels it, but not each time: the log grows until one is finished.
+  bool may_cancel() const { return under_way() && cancel_count_ < kCancelsMax; }
+  void Cancel() { job_->Cancel(); }
   // A slice; true if the next may follow at once.
   bool Step();
   // Once, when it is done: the file's size, or what failed.
   std::optional<StatusOr<uint64_t>> TakeResult();
 
  private:
+  // Enough for a node whose copies are all replaced.
+  static constexpr int kCancelsMax = 40;
   void End();
 
   Parts parts_;
   std::unique_ptr<SnapshotJob> job_;
+  int cancel_count_ = 0;  // of checkpoints in a row that were not finished
 };
 
 // Loads such a file into the keyspaces that have the partitions, which are empty. Blocks.

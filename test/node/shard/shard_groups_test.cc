@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "persist/sim_disk.h"
 #include "support/command_stream.h"
 #include "support/fake_clock.h"
 #include "support/test_shard.h"
@@ -26,7 +27,12 @@ constexpr int kPartitions = 4;
 class MemberShard {
  public:
   explicit MemberShard(FakeClock* clock)
-      : shared_state_(kPartitions), test_({.partition_count = kPartitions, .hash_seed = 7}, clock) {
+      : shared_state_(kPartitions),
+        test_({.partition_count = kPartitions, .hash_seed = 7}, clock),
+        snapshots_({.settings = &snapshot_settings_,
+                    .services = &test_.shard().services(),
+                    .disk = &disk_,
+                    .queue = &queue_}) {
     ShardGroups::Parts parts;
     parts.shard = &test_.shard();
     parts.options = &test_.options();
@@ -39,6 +45,9 @@ class MemberShard {
     parts.out = &out_;
     parts.wake_consensus = [] {};
     parts.shared_state = &shared_state_;
+    parts.snapshots = &snapshots_;
+    parts.disk = &disk_;
+    parts.queue = &queue_;
     parts.run_alone = [](const std::function<void()>& work) { work(); };
     parts.now = [clock] { return MonoUs(clock->MonoNs() / 1000); };
     groups_ = std::make_unique<ShardGroups>(std::move(parts));
@@ -85,6 +94,10 @@ class MemberShard {
   LiveOptions live_{.move_slice_us = 0};  // one step a turn
   SharedNodeState shared_state_;
   TestShard test_;
+  SimDisk disk_;
+  SnapshotSettings snapshot_settings_;
+  InlineWorkQueue queue_;
+  Snapshots snapshots_;
   Mailbox<ToShard> in_;
   Mailbox<ToConsensus> out_;
   std::unique_ptr<ShardGroups> groups_;
@@ -314,6 +327,50 @@ TEST_CASE("a save is given up when its partition is flushed") {
   consensus.Collect();
   REQUIRE(consensus.saved.size() == kPartitions);
   CHECK(consensus.saved[one.shard().keyspace().Ref("k").partition.value()] == nullptr);
+}
+
+// A full node's copies are dropped while it makes a checkpoint of them. Returns why that failed.
+std::string DropCopiesUnderCheckpoint(FakeConsensus* consensus, FakeClock* clock) {
+  constexpr size_t kValueBytes = 100'000;
+  constexpr size_t kKeys = 40;
+  for (size_t i = 0; i < kKeys; ++i)
+    consensus->primary().Run({"SET", std::to_string(i), std::string(kValueBytes, 'v')});
+  consensus->Commit(SIZE_MAX);
+  MemberShard& node = consensus->follower();
+  const auto weigh = [&] {
+    clock->AdvanceMs(100);
+    node.groups().WorkBetweenTurns();
+    return node.shared_state().garbage_bytes.load();
+  };
+  while (node.groups().HasMessages()) node.groups().BeginTurn();
+  node.Tell({.kind = ToShard::Kind::kCheckpoint, .payloads = {"./base"}});
+  node.groups().Step();
+  for (uint16_t i = 0; i < kPartitions; ++i)
+    node.Tell({.kind = ToShard::Kind::kClear, .partition = PartitionId(i)});
+  const bool spares_keys = weigh() > kKeys * kValueBytes / 2;
+  while (true) {
+    node.groups().Step();
+    for (const ToConsensus& message : node.Messages()) {
+      if (message.kind != ToConsensus::Kind::kCheckpointMade) continue;
+      CHECK(spares_keys == !message.payload.empty());
+      while (node.groups().copies().graveyard().has_garbage()) weigh();
+      return message.payload;
+    }
+  }
+}
+
+TEST_CASE("a checkpoint that holds on to dropped copies is cancelled before keys are evicted") {
+  FakeClock clock;
+  MemberShard one(&clock);
+  MemberShard two(&clock);
+  FakeConsensus consensus(&one, &two);
+  REQUIRE(two.Run({"CONFIG", "SET", "maxmemory", "1mb", "maxmemory-policy", "allkeys-lru"}) ==
+          "+OK\r\n");
+  int cancel_count = 0;
+  while (cancel_count < 100 && !DropCopiesUnderCheckpoint(&consensus, &clock).empty())
+    ++cancel_count;
+  CHECK(cancel_count > 32);
+  CHECK(cancel_count < 100);  // or the log would grow for ever
 }
 
 TEST_CASE("a load that has time rests, and brings the same keys") {
