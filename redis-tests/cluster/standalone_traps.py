@@ -4,7 +4,7 @@
 standalone_traps.py --server PATH [--large] [unittest's arguments]
 
 `--large` also sends the largest input, which takes a minute and 3 GB. Traps that need a fault at one message of the protocol are
-in test/node/sim/driver_test.cc, and one that needs the last release is in upgrade_test.py.
+in test/sim/driver/driver_test.cc, and one that needs the last release is in upgrade_test.py.
 """
 import collections
 import concurrent.futures

@@ -1,7 +1,7 @@
 #pragma once
 
 // Protocol bugs that can be planted on purpose, to show that the simulator finds them. They exist
-// only in a build with TORC_PLANTED_BUGS (a test variant); otherwise PlantedBugs is empty, Has() is
+// only in a build with TORC_PLANTED_BUGS (a test variant); otherwise Has() is
 // constant false and the compiler drops every branch. Each name says what goes wrong, not what is
 // right.
 
@@ -47,15 +47,17 @@ enum class PlantedBug : uint8_t {
   kCount,
 };
 
-#ifdef TORC_PLANTED_BUGS
 struct PlantedBugs {
   PlantedBug planted = PlantedBug::kNone;
-  bool Has(PlantedBug bug) const { return planted == bug; }
-};
+#ifdef TORC_PLANTED_BUGS
+  bool Has(PlantedBug bug) const {
+    return planted == bug;
+  }
 #else
-struct PlantedBugs {
-  static constexpr bool Has(PlantedBug) { return false; }
-};
+  static constexpr bool Has(PlantedBug) {
+    return false;
+  }
 #endif
+};
 
 }  // namespace torc::cluster

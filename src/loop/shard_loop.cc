@@ -150,39 +150,47 @@ void ShardLoop::Run() {
   if (options_->io_uring && shard_->index() > 0) OpenRings(loop_, &sender_);
   while (!loop_->stop_requested()) {
     loop_->RunOnce(NextWait());
-    BeginTurn();
-    if (!ready_.empty()) {
-      tick_.NoteActivity();
-      const int64_t begin_ns = shard_->clock().MonoNs();
-      work_began_ns_ = begin_ns;
-      idle_spin_.WorkBegins(begin_ns, options_->busy_poll_us * kNsPerUs);
-      const uint64_t calls_before = shard_->services().stats->total_calls;
-      ExecuteReady();
-      const int64_t end_ns = shard_->clock().MonoNs();
-      idle_spin_.WorkEnds(end_ns);
-      if (stats_.NoteStretch(work_began_ns_, end_ns)) [[unlikely]] {
-        // Whoever else is served by this thread has waited so long.
-        LogSlowTurn(shard_->index(), end_ns - work_began_ns_, stats_.figures().slow_turns);
-      }
-      // CONFIG RESETSTAT makes the counter smaller.
-      const uint64_t calls = shard_->services().stats->total_calls;
-      stats_.AddWork(end_ns - begin_ns, calls > calls_before ? calls - calls_before : 0);
-    }
-    stats_.EndTurn();
-    const bool clients_wait = slices_.is_full();
-    EndTurn();
-    loop_->EndTurn();
-    if (background_work_ && !clients_wait) RestForAMoment();
+    if (Turn()) RestForAMoment();
   }
   if (group_ == nullptr) return;
   group_->world.Leave(shard_->index());
   shard_->ShareMemory(nullptr);
 }
 
+bool ShardLoop::Turn() {
+  BeginTurn();
+  if (!ready_.empty()) {
+    tick_.NoteActivity();
+    const int64_t begin_ns = shard_->clock().MonoNs();
+    work_began_ns_ = begin_ns;
+    idle_spin_.WorkBegins(begin_ns, options_->busy_poll_us * kNsPerUs);
+    const uint64_t calls_before = shard_->services().stats->total_calls;
+    ExecuteReady();
+    const int64_t end_ns = shard_->clock().MonoNs();
+    idle_spin_.WorkEnds(end_ns);
+    if (stats_.NoteStretch(work_began_ns_, end_ns)) [[unlikely]] {
+      // Whoever else is served by this thread has waited so long.
+      LogSlowTurn(shard_->index(), end_ns - work_began_ns_, stats_.figures().slow_turns);
+    }
+    // CONFIG RESETSTAT makes the counter smaller.
+    const uint64_t calls = shard_->services().stats->total_calls;
+    stats_.AddWork(end_ns - begin_ns, calls > calls_before ? calls - calls_before : 0);
+  }
+  stats_.EndTurn();
+  const bool clients_wait = slices_.is_full();
+  EndTurn();
+  loop_->EndTurn();
+  return background_work_ && !clients_wait;
+}
+
 void ShardLoop::BeginTurn() {
   shard_->BeginTurn();
   if (log_.BeginTurn(shard_->now())) ReleaseHeld();
-  if (groups_ != nullptr) BeginGroups();
+  if (groups_ != nullptr && groups_->BeginTurn()) ReleaseHeld();
+  if (groups_ != nullptr && groups_->TakeResumed()) {
+    if (group_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
+    RetryEverywhere();
+  }
   if (group_ == nullptr) {
     shard_->EndDueWaits();
   } else {

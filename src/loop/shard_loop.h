@@ -67,6 +67,10 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void Serve(Stream stream, ClientId id);
   // Until the event loop is asked to stop.
   void Run();
+  // The parts of Run, for a simulator: whether the event loop may wait, and what follows its RunOnce.
+  // Turn returns whether the thread has only background work, and should rest for a moment.
+  EventLoop::Wait NextWait();
+  bool Turn();
   EventLoop& loop() { return *loop_; }
   Shard& shard() { return *shard_; }
 
@@ -112,8 +116,6 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
  private:
   using Work = CommandBatch::Work;
 
-  // Whether the next turn should wait for something to happen.
-  EventLoop::Wait NextWait();
   // What a turn does between the event loop and the execute phase, and behind that.
   void BeginTurn();
   void EndTurn();
@@ -147,7 +149,6 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   ReplyGate Reached() const {
     return {log_.reached(), groups_ == nullptr ? nullptr : &groups_->waits()};
   }
-  void BeginGroups();
   // What the replies of `work`, just run, wait for in a cluster.
   void HoldForGroups(const Work& work);
 

@@ -31,13 +31,6 @@ void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAcce
   remote_.ForwardBy(forwarder_.get());
 }
 
-void ShardLoop::BeginGroups() {
-  if (groups_->BeginTurn()) ReleaseHeld();
-  if (!groups_->TakeResumed()) return;
-  if (group_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
-  RetryEverywhere();
-}
-
 void ShardLoop::HoldForGroups(const Work& work) {
   Session& session = work.connection->session();
   const bool is_told = work.command_count == 0 || session.subscriptions != nullptr ||

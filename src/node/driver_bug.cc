@@ -10,10 +10,23 @@
 
 namespace torc::cluster {
 
+namespace {
+
+uint64_t PlantedNumber() {
+  static const char* const text = std::getenv("TORC_DRIVER_BUG");
+  static const uint64_t number = ParseUint64(text == nullptr ? "0" : text).value_or(0);
+  return number;
+}
+
+}  // namespace
+
 bool IsPlanted(DriverBug bug) {
-  static const char* const number = std::getenv("TORC_DRIVER_BUG");
-  static const auto planted = ParseUint64(number == nullptr ? "0" : number);
-  return planted == static_cast<uint64_t>(bug);
+  return PlantedNumber() == static_cast<uint64_t>(bug);
+}
+
+PlantedBugs PlantedInProtocol() {
+  constexpr uint64_t kFirst = 100;
+  return {static_cast<PlantedBug>(std::max(PlantedNumber(), kFirst) - kFirst)};
 }
 
 // As a buffer would that is written when its time has come. What is not an entry takes it along.

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "cluster/planted_bug.h"
 #include "cluster/raft/replica_storage.h"
 
 namespace torc::cluster {
@@ -37,15 +38,22 @@ enum class DriverBug : uint8_t {
   kChangedWatchHanded,   // a leader hands over a watch whose key has changed
   // --- Elections
   kInheritedTailApplied,  // a new leader applies entries of an earlier one before they are committed
+  // --- Forwarding
+  kReceiptsNotRestored,  // a new leader forgets which forwarded writes have run
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS
 bool IsPlanted(DriverBug bug);
+// Of a simulator whose core is compiled for them: 100 + the number of a PlantedBug.
+PlantedBugs PlantedInProtocol();
 // What goes to the log now, in place of `writes`.
 const std::vector<Write>& HeldBack(const std::vector<Write>& writes);
 #else
 constexpr bool IsPlanted(DriverBug /*bug*/) {
   return false;
+}
+constexpr PlantedBugs PlantedInProtocol() {
+  return {};
 }
 inline const std::vector<Write>& HeldBack(const std::vector<Write>& writes) {
   return writes;

@@ -1,6 +1,5 @@
 #include "server/cluster_member.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "node/driver/boot_clock.h"
@@ -63,14 +62,7 @@ Status ClusterMember::Start() {
   groups_[0]->EndRecovery();
   TORC_RETURN_IF_ERROR(consensus_.Start(
       [this](const cluster::SharedChange& text) { groups_[0]->FollowText(text); }));
-  // A client may be quicker than the first cluster map: with an empty one its request waits for the next.
-  for (size_t shard = 0;
-       shard < std::min(groups_.size(), static_cast<size_t>(parts_.options->partitions)); ++shard) {
-    cluster::ToShard message{.kind = cluster::ToShard::Kind::kClusterMap,
-                             .partition = PartitionId(static_cast<uint16_t>(shard))};
-    message.cluster_map = std::make_unique<ClusterMap>();
-    groups_[0]->Recover(std::move(message));
-  }
+  groups_[0]->AwaitClusterMap();
   return Status::Ok();
 }
 

@@ -56,6 +56,8 @@ class Consensus final : private BusHandler {
   void Leave(std::function<void()> left);
   // After the last turn: the log gets the mark of a clean end.
   void Stop();
+  // After the start, between turns.
+  const Node& node() const { return *context_.node; }
 
  private:
   // --- BusHandler

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "bus/exposure.h"
 #include "node/driver/consensus.h"
+#include "node/driver_bug.h"
 #include "node/shared_seed.h"
 
 namespace torc::cluster {
@@ -64,6 +65,7 @@ NodeSettings Consensus::Settings() const {
   NodeSettings settings;
   settings.replica.durability = DurabilityOf(options);
   settings.replica.pause_first = true;
+  settings.replica.planted = PlantedInProtocol();
   // Where coalesced heartbeats are understood a group that is awake costs a byte in each; to wake it costs more.
   settings.replica.quiesce_us = 10'000'000;
   settings.gossip.partition_count = static_cast<int>(options.partitions);

@@ -281,6 +281,14 @@ void ShardGroups::HandleForNode(ToShard& message) {
   }
 }
 
+void ShardGroups::AwaitClusterMap() {
+  for (size_t shard = 0; shard < std::min(shards_.size(), state_.groups.size()); ++shard) {
+    Recover({.kind = ToShard::Kind::kClusterMap,
+             .partition = PartitionId(static_cast<uint16_t>(shard)),
+             .cluster_map = std::make_unique<ClusterMap>()});
+  }
+}
+
 void ShardGroups::Recover(ToShard message) {
   if (message.kind != ToShard::Kind::kSeed) {
     ShardGroups& owner = *shards_[message.partition.value() % shards_.size()];

@@ -92,6 +92,8 @@ class ShardGroups final : public BackgroundWork {
   // first shard, for all.
   void Recover(ToShard message);
   void EndRecovery();
+  // A client may be quicker than the first cluster map: its request waits for that.
+  void AwaitClusterMap();
   Status LoadBase(const std::string& path);
   // Does what a client of another node did.
   void FollowText(const SharedChange& change) {

@@ -5,12 +5,12 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
 
 namespace torc::cluster {
 namespace {
 
-constexpr size_t kReceiptNameBytes = sizeof(uint64_t) + sizeof(uint32_t);
 constexpr size_t kReceiptHeadBytes = sizeof(uint32_t) + sizeof(uint64_t);
 constexpr size_t kReceiptOverheadBytes = 96;
 // So much an account keeps for its next writes.
@@ -27,6 +27,7 @@ std::string ReceiptName(uint64_t sender, uint32_t index) {
 }  // namespace
 
 void Receipts::Lead(PartitionId partition) {
+  if (IsPlanted(DriverBug::kReceiptsNotRestored)) return;
   for (const std::string& name : store_.NamesOf(partition, kReceiptNameBytes)) {
     const std::string_view value = store_.Get(partition, name);
     TORC_CHECK(value.size() >= kReceiptHeadBytes, "a receipt that is committed can be read");

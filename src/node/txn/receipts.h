@@ -16,6 +16,8 @@
 
 namespace torc::cluster {
 
+// A record is named by its sender and an index.
+inline constexpr size_t kReceiptNameBytes = sizeof(uint64_t) + sizeof(uint32_t);
 // A longer reply is not kept: if it is lost, its client loses the connection.
 inline constexpr size_t kReceiptBytesMax = size_t{1} << 20;
 

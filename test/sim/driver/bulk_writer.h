@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/sim/driver_world.h"
+#include "sim/driver/driver_world.h"
 
 namespace torc::cluster::sim {
 

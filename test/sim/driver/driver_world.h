@@ -41,6 +41,7 @@ struct DriverMachine {
   uint32_t life = 0;  // counts processes that have ended
   size_t shard_count = 2;
   int64_t disk_us = 200;             // about what a piece of work takes
+  NodeId remembers_as;               // of its process, or of its disk; none if it has forgotten
   DriverProcess* process = nullptr;  // null: none runs
 };
 
@@ -77,14 +78,15 @@ class DriverWorld {
   uint64_t trace() const { return trace_; }
   // The first one counts.
   void Violate(std::string what) {
-    if (violation_.empty()) violation_ = std::move(what);
+    if (violation_.empty() && !what.empty())
+      violation_ = std::move(what) + " (" + std::to_string(now_.value()) + " us)";
   }
   const std::string& violation() const { return violation_; }
 
   Rng rng;
   ClusterOptions options;  // of all nodes
   bool reads_by_lease = true;
-  bool has_standalone = false;
+  uint64_t forwarded_count = 0;  // commands, by processes that have ended
   int64_t network_us = 200;
   std::vector<DriverMachine> machines;
   std::multiset<std::pair<size_t, size_t>> cuts;  // from, to
@@ -92,6 +94,10 @@ class DriverWorld {
   std::multiset<std::pair<size_t, size_t>> severed;
   // Hears of each message of a transaction that leaves a machine, and returns how long its link stalls.
   std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
+  // Until then some frames of the groups are lost, late or doubled.
+  SimTime storm_until{0};
+  // Hears of each turn of a machine's consensus thread.
+  std::function<void(size_t machine)> on_turn;
   // Hears that a machine has won an election, before anybody else does.
   std::function<void(size_t machine)> on_elected;
 

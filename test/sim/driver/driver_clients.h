@@ -1,17 +1,17 @@
 #pragma once
 
-// DriverClients: cluster clients that set and get strings, and append to and read lists in
-// transactions. They follow MOVED, give up after a while, and record what they saw. With
-// DriverWorld::has_standalone they also use the standalone port of any node, for transactions over
-// lists in several partitions, by MULTI or by a script. Others WATCH two lists, read them, think, and
-// append: if EXEC succeeds, all of that counts as one transaction.
+// DriverClients: clients that set and get strings, and append to and read lists in transactions. They
+// follow MOVED, give up after a while, and record what they saw. With Mix::forwarded some of them use the
+// standalone port of any node, also for pipelines. With Mix::across_slots some run transactions over
+// lists in several partitions there, by MULTI or by a script; others WATCH two lists, read them, think,
+// and append: if EXEC succeeds, all of that counts as one transaction.
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "node/sim/driver_world.h"
+#include "sim/driver/client_call.h"
 #include "sim/history.h"
 
 namespace torc::cluster::sim {
@@ -23,33 +23,44 @@ class DriverClients {
 
   explicit DriverClients(DriverWorld* world) : world_(world) {}
 
+  // Shares of the operations.
+  struct Mix {
+    double across_slots = 0;
+    double forwarded = 0;  // of the others
+    int64_t think_us_max = 60'000;
+  };
   // Each sends one operation after the other, until Stop.
-  void Start(uint32_t count);
+  void Start(uint32_t count, Mix mix);
   void Stop() { is_stopped_ = true; }
   // One operation beside those; returns its place in the history.
   size_t Read(uint32_t key);
   // One transaction of a client that does nothing else.
   void BeginOneOff();
+  // One pipeline over several lists, likewise. The commands for each must take effect in their order.
+  void BeginPipeline();
   bool IsWatched(const Operation& operation) const {
     return forms_[operation.id] == Form::kWatched;
   }
   const History& history() const { return history_; }
 
  private:
-  enum class Form : uint8_t { kCluster, kMulti, kScript, kWatched };
+  enum class Form : uint8_t { kCluster, kForwarded, kMulti, kScript, kWatched };
 
   void GoOn(uint32_t client);
   void BeginStandalone(uint32_t client);
   void GoOnWatching();
+  size_t Record(uint32_t client, std::vector<Access> accesses, Form form);
   size_t Begin(uint32_t client, std::vector<Access> accesses, Form form = Form::kCluster);
   void Send(size_t id, size_t machine, int hops_left);
-  void TakeReplies(size_t id, const std::string& bytes, int hops_left);
+  void TakeReplies(size_t id, Replies replies, int hops_left);
+  void TakePipeline(size_t first_id, size_t count, const Replies& replies);
+  void CheckRefusal(const std::string& error);
   void End(size_t id, Ending ending);
 
   DriverWorld* world_;
+  Mix mix_;
   History history_;
   std::vector<Form> forms_;                   // by operation
-  std::vector<bool> is_open_;                 // by operation
   std::vector<std::vector<size_t>> leaders_;  // by client and key: where it was served last
   uint32_t last_value_ = 0;
   uint32_t one_off_count_ = 0;

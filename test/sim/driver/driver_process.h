@@ -1,32 +1,25 @@
 #pragma once
 
-// DriverProcess: a node as the server puts it together, with Consensus, the write-ahead log, and
-// ShardGroups on engine shards. Its threads take their turns as events, and each can be held up by
-// itself. A call runs on the shard that has its key, without socket, parser or forwarder.
+// DriverProcess: a node as the server puts it together: Consensus, the write-ahead log, and for each
+// shard a ShardLoop with its ShardGroups and its forwarder. Its threads take their turns as events,
+// and each can be held up by itself.
 
 #include <functional>
-#include <list>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "loop/all_clients.h"
+#include "loop/shard_loop.h"
 #include "node/driver/consensus.h"
 #include "node/shard/shard_groups.h"
-#include "node/sim/sim_host.h"
+#include "sim/driver/sim_host.h"
+#include "sim/driver/sim_socket.h"
 #include "support/test_shard.h"
+#include "wal/null_disk.h"
 
 namespace torc::cluster::sim {
-
-// Commands that a client sends together, on a connection of their own.
-struct DriverCall {
-  std::string key;
-  std::vector<std::vector<std::string>> commands;
-  // With the bytes of all replies; with nothing if the node closes the connection.
-  std::function<void(std::optional<std::string>)> answer;
-  bool is_standalone = false;  // it comes by standalone-port
-  SimTime multi_at{0};         // the client sends no MULTI before
-};
 
 class DriverProcess {
  public:
@@ -38,7 +31,9 @@ class DriverProcess {
   DriverProcess& operator=(const DriverProcess&) = delete;
 
   SimHost& host() { return host_; }
-  void Receive(DriverCall call);
+  const Node& node() const { return consensus_->node(); }
+  // A new connection to the port of clients, or to standalone-port.
+  void Accept(SimSocket socket, bool is_standalone);
   // As SIGTERM does. `stopped` is called when the log is closed, and has to end the process.
   void Leave(std::function<void()> stopped);
 
@@ -57,38 +52,32 @@ class DriverProcess {
     SimTime turn_at = kNever;
     SimTime held_until{0};
   };
-  struct Running {
-    DriverCall call;
-    Session session;
-    size_t next = 0;  // of the commands
-    bool is_deferred = false;
-    std::vector<uint64_t> tickets;
-  };
   struct ShardSide {
     Shard* shard = nullptr;
+    std::unique_ptr<EventLoop> events;
+    std::unique_ptr<ShardLoop> loop;
+    std::unique_ptr<AllClients> clients;
     ShardPort port;
     std::unique_ptr<ShardGroups> groups;
-    std::list<Running> calls;
-    SimTime tick_at{0};
   };
 
-  ConsensusParts PutTogether();
+  void MakeShards();
+  void MakeGroups();
+  ConsensusParts PartsOfConsensus();
   Status Start();
-  ShardSide& SideOf(const std::string& key);
   void Wake(size_t thread) { TurnAt(thread, world_->now() + world_->Delay(30)); }
   void TurnAt(size_t thread, SimTime at);
   SimTime TimerFor(MonoUs due);
   void ConsensusTurn();
   void ShardTurn(size_t index);
-  void Execute(ShardSide& side, Running& running) const;
-  // Whether the call is over.
-  static bool Answer(ShardSide& side, Running& running);
 
   DriverWorld* world_;
   size_t machine_;
   std::vector<Thread> threads_;
   SimHost host_;
   ClusterClock clock_{&host_, [this] { return host_.Mono(); }};
+  NullDisk null_disk_;
+  Disk* disk_;
   TestShard first_shard_;
   std::vector<std::unique_ptr<Shard>> other_shards_;
   SharedNodeState shared_state_;
@@ -97,9 +86,13 @@ class DriverProcess {
   SnapshotSettings snapshot_settings_;
   InlineWorkQueue snapshot_queue_;
   Snapshots snapshots_;
+  ServerOptions server_options_;
+  std::unique_ptr<ShardPool> pool_;  // null: there is one shard
   std::vector<ShardSide> sides_;
-  Consensus consensus_;
+  std::unique_ptr<Consensus> consensus_;
+  size_t next_shard_ = 0;
   uint64_t last_client_ = 0;
+  uint64_t last_standalone_client_ = FirstStandaloneClient(host_.Seed());
   bool is_leaving_ = false;
 };
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "node/driver/driver_host.h"
-#include "node/sim/driver_world.h"
+#include "sim/driver/driver_world.h"
 
 namespace torc::cluster::sim {
 

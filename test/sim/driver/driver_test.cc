@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/log.h"
-#include "node/sim/driver_run.h"
+#include "sim/driver/driver_run.h"
 #include "sim/seed_count.h"
 
 namespace torc::cluster::sim {
@@ -18,41 +18,53 @@ class Quiet {
   LogLevel before_ = CurrentLogLevel();
 };
 
-TEST_CASE_FIXTURE(Quiet, "the shipped driver breaks no rule under random faults") {
-  uint64_t operations = 0;
-  uint64_t operations_ok = 0;
-  for (uint64_t seed = 1; seed <= SeedCount(3); ++seed) {
-    const DriverResult result = RunDriver(seed);
+// Returns the sums of the counts.
+DriverResult Play(Workload workload, uint64_t usual_seed_count) {
+  DriverResult sum;
+  for (uint64_t seed = 1; seed <= SeedCount(usual_seed_count); ++seed) {
+    const DriverResult result = RunDriver(seed, workload);
     INFO("seed ", seed, ": ", result.story);
     CHECK(result.violation == "");
-    operations += result.operations;
-    operations_ok += result.operations_ok;
+    sum.operations += result.operations;
+    sum.operations_ok += result.operations_ok;
+    sum.watched_ok += result.watched_ok;
+    sum.forwarded += result.forwarded;
+    sum.breaks += result.breaks;
   }
-  CHECK(operations_ok > operations / 2);
+  return sum;
+}
+
+TEST_CASE_FIXTURE(Quiet, "the shipped driver breaks no rule under random faults") {
+  const DriverResult sum = Play(Workload::kOneSlot, 3);
+  CHECK(sum.operations_ok > sum.operations / 2);
 }
 
 TEST_CASE_FIXTURE(Quiet, "transactions over several partitions break no rule under random faults") {
-  uint64_t watched_ok = 0;
-  uint64_t operations = 0;
-  uint64_t operations_ok = 0;
-  for (uint64_t seed = 1; seed <= SeedCount(3); ++seed) {
-    const DriverResult result = RunDriver(seed, Workload::kTransactions);
-    watched_ok += result.watched_ok;
-    INFO("seed ", seed, ": ", result.story);
-    CHECK(result.violation == "");
-    operations += result.operations;
-    operations_ok += result.operations_ok;
-  }
-  CHECK(operations_ok > operations / 3);
-  CHECK(watched_ok > 0);
+  const DriverResult sum = Play(Workload::kTransactions, 3);
+  CHECK(sum.operations_ok > sum.operations / 3);
+  CHECK(sum.watched_ok > 0);
 }
 
 TEST_CASE_FIXTURE(Quiet, "logs that get checkpoint records break no rule under random faults") {
-  for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {
-    const DriverResult result = RunDriver(seed, Workload::kLongLogs);
-    INFO("seed ", seed, ": ", result.story);
-    CHECK(result.violation == "");
-  }
+  CHECK(Play(Workload::kLongLogs, 1).operations_ok > 0);
+}
+
+TEST_CASE_FIXTURE(Quiet, "forwarded commands run once and in order under random faults") {
+  const DriverResult sum = Play(Workload::kForwarding, 2);
+  CHECK(sum.operations_ok > sum.operations / 2);
+  CHECK(sum.forwarded > sum.operations_ok / 4);
+}
+
+TEST_CASE_FIXTURE(Quiet, "lost and late frames, and members that change, break no rule") {
+  CHECK(Play(Workload::kElections, 2).operations_ok > 0);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a cache loses no more than its way of healing allows") {
+  CHECK(Play(Workload::kCache, 3).breaks > 0);
+}
+
+TEST_CASE_FIXTURE(Quiet, "an operator's recovery keeps what the surviving copies had") {
+  CHECK(Play(Workload::kRecovery, 2).breaks > 0);
 }
 
 void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {
@@ -89,9 +101,9 @@ TEST_CASE_FIXTURE(Quiet, "a cold start of all nodes with undecided transactions"
 }
 
 TEST_CASE_FIXTURE(Quiet, "a seed of the shipped driver gives one trace") {
-  const uint64_t trace = RunDriver(6).trace;
-  CHECK(RunDriver(7).trace != trace);
-  CHECK(RunDriver(6).trace == trace);
+  const uint64_t trace = RunDriver(6, Workload::kTransactions).trace;
+  CHECK(RunDriver(7, Workload::kTransactions).trace != trace);
+  CHECK(RunDriver(6, Workload::kTransactions).trace == trace);
 }
 
 }  // namespace

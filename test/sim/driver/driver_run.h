@@ -1,11 +1,10 @@
 #pragma once
 
-// One run of the shipped driver. The seed chooses a cluster and its settings; clients use it while
-// nodes are killed, restarted, held up, cut off, drained, and lose power or their disk; some are cut
-// off the moment they win an election. No fault goes beyond what the settings promise to survive.
-// When all is mended:
+// One run of the shipped driver. The seed chooses a cluster and its settings; clients use it under faults
+// (driver_faults.h), and a ClusterWatch checks the replicas at every turn. When all is mended:
 //   - the cluster becomes safe again, serves every key, and all copies of each are equal;
-//   - the strings' history is linearizable, and that of the lists strictly serializable;
+//   - the strings' history is linearizable, and that of the lists strictly serializable, but for
+//     what a recovery may lose;
 //   - no lock, intent or decision of a transaction is left.
 
 #include <cstdint>
@@ -16,18 +15,26 @@
 namespace torc::cluster::sim {
 
 struct DriverResult {
-  std::string violation;    // empty: no rule was broken
+  std::string violation{};  // empty: no rule was broken
   uint64_t trace = 0;       // a hash of all frames and replies, and their times
   uint64_t operations = 0;  // but for those with WATCH, which fail where nothing is wrong
   uint64_t operations_ok = 0;
   uint64_t watched_ok = 0;
-  uint64_t ambushes = 0;  // that were sprung
-  std::string story;      // the settings, and a line for each fault
+  uint64_t forwarded = 0;  // commands, from one node to another
+  uint64_t ambushes = 0;   // that were sprung
+  uint64_t breaks = 0;     // in the histories of partitions: they went on without a quorum, or anew
+  std::string story{};     // the settings, and a line for each fault
 };
 
-// kTransactions: beside the cluster's clients, those of the standalone port, and more faults.
-// kLongLogs: beside the cluster's clients, a BulkWriter.
-enum class Workload : uint8_t { kOneSlot, kTransactions, kLongLogs };
+enum class Workload : uint8_t {
+  kOneSlot,       // clients of a cluster
+  kTransactions,  // beside them those of the standalone port, and more faults
+  kLongLogs,      // beside them a BulkWriter
+  kForwarding,  // commands of one slot and pipelines, at the standalone port or with cluster-forward
+  kElections,   // more faults, lost and late frames, and members that are replaced within a second
+  kCache,       // no disks, or cluster-on-quorum-loss, under faults that take quorums away
+  kRecovery,    // most nodes are lost, and an operator confirms CLUSTER RECOVER
+};
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 
 // A fault that waits for the next message of a kind between two machines.

@@ -1,4 +1,4 @@
-#include "node/sim/sim_host.h"
+#include "sim/driver/sim_host.h"
 
 #include <algorithm>
 #include <map>
@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "node/driver/messages.h"
-#include "node/sim/driver_process.h"
+#include "sim/driver/driver_process.h"
 
 namespace torc::cluster::sim {
 
@@ -53,7 +53,7 @@ class SimQueue final : public WorkQueue {
 };
 
 // Keeps the promises of bus.h: frames to a peer arrive in order or not at all, but transfers and
-// urgent frames may pass the others.
+// urgent frames may pass the others. A storm is worse than any bus; the protocol has to bear it.
 class SimTransport final : public Transport {
  public:
   SimTransport(SimHost* host, uint16_t port, const FrameIdentity& identity, BusHandler* handler)
@@ -81,15 +81,11 @@ class SimTransport final : public Transport {
         last_arrival_[{target, kind == FrameKind::kTransfer ? -1 : static_cast<int>(lane)}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
     last = std::max(last, world_->now() + stall_us + world_->Delay(world_->network_us));
-    world_->AfterInLife(
-        target, last - world_->now(),
-        [world = world_, from, target, to, kind, sender = self_, id = cluster_id_,
-         bytes = std::string(payload)] {
-          SimTransport* const peer = At(*world, target);
-          if (peer == nullptr || (to != NodeId() && to != peer->self_)) return;
-          if (world->severed.contains({from, target})) return;
-          peer->host_->Post([=] { peer->Receive(sender, {from, id, true}, kind, bytes); });
-        });
+    Rng& rng = world_->rng;
+    const bool storms = kind == FrameKind::kReplication && world_->now() < world_->storm_until;
+    if (storms && rng.Chance(0.05))
+      Deliver(target, to, kind, payload, world_->now() + rng.Between(0, kLateUsMax));
+    if (!storms || rng.Chance(0.9)) Deliver(target, to, kind, payload, last);
   }
   void ResetPeers() {
     for (size_t target = 0; target < world_->machines.size(); ++target) {
@@ -126,6 +122,7 @@ class SimTransport final : public Transport {
   std::vector<BusLink> Links() const override { return {}; }
 
  private:
+  static constexpr int64_t kLateUsMax = 2'000'000;
   struct Peer {
     size_t machine = 0;
     uint64_t cluster_id = 0;
@@ -135,6 +132,17 @@ class SimTransport final : public Transport {
   static SimTransport* At(const DriverWorld& world, size_t machine) {
     DriverProcess* const process = world.machines[machine].process;
     return process == nullptr ? nullptr : process->host().transport_;
+  }
+  void Deliver(size_t target, NodeId to, FrameKind kind, std::string_view payload, SimTime at) {
+    world_->AfterInLife(
+        target, at - world_->now(),
+        [world = world_, from = host_->machine_, target, to, kind, sender = self_, id = cluster_id_,
+         bytes = std::string(payload)] {
+          SimTransport* const peer = At(*world, target);
+          if (peer == nullptr || (to != NodeId() && to != peer->self_)) return;
+          if (world->severed.contains({from, target})) return;
+          peer->host_->Post([=] { peer->Receive(sender, {from, id, true}, kind, bytes); });
+        });
   }
   // The frame is one of txn_post.h, if it is any.
   int64_t TellOfTransactions(std::string_view payload, size_t target) {

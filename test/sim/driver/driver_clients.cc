@@ -1,9 +1,7 @@
-#include "node/sim/driver_clients.h"
+#include "sim/driver/driver_clients.h"
 
+#include <map>
 #include <utility>
-
-#include "node/sim/driver_process.h"
-#include "support/resp_reader.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -66,10 +64,11 @@ std::string DriverClients::NameOfKey(uint32_t key) {
   return "{" + std::to_string(tag) + "}" + std::to_string(key);
 }
 
-void DriverClients::Start(uint32_t count) {
+void DriverClients::Start(uint32_t count, Mix mix) {
+  mix_ = mix;
   leaders_.assign(count, std::vector<size_t>(kKeys));
   for (uint32_t client = 0; client < count; ++client) GoOn(client);
-  if (world_->has_standalone) GoOnWatching();
+  if (mix_.across_slots > 0) GoOnWatching();
 }
 
 void DriverClients::GoOnWatching() {
@@ -89,10 +88,11 @@ void DriverClients::GoOnWatching() {
 }
 
 void DriverClients::GoOn(uint32_t client) {
-  world_->After(world_->rng.Between(1, 60'000), [this, client] {
+  world_->After(world_->rng.Between(1, mix_.think_us_max), [this, client] {
     if (is_stopped_) return;
     Rng& rng = world_->rng;
-    if (world_->has_standalone && rng.Chance(0.6)) return BeginStandalone(client);
+    if (rng.Chance(mix_.across_slots)) return BeginStandalone(client);
+    if (rng.Chance(mix_.forwarded / 3)) BeginPipeline();
     const auto key = static_cast<uint32_t>(rng.Below(kKeys));
     const bool is_list = key >= kKeys / 2;
     std::vector<Access> accesses(is_list ? 1 + rng.Below(3) : 1);
@@ -106,7 +106,8 @@ void DriverClients::GoOn(uint32_t client) {
         access.kind = writes ? Access::Kind::kSet : Access::Kind::kGet;
       }
     }
-    Begin(client, std::move(accesses));
+    Begin(client, std::move(accesses),
+          rng.Chance(mix_.forwarded) ? Form::kForwarded : Form::kCluster);
   });
 }
 
@@ -137,62 +138,97 @@ size_t DriverClients::Read(uint32_t key) {
   return Begin(0, {{.kind = kind, .key = key, .list = {}}});
 }
 
-size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses, Form form) {
-  const size_t id = history_.size();
-  const size_t machine = form == Form::kCluster ? leaders_[client][accesses[0].key]
-                                                : world_->rng.Below(world_->machines.size());
+size_t DriverClients::Record(uint32_t client, std::vector<Access> accesses, Form form) {
   forms_.push_back(form);
-  history_.push_back({.id = static_cast<uint32_t>(id),
+  history_.push_back({.id = static_cast<uint32_t>(history_.size()),
                       .client = client,
                       .called = world_->now(),
                       .accesses = std::move(accesses)});
-  is_open_.push_back(true);
-  world_->After(form == Form::kCluster ? kPatienceUs : kTxnClientPatienceUs,
-                [this, id] { End(id, Ending::kUnknown); });
+  return history_.size() - 1;
+}
+
+size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses, Form form) {
+  const size_t machine = form == Form::kCluster ? leaders_[client][accesses[0].key]
+                                                : world_->rng.Below(world_->machines.size());
+  const size_t id = Record(client, std::move(accesses), form);
   Send(id, machine, kHopsMax);
   return id;
 }
 
+void DriverClients::BeginPipeline() {
+  Rng& rng = world_->rng;
+  const size_t first_id = history_.size();
+  const size_t count = 2 + rng.Below(6);
+  ClientCall call{
+      .commands = {},
+      .answer = [=, this](const Replies& replies) { TakePipeline(first_id, count, replies); },
+      .is_standalone = true,
+      .patience_us = kTxnClientPatienceUs};
+  for (size_t i = 0; i < count; ++i) {
+    const bool writes = rng.Chance(0.6);
+    const Access access{.kind = writes ? Access::Kind::kAppend : Access::Kind::kReadList,
+                        .key = kKeys / 2 + static_cast<uint32_t>(rng.Below(3)),
+                        .value = writes ? ++last_value_ : 0,
+                        .list = {}};
+    call.commands.push_back(CommandOf(access));
+    Record(static_cast<uint32_t>(leaders_.size()) + one_off_count_++, {access}, Form::kForwarded);
+  }
+  if (Call(world_, rng.Below(world_->machines.size()), std::move(call))) return;
+  for (size_t i = 0; i < count; ++i) End(first_id + i, Ending::kNoEffect);
+}
+
+// Lists only grow, and both commands tell how long theirs was.
+void DriverClients::TakePipeline(size_t first_id, size_t count, const Replies& replies) {
+  std::map<uint32_t, int64_t> lengths;
+  for (size_t i = 0; i < count && i < replies.size(); ++i) {
+    TakeReplies(first_id + i, {replies[i]}, 0);
+    if (replies[i].IsError()) continue;
+    const Access& access = history_[first_id + i].accesses[0];
+    const bool is_read = IsRead(access.kind);
+    const int64_t length = is_read ? std::ssize(access.list) : replies[i].integer;
+    if (length - (is_read ? 0 : 1) < std::exchange(lengths[access.key], length)) {
+      world_->Violate("operation " + std::to_string(first_id + i) +
+                      " overtakes one of its pipeline");
+    }
+  }
+}
+
 void DriverClients::Send(size_t id, size_t machine, int hops_left) {
   const std::vector<Access>& accesses = history_[id].accesses;
-  if (forms_[id] == Form::kCluster) leaders_[history_[id].client][accesses[0].key] = machine;
-  DriverCall call{.key = NameOfKey(accesses[0].key), .commands = {}, .answer = {}};
+  const bool is_cluster = forms_[id] == Form::kCluster;
+  if (is_cluster) leaders_[history_[id].client][accesses[0].key] = machine;
+  ClientCall call{.commands = {},
+                  .is_standalone = !is_cluster,
+                  .patience_us = is_cluster ? kPatienceUs : kTxnClientPatienceUs};
   if (accesses.size() > 1) call.commands.push_back({"MULTI"});
   for (const Access& access : accesses) call.commands.push_back(CommandOf(access));
   if (accesses.size() > 1) call.commands.push_back({"EXEC"});
   if (forms_[id] == Form::kScript) call.commands = {ScriptOf(accesses)};
   if (forms_[id] == Form::kWatched) {
-    call.key = NameOfKey(accesses.back().key);  // if WATCH is refused, EXEC is a plain one
     call.commands = WatchedOf(accesses);
-    call.multi_at = world_->now() + world_->rng.Between(0, kThinkUsMax);
+    call.think_us = world_->rng.Between(0, kThinkUsMax);
   }
-  call.is_standalone = forms_[id] != Form::kCluster;
-  call.answer = [this, id, hops_left](std::optional<std::string> bytes) {
-    world_->After(world_->Delay(100), [this, id, hops_left, bytes = std::move(bytes)] {
-      if (!is_open_[id]) return;
-      bytes ? TakeReplies(id, *bytes, hops_left) : End(id, Ending::kUnknown);
-    });
+  call.answer = [this, id, hops_left, count = call.commands.size()](Replies replies) {
+    if (replies.size() < count) return End(id, Ending::kUnknown);
+    TakeReplies(id, std::move(replies), hops_left);
   };
-  world_->After(world_->Delay(100), [this, id, machine, call = std::move(call)] {
-    DriverProcess* const process = world_->machines[machine].process;
-    process != nullptr ? process->Receive(call) : End(id, Ending::kNoEffect);
-  });
+  if (!Call(world_, machine, std::move(call))) End(id, Ending::kNoEffect);
 }
 
-void DriverClients::TakeReplies(size_t id, const std::string& bytes, int hops_left) {
-  world_->Trace(bytes);
-  testing::RespReader reader;
-  reader.Feed(bytes);
-  std::vector<RespValue> replies;
-  while (std::optional<RespValue> reply = reader.Next()) replies.push_back(std::move(*reply));
+void DriverClients::CheckRefusal(const std::string& error) {
+  if (!error.starts_with("CLUSTERDOWN ") &&
+      !error.starts_with("TRYAGAIN The command could not get"))
+    world_->Violate("a client got " + error);
+}
+
+void DriverClients::TakeReplies(size_t id, Replies replies, int hops_left) {
   for (const RespValue& reply : replies) {
     if (!reply.IsError()) continue;
     const std::string address = reply.text.substr(reply.text.rfind(' ') + 1);
-    const bool is_moved = reply.text.starts_with("MOVED ") && address.starts_with("10.0.0.");
+    const bool is_moved = forms_[id] == Form::kCluster && !world_->options.forwards &&
+                          reply.text.starts_with("MOVED ") && address.starts_with("10.0.0.");
     if (is_moved && hops_left > 0) return Send(id, MachineAt(address), hops_left - 1);
-    if (!is_moved && !reply.text.starts_with("CLUSTERDOWN ") &&
-        !reply.text.starts_with("TRYAGAIN The command could not get"))
-      world_->Violate("a client got " + reply.text);
+    if (!is_moved) CheckRefusal(reply.text);
     // An EXEC runs although the WATCH or the read before it has failed.
     return End(id, forms_[id] == Form::kWatched ? Ending::kUnknown : Ending::kNoEffect);
   }
@@ -212,8 +248,6 @@ void DriverClients::TakeReplies(size_t id, const std::string& bytes, int hops_le
 }
 
 void DriverClients::End(size_t id, Ending ending) {
-  if (!is_open_[id]) return;
-  is_open_[id] = false;
   Operation& operation = history_[id];
   operation.ending = ending;
   if (ending != Ending::kUnknown) operation.ended = world_->now();

@@ -1,7 +1,7 @@
-#include "node/sim/bulk_writer.h"
+#include "sim/driver/bulk_writer.h"
 
 #include "node/shard/unit_codec.h"
-#include "node/sim/driver_process.h"
+#include "sim/driver/client_call.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -33,18 +33,15 @@ void BulkWriter::Start(double large_share) {
 void BulkWriter::Write(double large_share) {
   Rng& rng = world_->rng;
   const bool is_large = rng.Chance(large_share);
-  DriverCall call{.key = Keys()[2 * rng.Below(kBulkTags) + (is_large ? 1 : 0)],
-                  .commands = {},
-                  .answer = [](const auto& /*replies*/) {}};
+  const std::string key = Keys()[2 * rng.Below(kBulkTags) + (is_large ? 1 : 0)];
+  ClientCall call;
   if (is_large) {
     const std::string value(kWholeUnitBytesMax + 1, static_cast<char>('a' + rng.Below(26)));
-    call.commands.push_back({"SETRANGE", call.key, std::to_string(rng.Below(1000)), value});
+    call.commands.push_back({"SETRANGE", key, std::to_string(rng.Below(1000)), value});
   } else {
-    call.commands.assign(kBurstCommands, {"INCR", call.key});
+    call.commands.assign(kBurstCommands, {"INCR", key});
   }
-  for (const DriverMachine& machine : world_->machines) {
-    if (machine.process != nullptr) machine.process->Receive(call);
-  }
+  for (size_t i = 0; i < world_->machines.size(); ++i) Call(world_, i, call);
 }
 
 }  // namespace torc::cluster::sim

@@ -1,0 +1,30 @@
+# The shipped driver in simulation: its test, the long run, and the same with planted bugs.
+file(GLOB sources CONFIGURE_DEPENDS *.cc ${PROJECT_SOURCE_DIR}/test/sim/check_*.cc)
+list(FILTER sources EXCLUDE REGEX "_(test|main)\\.cc$")
+# sim_net.cc takes the place of the files of `net` that use libuv. The other files come along, or the linker
+# would fetch them from that room's library, with all that they were compiled together with.
+file(GLOB net_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/net/*.cc)
+list(FILTER net_sources EXCLUDE REGEX
+  "/(connector|event_loop|joint_reader|listener|signal_watcher|stream|stream_tls|timer)\\.cc$")
+add_library(torc_driver_sim OBJECT ${sources} ${net_sources} ${PROJECT_SOURCE_DIR}/test/support/resp_reader.cc)
+torc_compile_test(torc_driver_sim torc_fuzz_headers)
+target_link_libraries(torc_driver_sim PUBLIC torc_loop torc_sim_disk)
+
+file(GLOB tests CONFIGURE_DEPENDS *_test.cc)
+add_executable(test_sim_driver ${tests} $<TARGET_OBJECTS:torc_doctest_main>)
+torc_compile_test(test_sim_driver torc_test_headers)
+target_link_libraries(test_sim_driver PRIVATE torc_driver_sim)
+add_test(NAME sim_driver COMMAND test_sim_driver)
+set_tests_properties(sim_driver PROPERTIES TIMEOUT 600 COST 60)
+
+add_executable(sim_driver EXCLUDE_FROM_ALL driver_main.cc)
+target_link_libraries(sim_driver PRIVATE torc_driver_sim)
+
+file(GLOB_RECURSE node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cc)
+file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cluster/*.cc)
+add_library(torc_planted_core OBJECT EXCLUDE_FROM_ALL ${core_sources})
+target_compile_definitions(torc_planted_core PRIVATE TORC_PLANTED_BUGS)
+target_link_libraries(torc_planted_core PRIVATE torc_base)
+add_executable(sim_driver_planted EXCLUDE_FROM_ALL driver_main.cc ${node_sources})
+target_compile_definitions(sim_driver_planted PRIVATE TORC_PLANTED_DRIVER_BUGS TORC_PLANTED_BUGS)
+target_link_libraries(sim_driver_planted PRIVATE torc_planted_core torc_driver_sim)

@@ -1,0 +1,136 @@
+#include "sim/driver/cluster_watch.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "cluster/raft/generation.h"
+#include "node/shard/unit_codec.h"
+#include "sim/driver/driver_process.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+// Of DriverClients, whose keys end in their number.
+std::vector<std::pair<uint32_t, uint32_t>> AppendsOf(const LogEntry& entry) {
+  std::vector<std::pair<uint32_t, uint32_t>> appends;
+  UnitView unit;
+  if (entry.kind != LogEntry::Kind::kEffects || !unit.Decode(entry.payload)) return appends;
+  for (const UnitEffect& effect : unit.effects) {
+    const auto args = unit.Args(effect);
+    if (args[0] != "RPUSH") continue;
+    appends.emplace_back(ParseUint64(args[1].substr(args[1].find('}') + 1)).value(),
+                         ParseUint64(args[2]).value());
+  }
+  return appends;
+}
+
+std::string Where(const Replica& replica) {
+  return " of group " + std::to_string(replica.group().value()) + " in term " +
+         std::to_string(replica.term().value());
+}
+
+}  // namespace
+
+void ClusterWatch::Look(size_t machine) {
+  const Node& node = world_->machines[machine].process->node();
+  if (!IsOfPresentCluster(node)) return;
+  for (const auto& [id, replica] : node.groups().replicas()) {
+    if (replica->committed() > LogIndex(0)) CheckCommitted(node, *replica);
+    if (replica->role() == Role::kPrimary) CheckLeader(machine, *replica);
+  }
+}
+
+bool ClusterWatch::IsOfPresentCluster(const Node& node) {
+  if (!node.founded()) return false;
+  const uint64_t id = node.topology().cluster_id();
+  if (std::ranges::count(cluster_ids_, id) > 0) return id == cluster_ids_.back();
+  for (uint32_t i = 0; i < world_->options.partitions && !cluster_ids_.empty(); ++i)
+    breaks_[GroupId(i)].push_back({.at = world_->now(), .keeps_nothing = true});
+  cluster_ids_.push_back(id);
+  groups_.clear();
+  return true;
+}
+
+bool ClusterWatch::HoldsLease(size_t machine, const Replica* replica) const {
+  return replica != nullptr && replica->role() == Role::kPrimary &&
+         world_->machines[machine].clock.Mono(world_->now()) <
+             replica->leader_state().lease().until();
+}
+
+void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
+  const NodeId self = replica.self().node;
+  const NodeId first = groups_[replica.group()].leaders.emplace(replica.term(), self).first->second;
+  // A generation that nobody remembers may be begun again.
+  if (first != self && GenerationOf(replica.term()) == 0)
+    world_->Violate("two leaders" + Where(replica));
+  if (!HoldsLease(machine, &replica)) return;
+  for (size_t other = 0; other < world_->machines.size(); ++other) {
+    const DriverProcess* const process = world_->machines[other].process;
+    if (other == machine || process == nullptr) continue;
+    const Replica* const rival = process->node().groups().Find(replica.group());
+    if (!HoldsLease(other, rival)) continue;
+    // A group is recovered beside a leader that can commit nothing, and so answers nobody.
+    const Replica& older = rival->term() < replica.term() ? *rival : replica;
+    if (GenerationOf(rival->term()) == GenerationOf(replica.term()) || older.Established())
+      world_->Violate("leases overlap" + Where(replica));
+  }
+}
+
+bool ClusterWatch::BeginsGeneration(const Replica& replica, const Group& group) const {
+  const uint64_t generation = GenerationOf(replica.term());
+  if (generation != group.generation) return generation > group.generation;
+  const auto knows = [&](const DriverMachine& machine) {
+    return group.knowers.contains(machine.remembers_as);
+  };
+  return generation > 0 && replica.self().birth == FirstVersionOf(FirstTermOf(generation)) &&
+         std::ranges::none_of(world_->machines, knows);
+}
+
+void ClusterWatch::CheckCommitted(const Node& node, const Replica& replica) {
+  Group& group = groups_[replica.group()];
+  // An old copy learns of a new generation's term before it is replaced.
+  const uint64_t generation = GenerationOf(replica.log().TermAt(replica.committed()));
+  if (generation != GenerationOf(replica.term()) || generation < group.generation) return;
+  if (BeginsGeneration(replica, group)) {
+    NoteRecovery(node, replica.group());
+    group = {};
+    group.generation = generation;
+  }
+  group.knowers.insert(node.id());
+  LogIndex& compared = group.compared[{node.id(), replica.self().birth}];
+  // A restart may have taken the commit index back.
+  compared = std::max(std::min(compared, replica.committed()), replica.log().base_index());
+  while (compared < replica.committed()) {
+    const LogEntry& entry = replica.log().At(++compared);
+    const uint64_t hash =
+        HashBytes(entry.payload, entry.term.value() * 4 + static_cast<uint64_t>(entry.kind));
+    const auto [first, is_new] = group.committed.try_emplace(compared);
+    if (is_new) first->second = {hash, replica.term(), AppendsOf(entry)};
+    if (first->second.hash != hash)
+      world_->Violate("two committed entries at " + std::to_string(compared.value()) +
+                      Where(replica));
+  }
+}
+
+// The survivors are the copies that the recovering node has reports of. By Raft's leader completeness each
+// has what was committed up to the term and the index of its last entry.
+void ClusterWatch::NoteRecovery(const Node& node, GroupId id) {
+  const Group& group = groups_[id];
+  Break& noted = breaks_[id].emplace_back();
+  noted.at = world_->now();
+  noted.keeps_nothing = world_->options.live.on_quorum_loss == OnQuorumLoss::kEmpty;
+  if (noted.keeps_nothing || id == kTopologyGroup) return;
+  for (const DriverMachine& machine : world_->machines) {
+    const NodeReport* const report = node.health().ReportOf(machine.remembers_as);
+    const UnservedGroup* const copy = report == nullptr ? nullptr : FindUnserved(*report, id);
+    if (copy == nullptr || copy->copy != UnservedGroup::Copy::kSound) continue;
+    if (GenerationOf(copy->last_term) != group.generation) continue;
+    for (const auto& [index, entry] : group.committed) {
+      if (index > copy->last_index || entry.committed_by > copy->last_term) continue;
+      for (const auto& [key, value] : entry.appends) noted.survivors[key].insert(value);
+    }
+  }
+}
+
+}  // namespace torc::cluster::sim

@@ -1,0 +1,81 @@
+#include "sim/driver/driver_cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+
+namespace torc::cluster::sim {
+
+DriverCluster::DriverCluster(DriverWorld* world)
+    : world_(world), watch_(world), processes_(world->machines.size()) {
+  world_->on_turn = [this](size_t machine) { watch_.Look(machine); };
+}
+
+void DriverCluster::Start(size_t machine) {
+  if (processes_[machine] == nullptr)
+    processes_[machine] = std::make_unique<DriverProcess>(world_, machine);
+}
+
+void DriverCluster::Kill(size_t machine, int64_t for_us) {
+  processes_[machine]->host().ResetPeers();
+  Drop(machine, for_us);
+}
+
+void DriverCluster::Lose(Loss loss, size_t machine, int64_t for_us) {
+  DriverMachine& struck = world_->machines[machine];
+  Drop(machine, for_us);
+  ++struck.boot;
+  if (loss == Loss::kPower) return struck.disk->LosePower(world_->rng);
+  struck.disk = std::make_unique<torc::SimDisk>();
+  struck.remembers_as = NodeId();
+}
+
+// What destructors write does not reach the disk.
+void DriverCluster::Drop(size_t machine, int64_t for_us) {
+  DriverMachine& struck = world_->machines[machine];
+  const uint64_t room_bytes = std::exchange(struck.disk->room_bytes, 0);
+  processes_[machine].reset();
+  struck.disk->room_bytes = room_bytes;
+  ++struck.life;  // also voids the work that destructors have queued
+  if (IsDiskless(world_->options)) struck.remembers_as = NodeId();
+  world_->After(for_us, [this, machine] { Start(machine); });
+}
+
+void DriverCluster::Cut(size_t from, size_t to, int64_t for_us, CutKind kind) {
+  for (auto* links : {&world_->cuts, &world_->severed}) {
+    world_->After(for_us, [links, link = links->insert({from, to})] { links->erase(link); });
+    if (kind == CutKind::kPlain) return;
+  }
+}
+
+bool DriverCluster::IsSafe(size_t machine_count) const {
+  return std::ranges::all_of(std::span(processes_).first(machine_count), [](const auto& process) {
+    return process != nullptr && process->health()->state == "safe";
+  });
+}
+
+bool DriverCluster::AreCopiesEqual(const std::vector<std::string>& keys) const {
+  return std::ranges::all_of(keys, [this](const std::string& key) {
+    std::vector<uint64_t> digests;
+    for (const auto& process : processes_) {
+      const auto digest = process == nullptr ? std::nullopt : process->DigestOf(key);
+      if (digest.has_value()) digests.push_back(*digest);
+    }
+    return digests.empty() || (std::ranges::count(digests, digests[0]) == std::ssize(digests) &&
+                               std::ssize(digests) == world_->options.copies);
+  });
+}
+
+bool DriverCluster::HasTransactions() const {
+  return std::ranges::any_of(processes_, [](const auto& process) {
+    return process != nullptr && process->HasTransactions();
+  });
+}
+
+void DriverCluster::Tell(size_t machine, const std::string& what) {
+  story_ += Format("%9lld us: %s %s\n", static_cast<long long>(world_->now().value()),
+                   HostOf(machine).c_str(), what.c_str());
+}
+
+}  // namespace torc::cluster::sim

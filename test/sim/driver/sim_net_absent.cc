@@ -1,0 +1,71 @@
+// What sockets have in a server and lack in simulation: options, descriptors, TLS and listeners.
+
+#include "base/check.h"
+#include "net/listener.h"
+#include "net/stream.h"
+
+namespace torc {
+namespace {
+
+[[noreturn]] void NotSimulated() {
+  TORC_CHECK(false, "TLS and listeners are not simulated");
+  __builtin_unreachable();
+}
+
+}  // namespace
+
+void Stream::ShareReads() {}
+void Stream::SetNoDelay() {}
+void Stream::SetKeepAlive(unsigned /*idle_seconds*/) {}
+void Stream::SetUnsentMax(unsigned /*unsent_bytes*/) {}
+int Stream::descriptor() const {
+  return -1;
+}
+bool Stream::is_unix() const {
+  return false;
+}
+// All peers are local, so nodes need no secret: deriving its key would take longer than a run.
+std::string Stream::PeerAddress() const {
+  return "127.0.0.1:50000";
+}
+bool Stream::peer_is_local() const {
+  return true;
+}
+
+bool Stream::encrypted() const {
+  return false;
+}
+bool Stream::handshaking() const {
+  return false;
+}
+void Stream::StartTls(const TlsContext& /*context*/) {
+  NotSimulated();
+}
+void Stream::ConnectTls(const TlsContext& /*context*/) {
+  NotSimulated();
+}
+CertificateNames Stream::PeerNames() const {
+  NotSimulated();
+}
+bool Stream::Seal(std::string_view /*plaintext*/) {
+  NotSimulated();
+}
+std::string_view Stream::sealed() const {
+  return {};
+}
+void Stream::SealedSent(size_t /*sent_bytes*/) {
+  NotSimulated();
+}
+
+StatusOr<Listener> Listener::Tcp(EventLoop* /*loop*/, std::string_view /*address*/,
+                                 uint16_t /*port*/, int /*backlog*/, OnAccept /*on_accept*/) {
+  NotSimulated();
+}
+uint16_t Listener::port() const {
+  NotSimulated();
+}
+void Listener::Closer::operator()(State* /*state*/) const {
+  NotSimulated();
+}
+
+}  // namespace torc
