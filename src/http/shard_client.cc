@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/text.h"
 #include "engine/reply_tree.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 
@@ -48,20 +48,12 @@ void ShardClient::SendNext() {
 }
 
 void ShardClient::Queue(std::span<const std::string> command, OnReply then) {
-  const auto add_length = [this](char type, size_t length) {
-    output_ += type;
-    output_.append(DecimalText::Unsigned(length).view()).append("\r\n");
-  };
-  add_length('*', command.size());
-  for (const std::string& word : command) {
-    add_length('$', word.size());
-    output_.append(word).append("\r\n");
-  }
+  AppendRequest(&output_, std::vector<std::string_view>(command.begin(), command.end()));
   awaited_.push_back(std::move(then));
 }
 
 void ShardClient::Flush() {
-  stream_.Send(std::exchange(output_, {}));
+  stream_.Send(std::exchange(output_, {}).view());
 }
 
 bool ShardClient::Deliver(std::optional<Reply> reply) {

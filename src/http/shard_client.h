@@ -58,7 +58,7 @@ class ShardClient final : private StreamHandler {
   void OnEnd(StreamEnd end) override;
 
   Stream stream_;
-  std::string output_;
+  Buffer output_;
   std::deque<OnReply> awaited_;
   Buffer input_;
   ReplyScanner scanner_;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "persist/aof_encoder.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -67,7 +67,7 @@ RequestParser::Result Connection::ParseBehindAside(std::string_view bytes, size_
 void Connection::RepeatCommand() {
   const std::vector<std::string> args = std::exchange(session_.cluster->again, {});
   Buffer requests;
-  AppendAofCommand(&requests, std::vector<std::string_view>(args.begin(), args.end()));
+  AppendRequest(&requests, std::vector<std::string_view>(args.begin(), args.end()));
   requests.Append(input_.bytes());
   input_.Consume(input_.bytes().size());
   input_.Add(requests.view());

@@ -1,11 +1,9 @@
 #include "persist/aof_encoder.h"
 
-#include <cstring>
-
 #include "base/check.h"
 #include "base/text.h"
 #include "persist/aof_record.h"
-#include "resp/decimal.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -13,11 +11,6 @@ namespace {
 constexpr size_t kKeptBytesMax = size_t{128} << 10;
 constexpr std::string_view kMulti = "*1\r\n$5\r\nMULTI\r\n";
 constexpr std::string_view kExec = "*1\r\n$4\r\nEXEC\r\n";
-
-char* WriteHeader(char* to, char sign, uint64_t count) {
-  *to++ = sign;
-  return WriteLineEnd(WriteDecimal(to, count));
-}
 
 }  // namespace
 
@@ -27,20 +20,6 @@ void AofBatch::Clear() {
   } else {
     bytes.Clear();
   }
-}
-
-void AppendAofCommand(Buffer* out, std::span<const std::string_view> args) {
-  constexpr size_t kHeaderBytesMax = 1 + kDecimalBytesMax + 2;
-  size_t bytes_max = kHeaderBytesMax;
-  for (const std::string_view arg : args) bytes_max += kHeaderBytesMax + arg.size() + 2;
-  char* const begin = out->Reserve(bytes_max);
-  char* to = WriteHeader(begin, '*', args.size());
-  for (const std::string_view arg : args) {
-    to = WriteHeader(to, '$', arg.size());
-    if (!arg.empty()) std::memcpy(to, arg.data(), arg.size());
-    to = WriteLineEnd(to + arg.size());
-  }
-  out->Commit(static_cast<size_t>(to - begin));
 }
 
 void AofEncoder::OnEffect(const Effect& effect) {
@@ -56,7 +35,7 @@ void AofEncoder::OnEffect(const Effect& effect) {
   }
   if (unit_effects_ == 1) OpenUnit();
   if (effect.db != batch_->last_db) Select(effect.db);
-  AppendAofCommand(&batch_->bytes, effect.args);
+  AppendRequest(&batch_->bytes, effect.args);
   ++unit_effects_;
 }
 
@@ -75,7 +54,7 @@ void AofEncoder::OnUnitDropped(uint64_t /*unit*/) {
 void AofEncoder::Select(DbIndex db) {
   const DecimalText number(static_cast<int64_t>(db.value()));
   const std::string_view args[] = {reader_ == Reader::kLog ? kLogSelect : "SELECT", number.view()};
-  AppendAofCommand(&batch_->bytes, args);
+  AppendRequest(&batch_->bytes, args);
   batch_->last_db = db;
 }
 

@@ -28,9 +28,6 @@ struct AofBatch {
   void Clear();
 };
 
-// One command as the log holds it.
-void AppendAofCommand(Buffer* out, std::span<const std::string_view> args);
-
 class AofEncoder final : public EffectSink {
  public:
   // A log has no use for messages. Replicas, and whoever reads along, know commands in capitals.

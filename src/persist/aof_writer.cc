@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "persist/aof_note.h"
 #include "persist/aof_record.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -71,7 +72,7 @@ void AofWriter::SelectFor(const AofBatch& batch) {
     const std::string number(DecimalText(int64_t{batch.first_db.value()}).view());
     Buffer select;
     const std::string_view words[] = {kLogSelect, number};
-    AppendAofCommand(&select, words);
+    AppendRequest(&select, words);
     crc_ = Crc32c(crc_, select.view());
     Append(select.view());
     position_ += select.size();

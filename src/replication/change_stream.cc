@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -24,7 +25,7 @@ void ChangeStream::Append(AofBatch* batch, size_t shard) {
       Buffer select;
       const DecimalText number(static_cast<int64_t>(batch->first_db.value()));
       const std::string_view args[] = {"SELECT", number.view()};
-      AppendAofCommand(&select, args);
+      AppendRequest(&select, args);
       Add(select.view());
     }
     selected_ = batch->last_db;

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "base/user_data.h"
 #include "host/machine_memory.h"
-#include "persist/aof_encoder.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -117,7 +117,7 @@ void PrimaryLink::OnEnd(StreamEnd end) {
 
 void PrimaryLink::SendCommand(std::span<const std::string_view> args) {
   Buffer command;
-  AppendAofCommand(&command, args);
+  AppendRequest(&command, args);
   if (stream_.open()) stream_.Send(command.view());
 }
 

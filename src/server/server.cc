@@ -24,6 +24,7 @@
 #include "host/startup_pages.h"
 #include "host/usable_cores.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -511,7 +512,7 @@ void Server::Accept(Stream stream, Listeners::Kind kind) {
   }
   if (IsProtectedFrom(stream)) {
     ++clients.figures().connections_rejected;
-    if (!encrypted) stream.TryWrite("-" + std::string(errors::kProtectedMode) + "\r\n");
+    if (!encrypted) stream.TryWrite(EncodedError(errors::kProtectedMode));
     return;
   }
   const ClientId id(kind >= Listeners::Kind::kStandalone ? ++last_standalone_client_

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "resp/resp_text.h"
 #include "support/fake_clock.h"
 
 namespace torc {
@@ -88,7 +89,7 @@ class Log {
   uint64_t HandOver(size_t shard, std::string_view word) {
     AofBatch* const batch = thread_->channel(shard).open();
     const std::string_view args[] = {"PING", word};
-    AppendAofCommand(&batch->bytes, args);
+    AppendRequest(&batch->bytes, args);
     return thread_->HandOver(shard);
   }
   // As a loop does whose replies wait.

@@ -11,6 +11,7 @@
 #include "host/system_disk.h"
 #include "persist/aof_directory.h"
 #include "persist/aof_writer.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -30,7 +31,7 @@ class AofToolBench {
       AofBatch batch;
       const std::string key = "key" + std::to_string(i);
       const std::string_view args[] = {"SET", key, "value"};
-      AppendAofCommand(&batch.bytes, args);
+      AppendRequest(&batch.bytes, args);
       batch.unix_ms = 1000 * (i + 100);
       writer.Add(std::move(batch));
       REQUIRE(writer.Flush().ok());

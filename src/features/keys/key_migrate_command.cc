@@ -14,9 +14,9 @@
 #include "command/peer_talk.h"
 #include "command/yielder.h"
 #include "features/keys/key_commands.h"
-#include "persist/aof_encoder.h"
 #include "persist/payload_footer.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -135,7 +135,7 @@ class Sender {
   }
 
   void Say(const std::vector<std::string_view>& words) {
-    AppendAofCommand(&out_, words);
+    AppendRequest(&out_, words);
     ++said_;
   }
 

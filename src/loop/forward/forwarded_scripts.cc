@@ -7,7 +7,7 @@
 
 #include "command/cluster/stamp.h"
 #include "features/scripting/scripting.h"
-#include "persist/aof_encoder.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -42,13 +42,13 @@ void AppendForwarded(Buffer* out, const Services& services, const Command& comma
                      bool is_stamped) {
   const bool is_by_sha = command.spec.group == Group::kScripting &&
                          (command.full_name == "evalsha" || command.full_name == "evalsha_ro");
-  if (!is_by_sha && !is_stamped) return AppendAofCommand(out, argv);
+  if (!is_by_sha && !is_stamped) return AppendRequest(out, argv);
   const Stamp room;
   absl::InlinedVector<std::string_view, 8> words;
   if (is_stamped) words.push_back(WordOf(room));
   const size_t name = words.size();
   words.insert(words.end(), argv.begin(), argv.end());
-  if (!is_by_sha) return AppendAofCommand(out, words);
+  if (!is_by_sha) return AppendRequest(out, words);
   const ScriptCache& scripts = services.process->scripting->scripts();
   const Command& by_text =
       *services.process->commands->FindOwn(command.full_name == "evalsha" ? "eval" : "eval_ro");
@@ -59,7 +59,7 @@ void AppendForwarded(Buffer* out, const Services& services, const Command& comma
   } else if (script == nullptr && scripts.WasFlushed(argv[1])) {
     words[name + 1] = kShaOfNoScript;  // the other node may still have it
   }
-  AppendAofCommand(out, words);
+  AppendRequest(out, words);
 }
 
 }  // namespace torc

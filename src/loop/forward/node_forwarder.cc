@@ -11,8 +11,8 @@
 #include "loop/forward/forwarded_scripts.h"
 #include "loop/remote_requests.h"
 #include "node/txn/txn_times.h"
-#include "persist/aof_encoder.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -32,11 +32,11 @@ void AppendTransaction(Buffer* out, const Services& services, const Transaction&
   const std::array<std::string_view, 1> multi = {"MULTI"};
   const std::array<std::string_view, 2> exec = {WordOf(room), "EXEC"};
   std::vector<std::string_view> views;
-  AppendAofCommand(out, multi);
+  AppendRequest(out, multi);
   for (size_t i = 0; i < queue.size(); ++i) {
     AppendForwarded(out, services, queue.command(i), queue.Args(i, &views), false);
   }
-  AppendAofCommand(out, std::span(exec).subspan(is_stamped ? 0 : 1));
+  AppendRequest(out, std::span(exec).subspan(is_stamped ? 0 : 1));
 }
 
 // A read has no receipt. Sent again, it would see a later write of its client that has one.
@@ -161,7 +161,7 @@ Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) 
   if (route.is_local()) return route;
   return Send(connection,
               {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
-              [&](Buffer* out, bool /*is_stamped*/) { AppendAofCommand(out, argv); });
+              [&](Buffer* out, bool /*is_stamped*/) { AppendRequest(out, argv); });
 }
 
 Route NodeForwarder::FailTransaction(Connection& connection) {
@@ -500,8 +500,7 @@ void NodeForwarder::Park(Call call, Buffer command) {
 
 void NodeForwarder::GiveUp(const Call& call) {
   if (call.place.in_doubt) return Disconnect(call);
-  const std::string reply = "-" + std::string(errors::kSlotNotServed) + "\r\n";
-  Finish(call, reply);
+  Finish(call, EncodedError(errors::kSlotNotServed));
 }
 
 void NodeForwarder::RetryParked() {

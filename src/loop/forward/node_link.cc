@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "persist/aof_encoder.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -80,7 +80,7 @@ void NodeLink::Say(std::string_view word, std::string_view argument) {
   std::vector<std::string_view> args = {"CLUSTER", "FORWARD", word};
   if (!argument.empty()) args.push_back(argument);
   Buffer command;
-  AppendAofCommand(&command, args);
+  AppendRequest(&command, args);
   stream_.Send(command.view());
 }
 
@@ -112,7 +112,7 @@ void NodeLink::Introduce(const Caller& caller) {
   const std::vector<std::string_view> args = {
       "CLUSTER", "FORWARD", "FOR",        caller.user,
       db,        protocol,  write_copies, caller.no_touch ? "1" : "0"};
-  AppendAofCommand(&commands_, args);
+  AppendRequest(&commands_, args);
   pending_.push_back({.call = {}, .size_bytes = commands_.size() - before});
 }
 

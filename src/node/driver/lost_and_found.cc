@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/small_file.h"
-#include "persist/aof_encoder.h"
+#include "resp/resp_text.h"
 #include "store/database.h"
 
 namespace torc::cluster {
@@ -36,9 +36,9 @@ void LostAndFound::Add(const SharedBytes& payload) {
     if (IsOfWholePartition(view.Args(effect)[0]) || effect.db == kSystemDb) continue;
     if (std::exchange(selected, effect.db) != effect.db) {
       const std::string db = std::to_string(effect.db.value());
-      AppendAofCommand(&commands_, std::array<std::string_view, 2>{"SELECT", db});
+      AppendRequest(&commands_, std::array<std::string_view, 2>{"SELECT", db});
     }
-    AppendAofCommand(&commands_, view.Args(effect));
+    AppendRequest(&commands_, view.Args(effect));
   }
 }
 

@@ -13,6 +13,7 @@
 #include "node/txn/receipts.h"
 #include "node/txn/txn_coordinator.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 namespace {
@@ -100,7 +101,7 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
   if (recalled.kind == Kind::kNew) return {};
   if (recalled.kind == Kind::kVoid) {
     NoteRefused(link);
-    return "-" + std::string(errors::kNotRun) + "its round is over\r\n";
+    return EncodedError(std::string(errors::kNotRun) + "its round is over");
   }
   if (recalled.reply.empty()) return std::string(kReplyLost);
   return recalled.reply.starts_with('-') ? errors::AsRun(recalled.reply)

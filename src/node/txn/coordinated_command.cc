@@ -8,6 +8,7 @@
 #include "node/txn/blocking_call.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 namespace {
@@ -133,7 +134,7 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       if (const std::optional<Next> next = AdvanceAttempt(now)) return *next;
     } else if (request_.has_waited && is_wait_over(now)) {
       const bool has_error = unblocked_.has_value() && !unblocked_->empty();
-      reply_ = has_error ? "-" + *unblocked_ + "\r\n" : NilArrayFor(*client_);
+      reply_ = has_error ? EncodedError(*unblocked_) : NilArrayFor(*client_);
     } else if (now >= due_ || is_woken_) {
       BeginAttempt();
       due_ = now + kTxnLookUs;
@@ -252,8 +253,8 @@ void CoordinatedCommand::GiveUp(std::string_view error, bool is_final) {
   if (request_.has_waited && !is_final) return BeginWait(parts_->link->now());
   const bool is_of_queue = request_.is_queue && is_final;
   if (is_of_queue && StartsWith(error, "ERR ")) error.remove_prefix(4);
-  reply_ = (is_of_queue ? "-EXECABORT Transaction discarded because of: " : "-") +
-           std::string(error) + "\r\n";
+  reply_ = EncodedError((is_of_queue ? "EXECABORT Transaction discarded because of: " : "") +
+                        std::string(error));
 }
 
 void CoordinatedCommand::AwaitSharedTexts() {

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "node/txn/plan.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 namespace {
@@ -50,7 +51,7 @@ void PlanGetMany(Stage& stage) {
   if (SendsWhole(stage)) return;
   if (stage.number() == 0) return AskForEachKey(stage);
   if (stage.PassesOnError()) return;
-  std::string reply = "*" + std::to_string(stage.answers().size()) + "\r\n";
+  std::string reply = EncodedArrayHead(stage.answers().size());
   for (const std::string& one : stage.answers())
     reply.append(one, std::min(one.size(), kArrayHeadBytes));
   stage.Reply(std::move(reply));

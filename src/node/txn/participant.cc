@@ -5,6 +5,7 @@
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 
@@ -192,7 +193,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
     Trial trial({&state(), scratch_, request.partition, hold.now, &held, &hold.effects});
     for (const Step& step : request.steps) {
       if (step.checks_memory && is_full) {
-        answer.answers.push_back("-" + std::string(errors::kOom) + "\r\n");
+        answer.answers.push_back(EncodedError(errors::kOom));
       } else {
         answer.answers.push_back(step.is_of_interest() ? interests_.Run(request, step)
                                                        : trial.Run(step));

@@ -11,6 +11,7 @@
 
 #include "node/txn/attempt.h"
 #include "node/txn/scratch.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 
@@ -90,7 +91,7 @@ class Stage {
     write(writer);
     Reply(std::string(bytes.view()));
   }
-  void ReplyInteger(int64_t value) { Reply(":" + std::to_string(value) + "\r\n"); }
+  void ReplyInteger(int64_t value) { Reply(EncodedInteger(value)); }
   // Replies with the first answer that is an error, if there is one.
   bool PassesOnError();
 

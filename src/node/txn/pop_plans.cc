@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "node/txn/blocking_call.h"
 #include "node/txn/plan.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 namespace {
@@ -105,7 +106,7 @@ void PlanStreamRead(Stage& stage) {
     streams.append(answer, answer.find('\n') + 1);
   }
   if (count == 0) return stage.Reply(std::move(stage.answers()[0]));
-  stage.Reply((call.protocol == 2 ? "*" : "%") + std::to_string(count) + "\r\n" + streams);
+  stage.Reply((call.protocol == 2 ? EncodedArrayHead(count) : EncodedMapHead(count)) + streams);
 }
 
 }  // namespace

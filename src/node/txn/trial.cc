@@ -6,6 +6,7 @@
 #include "base/glob.h"
 #include "base/text.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 #include "store/undo_copies.h"
 
 namespace torc::cluster {
@@ -109,7 +110,7 @@ void Trial::RunOnAll(const Step& step) {
 
 std::string Trial::Run(const Step& step) {
   if (step.db.value() >= DatabasesOfNode(parts_.state->parts.options->command)) {
-    return "-" + std::string(errors::kDbIndexOutOfRange) + "\r\n";
+    return EncodedError(errors::kDbIndexOutOfRange);
   }
   if (step.op == Step::Op::kCopy && IsTooLargeToCopy(step)) return std::string(kCopiesTooLarge);
   if (step.op == Step::Op::kCommand || step.op == Step::Op::kCopy) return RunCommand(step);

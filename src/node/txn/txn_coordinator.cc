@@ -7,6 +7,7 @@
 #include "command/acl/access.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 namespace {
@@ -134,7 +135,7 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
     if (!MayDoEverything(client) && !CheckAccess(client, queue.command(i), argv).allowed()) {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";
     } else if (item.row.way == Way::kRefused) {
-      item.refusal = "-" + std::string(item.row.refusal) + "\r\n";
+      item.refusal = EncodedError(item.row.refusal);
     } else if (queue.command(i).full_name == "select") {
       const int64_t index = ParseInt64(argv[1]).value_or(-1);
       const bool exists = index >= 0 && index < DatabasesOf(client, state_->parts.options->command);
