@@ -40,6 +40,10 @@ enum class DriverBug : uint8_t {
   kInheritedTailApplied,  // a new leader applies entries of an earlier one before they are committed
   // --- Forwarding
   kReceiptsNotRestored,  // a new leader forgets which forwarded writes have run
+  // --- Faults that operators have met
+  kReadyWithoutCopies,   // a node says that it is ready as soon as it runs
+  kDamagedLogVotes,      // a node whose log is cut votes as if it were whole
+  kGroupPlaceNotCopied,  // what XREADGROUP NOACK has delivered does not reach the copies
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

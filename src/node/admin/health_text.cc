@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "node/driver/cluster_map.h"
+#include "node/driver_bug.h"
 
 namespace torc::cluster {
 namespace {
@@ -217,6 +218,7 @@ ClusterHealth DescribeHealth(const Node& node, const ClusterMap& cluster_map) {
   health.recovered_from_copy = node.recovered().from_copy;
   health.recovered_empty = node.recovered().empty;
   health.unready = UnreadyText(node.health());
+  if (IsPlanted(DriverBug::kReadyWithoutCopies)) health.unready.clear();
   health.indispensable = IndispensableText(node.health());
   if (!node.founded()) {
     health.slots_down = kSlotCount;

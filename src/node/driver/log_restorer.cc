@@ -131,7 +131,8 @@ void LogRestorer::TakeGroups(RecoveredLog* recovered, const std::optional<EndMar
     if (group.group != kTopologyGroup)
       context_->Tracker(group.group).Restored(group.state.checkpoint.index);
     const bool lives = !group.state.retired || group.state.has_lost_birth;
-    if (in_doubt_ && lives) group.state.lost_tail_until = lost_tail_until;
+    if (in_doubt_ && lives && !IsPlanted(DriverBug::kDamagedLogVotes))
+      group.state.lost_tail_until = lost_tail_until;
     recovered_.groups[group.group] = std::move(group.state);
   }
   recovered_.topology = recovered_topology_.founded() ? recovered_topology_.Encode() : "";

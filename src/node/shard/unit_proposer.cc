@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "command/key_extraction.h"
+#include "node/driver_bug.h"
 #include "node/txn/txn_link.h"
 #include "types/string/string.h"
 
@@ -58,6 +59,9 @@ UnitProposer::UnitPart& UnitProposer::PartOf(PartitionId partition) {
 
 void UnitProposer::OnEffect(const Effect& effect) {
   if (effect.args.empty() || effect.is_message) return;
+  if (IsPlanted(DriverBug::kGroupPlaceNotCopied) && effect.args[0] == "XGROUP" &&
+      effect.args[1] == "SETID")
+    return;
   // A unit in which more happens than that one key expires is a command's, with all its images.
   const bool is_of_one_key =
       effect.cause != Cause::kCommand &&

@@ -1,7 +1,8 @@
 #pragma once
 
 // BulkWriter: makes the logs long, so that they get checkpoint records and new bases. It counts in
-// bursts, and writes values that take several log entries, in the slots of DriverClients' keys.
+// bursts, consumes streams, and writes values that take several log entries, in the slots of
+// DriverClients' keys.
 
 #include <string>
 #include <vector>

@@ -64,6 +64,7 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
   // A generation that nobody remembers may be begun again.
   if (first != self && GenerationOf(replica.term()) == 0)
     world_->Violate("two leaders" + Where(replica));
+  CheckVoters(replica);
   if (!HoldsLease(machine, &replica)) return;
   for (size_t other = 0; other < world_->machines.size(); ++other) {
     const DriverProcess* const process = world_->machines[other].process;
@@ -74,6 +75,47 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
     const Replica& older = rival->term() < replica.term() ? *rival : replica;
     if (GenerationOf(rival->term()) == GenerationOf(replica.term()) || older.Established())
       world_->Violate("leases overlap" + Where(replica));
+  }
+}
+
+// Of the voters that run, and have not lost any of their log.
+std::vector<const Replica*> ClusterWatch::SoundVoters(const Replica& leader) const {
+  std::vector<const Replica*> voters;
+  for (const DriverMachine& machine : world_->machines) {
+    if (machine.process == nullptr || machine.has_lost_writes) continue;
+    const Replica* const replica = machine.process->node().groups().Find(leader.group());
+    if (replica != nullptr && leader.membership().IsVoter(replica->self()))
+      voters.push_back(replica);
+  }
+  return voters;
+}
+
+// A voter keeps what its leader counts on, and one that lacks a committed entry cannot win an election.
+void ClusterWatch::CheckVoters(const Replica& leader) {
+  const std::vector<const Replica*> voters = SoundVoters(leader);
+  const auto has = [&](const Replica* voter, LogIndex index) {
+    if (index <= voter->log().base_index()) return true;
+    if (index < leader.log().base_index()) return index <= voter->log().last_index();
+    return voter->log().Matches(index, leader.log().TermAt(index));
+  };
+  const auto end_of = [](const Replica* voter) {
+    return std::pair(voter->log().last_term(), voter->log().last_index());
+  };
+  for (const Replica* voter : voters) {
+    if (voter->term() > leader.term()) return;
+    const LogIndex match = leader.leader_state().MatchOf(voter->self()).value_or(LogIndex(0));
+    // While a whole state is on its way to the disk, nothing counts as durable.
+    if (!has(voter, match) || (voter->durable() > LogIndex(0) && voter->durable() < match))
+      world_->Violate("a voter lacks what is counted on by the leader" + Where(leader));
+  }
+  // Until a change of members is committed, the former ones may have committed an entry.
+  if (leader.log().membership_index() > leader.committed()) return;
+  for (const Replica* voter : voters) {
+    if (has(voter, leader.committed())) continue;
+    const auto votes = std::ranges::count_if(
+        voters, [&](const Replica* other) { return end_of(other) <= end_of(voter); });
+    if (static_cast<size_t>(votes) >= MajorityOf(leader.membership().voters.size()))
+      world_->Violate("a voter without a committed entry could be elected" + Where(leader));
   }
 }
 

@@ -1,8 +1,9 @@
 #pragma once
 
 // ClusterWatch: sees the replicas of all nodes after each turn, and checks what no client could see
-// so soon: one leader in a term, one committed entry at an index, leases that do not overlap. It also
-// notes where a partition's history breaks, and what must survive there (check_losses.h).
+// so soon: one leader in a term, one committed entry at an index, no voter that could be elected without
+// it, leases that do not overlap. It also notes where a partition's history breaks, and what must
+// survive there (check_losses.h).
 
 #include <cstdint>
 #include <map>
@@ -44,6 +45,8 @@ class ClusterWatch {
   // False if the node belongs to a cluster that another has taken the place of.
   bool IsOfPresentCluster(const Node& node);
   void CheckLeader(size_t machine, const Replica& replica);
+  std::vector<const Replica*> SoundVoters(const Replica& leader) const;
+  void CheckVoters(const Replica& leader);
   bool HoldsLease(size_t machine, const Replica* replica) const;
   void CheckCommitted(const Node& node, const Replica& replica);
   bool BeginsGeneration(const Replica& replica, const Group& group) const;

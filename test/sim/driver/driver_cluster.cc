@@ -26,6 +26,7 @@ void DriverCluster::Lose(Loss loss, size_t machine, int64_t for_us) {
   DriverMachine& struck = world_->machines[machine];
   Drop(machine, for_us);
   ++struck.boot;
+  struck.has_lost_writes |= world_->options.durability != DurabilitySetting::kDisk;
   if (loss == Loss::kPower) return struck.disk->LosePower(world_->rng);
   struck.disk = std::make_unique<torc::SimDisk>();
   struck.remembers_as = NodeId();

@@ -34,11 +34,7 @@ void DriverFaults::Run() {
   for (size_t i = world_->options.nodes.size(); i < cluster_->size(); ++i)
     world_->After(Duration(), [this, i] { cluster_->Start(i); });
   const int64_t span_us = workload_ == Workload::kCache ? kCacheFaultsUs : kFaultsUs;
-  if (workload_ == Workload::kRecovery) {
-    world_->After(world_->rng.Between(1'000'000, 3'000'000), [this] { LoseMajority(); });
-  } else {
-    Plan(span_us);
-  }
+  Plan(span_us);
   world_->RunFor(span_us);
   ambush_.reset();
   world_->RunFor(std::max(kFaultUsMax, over_at_ - world_->now()));
@@ -97,6 +93,8 @@ void DriverFaults::Strike() {
       cluster_->Tell(machine, "is killed");
       return Kill(machine);
     case 1:
+      if (world_->options.durability == DurabilitySetting::kDisk && world_->rng.Chance(0.5))
+        return CutAllPower(machine);
       cluster_->Tell(machine, "is killed with all others");
       return KillAll();
     case 2:
@@ -120,6 +118,7 @@ void DriverFaults::Strike() {
       Call(world_, machine, {{{"CLUSTER", "DRAIN"}}});
       return;
     default:
+      if (workload_ == Workload::kElections && world_->rng.Chance(0.3)) return Estrange(machine);
       cluster_->Tell(machine, "is cut off");
       return Cut(machine, Duration(), world_->rng.Chance(0.6));
   }
@@ -128,6 +127,14 @@ void DriverFaults::Strike() {
 void DriverFaults::KillAll() {
   for (size_t i = 0; i < cluster_->size(); ++i) {
     if (cluster_->process(i) != nullptr) Kill(i);
+  }
+  calm_from_ = over_at_ + kNoticedUs;
+}
+
+void DriverFaults::CutAllPower(size_t machine) {
+  cluster_->Tell(machine, "loses power with all others");
+  for (size_t i = 0; i < cluster_->size(); ++i) {
+    if (cluster_->process(i) != nullptr) cluster_->Lose(DriverCluster::Loss::kPower, i, Duration());
   }
   calm_from_ = over_at_ + kNoticedUs;
 }
@@ -153,6 +160,22 @@ void DriverFaults::Cut(size_t machine, int64_t for_us, bool is_whole) {
     for (const auto& [from, to] : {std::pair(machine, other), std::pair(other, machine)}) {
       if (is_whole || world_->rng.Chance(0.5)) cluster_->Cut(from, to, for_us);
     }
+  }
+}
+
+// Two nodes do not hear one another, while the others, whose votes both want, restart within moments.
+void DriverFaults::Estrange(size_t machine) {
+  Rng& rng = world_->rng;
+  const size_t stranger = (machine + 1 + rng.Below(cluster_->size() - 1)) % cluster_->size();
+  cluster_->Tell(machine, "is cut off from " + HostOf(stranger) + ", and the others restart");
+  cluster_->Cut(machine, stranger, kFaultUsMax);
+  cluster_->Cut(stranger, machine, kFaultUsMax);
+  for (size_t other = 0; other < cluster_->size(); ++other) {
+    if (other == machine || other == stranger) continue;
+    world_->After(rng.Between(900'000, kFaultUsMax), [this, other] {
+      if (cluster_->process(other) != nullptr)
+        cluster_->Kill(other, world_->rng.Between(1, 50'000));
+    });
   }
 }
 
@@ -244,42 +267,6 @@ void DriverFaults::Stall(size_t from, size_t to) {
   // Others are to want the keys whose locks run out.
   for (int i = 0; i < 8; ++i)
     world_->After(kLockLeaseUs + rng.Between(0, 100'000), [this] { clients_->BeginOneOff(); });
-}
-
-// --- An operator's recovery
-
-// The lost nodes come back with their disks, when the others have gone on without them.
-void DriverFaults::LoseMajority() {
-  constexpr int64_t kRecoverUs = 15'000'000;
-  Rng& rng = world_->rng;
-  const size_t count = cluster_->size();
-  const size_t survivor = rng.Below(count);
-  const SimTime until = world_->now() + kRecoverUs;
-  over_at_ = until + 3 * kFaultUsMax;
-  for (auto i = static_cast<size_t>(rng.Between(2, static_cast<int64_t>(count) - 1)); i > 0; --i) {
-    world_->After(rng.Between(0, 400'000), [this, machine = (survivor + i) % count] {
-      cluster_->Tell(machine, "is killed for long");
-      cluster_->Kill(machine, kRecoverUs + kFaultUsMax + Duration());
-    });
-  }
-  world_->After(rng.Between(1'000'000, 6'000'000), [=, this] { Recover(survivor, until); });
-}
-
-// The operator asks for the plan every second, and confirms whatever it says.
-void DriverFaults::Recover(size_t machine, SimTime until) {
-  if (world_->now() > until) return;
-  world_->After(1'000'000, [=, this] { Recover(machine, until); });
-  const auto confirm = [this, machine](const Replies& replies) {
-    constexpr std::string_view kWords = "CLUSTER RECOVER CONFIRM ";
-    const std::string plan = replies.empty() ? "" : replies[0].Print();
-    if (plan.find(kWords) == std::string::npos) return;
-    const size_t from = plan.find(kWords) + kWords.size();
-    const std::string token =
-        plan.substr(from, plan.find_first_not_of("0123456789abcdef", from) - from);
-    cluster_->Tell(machine, "is told to recover");
-    Call(world_, machine, {{{"CLUSTER", "RECOVER", "CONFIRM", token}}});
-  };
-  Call(world_, machine, {{{"CLUSTER", "RECOVER"}}, confirm});
 }
 
 }  // namespace torc::cluster::sim

@@ -33,10 +33,12 @@ class DriverFaults {
   void Strike();
   void Kill(size_t machine) { cluster_->Kill(machine, Duration()); }
   void KillAll();
+  void CutAllPower(size_t machine);
   void Restart(size_t machine);
   void LoseStorage(size_t machine);
   // From all others, or from some; in both directions, or in one.
   void Cut(size_t machine, int64_t for_us, bool is_whole);
+  void Estrange(size_t machine);
   void Sever(size_t machine, size_t spared);
   void StrikeWinner(size_t machine);
   // Whether a node may forget now what it has acknowledged.
@@ -47,9 +49,6 @@ class DriverFaults {
   void Lurk();
   void Spring(size_t from, size_t to);
   void Stall(size_t from, size_t to);
-
-  void LoseMajority();
-  void Recover(size_t machine, SimTime until);
 
   DriverWorld* world_;
   DriverCluster* cluster_;

@@ -9,12 +9,10 @@
 #include "base/text.h"
 #include "sim/driver/bulk_writer.h"
 #include "sim/driver/driver_faults.h"
+#include "sim/driver/driver_operator.h"
 
 namespace torc::cluster::sim {
 namespace {
-
-constexpr int64_t kMendUsMax = 90'000'000;
-constexpr int64_t kAwaitStepUs = 100'000;
 
 // Without disks, or healing itself, or both.
 void ChooseCache(Rng* rng, ClusterOptions* options) {
@@ -38,19 +36,21 @@ void ChooseOptions(Workload workload, Rng* rng, ClusterOptions* options) {
   if (rng->Chance(0.5)) options->live.log_memory_bytes = 1;
   // The pace of moves goes by the memory of the real process, which no seed decides.
   options->live.move_slowdown_percent = 0;
+  if (workload == Workload::kOperators) options->copies = 3;
   if (workload == Workload::kCache) ChooseCache(rng, options);
   if (workload == Workload::kElections && rng->Chance(0.6)) options->replace_after_s = 1;
 }
 
-// Three nodes found the cluster and the others join under the faults; but a cache that is founded anew
-// must leave no node behind in the old cluster.
+// Three nodes found the cluster and the others join under the faults. But an operator begins with a whole
+// cluster, and a cache that is founded anew must leave no node behind in the old one.
 DriverWorld* Choose(Workload workload, DriverWorld* world) {
   Rng& rng = world->rng;
   ChooseOptions(workload, &rng, &world->options);
   world->reads_by_lease = rng.Chance(0.7);
   world->network_us = rng.Chance(0.3) ? 3'000 : 200;
   world->machines.resize(3 + rng.Below(3));
-  const bool all_found = workload == Workload::kCache || workload == Workload::kRecovery;
+  const bool all_found = workload == Workload::kCache || workload == Workload::kRecovery ||
+                         workload == Workload::kOperators;
   for (size_t i = 0; i < (all_found ? world->machines.size() : 3); ++i)
     world->options.nodes.push_back(HostOf(i) + ":" + std::to_string(kSimClientPort));
   for (DriverMachine& machine : world->machines) {
@@ -95,11 +95,11 @@ class DriverRun {
   DriverResult Run() {
     const size_t founder_count = world_.options.nodes.size();
     for (size_t i = 0; i < founder_count; ++i) cluster_.Start(i);
-    Await("the cluster does not form", [&] { return cluster_.IsSafe(founder_count); });
+    world_.Await("the cluster does not form", [&] { return cluster_.IsSafe(founder_count); });
     clients_.Start(static_cast<uint32_t>(world_.rng.Between(3, 6)), MixOf(workload_));
     // Large values bring about new bases.
     if (workload_ == Workload::kLongLogs) bulk_writer_.Start(world_.rng.Chance(0.3) ? 0.7 : 0.05);
-    faults_.Run();
+    Disturb();
     clients_.Stop();
     bulk_writer_.Stop();
     AwaitRest();
@@ -125,31 +125,28 @@ class DriverRun {
   }
 
  private:
-  template <typename Condition>
-  void Await(const std::string& failure, const Condition& holds) {
-    const SimTime end = world_.now() + kMendUsMax;
-    do {
-      world_.RunFor(kAwaitStepUs);
-      if (world_.now() > end) world_.Violate(failure);
-    } while (world_.violation().empty() && !holds());
+  void Disturb() {
+    if (workload_ == Workload::kRecovery) return operator_.RecoverFromLoss();
+    if (workload_ != Workload::kOperators) return faults_.Run();
+    world_.rng.Chance(0.3) ? operator_.RollOutEmptyDisks() : operator_.DamageFile();
   }
 
   void AwaitRest() {
-    Await("the cluster does not become safe again",
-          [this] { return cluster_.IsSafe(cluster_.size()); });
+    world_.Await("the cluster does not become safe again",
+                 [this] { return cluster_.IsSafe(cluster_.size()); });
     std::vector<std::string> keys = BulkWriter::Keys();
     for (uint32_t key = 0; key < DriverClients::kKeys; ++key) {
       keys.push_back(DriverClients::NameOfKey(key));
       size_t id = clients_.Read(key);
-      Await("nobody serves " + keys.back(), [&] {
+      world_.Await("nobody serves " + keys.back(), [&] {
         if (clients_.history()[id].ending == Ending::kOk) return true;
         id = clients_.Read(key);
         return false;
       });
     }
-    Await("the copies of a key differ", [&] { return cluster_.AreCopiesEqual(keys); });
-    Await("a lock or a record of a transaction stays",
-          [this] { return !cluster_.HasTransactions(); });
+    world_.Await("the copies of a key differ", [&] { return cluster_.AreCopiesEqual(keys); });
+    world_.Await("a lock or a record of a transaction stays",
+                 [this] { return !cluster_.HasTransactions(); });
   }
 
   // Returns how many breaks the partitions had.
@@ -179,6 +176,7 @@ class DriverRun {
   BulkWriter bulk_writer_{&world_};
   DriverCluster cluster_;
   DriverFaults faults_;
+  DriverOperator operator_{&world_, &cluster_};
 };
 
 }  // namespace

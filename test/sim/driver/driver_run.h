@@ -34,6 +34,7 @@ enum class Workload : uint8_t {
   kElections,   // more faults, lost and late frames, and members that are replaced within a second
   kCache,       // no disks, or cluster-on-quorum-loss, under faults that take quorums away
   kRecovery,    // most nodes are lost, and an operator confirms CLUSTER RECOVER
+  kOperators,   // a rollout with empty disks, or a damaged file
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

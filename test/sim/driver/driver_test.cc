@@ -67,6 +67,10 @@ TEST_CASE_FIXTURE(Quiet, "an operator's recovery keeps what the surviving copies
   CHECK(Play(Workload::kRecovery, 2).breaks > 0);
 }
 
+TEST_CASE_FIXTURE(Quiet, "a rollout with empty disks or a damaged file loses nothing") {
+  CHECK(Play(Workload::kOperators, 2).operations_ok > 0);
+}
+
 void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {
   uint64_t ambushes = 0;
   for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {

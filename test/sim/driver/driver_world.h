@@ -41,6 +41,7 @@ struct DriverMachine {
   uint32_t life = 0;  // counts processes that have ended
   size_t shard_count = 2;
   int64_t disk_us = 200;             // about what a piece of work takes
+  bool has_lost_writes = false;      // of its log, at some time
   NodeId remembers_as;               // of its process, or of its disk; none if it has forgotten
   DriverProcess* process = nullptr;  // null: none runs
 };
@@ -67,6 +68,15 @@ class DriverWorld {
       events_.Take(event.arg)();
     }
     now_ = end;
+  }
+
+  // Runs until the condition holds or a rule is broken; after a minute and a half, `failure` is.
+  void Await(const std::string& failure, const std::function<bool()>& holds) {
+    const SimTime end = now_ + 90'000'000;
+    do {
+      RunFor(100'000);
+      if (now_ > end) Violate(failure);
+    } while (violation_.empty() && !holds());
   }
 
   bool IsCut(size_t from, size_t to) const { return cuts.contains({from, to}); }
