@@ -25,6 +25,15 @@ std::vector<std::pair<uint32_t, uint32_t>> AppendsOf(const LogEntry& entry) {
   return appends;
 }
 
+// Raft's rules for changes of membership: one at a time, and not before the leader has committed.
+bool ChangesTooEarly(const Replica& leader) {
+  const ReplicatedLog& log = leader.log();
+  const LogIndex latest = log.membership_index();
+  if (latest <= leader.committed() || latest < leader.leader_state().start()) return false;
+  return !leader.Established() ||
+         log.MembershipAt(latest - 1).version != log.MembershipAt(leader.committed()).version;
+}
+
 std::string Where(const Replica& replica) {
   return " of group " + std::to_string(replica.group().value()) + " in term " +
          std::to_string(replica.term().value());
@@ -64,6 +73,7 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
   // A generation that nobody remembers may be begun again.
   if (first != self && GenerationOf(replica.term()) == 0)
     world_->Violate("two leaders" + Where(replica));
+  if (ChangesTooEarly(replica)) world_->Violate("members change too early" + Where(replica));
   CheckVoters(replica);
   if (!HoldsLease(machine, &replica)) return;
   for (size_t other = 0; other < world_->machines.size(); ++other) {

@@ -48,7 +48,10 @@ void DriverFaults::Plan(int64_t span_us) {
   const bool has_only_ambushes = only_.has_value() || (has_transactions && rng.Chance(0.4));
   if (!has_only_ambushes && rng.Chance(has_elections ? 0.6 : 0.3))
     winners_struck_until_ = world_->now() + kFaultsUs;
-  if (has_elections && rng.Chance(0.6)) world_->storm_until = world_->now() + span_us;
+  if (has_elections && rng.Chance(0.7)) {
+    world_->storm_until = world_->now() + span_us;
+    world_->storm_loss = 0.1 * static_cast<double>(rng.Below(4));
+  }
   const int64_t count_max = (has_transactions || has_elections) && !has_only_ambushes ? 30 : 14;
   for (int64_t count = rng.Between(3, count_max); count > 0; --count) {
     const int64_t in_us = rng.Between(0, span_us);
@@ -120,6 +123,8 @@ void DriverFaults::Strike() {
     default:
       if (workload_ == Workload::kElections && world_->rng.Chance(0.3)) return Estrange(machine);
       cluster_->Tell(machine, "is cut off");
+      // Some cables are pulled with a reset: the others are quick to elect, and it is slow to notice.
+      if (world_->rng.Chance(0.3)) process->host().ResetPeers();
       return Cut(machine, Duration(), world_->rng.Chance(0.6));
   }
 }

@@ -106,6 +106,7 @@ class DriverWorld {
   std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
   // Until then some frames of the groups are lost, late or doubled.
   SimTime storm_until{0};
+  double storm_loss = 0;
   // Hears of each turn of a machine's consensus thread.
   std::function<void(size_t machine)> on_turn;
   // Hears that a machine has won an election, before anybody else does.

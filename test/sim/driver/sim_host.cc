@@ -83,9 +83,9 @@ class SimTransport final : public Transport {
     last = std::max(last, world_->now() + stall_us + world_->Delay(world_->network_us));
     Rng& rng = world_->rng;
     const bool storms = kind == FrameKind::kReplication && world_->now() < world_->storm_until;
-    if (storms && rng.Chance(0.05))
+    if (storms && rng.Chance(0.15))
       Deliver(target, to, kind, payload, world_->now() + rng.Between(0, kLateUsMax));
-    if (!storms || rng.Chance(0.9)) Deliver(target, to, kind, payload, last);
+    if (!storms || !rng.Chance(world_->storm_loss)) Deliver(target, to, kind, payload, last);
   }
   void ResetPeers() {
     for (size_t target = 0; target < world_->machines.size(); ++target) {
@@ -122,7 +122,7 @@ class SimTransport final : public Transport {
   std::vector<BusLink> Links() const override { return {}; }
 
  private:
-  static constexpr int64_t kLateUsMax = 2'000'000;
+  static constexpr int64_t kLateUsMax = 6'000'000;
   struct Peer {
     size_t machine = 0;
     uint64_t cluster_id = 0;
