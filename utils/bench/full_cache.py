@@ -8,6 +8,7 @@ utils/bench/full_cache.py SERVER [PART ...] [--megabytes 200] [--threads 1] [--l
   hits     the hit ratio beside a single server's with as many keys, also just after a failover
   large    one value of 400 MB, without maxmemory: memory, and the longest wait of small writes meanwhile
   witness  a million keys with two copies and a witness, against three copies
+  comeback a node is killed in a checkpoint, so it begins one when it starts, and returns as a new member; only by name
   soak     values of 100 bytes to 1 MB for --minutes while nodes are killed, replaced, added and drained; only by name.
            With --cgroup, a memory cgroup in which it may make others, each node gets 1.33 times its maxmemory and 20 MB.
 
@@ -61,6 +62,18 @@ class Run:
         print(f"{name}: {result}, {time.monotonic() - began:.1f} s, used {used.peak_bytes / self.limit:.3f}, "
               f"resident {resident / self.limit:.2f}", flush=True)
 
+    def fill(self, share: float, goes_on: Callable[[int], bool] = lambda _: True) -> dict[str, int]:
+        return dict(write(self.cluster, share * self.limit, lambda: 32_000, 3, 8, goes_on=goes_on))
+
+    def measure_move(self, name: str, change: Callable[[], None]) -> None:
+        def work() -> str:
+            before = key_count(self.cluster)
+            change()
+            self.cluster.wait_placed(PATIENCE_S)
+            time.sleep(2)  # evictions would come in this time
+            return f"{key_count(self.cluster) / before:.3f} of {before} keys"
+        self.measure(name, work)
+
     def join(self) -> Node:
         node = self.cluster.add()
         node.options = ["--cluster-nodes", "", "--cluster-join", f"127.0.0.1:{self.cluster.running()[0].port}"]
@@ -90,27 +103,31 @@ def writers(options: argparse.Namespace) -> None:
 
 def moves(options: argparse.Namespace) -> None:
     with Run(options) as run:
-        cluster, last = run.cluster, run.cluster.nodes[-1]
-
-        def step(name: str, change: Callable[[], None]) -> None:
-            def work() -> str:
-                before = key_count(cluster)
-                change()
-                cluster.wait_placed(PATIENCE_S)
-                time.sleep(2)  # evictions would come in this time
-                return f"{key_count(cluster) / before:.3f} of {before} keys"
-            run.measure(name, work)
-
-        run.measure("full", lambda: dict(write(cluster, 2 * run.limit, lambda: 32_000, 3, 8)))
+        last = run.cluster.nodes[-1]
+        run.measure("full", lambda: run.fill(2))
         for name, loses_disk in (("restart", False), ("refill", True)):
             last.kill()
             if loses_disk:
                 last.wipe()
-            run.measure("one node down", lambda: dict(write(cluster, run.limit / 2, lambda: 32_000, 3, 8)))
-            step(name, last.start)
+            run.measure("one node down", lambda: run.fill(0.5))
+            run.measure_move(name, last.start)
         joined = run.join()
-        step("join", joined.start)
-        step("drain", lambda: run.drain(joined))
+        run.measure_move("join", joined.start)
+        run.measure_move("drain", lambda: run.drain(joined))
+
+
+def comeback(options: argparse.Namespace) -> None:
+    with Run(options, "cluster-replace-after 4") as run:
+        last = run.cluster.nodes[-1]
+        checkpoint = os.path.join(last.folder, "clusterdir", "temp-base")
+        run.measure("full", lambda: run.fill(1.1))
+        run.fill(3, lambda _: not os.path.exists(checkpoint))
+        last.kill()
+        if not os.path.exists(checkpoint):
+            raise SystemExit("the node was killed outside of a checkpoint: it needs a disk, and perhaps more megabytes")
+        run.measure("one node down", lambda: run.fill(0.5))
+        time.sleep(8)  # until the others have given it up
+        run.measure_move("comeback", last.start)
 
 
 def hit_ratio(pipelines: Pipelines, keys: list[str], value: bytes) -> float:
@@ -295,10 +312,10 @@ def soak(options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (writers, moves, hits, large, witness, soak)}
+    parts = {part.__name__: part for part in (writers, moves, hits, large, witness, comeback, soak)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
-    parser.add_argument("parts", nargs="*", default=list(parts)[:-1])
+    parser.add_argument("parts", nargs="*", default=list(parts)[:-2])
     parser.add_argument("--megabytes", type=int, default=200)
     parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--minutes", type=float, default=60)
