@@ -34,12 +34,12 @@ namespace torc {
 
 class RemoteRequests;
 
-// How to be let in by other nodes.
+// What a forwarder needs to connect and authenticate to other nodes.
 struct NodeAccess {
   const cluster::LinkProof* proof = nullptr;
   std::function<StatusOr<const TlsContext*>()> tls{};
   bool for_all_clients = false;  // cluster-forward; else only for those of standalone-port
-  bool encrypts = false;         // where a node has a port for that; else where it has no other
+  bool encrypts = false;         // prefer TLS; else only where a node has no plain port
   std::atomic<uint64_t>* commands_forwarded = nullptr;
   Entropy* entropy = nullptr;  // any thread
 };
@@ -50,7 +50,7 @@ class NodeForwarder final : public Forwarder {
     EventLoop* loop = nullptr;
     Shard* shard = nullptr;
     const ServerOptions* options = nullptr;
-    CommandBatch* batch = nullptr;  // of its current connection the commands are
+    CommandBatch* batch = nullptr;  // its current connection is the commands' client
     cluster::ShardGroups* groups = nullptr;
     RemoteRequests* remote = nullptr;  // gives clients their replies
     NodeAccess access{};
@@ -63,11 +63,11 @@ class NodeForwarder final : public Forwarder {
   // the command goes there, and its reply comes later.
   bool TakesOver(Connection& connection, const RemoteBatch::Request& request);
 
-  // Between the event loop and the execute phase: replies that have come.
+  // Delivers the replies that have come. Call it between the event loop and the execute phase.
   void TakeReplies();
   // TakeReplies has something to do.
   bool has_news() const { return !news_.empty(); }
-  // At the end of the turn.
+  // Sends the turn's commands; call it at the end of the turn.
   void Flush();
   // The connection ends: nothing it waits for at another node matters any more.
   void Abandon(Connection& connection);
@@ -79,8 +79,8 @@ class NodeForwarder final : public Forwarder {
     Buffer command;
   };
 
-  // Its clients' commands may go on to other nodes: not what another node has sent, nor what needs
-  // more of the session than goes along.
+  // Whether the command may be forwarded. It may not if another node has forwarded it, or if it
+  // needs session state that is not sent along.
   bool MayForward(const Session& session, const Command& command) const;
   Route RouteLocal(Connection& connection, const Command& command, Route route);
   Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
@@ -90,11 +90,11 @@ class NodeForwarder final : public Forwarder {
   // A call for `called_slot` belongs to another node than the connection's watched keys: is that
   // because these have moved?
   bool HasWatchMoved(const Connection& connection, int called_slot) const;
-  // The connection watches nothing at another node, and its next EXEC may run.
+  // Ends the connection's watch at another node; its next EXEC may run.
   void EndWatch(Connection& connection);
-  // It watches nothing anywhere, and its next EXEC returns nil.
+  // Ends all its watches, here and elsewhere; its next EXEC returns nil.
   void LoseWatch(Connection& connection);
-  // EXEC returns nil.
+  // Answers EXEC with nil.
   Route FailTransaction(Connection& connection);
   // Keeps the scripts that a call brings (forwarded_scripts.h). False: it has to wait for the shards.
   bool KeepScripts(Session& session, const Command& command, Argv argv);
@@ -105,7 +105,7 @@ class NodeForwarder final : public Forwarder {
   Route Send(Connection& connection, Call call, const Write& write);
   // The command has been written to the link.
   void Add(NodeLink* link, Call call);
-  // One more reply of the connection's comes from another node.
+  // Counts one more reply that the connection awaits from another node.
   void NoteAwaited(Connection& connection);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);
 
@@ -116,18 +116,19 @@ class NodeForwarder final : public Forwarder {
   void Deliver(NodeLink* link, const NodeLink::Outcome& outcome);
   void Answer(const Call& call, std::string_view reply);
   void SendAgain(const NodeLink::Outcome& outcome);
-  // Nobody can tell its client what became of it.
+  // Closes the client's connection, since the outcome of its command is unknown.
   void Disconnect(const Call& call);
   void Park(Call call, Buffer command);
   void RetryParked();
   void GiveUp(const Call& call);
   void Finish(const Call& call, std::string_view reply);
-  // The client needs its own link no more. Reuse: nothing is left over in it.
+  // Takes back the client's own link. Reuse::kYes: the link has no state left, and may serve
+  // another.
   enum class Reuse : bool { kNo, kYes };
   void Release(Connection& connection, Reuse reuse);
   void RemoveEnded();
   void Complain(const NodeLink& link);
-  // Links to nodes that have failed, or do not let us in.
+  // Ends the links to nodes that have failed, or do not answer the handshake.
   void EndHopeless();
   int64_t NowNs() const;
 
@@ -140,9 +141,9 @@ class NodeForwarder final : public Forwarder {
   int64_t complained_ns_ = 0;
   std::vector<std::unique_ptr<NodeLink>> links_;
   std::vector<NodeLink*> shared_;  // by place in the cluster map's nodes; null: not looked up
-  std::vector<NodeLink*> spare_;   // not shared, and nobody's
+  std::vector<NodeLink*> spare_;   // unshared links that no client holds
   std::vector<NodeLink*> news_;
-  std::vector<NodeLink*> filled_;  // since the last Flush
+  std::vector<NodeLink*> filled_;  // links with commands added since the last Flush
   std::deque<Parked> parked_;
   std::set<NodeLink::Caller> callers_;
   const NodeLink::Caller* last_caller_ = nullptr;

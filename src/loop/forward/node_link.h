@@ -27,7 +27,7 @@ class Connection;
 
 class NodeLink final : private StreamHandler {
  public:
-  // For whom a command runs. All nodes know the same users.
+  // The identity and session state under which a command runs. All nodes know the same users.
   struct Caller {
     std::string user;
     DbIndex db;
@@ -36,12 +36,12 @@ class NodeLink final : private StreamHandler {
     bool no_touch = false;
     auto operator<=>(const Caller&) const = default;
   };
-  // What a command has to do with its link.
+  // How a command uses its link.
   enum class Use : uint8_t {
-    kShares,     // it is one of many
+    kShares,     // it shares the link with other clients
     kBlocks,     // it may wait for long: until it is answered the link is its client's
     kWatches,    // WATCH: the link stays its client's
-    kUsesWatch,  // EXEC, behind that
+    kUsesWatch,  // the EXEC that follows such a WATCH
   };
   struct Call {
     Connection* client = nullptr;
@@ -49,12 +49,12 @@ class NodeLink final : private StreamHandler {
     Use use = Use::kShares;
     int hash_slot = 0;
     uint32_t reply_slot = 0;
-    uint32_t reply_count = 1;  // of MULTI, what it queues, and EXEC: the last is for the client
+    uint32_t reply_count = 1;  // more for MULTI … EXEC; the client gets the last
     bool wants_reply = true;
     bool only_reads = false;  // it may run twice
     bool is_stamped = false;  // it has room for a stamp, and may be sent twice
     int64_t give_up_ns = 0;   // set once a node has not run it
-    int64_t sent_ns = 0;      // of one that is stamped, or blocks
+    int64_t sent_ns = 0;      // set for stamped and for blocking commands
     LanePlace place{};
   };
   enum class Fate : uint8_t { kAnswered, kNotRun, kUnknown };
@@ -65,7 +65,7 @@ class NodeLink final : private StreamHandler {
     std::string_view reply;
   };
   struct Target {
-    std::string node;  // its name
+    std::string node;  // the node's name
     std::string host;
     uint16_t port = 0;
     const TlsContext* tls = nullptr;  // null: none
@@ -76,30 +76,31 @@ class NodeLink final : private StreamHandler {
            std::function<void(NodeLink*)> on_news);
 
   // --- Commands
-  // Where the next command is to be written; then Add. Of the caller a copy is not made.
+  // Returns the buffer to write the next command into; call Add afterwards. `caller` must outlive
+  // the link.
   Buffer* Begin(const Caller* caller);
-  // With this stamp in the room that the command has for one.
+  // Queues the command just written. `stamp` fills the room that it has for one.
   void Add(const Call& call, const Stamp* stamp = nullptr);
   // Sends what was added, as far as the connection takes it.
   void Flush();
-  // Takes what has come. True with what has become of the first command: `outcome` is good until the
-  // next call.
+  // Reads the replies that have come. True if `outcome` now tells the fate of the oldest command;
+  // it is valid until the next call.
   bool Next(Outcome* outcome);
-  // No answers come any more.
+  // Closes the link: no more replies will come.
   void End(std::string why);
 
-  // While it takes no more: a command was refused, and nothing that was sent before that may be
-  // overtaken.
+  // Whether the link takes no commands for now: one was refused, and later ones must not overtake
+  // those sent before the refusal came.
   bool settling() const { return settling_; }
   bool ended() const { return !end_.empty(); }
-  const std::string& end() const { return end_; }  // why
+  const std::string& end() const { return end_; }  // the reason why it ended
   bool serves() const { return phase_ == Phase::kServes; }
   bool idle() const { return pending_.empty(); }
   size_t waiting_bytes() const { return commands_.size(); }
   const std::string& node() const { return target_.node; }
   std::string address() const { return target_.host + ":" + std::to_string(target_.port); }
 
-  Connection* holder = nullptr;  // for whom alone it is just now
+  Connection* holder = nullptr;  // the client that has it to itself, if any
   bool is_shared = false;
   int64_t began_ns = 0;
   StampLane* lane = nullptr;
@@ -107,7 +108,7 @@ class NodeLink final : private StreamHandler {
  private:
   enum class Phase : uint8_t { kConnects, kGreets, kProves, kServes };
   struct Pending {
-    Call call;  // without a client: what the link says by itself
+    Call call;  // without a client: the link's own command
     size_t size_bytes = 0;
     uint32_t reply_count = 0;  // so far
     bool refused = false;
@@ -123,7 +124,7 @@ class NodeLink final : private StreamHandler {
   void Say(std::string_view word, std::string_view argument);
   void ReadGreeting(std::string_view reply);
   void Introduce(const Caller& caller);
-  // What is known of the first command when no answer will come.
+  // The fate of the oldest command when no reply will come.
   Fate FateOfFirst() const;
   void DropFirst();
 
@@ -136,17 +137,17 @@ class NodeLink final : private StreamHandler {
   std::string end_;
   bool has_told_ = false;  // on_news was called since the last Next that found nothing
 
-  Buffer commands_;  // those that are not answered
+  Buffer commands_;  // the commands that are not answered yet
   size_t begun_ = 0;
-  size_t sent_ = 0;  // so many of their bytes
+  size_t sent_ = 0;  // bytes of commands_ that were sent
   std::deque<Pending> pending_;
-  const Caller* caller_ = nullptr;  // of the last
+  const Caller* caller_ = nullptr;  // of the last command added
   bool settling_ = false;
   bool refuses_all_ = false;  // the other node did not take the last caller
-  bool drops_first_ = false;  // Next has told of it
+  bool drops_first_ = false;  // Next has reported the oldest command
 
   Buffer input_;
-  size_t reply_bytes_ = 0;  // at its front: told, too
+  size_t reply_bytes_ = 0;  // bytes of input_ that Next has reported
   ReplyScanner scanner_;
 };
 

@@ -35,11 +35,12 @@ class AvailableDriver {
 
   DriverContext* context_;
   PolicyChange policy_change_;
-  uint64_t policy_said_ = 0;  // the version that the log has told of
-  // By record: until when it is not proposed again.
+  uint64_t policy_said_ = 0;  // the last version of the policy that was logged
+  // By record: a record is not proposed again before this time.
   std::map<std::string, MonoUs> proposed_until_;
   bool keeps_deletions_ = false;
-  UnixMs dropped_for_;  // the last absence of this node for which it has dropped keys
+  // The last absence after which this node dropped its available keys.
+  UnixMs dropped_for_;
 };
 
 }  // namespace torc::cluster

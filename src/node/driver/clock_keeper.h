@@ -1,8 +1,8 @@
 #pragma once
 
-// ClockKeeper: the time that this node's shards go by, as the cluster agrees on it. A file beside the log
-// has it for the next process, together with the run of the machine that it belongs to: that process
-// may lead again before it has heard of other clocks.
+// ClockKeeper: the cluster's agreed time, which this node's shards use. It is saved in a file
+// beside the log, with the machine's boot id: after a restart the node may lead again before it has
+// heard of other clocks.
 
 #include <optional>
 
@@ -16,7 +16,7 @@ class ClockKeeper {
  public:
   explicit ClockKeeper(DriverContext* context) : context_(context) {}
 
-  // At the start: takes the time that the last process has left, if it still holds.
+  // At the start: restores the time that the last process saved, if it is still valid.
   void Restore();
   // Whether the shards go by the cluster's time. Until then this node serves no partition.
   bool is_set() const { return clock_is_set_; }
@@ -30,7 +30,7 @@ class ClockKeeper {
 
   DriverContext* context_;
   CommonTime time_{{}};
-  int64_t kept_clock_ms_ = INT64_MIN / 2;  // as the file has it
+  int64_t kept_clock_ms_ = INT64_MIN / 2;  // the value in the file
   MonoUs clocks_at_{INT64_MIN};
   bool clock_is_set_ = false;
   bool clock_is_wrong_ = false;

@@ -56,7 +56,7 @@ class ClusterGate {
   // How long a node waits for further answers when no cluster has most of its seeds.
   static constexpr int64_t kPollUs = 200'000;
 
-  // This node as it is now.
+  // This node's present state.
   struct Own {
     uint64_t cluster_id = 0;  // 0: none yet
     const TopologyState* topology = nullptr;
@@ -70,7 +70,7 @@ class ClusterGate {
   };
   struct Output {
     std::vector<NodeFrame> sends;
-    std::vector<Frame> admitted;  // after they have waited
+    std::vector<Frame> admitted;  // frames that were held until their sender was recognized
     std::vector<std::string> complaints;
   };
 
@@ -105,9 +105,11 @@ class ClusterGate {
   void Complain(std::string complaint);
 
   std::vector<NodeAddress> seeds_;
-  std::set<NodeId> inviters_;  // have asked this node, which has no seeds, to meet them
+  // Nodes that have sent CLUSTER MEET to this one, which has no seeds.
+  std::set<NodeId> inviters_;
   MonoUs ask_at_{INT64_MIN};
-  std::optional<MonoUs> ignoring_since_;  // a cluster that no seed belongs to
+  // Since when the gate has ignored a cluster that no seed belongs to.
+  std::optional<MonoUs> ignoring_since_;
   ClusterPoll poll_;
   MonoUs poll_ends_at_{INT64_MIN};
   std::map<NodeId, Unproven> unproven_;

@@ -1,6 +1,6 @@
 #pragma once
 
-// The cluster as commands show it, drawn from what the node's machine knows.
+// Builds the cluster map that commands show from the state of cluster::Node.
 
 #include <optional>
 #include <span>
@@ -15,16 +15,15 @@ namespace torc::cluster {
 
 // Forty hexadecimal digits, as Redis names its nodes; the first sixteen are the ID.
 std::string NameOf(NodeId id);
-// Nothing if it is no node's.
+// The id in a node's name; nothing if `name` is not a node's name.
 std::optional<NodeId> IdOf(std::string_view name);
 
 ClusterMap BuildClusterMap(const Node& node);
-// Of a cluster map that is right but for who leads these groups; a whole one takes a millisecond, which
-// every write would wait for at every hand-over.
+// Updates the leaders of these groups in an otherwise current map. Building a whole map takes a
+// millisecond, which every write would wait for at every leadership transfer.
 void RedrawGroups(const Node& node, std::span<const GroupId> groups, ClusterMap* cluster_map);
 
-// What an operator should read in the log of how the second cluster map differs from the first: who
-// came, went, or is out of reach. A sentence each.
+// Log lines for the operator on how the maps differ: which nodes joined, left, or are out of reach.
 std::vector<std::string> NewsOf(const ClusterMap& before, const ClusterMap& after);
 
 }  // namespace torc::cluster

@@ -49,14 +49,15 @@ class Consensus final : private BusHandler {
   Status Recover(const LogRestorer::LoadBase& load, const LogRestorer::Restore& restore);
   // Then: opens the transport. `follow` gets the users and functions that the node begins with.
   Status Start(const std::function<void(const SharedChange&)>& follow);
-  // After the start, and after whatever the host has delivered. Returns when the next turn is due.
+  // Call it after Start, and whenever the host has delivered events. Returns when the next turn is
+  // due.
   MonoUs Turn();
-  // Hands what this node leads to others, while all goes on; then, or if that takes too long,
-  // `left` is called in a turn. Thread-safe; once.
+  // Transfers this node's leaderships to others while it keeps serving. `left` is called within a
+  // turn when that is done, or has timed out. Thread-safe; call it once.
   void Leave(std::function<void()> left);
   // After the last turn: the log gets the mark of a clean end.
   void Stop();
-  // After the start, between turns.
+  // Valid after Start; only between turns.
   const Node& node() const { return *context_.node; }
 
  private:
@@ -69,17 +70,17 @@ class Consensus final : private BusHandler {
   void PostMessages(MonoUs now);
   void ReleaseSpareRoom(MonoUs now);
   void GoOnLeaving(GossipNow now);
-  // False if some are left for the next turn.
+  // Handles the shards' messages. False if some are left for the next turn.
   bool TakeMessages();
   void TakeMade(ToConsensus& message, size_t shard);
   void OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload);
   void ForwardPublished(std::string_view payload);
-  // To a node, which may be this one.
+  // Sends a forward frame to a node, which may be this one.
   void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);
   void Propose(ToConsensus& message, Replica* replica, MonoUs now);
   void Read(const ToConsensus& message, Replica* replica);
-  // Does all that the node wants, until it wants nothing more.
+  // Carries out the node's output (writes, frames, applies) until there is none left.
   void Drain();
   void DoOutput();
   void DoWrites(std::vector<Write>* writes);
@@ -88,7 +89,7 @@ class Consensus final : private BusHandler {
   void LookAtClocks(GossipNow now);
   void DoRoles(const Output& output);
   void DoOutcomes(const std::vector<RequestOutcome>& outcomes);
-  // Tells the shards who has to wait for all copies no more.
+  // Tells the shards which units have reached all copies, for `write-copies all`.
   void LookAtCopies(MonoUs now);
   void PublishLease(const ProposalTracker& tracker);
   void PublishLeases(MonoUs now);
@@ -97,22 +98,22 @@ class Consensus final : private BusHandler {
   void Publish(ClusterMap cluster_map);
 
   // --- consensus_operator.cc: what operators want
-  // Returns whether the node was asked for something.
+  // Returns whether an operator's request was passed to the node.
   bool LookAtOperators(GossipNow now);
   void Do(const AdminRequest& request);
   void SetStatus(NodeId id, NodeStatus status);
-  // Tells the node what the settings and the peers say of it by now.
+  // Updates the node's address, zone, weight and metadata from the settings and from its peers.
   void DescribeSelf(GossipNow now);
   bool FoundsByClaims() const;  // of CLUSTER ADDSLOTS
   void Advise(MonoUs now);
   void PublishLinks();
-  // All that the history of changes lacks of the replicas.
+  // Adds the replicas' newly committed entries to the history for CHANGES.
   void KeepChanges();
 
   // --- consensus_gate.cc: which frames come from nodes of this cluster
   ClusterGate::Own OwnCluster() const;
   void LookAtGate();
-  // To the bus and the forwarding links.
+  // Tells the bus and the forwarding links the cluster's id.
   void PublishClusterId();
 
   // --- consensus_health.cc
@@ -142,31 +143,33 @@ class Consensus final : private BusHandler {
   std::unique_ptr<CopyChecks> checks_;
   std::unique_ptr<RemoteFlushes> flushes_;
 
-  // Of turns.
+  // The state of turns.
   MonoUs log_tick_at_{INT64_MIN};
   MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};
-  MonoUs post_at_{INT64_MAX};               // of messages that wait for others
-  MonoUs redraw_at_{INT64_MAX};             // of the whole cluster map, after parts of it
-  std::vector<GroupId> rerouted_;           // since the last cluster map
+  MonoUs post_at_{INT64_MAX};               // when batched applies are sent to the shards
+  MonoUs redraw_at_{INT64_MAX};             // when the cluster map is rebuilt in full
+  std::vector<GroupId> rerouted_;           // groups with a new leader since the last map
   std::vector<PartitionId> awaiting_all_;   // their shards wait for all copies
   std::vector<IncomingMessages> incoming_;  // by shard
   std::vector<Replica*> touched_;
   NodeOutput output_;
-  uint64_t messages_dropped_ = 0;  // that other nodes have published
-  bool has_told_seed_ = false;     // to the shards
+  uint64_t messages_dropped_ = 0;  // other nodes' pub/sub messages
+  bool has_told_seed_ = false;     // the shards have been sent the hash seed
   bool has_witnesses_ = false;
 
-  // Of health.
-  bool in_doubt_ = false;             // some replica may lack what it has acknowledged
-  uint64_t available_bytes_min_ = 0;  // that the log of available keys is known to have had
+  // Health.
+  bool in_doubt_ = false;  // some replica may lack what it has acknowledged
+  // The size that the log of available keys is known to have reached.
+  uint64_t available_bytes_min_ = 0;
   DiskWatch disk_watch_;
-  std::optional<MonoUs> cut_since_;  // from a node that others reach
+  // Since when this node cannot reach a node that others reach.
+  std::optional<MonoUs> cut_since_;
   HealthLog health_log_;
   bool recovers_unasked_ = false;     // by --unsafe-recover, until there is a plan
-  std::optional<MonoUs> started_at_;  // until the shards have caught up
+  std::optional<MonoUs> started_at_;  // set until the shards have caught up after a start
 
-  // Of operators.
+  // Operators' requests.
   Advice advice_;
   MonoUs operators_at_{INT64_MIN};
   MonoUs join_at_{INT64_MIN};
@@ -178,8 +181,8 @@ class Consensus final : private BusHandler {
   bool said_rests_ = false;
   std::atomic<bool> leave_asked_ = false;
   std::function<void()> left_;     // set before leave_asked_
-  MonoUs leave_until_{INT64_MAX};  // while nobody has asked
-  MonoUs stay_until_{INT64_MAX};   // while it has not handed over
+  MonoUs leave_until_{INT64_MAX};  // the deadline of Leave, once it is called
+  MonoUs stay_until_{INT64_MAX};   // until when it stays to redirect clients
 };
 
 }  // namespace torc::cluster

@@ -23,7 +23,7 @@ class ConsensusThread final : private DriverHost {
   ConsensusThread(const ConsensusThread&) = delete;
   ConsensusThread& operator=(const ConsensusThread&) = delete;
 
-  // As those of Consensus. Start also begins the thread, and Stop ends it.
+  // These forward to Consensus. Start also starts the thread, and Stop joins it.
   Status Recover(const LogRestorer::LoadBase& load, const LogRestorer::Restore& restore);
   Status Start(const std::function<void(const SharedChange&)>& follow);
   void Leave(std::function<void()> left) { consensus_.Leave(std::move(left)); }

@@ -1,8 +1,9 @@
 #pragma once
 
-// CopyChecks: finds out that a copy has every write that was acknowledged before some moment. Its node
-// asks the primary where the log ends; that one makes sure that it still leads, and answers when the
-// group has agreed so far; the copy is current once it has applied as much (Ongaro 2014, 6.4).
+// CopyChecks: follower reads by Raft's ReadIndex (Ongaro 2014, 6.4). The follower asks the leader
+// where its log ends. The leader confirms that it still leads, and answers when that index is
+// committed. Once the follower has applied it, its copy has every write that was acknowledged
+// before it asked.
 //
 //   a read from the copy                    kAskIndex ──▶ primary ──▶ kIndex
 //   WAIT, WAITAOF: kAskKept ──▶ each owner, which does the same, syncs if need be ──▶ kKept
@@ -28,13 +29,13 @@ namespace torc::cluster {
 
 class CopyChecks {
  public:
-  // The tokens of its reads have it.
+  // Set in the tokens of the reads that this class asks replicas for.
   static constexpr uint64_t kTokenBit = uint64_t{1} << 63;
   struct Parts {
     Node* node = nullptr;
     WriteAheadLog* log = nullptr;
     std::span<const ProposalTracker> trackers{};
-    std::function<void(PartitionId, MonoUs)> current = {};    // as of then
+    std::function<void(PartitionId, MonoUs)> current = {};    // the copy is current as of then
     std::function<void(NodeId, std::string_view)> send = {};  // to another node
   };
   // All parts must outlive it.
@@ -43,14 +44,15 @@ class CopyChecks {
 
   // Is the copy here current as of now?
   void Check(PartitionId partition, MonoUs now);
-  // Until it is over, or nobody else has it.
+  // Counts the nodes that have a client's writes, until `count` is over or its last other owner
+  // drops it.
   void Count(const std::shared_ptr<CopyCount>& count, MonoUs now);
   void set_read_by(ReadBy by) { read_by_ = by; }
   void Receive(NodeId from, std::span<const CopyWord> words);
   void OnRead(const RequestOutcome& outcome);
 
-  // When all that the shards have proposed is in the logs, and the node's output is done. True if it
-  // wants to be called again, behind the next output.
+  // Call it when the shards' proposals are in the logs and the node's output is carried out. True
+  // if it must be called again after the next output.
   bool Look(MonoUs now);
   bool busy() const {
     return !heard_.empty() || !said_.empty() || !asked_.empty() || !awaited_.empty() ||
@@ -58,12 +60,12 @@ class CopyChecks {
   }
 
  private:
-  // A word of a node, which may be this one, that cannot be dealt with yet.
+  // A request from a node, which may be this one, that cannot be answered yet.
   struct Open {
     NodeId from;
     CopyWord word;
     MonoUs since;
-    bool is_confirmed = false;  // kAskIndex: this node has led since
+    bool is_confirmed = false;  // kAskIndex: leadership was confirmed after it came
     uint64_t position = 0;      // kAskSynced: of the log, when the copy was current
   };
   struct Counting {
@@ -80,7 +82,7 @@ class CopyChecks {
   void Say(NodeId to, const CopyWord& word);
   void Take(Open open);
   void TakeKept(const Open& open);
-  // Each: true if it is dealt with.
+  // Each of these returns true if the request is answered.
   bool AnswerIndex(const Open& open);
   bool ReachIndex(const Open& open, MonoUs now);
   bool AnswerKept(Open* open, MonoUs now);
@@ -90,7 +92,7 @@ class CopyChecks {
   std::vector<MonoUs> current_;  // by partition
   std::vector<std::pair<NodeId, CopyWord>> heard_;
   std::map<NodeId, std::vector<CopyWord>> said_;
-  std::map<uint64_t, Open> asked_;  // for an index, by the token of their read
+  std::map<uint64_t, Open> asked_;  // kAskIndex requests, by the token of their read
   std::vector<Open> awaited_;       // all others
   std::map<uint64_t, Counting> counts_;
   uint64_t last_number_ = 0;

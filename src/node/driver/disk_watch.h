@@ -23,7 +23,7 @@ class DiskWatch {
     if (++long_count_ >= kLongCountMin && 2 * long_us_ >= kWindowUs) slow_until_ = ended + kStaysUs;
   }
 
-  // Long appends have taken half of the time, not long ago.
+  // Whether slow appends have recently taken half of the time.
   bool IsSlow(MonoUs now) const { return now < slow_until_; }
 
  private:

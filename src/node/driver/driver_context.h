@@ -36,7 +36,7 @@ struct ConsensusParts {
   Disk* disk = nullptr;
   Disk* plain_disk = nullptr;  // the same without encryption, for NodeFolder
   Entropy* entropy = nullptr;
-  ClusterClock* clock = nullptr;     // that of the shards, which it sets
+  ClusterClock* clock = nullptr;     // the shards' clock, which Consensus sets
   std::vector<ShardPort*> shards{};  // by index
   SharedNodeState* shared_state = nullptr;
   LinkProof* link_proof = nullptr;
@@ -51,7 +51,7 @@ struct DriverContext : ConsensusParts {
   MonoUs Mono() const { return host->Mono(); }
   GossipNow Now() const { return {host->Mono(), host->Wall()}; }
   ProposalTracker& Tracker(GroupId group) { return trackers[group.value()]; }
-  // Those for the partition's shard, which gets them at the end of the turn.
+  // The messages for the partition's shard, which gets them at the end of the turn.
   std::vector<ToShard>* Messages(PartitionId partition) {
     return &messages[partition.value() % messages.size()];
   }
@@ -66,7 +66,7 @@ struct DriverContext : ConsensusParts {
   std::vector<ProposalTracker> trackers;       // by partition
   std::vector<std::vector<ToShard>> messages;  // by shard
   ClusterMap cluster_map;                      // the last that shards were given
-  bool routes_changed = false;                 // since then
+  bool routes_changed = false;                 // since `cluster_map` was built
   MonoUs tick_at{INT64_MAX};
   std::string boot_id;  // of this run of the machine
   uint64_t boot = 0;    // its hash; 0: not known

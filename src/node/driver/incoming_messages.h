@@ -1,9 +1,9 @@
 #pragma once
 
-// IncomingMessages: what a shard has sent to the consensus thread, dealt out by turns. Heartbeats
-// wait for the end of a turn, so a turn takes only so many bytes. The parts of a long unit take many
-// turns, and other partitions' messages pass them. Those of one partition keep their order, and one
-// that speaks of all that came before it passes nothing.
+// IncomingMessages: the messages from a shard to the consensus thread, handed out turn by turn.
+// Heartbeats wait for the end of a turn, so each turn takes a limited number of bytes. The parts of
+// a long unit take many turns, and other partitions' messages overtake them. The messages of one
+// partition keep their order, and a message that refers to all earlier ones overtakes none.
 
 #include <deque>
 #include <span>
@@ -15,7 +15,7 @@ namespace torc::cluster {
 
 class IncomingMessages {
  public:
-  // This turn's, until the next call.
+  // The messages for this turn; valid until the next call.
   std::span<ToConsensus> Take(Mailbox<ToConsensus>* mailbox);
   bool has_more() const { return !left_.empty(); }
   // Parts of a long unit are among what is left.

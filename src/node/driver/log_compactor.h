@@ -23,7 +23,7 @@ class LogCompactor {
  public:
   explicit LogCompactor(DriverContext* context) : context_(context) {}
 
-  // What the log had at the start: its base, and whole partitions behind that.
+  // The size of the base that the log had at the start.
   void NoteBase(uint64_t bytes) { base_bytes_ = bytes; }
   // Bytes of a whole partition go into the log.
   void NoteReceived(uint64_t bytes) { received_bytes_ += bytes; }
@@ -32,7 +32,7 @@ class LogCompactor {
   void Look(bool has_long_unit, MonoUs now);
   void OnBegan(const ToConsensus& message, size_t shard);
   void OnMade(const ToConsensus& message);
-  // Both may void the base that is under way.
+  // Lost entries and replaced partitions may each invalidate the base that is under way.
   void NoteLost(GroupId group, LogIndex index) {
     if (checkpoint_.groups.empty()) return;
     checkpoint_.is_void |= index <= checkpoint_.groups[group.value()].index;
@@ -41,7 +41,8 @@ class LogCompactor {
 
   // While a base is asked for, the logs in memory must reach back to where that will begin.
   bool may_compact() const { return checkpoint_.phase != Checkpointing::Phase::kAsked; }
-  // Both drop committed entries from memory when that is due, unless a transfer needs them.
+  // Both drop committed entries from memory when that is due, unless a snapshot transfer needs
+  // them.
   void CompactLog(Replica* replica, const SnapshotSender& sender, MonoUs now);
   void CompactAllLogs(const SnapshotSender& sender, MonoUs now);
 
@@ -57,7 +58,7 @@ class LogCompactor {
     Phase phase = Phase::kNone;
     uint64_t number = 0;
     std::vector<Place> groups{};  // by partition: the last entry that the base has
-    size_t shards_missing = 0;    // have not said yet that it has begun
+    size_t shards_missing = 0;    // shards that have not confirmed the start yet
     bool is_void = false;
     uint64_t bytes = 0;
     MonoUs retry_at{INT64_MIN};
@@ -66,7 +67,8 @@ class LogCompactor {
   std::string CheckpointPath() const;
   bool DescribeGroups(std::vector<GroupState>* groups);
   void KeepTopology(const GroupState& topology);
-  // Up to where the base has the partitions that the shard serves; false if one has changed hands.
+  // Records the last index that the base has of each partition that the shard leads. False if one
+  // has changed its leader.
   bool PlaceServed(size_t shard);
   void AdoptIfCommitted();
   void GiveUp(const std::string& why);

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a node makes of files in its folder that are missing, cut or old, once the log has been read as far
-// as it can be (wal/FORMAT.md, section 7).
+// How a node handles files in its folder that are missing, truncated or outdated, once the log has
+// been read as far as possible (wal/FORMAT.md, section 7).
 
 #include <optional>
 #include <string>
@@ -32,12 +32,12 @@ class DamageNote {
   bool exists_;
 };
 
-// Why a log without any damage that can be seen may yet lack acknowledged entries; empty if nothing
-// speaks for that.
+// The reason why a log with no visible damage may still lack acknowledged entries; empty if there
+// is none.
 std::string SuspicionOf(const RecoveredLog& log, const std::optional<EndMark>& mark, UnixMs now);
 
-// Replicas whose beginning the log has lost begin again, empty, since their groups count on them. Returns
-// the writes that record it.
+// Recreates, empty, the replicas whose first record the log has lost, since their groups count on
+// them. Returns the writes that record it.
 std::vector<Write> BearLostAgain(RecoveredLog* log);
 
 // The identity that the log was written under, where the file `node` is missing, damaged or of an earlier

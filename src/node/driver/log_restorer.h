@@ -15,7 +15,7 @@ namespace torc::cluster {
 
 class LogRestorer final : private RecoverySink {
  public:
-  // Loads the file with all partitions that the log begins behind.
+  // Loads the log's base: the snapshot of all partitions that precedes its first entry.
   using LoadBase = std::function<Status(const std::string& path)>;
   using Restore = std::function<void(ToShard)>;
 
@@ -49,7 +49,7 @@ class LogRestorer final : private RecoverySink {
   LogCompactor* compactor_;
   Restore restore_;
   uint64_t base_bytes_ = 0;
-  uint64_t received_bytes_ = 0;  // of whole partitions behind the base
+  uint64_t received_bytes_ = 0;  // bytes of installed snapshots since the base
   bool in_doubt_ = false;
   MonoUs replay_began_at_;
   ProgressLog replay_log_;

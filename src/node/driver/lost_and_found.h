@@ -17,7 +17,7 @@ namespace torc::cluster {
 
 class LostAndFound {
  public:
-  // Beyond it the file is renamed to `path`.old, and another begins.
+  // At this size the file is renamed to `path`.old, and a new one is started.
   static constexpr uint64_t kFileBytesMax = uint64_t{64} << 20;
 
   // Disk and queue must outlive it. Without a path the writes are only counted.
@@ -26,7 +26,7 @@ class LostAndFound {
 
   // The payload of an entry; those of one group in their order.
   void Add(const SharedBytes& payload);
-  // Has them written, and returns how many units they were.
+  // Queues the added writes for the file, and returns how many units they were.
   uint64_t Flush();
 
  private:

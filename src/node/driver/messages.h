@@ -20,7 +20,7 @@ inline constexpr char kTxnFrameKind = 20;
 
 // A message for the subscribers of a channel, on whatever node they are.
 std::string EncodeMessage(std::string_view channel, std::string_view message);
-// Nothing if the bytes are not exactly that. Views into them.
+// Views into `bytes`; nothing if they are not exactly one such message.
 std::optional<std::pair<std::string_view, std::string_view>> DecodeMessage(std::string_view bytes);
 
 // What owners of available keys tell one another (available/FORMAT.md).
@@ -31,11 +31,11 @@ std::optional<std::string_view> DecodeAvailable(std::string_view bytes);
 // shrink (shared_eviction.h).
 std::string EncodeRoom(int64_t room_bytes);
 std::optional<int64_t> DecodeRoom(std::string_view bytes);
-// One that is above its maxmemory asks that writers wait, or lets them go on.
+// A node above its maxmemory asks the leaders to hold writers back, or to let them go on.
 std::string EncodeHold(bool holds);
 std::optional<bool> DecodeHold(std::string_view bytes);
 
-// A node that has just started asks by what time keys expire, and is told.
+// A node that has just started asks for the cluster's time, by which keys expire; or the answer.
 struct TimeWord {
   MonoUs asked_at;  // by the asker's clock
   UnixMs time;      // 0: the question

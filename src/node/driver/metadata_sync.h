@@ -38,10 +38,10 @@ class MetadataSync {
 
   DriverContext* context_;
   ClusterMetadata records_;
-  Epoch epoch_;             // of the topology that was looked at
-  Epoch counted_epoch_;     // of the one whose texts were added up
-  bool is_unsure_ = false;  // the records are from an end of the log that is not committed yet
-  int current_looks_ = 0;   // consecutive ones that found the topology current
+  Epoch epoch_;             // of the last topology that Look has seen
+  Epoch counted_epoch_;     // of the last topology whose metadata bytes were summed
+  bool is_unsure_ = false;  // the records come from uncommitted entries
+  int current_looks_ = 0;   // consecutive looks that found the topology current
 };
 
 }  // namespace torc::cluster

@@ -10,7 +10,8 @@
 
 namespace torc::cluster {
 
-// Of a directive that is known to be valid. `bus_port`: for those that name none; 0: the usual one.
+// Parses the addresses of a directive that is known to be valid. `bus_port`: for those that name
+// none; 0: the default.
 std::vector<NodeAddress> AddressesOf(const std::vector<std::string>& words, int64_t bus_port);
 
 class NodeAddresses {
@@ -22,11 +23,11 @@ class NodeAddresses {
   const std::vector<NodeAddress>& listed() const { return listed_; }  // by cluster-nodes
   const std::vector<NodeAddress>& joined() const { return joined_; }  // by cluster-join
   const std::vector<NodeAddress>& seeds() const { return joined_.empty() ? listed_ : joined_; }
-  // As far as the configuration says; the host may be missing.
+  // This node's address as far as it is configured; the host may be missing.
   NodeAddress OwnAddress() const;
 
   void DialListed();
-  // The node has met itself behind that address.
+  // The node has dialled this address and reached itself.
   void OnSelf(const NodeAddress& address);
 
  private:

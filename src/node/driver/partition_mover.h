@@ -31,7 +31,7 @@ class PartitionMover {
   void OnTransfer(std::string_view payload);
   // Sends what may leave now.
   void Pump(MonoUs now);
-  // To the log and the shared state; also adjusts the pace.
+  // Reports the moves' progress to the log and the shared state, and adjusts their pace.
   void PublishProgress(MonoUs now);
 
  private:

@@ -1,10 +1,11 @@
 #pragma once
 
-// Before a node with data opens its bus it asks, under a name of no meaning, whether it may: a clone of a
-// node's machine, whose files NodeFolder cannot tell from the first ones, would vote in its name, and the disk of another cluster would
-// tell everybody of primaries that do not exist. Who does not answer within half a second is no
-// objection, or no cluster could start after a power cut. The answer also brings the cluster's users and
-// functions before the first client comes: for these a node without data asks as well.
+// Before a node with data opens its bus, it asks the others under a random id whether it may join.
+// A cloned machine, whose files NodeFolder cannot tell from the original's, would otherwise vote in
+// the original's name, and the disk of another cluster would announce leaders that do not exist. A
+// node that does not answer within half a second does not object, or no cluster could start after a
+// power cut. The answer also brings the cluster's users and functions before the first client
+// comes, so a node without data asks too.
 
 #include <span>
 
@@ -17,7 +18,7 @@ namespace torc::cluster {
 struct PreJoinQuery {
   FrameIdentity identity;  // with a random `self`; without a cluster id if there is no data
   const TlsContext* tls = nullptr;          // null: none
-  NodeId node;                              // that is about to start
+  NodeId node;                              // the node that is about to start
   const TopologyState* topology = nullptr;  // as its disk has it
   std::span<const NodeAddress> seeds;
 };

@@ -25,9 +25,9 @@ class ProposalTracker {
   explicit ProposalTracker(PartitionId partition) : partition_(partition) {}
   ProposalTracker(ProposalTracker&&) = default;
 
-  // The shard's store has all entries up to here: after a recovery.
+  // After a restart: the shard's store has all entries up to this index.
   void Restored(LogIndex index) { store_index_ = index; }
-  // Before that, each entry that the store was given, in order.
+  // During the replay before Restored: each entry that the store is given, in order.
   void Followed(LogIndex index, const LogEntry& entry);
 
   // --- What the replica said, in the order of Output's fields; messages go to `out`
@@ -35,22 +35,23 @@ class ProposalTracker {
   void StoreStep(const StoreStep& step, const Replica* replica,
                  std::unique_ptr<LoadedPartition> loaded, std::vector<ToShard>* out);
   void Committed(LogIndex index, std::vector<ToShard>* out);
-  // After the store's steps, if more is committed.
+  // Sends the shard the entries that are due and committed. Call it after the store steps.
   void ApplyCommitted(const Replica& replica, std::vector<ToShard>* out);
   // The replica leads, and has committed an entry of its own term: clients may be served.
   void Lead(Term term, std::vector<ToShard>* out);
-  // Another node is to take over, or does not after all: requests wait meanwhile.
+  // A leadership transfer begins, or is given up. Requests wait during it.
   void Pause(bool pause, std::vector<ToShard>* out);
-  // It leads no more.
+  // The replica has stepped down.
   void Yield(std::vector<ToShard>* out);
   // A copy may be read once it is a voter's: a learner's may be empty yet.
   void NoteMembers(const Replica& replica, std::vector<ToShard>* out);
-  // With what the shard was told so far, it has all that was acknowledged before that moment.
+  // Tells the shard that its copy, with what was sent so far, has every write acknowledged before
+  // `as_of`.
   void Current(MonoUs as_of, std::vector<ToShard>* out);
 
-  // Entries of so many bytes went to the disk.
+  // Counts the bytes of entries that went to the disk.
   void NoteWritten(size_t bytes) { unrecorded_bytes_ += bytes; }
-  // Whether a checkpoint record is due, which is then taken to be written.
+  // Whether a checkpoint record is due. If so, the caller must write one.
   bool TakeUnrecorded(const Replica& replica, size_t bytes_max);
 
   // --- What the shard said
@@ -58,26 +59,26 @@ class ProposalTracker {
   bool Accepts(Term term) const { return leading_ && term == term_; }
   void Appended(UnitNumber number, LogIndex index);
   void Stopped(std::vector<ToShard>* out);
-  // It wants to hear when all copies have the unit.
+  // The shard wants to be told when all copies have the unit.
   void AwaitAll(UnitNumber number, LogIndex committed);
   bool awaits_all() const { return !awaited_by_all_.empty(); }
-  // They have all up to here.
+  // All copies have the entries up to this index.
   void KeptByAll(LogIndex index, std::vector<ToShard>* out);
 
   PartitionId partition() const { return partition_; }
   bool leading() const { return leading_; }
   // See Replica::DropStaleCopy.
   bool is_dropped() const { return is_dropped_; }
-  // The shard has been told all there is for its store.
+  // No message for the shard is held back.
   bool is_told_all() const { return !stopping_; }
   // All units are committed, or given up.
   bool settled() const { return units_.empty(); }
   // Entries wait for ApplyCommitted.
   bool is_behind() const { return store_index_ < due_index_; }
   Term term() const { return term_; }
-  // What the shard's store has, or will when it has read its messages.
+  // The last index that the shard's store has, once it has read its messages.
   LogIndex store_index() const { return store_index_; }
-  // The same, but for the parts of a unit whose end has not come: those are in no checkpoint.
+  // Like store_index, but without the parts of an incomplete unit: no checkpoint contains those.
   LogIndex whole_index() const { return has_parts_ ? whole_index_ : store_index_; }
 
  private:
@@ -86,7 +87,7 @@ class ProposalTracker {
     LogIndex index;
   };
   LogIndex LastToApply(const Replica& replica) const;
-  // Messages of another term wait for the shard.
+  // Holds the message back until the shard has confirmed the end of the former term.
   void Send(ToShard message, std::vector<ToShard>* out);
 
   PartitionId partition_;
@@ -100,9 +101,9 @@ class ProposalTracker {
   UnitNumber appended_ = 0;
   size_t unrecorded_bytes_ = 0;
   LogIndex store_index_;
-  LogIndex due_index_;      // up to which the replica wants entries applied
+  LogIndex due_index_;      // the replica wants entries applied up to here
   LogIndex whole_index_;    // while has_parts_: the last entry before the unit's first part
-  bool has_parts_ = false;  // what was applied last has more behind it
+  bool has_parts_ = false;  // the last applied entry is a part, and more follow
   std::vector<ToShard> waiting_;
 };
 

@@ -37,21 +37,22 @@ class RemoteFlushes {
   // A shard's kFlush or kFlushed.
   void Take(const ToConsensus& message, MonoUs now);
   void Receive(NodeId from, const FlushWord& word);
-  // When the node's output is done. Returns when it wants to be called again at the latest.
+  // Call it after the node's output is carried out. Returns when it must be called again at the
+  // latest.
   MonoUs Look(MonoUs now);
 
  private:
-  // Of this node's client.
+  // A flush that a client of this node has asked for.
   struct Asking {
     std::shared_ptr<RemoteFlush> flush;
     struct Request {
-      Term term{};  // in which it was sent last
+      Term term{};  // the term in which it was last sent
       bool is_refused = false;
     };
     std::map<PartitionId, Request> open{};
     MonoUs ask_at{INT64_MIN};
   };
-  // For another node's client.
+  // A flush that this node does for another node's client.
   struct Doing {
     NodeId from;
     FlushWord word;

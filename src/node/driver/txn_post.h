@@ -19,9 +19,9 @@ class TxnPost {
   // `context` must outlive it.
   explicit TxnPost(DriverContext* context) : context_(context) {}
 
-  // A message of kTxn.
+  // Takes a shard's kTxn message.
   void Take(ToConsensus* message);
-  // At the end of a turn.
+  // Sends the queued messages, at the end of a turn.
   void Flush(MonoUs now);
   // False if the payload of the forward frame is of another kind.
   bool Receive(NodeId from, std::string_view payload);
@@ -32,7 +32,7 @@ class TxnPost {
     uint64_t shard = 0;
     uint64_t serial = 0;
     std::string bytes{};
-    size_t size_bytes = 0;  // arriving: of the whole. Leaving: what has been sent
+    size_t size_bytes = 0;  // incoming: the whole size; outgoing: the bytes sent so far
     MonoUs taken_at{};
   };
   void FlushTo(NodeId to, std::deque<Carried>* queue, MonoUs now);

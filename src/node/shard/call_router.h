@@ -76,22 +76,23 @@ class CallRouter final : public ClusterInterface {
 
  private:
   bool SlotOfQueue(const Session& session, int* slot) const;
-  // RouteOf but for the slot, which it leaves in the state.
+  // Does the work of RouteOf, and leaves the call's slot in ShardState::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   Route JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                          std::optional<int64_t> came_us);
   // The route to the leader of a partition that is not led here.
   Route Elsewhere(PartitionId partition) const;
-  // Another node's clients sent a command over `session` whose slot is not served here.
+  // Whether a command that another node forwarded over `session` was refused in this round.
   bool HasRefused(const Session& session) const;
   void NoteRefused(const Session& session);
   // The route for a partition that is not led here. `came_us`: of a read that has waited.
   Route JudgeElsewhere(Session& session, const Command& command, std::optional<int64_t> came_us);
-  // Nothing if a call that may bring data can run now.
+  // For a call that may add data: nothing if it can run now, else its route.
   std::optional<Route> JudgeGrowth(const Session& session, const Command& command, Argv argv);
 
   // --- call_router_locks.cc: plain commands beside transactions (node/txn/)
-  // Since when a lock has been in the call's way; nothing if none is. It is tried again when one goes.
+  // Since when a lock has blocked the call; nothing if none does. The call is retried when a lock
+  // is released.
   std::optional<MonoUs> LockedSince(const Command& command, Argv argv, int slot);
   // Nothing if the call may run.
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);

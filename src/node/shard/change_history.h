@@ -32,7 +32,7 @@ class ChangeHistory {
   explicit ChangeHistory(size_t partition_count) : partition_count_(partition_count) {}
 
   // --- The consensus thread's
-  // With no bytes nothing is kept, and nothing below takes time.
+  // With `bytes_max` 0 nothing is kept, and the other calls cost nothing.
   void Configure(uint64_t cluster_id, size_t bytes_max);
   // Takes what the replica has committed since the last call; null: this node has no copy.
   void Follow(PartitionId partition, const Replica* replica);
@@ -53,17 +53,18 @@ class ChangeHistory {
     Term term;
   };
   struct Unit {
-    Mark mark;          // of its last entry
+    Mark mark;          // the place of its last entry
     SharedBytes bytes;  // none: it only says where a term begins
   };
   struct Partition {
-    std::optional<Mark> from;  // all units behind it are here; nothing: it has never been here
+    // All units after this mark are kept; nothing: the partition was never on this node.
+    std::optional<Mark> from;
     LogIndex seen;
     bool is_held = false;
     bool is_in_unit = false;
     UnitAssembly parts;
     std::deque<Unit> units;
-    size_t forgotten = 0;  // units that order_ still names
+    size_t forgotten = 0;  // dropped units that order_ still lists
 
     const Mark& last() const { return units.empty() ? *from : units.back().mark; }
     // Also behind the entries that change no key: a new copy begins behind those that admit it.
@@ -87,7 +88,7 @@ class ChangeHistory {
 
   const size_t partition_count_;
   mutable std::mutex mutex_;
-  // By the lock; the consensus thread, which alone changes them, reads them without.
+  // Guarded by the lock. The consensus thread, their only writer, reads them without it.
   uint64_t cluster_id_ = 0;
   std::atomic<size_t> bytes_max_ = 0;
   size_t size_bytes_ = 0;

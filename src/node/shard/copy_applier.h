@@ -28,7 +28,7 @@ class CopyApplier {
   bool has_batched() const { return !batch_.empty() || !records_.empty(); }
   void Run(DbIndex db, RequestBatch* batch);
   void FlushCopies(PartitionId partition, DbIndex db, bool all);
-  // The copy is another all at once: clients that have keys of it in a cache are told.
+  // The whole copy was replaced: invalidates the keys that tracking clients have read from it.
   void InvalidateCopy(PartitionId partition);
 
   ShardState* state_;
@@ -37,7 +37,7 @@ class CopyApplier {
   DbIndex db_;  // of batch_
   RequestBatch batch_;
   RequestBatch records_;  // effects in kSystemDb, whose order among the others does not matter
-  std::vector<SharedBytes> batch_units_;  // which these have views into
+  std::vector<SharedBytes> batch_units_;  // keep alive what the batches point into
   std::vector<PreparedCommand> prepared_;
 };
 

@@ -36,7 +36,7 @@ class CopyReads {
   CopyReads(size_t partition_count, bool sees_all, std::vector<ToConsensus>* out)
       : sees_all_(sees_all), out_(out), copies_(partition_count) {}
 
-  // Of this shard's own partitions; any thread may ask.
+  // As of when the copy of one of this shard's partitions is current. Thread-safe.
   int64_t current_us(PartitionId partition) const { return copies_[partition.value()].current_us; }
   void SetCurrent(PartitionId partition, int64_t current_us);
 
@@ -44,11 +44,11 @@ class CopyReads {
   Verdict Judge(Session& session, const Read& read);
   // For a read that needs the copy current as of `needed_us`, and waits up to kLongPatienceUs.
   Verdict Await(const Read& read, int64_t needed_us);
-  // Commands that wait are judged again by then.
+  // Waiting commands are to be judged again by this time.
   void RetryAt(int64_t at_us) { retry_at_us_ = std::min(retry_at_us_.value_or(at_us), at_us); }
   void NoteNews() { has_news_ = true; }
   bool waiting() const { return retry_at_us_.has_value(); }
-  // Whether reads that wait, on any shard, should be judged again; tells it once.
+  // Whether waiting reads, on any shard, should be judged again. Resets the flag.
   bool TakeNews() { return std::exchange(has_news_, false); }
   void NoteTime(int64_t now_us);
 

@@ -38,11 +38,12 @@ class FormerLeads {
   void ScannedElsewhere(int64_t now_s) { scanned_s_ = now_s; }
 
   // --- What follows for a partition that the node does not lead
-  // Whether a client that connected then may take this node for its leader.
+  // Whether a client that connected at that time may still take this node for the leader.
   bool MisleadsClient(PartitionId partition, int64_t connected_s) const;
   bool IsFlushed(PartitionId partition, int64_t now_s) const;
   bool IsScanned(PartitionId partition, int64_t began_s) const;
-  // Whether keys that the node led during that scan were lost to it then, whether it has a copy or not.
+  // Whether the node lost the lead, with keys in the partition, during a scan that began at that
+  // time.
   bool WasLostDuring(PartitionId partition, int64_t began_s) const;
   // Whether the node has led the partition within the last few seconds.
   bool WasJustLost(PartitionId partition, int64_t now_s) const;
@@ -52,8 +53,8 @@ class FormerLeads {
   static constexpr int64_t kNever = INT64_MIN / 2;
   struct Lead {
     std::atomic<int64_t> until_s = kNever;
-    std::atomic<int64_t> keys_until_s = kNever;  // the last loss while it had keys
-    std::atomic<int64_t> scan_until_s = kNever;  // and while some node was being scanned
+    std::atomic<int64_t> keys_until_s = kNever;  // when it last lost the lead while it had keys
+    std::atomic<int64_t> scan_until_s = kNever;  // likewise, while some node was being scanned
     std::atomic<bool> is_placed = false;
   };
   Lead& At(PartitionId partition) { return leads_[partition.value()]; }

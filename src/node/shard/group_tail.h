@@ -1,7 +1,7 @@
 #pragma once
 
-// What a shard keeps of one partition while its group has not agreed: units that were executed and
-// may yet be given up, each with the images that take it back, and the replies that wait for them.
+// A partition's uncommitted tail, as its shard keeps it: units that were executed and may yet be
+// given up, each with the undo images that take it back, and the replies that wait for them.
 
 #include <cstddef>
 #include <cstdint>
@@ -66,7 +66,7 @@ class GroupTail {
   void AwaitUnit(UnitNumber number, GroupWait wait) { unit_waits_.push_back({number, wait}); }
   void AwaitAll(UnitNumber number, GroupWait wait) { all_waits_.push_back({number, wait}); }
   void AwaitRead(UnitNumber number, GroupWait wait) { read_waits_.push_back({number, wait}); }
-  // Calls `met` for each wait that is over.
+  // Calls `met` for each wait that is satisfied.
   template <typename Met>
   void ReleaseUnits(UnitNumber number, const Met& met) {
     Release(&unit_waits_, number, met);
@@ -79,7 +79,7 @@ class GroupTail {
   void ReleaseReads(UnitNumber number, const Met& met) {
     Release(&read_waits_, number, met);
   }
-  // The term is over: nobody will know.
+  // The term has ended, so the outcome of all waits is unknown.
   template <typename Failed>
   void FailAll(const Failed& failed) {
     for (Unit& unit : units_) LeaveWindow(&unit);

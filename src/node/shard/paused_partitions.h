@@ -24,7 +24,7 @@ class PausedPartitions {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(kNever);
   }
 
-  // Again: the new time counts.
+  // Pausing a paused partition replaces its deadline.
   void Pause(PartitionId partition, MonoUs until) {
     if (until_us_[partition.value()].exchange(until.value()) == kNever) {
       paused_.push_back(partition);
@@ -48,12 +48,12 @@ class PausedPartitions {
     });
   }
 
-  // Any thread.
+  // Thread-safe.
   bool Has(PartitionId partition) const {
     return until_us_[partition.value()].load(std::memory_order_relaxed) != kNever;
   }
   bool empty() const { return paused_.empty(); }
-  // Whether requests that waited should be tried again; tells it once.
+  // Whether waiting requests should be retried. Resets the flag.
   bool TakeResumed() { return std::exchange(resumed_, false); }
 
  private:

@@ -30,7 +30,7 @@ class ShardCheckpoint {
   ShardCheckpoint(const ShardCheckpoint&) = delete;
   ShardCheckpoint& operator=(const ShardCheckpoint&) = delete;
 
-  // This is the instant. False if another snapshot is under way.
+  // Fixes the instant that the checkpoint shows. False if another snapshot is under way.
   bool Begin(std::span<Keyspace* const> all, const std::string& path);
   bool under_way() const { return job_ != nullptr; }
   size_t backlog_bytes() const { return job_ == nullptr ? 0 : job_->backlog_bytes(); }
@@ -38,9 +38,9 @@ class ShardCheckpoint {
   // that memory cancels it, but not each time: the log grows until one is finished.
   bool may_cancel() const { return under_way() && cancel_count_ < kCancelsMax; }
   void Cancel() { job_->Cancel(); }
-  // A slice; true if the next may follow at once.
+  // Does a slice of the work; true if the next may follow at once.
   bool Step();
-  // Once, when it is done: the file's size, or what failed.
+  // Returns the file's size or the failure, once, when the checkpoint is done.
   std::optional<StatusOr<uint64_t>> TakeResult();
 
  private:

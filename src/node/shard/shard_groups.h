@@ -43,17 +43,18 @@ class ShardGroups final : public BackgroundWork {
   ShardGroups(const ShardGroups&) = delete;
   ShardGroups& operator=(const ShardGroups&) = delete;
 
-  // All of the process, by index, this one included; before the first turn of any.
+  // Gives it the ShardGroups of all shards, by index, itself included. Call it before any shard's
+  // first turn.
   void Join(std::vector<ShardGroups*> shards);
 
   // --- The loop's calls
-  // Takes what has come; true if held replies should be looked at.
+  // Handles the consensus thread's messages; true if held replies may be released.
   bool BeginTurn();
-  // Whether held replies should be looked at; tells it once.
+  // Whether held replies may be released. Resets the flag.
   bool TakeRelease() { return std::exchange(state_.release, false); }
   // Whether requests that waited for a hand-over, a copy or room are tried again, on all shards.
   bool TakeResumed();
-  // Some wait for room in the write window.
+  // Whether writers are waiting for room in the write window.
   bool holds_writers() const { return state_.window.is_awaited(); }
   const CopyReads& copy_reads() const { return state_.copy_reads; }
   bool pausing() const { return !state_.paused.empty(); }
@@ -63,11 +64,11 @@ class ShardGroups final : public BackgroundWork {
   // also gets what it has not asked for just now, which may tell of any change so far. For
   // ReplyQueue::HoldNew.
   uint64_t EndRun(bool is_told);
-  // Sends what the turn has changed.
+  // Sends the turn's units and other messages to the consensus thread.
   void HandOver() { state_.HandOver(); }
-  // Before shards that were borrowed are given back.
+  // Call it before borrowed shards are given back.
   void EndBorrow();
-  // Whether messages could be handled that were not, or what they asked for could go on.
+  // Whether messages, or work that they asked for, are ready to be handled.
   bool HasMessages() const {
     return (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) ||
            checkpoint_waits_ || transactions_.has_work() ||
@@ -95,7 +96,7 @@ class ShardGroups final : public BackgroundWork {
   // A client may be quicker than the first cluster map: its request waits for that.
   void AwaitClusterMap();
   Status LoadBase(const std::string& path);
-  // Does what a client of another node did.
+  // Applies a change of users or functions that a client of another node has made.
   void FollowText(const SharedChange& change) {
     metadata_.FollowText(change, ShardMetadata::When::kAtStart);
   }
@@ -117,7 +118,7 @@ class ShardGroups final : public BackgroundWork {
   void RefillMessages();
   int64_t MessagesSliceUs();
   void Prefetch(const ToShard& message) const;
-  // A partition stays here while a command uses its keys that lets others run in its middle.
+  // A partition cannot move while a command that has yielded is using its keys.
   bool MustWait(const ToShard& message) const;
   void BeginCheckpoint();
   void Lead(PartitionId partition, Term term);
@@ -136,12 +137,13 @@ class ShardGroups final : public BackgroundWork {
   void TakePublished(const std::vector<std::string>& channel_and_message);
   void TouchUnsettled();
   void ReleaseSpareRoom();
-  // A slice of the look that a change of the policy takes. True if there is more.
+  // Does a slice of the scan that a change of the available-key policy needs. True if there is
+  // more.
   bool Survey();
 
   ShardState state_;
   std::vector<ShardGroups*> shards_{this};
-  TrackingFeed copies_ear_;  // for clients that keep what they read of copies
+  TrackingFeed copies_ear_;  // for tracking clients that read copies
   ShardMetadata metadata_{&state_};
   ShardTransactions transactions_{&state_, [this] { return EndRun(false); }};
   CallRouter router_{&state_, &metadata_, &transactions_.coordinator()};
@@ -151,7 +153,7 @@ class ShardGroups final : public BackgroundWork {
   UnitNumber checkpoint_number_ = 0;
   std::vector<ToShard> messages_;
   size_t handled_ = 0;                  // of messages_
-  int64_t messages_cut_at_cpu_us_ = 0;  // 0: not many of them wait
+  int64_t messages_cut_at_cpu_us_ = 0;  // 0: there is no long backlog of messages
   uint16_t slow_turns_ = 0;             // a bit for each of the last such turns
   MonoUs release_room_at_{INT64_MIN};
   bool at_checkpoint_ = false;     // the next message asks for one: all shards wait for the instant

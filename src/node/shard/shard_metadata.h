@@ -20,12 +20,12 @@ class ShardMetadata {
  public:
   explicit ShardMetadata(ShardState* state) : state_(state) {}
 
-  // As those of ClusterInterface.
+  // These implement the calls of ClusterInterface with the same names.
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const;
   void Share(ClusterText kind, std::string_view name, std::optional<std::string> text);
   bool HasJustFollowed(ClusterText kind, std::string_view name) const;
-  // Does what a client of another node did.
   enum class When : uint8_t { kAtStart, kRunning };
+  // Applies a change that a client of another node has made.
   void FollowText(const SharedChange& change, When when);
 
   // Changes made here since the last Await.

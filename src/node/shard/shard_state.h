@@ -105,7 +105,7 @@ struct ShardState {
 
   // A reply waits for the group's last unit, which is not committed yet.
   void AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait);
-  // A reply of another shard's client, or of an own one, waits no more; or waits in vain.
+  // A wait of a client of any shard is satisfied (Met), or can never be (Failed).
   void Met(GroupWait wait);
   void Failed(GroupWait wait);
   // Sends `outgoing` to the consensus thread.
@@ -133,17 +133,18 @@ struct ShardState {
   RemoteListeners* listeners = nullptr;
   size_t blocked_standalone_count = 0;  // of its own clients
   ClusterMap cluster_map;
-  std::atomic<uint64_t> cluster_map_count = 0;  // of those with slots; other shards read it
+  // Counts the cluster maps that had slots. Other shards read it.
+  std::atomic<uint64_t> cluster_map_count = 0;
   ShardAvailable available{
       {parts.available, &cluster_map, parts.write_copies, parts.forwards, parts.wake_consensus}};
   // Users and libraries that other nodes have just changed; the first shard's, for all.
   std::map<std::string, MonoUs, std::less<>> followed_texts;
 
-  // Of the command that runs.
+  // The state of the command that is running.
   int slot = kNoSlot;                             // its scripts' calls included
-  WriteCopies write_copies = WriteCopies::kMost;  // that its client wants
+  WriteCopies write_copies = WriteCopies::kMost;  // as its client has asked
   PartitionId last_changed;
-  std::optional<PartitionId> flushed_alone;  // a flush is about this one, not about all
+  std::optional<PartitionId> flushed_alone;  // a flush is limited to this partition
 };
 
 }  // namespace torc::cluster

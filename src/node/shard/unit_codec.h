@@ -28,13 +28,13 @@
 namespace torc::cluster {
 
 inline constexpr uint8_t kUnitFormat = 1;
-// Beyond the first a unit is cut into parts of the second size.
+// A unit longer than the first of these sizes is cut into parts of the second.
 inline constexpr size_t kWholeUnitBytesMax = size_t{1} << 20;
 inline constexpr size_t kUnitPartBytes = size_t{256} << 10;
 
-// Whether the payload is a part with others behind it.
+// Whether the payload is a part that is not the last.
 bool HasMoreParts(std::string_view payload);
-// The same with others before it.
+// Whether the payload is a part that is not the first.
 bool IsLaterPart(std::string_view payload);
 
 // Puts parts together again. A unit whose end never comes, because its primary was deposed, is
@@ -60,9 +60,9 @@ class UnitAssembly {
 
 // Whether an effect of this name is about all keys of the partition, or of one of its databases.
 bool IsFlush(std::string_view name);
-// The same, or it exchanges two of them.
+// Whether an effect of this name is a flush or a SWAPDB.
 bool IsOfWholePartition(std::string_view name);
-// Those two; nothing if it is no SWAPDB.
+// The two databases of a SWAPDB; nothing for another effect.
 std::optional<std::pair<DbIndex, DbIndex>> SwappedBy(std::span<const std::string_view> effect);
 
 // A long value in the middle of a unit, still in the memory of its key: to copy it at once would
@@ -94,19 +94,19 @@ class UnitEncoder {
   size_t size_bytes() const { return parts_bytes_ + bytes_.size(); }
   // The unit so far, if it has at most kWholeUnitBytesMax.
   std::string_view bytes() const { return bytes_; }
-  // A longer one.
+  // The parts of a unit that is longer than that.
   std::vector<Part> TakeParts();
-  // It is over: the next begins.
+  // Ends the unit, so that the next can begin.
   void Clear();
 
  private:
   void AddLong(std::string_view bytes);
-  // Makes parts of the bytes, while more than so many are left.
+  // Cuts parts off the bytes until at most `left_bytes` remain.
   void CutDownTo(size_t left_bytes);
 
   std::vector<Part> parts_;  // cut as the unit grows: a large value is copied once
   size_t parts_bytes_ = 0;
-  std::string bytes_;  // behind them
+  std::string bytes_;  // the unit's bytes after `parts_`
 };
 
 // One effect of a unit: views into the payload.

@@ -30,7 +30,7 @@ class UnitProposer final : public EffectSink {
   std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
 
   ShardState* state_;
-  // Of the unit that is being recorded.
+  // The state of the unit that is being recorded.
   std::vector<UnitPart> unit_;
   UnitEncoder spare_encoder_;
   Cause unit_cause_ = Cause::kCommand;

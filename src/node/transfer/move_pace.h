@@ -16,7 +16,7 @@ namespace torc::cluster {
 
 class MovePace {
  public:
-  // It is never slower.
+  // The lowest rate that it ever sets.
   static constexpr uint64_t kBytesPerSMin = uint64_t{2} << 20;
 
   bool is_timing() const { return timed_.has_value(); }
@@ -31,11 +31,11 @@ class MovePace {
   struct Sight {
     bool moves = false;
     uint64_t bytes_sent = 0;       // since the process began
-    int64_t slowdown_percent = 0;  // by which writes may take longer; 0: by any
+    int64_t slowdown_percent = 0;  // how much longer writes may take; 0: no limit
   };
-  // Ten times a second.
+  // Adjusts the rate; call it ten times a second.
   void Look(const Sight& sight, MonoUs now);
-  // 0: as many as can be.
+  // The rate at which to send; 0: no limit.
   uint64_t bytes_per_s() const { return bytes_per_s_; }
 
  private:
@@ -44,7 +44,8 @@ class MovePace {
     LogIndex index;
     MonoUs since;
   };
-  // What a write that came at any moment since the last look has waited; nothing if few did.
+  // The mean wait of a write that arrives at a random moment since the last look; nothing if too
+  // few were timed.
   std::optional<double> TakeWaitUs(MonoUs now);
   void Learn(double wait_us, bool moves);
 
@@ -53,7 +54,7 @@ class MovePace {
   double squared_waits_ = 0;
   std::optional<double> usual_us_;
   uint64_t bytes_per_s_ = 0;
-  bool was_noticed_ = false;  // in this move
+  bool was_noticed_ = false;  // clients were slowed during this move
   uint64_t bytes_sent_ = 0;   // at the last look
   MonoUs looked_at_;
 };

@@ -17,13 +17,13 @@ class MoveProgress {
   // A few times a second. `bytes_sent`: since the process began. Returns a line for the log, every
   // few seconds and at the end of a move that had one.
   std::optional<std::string> Look(uint64_t moving, uint64_t bytes_sent, MonoUs now);
-  // Without targets and sources.
+  // The progress so far, without its targets and sources.
   const ClusterMoveView& view() const { return view_; }
 
  private:
   ClusterMoveView view_;
   uint64_t moving_ = 0;
-  uint64_t total_ = 0;  // the most that were out of place at a time
+  uint64_t total_ = 0;  // the peak count of misplaced partitions
   MonoUs began_at_;
   uint64_t began_bytes_ = 0;
   MonoUs rate_at_;

@@ -15,7 +15,7 @@ namespace torc::cluster {
 
 class MoveSlices {
  public:
-  // In each turn: whether it has a slice. `writes` counts those of the shard's clients.
+  // Whether this turn has a slice. `writes` is the count of the shard's writes so far.
   bool Begin(bool has_work, uint64_t writes, MonoUs now) {
     constexpr int64_t kAfterWritesUs = 5'000;
     constexpr int64_t kSpreadUsMax = 100'000;
@@ -29,14 +29,14 @@ class MoveSlices {
     constexpr int64_t kRestsInSlice = 5;
     next_at_ = now + kRestsInSlice * (now - began);
   }
-  // The next slice is no reason for a turn: clients bring one, or the shard's tick does.
+  // If so, the next slice waits for a turn that clients or the shard's tick bring about.
   bool is_spread() const { return is_spread_; }
 
  private:
   uint64_t writes_ = 0;
   MonoUs busy_until_{INT64_MIN};
   bool had_work_ = false;
-  MonoUs work_since_;  // without a break
+  MonoUs work_since_;  // since when there has always been work
   MonoUs next_at_{INT64_MIN};
   bool is_spread_ = false;
 };

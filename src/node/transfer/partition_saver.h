@@ -32,7 +32,7 @@ class PartitionSaver {
   void Handle(const ToShard& message, EvictionPolicy policy);
   // A unit has changed the partition. A flush ends its saves without a state.
   void NoteUnit(PartitionId partition, std::span<const UndoImage> images);
-  // It changes in some other way: its saves end without a state.
+  // The partition has changed other than by a unit: its saves end without a state.
   void GiveUp(PartitionId partition);
 
   void ReleaseRoom() { room_.Release(); }
@@ -57,7 +57,7 @@ class PartitionSaver {
   std::vector<ToConsensus>* out_;
   std::deque<std::unique_ptr<Save>> saves_;
   UnitNumber last_number_ = 0;
-  // Used again.
+  // Scratch space, reused between steps.
   std::vector<const torc::Entry*> segment_;
   Buffer room_;  // for records
 };

@@ -14,7 +14,7 @@
 
 namespace torc::cluster {
 
-// In pieces, so that nothing large is ever copied or freed at a stretch.
+// The bytes are kept in pieces, so that nothing large is ever copied or freed at once.
 struct PartitionState {
   void Add(Buffer piece);
   void Add(std::string_view piece);
@@ -22,10 +22,10 @@ struct PartitionState {
   std::deque<Buffer> pieces{};
   uint64_t size_bytes = 0;  // of all that were added
   bool has_more = false;    // the saver waits until the next stretch is asked for
-  bool has_time = false;    // its load leaves the core to others for most of the time
+  bool has_time = false;    // its load is throttled, to leave the core to others
 };
 
-// The keys of a state, in no shard's keyspace. One thread at a time, whichever.
+// A state's keys, loaded but in no shard's keyspace yet. Any thread may use it, one at a time.
 class LoadedPartition {
  public:
   struct Settings {
@@ -34,7 +34,7 @@ class LoadedPartition {
     ClockKind clock = ClockKind::kLru;
     int64_t databases = 1;
   };
-  // Takes as long as the state is large. One without bytes has no keys.
+  // Blocks for a time proportional to the state's size. A state without bytes has no keys.
   static StatusOr<std::unique_ptr<LoadedPartition>> Load(PartitionState state,
                                                          const Settings& settings, UnixMs now);
   // O(databases). What is not taken is freed with the object.

@@ -53,7 +53,7 @@ class SnapshotReceiver {
   Parts parts_;
   std::map<GroupId, std::shared_ptr<Arrival>> arrivals_;
   std::map<GroupId, std::unique_ptr<LoadedPartition>> installed_;
-  uint64_t unsynced_bytes_ = 0;  // of states, at most
+  uint64_t unsynced_bytes_ = 0;  // an upper bound of the snapshot bytes not synced
 };
 
 }  // namespace torc::cluster

@@ -38,24 +38,24 @@ class SnapshotSender {
     std::function<void(NodeId, std::string_view)> send = {};  // the payload of a transfer frame
   };
   struct Limits {
-    size_t count = 1;          // of those under way
-    uint64_t held_bytes = 0;   // with more than so many in memory no other one begins
+    size_t count = 1;          // transfers that may be under way
+    uint64_t held_bytes = 0;   // no transfer begins while more bytes are in memory
     uint64_t bytes_per_s = 0;  // 0: as many as the connections take
   };
   // Groups and trackers must outlive it.
   explicit SnapshotSender(Parts parts) : parts_(std::move(parts)) {}
 
-  // A replica asks for it.
+  // Queues the snapshot that a replica's output asks for.
   void Want(const SnapshotSend& send);
   // A shard's kSaveBegan or kSaved.
   void Take(ToConsensus& message, MonoUs now);
-  // What was on its way there is lost.
+  // The connection to that node was reset, so the pieces on their way are lost.
   void PeerReset(NodeId peer);
-  // The next steps, and one piece for each receiver. Returns when it wants to be called again, at
-  // the latest.
+  // Advances all transfers, and sends one piece to each receiver. Returns when it must be called
+  // again at the latest.
   MonoUs Pump(const Limits& limits, MonoUs now);
 
-  // Whether somebody is going to need the group's log behind a state.
+  // Whether a receiver will need the group's log entries after its snapshot.
   bool Pins(GroupId group) const;
   uint64_t bytes_sent() const { return bytes_sent_; }
 
@@ -84,9 +84,9 @@ class SnapshotSender {
   std::list<Job> jobs_;  // in the order in which they began
   UnitNumber saves_ = 0;
   uint64_t bytes_sent_ = 0;
-  MonoUs send_at_{INT64_MIN};  // by the limit on the rate
+  MonoUs send_at_{INT64_MIN};  // the next send that the rate limit allows
   MonoUs queue_at_{INT64_MIN};
-  std::string payload_;  // used again
+  std::string payload_;  // scratch space
 };
 
 }  // namespace torc::cluster

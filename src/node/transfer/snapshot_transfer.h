@@ -14,7 +14,7 @@
 namespace torc::cluster {
 
 inline constexpr size_t kTransferPieceBytes = size_t{1} << 20;
-// What one node takes from another of one partition.
+// The largest snapshot of one partition that a node accepts.
 inline constexpr uint64_t kTransferBytesMax = uint64_t{64} << 30;
 
 struct TransferPiece {
