@@ -18,12 +18,12 @@ namespace torc {
 namespace {
 
 constexpr uint64_t kRetryMs = 10;
-// So long a command waits for a node to take it: a failover takes a tenth of that.
+// How long a command waits for a node to take it; a failover takes a tenth of that.
 constexpr int64_t kGiveUpNs = 5000 * kNsPerMs;
 constexpr int64_t kConnectNs = 2000 * kNsPerMs;
-// A client sends no second command to a node that is so far behind.
+// A client with a command in flight sends no other while the link has this many bytes unanswered.
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
-// Beyond so many, any slot counts as read.
+// With more slots than this, every slot counts as read.
 constexpr size_t kReadSlotsMax = 256;
 
 void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue,
@@ -115,7 +115,7 @@ Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, 
   if (ends_watch && calls.awaited > 0) return AwaitReplies(connection);
   if (ends_watch) EndWatch(connection);
   if (calls.awaited == 0 || (command.Has(kOwnSession) && !command.Has(kWrite))) return route;
-  // Its keys are others than those of the commands before it.
+  // Its keys are led here, so they differ from those of the forwarded commands before it.
   const bool is_independent = command.reach == Reach::kKeys && route.slot != kNoSlot &&
                               !MustAwait(connection, NodeLink::Use::kShares);
   return is_independent ? route : AwaitReplies(connection);
@@ -439,7 +439,7 @@ void NodeForwarder::TakeReplies() {
 void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
   const Call& call = outcome.call;
   Connection& client = *call.client;
-  // The link is free again, but for who watches keys over it.
+  // The client gives its own link back, unless it watches keys over it.
   const bool keeps =
       call.use == NodeLink::Use::kWatches && outcome.fate == NodeLink::Fate::kAnswered;
   std::vector<int>& watched = client.forwarded.watched_slots;
@@ -451,7 +451,7 @@ void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
   }
   if (client.killed()) return Finish(call, {});
   if (outcome.fate == NodeLink::Fate::kAnswered) return Answer(call, outcome.reply);
-  // Nobody has watched the keys since.
+  // The watch was lost with the link, so EXEC returns nil.
   if (outcome.fate == NodeLink::Fate::kNotRun && call.use == NodeLink::Use::kUsesWatch) {
     return Finish(call, NothingFor(client.session()));
   }
@@ -460,7 +460,7 @@ void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
 
 void NodeForwarder::Answer(const Call& call, std::string_view reply) {
   if (!call.place.in_doubt || !reply.starts_with('-')) return Finish(call, reply);
-  // Another error says nothing of the first time that it was sent.
+  // An error without the kRan prefix does not say whether the first attempt ran.
   if (!reply.starts_with(errors::kRan)) return Disconnect(call);
   Finish(call, reply.substr(errors::kRan.size()));
 }
@@ -470,7 +470,7 @@ void NodeForwarder::SendAgain(const NodeLink::Outcome& outcome) {
   const bool blocks = call.use == NodeLink::Use::kBlocks;
   const int64_t away_ns = NowNs() - call.sent_ns;
   if (outcome.fate == NodeLink::Fate::kUnknown) {
-    // One that blocks has run, if at all, when its link last worked.
+    // A blocking command has run, if at all, just before its link broke, so its receipt is fresh.
     const bool has_receipt = blocks || away_ns / 1000 < cluster::kReceiptKeptUs / 2;
     if (!call.is_stamped || !has_receipt) return Disconnect(call);
     StampLanes::Doubt(&call.place);
@@ -488,7 +488,8 @@ void NodeForwarder::Disconnect(const Call& call) {
 }
 
 void NodeForwarder::Park(Call call, Buffer command) {
-  // Who has hung up may have said something else elsewhere by now: this must not come behind it.
+  // A client that has hung up may have sent later commands elsewhere; this one must not follow
+  // them.
   if (call.client->ended()) return Disconnect(call);
   const int64_t now_ns = NowNs();
   if (call.give_up_ns == 0) call.give_up_ns = now_ns + kGiveUpNs;
@@ -557,7 +558,7 @@ void NodeForwarder::Abandon(Connection& connection) {
 void NodeForwarder::RemoveEnded() {
   const auto is_done = [](const NodeLink* link) {
     if (link == nullptr || !link->ended()) return false;
-    // EXEC has yet to ask for it.
+    // A link that a client holds stays until its EXEC finds it ended.
     return link->holder == nullptr && link->idle();
   };
   for (auto* list : {&spare_, &filled_, &news_}) std::erase_if(*list, is_done);

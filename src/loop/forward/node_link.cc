@@ -12,12 +12,12 @@ namespace torc {
 namespace {
 
 constexpr unsigned kKeepAliveS = 60;
-// What the network holds back must not arrive when clients have long given up on it, and have said
-// something else by another way.
+// A command that the network holds back must not arrive after its client has given up on it and
+// sent others by another route.
 constexpr unsigned kSilenceMaxMs = 1500;
 
-// Whether the other node has not run a command, and nothing has come of it. A client that waited
-// for a key there had got nothing yet.
+// Whether the reply says that the command did not run. A blocked client that is unblocked by force
+// has not got anything yet.
 bool SaysNotRun(std::string_view reply) {
   return StartsWith(reply, "-") &&
          (StartsWith(reply.substr(1), errors::kNotRun) || StartsWith(reply, "-UNBLOCKED force"));
@@ -71,7 +71,7 @@ void NodeLink::OnRead(std::string_view bytes) {
 }
 
 void NodeLink::OnEnd(StreamEnd end) {
-  // What came before it still counts: Next looks at that first.
+  // Replies that came before the end still count: Next reads them first.
   End(end.orderly() ? "it closed the connection" : std::string(end.error));
 }
 
@@ -97,7 +97,7 @@ void NodeLink::ReadGreeting(std::string_view reply) {
   }
   const size_t challenge = reply.find("\r\n") + 2;
   phase_ = Phase::kProves;
-  // Without a secret there is nothing to say, but it is asked.
+  // Without a secret the proof is empty, but the other node still expects one.
   const std::string answer = proof_->Answer(TrimBlanks(reply.substr(challenge)));
   Say("PROOF", answer.empty() ? "none" : answer);
 }
@@ -158,7 +158,7 @@ void NodeLink::DropFirst() {
   input_.Consume(std::exchange(reply_bytes_, 0));
   pending_.pop_front();
   if (!pending_.empty() || !settling_) return;
-  // All that was sent before the refusal is back: what comes next is another round.
+  // All commands sent before the refusal are answered, so the next command begins a new round.
   settling_ = false;
   caller_ = nullptr;
 }

@@ -23,14 +23,14 @@ constexpr size_t kWaitingUnitBytesMax = 2048;
 constexpr int64_t kMessagesWaitUs = 3'000;
 constexpr int64_t kRedrawUs = 100'000;
 constexpr int64_t kLogTickUs = 100'000;
-// How often shards hear of longer leases, unless they ask; of shorter ones they hear at once.
+// How often extended leases are published to the shards; a shortened one is published at once.
 constexpr int64_t kLeasesUs = 50'000;
-// Before a node that is told to stop does so without having handed over, and between two looks.
+// How long a stopping node tries to transfer its leaderships, and how often it checks on that.
 constexpr int64_t kLeaveUs = 3'000'000;
 constexpr int64_t kLeaveLookUs = 5'000;
-// Then who still comes here is told where to go, instead of being cut off: until for so long nobody has.
+// After that it keeps redirecting clients, until none has come for this long.
 constexpr int64_t kStayUs = 200'000;
-// A token is a unit's or a read's number, and this bit.
+// A token is the number of a unit or a read, shifted left; this bit marks a read.
 constexpr uint64_t kIsRead = 1;
 
 }  // namespace
@@ -72,7 +72,7 @@ MonoUs Consensus::Turn() {
   mover_->Pump(now.mono);
   txn_post_.Flush(now.mono);
   PostMessages(now.mono);
-  // Behind the messages: when others hear who leads now, and send clients here, the shards know it.
+  // After the messages: by the time other nodes send clients to a new leader here, its shard knows.
   context_.bus->Flush();
   if (now.mono >= release_room_at_) ReleaseSpareRoom(now.mono);
   return context_.tick_at;
@@ -88,8 +88,8 @@ void Consensus::ReleaseSpareRoom(MonoUs now) {
   ReleaseThreadCache();
 }
 
-// Nobody waits for a unit to be applied to a copy, and to wake a shard costs as much as ten of them:
-// they go with the next message that somebody does wait for.
+// Nobody waits for a follower to apply a unit, and waking a shard costs as much as applying ten. So
+// applies are held until a message comes that somebody does wait for.
 void Consensus::PostMessages(MonoUs now) {
   const auto may_wait = [](const std::vector<ToShard>& messages) {
     return messages.size() < kWaitingMessagesMax &&
@@ -99,7 +99,7 @@ void Consensus::PostMessages(MonoUs now) {
            });
   };
   bool any_waits = false;
-  // The first shard last: when it reads that a checkpoint is wanted the others have their messages.
+  // The first shard comes last: when it reads a checkpoint request, the others already have theirs.
   for (size_t shard = context_.messages.size(); shard-- > 0;) {
     if (context_.messages[shard].empty()) continue;
     if (now < post_at_ && may_wait(context_.messages[shard])) {
@@ -179,7 +179,7 @@ bool Consensus::TakeMessages() {
         TakeMade(message, shard);
         continue;
       }
-      // What belongs to a term that is over is answered by kStopped.
+      // A message of a term that has ended is dropped; the shard's kStopped follows it.
       Replica* const replica = context_.node->groups().Find(GroupId(message.partition.value()));
       if (replica == nullptr || !tracker.Accepts(message.term)) continue;
       if (message.kind == ToConsensus::Kind::kPaused) {
@@ -206,7 +206,7 @@ bool Consensus::TakeMessages() {
   return has_all;
 }
 
-// What a shard was asked to make.
+// Handles a shard's message that is not for a replica.
 void Consensus::TakeMade(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kSaveBegan || message.kind == ToConsensus::Kind::kSaved) {
     mover_->sender().Take(message, context_.Mono());
@@ -229,7 +229,7 @@ void Consensus::TakeMade(ToConsensus& message, size_t shard) {
 
 void Consensus::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
   if (replica->CanPropose() != Result::kOk) {
-    // It is about to lead no more: the shard hears of it, and takes the unit back.
+    // The replica is about to step down. The shard is told so, and undoes the unit.
     ProposalTracker& tracker = context_.Tracker(replica->group());
     if (replica->role() == Role::kPrimary) {
       tracker.Committed(replica->committed(), context_.Messages(message.partition));
@@ -257,7 +257,7 @@ void Consensus::Read(const ToConsensus& message, Replica* replica) {
 // --- What the node wants
 
 void Consensus::Drain() {
-  // What is done may make replicas answer again; it goes on until they are silent.
+  // Carrying out an output may produce another, so this repeats until there is none.
   do {
     output_.Clear();
     context_.node->TakeOutput(context_.Now(), &output_);
@@ -315,7 +315,8 @@ void Consensus::DoOutput() {
 
 void Consensus::DoStoreSteps(const Output& output) {
   for (const LostEntry& lost : output.lost) {
-    // What a state takes the place of at a follower is in that state, as a rule.
+    // Entries that a snapshot replaces at a follower are usually in that snapshot, so they are not
+    // lost.
     if (lost.replaced || !context_.Tracker(lost.group).settled()) lost_->Add(lost.entry.payload);
   }
   const auto give_up = [this](GroupId group, LogIndex first) {
@@ -327,7 +328,8 @@ void Consensus::DoStoreSteps(const Output& output) {
   for (const StoreStep& step : output.store_steps) {
     if (step.kind == StoreStep::Kind::kReload) give_up(step.group, step.first);
   }
-  // Before anybody yields: whoever waits for what is committed has an answer.
+  // Commits go out before any replica steps down, so that clients of committed units get their
+  // replies.
   for (const CommitAdvance& advance : output.commits) {
     context_.Tracker(advance.group)
         .Committed(advance.committed, context_.Messages(PartitionOfGroup(advance.group)));
@@ -358,9 +360,9 @@ void Consensus::DoStoreSteps(const Output& output) {
   }
 }
 
-// A term begins for the shard when all that it has executed is committed, and not if it is about to
-// end: another node that is to take over has been told that nobody is served here. Nor before it is
-// known what time it is: a key that lives would be taken for expired.
+// The shard begins to lead only when all its earlier units are settled, and not during a leadership
+// transfer: the target has been told that nobody is served here. Nor before the cluster's time is
+// known, or a live key could be taken for expired.
 void Consensus::BeginLeadership(const Replica& replica, ProposalTracker* tracker) {
   if (!clocks_.is_set() || tracker->is_behind()) return;
   if (replica.CanPropose() != Result::kOk || !replica.Established() || !tracker->settled()) return;
@@ -371,7 +373,7 @@ void Consensus::LookAtClocks(GossipNow now) {
   const bool was_set = clocks_.is_set();
   clocks_.Look(now);
   if (was_set || !clocks_.is_set()) return;
-  // New leaders have waited for it.
+  // New leaders have waited for the clock.
   for (ProposalTracker& tracker : context_.trackers) {
     const Replica* const replica =
         context_.node->groups().Find(GroupId(tracker.partition().value()));
@@ -387,7 +389,7 @@ void Consensus::DoRoles(const Output& output) {
     if (tracker.leading()) {
       tracker.Pause(!hand_over.stays, context_.Messages(tracker.partition()));
     } else if (hand_over.stays) {
-      // A unit that came in the middle of it had ended the term for the shard.
+      // The transfer was given up, but a unit that came during it has ended the term for the shard.
       BeginLeadership(*replica, &tracker);
     } else {
       replica->leader_state().PausedForHandOver();
@@ -417,7 +419,7 @@ void Consensus::DoRoles(const Output& output) {
 void Consensus::DoWrites(std::vector<Write>* writes) {
   if (writes->empty()) return;
   for (const Write& write : *writes) {
-    // Shards hear who has taken over as soon as a replica here does: clients wait for it.
+    // A no-op shows a new leader. The shards hear of it at once, because clients wait for it.
     const auto is_no_op = [](const LogEntry& entry) { return entry.kind == LogEntry::Kind::kNoOp; };
     if (std::ranges::any_of(write.entries, is_no_op)) rerouted_.push_back(write.group);
     if (write.group == kTopologyGroup) {
@@ -473,7 +475,7 @@ void Consensus::LookAtCopies(MonoUs now) {
   std::erase_if(awaiting_all_, [&](PartitionId partition) {
     ProposalTracker& tracker = context_.trackers[partition.value()];
     const Replica* const replica = context_.node->groups().Find(GroupId(partition.value()));
-    // Who leads no more has told the shard, which gives up.
+    // A replica that has stepped down has told the shard, which fails the waits.
     if (replica == nullptr || replica->role() != Role::kPrimary) return true;
     LogIndex kept = replica->committed();
     for (const Member& voter : replica->membership().voters) {

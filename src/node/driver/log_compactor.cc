@@ -13,8 +13,8 @@ namespace {
 constexpr uint64_t kLogBytesMin = uint64_t{64} << 20;
 constexpr uint64_t kLongUnitBytes = uint64_t{512} << 20;
 constexpr int64_t kRetryUs = 5'000'000;
-// A restart holds the entries behind each group's last checkpoint record in memory: of all groups
-// together so many bytes, or this part of maxmemory.
+// A restart holds the entries after each group's last checkpoint record in memory. For all groups
+// together they are limited to these bytes, or to this fraction of maxmemory.
 constexpr size_t kUnrecordedBytesMax = size_t{32} << 20;
 constexpr size_t kUnrecordedParts = 32;
 constexpr size_t kUnrecordedGroupBytesMin = size_t{4} << 10;
@@ -39,13 +39,13 @@ void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, Mo
       UnrecordedBytesMax(context_->settings.memory_limit_bytes) / context_->trackers.size();
   if (!sender.Pins(replica->group()) &&
       tracker.TakeUnrecorded(*replica, std::max(kUnrecordedGroupBytesMin, share_bytes))) {
-    // The log on disk has all of it.
+    // The log on disk still has all of these entries.
     replica->CheckpointTaken(replica->committed(), now, context_->node->groups().output());
   }
 }
 
-// An eviction is a short entry. Without a record behind it a restart would have the key beside
-// those that took its place.
+// Evictions are short entries, so they seldom trigger a group's checkpoint record. Without one
+// after them, a restart would load the evicted keys beside those that replaced them.
 void LogCompactor::CompactAllLogs(const SnapshotSender& sender, MonoUs now) {
   const size_t limit_bytes = context_->settings.memory_limit_bytes;
   if (limit_bytes == 0 || !may_compact()) return;
@@ -66,17 +66,17 @@ std::string LogCompactor::CheckpointPath() const {
 void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   if (checkpoint_.phase == Checkpointing::Phase::kMade) return AdoptIfCommitted();
   uint64_t limit = std::max(kLogBytesMin, base_bytes_);
-  // A move takes enough of the machine, and what it takes away need not be saved.
+  // A move loads the machine enough, and the partitions that leave need not be saved.
   if (context_->node->MovingCount() > 0 || context_->node->has_unwanted()) limit += limit / 2;
-  // All later writes would wait behind the long unit, with the shard's answer.
+  // The shard's answer would wait behind the long unit, and all later writes behind that.
   if (has_long_unit) limit += kLongUnitBytes;
   const bool is_due = checkpoint_.phase == Checkpointing::Phase::kNone &&
                       now >= checkpoint_.retry_at && context_->log->log_bytes() >= limit &&
                       context_->log->state() == WriteAheadLog::State::kWriting;
   if (!is_due) return;
-  // The disk alone has such a copy.
+  // A dropped copy exists only on the disk, so a new base would lose it.
   if (std::ranges::any_of(context_->trackers, &ProposalTracker::is_dropped)) return;
-  // Partitions that have come whole are as good as a base, unless they came again and again.
+  // Installed snapshots are as good as a base, unless the same partitions came again and again.
   if (context_->log->log_bytes() <
       limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes()))
     return;
@@ -99,7 +99,7 @@ void LogCompactor::GiveUp(const std::string& why) {
   checkpoint_.retry_at = context_->Mono() + kRetryUs;
 }
 
-// Where the base will stand in each group, and what the log must have behind that.
+// Describes where the base will end in each group, and the entries that the new log needs after it.
 bool LogCompactor::DescribeGroups(std::vector<GroupState>* groups) {
   for (const auto& [group, replica] : context_->node->groups().replicas()) {
     GroupState& described = groups->emplace_back();
@@ -190,7 +190,7 @@ void LogCompactor::AdoptIfCommitted() {
     if (group == kTopologyGroup) continue;
     if (replica->committed() < checkpoint_.groups[group.value()].index) return;
   }
-  // Its name says where the log behind it begins, which was not known when it was begun.
+  // The base's name says where the log after it begins, which was not known when it was started.
   const Status renamed = context_->disk->Rename(CheckpointPath(), context_->log->NextBasePath());
   if (!renamed.ok()) return GiveUp(renamed.message());
   checkpoint_.phase = Checkpointing::Phase::kAdopting;

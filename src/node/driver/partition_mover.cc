@@ -18,7 +18,7 @@ uint64_t MoveRate(const LiveSettings& settings, const MovePace& pace) {
   return asked == 0 || paced == 0 ? std::max(asked, paced) : std::min(asked, paced);
 }
 
-// Enough to keep the sender busy at that rate, while others are admitted and promoted.
+// Enough learners to keep the sender busy at that rate, while others are added and promoted.
 int64_t LearnersFor(uint64_t bytes_per_s, size_t partition_count) {
   constexpr uint64_t kLearnersMin = 3;
   constexpr uint64_t kStepsInSecond = 4;
@@ -91,7 +91,7 @@ void PartitionMover::OnTransfer(std::string_view payload) {
   if (context_->shared_state->awaits_seed)
     return;  // its tables would have another seed than the shards
   const MonoUs now = context_->Mono();
-  // A copy that only takes the place of an older one is always taken.
+  // A snapshot that only replaces a voter's older copy is accepted however full the node is.
   const size_t limit = context_->settings.memory_limit_bytes;
   const bool is_full = piece->offset == 0 && limit != 0 && !context_->settings.may_evict &&
                        !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
@@ -124,7 +124,7 @@ void PartitionMover::PublishProgress(MonoUs now) {
   if (const auto line = progress_.Look(moving, sender_->bytes_sent(), now)) {
     Log(LogLevel::kNotice, "Cluster: %s", line->c_str());
   }
-  // A copy that is missing comes first; so does one that the writes meanwhile are about to outrun.
+  // A move is not slowed for clients if a copy is missing, or if the log is about to outrun it.
   const bool is_urgent =
       context_->shared_state->partitions_lacking > 0 ||
       context_->shared_state->log_memory_bytes > LogMemoryBound(context_->settings) / 4;

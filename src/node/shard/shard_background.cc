@@ -10,7 +10,7 @@
 namespace torc::cluster {
 namespace {
 
-// Between two looks at how full this node is.
+// How often the node checks how full it is.
 constexpr int64_t kCapacityUs = 10'000'000;
 constexpr size_t kReclaimItems = 200;
 
@@ -67,7 +67,8 @@ bool ShardGroups::WorkBetweenTurns() {
 
 bool ShardGroups::Survey() {
   std::optional<ModeSurvey>& survey = state_.available.survey();
-  // Whoever does not know of the change may still write such keys, into a shard that it has borrowed.
+  // A shard that has not heard of the change may still write such keys, also into a shard that it
+  // has borrowed.
   const bool is_known = std::ranges::all_of(shards_, [&](const ShardGroups* shard) {
     return shard->state_.available.policy_version() >= survey->version();
   });

@@ -14,10 +14,10 @@
 namespace torc::cluster {
 namespace {
 
-// A slice of messages, and one while more and more of them wait.
+// The time for one slice of messages: usually, and while the backlog grows.
 constexpr int64_t kMessagesUs = 200;
 constexpr int64_t kMessagesBehindUs = 1'000'000;
-// Of a turn's other work, unless a client's command is slow.
+// What the rest of a turn usually takes, unless a client's command is slow.
 constexpr int64_t kUsualTurnUs = 1'500;
 constexpr size_t kMessagesPerLook = 16;
 constexpr size_t kMessagesAhead = 8;
@@ -147,12 +147,12 @@ void ShardGroups::HandleMessages() {
   }
 }
 
-// All shards are this one's. What each has read of its messages, up to the one that asks, and what
-// it has proposed, up to its answer, is in the checkpoint.
+// Runs with all shards borrowed. The checkpoint has what each shard has read of its messages before
+// the request, and what it has proposed before its answer.
 void ShardGroups::BeginCheckpoint() {
   std::vector<Keyspace*> all;
   for (ShardGroups* groups : shards_) {
-    // The first shard's message leaves last: the others have theirs.
+    // The first shard's request is sent last, so the others have theirs.
     while (!groups->at_checkpoint_) {
       groups->HandleMessages();
       if (groups->at_checkpoint_ || groups->handled_ == groups->messages_.size()) continue;
@@ -173,7 +173,7 @@ void ShardGroups::BeginCheckpoint() {
                                        .payload = begun ? "" : "another snapshot is under way"});
     groups->HandOver();
   }
-  // What came behind the request has waited: replies may depend on it.
+  // Messages after the request have waited, and replies may depend on them.
   HandleMessages();
   for (ShardGroups* groups : shards_) {
     if (groups == this) continue;
