@@ -7,7 +7,7 @@ file(GLOB net_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/net/*.cc)
 list(FILTER net_sources EXCLUDE REGEX
   "/(connector|event_loop|joint_reader|listener|signal_watcher|stream|stream_tls|timer)\\.cc$")
 add_library(torc_driver_sim OBJECT ${sources} ${net_sources} ${PROJECT_SOURCE_DIR}/test/support/resp_reader.cc)
-torc_compile_test(torc_driver_sim torc_fuzz_headers)
+torc_use_precompiled(torc_driver_sim torc_standard_headers)
 target_link_libraries(torc_driver_sim PUBLIC torc_loop torc_sim_disk)
 
 file(GLOB tests CONFIGURE_DEPENDS *_test.cc)
@@ -15,7 +15,7 @@ add_executable(test_sim_driver ${tests} $<TARGET_OBJECTS:torc_doctest_main>)
 torc_compile_test(test_sim_driver torc_test_headers)
 target_link_libraries(test_sim_driver PRIVATE torc_driver_sim)
 add_test(NAME sim_driver COMMAND test_sim_driver)
-set_tests_properties(sim_driver PROPERTIES TIMEOUT 600 COST 60)
+set_tests_properties(sim_driver PROPERTIES TIMEOUT 600 COST 120)
 
 add_executable(sim_driver EXCLUDE_FROM_ALL driver_main.cc)
 target_link_libraries(sim_driver PRIVATE torc_driver_sim)

@@ -105,9 +105,9 @@ TEST_CASE_FIXTURE(Quiet, "a cold start of all nodes with undecided transactions"
 }
 
 TEST_CASE_FIXTURE(Quiet, "a seed of the shipped driver gives one trace") {
-  const uint64_t trace = RunDriver(6, Workload::kTransactions).trace;
-  CHECK(RunDriver(7, Workload::kTransactions).trace != trace);
-  CHECK(RunDriver(6, Workload::kTransactions).trace == trace);
+  const uint64_t trace = RunDriver(6, Workload::kForwarding).trace;
+  CHECK(RunDriver(7, Workload::kForwarding).trace != trace);
+  CHECK(RunDriver(6, Workload::kForwarding).trace == trace);
 }
 
 }  // namespace
