@@ -1,6 +1,7 @@
 #include "loop/forward/forwarded_scripts.h"
 
 #include <absl/container/inlined_vector.h>
+#include <array>
 
 #include <optional>
 #include <string>
@@ -60,6 +61,19 @@ void AppendForwarded(Buffer* out, const Services& services, const Command& comma
     words[name + 1] = kShaOfNoScript;  // the other node may still have it
   }
   AppendRequest(out, words);
+}
+
+void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue,
+                       bool is_stamped) {
+  const Stamp room;
+  const std::array<std::string_view, 1> multi = {"MULTI"};
+  const std::array<std::string_view, 2> exec = {WordOf(room), "EXEC"};
+  std::vector<std::string_view> views;
+  AppendRequest(out, multi);
+  for (size_t i = 0; i < queue.size(); ++i) {
+    AppendForwarded(out, services, queue.command(i), queue.Args(i, &views), false);
+  }
+  AppendRequest(out, std::span(exec).subspan(is_stamped ? 0 : 1));
 }
 
 }  // namespace torc

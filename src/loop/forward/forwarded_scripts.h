@@ -21,5 +21,8 @@ void KeepScript(const Services& services, const Command& command, Argv argv);
 // `is_stamped`: with room for a stamp before its name.
 void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv,
                      bool is_stamped);
+// The same for MULTI, the queued commands and EXEC.
+void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue,
+                       bool is_stamped);
 
 }  // namespace torc

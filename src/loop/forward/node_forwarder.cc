@@ -1,7 +1,6 @@
 #include "loop/forward/node_forwarder.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/key_slot.h"
@@ -25,19 +24,6 @@ constexpr int64_t kConnectNs = 2000 * kNsPerMs;
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 // With more slots than this, every slot counts as read.
 constexpr size_t kReadSlotsMax = 256;
-
-void AppendTransaction(Buffer* out, const Services& services, const Transaction& queue,
-                       bool is_stamped) {
-  const Stamp room;
-  const std::array<std::string_view, 1> multi = {"MULTI"};
-  const std::array<std::string_view, 2> exec = {WordOf(room), "EXEC"};
-  std::vector<std::string_view> views;
-  AppendRequest(out, multi);
-  for (size_t i = 0; i < queue.size(); ++i) {
-    AppendForwarded(out, services, queue.command(i), queue.Args(i, &views), false);
-  }
-  AppendRequest(out, std::span(exec).subspan(is_stamped ? 0 : 1));
-}
 
 // A read has no receipt. Sent again, it would see a later write of its client that has one.
 bool FollowsRead(const ForwardedCalls& calls, int slot) {
@@ -504,9 +490,23 @@ void NodeForwarder::GiveUp(const Call& call) {
   Finish(call, EncodedError(errors::kSlotNotServed));
 }
 
+// A client's commands are sent again in their order, and only when all have come back. Else two of them
+// could go by different links, and the later one be run first.
 void NodeForwarder::RetryParked() {
-  for (Parked& parked : std::exchange(parked_, {})) {
+  std::deque<Parked> all = std::exchange(parked_, {});
+  std::ranges::sort(all, IsSentBefore, &Parked::call);
+  const Connection* client = nullptr;
+  bool are_all_back = false;
+  for (Parked& parked : all) {
     const Call& call = parked.call;
+    if (std::exchange(client, call.client) != call.client) {
+      are_all_back = call.client->ended() ||
+                     call.client->forwarded.parked == call.client->session().replies.awaited();
+    }
+    if (!are_all_back) {
+      parked_.push_back(std::move(parked));
+      continue;
+    }
     --call.client->forwarded.parked;
     NodeLink* const link = call.client->ended() ? nullptr : LinkFor(call);
     if (link == nullptr) {
@@ -517,6 +517,7 @@ void NodeForwarder::RetryParked() {
     Add(link, call);
     link->Flush();
   }
+  if (!parked_.empty() && !retry_.active()) retry_.StartOnce(kRetryMs);
 }
 
 void NodeForwarder::Finish(const Call& call, std::string_view reply) {

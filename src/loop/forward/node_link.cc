@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "loop/connection.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 
@@ -24,6 +25,12 @@ bool SaysNotRun(std::string_view reply) {
 }
 
 }  // namespace
+
+// The numbers of reply slots wrap around.
+bool IsSentBefore(const NodeLink::Call& a, const NodeLink::Call& b) {
+  if (a.client != b.client) return a.client->session().id < b.client->session().id;
+  return static_cast<int32_t>(a.reply_slot - b.reply_slot) < 0;
+}
 
 NodeLink::NodeLink(EventLoop* loop, Target target, const cluster::LinkProof* proof,
                    std::function<void(NodeLink*)> on_news)

@@ -151,4 +151,7 @@ class NodeLink final : private StreamHandler {
   ReplyScanner scanner_;
 };
 
+// Orders calls by client, and those of one client as it has sent them.
+bool IsSentBefore(const NodeLink::Call& a, const NodeLink::Call& b);
+
 }  // namespace torc
