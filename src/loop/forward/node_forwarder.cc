@@ -271,7 +271,7 @@ bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request
   Buffer command;
   AppendForwarded(&command, parts_.shard->services(), *request.command, request.args,
                   call.is_stamped);
-  NoteAwaited(connection);
+  NoteAwaited(connection, call.hash_slot);
   Park(call, std::move(command));
   return true;
 }
@@ -297,9 +297,11 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
   return last_caller_;
 }
 
-void NodeForwarder::NoteAwaited(Connection& connection) {
+void NodeForwarder::NoteAwaited(Connection& connection, int slot) {
   ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited++ == 0) calls.roles = parts_.groups->role_changes();
+  // A lock has sent it back. Later commands, which could run here at once, wait as after a failover.
+  if (slot != kNoSlot && parts_.groups->cluster_map().IsLedHere(slot)) calls.roles = UINT64_MAX;
   connection.session().forwards = true;
   ++uncounted_;
 }
@@ -322,7 +324,7 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   call.reply_slot = session.replies.OpenSlot(parts_.remote->spare_slots());
   ++session.commands;
   if (session.standalone && call.only_reads) NoteRead(&calls, call.hash_slot);
-  NoteAwaited(connection);
+  NoteAwaited(connection, call.hash_slot);
   if (link == nullptr) {
     Buffer command;
     write(&command, call.is_stamped);

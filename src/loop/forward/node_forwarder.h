@@ -106,7 +106,7 @@ class NodeForwarder final : public Forwarder {
   // The command has been written to the link.
   void Add(NodeLink* link, Call call);
   // Counts one more reply that the connection awaits from another node.
-  void NoteAwaited(Connection& connection);
+  void NoteAwaited(Connection& connection, int slot);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);
 
   // The link for a call; null: nobody takes it just now.

@@ -214,6 +214,9 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
     const Route route = JudgeElsewhere(session, command, came_us);
     return session.reads_copy ? route : kRetryRoute;
   }
+  if (session.visiting && !sent_back_until_.empty() && FollowsSentBack(session, partition))
+      [[unlikely]]
+    return SendBack();
   // A visitor's was let in where its client is.
   if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {
     if (const auto refusal = JudgeGrowth(session, command, argv)) return *refusal;

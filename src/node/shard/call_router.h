@@ -96,6 +96,10 @@ class CallRouter final : public ClusterInterface {
   std::optional<MonoUs> LockedSince(const Command& command, Argv argv, int slot);
   // Nothing if the call may run.
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
+  // The route by which a command goes back to its client's forwarder, to be sent here again.
+  Route SendBack() const;
+  // Whether an earlier command of the visitor's client for this partition may have been sent back.
+  bool FollowsSentBack(const Session& visitor, PartitionId partition);
 
   // --- call_router_former_leads.cc. The Judge… return a local route if the call may run.
   Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
@@ -110,6 +114,8 @@ class CallRouter final : public ClusterInterface {
   std::string redirect_;
   // By connection of another node: the round in which a command of it was refused last.
   std::map<uint64_t, uint32_t> refused_rounds_;
+  // Until when the commands of another shard's client are sent back, since one of them was.
+  std::map<std::pair<ClientId, PartitionId>, MonoUs> sent_back_until_;
 };
 
 }  // namespace torc::cluster
