@@ -82,6 +82,8 @@ struct Session {
   // Not 0: its client is another node, which sends what its own clients want. Another number each
   // time it begins anew after a refusal.
   uint32_t forward_round = 0;
+  // The same for what it sends to other shards: another number whenever one sends a command back.
+  uint32_t visit_round = 0;
   const Stamp* stamp = nullptr;  // of such a client's command in hand, until it runs
   ReplyMode reply_mode = ReplyMode::kOn;
   const AclUser* user = nullptr;  // of AclUsers; null: the engine's own session, which may do all

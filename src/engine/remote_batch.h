@@ -60,6 +60,7 @@ class RemoteBatch {
     bool encrypted = false;
     bool ipv6 = false;
     uint32_t forward_round = 0;
+    uint32_t visit_round = 0;
     int16_t moved_slot = kNoSlot;  // set by who serves it, if the reply is a redirect
     bool wants_reply = true;
     bool late = false;        // it is answered later, by a batch of its own

@@ -55,6 +55,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->encrypted = session.encrypted;
   request->ipv6 = session.ipv6;
   request->forward_round = session.forward_round;
+  request->visit_round = session.visit_round;
   request->wants_reply = session.reply_mode == ReplyMode::kOn;
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
   request->slot = session.replies.OpenSlot(&spare_slots_);
@@ -181,8 +182,10 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
     auto& connection = *static_cast<Connection*>(request.origin);
     if (batch.in_doubt) [[unlikely]]
       connection.Kill();
-    const bool has_moved = request.moved_slot != kNoSlot;
-    if (has_moved && forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
+    if (request.moved_slot != kNoSlot) [[unlikely]] {
+      ++connection.session().visit_round;
+      if (forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
+    }
     Answer(connection, request.slot, reply);
   }
   const Services& services = shard_->services();

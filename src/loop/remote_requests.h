@@ -85,6 +85,7 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.encrypted = request.encrypted;
     visitor.ipv6 = request.ipv6;
     visitor.forward_round = request.forward_round;
+    visitor.visit_round = request.visit_round;
     visitor.stamp = request.is_stamped ? RemoteBatch::StampOf(request) : nullptr;
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(batch.request_block());

@@ -90,7 +90,7 @@ bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) c
   if (awaited == 0) return false;
   const bool is_strict = parts_.options->pipeline_order == PipelineOrder::kStrict;
   return is_strict || use != NodeLink::Use::kShares || calls.own != nullptr || calls.parked > 0 ||
-         calls.roles != parts_.groups->role_changes();
+         calls.is_sent_back || calls.roles != parts_.groups->role_changes();
 }
 
 Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, Route route) {
@@ -300,8 +300,8 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
 void NodeForwarder::NoteAwaited(Connection& connection, int slot) {
   ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited++ == 0) calls.roles = parts_.groups->role_changes();
-  // A lock has sent it back. Later commands, which could run here at once, wait as after a failover.
-  if (slot != kNoSlot && parts_.groups->cluster_map().IsLedHere(slot)) calls.roles = UINT64_MAX;
+  const bool is_led_here = slot != kNoSlot && parts_.groups->cluster_map().IsLedHere(slot);
+  calls.is_sent_back = is_led_here || (calls.is_sent_back && calls.awaited > 1);
   connection.session().forwards = true;
   ++uncounted_;
 }

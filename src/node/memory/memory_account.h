@@ -26,6 +26,11 @@ class MemoryAccount {
  public:
   static constexpr int64_t kKeysPercent = 97;
 
+  // Whether a node is so near its limit that it frees what it holds beside its keys.
+  static bool IsNearlyFull(int64_t used_bytes, int64_t limit_bytes) {
+    return used_bytes > limit_bytes - limit_bytes / 16;
+  }
+
   struct Figures {
     int64_t limit_bytes = 0;  // maxmemory, not 0
     int64_t used_bytes = 0;

@@ -270,7 +270,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   }
   if (limit != 0) ReturnFreePages();
   const bool has_dropped = std::exchange(has_arrivals_, false) && rations &&
-                           used > limit - limit / 16 && DropStaleCopies();
+                           MemoryAccount::IsNearlyFull(used, limit) && DropStaleCopies();
   free_bytes_ = limit == 0 ? INT64_MAX : limit - used;
   parts_.shared_state->rations_keys = rations && !verdict.is_stuck;
   const bool held = std::exchange(holds_, verdict.holds_writers);

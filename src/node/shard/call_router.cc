@@ -100,7 +100,7 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
       state_->Of(partition).receipts->Recall(partition, stamp, &state_->parts.shard->feed());
   if (recalled.kind == Kind::kNew) return {};
   if (recalled.kind == Kind::kVoid) {
-    NoteRefused(link);
+    refused_.Note(link);
     return EncodedError(std::string(errors::kNotRun) + "its round is over");
   }
   if (recalled.reply.empty()) return std::string(kReplyLost);
@@ -147,8 +147,8 @@ bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() && !state_->locks.Has(partition) &&
                         state_->cluster_map.policy == nullptr &&
-                        (session.forward_round == 0 || !HasRefused(session)) && !session.forwards &&
-                        !IsPlanted(DriverBug::kReadNotHeld);
+                        (session.forward_round == 0 || !refused_.Has(session)) &&
+                        !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return false;
   session.reads_copy = false;
   if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
@@ -205,7 +205,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
                              : session.write_copies;
   if (!fits) return Route::Refused(errors::kCrossSlot);
   if (slot == kNoSlot) return JudgeWithoutSlot(session, command, argv, came_us);
-  if (session.forward_round != 0 && HasRefused(session)) [[unlikely]]
+  if (session.forward_round != 0 && refused_.Has(session)) [[unlikely]]
     return Route::Refused(kBehindRefused);
   const PartitionId partition = state_->PartitionOfSlot(slot);
   if (state_->Of(partition).paused.Has(partition)) {
@@ -214,8 +214,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
     const Route route = JudgeElsewhere(session, command, came_us);
     return session.reads_copy ? route : kRetryRoute;
   }
-  if (session.visiting && !sent_back_until_.empty() && FollowsSentBack(session, partition))
-      [[unlikely]]
+  if (session.visiting && refused_.Has(session)) [[unlikely]]
     return SendBack();
   // A visitor's was let in where its client is.
   if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {
@@ -266,7 +265,7 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
 
 Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
                                  std::optional<int64_t> came_us) {
-  if (session.forward_round != 0) NoteRefused(session);
+  if (session.forward_round != 0) refused_.Note(session);
   const PartitionId partition = state_->PartitionOfSlot(state_->slot);
   if (session.forward_round != 0 || session.visiting || session.standalone)
     return Elsewhere(partition);
@@ -341,19 +340,6 @@ bool CallRouter::ReadCopy(Session& session, Argv argv) {
   copies.keyspace().expiry().SuspendExpiry(true);  // what is due is hidden, and left to the primary
   copies.Execute(session, argv);
   return true;
-}
-
-// Another node has sent more already, perhaps for the same key: nothing of it may run before what was
-// refused, which comes again with the next round.
-bool CallRouter::HasRefused(const Session& session) const {
-  const auto found = refused_rounds_.find(session.id.value());
-  return found != refused_rounds_.end() && found->second == session.forward_round;
-}
-
-void CallRouter::NoteRefused(const Session& session) {
-  constexpr size_t kConnectionsMax = 4096;  // the oldest have ended
-  refused_rounds_[session.id.value()] = session.forward_round;
-  if (refused_rounds_.size() > kConnectionsMax) refused_rounds_.erase(refused_rounds_.begin());
 }
 
 Route CallRouter::Elsewhere(PartitionId partition) const {

@@ -3,13 +3,12 @@
 // CallRouter: the cluster as a shard's commands see it. Above all it decides whether a call may run
 // here, by Redis Cluster's rules and in its words.
 
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
+#include "node/shard/refused_rounds.h"
 #include "node/shard/shard_metadata.h"
 #include "node/shard/shard_state.h"
 
@@ -82,9 +81,6 @@ class CallRouter final : public ClusterInterface {
                          std::optional<int64_t> came_us);
   // The route to the leader of a partition that is not led here.
   Route Elsewhere(PartitionId partition) const;
-  // Whether a command that another node forwarded over `session` was refused in this round.
-  bool HasRefused(const Session& session) const;
-  void NoteRefused(const Session& session);
   // The route for a partition that is not led here. `came_us`: of a read that has waited.
   Route JudgeElsewhere(Session& session, const Command& command, std::optional<int64_t> came_us);
   // For a call that may add data: nothing if it can run now, else its route.
@@ -98,8 +94,6 @@ class CallRouter final : public ClusterInterface {
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
   // The route by which a command goes back to its client's forwarder, to be sent here again.
   Route SendBack() const;
-  // Whether an earlier command of the visitor's client for this partition may have been sent back.
-  bool FollowsSentBack(const Session& visitor, PartitionId partition);
 
   // --- call_router_former_leads.cc. The Judge… return a local route if the call may run.
   Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
@@ -112,10 +106,7 @@ class CallRouter final : public ClusterInterface {
   ShardMetadata* metadata_;
   TxnCoordinator* coordinator_;
   std::string redirect_;
-  // By connection of another node: the round in which a command of it was refused last.
-  std::map<uint64_t, uint32_t> refused_rounds_;
-  // Until when the commands of another shard's client are sent back, since one of them was.
-  std::map<std::pair<ClientId, PartitionId>, MonoUs> sent_back_until_;
+  RefusedRounds refused_;
 };
 
 }  // namespace torc::cluster

@@ -73,22 +73,10 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   if (!is_stuck || state_->slot == kNoSlot || (!holds_up_others && !session.standalone)) {
     return kRetryRoute;
   }
-  if (session.forward_round != 0) {
-    NoteRefused(session);
-  } else if (session.visiting &&
-             (state_->parts.forwards || (session.id.value() & kStandaloneClientBit) != 0)) {
-    // The rest of its pipeline is on its way here, and arrives well within this time.
-    constexpr int64_t kPipelineUs = 2'000'000;
-    sent_back_until_[{session.id, state_->PartitionOfSlot(state_->slot)}] =
-        state_->parts.now() + kPipelineUs;
-  }
+  const bool is_forwarded =
+      state_->parts.forwards || (session.id.value() & kStandaloneClientBit) != 0;
+  if (session.forward_round != 0 || (session.visiting && is_forwarded)) refused_.Note(session);
   return SendBack();
-}
-
-bool CallRouter::FollowsSentBack(const Session& visitor, PartitionId partition) {
-  const MonoUs now = state_->parts.now();
-  std::erase_if(sent_back_until_, [=](const auto& item) { return item.second <= now; });
-  return sent_back_until_.contains({visitor.id, partition});
 }
 
 Route CallRouter::SendBack() const {

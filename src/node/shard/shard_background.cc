@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "features/cluster/cluster_capacity.h"
+#include "node/memory/memory_account.h"
 #include "node/shard/shard_groups.h"
 
 namespace torc::cluster {
@@ -86,8 +87,11 @@ bool ShardGroups::Step() {
   SharedNodeState& shared = *state_.parts.shared_state;
   const size_t limit = MemoryLimitBytes(*state_.parts.options);
   const bool holds_much = limit != 0 && shared.garbage_bytes > limit / 32;
-  if (holds_much && checkpoint_.may_cancel() && AllocatedBytes() > limit - limit / 16)
+  if (holds_much && checkpoint_.may_cancel() &&
+      MemoryAccount::IsNearlyFull(static_cast<int64_t>(AllocatedBytes()),
+                                  static_cast<int64_t>(limit))) {
     checkpoint_.Cancel();
+  }
   const bool more = checkpoint_.Step();
   if (const auto result = checkpoint_.TakeResult()) {
     state_.outgoing.push_back({.kind = ToConsensus::Kind::kCheckpointMade,

@@ -53,7 +53,7 @@ std::optional<StatusOr<uint64_t>> ShardCheckpoint::TakeResult() {
   if (job_ == nullptr || !job_->done()) return std::nullopt;
   StatusOr<uint64_t> result = job_->file_bytes();
   if (!job_->status().ok()) result = job_->status();
-  cancel_count_ = result.ok() ? 0 : cancel_count_ + 1;
+  unfinished_count_ = result.ok() ? 0 : unfinished_count_ + 1;
   End();
   return result;
 }

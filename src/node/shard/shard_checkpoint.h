@@ -36,7 +36,7 @@ class ShardCheckpoint {
   size_t backlog_bytes() const { return job_ == nullptr ? 0 : job_->backlog_bytes(); }
   // A checkpoint holds on to partitions that were replaced or flushed after it began. A node that needs
   // that memory cancels it, but not each time: the log grows until one is finished.
-  bool may_cancel() const { return under_way() && cancel_count_ < kCancelsMax; }
+  bool may_cancel() const { return under_way() && unfinished_count_ < kUnfinishedMax; }
   void Cancel() { job_->Cancel(); }
   // Does a slice of the work; true if the next may follow at once.
   bool Step();
@@ -45,12 +45,12 @@ class ShardCheckpoint {
 
  private:
   // Enough for a node whose copies are all replaced.
-  static constexpr int kCancelsMax = 40;
+  static constexpr int kUnfinishedMax = 40;
   void End();
 
   Parts parts_;
   std::unique_ptr<SnapshotJob> job_;
-  int cancel_count_ = 0;  // of checkpoints in a row that were not finished
+  int unfinished_count_ = 0;  // checkpoints in a row
 };
 
 // Loads such a file into the keyspaces that have the partitions, which are empty. Blocks.

@@ -1,0 +1,48 @@
+#pragma once
+
+// RefusedRounds: keeps a pipeline in order when one of its commands is refused and sent again.
+//
+// The sender, another node or another shard, has more commands on their way by then. None of them may
+// run before the refused one. So commands carry the number of their sender's round, the rest of a
+// round is refused too, and the sender begins a new round when it hears of the refusal.
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "command/session.h"
+
+namespace torc::cluster {
+
+class RefusedRounds {
+ public:
+  // A refusal is remembered at least until so many other clients have had one.
+  static constexpr size_t kClientsMax = 16384;
+
+  // `session` is a link of another node, or stands in for a client of another shard.
+  void Note(const Session& session) {
+    if (newer_.size() >= kClientsMax) older_ = std::exchange(newer_, {});
+    newer_[session.id.value()] = RoundOf(session);
+  }
+  bool Has(const Session& session) const {
+    return !newer_.empty() && (IsIn(newer_, session) || IsIn(older_, session));
+  }
+
+ private:
+  using Rounds = absl::flat_hash_map<uint64_t, uint32_t>;  // by client
+
+  static uint32_t RoundOf(const Session& session) {
+    return session.forward_round != 0 ? session.forward_round : session.visit_round;
+  }
+  static bool IsIn(const Rounds& rounds, const Session& session) {
+    const auto found = rounds.find(session.id.value());
+    return found != rounds.end() && found->second == RoundOf(session);
+  }
+
+  Rounds newer_;
+  Rounds older_;
+};
+
+}  // namespace torc::cluster
