@@ -157,14 +157,17 @@ class QuickExporter(WithServer):
 
 
 class Ruby(WithServer):
-    def run_file(self, name, gem):
-        self.assertIn("\ndone\n", self.run_tasks([self.ruby_with(gem), os.path.join(HERE, name)]))
+    def run_file(self, name, *gems):
+        self.assertIn("\ndone\n", self.run_tasks([self.ruby_with(*gems), os.path.join(HERE, name)]))
 
     def test_example(self):
         self.run_example(self.ruby_with("redis", "webrick"), os.path.join(EXAMPLES, "page.rb"))
 
     def test_redis_rb(self):
         self.run_file("redis_rb_tasks.rb", "redis")
+
+    def test_rails_cache(self):
+        self.run_file("rails_cache_tasks.rb", "redis", "active_support", "connection_pool")
 
     def test_sidekiq(self):
         self.run_file("sidekiq_tasks.rb", "sidekiq")

@@ -78,7 +78,8 @@ class LibraryTest(unittest.TestCase):
         ruby = self.need("ruby", "ruby")
         for gem in gems:
             if subprocess.run([ruby, "-e", f"require '{gem}'"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
-                self.skipTest(f"{gem} is not installed (Debian package: ruby-{gem})")
+                package = "activesupport" if gem == "active_support" else gem.replace("_", "-")
+                self.skipTest(f"{gem} is not installed (Debian package: ruby-{package})")
         return ruby
 
     def build_go(self, source, folder, *libraries):

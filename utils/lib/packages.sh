@@ -24,7 +24,7 @@ browser_packages=(chromium chromium-driver python3-selenium)
 # To try client libraries of other languages, beside the few above that are small: utils/check full. Debian's npm is
 # some 350 packages, so a Node.js that came from elsewhere is left as it is.
 ecosystem_packages=(python3-celery ruby ruby-redis ruby-sidekiq ruby-webrick golang-go golang-github-gomodule-redigo-dev
-  golang-github-mna-redisc-dev)
+  golang-github-mna-redisc-dev ruby-activesupport ruby-connection-pool)
 command -v node >/dev/null && command -v npm >/dev/null || ecosystem_packages+=(nodejs npm)
 
 # use_build_folder: everything is built below build/ of the current folder; says so when it cannot be.
