@@ -166,6 +166,26 @@ class Effects(MovingLeads):
         self.compare_copies(leader, "after PFCOUNT at a copy")
         self.compare_restart(leader, "at once")
 
+    def test_sort_whose_patterns_name_keys_of_other_partitions(self):
+        leader = max(self.nodes, key=lambda node: list(self.leader_ports(node).values()).count(node.port))
+        by_partition = {leader.call("CLUSTER", "KEYSLOT", i) // 4096: f"{{{i}}}" for i in range(50)}
+        own, beside = [tag for tag in by_partition.values() if self.leader(tag) is leader][:2]
+        foreign = next(tag for tag in by_partition.values() if self.leader(tag) is not leader)
+        for tag in (own, beside, foreign):
+            self.leader(tag).call("MSET", tag + "1", 30, tag + "2", 20, tag + "3", 10)
+        leader.call("RPUSH", own + "ids", 1, 2, 3)
+        self.keys = {own + "sorted"}
+        self.assertEqual(leader.call("SORT", own + "ids", "BY", beside + "*", "GET", beside + "*", "STORE", own + "sorted"), 3)
+        self.assertEqual(leader.call("LRANGE", own + "sorted", 0, -1), [b"10", b"20", b"30"])
+        self.compare_copies(leader, "at once")
+        for words in (("BY", foreign + "*"), ("GET", foreign + "*"), ("BY", foreign + "*", "STORE", own + "sorted")):
+            self.assertRaisesRegex(ReplyError, "^CROSSSLOT", leader.call, "SORT", own + "ids", *words)
+        told = self.replies(self.link(self.leader(foreign).port), ("READONLY",), ("SORT_RO", own + "ids", "BY", own + "*"),
+                            ("SORT_RO", own + "ids", "BY", foreign + "*"))
+        self.assertEqual(told[1], [b"3", b"2", b"1"])
+        self.assertRegex(str(told[2]), "^CROSSSLOT")
+        self.compare_restart(leader, "at once")
+
 
 if __name__ == "__main__":
     cluster_test.SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [cluster_test.SERVER])[0])

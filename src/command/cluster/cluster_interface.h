@@ -205,6 +205,8 @@ class ClusterInterface {
   // The quick way for most calls, which read one key of this partition: true if the route is local,
   // and RouteOf need not be asked.
   virtual bool AdmitsRead(Session& /*session*/, PartitionId /*partition*/) { return false; }
+  // Whether the command that runs may read a key of this partition that it has not named, as SORT does.
+  virtual bool AdmitsLookup(PartitionId /*partition*/) { return true; }
   virtual const Command& AvailableForm(const Command& command) const { return command; }
   // Appends the available keys of whole slots from `slot` on, until it has looked at about so many.
   // Returns the next slot, kSlotCount at the end.

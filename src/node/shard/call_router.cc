@@ -157,6 +157,12 @@ bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
   return true;
 }
 
+bool CallRouter::AdmitsLookup(PartitionId partition) {
+  if (!state_->GroupOf(partition).leading) return false;
+  state_->touched.Add(partition);
+  return true;
+}
+
 Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) {
   Route route = Judge(session, command, argv, hint);
   route.slot = state_->slot;

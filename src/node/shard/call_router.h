@@ -40,6 +40,7 @@ class CallRouter final : public ClusterInterface {
   bool ReadCopy(Session& session, Argv argv) override;
   Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
   void HoldServed(Session& session) override;
+  bool AdmitsLookup(PartitionId partition) override;
   std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
   void Publish(std::string_view channel, std::string_view message) override;
   const ClusterMap& cluster_map() const override { return state_->cluster_map; }

@@ -22,6 +22,9 @@ namespace {
 
 // What it takes to copy an element, as Pace counts.
 constexpr uint64_t kUnitsOfItem = 8;
+constexpr std::string_view kLookupElsewhere =
+    "CROSSSLOT BY or GET of SORT names a key of another node: give the pattern the hash tag of the "
+    "sorted key, or use standalone-port";
 
 uint64_t SizeOf(const Entry& entry) {
   switch (entry.type()) {
@@ -124,7 +127,7 @@ std::vector<std::string_view> Lookups(CommandContext& context, const SortQuery& 
   for (const SortItem& item : items->items) {
     pace.Step(kUnitsOfItem * (1 + 8 * query.gets.size()));
     for (const SortPattern& get : query.gets) {
-      const auto text = get.Lookup(context, item.text);
+      const auto text = get.Lookup(context, item.text, &items->is_elsewhere);
       found.push_back(text ? items->texts.Keep(*text) : std::string_view());
     }
   }
@@ -149,7 +152,20 @@ void ReplyResult(ReplyWriter& reply, const SortResult& result) {
   }
 }
 
-void StoreResult(CommandContext& context, const KeyRef& target, SortResult result, Pace& pace) {
+// Stores the result without looking anything up, for a copy that does not have the patterns' keys.
+std::vector<ReplayForm> SpelledOut(std::string_view target, const SortResult& result, Pace& pace) {
+  constexpr size_t kElementsMax = 1024;
+  std::vector<ReplayForm> forms = {{"DEL", std::string(target)}};
+  for (size_t i = 0; i < result.size(); ++i) {
+    if (i % kElementsMax == 0) forms.push_back({"RPUSH", std::string(target)});
+    forms.back().emplace_back(result[i]);
+    pace.Step(kUnitsOfItem);
+  }
+  return forms;
+}
+
+void StoreResult(CommandContext& context, const KeyRef& target, SortResult result, bool looks_up,
+                 Pace& pace) {
   Keyspace& owner = context.Owner(target);
   PrivateValue stored(&owner, ValueType::kList, static_cast<uint8_t>(ListEncoding::kListpack),
                       NewBlock(0));
@@ -160,6 +176,9 @@ void StoreResult(CommandContext& context, const KeyRef& target, SortResult resul
     pace.Step(kUnitsOfItem);
   }
   const auto count = static_cast<int64_t>(result.size());
+  std::vector<ReplayForm> forms;
+  if (looks_up && context.services.cluster != nullptr)
+    forms = SpelledOut(target.text, result, pace);
   FreeInSlices(result.found, pace);
   result.items.Free(pace);
   const Keyspace::Found found = context.Write(target);
@@ -170,6 +189,9 @@ void StoreResult(CommandContext& context, const KeyRef& target, SortResult resul
   } else if (found) {
     owner.Remove(context.session.db, target, found);
     context.Changed(EventClass::kGeneric, "del", target.text);
+  }
+  if (count > 0 || found) {
+    for (ReplayForm& form : forms) context.Replay(std::move(form));
   }
   context.reply.Integer(count);
 }
@@ -193,9 +215,13 @@ void SortKey(CommandContext& context, ArgCursor& args, SortStore store) {
   if (entry != nullptr) items = Sorted(context, query, *entry, yielder);
   if (!items) return;
   auto found = Lookups(context, query, &*items, yielder);
+  if (items->is_elsewhere) {
+    items->Free(yielder);
+    return context.reply.Error(kLookupElsewhere);
+  }
   SortResult result{*std::move(items), std::move(found), !query.gets.empty()};
   if (!query.target) return ReplyResult(context.reply, result);
-  StoreResult(context, context.Key(*query.target), std::move(result), yielder);
+  StoreResult(context, context.Key(*query.target), std::move(result), looks_up, yielder);
 }
 
 // Where STORE's key stands: the last one counts.

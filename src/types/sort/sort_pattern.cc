@@ -1,5 +1,6 @@
 #include "types/sort/sort_pattern.h"
 
+#include "command/cluster/cluster_interface.h"
 #include "types/hash/hash.h"
 #include "types/string/string.h"
 
@@ -18,6 +19,14 @@ std::optional<std::string> FieldOf(const CommandContext& context, const Entry& e
   return std::string(CompactText(found.value()).view());
 }
 
+// For a client of standalone-port the keys have been fetched before.
+bool IsElsewhere(CommandContext& context, PartitionId partition) {
+  const Session& session = context.session;
+  if (session.standalone || session.internal) return false;
+  if (session.reads_copy) return partition != context.Key(context.argv[1]).partition;
+  return context.services.cluster != nullptr && !context.services.cluster->AdmitsLookup(partition);
+}
+
 }  // namespace
 
 SortPattern::SortPattern(std::string_view pattern) : itself_(pattern == "#") {
@@ -32,13 +41,15 @@ SortPattern::SortPattern(std::string_view pattern) : itself_(pattern == "#") {
   postfix_ = postfix_.substr(0, arrow);
 }
 
-std::optional<std::string> SortPattern::Lookup(CommandContext& context,
-                                               std::string_view element) const {
+std::optional<std::string> SortPattern::Lookup(CommandContext& context, std::string_view element,
+                                               bool* is_elsewhere) const {
   if (itself_) return std::string(element);
   if (constant_) return std::nullopt;
   std::string key(prefix_);
   key.append(element).append(postfix_);
-  const Entry* entry = context.Read(context.Key(key));
+  const KeyRef ref = context.Key(key);
+  *is_elsewhere = *is_elsewhere || IsElsewhere(context, ref.partition);
+  const Entry* entry = *is_elsewhere ? nullptr : context.Read(ref);
   if (entry == nullptr) return std::nullopt;
   if (!field_.empty()) return FieldOf(context, *entry, field_);
   if (entry->type() != ValueType::kString) return std::nullopt;
