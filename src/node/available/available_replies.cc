@@ -39,7 +39,7 @@ bool IsFine(Fault fault, ReplyWriter& reply, std::string_view not_integer) {
 
 bool HasType(const available::Keys& keys, std::string_view key, available::Kind kind,
              ReplyWriter& reply) {
-  const std::optional<Kind> type = keys.TypeOf(key);
+  const std::optional<available::Kind> type = keys.TypeOf(key);
   return IsFine(type && *type != kind ? Fault::kWrongType : Fault::kNone, reply);
 }
 
