@@ -9,7 +9,7 @@ namespace torc::cluster::sim {
 namespace {
 
 constexpr int64_t kFaultsUs = 8'000'000;
-constexpr int64_t kCacheFaultsUs = 30'000'000;
+constexpr int64_t kHealingFaultsUs = 30'000'000;
 constexpr int64_t kFaultUsMax = 2'500'000;
 // Until the health of all nodes shows that one has forgotten.
 constexpr int64_t kNoticedUs = 6'000'000;
@@ -33,7 +33,7 @@ DriverFaults::DriverFaults(DriverWorld* world, DriverCluster* cluster, DriverCli
 void DriverFaults::Run() {
   for (size_t i = world_->options.nodes.size(); i < cluster_->size(); ++i)
     world_->After(Duration(), [this, i] { cluster_->Start(i); });
-  const int64_t span_us = workload_ == Workload::kCache ? kCacheFaultsUs : kFaultsUs;
+  const int64_t span_us = workload_ == Workload::kHealing ? kHealingFaultsUs : kFaultsUs;
   Plan(span_us);
   world_->RunFor(span_us);
   ambush_.reset();
@@ -78,7 +78,7 @@ void DriverFaults::BeginCallsBefore(int64_t fault_in_us) {
 int64_t DriverFaults::Duration() {
   Rng& rng = world_->rng;
   int64_t us = rng.Between(1, rng.Chance(0.3) ? 50'000 : kFaultUsMax);
-  if (workload_ == Workload::kCache && rng.Chance(0.2))
+  if (workload_ == Workload::kHealing && rng.Chance(0.2))
     us += world_->options.replace_after_s * 1'500'000;
   over_at_ = std::max(over_at_, world_->now() + us);
   return us;
@@ -209,7 +209,7 @@ void DriverFaults::StrikeWinner(size_t machine) {
 // Where members change by themselves, only while all is well. Else once in a run, at any moment, if two
 // other copies are left.
 bool DriverFaults::MayForget() {
-  if (workload_ != Workload::kCache && workload_ != Workload::kElections)
+  if (workload_ != Workload::kHealing && workload_ != Workload::kElections)
     return world_->options.copies == 3 && !std::exchange(has_forgotten_, true);
   const bool is_calm = world_->now() > std::max(calm_from_, over_at_) && world_->cuts.empty() &&
                        world_->now() > world_->storm_until && cluster_->IsSafe(cluster_->size());
@@ -225,7 +225,7 @@ bool DriverFaults::MayKill() {
 // Once in a run, and only if three members stay: fewer have a single voter on the topology.
 bool DriverFaults::MayDrain(size_t machine) {
   const auto health = cluster_->process(machine)->health();
-  return workload_ != Workload::kCache && health->nodes.size() > 3 && health->findings.empty() &&
+  return workload_ != Workload::kHealing && health->nodes.size() > 3 && health->findings.empty() &&
          !std::exchange(has_drained_, true);
 }
 

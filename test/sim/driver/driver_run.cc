@@ -37,7 +37,7 @@ void ChooseOptions(Workload workload, Rng* rng, ClusterOptions* options) {
   // The pace of moves goes by the memory of the real process, which no seed decides.
   options->live.move_slowdown_percent = 0;
   if (workload == Workload::kOperators) options->copies = 3;
-  if (workload == Workload::kCache) ChooseCache(rng, options);
+  if (workload == Workload::kHealing) ChooseCache(rng, options);
   if (workload == Workload::kElections && rng->Chance(0.6)) options->replace_after_s = 1;
 }
 
@@ -49,7 +49,7 @@ DriverWorld* Choose(Workload workload, DriverWorld* world) {
   world->reads_by_lease = rng.Chance(0.7);
   world->network_us = rng.Chance(0.3) ? 3'000 : 200;
   world->machines.resize(3 + rng.Below(3));
-  const bool all_found = workload == Workload::kCache || workload == Workload::kRecovery ||
+  const bool all_found = workload == Workload::kHealing || workload == Workload::kRecovery ||
                          workload == Workload::kOperators;
   for (size_t i = 0; i < (all_found ? world->machines.size() : 3); ++i)
     world->options.nodes.push_back(HostOf(i) + ":" + std::to_string(kSimClientPort));
@@ -79,7 +79,7 @@ std::string DescribeSettings(const DriverWorld& world) {
 DriverClients::Mix MixOf(Workload workload) {
   if (workload == Workload::kTransactions) return {.across_slots = 0.6, .forwarded = 0.2};
   if (workload == Workload::kForwarding) return {.forwarded = 0.7};
-  if (workload == Workload::kCache || workload == Workload::kRecovery)
+  if (workload == Workload::kHealing || workload == Workload::kRecovery)
     return {.think_us_max = 240'000};
   return {};
 }
@@ -151,7 +151,7 @@ class DriverRun {
 
   // Returns how many breaks the partitions had.
   uint64_t CheckHistory() {
-    if (workload_ != Workload::kCache && workload_ != Workload::kRecovery) {
+    if (workload_ != Workload::kHealing && workload_ != Workload::kRecovery) {
       world_.Violate(CheckWithoutLoss(clients_.history()).violation);
       return 0;
     }

@@ -32,7 +32,7 @@ enum class Workload : uint8_t {
   kLongLogs,      // beside them a BulkWriter
   kForwarding,  // commands of one slot and pipelines, at the standalone port or with cluster-forward
   kElections,   // more faults, lost and late frames, and members that are replaced within a second
-  kCache,       // no disks, or cluster-on-quorum-loss, under faults that take quorums away
+  kHealing,     // no disks, or cluster-on-quorum-loss, under faults that take quorums away
   kRecovery,    // most nodes are lost, and an operator confirms CLUSTER RECOVER
   kOperators,   // a rollout with empty disks, or a damaged file
 };

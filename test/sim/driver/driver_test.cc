@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(Quiet, "lost and late frames, and members that change, break n
 }
 
 TEST_CASE_FIXTURE(Quiet, "a cache loses no more than its way of healing allows") {
-  CHECK(Play(Workload::kCache, 3).breaks > 0);
+  CHECK(Play(Workload::kHealing, 3).breaks > 0);
 }
 
 TEST_CASE_FIXTURE(Quiet, "an operator's recovery keeps what the surviving copies had") {
