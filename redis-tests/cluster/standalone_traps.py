@@ -14,6 +14,8 @@ import time
 import unittest
 
 import standalone_test
+from cache_load import slot_of
+from moving_leads import MovingLeads
 from server_under_test import take_flags
 from standalone_test import KEYS, StandaloneTest
 from transfers import Transfers
@@ -84,6 +86,22 @@ class Locks(Traps):
         turns = [[link.read() for _ in range(8 * 12)][11::12] for link in links]
         self.assertEqual(sorted(counts for own in turns for counts in own), [[n] * 10 for n in range(1, 401)])
         self.assertLess(max(own[0][0] for own in turns), 200, "somebody's first turn came after half of all")
+
+    def test_a_pipeline_whose_write_meets_an_old_lock(self):
+        """At the key's leader the write goes to the forwarder and is sent again. The read behind it would pass the shared lock."""
+        def forwarded():
+            return sum(int(node.figures()["cluster_commands_forwarded"]) for node in self.cluster.nodes)
+        keys, nodes = KEYS[10:70], {node.port: node for node in self.cluster.nodes}
+        leaders = MovingLeads.leader_ports(self.cluster.nodes[0])
+        links = [self.link(nodes[leaders[slot_of(key)]]) for key in keys]
+        self.hold(self.a, "GET", "held", *keys)
+        before = forwarded()
+        for link, key in zip(links, keys):
+            link.send(("APPEND", key, "x"), ("GET", key))
+        self.until(lambda: forwarded() >= before + len(keys))
+        self.let_go()
+        self.assertEqual([[link.read(), link.read()] for link in links], [[1, b"x"]] * len(keys))
+        self.assertEqual(self.a.read(), b"+")
 
     def test_a_key_that_expires_while_locked(self):
         self.a.call("SET", "brief", "value", "PX", 1000)
