@@ -88,7 +88,7 @@ class Locks(Traps):
         self.assertLess(max(own[0][0] for own in turns), 200, "somebody's first turn came after half of all")
 
     def test_a_pipeline_whose_write_meets_an_old_lock(self):
-        """At the key's leader the write goes to the forwarder and is sent again. The read behind it would pass the shared lock."""
+        """The key's leader has its forwarder send the write again. The read behind it would pass the shared lock."""
         def forwarded():
             return sum(int(node.figures()["cluster_commands_forwarded"]) for node in self.cluster.nodes)
         keys, nodes = KEYS[10:70], {node.port: node for node in self.cluster.nodes}

@@ -44,6 +44,8 @@ enum class DriverBug : uint8_t {
   kReadyWithoutCopies,   // a node says that it is ready as soon as it runs
   kDamagedLogVotes,      // a node whose log is cut votes as if it were whole
   kGroupPlaceNotCopied,  // what XREADGROUP NOACK has delivered does not reach the copies
+  // --- Transactions again
+  kPreparedBeforePrimary,  // the secondary of two prepares before the primary has its locks
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
 
@@ -37,15 +38,18 @@ Attempt::Attempt(Parts parts)
 uint64_t Attempt::Add(PartitionId partition, Step step, const LockRequest& locks,
                       std::string* answer) {
   Party& party = parties_[partition];
+  TORC_CHECK(party.then != TxnMessage::Then::kPrepare, "no step follows the last");
   if (party.next.steps.empty()) unsent_.push_back(partition);
   KnownLocks::OfPartition& known = parts_.known->partitions[partition];
   for (const auto& [key, mode] : locks.keys) {
     LockMode& known_mode = known.keys[key];
     known_mode = std::max(known_mode, mode);
     party.next.locks.keys.emplace_back(key, mode);
+    party.may_write |= mode == LockMode::kExclusive;
   }
   known.whole = std::max(known.whole, locks.whole);
   party.next.locks.whole = std::max(party.next.locks.whole, locks.whole);
+  party.may_write |= locks.whole == LockMode::kExclusive;
   const uint64_t number = ++last_serial_;
   if (!step.is_of_interest()) step.number = number;
   bytes_ += BytesOfWords(step.args);
@@ -94,20 +98,55 @@ bool Attempt::RequestSteps(PartitionId partition, bool may_wait) {
   Party& party = parties_[partition];
   party.next.is_first = !std::exchange(party.is_held, true);
   party.next.may_wait = may_wait;
-  party.next.releases = !parts_.holds_locks;
+  // Commit asks every partition, but for a single one that was only read.
+  const bool is_asked_again = parties_.size() > 1 || party.may_write;
+  if (!parts_.holds_locks) {
+    party.then = TxnMessage::Then::kRelease;
+  } else if (party.then != TxnMessage::Then::kPrepare) {
+    party.then = is_asked_again ? TxnMessage::Then::kAnswer : TxnMessage::Then::kConfirm;
+  }
+  party.next.then = party.then;
   party.next.now = time_;
   return Request(partition, &party, TxnMessage::Kind::kRun);
 }
 
-void Attempt::Send() {
+// The other one is to be the primary: one that may write, and is led here if both may.
+std::optional<PartitionId> Attempt::ChooseSecondary() const {
+  if (parties_.size() != 2 || unsent_.size() != 2 || !parts_.holds_locks) return std::nullopt;
+  const auto rank = [this](PartitionId partition) {
+    return std::pair(parties_.at(partition).may_write,
+                     parts_.link->state().GroupOf(partition).leading.load());
+  };
+  const bool is_first = rank(unsent_[0]) < rank(unsent_[1]);
+  if (!parties_.at(unsent_[is_first ? 1 : 0]).may_write) return std::nullopt;
+  return unsent_[is_first ? 0 : 1];
+}
+
+// The primary has its locks, so these are the last to be granted. And asked about the intent, it does
+// not say "aborted" of a transaction that it has yet to hear of.
+void Attempt::RequestSecondary() {
+  const PartitionId secondary = *std::exchange(secondary_, std::nullopt);
+  const auto& [other, its] =
+      parties_.begin()->first == secondary ? *parties_.rbegin() : *parties_.begin();
+  if (its.has_effects || IsPlanted(DriverBug::kPreparedBeforePrimary)) {
+    Party& party = parties_.at(secondary);
+    primary_ = party.next.other = other;
+    party.then = TxnMessage::Then::kPrepare;
+  }
+  RequestSteps(secondary, false);
+}
+
+void Attempt::Send(bool is_last) {
   if (bytes_ > kTxnBytesMax) return Fail(State::kTooLarge);
+  secondary_ = is_last ? ChooseSecondary() : std::nullopt;
   const bool is_next_in_order = unsent_.size() == 1 && parties_.rbegin()->first == unsent_[0] &&
                                 !parties_.rbegin()->second.is_held;
   const bool may_wait = is_next_in_order || !parts_.holds_locks;
   if (!node_calls_.empty()) state_ = State::kRunning;
   for (const PartitionId partition : std::exchange(unsent_, {})) {
-    if (!RequestSteps(partition, may_wait)) return;
+    if (partition != secondary_ && !RequestSteps(partition, may_wait)) return;
   }
+  if (secondary_.has_value() && IsPlanted(DriverBug::kPreparedBeforePrimary)) RequestSecondary();
 }
 
 void Attempt::LockNext() {
@@ -180,7 +219,8 @@ void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
   }
   party->answers.clear();
   if (phase_ == Phase::kSteps) party->has_effects = message->has_effects;
-  const bool has_let_go = phase_ == Phase::kPreparing ? !party->has_effects : !parts_.holds_locks;
+  const bool is_prepared = phase_ == Phase::kPreparing || party->then == TxnMessage::Then::kPrepare;
+  const bool has_let_go = is_prepared ? !party->has_effects : !parts_.holds_locks;
   if (has_let_go) party->is_held = false;
   EndRound();
 }
@@ -189,6 +229,7 @@ void Attempt::EndRound() {
   if (awaited_count_ > 0 || !node_calls_.empty()) return;
   if (phase_ == Phase::kLocking) return LockNext();
   if (phase_ == Phase::kPreparing) return Decide();
+  if (secondary_.has_value()) return RequestSecondary();
   state_ = State::kIdle;
 }
 
@@ -198,12 +239,15 @@ void Attempt::EndRound() {
 // That is the instant at which the transaction has read.
 void Attempt::Commit() {
   phase_ = Phase::kPreparing;
+  if (primary_.has_value()) return Decide();  // the secondary is prepared
   for (const auto& [partition, party] : parties_) {
     // The lead of this node's own partitions is known here for certain, and is nearest.
     const bool is_near = parts_.link->state().GroupOf(partition).leading;
     if (party.has_effects && (!primary_.has_value() || is_near)) primary_ = partition;
   }
-  const bool needs_no_word = parties_.size() == 1 || !parts_.holds_locks ||
+  const bool is_confirmed =
+      parties_.size() == 1 && parties_.begin()->second.then == TxnMessage::Then::kConfirm;
+  const bool needs_no_word = is_confirmed || !parts_.holds_locks ||
                              (!primary_.has_value() && IsPlanted(DriverBug::kReadsNotConfirmed));
   for (auto& [partition, party] : parties_) {
     if (partition == primary_) continue;

@@ -65,8 +65,8 @@ class Attempt {
   void AddForNode(NodeId node, Step step, bool may_be_silent, std::string* answer);
   // The step's effects do not count.
   void Void(PartitionId partition, uint64_t number);
-  // Sends what was added.
-  void Send();
+  // Sends what was added. `is_last`: no step is added or voided after these.
+  void Send(bool is_last);
   void Commit();
 
   // Not once it is deciding.
@@ -83,8 +83,10 @@ class Attempt {
   struct Party {
     bool is_held = false;  // a request has been sent
     bool has_effects = false;
-    uint64_t awaited = 0;  // the serial of a request
-    NodeId leader;         // where that went
+    bool may_write = false;
+    TxnMessage::Then then{};  // of its last steps
+    uint64_t awaited = 0;     // the serial of a request
+    NodeId leader;            // where that went
     MonoUs heard_at;
     TxnMessage next;
     std::vector<std::string*> answers;
@@ -99,6 +101,9 @@ class Attempt {
   // False if the attempt has failed.
   bool Request(PartitionId partition, Party* party, TxnMessage::Kind kind);
   bool RequestSteps(PartitionId partition, bool may_wait);
+  // Of two partitions, the one to prepare along with its last steps, if that saves a round.
+  std::optional<PartitionId> ChooseSecondary() const;
+  void RequestSecondary();
   void LockNext();
   void TakeAnswer(TxnMessage* message, Party* party);
   void EndRound();
@@ -128,6 +133,7 @@ class Attempt {
   size_t batch_count_ = 1;
   std::optional<PartitionId> conflict_;
   std::optional<PartitionId> primary_;
+  std::optional<PartitionId> secondary_;  // its last steps wait for the primary's answer
   std::vector<TxnPart> prepared_;
   MonoUs decided_at_;
 };

@@ -14,6 +14,11 @@ void CallList::DropFrom(size_t index) {
   first_open_ = std::min(first_open_, index);
 }
 
+bool CallList::has_asked_last() const {
+  return std::all_of(calls_.begin() + static_cast<ptrdiff_t>(first_open_), calls_.end(),
+                     [](const Call& call) { return call.reply.has_value() || call.is_last_stage; });
+}
+
 bool CallList::Advance() {
   const auto is_oom = [](const std::string& answer) { return answer.starts_with("-OOM "); };
   // Before any step is added: what was tried behind a call that failed half way does not count.

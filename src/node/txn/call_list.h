@@ -22,6 +22,8 @@ class CallList {
 
   // While the attempt is idle: runs the stages that can run. False if all calls have their replies.
   bool Advance();
+  // Whether each call has its reply, or has sent its last steps.
+  bool has_asked_last() const;
   // A call that is no script's found its node full.
   bool is_out_of_memory() const { return is_out_of_memory_; }
   const Stage::Parts& parts() const { return parts_; }

@@ -185,7 +185,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
   }
   switch (program_->Advance()) {
     case TxnProgram::Progress::kAsks:
-      attempt_->Send();
+      attempt_->Send(program_->has_asked_last());
       break;
     case TxnProgram::Progress::kNeedsAllShards:
       return Next::kAllShards;

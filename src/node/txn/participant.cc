@@ -37,7 +37,8 @@ void Participant::Answer(const TxnMessage& request, TxnMessage::Verdict verdict)
 }
 
 void Participant::AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer) {
-  const bool writes = request.kind != TxnMessage::Kind::kRun;
+  const bool writes =
+      request.kind != TxnMessage::Kind::kRun || request.then == TxnMessage::Then::kPrepare;
   link_->SendWhenSafe(request.partition, writes ? CopiesOf(request) : WriteCopies::kMost,
                       request.from, std::move(answer));
 }
@@ -55,7 +56,7 @@ void Participant::Receive(TxnMessage&& message) {
       Answer(message, TxnMessage::Verdict::kNotLeader);
     return;
   }
-  if (kind == Kind::kPrepare) return Prepare(message);
+  if (kind == Kind::kPrepare) return Prepare(message, AnswerTo(message, TxnMessage::Verdict::kOk));
   if (kind == Kind::kDecide) return Decide(message);
   if (kind == Kind::kCommit) return Commit(message);
   if (kind == Kind::kAsk) return AnswerAsk(message);
@@ -204,9 +205,19 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   }
   if (answer_bytes > kTxnBytesMax) answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
   answer.has_effects = !hold.effects.empty();
-  if (request.releases) EraseHold(name);
+  EndRun(request, std::move(answer));
+}
+
+void Participant::EndRun(const TxnMessage& request, TxnMessage&& answer) {
+  using Then = TxnMessage::Then;
+  if (request.then == Then::kPrepare && answer.verdict == TxnMessage::Verdict::kOk) {
+    changed_.insert(request.partition);  // it may give its locks up
+    return Prepare(request, std::move(answer));
+  }
+  if (request.then == Then::kRelease) EraseHold({request.partition, request.id});
   // Locks alone tell nothing, and whatever follows finds out if they are lost.
-  if (request.steps.empty()) return link_->Send(request.from, std::move(answer));
+  if (request.steps.empty() || request.then == Then::kAnswer)
+    return link_->Send(request.from, std::move(answer));
   AnswerWhenSafe(request, std::move(answer));
 }
 

@@ -78,6 +78,7 @@ class Participant {
   bool IsFull();
   void ExpireKeysOf(const TxnMessage& request);
   void Run(const TxnMessage& request, const LockSet& locks);
+  void EndRun(const TxnMessage& request, TxnMessage&& answer);
   // Gives up the transaction's locks and requests in the partition.
   void Unlock(const Name& name);
   void EraseHold(const Name& name);
@@ -85,7 +86,8 @@ class Participant {
 
   // --- participant_commit.cc
   static std::vector<KeptEffect> TakeEffects(Hold* hold);
-  void Prepare(const TxnMessage& request);
+  // `answer`: what it says if all goes well.
+  void Prepare(const TxnMessage& request, TxnMessage answer);
   void Decide(const TxnMessage& request);
   void Commit(const TxnMessage& message);
   void Abort(const TxnMessage& message);

@@ -44,7 +44,7 @@ void Participant::Lead(PartitionId partition) {
   }
 }
 
-void Participant::Prepare(const TxnMessage& request) {
+void Participant::Prepare(const TxnMessage& request, TxnMessage answer) {
   const Name name{request.partition, request.id};
   const auto found = holds_.find(name);
   if (found == holds_.end()) {
@@ -53,7 +53,6 @@ void Participant::Prepare(const TxnMessage& request) {
   }
   Hold& hold = found->second;
   Void(request, &hold);
-  TxnMessage answer = AnswerTo(request, TxnMessage::Verdict::kOk);
   if (hold.effects.empty()) {
     Unlock(name);
   } else if (IsPaused(true)) {
@@ -71,7 +70,7 @@ void Participant::Prepare(const TxnMessage& request) {
     if (!std::exchange(hold.primary, request.other)) ++state().parts.shared_state->intents;
     hold.due = link_->now() + kInDoubtUs;
   }
-  if (IsPlanted(DriverBug::kPrepareNotHeld)) return Answer(request, TxnMessage::Verdict::kOk);
+  if (IsPlanted(DriverBug::kPrepareNotHeld)) return link_->Send(request.from, std::move(answer));
   AnswerWhenSafe(request, std::move(answer));
 }
 

@@ -37,7 +37,7 @@ void Fields(auto& io, Like<Step> auto& v) {
 void Fields(auto& io, Like<TxnMessage> auto& v) {
   io(v.kind, v.id, v.partition, v.other, v.serial, v.from.shard, v.copies);
   if (v.kind == TxnMessage::Kind::kRun)
-    io(v.is_first, v.may_wait, v.releases, v.now, v.locks.keys, v.locks.whole);
+    io(v.is_first, v.may_wait, v.then, v.now, v.locks.keys, v.locks.whole);
   if (v.kind == TxnMessage::Kind::kRun || v.kind == TxnMessage::Kind::kNodeCall) io(v.steps);
   if (v.kind == TxnMessage::Kind::kDecide) io(v.secondaries);
   if (v.kind <= TxnMessage::Kind::kDecide) io(v.voided);
@@ -75,6 +75,9 @@ constexpr uint64_t GreatestOf(TxnMessage::Kind /*type*/) {
 }
 constexpr uint64_t GreatestOf(TxnMessage::Verdict /*type*/) {
   return static_cast<uint64_t>(TxnMessage::Verdict::kTooLarge);
+}
+constexpr uint64_t GreatestOf(TxnMessage::Then /*type*/) {
+  return static_cast<uint64_t>(TxnMessage::Then::kPrepare);
 }
 constexpr uint64_t GreatestOf(Step::Op /*type*/) {
   return static_cast<uint64_t>(Step::Op::kCopy);

@@ -152,6 +152,13 @@ struct TxnMessage {
     kLost,       // the locks are gone: the attempt can never commit
     kTooLarge,
   };
+  // What a participant does when the steps of a kRun have run.
+  enum class Then : uint8_t {
+    kConfirm,  // answers when its log is committed and its lead confirmed
+    kRelease,  // the same, and the locks go at once
+    kAnswer,   // answers at once: kPrepare or kDecide will confirm
+    kPrepare,  // goes on as for a kPrepare
+  };
   Kind kind{};
   TxnId id{};
   PartitionId partition{};
@@ -160,10 +167,10 @@ struct TxnMessage {
   ShardAddress from{};  // the transport fills in the node
   WriteCopies copies = WriteCopies::kConfigured;
 
-  bool is_first = false;  // kRun: nothing is held in the partition yet
-  bool may_wait = false;  // kRun
-  bool releases = false;  // kRun: the locks go as soon as the steps have run
-  UnixMs now{};           // kRun
+  bool is_first = false;       // kRun: nothing is held in the partition yet
+  bool may_wait = false;       // kRun
+  Then then = Then::kConfirm;  // kRun
+  UnixMs now{};                // kRun
   LockRequest locks{};
   std::vector<Step> steps{};
   std::vector<uint64_t> voided{};          // numbers of earlier steps that do not count

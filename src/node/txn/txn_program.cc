@@ -98,6 +98,13 @@ TxnProgram::Progress TxnProgram::Advance() {
   }
 }
 
+bool TxnProgram::has_asked_last() const {
+  // A watch may fail, and RememberReads needs all locks.
+  if (watch_call_.has_value() || parts_.stage.client->tracking != nullptr) return false;
+  return script_ == nullptr && runs_.size() == parts_.request->items.size() &&
+         calls_.has_asked_last();
+}
+
 const std::string* TxnProgram::ReplyOf(size_t item) {
   const ItemRun& run = runs_[item];
   const std::string& refusal = parts_.request->items[item].refusal;

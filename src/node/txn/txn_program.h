@@ -54,6 +54,8 @@ class TxnProgram {
   };
   // While the attempt is idle.
   Progress Advance();
+  // After kAsks: whether nothing but the commit follows the answers, unless memory is full.
+  bool has_asked_last() const;
 
   // --- When it is done
   // Null for one that runs on the connection.

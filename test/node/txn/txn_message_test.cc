@@ -13,6 +13,7 @@ TEST_CASE("a transaction's message comes back, and no part of one is taken for o
       .partition = PartitionId(1023),
       .serial = 4,
       .may_wait = true,
+      .then = TxnMessage::Then::kPrepare,
       .now = UnixMs(1'800'000'000'000),
       .locks = {.keys = {{"key", LockMode::kExclusive}}, .whole = LockMode::kShared},
       .steps = {{.protocol = 3, .args = {"HSET", "key", "field", ""}, .events = {{event}}}},
