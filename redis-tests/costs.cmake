@@ -12,8 +12,10 @@ torc_full_only(redis_cluster_rolling_restart)
 torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_ecosystem
   redis_cluster_standalone_ecosystem_kills redis_cluster_standalone_large redis_cluster_standalone_differential_acl
   redis_cluster_standalone_differential_restarts)
-# For the 25 minutes. The default check has the simulators, the log's unit tests, redis_import_cluster and redis_operations_full_cache.
-torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files redis_import_single redis_memory_soak)
+# For the 25 minutes. The default check has the simulators, the log's unit tests, redis_import_cluster, redis_backup_cluster and
+# redis_operations_full_cache.
+torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files redis_import_single redis_backup_single
+  redis_memory_soak)
 
 torc_test_costs(
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170

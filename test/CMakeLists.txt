@@ -51,6 +51,11 @@ if(TORC_TESTS)
     SAMPLES TORC_SIM_SEEDS=40)
   torc_long_cases(sim whole_clusters CASES "nodes join*drain and are replaced under faults*" "so it is with two copies*"
     SAMPLES TORC_SIM_SEEDS=4)
+  # sim_driver starts and heals clusters too, with the driver that ships.
+  torc_long_cases(sim starts_and_healing CASES "nodes that start within a second*" "the seeds that tell a wrong way of healing*"
+    "seeds in which healing once overlapped a leader*")
+  torc_long_cases(wal crashes CASES "Whenever a process ends*" SAMPLES TORC_SIM_SEEDS=50)
+  torc_long_cases(available shops CASES "carts survive kills*" SAMPLES TORC_SEEDS=10)
 endif()
 
 # One test binary per room, test/<room>/*_test.cc, linked with nothing above the room it tests.
@@ -153,7 +158,7 @@ foreach(room ${rooms})
 endforeach()
 if(TORC_TESTS)
   torc_tests(sim DEPS torc_cluster torc_base)
-  torc_test_costs(engine 120  sim 110  wal 95  available 60  cluster 50  persist 45)
+  torc_test_costs(engine 120  sim 70  persist 45  wal 35  cluster 30)
   if(TORC_SANITIZE)
     torc_skipped_tests("too slow with sanitizers; utils/check fast runs it" sim_planted_bugs available_planted_bugs)
   endif()

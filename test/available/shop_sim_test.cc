@@ -16,7 +16,7 @@ TEST_CASE("carts survive kills, cuts and moves, and all owners end up with the s
     CHECK(sim.Play() == "");
     acknowledged += sim.acknowledged();
   }
-  CHECK(acknowledged > 10'000);
+  CHECK(acknowledged > 250 * count);
 }
 
 TEST_CASE("the same seed plays the same trace") {

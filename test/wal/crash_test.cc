@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "sim/seed_count.h"
 #include "wal/lagging_queue.h"
 #include "wal/log_bench.h"
 
@@ -283,7 +284,7 @@ class CrashBench {
 TEST_CASE("Whenever a process ends, the next one finds a first part of its history") {
   const QuietLog quiet;
   for (const Durability durability : {Durability::kOs, Durability::kDisk}) {
-    for (uint64_t seed = 1; seed <= 400; ++seed) {
+    for (uint64_t seed = 1; seed <= cluster::sim::SeedCount(400); ++seed) {
       CAPTURE(seed);
       CAPTURE(static_cast<int>(durability));
       CrashBench bench(seed, durability);
