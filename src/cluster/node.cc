@@ -80,7 +80,10 @@ Node::Node(NodeSettings settings, NodeRecovered recovered, GossipNow now)
 
 void Node::Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                    GossipNow now) {
+  // Frames of this size fill the sockets' buffers, where the answer to a probe cannot overtake them.
+  constexpr size_t kBacklogFrameBytes = size_t{64} << 10;
   turn_.set_now(now);
+  if (payload.size() >= kBacklogFrameBytes) Feed(GossipPeerBacklog{from});
   if (kind == FrameKind::kReplication) return OnPayload(from, source, payload);
   if (kind != FrameKind::kGossip) return;
   std::optional<GossipMessage> message = DecodeGossip(payload);

@@ -146,6 +146,14 @@ void Gossip::Handle(const GossipPeerReset& event) {
   if (!running) StartProbe(event.peer, true);
 }
 
+void Gossip::Handle(const GossipPeerBacklog& event) {
+  const int index = members_.Find(event.peer);
+  if (index == MemberTable::kNone) return;
+  members_.at(index).busy_until = now_.mono + config_.backlog_us;
+  const auto suspicion = suspicions_.find(event.peer);
+  if (suspicion != suspicions_.end()) suspicion->second.Restart(now_.mono);
+}
+
 void Gossip::Handle(const GossipAnnounce& event) {
   for (const Announcement& announcement : event.announcements) {
     if (board_.Post(announcement)) Queue(announcement);

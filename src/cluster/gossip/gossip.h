@@ -19,6 +19,9 @@
 //               members, and seeds that nobody lives at, are tried now and then.
 //   Reset       A connection that was reset means that a process has ended: its node is probed at
 //               once and, if silent, suspected for a short time only.
+//   Backlog     An ack may wait behind megabytes that its node has sent before, or is writing to
+//               its disk. While large frames come from a node, and a little longer, it is not
+//               suspected, and a suspicion of it begins anew.
 //
 // Gossip decides nothing that must be agreed on. Who owns a partition is for its group, who is a
 // member of the cluster for the topology log; gossip may be late or wrong about both without harm.
@@ -66,6 +69,10 @@ struct GossipTick {};
 struct GossipPeerReset {
   NodeId peer;
 };
+// A large frame has come from the peer.
+struct GossipPeerBacklog {
+  NodeId peer;
+};
 struct GossipAnnounce {
   std::vector<Announcement> announcements;
 };
@@ -85,9 +92,9 @@ struct GossipLeave {};
 struct GossipForget {
   NodeId id;
 };
-using GossipEvent =
-    std::variant<GossipStart, GossipReceive, GossipTick, GossipPeerReset, GossipAnnounce,
-                 GossipAnnounceEpoch, GossipSetAddress, GossipMeet, GossipLeave, GossipForget>;
+using GossipEvent = std::variant<GossipStart, GossipReceive, GossipTick, GossipPeerReset,
+                                 GossipPeerBacklog, GossipAnnounce, GossipAnnounceEpoch,
+                                 GossipSetAddress, GossipMeet, GossipLeave, GossipForget>;
 
 struct GossipSend {
   NodeId to;  // 0: whoever is at the address
@@ -154,6 +161,7 @@ class Gossip {
   void Handle(const GossipReceive& event);
   void Handle(const GossipTick&) {}
   void Handle(const GossipPeerReset& event);
+  void Handle(const GossipPeerBacklog& event);
   void Handle(const GossipAnnounce& event);
   void Handle(const GossipAnnounceEpoch& event);
   void Handle(const GossipSetAddress& event);

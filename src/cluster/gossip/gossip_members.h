@@ -21,6 +21,7 @@ struct GossipMember {
   int64_t clock_ms = 0;
   int64_t round_trip_us = 0;  // 0: never measured
   MonoUs measured_at{};       // by the last exchange, however slow
+  MonoUs busy_until{};        // until then a probe of it may go unanswered
 };
 
 // Members keep their index as long as they are known; others move when one is forgotten.

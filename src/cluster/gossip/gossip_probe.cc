@@ -93,9 +93,11 @@ void Gossip::AskOthers(Probe* probe) {
 }
 
 void Gossip::GiveUp(const Probe& probe) {
+  const int index = members_.Find(probe.target);
+  const bool is_busy = index != MemberTable::kNone && now_.mono < members_.at(index).busy_until;
+  if (is_busy && !probe.after_reset) return;
   // Helpers that are silent too speak against us rather than against the target.
   if (probe.nacks_missing > 0) health_.Worse();
-  const int index = members_.Find(probe.target);
   if (index == MemberTable::kNone) return;
   MemberRecord record = members_.at(index).record;
   if (record.state == MemberState::kDead || record.state == MemberState::kLeft) return;

@@ -26,6 +26,8 @@ class Suspicion {
   void Hurry(MonoUs deadline);
   // Time that did not count because we were not running.
   void Postpone(int64_t by_us) { start_ += by_us, hurry_ += hurry_.value() == 0 ? 0 : by_us; }
+  // The node has given a sign of life, though no answer.
+  void Restart(MonoUs now) { start_ = now, hurry_ = MonoUs(); }
   MonoUs Deadline() const;
 
  private:

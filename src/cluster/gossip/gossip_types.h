@@ -112,6 +112,7 @@ struct GossipConfig {
   int confirmations = 3;                 // that bring it down to the minimum
   int64_t reset_suspicion_us = 150'000;  // after a connection was reset
   int64_t reset_probe_timeout_us = 40'000;
+  int64_t backlog_us = 500'000;  // after a large frame from a node
   int64_t sync_interval_us = 10'000'000;
   int64_t lost_probe_interval_us = 2'000'000;  // a dead member is tried this often
   int64_t join_interval_us = 300'000;

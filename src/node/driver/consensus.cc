@@ -558,9 +558,9 @@ void Consensus::Publish(ClusterMap cluster_map) {
 void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind,
                            std::string_view payload) {
   mover_->memory().NoteHeard(from);
-  if (kind == FrameKind::kTransfer) return mover_->OnTransfer(payload);
-  if (kind == FrameKind::kForward) return OnForwarded(from, payload);
   context_.node->Receive(from, source, kind, payload, context_.Now());
+  if (kind == FrameKind::kTransfer) mover_->OnTransfer(payload);
+  if (kind == FrameKind::kForward) OnForwarded(from, payload);
 }
 
 void Consensus::OnSelf(const NodeAddress& address) {

@@ -64,6 +64,42 @@ TEST_CASE("a reset connection to a node that lives does no harm") {
   CHECK(sim.node(0).self().version == 0);
 }
 
+// For four seconds the other two get large frames from node 0.
+void FeedBacklog(GossipSim* sim) {
+  for (int frame = 0; frame < 20; ++frame) {
+    sim->RunFor(200 * kMs);
+    for (const int peer : {1, 2}) sim->Feed(peer, GossipPeerBacklog{GossipSim::IdOf(0)});
+  }
+}
+
+TEST_CASE("a node whose answers wait behind its large frames lives as long as those arrive") {
+  GossipSim sim({.nodes = 3, .seed = 5});
+  FeedBacklog(&sim);
+  sim.Kill(0, false);
+  FeedBacklog(&sim);
+  sim.RunFor(400 * kMs);
+  CHECK(sim.AllSee(0, MemberState::kAlive));
+  sim.RunFor(kSecond);
+  CHECK(sim.AllSee(0, MemberState::kDead));
+}
+
+TEST_CASE("large frames from a suspect put off its death") {
+  GossipSim sim({.nodes = 3, .seed = 5});
+  sim.RunFor(kSecond);
+  sim.Kill(0, false);
+  while (sim.AllSee(0, MemberState::kAlive)) sim.RunFor(kMs);
+  FeedBacklog(&sim);
+  CHECK(sim.AllSee(0, MemberState::kSuspect));
+}
+
+TEST_CASE("large frames do not excuse a node whose connection was reset") {
+  GossipSim sim({.nodes = 3, .seed = 5});
+  FeedBacklog(&sim);
+  sim.Kill(0, true);
+  sim.RunFor(400 * kMs);
+  CHECK(sim.AllSee(0, MemberState::kDead));
+}
+
 TEST_CASE("half of the nodes at once are found dead in parallel") {
   GossipSim sim({.nodes = 40, .seed = 6});
   sim.RunFor(kSecond);
