@@ -175,7 +175,8 @@ class WriteAheadLog {
   Status Begin(std::unique_ptr<VotesFile> votes);
 
   // write_ahead_log_checkpoint.cc
-  Status BeginSegment(const Buffer& content);
+  // `add` is called until it returns false, and adds the next records of the segment's beginning.
+  Status BeginSegment(const std::function<bool(RecordWriter*)>& add);
 
   // write_ahead_log.cc
   RecordWriter Writer() { return {manifest_.log_id, position_, syncer_.synced(), &out_}; }

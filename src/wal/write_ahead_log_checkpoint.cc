@@ -14,11 +14,12 @@ namespace {
 // A segment has its own name only once its beginning is complete: from then on it ends the one
 // before it.
 constexpr const char* kNextSegmentName = "temp-log";
+// That beginning holds all entries that are not committed, so it is written in pieces.
+constexpr size_t kSegmentPieceBytes = size_t{512} << 10;
 
 }  // namespace
 
-// `content` begins with a file's head and stands at position_.
-Status WriteAheadLog::BeginSegment(const Buffer& content) {
+Status WriteAheadLog::BeginSegment(const std::function<bool(RecordWriter*)>& add) {
   Disk* const disk = folder_.disk();
   const std::string temporary = folder_.Path(kNextSegmentName);
   auto file = disk->Open(temporary, Disk::Mode::kReplace);
@@ -26,12 +27,20 @@ Status WriteAheadLog::BeginSegment(const Buffer& content) {
   // One file object belongs to one thread: syncs have their own.
   auto file_to_sync = disk->Open(temporary, Disk::Mode::kAppend);
   if (!file_to_sync.ok()) return file_to_sync.status();
-  TORC_RETURN_IF_ERROR(WriteAll(file->get(), content.view()));
+  Buffer piece;
+  AppendFileHead({FileHead::Kind::kSegment, manifest_.log_id, position_}, &piece);
+  uint64_t end = position_ + FileHead::kBytes;
+  for (bool has_more = true; has_more; piece.Clear()) {
+    RecordWriter writer(manifest_.log_id, end, syncer_.synced(), &piece);
+    while (has_more && piece.size() < kSegmentPieceBytes) has_more = add(&writer);
+    end = writer.Finish();
+    TORC_RETURN_IF_ERROR(WriteAll(file->get(), piece.view()));
+  }
   TORC_RETURN_IF_ERROR(disk->Rename(temporary, folder_.Path(LogFolder::SegmentName(position_))));
   file_ = std::move(file).value();
   syncer_.AddSegment(position_, std::move(file_to_sync).value());
   segments_.push_back(position_);
-  EndData(position_ + content.size());
+  EndData(end);
   written_ = position_;
   return Status::Ok();
 }
@@ -39,16 +48,21 @@ Status WriteAheadLog::BeginSegment(const Buffer& content) {
 Status WriteAheadLog::Rotate(std::span<const GroupState> groups) {
   TORC_CHECK(file_ != nullptr && !next_first_.has_value(), "one checkpoint at a time");
   if (state_ != State::kWriting) return trouble_;
-  Buffer content;
-  AppendFileHead({FileHead::Kind::kSegment, manifest_.log_id, position_}, &content);
-  RecordWriter writer(manifest_.log_id, position_ + FileHead::kBytes, syncer_.synced(), &content);
-  writer.AddMark(RecordKind::kPreamble);
-  for (const auto& [group, state] : retired_) writer.AddGroup(group, state);
-  for (const GroupState& group : groups) writer.AddGroup(group.group, group.state);
-  writer.AddMark(RecordKind::kPreambleEnd);
-  writer.Finish();
   const uint64_t first = position_;
-  TORC_RETURN_IF_ERROR(BeginSegment(content));
+  size_t next = 0;
+  TORC_RETURN_IF_ERROR(BeginSegment([&](RecordWriter* writer) {
+    if (next == 0) {
+      writer->AddMark(RecordKind::kPreamble);
+      for (const auto& [group, state] : retired_) writer->AddGroup(group, state);
+    }
+    if (next == groups.size()) {
+      writer->AddMark(RecordKind::kPreambleEnd);
+      return false;
+    }
+    writer->AddGroup(groups[next].group, groups[next].state);
+    ++next;
+    return true;
+  }));
   next_first_ = first;
   return Status::Ok();
 }

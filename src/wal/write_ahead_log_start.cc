@@ -200,16 +200,14 @@ Status WriteAheadLog::Begin(std::unique_ptr<VotesFile> votes) {
   *written_manifest_ = manifest_;
   TORC_RETURN_IF_ERROR(folder_.Sweep(manifest_, position_));
   syncer_.StartAt(position_);
-  Buffer content;
-  AppendFileHead({FileHead::Kind::kSegment, manifest_.log_id, position_}, &content);
-  RecordWriter writer(manifest_.log_id, position_ + FileHead::kBytes, position_, &content);
-  // A state that was on its way will be sent anew.
-  for (const GroupId group : states_.Open()) {
-    writer.AddMark(RecordKind::kDropState, group);
-    states_.Dropped(group);
-  }
-  writer.Finish();
-  TORC_RETURN_IF_ERROR(BeginSegment(content));
+  TORC_RETURN_IF_ERROR(BeginSegment([this](RecordWriter* writer) {
+    // A state that was on its way will be sent anew.
+    for (const GroupId group : states_.Open()) {
+      writer->AddMark(RecordKind::kDropState, group);
+      states_.Dropped(group);
+    }
+    return false;
+  }));
   votes_ =
       std::make_unique<VoteSaver>(vote_queue_, std::move(votes),
                                   [this](const Status& status, std::vector<VoteSaver::Vote> saved) {

@@ -65,6 +65,31 @@ TEST_CASE("A write of many megabytes is cut into batches and comes back whole") 
   CHECK(!found.is_new);
 }
 
+TEST_CASE("A new segment that begins with megabytes of entries comes back whole") {
+  LogBench bench;
+  bench.Start();
+  Model model;
+  std::vector<GroupState> groups;
+  for (const uint32_t kb : {300, 300, 1, 3000, 1, 600}) {
+    const Write write = Effects(static_cast<uint32_t>(groups.size()), 1, LogIndex(1),
+                                std::string(kb << 10, static_cast<char>('a' + groups.size())));
+    REQUIRE(bench.log->Append({&write, 1}));
+    model.Apply(write);
+    groups.push_back({write.group, model.groups[write.group]});
+  }
+  REQUIRE(bench.log->Rotate(groups).ok());
+  const std::string path = bench.log->NextBasePath();
+  bench.disk.SetContent(path, "base");
+  bench.bases[path.substr(path.rfind('/') + 1)] = {};
+  bench.log->AdoptBase(4, 1, [](const Status& status) { CHECK(status.ok()); });
+  const Write later = Effects(0, 2, LogIndex(2), "later");
+  REQUIRE(bench.log->Append({&later, 1}));
+  model.Apply(later);
+  bench.Kill();
+  bench.Start(&model);
+  CHECK(bench.log->base().has_value());
+}
+
 TEST_CASE("A recovery reports how much of all segments it has read") {
   LogBench bench;
   for (uint64_t life = 1; life <= 3; ++life) {
