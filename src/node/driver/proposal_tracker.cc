@@ -167,8 +167,12 @@ void ProposalTracker::Stopped(std::vector<ToShard>* out) {
   stopping_ = false;
   // Units that came too late were never appended.
   Send({.kind = ToShard::Kind::kUndoAfter, .number = appended_}, out);
-  for (ToShard& message : waiting_) out->push_back(std::move(message));
-  waiting_.clear();
+  // A leadership may have begun and ended meanwhile: what follows its end waits for the next stop.
+  for (ToShard& message : std::exchange(waiting_, {})) {
+    const bool ends_leadership = message.kind == ToShard::Kind::kFollow;
+    Send(std::move(message), out);
+    stopping_ |= ends_leadership;
+  }
 }
 
 }  // namespace torc::cluster

@@ -55,8 +55,9 @@ class ProposalTracker {
   bool TakeUnrecorded(const Replica& replica, size_t bytes_max);
 
   // --- What the shard said
-  // Whether a unit belongs to the present term: then it is proposed, and Appended says where.
-  bool Accepts(Term term) const { return leading_ && term == term_; }
+  // Whether a unit belongs to the present term: then it is proposed, and Appended says where. What
+  // comes before the shard has stopped is of its former leadership, even in the same term.
+  bool Accepts(Term term) const { return leading_ && !stopping_ && term == term_; }
   void Appended(UnitNumber number, LogIndex index);
   void Stopped(std::vector<ToShard>* out);
   // The shard wants to be told when all copies have the unit.

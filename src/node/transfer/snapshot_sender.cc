@@ -64,7 +64,7 @@ void SnapshotSender::Take(ToConsensus& message, MonoUs now) {
     // All that the shard had done was proposed before this message.
     const Replica* const replica = parts_.groups->Find(job->send.group);
     const ProposalTracker& tracker = parts_.trackers[message.partition.value()];
-    if (replica != nullptr && tracker.Accepts(job->send.term) && tracker.is_told_all()) {
+    if (replica != nullptr && tracker.Accepts(job->send.term)) {
       job->index = replica->log().last_index();
     } else {
       job->phase = Phase::kFailed;

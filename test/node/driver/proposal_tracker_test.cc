@@ -78,6 +78,32 @@ TEST_CASE("the next term's messages wait until the shard has stopped") {
   CHECK(Text(out) == "lead follow undo>10 committed10");
 }
 
+TEST_CASE("each leadership that ends while the shard lags waits for a stop of its own") {
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  for (const uint64_t term : {2, 4}) {
+    tracker.Lead(Term(term), &out);
+    tracker.Yield(&out);
+  }
+  tracker.Lead(Term(6), &out);
+  tracker.Stopped(&out);
+  CHECK(Text(out) == "lead follow undo>0 lead follow");
+  tracker.Stopped(&out);
+  CHECK(Text(out) == "lead follow undo>0 lead follow undo>0 lead");
+  CHECK(tracker.Accepts(Term(6)));
+}
+
+TEST_CASE("a late unit is not taken for one of a new leadership in the same term") {
+  ProposalTracker tracker(PartitionId(0));
+  std::vector<ToShard> out;
+  tracker.Lead(Term(2), &out);
+  tracker.Yield(&out);
+  tracker.Lead(Term(2), &out);
+  CHECK_FALSE(tracker.Accepts(Term(2)));
+  tracker.Stopped(&out);
+  CHECK(tracker.Accepts(Term(2)));
+}
+
 TEST_CASE("only a shard that leads is told to pause") {
   ProposalTracker tracker(PartitionId(0));
   std::vector<ToShard> out;
