@@ -76,6 +76,8 @@ void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   if (!is_due) return;
   // A dropped copy exists only on the disk, so a new base would lose it.
   if (std::ranges::any_of(context_->trackers, &ProposalTracker::is_dropped)) return;
+  // The request would overtake the messages that a tracker holds back.
+  if (!std::ranges::all_of(context_->trackers, &ProposalTracker::is_told_all)) return;
   // Installed snapshots are as good as a base, unless the same partitions came again and again.
   if (context_->log->log_bytes() <
       limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes()))
