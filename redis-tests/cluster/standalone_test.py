@@ -177,6 +177,9 @@ class Face(StandaloneTest):
         info = self.c.call("INFO", "stats", "commandstats").decode()
         self.assertRegex(info, r"\ncmdstat_strlen:calls=30,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=0,")
         self.assertIn("\nkeyspace_misses:30\r", info)
+        name, (_, calls, _, buckets) = self.c.call("LATENCY", "HISTOGRAM", "STRLEN")
+        self.assertEqual((name, calls, buckets[-1]), (b"strlen", 30, 30))
+        self.assertEqual(buckets[1::2], sorted(set(buckets[1::2])))
         logged = [entry[3][1].decode() for entry in self.c.call("SLOWLOG", "GET", -1) if entry[3][0].upper() == b"STRLEN"]
         self.assertCountEqual(logged, KEYS[:30])
         self.assertEqual(len(self.c.call("SLOWLOG", "GET")), 10)
@@ -388,6 +391,17 @@ class Keys(StandaloneTest):
         self.assertEqual([waiter.read() for waiter in waiters], [[b"low", b"%d" % i] for i in range(5)])
         self.assertEqual(self.b.call("LLEN", "low"), 2)
         self.assertIsNone(self.c.call("BLMOVE", "none", "low", "LEFT", "LEFT", 0.05))
+
+    def test_a_waiter_that_another_key_wakes_does_not_pass_an_earlier_one(self):
+        for turn, (shared, own) in enumerate(zip(KEYS[:30], KEYS[30:])):
+            first, second = (self.link(self.cluster.nodes[(turn + i) % 3]) for i in range(2))
+            first.send(("BLPOP", shared, 0))
+            self.await_blocked(1)
+            second.send(("BLPOP", shared, own, 0))
+            self.await_blocked(2)
+            self.transact(self.a, ("RPUSH", own, "x"), ("RPUSH", shared, "y"))
+            self.assertEqual(second.read(), [own.encode(), b"x"])
+            self.assertEqual(first.read(), [shared.encode(), b"y"])
 
     def test_a_blocked_read_of_streams_gets_what_is_new(self):
         self.a.call("XADD", "first", "1-1", "old", 1)

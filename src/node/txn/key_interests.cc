@@ -30,12 +30,13 @@ std::string KeyInterests::Run(const TxnMessage& request, const Step& step) {
   Interest& interest = interests_[name];
   const bool watches = step.op == Step::Op::kWatch;
   interest.until = state_->parts.now() + (watches ? kWatchLeaseUs : kWaitLeaseUs);
-  watches ? Watch(key, &interest) : Await(request, step, &interest);
+  if (!watches) return Await(request, step, &interest) ? "1" : "0";
+  Watch(key, &interest);
   return "1";
 }
 
 // One that comes again keeps its place.
-void KeyInterests::Await(const TxnMessage& request, const Step& step, Interest* interest) {
+bool KeyInterests::Await(const TxnMessage& request, const Step& step, Interest* interest) {
   const Key key{step.db, step.args[0]};
   const auto [wait, is_new] = interest->waits.try_emplace(key);
   if (is_new) {
@@ -45,7 +46,10 @@ void KeyInterests::Await(const TxnMessage& request, const Step& step, Interest* 
                                                   .client = request.from,
                                                   .takes = step.args.back() == "1"});
   }
-  wait->second->is_woken = false;
+  wait->second->woken_at.reset();
+  const auto first =
+      std::ranges::find(waiters_.at(key).begin(), wait->second, true, &Waiter::takes);
+  return !first->woken_at.has_value() || state_->parts.now() >= *first->woken_at + kWakeTurnUs;
 }
 
 std::string KeyInterests::UnchangedWatches(PartitionId partition) const {
@@ -92,7 +96,8 @@ void KeyInterests::Refresh(PartitionId partition, TxnId id) {
 }
 
 void KeyInterests::Wake(Waiter* waiter) {
-  if (std::exchange(waiter->is_woken, true)) return;
+  if (waiter->woken_at.has_value()) return;
+  waiter->woken_at = state_->parts.now();
   PostTxnMessage(state_, waiter->client, {.kind = TxnMessage::Kind::kWake, .id = waiter->id});
 }
 

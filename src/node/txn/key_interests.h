@@ -9,6 +9,7 @@
 
 #include <list>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +26,8 @@ class KeyInterests final : private EffectSink {
   KeyInterests(const KeyInterests&) = delete;
   KeyInterests& operator=(const KeyInterests&) = delete;
 
-  // A step of kWatch, kCheckWatch or kAwait of this request. Returns its answer.
+  // A step of kWatch, kCheckWatch or kAwait of this request. Returns its answer: "0" if the watch
+  // has failed, or if an earlier waiter was just woken to take what is there; else "1".
   std::string Run(const TxnMessage& request, const Step& step);
   void Refresh(PartitionId partition, TxnId id);
   void Drop(PartitionId partition, TxnId id);
@@ -46,7 +48,7 @@ class KeyInterests final : private EffectSink {
     ShardAddress client;
     // It removes what it finds, so it is woken only as the first of its kind.
     bool takes = false;
-    bool is_woken = false;
+    std::optional<MonoUs> woken_at{};  // until it tries again
   };
   struct Interest {
     MonoUs until;
@@ -59,7 +61,8 @@ class KeyInterests final : private EffectSink {
   bool follows_keys() const override { return true; }
   Keyspace& keyspace() const { return state_->parts.shard->keyspace(); }
   void Watch(const Key& key, Interest* interest);
-  void Await(const TxnMessage& request, const Step& step, Interest* interest);
+  // Returns whether it may take what is there.
+  bool Await(const TxnMessage& request, const Step& step, Interest* interest);
   void Wake(Waiter* waiter);
   void WakeAll(PartitionId partition);
   void WakeFirstTaker(std::list<Waiter>* waiters);

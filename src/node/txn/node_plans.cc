@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/text.h"
 #include "node/txn/plan.h"
@@ -220,6 +221,47 @@ void PlanSlowlog(Stage& stage) {
   });
 }
 
+// Each node tells of a command how many calls took at most 1, 2, 4 … microseconds.
+void PlanLatencyHistogram(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  struct Histogram {
+    int64_t calls = 0;
+    std::map<int64_t, int64_t> calls_by_bound;  // not cumulative
+  };
+  std::map<std::string_view, Histogram> histograms;
+  for (const std::string& answer : stage.answers()) {
+    const std::vector<std::string_view> commands = ElementsOf(answer);
+    for (size_t i = 0; i + 1 < commands.size(); i += 2) {
+      const std::vector<std::string_view> figures = ElementsOf(commands[i + 1]);
+      if (figures.size() < 4) continue;
+      Histogram& sum = histograms[TextOf(commands[i])];
+      sum.calls += IntegerOf(figures[1]);
+      const std::vector<std::string_view> buckets = ElementsOf(figures[3]);
+      int64_t below = 0;
+      for (size_t b = 0; b + 1 < buckets.size(); b += 2) {
+        const int64_t calls = IntegerOf(buckets[b + 1]);
+        sum.calls_by_bound[IntegerOf(buckets[b])] += calls - std::exchange(below, calls);
+      }
+    }
+  }
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Map(histograms.size());
+    for (const auto& [name, sum] : histograms) {
+      reply.Bulk(name);
+      reply.Map(2);
+      reply.Bulk("calls");
+      reply.Integer(sum.calls);
+      reply.Bulk("histogram_usec");
+      reply.Map(sum.calls_by_bound.size());
+      int64_t so_far = 0;
+      for (const auto& [bound_us, calls] : sum.calls_by_bound) {
+        reply.Integer(bound_us);
+        reply.Integer(so_far += calls);
+      }
+    }
+  });
+}
+
 }  // namespace
 
 bool SetsSharedConfig(Argv argv) {
@@ -278,6 +320,7 @@ Plan NodePlanOf(const Command& command) {
       {"slowlog|get", PlanSlowlog},
       {"slowlog|len", PlanAnywhere},
       {"slowlog|reset", PlanEverywhere},
+      {"latency|histogram", PlanLatencyHistogram},
       {"info", PlanInfo}};
   for (const auto& [name, plan] : kPlans) {
     if (name == command.full_name) return plan;

@@ -24,20 +24,27 @@ void PlanPop(Stage& stage) {
       return stage.IsLast();
     }
     for (const CallKey& key : keys) stage.Ask({"TYPE", std::string(key.text)});
+    if (!call.has_waited) return;
+    for (const CallKey& key : keys)
+      stage.OnKey(Step::Op::kAwait, call.db, {std::string(key.text), "1"});
     return;
   }
   if (stage.PassesOnError()) return;
-  // A key that has come with another type does not end a wait.
+  // A wait is not ended by a key of another type, or by one that is an earlier waiter's.
   const std::string_view type = call.command->spec.group == torc::Group::kList ? "list" : "zset";
-  const auto found = std::ranges::find_if(stage.answers(), [&](const std::string& answer) {
-    return call.has_waited ? TextOf(answer) == type : TextOf(answer) != "none";
-  });
-  if (found == stage.answers().end()) return stage.Reply(call.memory[0]);
+  const auto serves = [&](size_t i) {
+    const std::string_view found = TextOf(stage.answers()[i]);
+    if (!call.has_waited) return found != "none";
+    return found == type && stage.answers()[keys.size() + i] == "1";
+  };
+  size_t chosen = 0;
+  while (chosen < keys.size() && !serves(chosen)) ++chosen;
+  if (chosen == keys.size()) return stage.Reply(call.memory[0]);
   const bool counts_keys = stage.name().ends_with("mpop");
   const ptrdiff_t first = counts_keys ? (stage.name()[0] == 'b' ? 3 : 2) : 1;
   Words args(call.args.begin(), call.args.begin() + first);
   if (counts_keys) args.back() = "1";
-  args.emplace_back(keys[static_cast<size_t>(found - stage.answers().begin())].text);
+  args.emplace_back(keys[chosen].text);
   args.insert(args.end(), call.args.begin() + first + std::ssize(keys), call.args.end());
   stage.AskForClient(std::move(args));
   stage.IsLast();
