@@ -487,8 +487,9 @@ void Consensus::LookAtCopies(MonoUs now) {
   });
 }
 
+// A shard that has not stopped yet would take the lease for one of its former leadership.
 void Consensus::PublishLease(const ProposalTracker& tracker) {
-  if (!tracker.leading()) return;
+  if (!tracker.leading() || !tracker.is_told_all()) return;
   const Replica* const replica = context_.node->groups().Find(GroupId(tracker.partition().value()));
   if (replica == nullptr || replica->role() != Role::kPrimary) return;
   context_.shared_state->SetLease(tracker.partition(), replica->leader_state().lease().until());
