@@ -41,6 +41,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
       silence_us_(kParticipantSilenceUs),
       began_at_(parts->link->now()),
       due_(began_at_) {
+  if (request_.is_too_large) GiveUp(kTxnTooLarge, true);
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
   const std::vector<std::string_view> argv = ViewsOf(item.args);

@@ -121,12 +121,25 @@ TxnRequest::Item TxnCoordinator::ItemOf(const Command& command, Argv argv, DbInd
   return item;
 }
 
+// What surely has to reach the leaders. Too much is refused before it is copied for each step.
+size_t TxnCoordinator::TravellingBytes(const Command& command, Argv argv) const {
+  if (table_.Of(command, argv).way != Way::kKeys) return 0;
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += arg.size();
+  return bytes;
+}
+
 void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
   Transaction& queue = *client.transaction;
   request->is_queue = true;
   request->watches = client.cluster->watches;
-  DbIndex db = client.db;
   std::vector<std::string_view> views;
+  size_t bytes = 0;
+  for (size_t i = 0; i < queue.size(); ++i)
+    bytes += TravellingBytes(queue.command(i), queue.Args(i, &views));
+  request->is_too_large = bytes > kTxnBytesMax;
+  if (request->is_too_large) return;
+  DbIndex db = client.db;
   for (size_t i = 0; i < queue.size(); ++i) {
     const Argv argv = queue.Args(i, &views);
     TxnRequest::Item& item = request->items.emplace_back(ItemOf(queue.command(i), argv, db));
@@ -170,6 +183,7 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
     AddQueue(client, &request);
   } else {
     request.items.push_back(ItemOf(command, argv, client.db));
+    request.is_too_large = TravellingBytes(command, argv) > kTxnBytesMax;
   }
   if (command.full_name == "watch") AddWatches(client, number, &request);
   client.cluster->coordinated = number;

@@ -52,6 +52,7 @@ class TxnCoordinator {
   bool IsObservedHere(const Session& client) const;
   std::optional<Route> RouteOfQueue(const Session& client) const;
   TxnRequest::Item ItemOf(const Command& command, Argv argv, DbIndex db) const;
+  size_t TravellingBytes(const Command& command, Argv argv) const;
   void AddQueue(Session& client, TxnRequest* request) const;
   void AddWatches(Session& client, uint64_t number, TxnRequest* request);
   void Advance(uint64_t number);

@@ -26,6 +26,7 @@ struct TxnRequest {
   const Command* command = nullptr;  // as the client has sent it
   std::vector<Item> items;
   bool is_queue = false;
+  bool is_too_large = false;               // by its arguments alone; a queue has no items then
   std::shared_ptr<RemoteWatches> watches;  // of EXEC; null: none
   uint64_t interest = 0;                   // of WATCH, or of a blocking command
   Words awaited;                           // the args of PlanAwait
