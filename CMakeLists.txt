@@ -20,6 +20,7 @@ option(TORC_ENGINE "Build the engine as a library for other programs" ON)
 option(TORC_WERROR "Take warnings for errors" ${PROJECT_IS_TOP_LEVEL})
 option(TORC_BENCH "Build micro-benchmarks" OFF)
 set(TORC_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
+option(TORC_UBSAN_IN_LIBRARIES "UBSan also checks the code in the system's headers" ON)
 
 # The files of a room are compiled together: reading headers is nine tenths of the work. So no
 # two of them may give different things the same name, even in their unnamed namespaces (utils/tidy.py looks).
@@ -52,6 +53,11 @@ endif()
 if(TORC_SANITIZE)
   add_compile_options(-fsanitize=${TORC_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${TORC_SANITIZE})
+endif()
+if(NOT TORC_UBSAN_IN_LIBRARIES AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
+  # For ccache 4.7: it knows only the option's former name, and an absolute path would tie its results to one clone.
+  file(RELATIVE_PATH ignored ${CMAKE_BINARY_DIR} ${PROJECT_SOURCE_DIR}/test/ubsan_libraries.ignore)
+  add_compile_options(-fsanitize-blacklist=${ignored})
 endif()
 if(TORC_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)

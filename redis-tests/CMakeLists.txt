@@ -13,7 +13,7 @@ target_link_libraries(torc_differential PUBLIC torc_black_box)
 add_executable(differential differential/main.cc)
 target_link_libraries(differential PRIVATE torc_differential)
 foreach(target torc_black_box torc_differential differential)
-  torc_use_precompiled(${target} torc_standard_headers)
+  torc_compile_like_server(${target})
 endforeach()
 
 # Clients of several kinds.

@@ -7,7 +7,7 @@ function(torc_room dir)
     return()
   endif()
   add_library(torc_${name} STATIC ${sources})
-  torc_use_precompiled(torc_${name} torc_standard_headers)
+  torc_compile_like_server(torc_${name})
   foreach(dep ${ROOM_DEPS})
     if(TARGET ${dep})
       target_link_libraries(torc_${name} PUBLIC ${dep})
@@ -88,7 +88,7 @@ torc_room(server DEPS torc_http torc_loop torc_aof torc_config torc_host torc_en
 # Floor 14
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(torc-server main.cc)
-  torc_use_precompiled(torc-server torc_standard_headers)
+  torc_compile_like_server(torc-server)
   target_link_libraries(torc-server PRIVATE torc_server)
   # A crash report names functions through the dynamic symbol table.
   target_link_options(torc-server PRIVATE -rdynamic)

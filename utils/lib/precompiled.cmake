@@ -23,3 +23,18 @@ function(torc_use_precompiled target name)
 endfunction()
 
 torc_precompile(torc_standard_headers ${TORC_STANDARD_HEADERS})
+
+# Torc neither throws nor catches, and the code for unwinding is a quarter of a sanitized build's time. It stays in an engine
+# that is built for other programs, which may catch what the standard library or their own callbacks throw.
+set(TORC_NO_EXCEPTIONS "")
+if(TORC_SANITIZE OR NOT TORC_ENGINE)
+  set(TORC_NO_EXCEPTIONS -fno-exceptions)
+endif()
+torc_precompile(torc_server_headers ${TORC_STANDARD_HEADERS})
+target_compile_options(torc_server_headers PRIVATE ${TORC_NO_EXCEPTIONS})
+
+# For the rooms, and for tools that do not use doctest, whose REQUIRE throws.
+function(torc_compile_like_server target)
+  target_compile_options(${target} PRIVATE ${TORC_NO_EXCEPTIONS})
+  torc_use_precompiled(${target} torc_server_headers)
+endfunction()

@@ -11,6 +11,7 @@ failures=()
 skipped_list=$root/build/skipped.txt
 : >"$skipped_list"
 ctest_label_left_out=
+configure_arguments=()
 
 # skip NAME REASON
 skip() { echo "$1: $2" >>"$skipped_list"; }
@@ -61,7 +62,7 @@ fix_format() { cxx_files | xargs -r -d '\n' -n 16 -P "$jobs" clang-format-14 -i;
 build() {
   local preset=$1
   shift
-  cmake --preset "$preset" >"build/$preset.configure.log" 2>&1 ||
+  cmake --preset "$preset" "${configure_arguments[@]}" >"build/$preset.configure.log" 2>&1 ||
     { cat "build/$preset.configure.log"; return 1; }
   cmake --build --preset "$preset" -j "$jobs" "$@"
 }
