@@ -76,6 +76,15 @@ install_packages() {
   return 1
 }
 
+# install_peer VARIABLE PROGRAM VERSION: a server to compare with that Debian 12 lacks. Unless VARIABLE names one already, it
+# is installed from conda-forge into build/peers. Without micromamba nothing is, and the tests that need it are skipped.
+install_peer() {
+  local folder=$PWD/build/peers/$2-$3
+  [[ -z ${!1:-} ]] && command -v micromamba >/dev/null || return 0
+  [[ -x $folder/bin/$2 ]] || micromamba create -y -q -p "$folder" --override-channels -c conda-forge "$2=$3" || return
+  export "$1=$folder/bin/$2"
+}
+
 is_root() { ((EUID == 0)); }
 
 # Whether sudo works: silently, or by asking when somebody is there to answer.
