@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
 """Whether the main commands take more instructions than they did: user space, pipeline 16, counted by callgrind.
 
-utils/bench/instructions_guard.py SERVER [--update | --cluster]
+utils/bench/instructions_guard.py SERVER [--update | --cluster | --beside FORMER]
 
-Compares with instructions.json beside it, and fails if a command takes 2 % more. --update writes the new figures there.
-On a busy machine fewer requests are ready together, and each takes a little more: the best of three tries counts.
+Compares with instructions.json beside it, and fails if a command takes 2 % more in the best of three tries.
+--update writes the new figures there.
 --cluster compares a GET with that of a cluster's only node instead, which has one partition like the single server.
+--beside compares with another build instead, as a single server and as such a node, and fails at 1 % more.
 """
 import argparse
 import glob
 import json
 import os
 import random
+import signal
 import subprocess
 import sys
 import tempfile
@@ -21,15 +23,20 @@ from collections.abc import Sequence
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cluster_under_test import Client, encoded, node_port  # noqa: E402
 
-RECORDED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "instructions.json")
+HERE = os.path.dirname(os.path.abspath(__file__))
+RECORDED = os.path.join(HERE, "instructions.json")
 TOLERANCE = 1.02
+TOLERANCE_BESIDE = 1.01
 REQUESTS = 20_000
 CLIENTS = 50
 PIPELINE = 16
 KEYS = 5_000
 TRIES = 3
-# So long after a write a node cuts its turns by the clock, which under callgrind is after each batch.
-SLICED_S = 1
+# The server's clock is slowed about as much as callgrind slows the server.
+SLOWER = 20
+# So long after a write a node cuts its turns by the clock.
+SLICED_S = 1 * SLOWER
+NODE = ("--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-nodes", "127.0.0.1:{port}", "--cluster-partitions", "1")
 # callgrind writes down what it has counted whenever this runs.
 MARK = "LOLWUT"
 MARK_FUNCTION = "*Lolwut*"
@@ -54,16 +61,21 @@ COMMANDS: dict[str, list[str]] = {
 }
 
 
-def load(clients: list[Client], command: list[str], chance: random.Random) -> None:
+def load(server: subprocess.Popen[bytes], clients: list[Client], command: list[str], chance: random.Random) -> None:
     """Not redis-benchmark, whose seed is the time XOR its pid: two runs in a row often get the same, and the second adds no member."""
     def request() -> list[str]:
         return [word.replace(NUMBER, f"{chance.randrange(KEYS):012}") if NUMBER in word else word for word in command]
 
     for _ in range(REQUESTS // (CLIENTS * PIPELINE)):
-        # Encoded beforehand, so that they are ready together.
         batches = [encoded(*(request() for _ in range(PIPELINE))) for _ in clients]
-        for client, batch in zip(clients, batches):
-            client.socket.sendall(batch)
+        # The server finds all of them ready together, however fast or busy the machine is.
+        server.send_signal(signal.SIGSTOP)
+        try:
+            os.waitpid(server.pid, os.WUNTRACED)
+            for client, batch in zip(clients, batches):
+                client.socket.sendall(batch)
+        finally:
+            server.send_signal(signal.SIGCONT)
         for client in clients:
             for _ in range(PIPELINE):
                 client.read()
@@ -84,15 +96,23 @@ def counted(folder: str) -> list[int]:
     return totals
 
 
-def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[str] = ()) -> dict[str, int]:
-    """`more`: arguments of the server, in which {port} stands for its port."""
+def with_slow_clock(folder: str) -> dict[str, str]:
+    """Under callgrind a pipeline outlasts its connection's turn and is parsed again, more often the slower the machine is."""
+    library = os.path.join(folder, "slow_clock.so")
+    subprocess.run(["g++", "-std=c++20", "-O2", "-shared", "-fPIC", f"-DSLOWER={SLOWER}", "-o", library,
+                    os.path.join(HERE, "slow_clock.cc")], check=True)
+    return {**os.environ, "LD_PRELOAD": library}
+
+
+def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[str] = (), rest_s: int = 0) -> dict[str, int]:
+    """`more`: arguments of the server, in which {port} stands for its port. `rest_s`: the pause before each counted load."""
     port = node_port()
     with tempfile.TemporaryDirectory(prefix="instructions-") as folder:
         process = subprocess.Popen(
             ["valgrind", "--tool=callgrind", "--quiet", f"--callgrind-out-file={folder}/out",
              f"--dump-before={MARK_FUNCTION}", server, "--port", str(port), "--dir", folder, "--save", "", "--hz", "1",
              *(word.format(port=port) for word in more)],
-            stdout=subprocess.DEVNULL)
+            stdout=subprocess.DEVNULL, env=with_slow_clock(folder))
         try:
             end = time.monotonic() + 60
             while subprocess.run(["redis-cli", "-e", "-p", str(port), "GET", "k"], check=False, capture_output=True).returncode != 0:
@@ -102,11 +122,12 @@ def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[
             clients = [Client(port, timeout_s=60) for _ in range(CLIENTS)]
             chance = random.Random(1)
             for command in (COMMANDS[name] for name in names):
-                load(clients, command, chance)  # then nearly all keys are there
-                if more:
-                    time.sleep(SLICED_S)
+                if more and command[0] == "MSET":
+                    command = [word.replace("key:", "{one}:") for word in command]
+                load(process, clients, command, chance)  # then nearly all keys are there
+                time.sleep(rest_s)
                 mark(port)
-                load(clients, command, chance)
+                load(process, clients, command, chance)
                 mark(port)
         finally:
             process.terminate()
@@ -115,39 +136,65 @@ def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[
     return {name: round(totals[2 * i + 1] / REQUESTS) for i, name in enumerate(names)}
 
 
-def grown(now: dict[str, int], before: dict[str, int]) -> list[str]:
-    return [name for name, count in now.items() if count > before.get(name, 0) * TOLERANCE]
+def grown(now: dict[str, int], before: dict[str, int], tolerance: float = TOLERANCE) -> list[str]:
+    return [name for name, count in now.items() if count > before.get(name, 0) * tolerance]
+
+
+def least(first: dict[str, int], second: dict[str, int]) -> dict[str, int]:
+    return {name: min(count, second[name]) for name, count in first.items()}
+
+
+def report(now: dict[str, int], before: dict[str, int], tolerance: float) -> bool:
+    """Prints both, and returns whether none has grown."""
+    worse = grown(now, before, tolerance)
+    for name, count in now.items():
+        ratio = f"{count / before[name]:7.3f}" if name in before else ""
+        print(f"{name:14} {before.get(name, 0):7} {count:7}{ratio}{'  more than before' if name in worse else ''}", flush=True)
+    return not worse
+
+
+def compare(server: str, former: str, more: Sequence[str]) -> bool:
+    """Both get as many tries."""
+    before, now = measure(former, more=more), measure(server, more=more)
+    for _ in range(1, TRIES):
+        if grown(now, before, TOLERANCE_BESIDE):
+            before, now = least(before, measure(former, more=more)), least(now, measure(server, more=more))
+    print("node" if more else "single server")
+    return report(now, before, TOLERANCE_BESIDE)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
-    parser.add_argument("--update", action="store_true")
-    parser.add_argument("--cluster", action="store_true")
+    instead = parser.add_mutually_exclusive_group()
+    instead.add_argument("--update", action="store_true")
+    instead.add_argument("--cluster", action="store_true")
+    instead.add_argument("--beside", metavar="FORMER")
     options = parser.parse_args()
+    server = os.path.abspath(options.server)
     if options.cluster:
-        node = ["--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-nodes", "127.0.0.1:{port}", "--cluster-partitions", "1"]
-        for name, more in (("single server", []), ("node", node)):
-            counts = [measure(os.path.abspath(options.server), ("SET", "GET"), more)["GET"] for _ in range(TRIES)]
+        for name, more, rest_s in (("single server", (), 0), ("node", NODE, SLICED_S)):
+            counts = [measure(server, ("SET", "GET"), more, rest_s)["GET"] for _ in range(TRIES)]
             print(f"{name:16}{min(counts):7}, at most {max(counts)}", flush=True)
+        return
+    if options.beside:
+        verdicts = [compare(server, os.path.abspath(options.beside), more) for more in ((), NODE)]
+        if not all(verdicts):
+            raise SystemExit("error: these take more instructions")
         return
     before: dict[str, int] = {}
     if not options.update:
         with open(RECORDED, encoding="ascii") as file:
             before = json.load(file)
-    now = measure(os.path.abspath(options.server))
+    now = measure(server)
     for _ in range(1, TRIES):
         if grown(now, before):
-            now = {name: min(count, now[name]) for name, count in measure(os.path.abspath(options.server)).items()}
+            now = least(now, measure(server))
     if options.update:
         with open(RECORDED, "w", encoding="ascii") as file:
             json.dump(now, file, indent=2)
             file.write("\n")
-        return
-    worse = grown(now, before)
-    for name, count in now.items():
-        print(f"{name:14} {before.get(name, 0):7} {count:7}{'  more than before' if name in worse else ''}")
-    if worse:
+    elif not report(now, before, TOLERANCE):
         raise SystemExit("error: these take more instructions. If that is worth it: --update, and say why in the commit")
 
 
