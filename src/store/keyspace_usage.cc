@@ -67,7 +67,7 @@ void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, siz
 [[gnu::noinline]] void KeyspaceUsage::NoteWriting(DbIndex db, PartitionId partition,
                                                   const Entry& entry) {
   if (FindWriting(writing_, entry) != writing_.end()) return;
-  PartitionTable& table = *keyspace_->TableOf(db, partition);
+  PartitionTable& table = keyspace_->Get(db)->tables[partition.value()];
   AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
   writing_.push_back({&table, &entry});
 }

@@ -51,10 +51,14 @@ std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect)
 
 // A unit is one group's, but for FLUSHALL and FLUSHDB, which are everybody's.
 UnitProposer::UnitPart& UnitProposer::PartOf(PartitionId partition) {
-  for (UnitPart& part : unit_) {
+  for (UnitPart& part : parts()) {
     if (part.partition == partition) return part;
   }
-  return unit_.emplace_back(UnitPart{partition, std::exchange(spare_encoder_, {})});
+  if (part_count_ == parts_.size()) parts_.emplace_back();
+  UnitPart& part = parts_[part_count_++];
+  part.partition = partition;
+  part.has_keys = false;
+  return part;
 }
 
 void UnitProposer::OnEffect(const Effect& effect) {
@@ -65,7 +69,7 @@ void UnitProposer::OnEffect(const Effect& effect) {
   // A unit in which more happens than that one key expires is a command's, with all its images.
   const bool is_of_one_key =
       effect.cause != Cause::kCommand &&
-      (unit_.empty() ||
+      (part_count_ == 0 ||
        (unit_cause_ == effect.cause && unit_db_ == effect.db && unit_key_ == effect.args[1]));
   unit_cause_ = is_of_one_key ? effect.cause : Cause::kCommand;
   if (is_of_one_key) {
@@ -89,13 +93,13 @@ void UnitProposer::OnEffect(const Effect& effect) {
 }
 
 void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
-  if (unit_.empty()) return SendEvents(state_, state_->events.TakeNew());
+  if (part_count_ == 0) return SendEvents(state_, state_->events.TakeNew());
   // Commands that changed nothing leave images, too, also of other partitions.
   state_->ForEachHeld([this](ShardState& shard) {
     auto images = unit_cause_ == Cause::kCommand
                       ? shard.undo.TakeAll()
                       : shard.undo.TakeOf(unit_db_, unit_key_, unit_rest_);
-    for (auto& [partition, part, has_keys] : unit_) {
+    for (auto& [partition, part, has_keys] : parts()) {
       if (&state_->Of(partition) != &shard) continue;
       const auto is_own = [of = partition](const UndoImage& image) {
         return image.partition == of;
@@ -107,14 +111,13 @@ void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
       }
       std::erase_if(images, is_own);
       // A flush changes nothing where nothing was.
-      if (unit_.size() > 1 && !has_keys && own.empty()) continue;
+      if (part_count_ > 1 && !has_keys && own.empty()) continue;
       Propose(partition, &part, std::move(own));
     }
-    shard.parts.shard->keyspace().undo().Forget(std::move(images));
+    if (!images.empty()) shard.parts.shard->keyspace().undo().Forget(std::move(images));
   });
-  spare_encoder_ = std::move(unit_.front().encoder);
-  spare_encoder_.Clear();
-  unit_.clear();
+  if (std::exchange(part_count_, 0) > 1) parts_.resize(1);
+  parts_.front().encoder.Clear();
 }
 
 void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,

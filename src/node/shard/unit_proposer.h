@@ -4,6 +4,7 @@
 // The undo images of the command stay with the group until the unit is committed.
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -26,13 +27,14 @@ class UnitProposer final : public EffectSink {
   };
 
   void Propose(PartitionId partition, UnitEncoder* unit, std::vector<UndoImage> images);
+  std::span<UnitPart> parts() { return {parts_.data(), part_count_}; }
   UnitPart& PartOf(PartitionId partition);
   std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
 
   ShardState* state_;
   // The state of the unit that is being recorded.
-  std::vector<UnitPart> unit_;
-  UnitEncoder spare_encoder_;
+  std::vector<UnitPart> parts_;  // the first stays between units, for its encoder's memory
+  size_t part_count_ = 0;        // of this unit
   Cause unit_cause_ = Cause::kCommand;
   DbIndex unit_db_;
   std::string unit_key_;  // of an expiry or eviction

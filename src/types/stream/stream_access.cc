@@ -85,7 +85,7 @@ StreamId RangeEnd(ArgCursor& args, std::string_view text) {
   return previous.value_or(StreamId{});
 }
 
-void ReplyStreamId(ReplyWriter& reply, StreamId id) {
+[[gnu::flatten]] void ReplyStreamId(ReplyWriter& reply, StreamId id) {
   reply.Bulk(StreamIdText(id).view());
 }
 
