@@ -1,4 +1,4 @@
-"""Servers of redis-server's kind on loopback: one by itself, or several as a Redis Cluster without replicas."""
+"""Servers of redis-server's kind on loopback: one by itself, or several as a Redis Cluster."""
 from cluster_under_test import node_port
 from replicas import Node, await_that
 
@@ -31,6 +31,22 @@ class RedisCluster:
         for node in self.nodes:
             await_that(lambda: f"cluster_slots_ok:{SLOT_COUNT}".encode() in node.ask("CLUSTER", "INFO")
                        and b"cluster_state:ok" in node.ask("CLUSTER", "INFO"), node.told)
+
+    def add_replicas(self, each):
+        """So many for each primary of a cluster that has started. Returns when all have caught up."""
+        pairs = []
+        for primary in [*self.nodes] * each:
+            replica = Node(primary.binary, *primary.args)
+            replica.port = node_port()
+            self.nodes.append(replica)
+            pairs.append((primary.ask("CLUSTER", "MYID"), replica))
+            replica.start()
+            replica.ask("CLUSTER", "MEET", "127.0.0.1", primary.port)
+        for name, replica in pairs:
+            await_that(lambda: name in replica.ask("CLUSTER", "NODES"), replica.told)
+            replica.ask("CLUSTER", "REPLICATE", name)
+        for _, replica in pairs:
+            replica.await_link()
 
     def move_slot(self, slot, before_end):
         """From the first node to the second, with its keys. `before_end` is called while these have moved and the slot has not."""

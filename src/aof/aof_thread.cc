@@ -1,5 +1,7 @@
 #include "aof/aof_thread.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -116,6 +118,7 @@ void AofThread::CallStandIn() {
 }
 
 void AofThread::StandIn() {
+  pthread_setname_np(pthread_self(), "torc-aof-relief");
   while (true) {
     {
       std::unique_lock lock(mutex_);
@@ -188,6 +191,7 @@ void AofThread::Enter(AofState state, const Status& why) {
 }
 
 void AofThread::Main() {
+  pthread_setname_np(pthread_self(), "torc-aof");
   while (true) {
     const bool worked = Turn();
     {

@@ -1,62 +1,44 @@
 #!/usr/bin/env python3
-"""What a write costs that survives the loss of a node: CPU time of all processes, per SET.
+"""What a request costs in a cluster: CPU time of all its processes, with keys over all slots.
 
-utils/bench/cluster_cost.py SERVER [--rounds 5] [--requests 300000] [--pipeline 16] [--redis redis-server]
+utils/bench/cluster_cost.py SERVER [--redis redis-server]... [--pipeline 16]... [--rounds 5] [--requests 300000]
 
-Three nodes of SERVER, three copies, an answer when two have it, beside a redis-server with two replicas, which answers
-when it has it itself. All write a log without syncing it. redis-benchmark sends 100-byte values from 50 clients; rounds
-alternate, and the medians count. The ratio hardly depends on what else the machine does.
+Three nodes of SERVER, as they are by default and as conf/cache.conf has them, beside a Redis Cluster of each --redis in two
+shapes: three primaries with one replica each and no log, and with two replicas each and a log. No log is synced. SETs and GETs
+of a million keys with 100-byte values come from 48 connections. The clusters take turns, and the medians count.
+Needs `load` (README.md); TORC_LOAD names another than that of build/bench.
 """
 import argparse
+import collections
+import contextlib
+import glob
 import os
-import shutil
+import re
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
+from collections.abc import Iterator
+from dataclasses import dataclass
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+sys.path.insert(0, os.path.join(ROOT, "redis-tests", "support"))
 from cluster_under_test import Client, Cluster  # noqa: E402
-from free_ports import free_port  # noqa: E402
+from redis_cluster import RedisCluster  # noqa: E402
 
+LOAD = os.environ.get("TORC_LOAD", os.path.join(ROOT, "build", "bench", "utils", "bench", "load"))
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
+CONNECTIONS = 48
+# What is still under way to copies costs as well.
+SETTLE_S = 0.3
 
 
-class RedisWithReplicas:
-    """A primary and two replicas that have caught up."""
-
-    def __init__(self, binary: str) -> None:
-        self.folder = tempfile.mkdtemp(prefix="cluster-cost-")
-        self.ports = [free_port() for _ in range(3)]
-        self.processes: list[subprocess.Popen[bytes]] = []
-        for port in self.ports:
-            folder = os.path.join(self.folder, str(port))
-            os.mkdir(folder)
-            replicates = [] if port == self.ports[0] else ["--replicaof", f"127.0.0.1 {self.ports[0]}"]
-            self.processes.append(subprocess.Popen(
-                [binary, "--port", str(port), "--dir", folder, "--appendonly", "yes", "--appendfsync", "no", "--save", "",
-                 *replicates], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-
-    def wait(self) -> None:
-        end = time.monotonic() + 30
-        while time.monotonic() < end:
-            try:
-                client = Client(self.ports[0])
-                told = client.call("INFO", "replication")
-                client.close()
-                if told.count(b"state=online") == 2:
-                    return
-            except OSError:
-                pass
-            time.sleep(0.05)  # one step of a bounded poll
-        raise TimeoutError("the replicas do not catch up")
-
-    def stop(self) -> None:
-        for process in self.processes:
-            process.kill()
-            process.wait()
-        shutil.rmtree(self.folder, ignore_errors=True)
+@dataclass
+class Contender:
+    name: str
+    pids: list[int]
+    port: int
+    is_ours: bool
 
 
 def cpu_s(pids: list[int]) -> float:
@@ -69,40 +51,117 @@ def cpu_s(pids: list[int]) -> float:
     return total / TICKS_PER_S
 
 
-def cost_us(pids: list[int], port: int, options: argparse.Namespace, *more: str) -> float:
-    before = cpu_s(pids)
-    subprocess.run(["redis-benchmark", "-p", str(port), "-t", "set", "-n", str(options.requests), "-r", "100000", "-d", "100",
-                    "-P", str(options.pipeline), "-q", *more], check=True, stdout=subprocess.DEVNULL)
-    time.sleep(0.3)  # what is still under way to copies costs as well
-    return (cpu_s(pids) - before) / options.requests * 1e6
+def ticks_by_thread(pids: list[int]) -> collections.Counter[str]:
+    """By name. The first shard runs on a process's first thread."""
+    ticks: collections.Counter[str] = collections.Counter()
+    for pid in pids:
+        for path in glob.glob(f"/proc/{pid}/task/*/stat"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(path, encoding="ascii") as file:
+                thread, name, rest = re.split(r" \(|\) ", file.read())
+                is_shard = int(thread) == pid or name.startswith("torc-shard")
+                ticks["shards" if is_shard else name] += sum(map(int, rest.split()[11:13]))
+    return ticks
+
+
+def await_children(pids: list[int]) -> None:
+    """A rewrite of the log counts when it has ended, and would slow the next cluster's turn."""
+    end = time.monotonic() + 120
+    for pid in pids:
+        while True:
+            with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as file:
+                if not file.read():
+                    break
+            if time.monotonic() > end:
+                raise TimeoutError(f"a child of process {pid} does not end")
+            time.sleep(0.05)  # one step of a bounded poll
+
+
+def send(contender: Contender, requests: int, *arguments: object) -> None:
+    """One generator for each primary, with the keys of its slots. A redirection is an error."""
+    client = Client(contender.port)
+    slots = collections.defaultdict(list)
+    for first, last, primary, *_ in client.call("CLUSTER", "SLOTS"):
+        slots[primary[1]].append(f"{first}-{last}")
+    client.close()
+    common = ("--connections", CONNECTIONS // len(slots), "--requests", requests // len(slots), "--value-size", 100, *arguments)
+    loads = [subprocess.Popen([LOAD, "--port", str(port), "--slots", ",".join(ranges), *map(str, common)],
+                              stdout=subprocess.DEVNULL) for port, ranges in slots.items()]
+    if any([load.wait() for load in loads]):
+        raise SystemExit(f"error: the load on {contender.name} has failed")
+    time.sleep(SETTLE_S)
+    await_children(contender.pids)
+
+
+@contextlib.contextmanager
+def ours(name: str, options: argparse.Namespace, *lines: str) -> Iterator[Contender]:
+    cluster = Cluster(os.path.abspath(options.server), lines=lines, threads=(options.threads,))
+    try:
+        cluster.start()
+        cluster.wait_ok()
+        if "cluster-copies 2" in lines:
+            cluster.wait_witnesses()
+        cluster.wait_placed()
+        yield Contender(name, [node.process.pid for node in cluster.nodes], cluster.nodes[0].port, True)
+    finally:
+        cluster.stop()
+
+
+@contextlib.contextmanager
+def theirs(name: str, binary: str, replicas: int, *arguments: str) -> Iterator[Contender]:
+    cluster = RedisCluster(binary, 3, *arguments)
+    try:
+        cluster.start()
+        cluster.add_replicas(replicas)
+        pids = [node.process.pid for node in cluster.nodes]
+        yield Contender(f"{os.path.basename(binary)}, {name}", pids, cluster.ports[0], False)
+    finally:
+        cluster.stop()
+
+
+def measure(contenders: list[Contender], command: str, pipeline: int, options: argparse.Namespace) -> None:
+    costs_us: list[list[float]] = [[] for _ in contenders]
+    threads: list[collections.Counter[str]] = [collections.Counter() for _ in contenders]
+    for turn in range(options.rounds):
+        for index, contender in list(enumerate(contenders))[::-1 if turn % 2 else 1]:
+            before, ticks_before = cpu_s(contender.pids), ticks_by_thread(contender.pids)
+            send(contender, options.requests, "--mix", command, "--pipeline", pipeline, "--keys", options.keys,
+                 "--seed", turn + 1)
+            costs_us[index].append((cpu_s(contender.pids) - before) / options.requests * 1e6)
+            threads[index] += ticks_by_thread(contender.pids) - ticks_before
+    print(f"{command}, pipeline {pipeline}: µs of CPU (least to most)")
+    for contender, costs, ticks in zip(contenders, costs_us, threads):
+        shares = ", ".join(f"{name} {count / ticks.total():.0%}" for name, count in ticks.most_common())
+        print(f"  {contender.name:46}{statistics.median(costs):7.2f} ({min(costs):.2f} to {max(costs):.2f})"
+              f"  {shares if contender.is_ours else ''}".rstrip(), flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--requests", type=int, default=300_000)
-    parser.add_argument("--pipeline", type=int, default=16)
-    parser.add_argument("--redis", default="redis-server")
+    parser.add_argument("--requests", type=int, default=300_000, help="of each round")
+    parser.add_argument("--pipeline", type=int, action="append", help="by default 1 and 16")
+    parser.add_argument("--redis", action="append", help="by default redis-server")
+    parser.add_argument("--keys", type=int, default=1_000_000)
+    parser.add_argument("--threads", type=int, default=1, help="of each node of SERVER")
     options = parser.parse_args()
-    cluster = Cluster(os.path.abspath(options.server), threads=(1,))
-    redis = RedisWithReplicas(options.redis)
-    try:
-        cluster.start()
-        cluster.wait_ok()
-        redis.wait()
-        nodes = [node.process.pid for node in cluster.nodes]
-        servers = [process.pid for process in redis.processes]
-        ours, theirs = [], []
-        for _ in range(options.rounds + 1):  # the first warms up
-            ours.append(cost_us(nodes, cluster.nodes[0].port, options, "--cluster"))
-            theirs.append(cost_us(servers, redis.ports[0], options))
-        ours_us, theirs_us = statistics.median(ours[1:]), statistics.median(theirs[1:])
-        print(f"CPU of three processes for a SET, pipeline {options.pipeline}: cluster {ours_us:.2f} µs, "
-              f"{options.redis} with two replicas {theirs_us:.2f} µs, ratio {ours_us / theirs_us:.2f}")
-    finally:
-        redis.stop()
-        cluster.stop()
+    if not os.access(LOAD, os.X_OK):
+        raise SystemExit(f"error: {os.path.normpath(LOAD)} is missing: "
+                         "cmake --preset bench && cmake --build --preset bench --target load")
+    clusters = [ours("Torc, three copies and a log", options),
+                ours("Torc, two copies and a witness, no log", options, "cluster-copies 2", "cluster-durability none")]
+    for binary in options.redis or ["redis-server"]:
+        clusters += [theirs("three copies and a log", binary, 2, "--appendonly", "yes", "--appendfsync", "no"),
+                     theirs("two copies, no log", binary, 1)]
+    with contextlib.ExitStack() as stack:
+        contenders = [stack.enter_context(cluster) for cluster in clusters]
+        for contender in contenders:
+            # A tenth more, since primaries do not have exactly as many keys each.
+            send(contender, options.keys * 11 // 10, "--mix", "SET", "--order", "sequential", "--pipeline", 64,
+                 "--keys", options.keys)
+        for command in ("SET", "GET"):
+            for pipeline in options.pipeline or (1, 16):
+                measure(contenders, command, pipeline, options)
 
 
 if __name__ == "__main__":

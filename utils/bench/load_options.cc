@@ -23,6 +23,7 @@ constexpr const char* kUsage = R"(usage: load [options]
   --command 'SET __key__ __value__'    a command of your own; __ctr__ is a key for numbers, __number__ one; repeatable
   --in-turn                            commands follow one another as given (MULTI, …, EXEC), not shuffled
   --keys N --first-key N               key numbers 0 … N-1 (1000000)
+  --slots FIRST-LAST,...               only those of the keys that are in these slots; at most 10^8 keys, no --first-key
   --order random|sequential            (random); sequential fills
   --value-size BYTES                   (64)
   --seed N                             (1)
@@ -78,6 +79,18 @@ bool ParseOrder(std::string_view text, KeyOrder& into) {
   return true;
 }
 
+bool ParseSlots(std::string_view text, std::bitset<kSlotCount>& into) {
+  for (const std::string_view range : Split(text, ',')) {
+    const auto ends = Split(range, '-');
+    size_t first = 0;
+    size_t last = 0;
+    if (ends.size() != 2 || !ParseCount(ends[0], first) || !ParseCount(ends[1], last)) return false;
+    if (first > last || last >= kSlotCount) return false;
+    for (size_t slot = first; slot <= last; ++slot) into.set(slot);
+  }
+  return into.any();
+}
+
 bool ParseIo(std::string_view text, SocketIo& into) {
   into = text == "ring"    ? SocketIo::kRing
          : text == "calls" ? SocketIo::kSystemCalls
@@ -100,6 +113,7 @@ bool ParseOne(std::string_view name, std::string_view value, LoadOptions& option
   if (name == "--command") return pool.mix.push_back({.line = std::string(value)}), !value.empty();
   if (name == "--keys") return ParseCount(value, pool.key_count);
   if (name == "--first-key") return ParseCount(value, pool.first_key);
+  if (name == "--slots") return ParseSlots(value, pool.slots);
   if (name == "--order") return ParseOrder(value, pool.order);
   if (name == "--io") return ParseIo(value, options.io);
   if (name == "--value-size") return ParseCount(value, pool.value_bytes);
@@ -125,8 +139,14 @@ bool HoldsWholeRounds(const LoadOptions& options) {
   return round > 0 && options.pipeline % round == 0 && options.requests % round == 0;
 }
 
+// The numbers of the keys in some slots are kept in a list.
+bool CanListKeys(const RequestPoolOptions& pool) {
+  return pool.key_count <= 100'000'000 && pool.first_key == 0;
+}
+
 bool Sensible(const LoadOptions& options) {
-  return (!options.pool.in_turn || HoldsWholeRounds(options)) &&
+  return (options.pool.slots.none() || CanListKeys(options.pool)) &&
+         (!options.pool.in_turn || HoldsWholeRounds(options)) &&
          (!options.tls || options.probe_pid == 0) && options.connections > 0 &&
          options.pipeline > 0 && options.pipeline <= 100'000 && options.pool.key_count > 0 &&
          options.pool.key_count <= 1'000'000'000'000 &&

@@ -48,6 +48,7 @@ LoadRun::LoadRun(const LoadOptions& options)
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       links_(options.connections) {
   if (epoll_ < 0) Die("epoll_create1");
+  if (!pool_.has_keys()) Fail("no key is in these slots");
   prctl(PR_SET_TIMERSLACK, 1UL);
   for (size_t i = 0; i < links_.size(); ++i) {
     links_[i].fd = Connect(options.address);

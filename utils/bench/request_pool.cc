@@ -25,10 +25,22 @@ std::vector<std::string> Words(std::string_view line) {
   return words;
 }
 
+std::vector<uint64_t> NumbersInSlots(const RequestPoolOptions& options) {
+  std::vector<uint64_t> numbers;
+  if (options.slots.none()) return numbers;
+  for (uint64_t number = 0; number < options.key_count; ++number) {
+    const std::string key = Format("key:%012llu", static_cast<unsigned long long>(number));
+    if (options.slots[KeySlot(key).value()]) numbers.push_back(number);
+  }
+  return numbers;
+}
+
 }  // namespace
 
 RequestPool::RequestPool(const RequestPoolOptions& options)
     : key_count_(options.key_count),
+      in_slots_(NumbersInSlots(options)),
+      choice_count_(options.slots.any() ? in_slots_.size() : key_count_),
       order_(options.order),
       next_key_(options.first_key),
       rng_(options.seed) {
@@ -97,10 +109,9 @@ void RequestPool::WriteKey(char* last_digit) {
 }
 
 uint64_t RequestPool::NextKey() {
-  if (order_ == KeyOrder::kRandom) return rng_.Below(key_count_);
-  const uint64_t key = next_key_;
-  next_key_ = next_key_ + 1 == key_count_ ? 0 : next_key_ + 1;
-  return key;
+  const uint64_t choice = order_ == KeyOrder::kRandom ? rng_.Below(choice_count_) : next_key_;
+  next_key_ = next_key_ + 1 == choice_count_ ? 0 : next_key_ + 1;
+  return in_slots_.empty() ? choice : in_slots_[choice];
 }
 
 }  // namespace torc::bench

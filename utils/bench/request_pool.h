@@ -10,12 +10,14 @@
 // nanoseconds a key, so the generator stays cheaper than any server it measures.
 
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/key_slot.h"
 #include "base/rng.h"
 
 namespace torc::bench {
@@ -32,6 +34,7 @@ struct RequestPoolOptions {
   uint64_t key_count = 1;  // numbers 0 … key_count - 1
   uint64_t first_key = 0;  // where kSequential begins; it wraps at key_count
   KeyOrder order = KeyOrder::kRandom;
+  std::bitset<kSlotCount> slots;  // if any: only numbers whose __key__ is in one of these
   // The requests of the mix follow one another as given, not shuffled: MULTI, SET, EXEC. batch_max
   // and each Take() must be multiples of their number.
   bool in_turn = false;
@@ -44,6 +47,9 @@ struct RequestPoolOptions {
 class RequestPool {
  public:
   explicit RequestPool(const RequestPoolOptions& options);
+
+  // False if no key is in the slots that were asked for.
+  bool has_keys() const { return choice_count_ > 0; }
 
   // Whether the next Take(count) begins again at the front, over requests whose bytes were handed
   // out before.
@@ -59,6 +65,8 @@ class RequestPool {
   uint64_t NextKey();
 
   const uint64_t key_count_;
+  const std::vector<uint64_t> in_slots_;  // the numbers to choose from, if not all
+  const uint64_t choice_count_;
   const KeyOrder order_;
   uint64_t next_key_;
   Rng rng_;

@@ -112,6 +112,18 @@ class LoadGenerator(unittest.TestCase):
         self.assertEqual(self.server.command("DBSIZE"), b":1000\r\n")
         self.assertEqual(self.server.command("EXISTS key:000000001000"), b":0\r\n")
 
+    def test_slots_divide_the_keys_between_them(self):
+        counts = []
+        for slots in ("0-99,200-8191", "100-199,8192-16383", "0-16383"):
+            self.server.command("FLUSHALL")
+            self.bench.load(self.server, mix="SET=1", requests=1_000, keys=1_000, order="sequential", slots=slots)
+            counts.append(int(self.server.command("DBSIZE")[1:]))
+            # Its slot is 13053.
+            self.assertEqual(self.server.command("EXISTS key:000000000000"), b":0\r\n" if slots.endswith("8191") else b":1\r\n")
+        self.assertEqual((counts[0] + counts[1], counts[2]), (1_000, 1_000))
+        with self.assertRaisesRegex(Failure, "no key is in these slots"):
+            self.bench.load(self.server, requests=10, keys=1, slots="0-0")
+
     def test_an_error_reply_fails_the_run_unless_allowed(self):
         with self.assertRaisesRegex(Failure, "error replies"):
             self.bench.load(self.server, command="NOSUCHCOMMAND", requests=10)

@@ -1,5 +1,7 @@
 #include "node/driver/consensus_thread.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -52,6 +54,7 @@ void ConsensusThread::SetTls(const TlsContext* tls) {
 }
 
 void ConsensusThread::Main() {
+  pthread_setname_np(pthread_self(), "torc-consensus");
   ArmTimer(consensus_.Turn());
   while (!loop_->stop_requested()) {
     loop_->RunOnce(EventLoop::Wait::kForEvent);
