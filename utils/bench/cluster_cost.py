@@ -6,7 +6,7 @@ utils/bench/cluster_cost.py SERVER [--redis redis-server]... [--pipeline 16]... 
 Three nodes of SERVER, as they are by default and as conf/cache.conf has them, beside a Redis Cluster of each --redis in two
 shapes: three primaries with one replica each and no log, and with two replicas each and a log. No log is synced. SETs and GETs
 of a million keys with 100-byte values come from 48 connections. The clusters take turns, and the medians count.
-Needs `load` (README.md); TORC_LOAD names another than that of build/bench.
+It builds the generator `load` first, unless TORC_LOAD names one.
 """
 import argparse
 import collections
@@ -145,9 +145,9 @@ def main() -> None:
     parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--threads", type=int, default=1, help="of each node of SERVER")
     options = parser.parse_args()
-    if not os.access(LOAD, os.X_OK):
-        raise SystemExit(f"error: {os.path.normpath(LOAD)} is missing: "
-                         "cmake --preset bench && cmake --build --preset bench --target load")
+    if "TORC_LOAD" not in os.environ:
+        for step in (("--preset", "bench"), ("--build", "--preset", "bench", "--target", "load")):
+            subprocess.run(["cmake", *step], cwd=ROOT, check=True, stdout=sys.stderr)
     clusters = [ours("Torc, three copies and a log", options),
                 ours("Torc, two copies and a witness, no log", options, "cluster-copies 2", "cluster-durability none")]
     for binary in options.redis or ["redis-server"]:
