@@ -47,13 +47,10 @@ if(TORC_TESTS)
     SAMPLES TORC_SEED=1 TORC_SEED=2)
   torc_long_cases(cluster placement_sweeps CASES "loads stay below the cap and zones apart*"
     "a join*a leave and a change of weight move at most*" "growing from 3 to 60 nodes and shrinking back*")
-  torc_long_cases(sim swarms CASES "no rule is broken under random faults" "nor where each group has two copies*"
-    SAMPLES TORC_SIM_SEEDS=40)
-  torc_long_cases(sim whole_clusters CASES "nodes join*drain and are replaced under faults*" "so it is with two copies*"
-    SAMPLES TORC_SIM_SEEDS=4)
-  # sim_driver starts and heals clusters too, with the driver that ships.
-  torc_long_cases(sim starts_and_healing CASES "nodes that start within a second*" "the seeds that tell a wrong way of healing*"
-    "seeds in which healing once overlapped a leader*")
+  torc_long_cases(sim_driver failovers CASES "after a crash with connection reset*" "after a silent hang*"
+    "with a tenth of all frames lost*" SAMPLES TORC_SIM_SEEDS=2)
+  torc_long_cases(sim_driver large_clusters CASES "nodes that start within a second*" "an idle cluster of 1024*"
+    "when half of many nodes go*")
   torc_long_cases(wal crashes CASES "Whenever a process ends*" SAMPLES TORC_SIM_SEEDS=50)
   torc_long_cases(available shops CASES "carts survive kills*" SAMPLES TORC_SEEDS=10)
 endif()
@@ -157,12 +154,11 @@ foreach(room ${rooms})
   endif()
 endforeach()
 if(TORC_TESTS)
-  torc_tests(sim DEPS torc_cluster torc_base)
-  torc_test_costs(engine 120  sim 70  persist 45  wal 35  cluster 30)
+  torc_tests(sim DEPS torc_base)
+  torc_test_costs(engine 120  persist 45  wal 35  cluster 30)
   if(TORC_SANITIZE)
     torc_skipped_tests("too slow with sanitizers; utils/check fast runs it" sim_planted_bugs available_planted_bugs)
   endif()
-  add_subdirectory(sim)
   add_subdirectory(sim/driver)
   add_subdirectory(cluster)
   add_subdirectory(available)

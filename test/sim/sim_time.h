@@ -25,12 +25,6 @@ class NodeClock {
     return MonoUs(origin_us_ + t.value() + t.value() / 1'000'000 * rate_ppm_ +
                   t.value() % 1'000'000 * rate_ppm_ / 1'000'000);
   }
-  // The true instant at which the monotonic clock will show `mono`, within a microsecond or two.
-  SimTime TrueTime(MonoUs mono) const {
-    const double elapsed_us = static_cast<double>(mono.value() - origin_us_);
-    return SimTime(
-        static_cast<int64_t>(elapsed_us / (1.0 + static_cast<double>(rate_ppm_) * 1e-6)));
-  }
   UnixMs Wall(SimTime t) const { return UnixMs(kWallOriginMs + t.value() / 1000 + wall_skew_ms_); }
   void JumpWall(int64_t by_ms) { wall_skew_ms_ += by_ms; }
 

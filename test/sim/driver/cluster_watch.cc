@@ -45,6 +45,7 @@ void ClusterWatch::Look(size_t machine) {
   const Node& node = world_->machines[machine].process->node();
   if (!IsOfPresentCluster(node)) return;
   for (const auto& [id, replica] : node.groups().replicas()) {
+    replica->CheckInvariants();
     if (replica->committed() > LogIndex(0)) CheckCommitted(node, *replica);
     if (replica->role() == Role::kPrimary) CheckLeader(machine, *replica);
   }
@@ -76,6 +77,9 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
   if (ChangesTooEarly(replica)) world_->Violate("members change too early" + Where(replica));
   CheckVoters(replica);
   if (!HoldsLease(machine, &replica)) return;
+  const MonoUs now = world_->machines[machine].clock.Mono(world_->now());
+  if (replica.leader_state().lease().until() > now + replica.state().options.lease_us)
+    world_->Violate("a lease outlasts the promises behind it" + Where(replica));
   for (size_t other = 0; other < world_->machines.size(); ++other) {
     const DriverProcess* const process = world_->machines[other].process;
     if (other == machine || process == nullptr) continue;
@@ -150,6 +154,12 @@ void ClusterWatch::CheckCommitted(const Node& node, const Replica& replica) {
     group.generation = generation;
   }
   group.knowers.insert(node.id());
+  // Raft, section 5.4.2: entries of earlier terms are committed only along with one of the leader's own.
+  if (replica.role() == Role::kPrimary && !replica.Established() &&
+      group.commit_max > LogIndex(0) && replica.committed() > group.commit_max) {
+    world_->Violate("an entry of an earlier term is committed by counting" + Where(replica));
+  }
+  group.commit_max = std::max(group.commit_max, replica.committed());
   LogIndex& compared = group.compared[{node.id(), replica.self().birth}];
   // A restart may have taken the commit index back.
   compared = std::max(std::min(compared, replica.committed()), replica.log().base_index());

@@ -2,7 +2,7 @@
 
 // ClusterWatch: sees the replicas of all nodes after each turn, and checks what no client could see
 // so soon: one leader in a term, one committed entry at an index, no voter that could be elected without
-// it, leases that do not overlap. It also notes where a partition's history breaks, and what must
+// it, none of an earlier term committed by counting, leases that do not overlap. It also notes where a partition's history breaks, and what must
 // survive there (check_losses.h).
 
 #include <cstdint>
@@ -37,6 +37,7 @@ class ClusterWatch {
   struct Group {
     uint64_t generation = 0;
     std::set<NodeId> knowers;  // of a commit in that generation
+    LogIndex commit_max;       // that any replica has had
     std::map<Term, NodeId> leaders;
     std::map<LogIndex, CommittedEntry> committed;
     std::map<std::pair<NodeId, uint64_t>, LogIndex> compared;  // by node and birth

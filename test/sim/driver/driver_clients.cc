@@ -3,6 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "base/key_slot.h"
+
 namespace torc::cluster::sim {
 namespace {
 
@@ -64,6 +66,10 @@ std::string DriverClients::NameOfKey(uint32_t key) {
   return "{" + std::to_string(tag) + "}" + std::to_string(key);
 }
 
+PartitionId DriverClients::PartitionOfKey(uint32_t key) const {
+  return PartitionOf(KeySlot(NameOfKey(key)), static_cast<int>(world_->options.partitions));
+}
+
 void DriverClients::Start(uint32_t count, Mix mix) {
   mix_ = mix;
   leaders_.assign(count, std::vector<size_t>(kKeys));
@@ -98,13 +104,7 @@ void DriverClients::GoOn(uint32_t client) {
     std::vector<Access> accesses(is_list ? 1 + rng.Below(3) : 1);
     for (Access& access : accesses) {
       const bool writes = rng.Chance(0.5);
-      access.key = is_list ? key ^ static_cast<uint32_t>(rng.Below(2)) : key;
-      access.value = writes ? ++last_value_ : 0;
-      if (is_list) {
-        access.kind = writes ? Access::Kind::kAppend : Access::Kind::kReadList;
-      } else {
-        access.kind = writes ? Access::Kind::kSet : Access::Kind::kGet;
-      }
+      access = AccessOf(is_list ? key ^ static_cast<uint32_t>(rng.Below(2)) : key, writes);
     }
     Begin(client, std::move(accesses),
           rng.Chance(mix_.forwarded) ? Form::kForwarded : Form::kCluster);
@@ -133,9 +133,22 @@ void DriverClients::BeginOneOff() {
   BeginStandalone(static_cast<uint32_t>(leaders_.size()) + one_off_count_++);
 }
 
+Access DriverClients::AccessOf(uint32_t key, bool writes) {
+  using enum Access::Kind;
+  const bool is_list = key >= kKeys / 2;
+  if (!writes) return {.kind = is_list ? kReadList : kGet, .key = key, .list = {}};
+  return {.kind = is_list ? kAppend : kSet, .key = key, .value = ++last_value_, .list = {}};
+}
+
+void DriverClients::SendOneOff(size_t machine, Access access) {
+  const uint32_t client = static_cast<uint32_t>(leaders_.size()) + one_off_count_++;
+  Send(Record(client, {std::move(access)}, Form::kCluster), machine, kHopsMax);
+}
+
 size_t DriverClients::Read(uint32_t key) {
-  const Access::Kind kind = key < kKeys / 2 ? Access::Kind::kGet : Access::Kind::kReadList;
-  return Begin(0, {{.kind = kind, .key = key, .list = {}}});
+  // As the first client, which has stopped or never began.
+  if (leaders_.empty()) leaders_.emplace_back(kKeys);
+  return Begin(0, {AccessOf(key, false)});
 }
 
 size_t DriverClients::Record(uint32_t client, std::vector<Access> accesses, Form form) {
@@ -196,7 +209,8 @@ void DriverClients::TakePipeline(size_t first_id, size_t count, const Replies& r
 void DriverClients::Send(size_t id, size_t machine, int hops_left) {
   const std::vector<Access>& accesses = history_[id].accesses;
   const bool is_cluster = forms_[id] == Form::kCluster;
-  if (is_cluster) leaders_[history_[id].client][accesses[0].key] = machine;
+  if (is_cluster && history_[id].client < leaders_.size())
+    leaders_[history_[id].client][accesses[0].key] = machine;
   ClientCall call{.commands = {},
                   .is_standalone = !is_cluster,
                   .patience_us = is_cluster ? kPatienceUs : kTxnClientPatienceUs};

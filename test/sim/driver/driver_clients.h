@@ -23,6 +23,8 @@ class DriverClients {
 
   explicit DriverClients(DriverWorld* world) : world_(world) {}
 
+  PartitionId PartitionOfKey(uint32_t key) const;
+
   // Shares of the operations.
   struct Mix {
     double across_slots = 0;
@@ -32,8 +34,11 @@ class DriverClients {
   // Each sends one operation after the other, until Stop.
   void Start(uint32_t count, Mix mix);
   void Stop() { is_stopped_ = true; }
-  // One operation beside those; returns its place in the history.
+  // After Stop, one more operation; returns its place in the history.
   size_t Read(uint32_t key);
+  // One operation of a client that does nothing else, and asks that machine first.
+  void ReadAt(size_t machine, uint32_t key) { SendOneOff(machine, AccessOf(key, false)); }
+  void WriteAt(size_t machine, uint32_t key) { SendOneOff(machine, AccessOf(key, true)); }
   // One transaction of a client that does nothing else.
   void BeginOneOff();
   // One pipeline over several lists, likewise. The commands for each must take effect in their order.
@@ -46,6 +51,8 @@ class DriverClients {
  private:
   enum class Form : uint8_t { kCluster, kForwarded, kMulti, kScript, kWatched };
 
+  Access AccessOf(uint32_t key, bool writes);
+  void SendOneOff(size_t machine, Access access);
   void GoOn(uint32_t client);
   void BeginStandalone(uint32_t client);
   void GoOnWatching();

@@ -13,6 +13,7 @@ DriverCluster::DriverCluster(DriverWorld* world)
 }
 
 void DriverCluster::Start(size_t machine) {
+  world_->machines[machine].is_absent = false;
   if (processes_[machine] == nullptr)
     processes_[machine] = std::make_unique<DriverProcess>(world_, machine);
 }
@@ -38,9 +39,11 @@ void DriverCluster::Drop(size_t machine, int64_t for_us) {
   const uint64_t room_bytes = std::exchange(struck.disk->room_bytes, 0);
   processes_[machine].reset();
   struck.disk->room_bytes = room_bytes;
+  struck.has_lost_writes |= world_->options.durability == DurabilitySetting::kMem;
   ++struck.life;  // also voids the work that destructors have queued
   if (IsDiskless(world_->options)) struck.remembers_as = NodeId();
-  world_->After(for_us, [this, machine] { Start(machine); });
+  struck.is_absent = for_us == kForGood;
+  if (!struck.is_absent) world_->After(for_us, [this, machine] { Start(machine); });
 }
 
 void DriverCluster::Cut(size_t from, size_t to, int64_t for_us, CutKind kind) {
@@ -50,10 +53,29 @@ void DriverCluster::Cut(size_t from, size_t to, int64_t for_us, CutKind kind) {
   }
 }
 
+void DriverCluster::Isolate(size_t machine, int64_t for_us, CutKind kind) {
+  Split([machine](size_t other) { return other == machine; }, for_us, kind);
+}
+
+void DriverCluster::Split(const std::function<bool(size_t)>& is_inside, int64_t for_us,
+                          CutKind kind) {
+  for (size_t from = 0; from < size(); ++from) {
+    for (size_t to = 0; to < size(); ++to) {
+      if (is_inside(from) != is_inside(to)) Cut(from, to, for_us, kind);
+    }
+  }
+}
+
+void DriverCluster::Suspend(size_t machine, int64_t for_us) {
+  for (size_t i = 0; i < processes_[machine]->thread_count(); ++i)
+    processes_[machine]->HoldUp(i, for_us);
+}
+
 bool DriverCluster::IsSafe(size_t machine_count) const {
-  return std::ranges::all_of(std::span(processes_).first(machine_count), [](const auto& process) {
-    return process != nullptr && process->health()->state == "safe";
-  });
+  return std::ranges::all_of(
+      std::span(world_->machines).first(machine_count), [](const DriverMachine& it) {
+        return it.is_absent || (it.process != nullptr && it.process->health()->state == "safe");
+      });
 }
 
 bool DriverCluster::AreCopiesEqual(const std::vector<std::string>& keys) const {

@@ -2,6 +2,7 @@
 
 // DriverCluster: the processes of a DriverWorld, what can be done to them, and what they come to.
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -23,7 +24,8 @@ class DriverCluster {
 
   // Unless it runs.
   void Start(size_t machine);
-  // As kill -9 does; it starts again after that time.
+  // As kill -9 does; it starts again after that time. kForGood: only Start brings it back.
+  static constexpr int64_t kForGood = INT64_MAX;
   void Kill(size_t machine, int64_t for_us);
   // The same, but no peer is told, and the disk keeps only what was synced, or nothing.
   enum class Loss : bool { kPower, kDisk };
@@ -31,8 +33,15 @@ class DriverCluster {
   // Nothing gets through in this direction. kSevered: nor what is on its way.
   enum class CutKind : bool { kPlain, kSevered };
   void Cut(size_t from, size_t to, int64_t for_us, CutKind kind = CutKind::kPlain);
+  // From all others, in both directions.
+  void Isolate(size_t machine, int64_t for_us, CutKind kind = CutKind::kPlain);
+  // The machines for which `is_inside` holds from the others, in both directions.
+  void Split(const std::function<bool(size_t)>& is_inside, int64_t for_us,
+             CutKind kind = CutKind::kPlain);
+  // As SIGSTOP does.
+  void Suspend(size_t machine, int64_t for_us);
 
-  // Whether the first so many machines run, and say that every key has all its copies.
+  // Whether the first so many machines run, unless absent, and say that every key has all its copies.
   bool IsSafe(size_t machine_count) const;
   bool AreCopiesEqual(const std::vector<std::string>& keys) const;
   bool HasTransactions() const;

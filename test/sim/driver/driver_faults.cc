@@ -9,6 +9,7 @@ namespace torc::cluster::sim {
 namespace {
 
 constexpr int64_t kFaultsUs = 8'000'000;
+constexpr int64_t kMembersFaultsUs = 16'000'000;
 constexpr int64_t kHealingFaultsUs = 30'000'000;
 constexpr int64_t kFaultUsMax = 2'500'000;
 // Until the health of all nodes shows that one has forgotten.
@@ -16,9 +17,13 @@ constexpr int64_t kNoticedUs = 6'000'000;
 
 }  // namespace
 
-DriverFaults::DriverFaults(DriverWorld* world, DriverCluster* cluster, DriverClients* clients,
-                           Workload workload, std::optional<Ambush> only)
-    : world_(world), cluster_(cluster), clients_(clients), workload_(workload), only_(only) {
+DriverFaults::DriverFaults(Simulation* simulation, Workload workload, std::optional<Ambush> only)
+    : world_(&simulation->world),
+      cluster_(&simulation->cluster),
+      clients_(&simulation->clients),
+      schemes_(simulation),
+      workload_(workload),
+      only_(only) {
   world_->on_txn_message = [this](TxnMessage::Kind kind, size_t from, size_t to) {
     if (ambush_.has_value() && ambush_->kind == kind) Spring(from, to);
     const auto stalled = stalled_until_.find({from, to});
@@ -31,12 +36,21 @@ DriverFaults::DriverFaults(DriverWorld* world, DriverCluster* cluster, DriverCli
 }
 
 void DriverFaults::Run() {
-  for (size_t i = world_->options.nodes.size(); i < cluster_->size(); ++i)
-    world_->After(Duration(), [this, i] { cluster_->Start(i); });
-  const int64_t span_us = workload_ == Workload::kHealing ? kHealingFaultsUs : kFaultsUs;
+  if (workload_ == Workload::kSchemes) return schemes_.Run();
+  int64_t span_us = workload_ == Workload::kHealing ? kHealingFaultsUs : kFaultsUs;
+  if (workload_ == Workload::kMembers) {
+    span_us = kMembersFaultsUs;
+    PlanErrands(span_us);
+  } else {
+    for (size_t i = world_->options.nodes.size(); i < cluster_->size(); ++i)
+      world_->After(Duration(), [this, i] { cluster_->Start(i); });
+  }
   Plan(span_us);
   world_->RunFor(span_us);
   ambush_.reset();
+  if (errands_left_ > 0)
+    world_->Await("a node is never drained, or never dispensable",
+                  [this] { return errands_left_ == 0; });
   world_->RunFor(std::max(kFaultUsMax, over_at_ - world_->now()));
 }
 
@@ -90,6 +104,7 @@ void DriverFaults::Strike() {
   const size_t machine = world_->rng.Below(cluster_->size());
   DriverProcess* const process = cluster_->process(machine);
   if (process == nullptr) return;
+  if (ChangesMembers() && world_->rng.Chance(0.3)) return StrikeSurroundings(machine);
   switch (world_->rng.Below(10)) {
     case 0:
       if (!MayKill()) return;
@@ -98,18 +113,16 @@ void DriverFaults::Strike() {
     case 1:
       if (world_->options.durability == DurabilitySetting::kDisk && world_->rng.Chance(0.5))
         return CutAllPower(machine);
+      if (world_->options.durability == DurabilitySetting::kMem) return;
       cluster_->Tell(machine, "is killed with all others");
       return KillAll();
     case 2:
       if (!MayKill()) return;
       cluster_->Tell(machine, "is restarted in order");
       return Restart(machine);
-    case 3: {
+    case 3:
       cluster_->Tell(machine, "is suspended");
-      const int64_t for_us = Duration();
-      for (size_t i = 0; i < process->thread_count(); ++i) process->HoldUp(i, for_us);
-      return;
-    }
+      return cluster_->Suspend(machine, Duration());
     case 4:
       cluster_->Tell(machine, "has a thread held up");
       return process->HoldUp(world_->rng.Below(process->thread_count()), Duration());
@@ -209,7 +222,7 @@ void DriverFaults::StrikeWinner(size_t machine) {
 // Where members change by themselves, only while all is well. Else once in a run, at any moment, if two
 // other copies are left.
 bool DriverFaults::MayForget() {
-  if (workload_ != Workload::kHealing && workload_ != Workload::kElections)
+  if (workload_ != Workload::kHealing && !ChangesMembers())
     return world_->options.copies == 3 && !std::exchange(has_forgotten_, true);
   const bool is_calm = world_->now() > std::max(calm_from_, over_at_) && world_->cuts.empty() &&
                        world_->now() > world_->storm_until && cluster_->IsSafe(cluster_->size());
@@ -218,15 +231,15 @@ bool DriverFaults::MayForget() {
 }
 
 bool DriverFaults::MayKill() {
-  return !IsDiskless(world_->options) ||
+  return DurabilityOf(world_->options) != Durability::kMem ||
          world_->options.live.on_quorum_loss != OnQuorumLoss::kWait || MayForget();
 }
 
 // Once in a run, and only if three members stay: fewer have a single voter on the topology.
 bool DriverFaults::MayDrain(size_t machine) {
   const auto health = cluster_->process(machine)->health();
-  return workload_ != Workload::kHealing && health->nodes.size() > 3 && health->findings.empty() &&
-         !std::exchange(has_drained_, true);
+  return workload_ != Workload::kHealing && workload_ != Workload::kMembers &&
+         health->nodes.size() > 3 && health->findings.empty() && !std::exchange(has_drained_, true);
 }
 
 // --- Faults that wait for a message of a transaction

@@ -2,23 +2,22 @@
 
 // DriverFaults: what is done to a cluster while its clients work. Nodes are killed, restarted, held
 // up, cut off, drained, and lose power or their disk; some are cut off the moment they win an election,
-// or send a certain message. No fault goes beyond what the settings promise to survive.
+// or send a certain message. Two workloads also split the network, slow disks and set clocks. No fault
+// goes beyond what the settings promise to survive.
 
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "sim/driver/driver_clients.h"
-#include "sim/driver/driver_cluster.h"
 #include "sim/driver/driver_run.h"
+#include "sim/driver/driver_schemes.h"
 
 namespace torc::cluster::sim {
 
 class DriverFaults {
  public:
-  // `only`: this fault again and again, and no other. All pointers must outlive it.
-  DriverFaults(DriverWorld* world, DriverCluster* cluster, DriverClients* clients,
-               Workload workload, std::optional<Ambush> only);
+  // `only`: this fault again and again, and no other. The simulation must outlive it.
+  DriverFaults(Simulation* simulation, Workload workload, std::optional<Ambush> only);
 
   // Runs the world until the last fault is over.
   void Run();
@@ -46,6 +45,15 @@ class DriverFaults {
   bool MayKill();
   bool MayDrain(size_t machine);
 
+  // driver_faults_members.cc
+  bool ChangesMembers() const {
+    return workload_ == Workload::kElections || workload_ == Workload::kMembers;
+  }
+  void StrikeSurroundings(size_t machine);
+  void PlanErrands(int64_t span_us);
+  void Drain(size_t machine);
+  void GiveUp(size_t machine);
+
   void Lurk();
   void Spring(size_t from, size_t to);
   void Stall(size_t from, size_t to);
@@ -53,6 +61,7 @@ class DriverFaults {
   DriverWorld* world_;
   DriverCluster* cluster_;
   DriverClients* clients_;
+  DriverSchemes schemes_;
   Workload workload_;
   std::optional<Ambush> only_;
   std::optional<Ambush> ambush_;  // that waits
@@ -61,6 +70,7 @@ class DriverFaults {
   SimTime winners_struck_until_{0};
   SimTime calm_from_{0};  // all faults so far are over, and known to be
   SimTime over_at_{0};
+  int errands_left_ = 0;
   bool has_forgotten_ = false;
   bool has_drained_ = false;
 };

@@ -186,11 +186,22 @@ void DriverProcess::TurnAt(size_t thread, SimTime at) {
 
 void DriverProcess::ConsensusTurn() {
   host_.Deliver();
+  if (world_->drops_stale_copies) DropStaleCopies();
   const uint64_t elections_won = shared_state_.elections_won;
   const MonoUs next = consensus_->Turn();
   world_->on_turn(machine_);
-  if (shared_state_.elections_won > elections_won) world_->on_elected(machine_);
+  if (world_->after_turn != nullptr) world_->after_turn(machine_);
+  if (shared_state_.elections_won > elections_won && world_->on_elected != nullptr)
+    world_->on_elected(machine_);
   if (next != MonoUs(INT64_MAX)) TurnAt(sides_.size(), TimerFor(next));
+}
+
+// As MemoryKeeper does. The turn that follows carries it out.
+void DriverProcess::DropStaleCopies() {
+  GroupTable& groups = const_cast<Node&>(node()).groups();
+  for (const auto& [group, replica] : groups.replicas()) {
+    if (group != kTopologyGroup && replica->DropStaleCopy(groups.output())) ++world_->dropped_count;
+  }
 }
 
 // The server's timers count whole milliseconds.

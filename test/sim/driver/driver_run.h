@@ -1,30 +1,14 @@
 #pragma once
 
-// One run of the shipped driver. The seed chooses a cluster and its settings; clients use it under faults
-// (driver_faults.h), and a ClusterWatch checks the replicas at every turn. When all is mended:
-//   - the cluster becomes safe again, serves every key, and all copies of each are equal;
-//   - the strings' history is linearizable, and that of the lists strictly serializable, but for
-//     what a recovery may lose;
-//   - no lock, intent or decision of a transaction is left.
+// One random run of the shipped driver. The seed chooses a cluster and its settings, and clients use it
+// under faults (driver_faults.h). simulation.h has the rules.
 
 #include <cstdint>
-#include <string>
 
 #include "node/txn/txn_message.h"
+#include "sim/driver/simulation.h"
 
 namespace torc::cluster::sim {
-
-struct DriverResult {
-  std::string violation{};  // empty: no rule was broken
-  uint64_t trace = 0;       // a hash of all frames and replies, and their times
-  uint64_t operations = 0;  // but for those with WATCH, which fail where nothing is wrong
-  uint64_t operations_ok = 0;
-  uint64_t watched_ok = 0;
-  uint64_t forwarded = 0;  // commands, from one node to another
-  uint64_t ambushes = 0;   // that were sprung
-  uint64_t breaks = 0;     // in the histories of partitions: they went on without a quorum, or anew
-  std::string story{};     // the settings, and a line for each fault
-};
 
 enum class Workload : uint8_t {
   kOneSlot,       // clients of a cluster
@@ -35,6 +19,8 @@ enum class Workload : uint8_t {
   kHealing,     // no disks, or cluster-on-quorum-loss, under faults that take quorums away
   kRecovery,    // most nodes are lost, and an operator confirms CLUSTER RECOVER
   kOperators,   // a rollout with empty disks, or a damaged file
+  kMembers,  // up to ten nodes join, are drained and are lost; in the end all is as the topology wants it
+  kSchemes,  // faults of several steps (driver_schemes.h)
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

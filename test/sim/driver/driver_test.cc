@@ -1,22 +1,11 @@
 #include <doctest/doctest.h>
 
-#include "base/log.h"
 #include "sim/driver/driver_run.h"
+#include "sim/driver/quiet.h"
 #include "sim/seed_count.h"
 
 namespace torc::cluster::sim {
 namespace {
-
-class Quiet {
- public:
-  Quiet() { SetLogLevel(LogLevel::kNothing); }
-  ~Quiet() { SetLogLevel(before_); }
-  Quiet(const Quiet&) = delete;
-  Quiet& operator=(const Quiet&) = delete;
-
- private:
-  LogLevel before_ = CurrentLogLevel();
-};
 
 // Returns the sums of the counts.
 DriverResult Play(Workload workload, uint64_t usual_seed_count) {
@@ -69,6 +58,16 @@ TEST_CASE_FIXTURE(Quiet, "an operator's recovery keeps what the surviving copies
 
 TEST_CASE_FIXTURE(Quiet, "a rollout with empty disks or a damaged file loses nothing") {
   CHECK(Play(Workload::kOperators, 2).operations_ok > 0);
+}
+
+TEST_CASE_FIXTURE(Quiet,
+                  "nodes join and are drained and lost under faults, and all comes to rest") {
+  const DriverResult sum = Play(Workload::kMembers, 2);
+  CHECK(sum.operations_ok > sum.operations / 2);
+}
+
+TEST_CASE_FIXTURE(Quiet, "an orphaned learner is elected, and a deposed leader answers no read") {
+  CHECK(Play(Workload::kSchemes, 1).operations_ok > 0);
 }
 
 void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {

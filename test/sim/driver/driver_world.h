@@ -14,6 +14,7 @@
 
 #include "base/hash.h"
 #include "base/rng.h"
+#include "base/text.h"
 #include "node/admin/cluster_options.h"
 #include "node/txn/txn_message.h"
 #include "persist/sim_disk.h"
@@ -30,7 +31,7 @@ inline std::string HostOf(size_t machine) {
 }
 // Of a host, with or without a port behind it.
 inline size_t MachineAt(std::string_view host) {
-  return static_cast<size_t>(host[7] - '1');
+  return ParseUint64(host.substr(7, host.find(':') - 7)).value() - 1;
 }
 
 // What outlives a process.
@@ -41,6 +42,7 @@ struct DriverMachine {
   uint32_t life = 0;  // counts processes that have ended
   size_t shard_count = 2;
   int64_t disk_us = 200;             // about what a piece of work takes
+  bool is_absent = false;            // it is not expected to run
   bool has_lost_writes = false;      // of its log, at some time
   NodeId remembers_as;               // of its process, or of its disk; none if it has forgotten
   DriverProcess* process = nullptr;  // null: none runs
@@ -52,7 +54,7 @@ class DriverWorld {
 
   SimTime now() const { return now_; }
   void After(int64_t in_us, std::function<void()> event) {
-    queue_.Push(now_ + in_us, {}, 0, events_.Put(std::move(event)), 0);
+    queue_.Push(now_ + in_us, std::move(event));
   }
   // The same, unless the machine's present process has ended by then.
   void AfterInLife(size_t machine, int64_t in_us, std::function<void()> event) {
@@ -63,22 +65,30 @@ class DriverWorld {
   void RunFor(int64_t us) {
     const SimTime end = now_ + us;
     while (queue_.NextTime() <= end) {
-      const Event event = queue_.Pop();
-      now_ = event.at;
-      events_.Take(event.arg)();
+      now_ = queue_.NextTime();
+      queue_.Pop()();
     }
     now_ = end;
   }
 
-  // Runs until the condition holds or a rule is broken; after a minute and a half, `failure` is.
-  void Await(const std::string& failure, const std::function<bool()>& holds) {
+  // Runs until the condition holds or a rule is broken. False if neither happens in a minute and a half.
+  bool RunUntil(const std::function<bool()>& holds) {
     const SimTime end = now_ + 90'000'000;
     do {
       RunFor(100'000);
-      if (now_ > end) Violate(failure);
+      if (now_ > end) return false;
     } while (violation_.empty() && !holds());
+    return true;
+  }
+  void Await(const std::string& failure, const std::function<bool()>& holds) {
+    if (!RunUntil(holds)) Violate(failure);
   }
 
+  // The first so many machines are those of the config file.
+  void ListNodes(size_t count) {
+    for (size_t i = 0; i < count; ++i)
+      options.nodes.push_back(HostOf(i) + ":" + std::to_string(kSimClientPort));
+  }
   bool IsCut(size_t from, size_t to) const { return cuts.contains({from, to}); }
   // Mostly short, now and then much longer.
   int64_t Delay(int64_t usual_us) { return rng.Between(1, usual_us * (rng.Chance(0.02) ? 30 : 2)); }
@@ -97,7 +107,12 @@ class DriverWorld {
   ClusterOptions options;  // of all nodes
   bool reads_by_lease = true;
   uint64_t forwarded_count = 0;  // commands, by processes that have ended
+  // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
+  bool drops_stale_copies = false;
+  uint64_t dropped_count = 0;
+  uint64_t frame_count = 0;  // but for gossip
   int64_t network_us = 200;
+  double frame_loss = 0;  // of all kinds
   std::vector<DriverMachine> machines;
   std::multiset<std::pair<size_t, size_t>> cuts;  // from, to
   // Those of `cuts` that also lose the frames which are on their way.
@@ -107,15 +122,15 @@ class DriverWorld {
   // Until then some frames of the groups are lost, late or doubled.
   SimTime storm_until{0};
   double storm_loss = 0;
-  // Hears of each turn of a machine's consensus thread.
+  // Hear of each turn of a machine's consensus thread: the one checks, the other may strike.
   std::function<void(size_t machine)> on_turn;
+  std::function<void(size_t machine)> after_turn;
   // Hears that a machine has won an election, before anybody else does.
   std::function<void(size_t machine)> on_elected;
 
  private:
   SimTime now_{0};
   EventQueue queue_;
-  SlotPool<std::function<void()>> events_;
   uint64_t trace_ = 0;
   std::string violation_;
 };

@@ -76,7 +76,9 @@ class SimTransport final : public Transport {
     }
     ++counters_.frames_out;
     world_->Trace(payload);
+    if (kind != FrameKind::kGossip) ++world_->frame_count;
     if (world_->IsCut(from, target)) return;
+    if (world_->frame_loss > 0 && world_->rng.Chance(world_->frame_loss)) return;
     SimTime& last =
         last_arrival_[{target, kind == FrameKind::kTransfer ? -1 : static_cast<int>(lane)}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;

@@ -242,6 +242,7 @@ void Connector::Closer::operator()(State* state) const {
 
 StatusOr<Connector> Connector::Dial(EventLoop* loop, const std::string& host, uint16_t /*port*/,
                                     Reach /*reach*/, OnDone on_done, const std::string& /*from*/) {
+  if (host.empty()) return Status::NotFound("a host without a name");
   auto* const state = new State{loop, cluster::sim::MachineAt(host), std::move(on_done)};
   DriverWorld& world = *loop->state()->world;
   loop->state()->PostAfter(2 * world.Delay(world.network_us), state->dialling,

@@ -1,0 +1,85 @@
+// Caches that heal themselves, under faults that a random run seldom lines up. The random runs are the
+// workload `healing`.
+#include <doctest/doctest.h>
+
+#include "sim/driver/cluster_truth.h"
+#include "sim/driver/quiet.h"
+#include "sim/driver/simulation.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+constexpr uint32_t kList = DriverClients::kKeys - 1;
+
+// Five nodes with disks and one copy, and their clients.
+struct Cache : Simulation {
+  explicit Cache(OnQuorumLoss choice)
+      : Simulation(1, [=](DriverWorld* chosen) {
+          Shape{.machines = 5, .copies = 1}(chosen);
+          chosen->options.live.on_quorum_loss = choice;
+          chosen->options.replace_after_s = 8;
+        }) {
+    Found();
+    clients.Start(6, {.think_us_max = 240'000});
+    world.RunFor(2'000'000);
+    owner = LeaderOf(world, GroupId(clients.PartitionOfKey(kList).value())).value();
+  }
+  void KillAll() {
+    for (size_t i = 0; i < cluster.size(); ++i) cluster.Kill(i, 100'000);
+  }
+  void CheckHealedAfter(int64_t us) {
+    world.RunFor(us);
+    const DriverResult result = Finish(Losses::kByRecovery);
+    INFO(result.story);
+    CHECK(result.violation == "");
+    CHECK(result.breaks > 0);
+  }
+
+  size_t owner = 0;  // of kList
+};
+
+TEST_CASE_FIXTURE(Quiet, "a node that starts while it is cut off stays fenced") {
+  Cache it(OnQuorumLoss::kBestCopy);
+  it.cluster.Isolate(it.owner, 25'000'000);
+  it.world.RunFor(15'000'000);
+  it.cluster.Kill(it.owner, 20'000);
+  it.CheckHealedAfter(12'000'000);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a node that wakes while it is cut off stays fenced") {
+  Cache it(OnQuorumLoss::kBestCopy);
+  it.cluster.Suspend(it.owner, 15'000'000);
+  it.world.RunFor(7'000'000);
+  it.cluster.Isolate(it.owner, 18'000'000);
+  it.world.RunFor(7'900'000);
+  it.clients.ReadAt(it.owner, kList);
+  it.CheckHealedAfter(12'000'000);
+}
+
+TEST_CASE_FIXTURE(Quiet,
+                  "after a cold start a partition is healed in a generation that it has not had") {
+  Cache it(OnQuorumLoss::kEmpty);
+  it.cluster.Lose(DriverCluster::Loss::kDisk, it.owner, 500'000);
+  it.world.RunFor(17'000'000);
+  it.KillAll();
+  it.cluster.Isolate(it.owner, 18'000'000);
+  it.CheckHealedAfter(20'000'000);
+}
+
+TEST_CASE_FIXTURE(Quiet, "after a cold start a copy that was left behind is not served") {
+  // The owner has the old copies. Two of the other nodes are missing, with whatever new copies they have.
+  for (const size_t first_missing : {1, 3}) {
+    Cache it(OnQuorumLoss::kEmpty);
+    it.cluster.Isolate(it.owner, 20'050'000);
+    it.world.RunFor(20'000'000);
+    it.KillAll();
+    const size_t missing = (it.owner + first_missing) % 5;
+    it.cluster.Split(
+        [=](size_t machine) { return machine == missing || machine == (missing + 1) % 5; },
+        10'000'000);
+    it.CheckHealedAfter(12'000'000);
+  }
+}
+
+}  // namespace
+}  // namespace torc::cluster::sim
