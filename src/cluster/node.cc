@@ -12,12 +12,12 @@
 namespace torc::cluster {
 namespace {
 
-// How often a node looks for something to do that no event tells of.
+// How often a node checks for work that no event announces.
 constexpr int64_t kIdleLookUs = 1'000'000;
 constexpr int64_t kHeartbeatsInLease = 2;
-// Before a step of a group that was not possible is tried again.
+// The wait before a membership change or a leadership transfer that was refused is tried again.
 constexpr int64_t kStepUs = 50'000;
-// One look may give reason for the next; what is still to do then waits for the next turn.
+// One check may cause work for the next. After so many, the rest waits for the next turn.
 constexpr int kLooksMax = 4;
 
 MemberRecord SelfRecord(const NodeSettings& settings, const NodeRecovered& recovered) {
@@ -219,7 +219,7 @@ void Node::OnMember(const MemberChange& change) {
       change.before.has_value() && change.before->incarnation < after.incarnation;
   if (is_new_life || (was_there && !is_there(after))) LosePeer(after.id);
   if (was_there == is_there(after) && !is_new_life) return;
-  // Who leads what may have to change, and a founder may have come back.
+  // Leaders may have to change, and a founder may have come back.
   if (is_there(after)) bootstrap_.Hurry();
   health_at_ = turn_.mono();
   ReviewGroups();
@@ -287,7 +287,7 @@ void Node::OnBatch(const MessageBatch& batch, const NodeAddress& source) {
     }
     const RaftMessage& message = batch.messages[i];
     groups_.Receive(message, turn_.mono());
-    // Who was removed and does not know keeps asking for pre-votes.
+    // A member that was removed and does not know it keeps asking for pre-votes.
     if (message.kind != RaftMessage::Kind::kPreVoteRequest) continue;
     const GroupMember sender{message.group, message.from, message.term};
     if (view_.IsFormer(sender)) strays.push_back(sender);
@@ -295,7 +295,8 @@ void Node::OnBatch(const MessageBatch& batch, const NodeAddress& source) {
   if (!strays.empty()) memberships_.Answer(batch.from, source, strays);
 }
 
-// What the groups have answered: the topology's share is done here, the rest is for the driver.
+// Takes the replicas' output. The topology group's is carried out here; the rest goes to the
+// driver.
 void Node::DrainGroups() {
   while (!groups_.output()->empty()) {
     std::swap(taken_, *groups_.output());
@@ -347,7 +348,6 @@ void Node::KeepOwnSteps() {
   std::erase_if(taken_.store_steps, is_own);
   std::erase_if(taken_.snapshot_sends, is_own);
   std::erase_if(taken_.commits, is_own);
-  std::erase_if(taken_.outcomes, is_own);
   std::erase_if(taken_.lost, is_own);
   std::erase(taken_.elected, kTopologyGroup);
   std::erase(taken_.yielded, kTopologyGroup);
@@ -356,7 +356,7 @@ void Node::KeepOwnSteps() {
   }
 }
 
-// A group that this node leads since, or with members since, that were not announced yet.
+// Notes the groups led here whose term or membership has not been gossiped yet.
 void Node::NoticeCommits() {
   for (const CommitAdvance& advance : taken_.commits) {
     const Replica* replica = groups_.Find(advance.group);

@@ -3,7 +3,7 @@
 // One node of a cluster, without its data: everything that nodes say to one another and decide by
 // it. It founds a cluster from the config file or joins one, finds out who is there, follows the
 // topology and votes on it, leads and leaves groups as the placement wants it, and knows who leads
-// what. The simulator and the server drive the same machine.
+// what.
 //
 //   frames, ticks, resets ──▶ ┌────────────────────────────────────────────┐ ──▶ frames
 //   "that is on disk"     ──▶ │ Gossip   Bootstrap   topology   GroupTable │ ──▶ writes
@@ -19,7 +19,7 @@
 //
 //   node.Receive(from, source, kind, payload, now);     // any number of events
 //   Replica* replica = node.groups().Find(group);       // requests: CanPropose, Propose, Read, …
-//   replica->Propose(proposal, now.mono, node.groups().output());
+//   replica->Propose(effects, now.mono, node.groups().output());
 //   node.groups().Flush(replica, now.mono);             // once per replica that was called
 //   node.TakeOutput(now, &output);                      // once per turn
 
@@ -64,13 +64,13 @@ class Node {
   // An opened frame. `source`: where an answer reaches the sender.
   void Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                GossipNow now);
-  // NodeOutput::next_tick has come. Earlier and later ones do no harm.
+  // Call it at NodeOutput::next_tick. Earlier and later calls do no harm.
   void Tick(GossipNow now);
   // A connection to the node was reset or refused.
   void PeerReset(NodeId peer, GossipNow now);
-  // All writes of the group up to this number have come that far.
+  // The group's writes up to this number have reached that level of durability.
   void Persisted(GroupId group, WriteSeq seq, Durability level, GossipNow now);
-  // The driver has met itself behind an address of the list, after the start.
+  // The driver has found out that this node is the one at that place of cluster-nodes.
   void SetPlace(size_t place, GossipNow now);
   void SetAddress(const NodeAddress& address, GossipNow now);
   void SetZone(const std::string& zone, GossipNow now);
@@ -86,10 +86,10 @@ class Node {
   // An operator has confirmed the plan, which is this turn's.
   void Recover(const RecoveryPlan& plan, GossipNow now);
   void SetCondition(const NodeCondition& condition) { health_.SetCondition(condition); }
-  // The process is about to end, on purpose: what this node leads goes to others, which are told.
+  // The process is about to stop: the node transfers its leaderships and tells the others.
   void Leave(GossipNow now);
 
-  // Of the groups led here no more than so many are on their way to one node.
+  // At most so many of the groups led here have a learner on any one node.
   void LimitLearners(int64_t count) { leader_.LimitLearners(count); }
 
   // The replicas here. The driver calls what concerns requests, checkpoints and snapshots of data
@@ -100,7 +100,7 @@ class Node {
   // Ends a turn: fills `output` with all that came of it. Cheap if nothing did.
   void TakeOutput(GossipNow now, NodeOutput* output);
 
-  // To be kept on disk; NodeOutput says when.
+  // The driver saves these; NodeOutput says when.
   const BootstrapState& bootstrap() const { return bootstrap_.state(); }
   const std::string& topology_checkpoint() const { return copy_.checkpoint(); }
 
@@ -154,7 +154,7 @@ class Node {
   void ReviewGroups();
   void Retire(GroupId group);
   void Look();
-  // What has come of leading groups.
+  // Gossips the changes of leader and members in the groups led here.
   void Announce(std::vector<Announcement> news);
 
   // node_topology.cc: what is known of the topology
@@ -199,7 +199,7 @@ class Node {
   bool copy_is_written_ = false;
   bool leaving_ = false;
 
-  // When each is due.
+  // When gossip, the groups, the health check and the coalesced heartbeats are due.
   static constexpr MonoUs kNever{INT64_MAX};
   MonoUs gossip_at_ = kNever;
   MonoUs groups_at_ = kNever;  // kNever: all are quiescent

@@ -10,7 +10,7 @@
 namespace torc::cluster {
 namespace {
 
-// Before a node that has not found its place in the list dials it again.
+// The wait before a node that has not found itself in cluster-nodes dials the list again.
 constexpr int64_t kDialUs = 200'000;
 // Random bits of a cluster's id; the others are the milliseconds since 1970.
 constexpr int kDrawBits = 20;
@@ -61,8 +61,8 @@ void NodeBootstrap::Take(BootstrapOutput output) {
       "no key outlives the nodes");
 }
 
-// Begins what this node founds and has not begun. `afresh`: it hears of the bootstrap for the first
-// time. Later it may have begun, and promised something, before it ended.
+// Makes the replicas that this node is a founder of and does not have yet. `afresh`: it hears of
+// the bootstrap for the first time; else an earlier process may have voted in these groups.
 void NodeBootstrap::BeginGroups(const BootstrapRecord& record, bool afresh) {
   const TopologyCommand& command = record.command;
   const auto names_us = [&](const TopologyNode& node) {

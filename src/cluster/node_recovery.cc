@@ -100,7 +100,7 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     if (replica == nullptr || !HasCopy(*replica) || order.drops_copy) {
       DrainGroups();
       replica = groups_.Bear(group, FirstVersionOf(term), turn_.mono());
-      // The state of the topology is written behind the birth, when the order comes again.
+      // The topology's state is written after the replica's birth, when the order is repeated.
       if (replica == nullptr || group == kTopologyGroup) continue;
     }
     if (group != kTopologyGroup) {

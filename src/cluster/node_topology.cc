@@ -8,12 +8,12 @@
 namespace torc::cluster {
 namespace {
 
-// Before a node that is behind asks again.
+// The wait before a node with an old topology asks again.
 constexpr int64_t kRetryUs = 50'000;
 
 }  // namespace
 
-// A voter of the topology knows it from the log.
+// A voter of the topology group gets the topology from its log.
 void Node::ReadCopy() {
   Replica* replica = groups_.Find(kTopologyGroup);
   if (replica == nullptr || !copy_.IsCommitted(*replica)) return;

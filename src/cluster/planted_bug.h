@@ -24,22 +24,15 @@ enum class PlantedBug : uint8_t {
   kLearnerCounted,             // a learner's copy counts toward commit
   kTwoChangesInFlight,         // a second change of voters before the first is committed
   kChangeBeforeOwnTerm,        // a new primary changes voters before it committed anything
-  kRejoinAsVoter,              // a node that lost its state votes as if it had not
   kSnapshotKeepsLog,           // a snapshot is installed, the old log stays under it
   kSnapshotTermLost,           // a snapshot is installed without its term
-  kDuplicateApplyAfterReload,  // entries a loaded checkpoint contains are applied again
   kCheckpointOfUncommitted,    // a checkpoint holds what was never committed
   kTailNotReloaded,            // a deposed primary keeps the effects of its lost tail
-  kReadBeforeOwnTerm,          // a new primary answers before it committed an entry of its term
-  kReadIgnoresInFlight,        // a read shows a write that is not committed yet
   kRoundNotFresh,              // a read trusts a round that began before it
-  kLeaseNotRechecked,          // the lease is checked before the reply is computed, not after
   kLeaseFromReplyTime,         // a lease is counted from the reply, not from the question
   kLeaseKeptByQuiescent,       // a group that fell silent still believes its lease
   kStaleReadAfterTransfer,     // the lease outlives the hand-over
-  kUnknownAsNoEffect,          // a write that may yet commit is reported as refused
   kRefusalEchoesRound,         // a refusal of an old term's message confirms a round of the new one
-  kRetryExecutedAgain,         // a retried unit is appended a second time
   kWriteNumbersStartOver,      // a replica born again takes its former self's writes for its own
   kLearnerNeverStands,         // the newest log belongs to one who does not know that it may vote
   // From here on: in groups with a witness.

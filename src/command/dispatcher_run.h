@@ -102,8 +102,8 @@ template <bool kCalm>
   return FollowRoute(session, command, argv, route, reply);
 }
 
-// On a cluster's node all calls do but the usual reads. With kCalm the command has its key, and the
-// session is a client's.
+// In a cluster every command needs a route, except plain reads at the leader. With kCalm the
+// command has its key, and the session is a client's.
 template <bool kCalm>
 [[gnu::always_inline]] inline bool Dispatcher::NeedsRoute(Session& session, const Command& command,
                                                           const KeyRef& key) {

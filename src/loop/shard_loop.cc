@@ -152,8 +152,8 @@ void ShardLoop::Run() {
     loop_->RunOnce(NextWait());
     if (Turn()) RestForAMoment();
   }
-  if (group_ == nullptr) return;
-  group_->world.Leave(shard_->index());
+  if (pool_ == nullptr) return;
+  pool_->world.Leave(shard_->index());
   shard_->ShareMemory(nullptr);
 }
 
@@ -188,10 +188,10 @@ void ShardLoop::BeginTurn() {
   if (log_.BeginTurn(shard_->now())) ReleaseHeld();
   if (groups_ != nullptr && groups_->BeginTurn()) ReleaseHeld();
   if (groups_ != nullptr && groups_->TakeResumed()) {
-    if (group_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
+    if (pool_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
     RetryEverywhere();
   }
-  if (group_ == nullptr) {
+  if (pool_ == nullptr) {
     shard_->EndDueWaits();
   } else {
     ReceiveBatches();
@@ -208,7 +208,7 @@ void ShardLoop::EndTurn() {
   if (groups_ != nullptr && background.moves) background_work_ |= groups_->WorkBetweenTurns();
   if (limits_.anybody_waits_for_room()) [[unlikely]]
     limits_.ContinueMakingRoom();
-  if (group_ == nullptr) {
+  if (pool_ == nullptr) {
     shard_->SendBroadcasts();
     background_steps_ = !background.snapshots || shard_->StepBackground();
   } else {
@@ -230,7 +230,7 @@ void ShardLoop::EndTurn() {
                                [&] { return transactions.now().value(); });
   }
   if (forwarder_ != nullptr) forwarder_->Flush();
-  if (group_ == nullptr) return;
+  if (pool_ == nullptr) return;
   remote_.Flush();
   if (remote_.anybody_waits_for_room()) [[unlikely]]
     remote_.RetryStalled();
@@ -244,7 +244,7 @@ EventLoop::Wait ShardLoop::NextWait() {
   if (replication_.has_replicas() && !busy) [[unlikely]]
     busy = !replication_.BeginSleep();
   if (forwarder_ != nullptr && !busy) busy = forwarder_->has_news();
-  if (group_ != nullptr && !busy) busy = !remote_.BeginSleep();
+  if (pool_ != nullptr && !busy) busy = !remote_.BeginSleep();
   return busy ? EventLoop::Wait::kDontWait : EventLoop::Wait::kForEvent;
 }
 
@@ -274,7 +274,7 @@ void ShardLoop::ExecuteReady() {
     });
     // Within a command that takes long nobody is told of any data.
     if (!serves_busy()) {
-      if (group_ == nullptr) shard_->SendBroadcasts();
+      if (pool_ == nullptr) shard_->SendBroadcasts();
       log_.HandOver();
       if (groups_ != nullptr && (!is_sliced || !batch_.has_unserved())) groups_->HandOver();
     }
@@ -286,7 +286,7 @@ void ShardLoop::ExecuteReady() {
       if (slices_.IsOver(now_ns)) groups_->HandOver();
       if (slices_.Cuts(batch_.unserved_count(), now_ns)) PutBack(&batch_, this, &ready_);
     }
-    if (group_ != nullptr && !serves_busy()) LendIfAsked();
+    if (pool_ != nullptr && !serves_busy()) LendIfAsked();
   }
   limits_.LimitAll();
   batch_.End(&ready_);
@@ -294,7 +294,7 @@ void ShardLoop::ExecuteReady() {
 
 void ShardLoop::FinishBatch() {
   if (log_.attached()) HoldReplies();
-  if (group_ != nullptr) remote_.exchange()->SendNotices();
+  if (pool_ != nullptr) remote_.exchange()->SendNotices();
   for (const Work& work : batch_.works()) {
     if (limits_.IsFarOverOutput(*work.connection)) work.connection->Kill();
   }
@@ -363,7 +363,7 @@ void ShardLoop::Execute() {
   Session& session = connection.session();
   if (connection.killed()) return;  // by a command before its own
   sender_.LendBuffer(session);
-  if (group_ != nullptr || forwarder_ != nullptr) session.replies.BeginRun();
+  if (pool_ != nullptr || forwarder_ != nullptr) session.replies.BeginRun();
   const ExecutingCommand outer = NoteExecuting({});
   size_t run = 0;
   if (work.command_count > 0 && connection.has_put_aside()) [[unlikely]] {
@@ -431,7 +431,7 @@ void ShardLoop::Finish(const Work& work) {
 
 void ShardLoop::Close(Connection* connection) {
   if (forwarder_ != nullptr) forwarder_->Abandon(*connection);
-  if ((group_ != nullptr || forwarder_ != nullptr) && !MayClose(*connection)) return;
+  if ((pool_ != nullptr || forwarder_ != nullptr) && !MayClose(*connection)) return;
   if (connection->queued) std::erase(ready_, connection);
   if (connection->deferred) std::erase(deferred_, connection);
   shard_->Farewell(connection->session());
@@ -486,7 +486,7 @@ void ShardLoop::OnTick() {
                              .bytes_in = bytes_in,
                              .bytes_out = bytes_out});
   }
-  if (group_ != nullptr && shard_->index() == 0) TickProcess(second_over);
+  if (pool_ != nullptr && shard_->index() == 0) TickProcess(second_over);
   stats_.AddTick(shard_->clock().MonoNs() - begin_ns);
   const bool worked = tick_.TakeActivity() || background_work_ || background_steps_;
   worked ? tick_.Start() : tick_.StartIdle(IdleWaitMs());
@@ -501,12 +501,12 @@ int64_t ShardLoop::IdleWaitMs() const {
 // All shards stand still for it, those that sleep are woken, and all wait for one that is busy with
 // a hot key: not for nothing, and once a second but to end a pause.
 void ShardLoop::TickProcess(bool second_over) {
-  const bool active = std::any_of(group_->loops.begin(), group_->loops.end(),
+  const bool active = std::any_of(pool_->loops.begin(), pool_->loops.end(),
                                   [](const ShardLoop* loop) { return loop->tick_.active(); });
   if (active) tick_.NoteActivity();
   if (!second_over && shard_->services().process->pause.mode == PauseMode::kNone) return;
   if (!active && !shard_->ProcessWaitsForTime()) return;
-  for (ShardLoop* loop : group_->loops) loop->tick_.ClearActive();
+  for (ShardLoop* loop : pool_->loops) loop->tick_.ClearActive();
   RunAlone([this] { shard_->TickProcess(); });
 }
 

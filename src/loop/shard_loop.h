@@ -205,7 +205,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
 
   cluster::ShardGroups* groups_ = nullptr;    // null: this is no cluster's node
   std::unique_ptr<NodeForwarder> forwarder_;  // null: its clients are told where to go
-  ShardPool* group_ = nullptr;                // null: there is one shard
+  ShardPool* pool_ = nullptr;                 // null: there is one shard
   bool process_work_asked_ = false;
   bool reborrowing_ = false;   // a command that yielded waits for the shards it had
   int64_t work_began_ns_ = 0;  // since then this thread has served nobody else

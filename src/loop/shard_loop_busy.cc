@@ -33,7 +33,7 @@ void ShardLoop::EndBusy() {
 }
 
 void ShardLoop::StopOthers() {
-  if (group_ != nullptr && !shard_->exclusive()) borrower_.StopOthers();
+  if (pool_ != nullptr && !shard_->exclusive()) borrower_.StopOthers();
 }
 
 void ShardLoop::ServeOthers() {
@@ -41,12 +41,12 @@ void ShardLoop::ServeOthers() {
   const bool is_first = long_command_.client() == nullptr;
   if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->DropTouches();
   if (is_first) BecomeBusy();
-  if (group_ == nullptr) return ServeWithinBusy();
-  for (ShardLoop* loop : group_->loops) loop->ServeWithinBusy();
+  if (pool_ == nullptr) return ServeWithinBusy();
+  for (ShardLoop* loop : pool_->loops) loop->ServeWithinBusy();
 }
 
 bool ShardLoop::stop_requested() const {
-  return (group_ == nullptr ? *loop_ : *group_->loops[0]->loop_).stop_requested();
+  return (pool_ == nullptr ? *loop_ : *pool_->loops[0]->loop_).stop_requested();
 }
 
 void ShardLoop::ServeWithinBusy() {
@@ -54,7 +54,7 @@ void ShardLoop::ServeWithinBusy() {
   loop_->RunOnce(EventLoop::Wait::kDontWait);
   if (log_.BeginTurn(shard_->now())) ReleaseHeld();
   Outbox::Suspended suspended = shard_->outbox().Suspend();
-  if (group_ != nullptr) {
+  if (pool_ != nullptr) {
     // Nobody waits for shards now: what these clients want is refused.
     std::vector<Connection*> waiting;
     waiting.swap(*borrower_.ReleaseWaiting());
@@ -68,7 +68,7 @@ void ShardLoop::ServeWithinBusy() {
     ExecuteReady();
     batch_ = std::move(outer);
   }
-  if (group_ != nullptr) remote_.Flush();
+  if (pool_ != nullptr) remote_.Flush();
   shard_->outbox().Resume(std::move(suspended));
   loop_->EndNestedTurn(turn);
 }

@@ -14,7 +14,7 @@ void ShardPool::Wake(size_t shard) {
 }
 
 void ShardLoop::Join(ShardPool* group) {
-  group_ = group;
+  pool_ = group;
   borrower_.Join(&group->world, &group->shards);
   remote_.Join(&group->world, &group->exchanges);
   shard_->services().router = &router_;
@@ -28,7 +28,7 @@ void ShardLoop::Part() {
   shard_->ShareMemory(nullptr);  // a loop that never ran has not said so
   remote_.Part();
   limits_.Share({});
-  group_ = nullptr;
+  pool_ = nullptr;
 }
 
 void ShardLoop::ReceiveBatches() {

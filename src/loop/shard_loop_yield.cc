@@ -29,7 +29,7 @@ void ShardLoop::Yield() {
   long_command_.NoteYield();
   if (borrowed) {
     borrower_.Return();
-  } else if (group_ == nullptr) {
+  } else if (pool_ == nullptr) {
     shard_->SendBroadcasts();
   }
   log_.HandOver();
@@ -59,15 +59,15 @@ void ShardLoop::TurnWithin() {
 
 void ShardLoop::RetryEverywhere() {
   RetryStoodBack();
-  if (group_ == nullptr) return;
-  for (ShardLoop* loop : group_->loops) {
+  if (pool_ == nullptr) return;
+  for (ShardLoop* loop : pool_->loops) {
     if (loop != this) router_.Notify(loop->shard_->index(), [loop] { loop->RetryStoodBack(); });
   }
 }
 
 void ShardLoop::RetryStoodBack() {
   RetryDeferred();
-  if (group_ != nullptr && shard_->has_unserved()) RunAlone([this] { shard_->ServeUnserved(); });
+  if (pool_ != nullptr && shard_->has_unserved()) RunAlone([this] { shard_->ServeUnserved(); });
 }
 
 void ShardLoop::RunLate() {

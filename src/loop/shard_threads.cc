@@ -22,13 +22,13 @@ int PartitionCountFor(int64_t threads) {
 }
 
 ShardThreads::ShardThreads(const Parts& parts)
-    : group_(parts.count, UsableCores() >= parts.count),
+    : pool_(parts.count, UsableCores() >= parts.count),
       first_loop_(parts.first_loop),
       pins_(parts.options->pin_threads) {}
 
 StatusOr<std::unique_ptr<ShardThreads>> ShardThreads::Create(const Parts& parts) {
   std::unique_ptr<ShardThreads> out(new ShardThreads(parts));
-  ShardPool& group = out->group_;
+  ShardPool& group = out->pool_;
   group.exchanges.resize(parts.count);
   group.shards.push_back(parts.first_shard);
   group.loops.push_back(parts.first_loop);
@@ -60,7 +60,7 @@ ShardThreads::~ShardThreads() {
 }
 
 void ShardThreads::Start() {
-  group_.shards[0]->SetExclusive(false);
+  pool_.shards[0]->SetExclusive(false);
   for (size_t i = 0; i < members_.size(); ++i) {
     members_[i].thread = std::thread([this, i] {
       pthread_setname_np(pthread_self(), Format("torc-shard-%zu", i + 1).c_str());
@@ -75,7 +75,7 @@ void ShardThreads::Stop() {
   for (Member& member : members_) {
     if (member.thread.joinable()) member.thread.join();
   }
-  group_.shards[0]->SetExclusive(true);
+  pool_.shards[0]->SetExclusive(true);
 }
 
 void ShardThreads::Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls) {
@@ -84,7 +84,7 @@ void ShardThreads::Hand(size_t shard, Stream stream, ClientId id, const TlsConte
   if (descriptor < 0)
     return Log(LogLevel::kWarning,
                "Accepting client connection: no descriptor. Raise ulimit -n, or LimitNOFILE");
-  ShardLoop* const to = group_.loops[shard];
+  ShardLoop* const to = pool_.loops[shard];
   to->loop().Post([to, descriptor, id, tls] {
     Stream moved = Stream::Adopt(&to->loop(), descriptor);
     if (moved.open() && tls != nullptr) moved.StartTls(*tls);

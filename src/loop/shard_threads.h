@@ -36,7 +36,7 @@ class ShardThreads {
   ShardThreads(const ShardThreads&) = delete;
   ShardThreads& operator=(const ShardThreads&) = delete;
 
-  ShardPool& group() { return group_; }
+  ShardPool& group() { return pool_; }
   // Begins and ends the threads; the first shard's, which stays unbound, is the caller's. The first
   // shard's loop must have ended, or not begun.
   void Start();
@@ -54,7 +54,7 @@ class ShardThreads {
   };
   explicit ShardThreads(const Parts& parts);
 
-  ShardPool group_;
+  ShardPool pool_;
   ShardLoop* first_loop_;
   const bool pins_;
   std::vector<Member> members_;

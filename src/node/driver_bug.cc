@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <utility>
 
 #include "base/text.h"
-#include "node/driver/boot_clock.h"
 
 namespace torc::cluster {
 
@@ -30,19 +31,24 @@ PlantedBugs PlantedInProtocol() {
 }
 
 // As a buffer would that is written when its time has come. What is not an entry takes it along.
-const std::vector<Write>& HeldBack(const std::vector<Write>& writes) {
-  static std::vector<Write> held;
+const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId node,
+                                           std::optional<MonoUs> started_at, MonoUs now) {
+  struct Buffer {
+    std::vector<Write> held;
+    MonoUs written_at;
+  };
+  static std::map<std::pair<NodeId, std::optional<MonoUs>>, Buffer> buffers;
   static std::vector<Write> leaving;
-  static MonoUs written_at = BootNow();
   constexpr int64_t kHeldUs = 200'000;
   if (!IsPlanted(DriverBug::kLogHeldBack)) return writes;
+  auto& [held, written_at] = buffers[{node, started_at}];
   held.insert(held.end(), writes.begin(), writes.end());
   leaving.clear();
   const bool waits = std::all_of(writes.begin(), writes.end(), [](const Write& write) {
     return write.kind == Write::Kind::kEntries;
   });
-  if (waits && BootNow() - written_at < kHeldUs) return leaving;
-  written_at = BootNow();
+  if (waits && now - written_at < kHeldUs) return leaving;
+  written_at = now;
   leaving.swap(held);
   return leaving;
 }

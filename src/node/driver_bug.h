@@ -1,11 +1,13 @@
 #pragma once
 
-// Bugs that can be planted in the driver on purpose, to show that redis-tests/cluster/faults.py finds
-// them; cluster/planted_bug.h has those of the protocol. They exist only in torc-server-planted, which
-// takes one from the environment (TORC_DRIVER_BUG); otherwise IsPlanted is constant false and the
-// compiler drops every branch. Not for headers: only this room is compiled for that server.
+// Bugs that can be planted in the driver on purpose, to show that the simulator and
+// redis-tests/cluster/faults.py find them; cluster/planted_bug.h has those of the protocol. They exist
+// only in sim_driver_planted and torc-server-planted, which take one from the environment
+// (TORC_DRIVER_BUG); otherwise IsPlanted is constant false and the compiler drops every branch. Not for
+// headers: only this room is compiled for that server.
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "cluster/planted_bug.h"
@@ -46,14 +48,21 @@ enum class DriverBug : uint8_t {
   kGroupPlaceNotCopied,  // what XREADGROUP NOACK has delivered does not reach the copies
   // --- Transactions again
   kPreparedBeforePrimary,  // the secondary of two prepares before the primary has its locks
+  // --- The driver's part of Raft
+  kIncarnationKept,        // a node that has lost its log claims to be who it was
+  kAppliedAgainAfterUndo,  // a deposed leader applies its log again from the last checkpoint
+  kServesBeforeOwnTerm,    // a new leader serves before it has committed an entry of its term
+  kLeaseNeverLapses,       // a shard trusts a lease until the consensus thread revokes it
+  kDoubtTakenForSuccess,   // a deposed leader acknowledges the writes that wait
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS
 bool IsPlanted(DriverBug bug);
 // Of a simulator whose core is compiled for them: 100 + the number of a PlantedBug.
 PlantedBugs PlantedInProtocol();
-// What goes to the log now, in place of `writes`.
-const std::vector<Write>& HeldBack(const std::vector<Write>& writes);
+// What goes to the log now, in place of `writes`. `node` and `started_at` name the process.
+const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId node,
+                                           std::optional<MonoUs> started_at, MonoUs now);
 #else
 constexpr bool IsPlanted(DriverBug /*bug*/) {
   return false;
@@ -61,7 +70,9 @@ constexpr bool IsPlanted(DriverBug /*bug*/) {
 constexpr PlantedBugs PlantedInProtocol() {
   return {};
 }
-inline const std::vector<Write>& HeldBack(const std::vector<Write>& writes) {
+inline const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId /*node*/,
+                                                  std::optional<MonoUs> /*started_at*/,
+                                                  MonoUs /*now*/) {
   return writes;
 }
 #endif

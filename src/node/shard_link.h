@@ -12,7 +12,7 @@
 //                   ◀──    kPropose …: units that were executed, each with a number that grows
 //   kCommitted      ──▶    units up to this number are committed: replies leave
 //   kPause          ──▶    another node is to take over: requests wait from now on
-//                   ◀──    kPaused: behind all that was executed
+//                   ◀──    kPaused: after all that was executed
 //   kFollow         ──▶    the term is over; the partition is served no more
 //                   ◀──    kStopped: no proposal of that term follows
 //   kUndoAfter      ──▶    units beyond this number were given up: their changes are taken back
@@ -75,7 +75,7 @@ struct ToShard {
     kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
     kSeed,       // number: the cluster's hash seed, which the node has just learned
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
-    kFlushDone,  // a RemoteFlush is
+    kFlushDone,  // a RemoteFlush is done
     kTxn,        // number: a node; payloads[0]: its message of a transaction (txn/txn_message.h)
   };
   Kind kind{};
@@ -114,7 +114,7 @@ struct ToConsensus {
     kCheckCopy,        // a kCurrent of now is wanted
     kSurveyed,  // number: the version of a policy that is to change; payload: an objection, or none
     kFlush,     // flush
-    kFlushed,   // number: of a kFlush, behind its unit; term: 0 if the shard has not done it
+    kFlushed,   // number: of a kFlush, after its unit; term: 0 if the shard has not done it
   };
   Kind kind{};
   PartitionId partition{};

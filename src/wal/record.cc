@@ -60,8 +60,7 @@ class Cursor {
     U8(static_cast<uint8_t>(entry.kind));
     Varint(entry.term.value());
     Varint(entry.epoch.value());
-    Varint(entry.unit.origin);
-    if (entry.unit.origin != 0) Varint(entry.unit.sequence);
+    Varint(0);  // unit origin
     Blob(entry.payload);
   }
 
@@ -210,8 +209,7 @@ void ReadEntry(ByteReader* reader, LogEntry* entry) {
   entry->kind = static_cast<LogEntry::Kind>(kind);
   entry->term = Term(reader->Varint());
   entry->epoch = Epoch(reader->Varint());
-  entry->unit.origin = reader->Varint();
-  entry->unit.sequence = entry->unit.origin != 0 ? reader->Varint() : 0;
+  if (reader->Varint() != 0) reader->Varint();  // unit origin and sequence
   entry->payload = reader->Blob(reader->remaining());
   const bool is_membership = reader->ok() && entry->kind == LogEntry::Kind::kMembership;
   if (is_membership && !DecodeMembership(entry->payload).has_value()) reader->Invalidate();

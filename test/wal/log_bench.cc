@@ -70,7 +70,6 @@ LogEntry RandomHistory::RandomEntry(Term term) {
   LogEntry entry;
   entry.term = term;
   entry.epoch = Epoch(rng_->Below(300));
-  if (rng_->Below(2) == 0) entry.unit = {rng_->Next() | 1, rng_->Below(1000)};
   if (rng_->Below(10) == 0) {
     entry.kind = LogEntry::Kind::kMembership;
     entry.payload = EncodeMembership(RandomCheckpoint({}, {}).membership);

@@ -16,7 +16,7 @@ Write Effects(uint32_t group, uint64_t seq, LogIndex first, std::string payload)
   write.group = GroupId(group);
   write.seq = WriteSeq(seq);
   write.first = first;
-  write.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, {}, std::move(payload)});
+  write.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, std::move(payload)});
   return write;
 }
 
@@ -55,7 +55,7 @@ TEST_CASE("A write of many megabytes is cut into batches and comes back whole") 
   CHECK(bench.Start().is_new);
   Write write = Effects(1, 1, LogIndex(1), std::string(3 << 20, 'x'));
   for (size_t i = 1; i < 3000; ++i) {
-    write.entries.push_back({Term(1), {}, {}, {}, std::string(i, 'y')});
+    write.entries.push_back({Term(1), {}, {}, std::string(i, 'y')});
   }
   REQUIRE(bench.log->Append({&write, 1}));
   bench.Kill();

@@ -54,7 +54,10 @@ std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
 bool GroupLeader::LeadGroup(GroupId group, bool leaving, MonoUs now,
                             std::vector<Announcement>* news) {
   Replica* const replica = groups_->Find(group);
-  if (replica == nullptr || !replica->Established() || IsWitness(*replica)) return false;
+  if (replica == nullptr || IsWitness(*replica)) return false;
+  if (replica->role() == Role::kPrimary && replica->state().Has(PlantedBug::kChangeBeforeOwnTerm))
+    (void)LeadToPlacement(replica, leaving, now);
+  if (!replica->Established()) return false;
   const PartitionId partition = PartitionOfGroup(replica->group());
   const bool goes_on = LeadToPlacement(replica, leaving, now);
   const Announcement present{partition, replica->term(),

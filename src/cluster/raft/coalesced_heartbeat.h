@@ -1,9 +1,9 @@
 #pragma once
 
-// CoalescedHeartbeat: a node's word to another that it still leads the groups which both have a member of, once
-// for all of them. It does what a heartbeat in each would: whoever follows the node in that group
-// and term has heard its primary, and says so. So coalesced heartbeats keep leases, and keep elections away.
-// Heartbeats are left for news: what is committed, the end of a log, silence (LeaderState::HasNews).
+// CoalescedHeartbeat: one heartbeat from a node to another for all the groups that the one leads and the
+// other is a member of. Each follower of that node and term takes it as its group's heartbeat, so it renews
+// leases and resets election timeouts. A group sends heartbeats of its own only to tell a commit index, the
+// end of its log, or quiescence (LeaderState::HasNews).
 //
 // A node of an earlier release drops coalesced heartbeats unread. Then nothing renews the leases, and heartbeats
 // do it as before.
@@ -54,7 +54,7 @@ class SentCoalescedHeartbeats {
   std::optional<Sent> Take(NodeId from, const CoalescedHeartbeat& answer);
 
  private:
-  // Beyond, a lease would have ended before the answer.
+  // An older one's lease would have ended before its answer came.
   static constexpr size_t kKept = 4;
 
   uint64_t last_number_ = 0;

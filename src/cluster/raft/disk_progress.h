@@ -20,7 +20,8 @@ class DiskProgress {
   // Each write has a number; they become durable in this order.
   WriteSeq NextSeq() { return ++last_seq_; }
   WriteSeq last_seq() const { return last_seq_; }
-  // All writes up to this one have come that far.
+  WriteSeq kept_seq() const { return kept_seq_; }
+  // The writes up to `seq` have reached that level of durability.
   void Persisted(WriteSeq seq, Durability level) {
     if (level == Durability::kDisk) disk_seq_ = std::max(disk_seq_, seq);
     if (level < wanted_) return;
@@ -37,7 +38,7 @@ class DiskProgress {
   void VoteIsClean() { vote_is_dirty_ = false; }
   void VoteWritten(WriteSeq seq) { vote_seq_ = seq; }
   bool VoteIsOnDisk() const { return !vote_is_dirty_ && vote_seq_ <= disk_seq_; }
-  // The term is kept like the group's entries.
+  // The term is as durable as the group's entries have to be.
   bool TermIsKept() const {
     return wanted_ == Durability::kMem || (!vote_is_dirty_ && vote_seq_ <= kept_seq_);
   }
@@ -45,7 +46,7 @@ class DiskProgress {
   // --- Entries
   LogIndex written() const { return written_; }
   LogIndex durable() const { return durable_; }
-  // Those up to `last` were handed over.
+  // The entries up to `last` were handed to the disk as write `seq`.
   void EntriesWritten(WriteSeq seq, LogIndex last) {
     written_ = last;
     if (wanted_ == Durability::kMem) {
@@ -54,7 +55,7 @@ class DiskProgress {
       under_way_.push_back({seq, last});
     }
   }
-  // The log ends here now, earlier than before.
+  // The log was truncated, and now ends at `last`.
   void Truncated(LogIndex last) {
     written_ = std::min(written_, last);
     durable_ = std::min(durable_, last);
@@ -62,7 +63,7 @@ class DiskProgress {
       under_way_[i].last = std::min(under_way_[i].last, last);
     }
   }
-  // A received state takes the place of all entries. True if it is durable at once.
+  // A snapshot replaces all entries. True if it is durable at once.
   bool StateWritten(WriteSeq seq, LogIndex last) {
     under_way_.clear();
     durable_ = LogIndex(0);

@@ -36,7 +36,7 @@ std::vector<MessageBatch> Bundle(std::vector<RaftMessage>* messages) {
   return batches;
 }
 
-// One that was born to begin a generation has no term of it yet.
+// A replica that was made to begin a generation has no term of it yet.
 bool IsSuperseded(const Replica& replica, uint64_t generation) {
   return GenerationOf(replica.term()) < generation &&
          replica.self().birth < FirstVersionOf(FirstTermOf(generation));
@@ -98,8 +98,8 @@ bool GroupTable::Knows(GroupId group) const {
          (retired != retired_.end() && !retired->second.has_lost_birth);
 }
 
-// A primary that writes to this node under a new birth has admitted it: a replica begins, empty. A
-// birth that was over before is not lived again.
+// A leader that sends to this node under a new birth has made it a member, so an empty replica is
+// made. A birth that was retired is not used again.
 Replica* GroupTable::FindOrBear(const RaftMessage& message, MonoUs now) {
   Replica* replica = Find(message.group);
   const bool admits =

@@ -39,7 +39,7 @@ class GroupTable {
 
   GroupTable(NodeId node, Incarnation incarnation, const ReplicaOptions& options, uint64_t seed);
 
-  // Puts a replica found on disk at start, or remembers that it was retired.
+  // Adds a replica that was found on disk at the start, or remembers that it was retired.
   void Restore(GroupId group, Recovered recovered, MonoUs now);
   // Begins a group whose first members are in `membership`, this node among them.
   void Found(GroupId group, const Membership& membership, MonoUs now);
@@ -49,16 +49,17 @@ class GroupTable {
   void Retire(GroupId group);
 
   void Receive(const RaftMessage& message, MonoUs now);
-  // At due_at(), or more often, while AnyAwake(); may be left out otherwise.
+  // Call it at due_at() or more often. It may be left out unless AnyAwake().
   void Tick(MonoUs now);
-  // With the next heartbeat, or sooner if a replica is about to stand; not before kTickUs are over.
+  // When the next tick is due: with the next heartbeat, or sooner for an election timeout, but not
+  // within kTickUs.
   MonoUs due_at() const { return due_at_; }
   void Persisted(GroupId group, WriteSeq seq, Durability level, MonoUs now);
   void PeerLost(NodeId node, MonoUs now);
   // While it is fenced, replicas of partitions neither lead nor stand for election. They still vote.
   void SetFenced(bool is_fenced, MonoUs now);
   bool is_fenced() const { return is_fenced_; }
-  // By partition. A replica of a lower generation is fenced by itself, for good.
+  // `generations` is by partition. A replica of a lower generation is fenced for good.
   void SetLowestGenerations(std::vector<uint64_t> generations, MonoUs now);
   uint64_t LowestGenerationOf(GroupId group) const {
     return group.value() < lowest_generations_.size() ? lowest_generations_[group.value()] : 0;
@@ -66,8 +67,8 @@ class GroupTable {
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
 
-  // Brings the replicas of the first items, by group_of(item), towards the cache: a thousand do not
-  // fit into it. Returns how many items it has looked at.
+  // Prefetches the replicas of the first items, by group_of(item): a thousand replicas do not fit
+  // in the CPU's cache. Returns how many items it has looked at.
   template <typename Item, typename GroupOf>
   size_t Prefetch(std::span<Item> items, const GroupOf& group_of) const {
     constexpr size_t kTogether = 16;
@@ -93,7 +94,7 @@ class GroupTable {
   bool Knows(GroupId group) const;
   const std::map<GroupId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
   bool AnyAwake() const;
-  // What has been answered since it was last cleared; the driver clears it when done.
+  // The output of all replicas since it was last cleared; the driver clears it.
   Output* output() { return &output_; }
   NodeId node() const { return node_; }
   Incarnation incarnation() const { return incarnation_; }

@@ -29,7 +29,6 @@ void LeaderState::Begin(MonoUs now, Output* out) {
   transfer_ = {};
   round_wanted_ = false;
   lease_.Begin();
-  in_flight_.Clear();
   peers_.Clear();
   began_at_ = busy_at_ = now;
   peers_.Follow(state_->membership(), state_->self, state_->log.last_index(), now);
@@ -43,19 +42,11 @@ void LeaderState::Begin(MonoUs now, Output* out) {
   Beat(now, out);
 }
 
-// A read showed nothing yet, so it may be asked elsewhere; a write may be committed by another
-// primary or may not, and nobody here will ever know.
 void LeaderState::End(Output* out) {
-  const Result fate =
-      state_->Has(PlantedBug::kUnknownAsNoEffect) ? Result::kNotPrimary : Result::kUnknown;
   out->yielded.push_back(state_->group);
-  waiting_.Drop(
-      [&](const WaitingRequests::Write& write) {
-        out->outcomes.push_back({state_->group, write.token, fate, write.index, state_->term});
-      },
-      [&](const WaitingRequests::Read& read) {
-        out->outcomes.push_back({state_->group, read.token, Result::kNotPrimary, {}, state_->term});
-      });
+  for (; !reads_.empty(); reads_.pop_front())
+    out->outcomes.push_back(
+        {state_->group, reads_.front().token, Result::kNotPrimary, state_->term});
   peers_.Clear();
   lease_.Begin();
   transfer_.to.reset();
@@ -67,12 +58,14 @@ void LeaderState::Flush(MonoUs now, Output* out) {
   if (state_->IsWitness()) HandToData(now);
   AdvanceTransfer(now, out);
   StartRoundForReads(now, out);
-  ReleaseWrites(out);
   ReleaseReads(now, out);
 }
 
 void LeaderState::CheckInvariants() const {
-  for (const PeerProgress& peer : peers_) TORC_CHECK(peer.match < peer.next, "match < next");
+  for (const PeerProgress& peer : peers_) {
+    TORC_CHECK(peer.match < peer.next, "match < next");
+    TORC_CHECK(peer.round <= lease_.round(), "no round is answered before it has begun");
+  }
 }
 
 void LeaderState::Prefetch(int depth) const {
@@ -157,7 +150,8 @@ void LeaderState::OnReply(const RaftMessage& message, MonoUs now) {
   if (!message.yes && message.transfer) return peer->WantState();
   if (!message.yes) {
     peer->Refuse(message.index, message.hint);
-    // What others would replace by a state a witness has to try: it may well be the same.
+    // A witness has no snapshot to send, so it tries from the base of its log, which may well
+    // match.
     const LogIndex base = state_->log.base_index();
     if (state_->IsWitness() && peer->next <= base && message.index > base) peer->next = base + 1;
     return;
@@ -212,20 +206,12 @@ void LeaderState::AdvanceCommit(Output* out) {
   state_->Commit(reached, out);
 }
 
-LogIndex LeaderState::MatchOfAllVoters() const {
-  LogIndex least = OwnMatch();
-  for (const PeerProgress& peer : peers_) {
-    if (state_->membership().IsVoter(peer.member)) least = std::min(least, peer.match);
-  }
-  return std::min(least, state_->committed);
-}
-
 LogIndex LeaderState::HintFor(const Member& member, MonoUs now) const {
   return state_->membership().IsWitness(member) ? NeededFrom(state_->committed, now) : KnownToAll();
 }
 
 void LeaderState::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* out) {
-  // Only what is committed; and a newcomer may not have begun yet.
+  // A witness's log begins only at a committed entry, and only once the witness has replied.
   if (index > state_->committed || peer->in_flight > 0 || peer->round == Round(0)) return;
   RaftMessage message = state_->NewMessage(RaftMessage::Kind::kBegin, peer->member);
   message.index = index;
@@ -234,7 +220,6 @@ void LeaderState::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Ou
   message.round = lease_.round();
   message.entries.push_back(LogEntry{message.index_term,
                                      LogEntry::Kind::kMembership,
-                                     {},
                                      {},
                                      EncodeMembership(state_->log.MembershipAt(index))});
   peer->BeginAnew(message.round, now);
@@ -258,7 +243,7 @@ void LeaderState::SendAppends(MonoUs now, Output* out) {
       peer.GiveUpState();
     }
     if (needs_state) {
-      // A whole state only for who answers: a newcomer may not have begun yet.
+      // A snapshot is sent only to a member that replies: a new one may not exist yet.
       if (peer.round == Round(0) || !Reachable(peer.member, now)) continue;
       peer.BeginSnapshot(state_->checkpoint.index, now);
       out->snapshot_sends.push_back(
@@ -310,7 +295,7 @@ void LeaderState::SnapshotGoesOn(const Member& to, MonoUs now) {
 bool LeaderState::SnapshotFailed(const Member& to, MonoUs now) {
   PeerProgress* const peer = peers_.Find(to);
   if (peer == nullptr || peer->flow != PeerProgress::Flow::kSnapshot) return false;
-  // Another try has to wait, lest a member that cannot be reached is sent nothing else.
+  // The next snapshot waits, or an unreachable member would be sent one after the other.
   peer->AwaitStateUntil(now + state_->options.election_us, state_->options.snapshot_us);
   return true;
 }
@@ -348,21 +333,22 @@ void LeaderState::OnHeartbeatDue(MonoUs now, Output* out) {
     if (peer.SeemsLost(now, state_->options.retransmit_us))
       peer.SendAgain(state_->log.last_index());
   }
-  // More than this is left when coalesced heartbeats renew it.
+  // Coalesced heartbeats renew the lease before less than this is left.
   const bool is_renewed = lease_.Holds(now + state_->options.lease_us / 4);
   if (!is_renewed || HasNews(now)) Beat(now, out);
 }
 
-// Whether members lack anything that a coalesced heartbeat does not tell. Who cannot be reached is told less often.
+// Whether a member lacks anything that a coalesced heartbeat does not carry. An unreachable member
+// is sent it less often.
 bool LeaderState::HasNews(MonoUs now) const {
   if (MayQuiesce(now)) return true;
-  // With every second heartbeat, the same for all groups: each frame that is saved has a head that is
-  // longer than two messages.
+  // Commit indexes leave with every second heartbeat, the same for all groups, so that they share a
+  // frame: its header is longer than two messages.
   const int64_t heartbeat_us = state_->options.heartbeat_us;
   const MonoUs told_before = now - (now.value() % (2 * heartbeat_us) + heartbeat_us / 4);
   const bool has_waited = now >= beat_at_ + state_->options.election_us / 2;
   return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
-    // While entries go there, each tells what those before it have come to.
+    // A member that gets entries learns the commit index from these.
     const bool is_behind = peer.told < state_->committed && peer.told_at < told_before;
     const bool lacks = peer.match < state_->log.last_index() || peer.round < lease_.round();
     return (is_behind || lacks) && (has_waited || Reachable(peer.member, now));
@@ -380,15 +366,13 @@ bool LeaderState::QuorumHeard(MonoUs now) const {
 
 bool LeaderState::MayQuiesce(MonoUs now) const {
   if (now < busy_at_ + state_->options.quiesce_us || transfer_.to.has_value()) return false;
-  if (state_->committed != state_->log.last_index() || waiting_.anybody_waits_beyond_commit())
-    return false;
+  if (state_->committed != state_->log.last_index() || !reads_.empty()) return false;
   return std::all_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
     return peer.match == state_->committed && now < peer.heard_at + state_->options.election_us;
   });
 }
 
-// A request, or a doubt, ends the silence. Nobody has been heard during it, and that is nobody's
-// fault.
+// No member has replied while the group was quiescent, so check-quorum starts anew.
 void LeaderState::Wake(MonoUs now) {
   busy_at_ = now;
   if (!state_->quiescent) return;

@@ -1,17 +1,15 @@
 #pragma once
 
 // LeaderState: the primary's side of a replica, from its election until it follows another. It sends its
-// log to the members, commits what a majority keeps, holds a lease for reads, answers those who
-// wait, changes the membership and hands its role over.
+// log to the members, commits what a majority keeps, holds a lease, confirms reads,
+// changes the membership and hands its role over.
 
 #include <optional>
-#include <span>
 
-#include "cluster/raft/in_flight_keys.h"
+#include "base/lean_deque.h"
 #include "cluster/raft/lease.h"
 #include "cluster/raft/peer_progress.h"
 #include "cluster/raft/replica_state.h"
-#include "cluster/raft/waiting_requests.h"
 
 namespace torc::cluster {
 
@@ -22,34 +20,33 @@ class LeaderState {
 
   // The replica was elected: appends the term's first entry and tells everybody.
   void Begin(MonoUs now, Output* out);
-  // Those who wait are told.
+  // Reads that wait are refused.
   void End(Output* out);
-  // Its first entry. Once that is committed the log is this primary's alone.
+  // The index of the term's first entry, a no-op. Once that is committed, so are all before it.
   LogIndex start() const { return start_; }
   MonoUs began_at() const { return began_at_; }
   const Lease& lease() const { return lease_; }
 
   // --- Events, and what follows from them
-  // Of the present term.
+  // The reply is of the current term.
   void OnReply(const RaftMessage& message, MonoUs now);
-  // The member follows, and has heard what was sent to it at `sent_at`.
+  // The member follows this leader, and has received the heartbeat that was sent at `sent_at`.
   void OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs now);
-  // Some member does not follow: all are asked.
+  // Makes the next Flush send a heartbeat to every member.
   void AskAll() { round_wanted_ = true; }
   void OnHeartbeatDue(MonoUs now, Output* out);
-  // The state that the member is sent is still on its way.
+  // The snapshot for that member is still being sent, and must not time out.
   void SnapshotGoesOn(const Member& to, MonoUs now);
-  // It did not arrive. False if none was on its way.
+  // The snapshot for that member did not arrive. False if none was being sent.
   bool SnapshotFailed(const Member& to, MonoUs now);
   void Flush(MonoUs now, Output* out);
-  // A request, or a doubt, ends the silence of an idle group.
+  // A request or a pre-vote ends the quiescence of an idle group.
   void Wake(MonoUs now);
 
   // --- Requests: see Replica (leader_state_requests.cc)
   Result CanPropose() const;
-  void Propose(Proposal proposal, MonoUs now, Output* out);
-  Result Retry(const UnitId& unit, LogIndex asked_at, Acks acks, Token token, Output* out);
-  void Read(Token token, std::span<const uint64_t> key_hashes, ReadBy by, MonoUs now, Output* out);
+  void Propose(SharedBytes effects, MonoUs now, Output* out);
+  void Read(Token token, ReadBy by, MonoUs now, Output* out);
 
   // --- Members and hand-over (leader_state_changes.cc)
   Result Change(const MembershipChange& change, MonoUs now);
@@ -59,13 +56,12 @@ class LeaderState {
   // --- What is known of the members
   std::optional<LogIndex> MatchOf(const Member& member) const;
   bool Reachable(const Member& member, MonoUs now) const;
-  // For so long an answer counts towards the quorum that a change of voters must leave.
+  // For so long a member's reply counts as proof that it is there, when voters change.
   int64_t FreshUs() const;
   bool QuorumHeard(MonoUs now) const;
-  // Up to here, at most `index`, the log is known to all members that can be reached; what comes
-  // behind it somebody still needs.
+  // The index, at most `index`, up to which all reachable members have the log.
   LogIndex NeededFrom(LogIndex index, MonoUs now) const;
-  // Up to here all members have what is committed, whether or not they can be reached now.
+  // The index, at most the commit index, up to which all members have the log, reachable or not.
   LogIndex KnownToAll() const;
   // Some member that can be reached has entries that are committed, and does not know it.
   bool HasUntoldCommit(MonoUs now) const;
@@ -74,32 +70,34 @@ class LeaderState {
   void Prefetch(int depth) const;
 
  private:
-  // Who answered within so many heartbeats is there.
+  // A member that has replied within so many heartbeats is taken to be there.
   static constexpr int64_t kFreshHeartbeats = 4;
-  // Another member is to be the next primary.
+  // A leadership transfer (Ongaro 2014, 3.10).
   struct HandingOver {
     std::optional<Member> to;
-    bool is_asked = false;   // the driver, to pause
-    bool is_paused = false;  // it has
+    bool is_asked = false;   // the driver has been asked to pause the group
+    bool is_paused = false;  // the driver has paused it
     bool is_invited = false;
     MonoUs until;
+  };
+  struct WaitingRead {
+    Token token;
+    Round round;  // to be confirmed first; 0: by lease
   };
 
   bool IsEstablished() const { return state_->committed >= start_; }
   void ConfirmRounds();
   void AdvanceCommit(Output* out);
   LogIndex OwnMatch() const;
-  LogIndex MatchOfAllVoters() const;
   void SendAppends(MonoUs now, Output* out);
   void SendAppendTo(PeerProgress* peer, MonoUs now, Output* out);
   void SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* out);
-  // What members are told with each message: up to where nobody needs their log.
+  // Sent with each message: the index up to which no member needs this one's log.
   LogIndex HintFor(const Member& member, MonoUs now) const;
   void Beat(MonoUs now, Output* out);
   bool HasNews(MonoUs now) const;
   bool MayQuiesce(MonoUs now) const;
   void StartRoundForReads(MonoUs now, Output* out);
-  void ReleaseWrites(Output* out);
   void ReleaseReads(MonoUs now, Output* out);
   Result ChangeAllowed(const MembershipChange& change) const;
   bool WouldHaveQuorum(const Membership& next, MonoUs now) const;
@@ -110,14 +108,12 @@ class LeaderState {
   PeerList peers_;  // empty unless this replica leads
   LogIndex start_;
   MonoUs began_at_;
-  WaitingRequests waiting_;
-  bool round_wanted_ = false;  // by a read, or because a member does not follow
-  MonoUs busy_at_;             // last request
-  MonoUs beat_at_;             // last round
+  LeanDeque<WaitingRead> reads_;  // as they came
+  bool round_wanted_ = false;     // by a read, or because a member does not follow
+  MonoUs busy_at_;                // last request
+  MonoUs beat_at_;                // last round
   HandingOver transfer_;
-  // Last: most of their bytes are seldom looked at.
-  Lease lease_;
-  InFlightKeys in_flight_;
+  Lease lease_;  // last: most of its bytes are seldom looked at
 };
 
 }  // namespace torc::cluster

@@ -63,7 +63,8 @@ bool LeaderState::WouldHaveQuorum(const Membership& next, MonoUs now) const {
 Result LeaderState::Change(const MembershipChange& change, MonoUs now) {
   const Result allowed = ChangeAllowed(change);
   if (allowed != Result::kOk) return allowed;
-  // A group that was silent, or has a new primary, does not know who answers: it asks first.
+  // A group that was quiescent, or has a new leader, does not know which members reply: it asks
+  // first.
   Wake(now);
   Membership next = state_->membership();
   next.version = std::max(next.version + 1, FirstVersionOf(state_->term));
@@ -87,8 +88,8 @@ Result LeaderState::Change(const MembershipChange& change, MonoUs now) {
   if (next.voters != state_->membership().voters && !WouldHaveQuorum(next, now))
     return Result::kNotReady;
   TORC_CHECK(!next.IsWitness(state_->self), "a witness changes no members");
-  state_->log.Append(LogEntry{
-      state_->term, LogEntry::Kind::kMembership, change.epoch, {}, EncodeMembership(next)});
+  state_->log.Append(
+      LogEntry{state_->term, LogEntry::Kind::kMembership, change.epoch, EncodeMembership(next)});
   peers_.Follow(state_->membership(), state_->self, state_->log.last_index(), now);
   return Result::kOk;
 }
@@ -100,26 +101,25 @@ Result LeaderState::Transfer(const Member& to, MonoUs now) {
   const bool is_ready = IsEstablished() && state_->log.membership_index() <= state_->committed;
   if (!is_ready && !state_->IsWitness()) return Result::kNotReady;
   if (!Reachable(to, now)) return Result::kNotCaughtUp;
-  // Clients wait from now on until it has all: that must be on its way.
+  // Clients wait until the target has the whole log, so it must be nearly caught up.
   const PeerProgress& transfer_target = *peers_.Find(to);
   const LogIndex last = state_->log.last_index();
   const bool is_near =
       transfer_target.match == last ||
       (transfer_target.flow == PeerProgress::Flow::kStream && transfer_target.stride == 0 &&
        transfer_target.next + state_->options.promotion_lag_max > last);
-  if (state_->options.pause_first && !is_near) return Result::kNotCaughtUp;
+  if (!is_near) return Result::kNotCaughtUp;
   Wake(now);
   transfer_.to = to;
   transfer_.is_asked = transfer_.is_invited = false;
   // The topology has no clients that would notice, and a witness none at all.
-  transfer_.is_paused =
-      !state_->options.pause_first || state_->group == kTopologyGroup || state_->IsWitness();
+  transfer_.is_paused = state_->group == kTopologyGroup || state_->IsWitness();
   transfer_.until = now + state_->options.transfer_us;
   return Result::kOk;
 }
 
-// A witness leads no longer than it must. It need not have committed anything: perhaps only who has
-// data can help all those that must agree.
+// A witness transfers the leadership as soon as a member with data has its log. It need not have
+// committed anything first: a quorum may need a snapshot, which only that member can send.
 void LeaderState::HandToData(MonoUs now) {
   if (transfer_.to.has_value()) return;
   for (const PeerProgress& peer : peers_) {
@@ -142,9 +142,8 @@ void LeaderState::AdvanceTransfer(MonoUs now, Output* out) {
   }
   const PeerProgress* peer = peers_.Find(*transfer_.to);
   if (peer == nullptr || transfer_.is_invited || peer->match != state_->log.last_index()) return;
-  // Who waits is answered by this primary: the next cannot.
-  if (transfer_.is_asked &&
-      (state_->committed != state_->log.last_index() || waiting_.read_count() > 0))
+  // This leader first answers the writes and reads that wait: the next one cannot.
+  if (transfer_.is_asked && (state_->committed != state_->log.last_index() || !reads_.empty()))
     return;
   transfer_.is_invited = true;
   if (!state_->Has(PlantedBug::kStaleReadAfterTransfer)) lease_.Forfeit();

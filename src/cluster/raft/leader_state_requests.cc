@@ -1,9 +1,8 @@
-// LeaderState: those who wait at the primary. Writes are held until enough copies exist, reads until
-// what they show is committed and the primary has made sure that it still is one.
+// LeaderState: proposals, and reads that wait until the leader has committed an entry of its term and
+// has made sure that it still leads.
 
-#include <algorithm>
+#include <utility>
 
-#include "base/check.h"
 #include "cluster/raft/leader_state.h"
 
 namespace torc::cluster {
@@ -11,65 +10,33 @@ namespace torc::cluster {
 Result LeaderState::CanPropose() const {
   if (state_->IsWitness()) return Result::kTransferring;
   if (transfer_.to.has_value() && transfer_.is_paused) return Result::kTransferring;
-  const bool is_full = waiting_.write_count() >= state_->options.held_max;
-  return is_full ? Result::kTooMany : Result::kOk;
+  return Result::kOk;
 }
 
-void LeaderState::Propose(Proposal proposal, MonoUs now, Output* out) {
+void LeaderState::Propose(SharedBytes effects, MonoUs now, Output* out) {
   Wake(now);
-  // What stands before it was applied or is about to be; the driver's execution came after that.
+  // Earlier entries are emitted for the store first. This one is not: the driver has executed it.
   state_->EmitApplies(out);
-  const LogIndex index = state_->log.last_index() + 1;
-  for (const uint64_t hash : proposal.key_hashes) in_flight_.Wrote(hash, index);
-  if (proposal.all_keys) in_flight_.WroteAll(index);
-  state_->log.Append(LogEntry{state_->term, LogEntry::Kind::kEffects, proposal.epoch, proposal.unit,
-                              std::move(proposal.effects)});
-  state_->applied = index;
-  if (proposal.acks == Acks::kOne) {
-    out->outcomes.push_back({state_->group, proposal.token, Result::kOk, index, state_->term});
-    return;
-  }
-  waiting_.Add(proposal.acks, {index, proposal.token, false});
+  state_->log.Append(
+      {state_->term, LogEntry::Kind::kEffects, state_->membership().epoch, std::move(effects)});
+  state_->applied = state_->log.last_index();
 }
 
-Result LeaderState::Retry(const UnitId& unit, LogIndex asked_at, Acks acks, Token token,
-                          Output* out) {
-  // Until an entry of this term is committed the log may still hold what will be given up.
-  if (!IsEstablished()) return Result::kNotReady;
-  if (state_->Has(PlantedBug::kRetryExecutedAgain)) return Result::kNone;
-  const std::optional<LogIndex> index = state_->log.FindUnit(unit);
-  if (!index.has_value()) {
-    // The log no longer reaches back to when it was asked: it may have been there.
-    return asked_at < state_->log.base_index() ? Result::kUnknown : Result::kNone;
-  }
-  if (*index <= state_->committed && acks != Acks::kAll) {
-    out->outcomes.push_back({state_->group, token, Result::kDuplicate, *index, state_->term});
-    return Result::kDuplicate;
-  }
-  waiting_.Add(acks, {*index, token, true});
-  return Result::kDuplicate;
-}
-
-void LeaderState::Read(Token token, std::span<const uint64_t> key_hashes, ReadBy by, MonoUs now,
-                       Output* out) {
-  const bool is_full = waiting_.read_count() >= state_->options.held_max;
+void LeaderState::Read(Token token, ReadBy by, MonoUs now, Output* out) {
+  const bool is_full = reads_.size() >= state_->options.held_max;
   if (is_full || state_->IsWitness()) {
     const Result why = is_full ? Result::kTooMany : Result::kTransferring;
-    out->outcomes.push_back({state_->group, token, why, {}, state_->term});
+    out->outcomes.push_back({state_->group, token, why, state_->term});
     return;
   }
   Wake(now);
-  WaitingRequests::Read read{token, start_, Round(0)};
-  if (state_->Has(PlantedBug::kReadBeforeOwnTerm)) read.index = LogIndex(0);
-  if (!state_->Has(PlantedBug::kReadIgnoresInFlight)) {
-    read.index = std::max(read.index, in_flight_.LastWrite(key_hashes));
-  }
+  WaitingRead read{token, Round(0)};
   if (by == ReadBy::kRound || !lease_.Holds(now)) {
     // A round that is already under way may have been answered before this read came.
     read.round = lease_.round() + (state_->Has(PlantedBug::kRoundNotFresh) ? 0 : 1);
     round_wanted_ = true;
   }
-  waiting_.Add(read);
+  reads_.push_back(read);
 }
 
 // One round serves all reads that came before it; the next starts when it is confirmed.
@@ -79,30 +46,23 @@ void LeaderState::StartRoundForReads(MonoUs now, Output* out) {
   Beat(now, out);
 }
 
-void LeaderState::ReleaseWrites(Output* out) {
-  const auto answer = [&](const WaitingRequests::Write& write) {
-    const Result result = write.is_duplicate ? Result::kDuplicate : Result::kOk;
-    out->outcomes.push_back({state_->group, write.token, result, write.index, state_->term});
-  };
-  waiting_.ReleaseCommitted(state_->committed, answer);
-  if (waiting_.awaits_all()) waiting_.ReleaseEverywhere(MatchOfAllVoters(), answer);
-}
-
 void LeaderState::ReleaseReads(MonoUs now, Output* out) {
-  if (waiting_.read_count() == 0) return;
-  waiting_.ReleaseReads([&](WaitingRequests::Read* read) {
-    bool by_lease = read->round == Round(0);
-    if (by_lease && !lease_.Holds(now) && !state_->Has(PlantedBug::kLeaseNotRechecked)) {
-      read->round = lease_.round() + 1;
+  if (reads_.empty()) return;
+  size_t waiting_count = 0;
+  for (size_t i = 0; i < reads_.size(); ++i) {
+    WaitingRead read = reads_[i];
+    if (read.round == Round(0) && !lease_.Holds(now)) {
+      read.round = lease_.round() + 1;
       round_wanted_ = true;
-      by_lease = false;
     }
-    if (read->index > state_->committed) return false;
-    if (!by_lease && read->round > lease_.confirmed()) return false;
-    out->outcomes.push_back(
-        {state_->group, read->token, Result::kOk, read->index, state_->term, by_lease});
-    return true;
-  });
+    if (IsEstablished() && read.round <= lease_.confirmed()) {
+      out->outcomes.push_back(
+          {state_->group, read.token, Result::kOk, state_->term, read.round == Round(0)});
+    } else {
+      reads_[waiting_count++] = read;
+    }
+  }
+  while (reads_.size() > waiting_count) reads_.pop_back();
   StartRoundForReads(now, out);
 }
 

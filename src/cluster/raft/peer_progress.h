@@ -24,15 +24,15 @@ struct PeerProgress {
 
   Member member;
   // match < next <= the log's last + 1
-  LogIndex match;  // kept there, and the same as here
-  LogIndex next;   // to send
+  LogIndex match;  // Raft's matchIndex: durable there, and the same as here
+  LogIndex next;   // Raft's nextIndex
   Flow flow = Flow::kProbe;
   size_t in_flight = 0;      // messages with entries, not acknowledged; 0 while kSnapshot
   size_t stride = 0;         // 0: it has not been away, or has caught up since
   bool quiesced = false;     // it knows that the group is silent; ends with the next entry
   bool wants_state = false;  // it has dropped its copy, so entries are of no use to it
   Round round;               // the latest it answered
-  MonoUs heard_at;  // or given the benefit of the doubt: when a term began or a silence ended
+  MonoUs heard_at;           // for check-quorum; also set when a term begins or quiescence ends
   MonoUs answered_at{INT64_MIN / 2};  // in this term
   MonoUs replied_at{INT64_MIN / 2};   // the same, but for answers to coalesced heartbeats
   MonoUs coalesced_heartbeat_at{INT64_MIN /
@@ -42,7 +42,7 @@ struct PeerProgress {
   int64_t pause_us = 0;              // between two of its answers, the longest of late
   int repeats = 0;                   // entries were sent again so often since `match` grew
   Round sent_in;                     // when entries were last sent
-  LogIndex told;                     // what is committed, as far as it was told, and when
+  LogIndex told;                     // the commit index that it was last sent, and when
   MonoUs told_at;
   struct Sent {
     LogIndex next;
@@ -54,7 +54,7 @@ struct PeerProgress {
     told = committed;
     told_at = now;
   }
-  // It has all up to `index`, which is no more than the log's last.
+  // The member has acknowledged the entries up to `index`, which is within the log.
   void Advance(LogIndex index, MonoUs now) {
     if (index > match) {
       match = index;
@@ -63,20 +63,20 @@ struct PeerProgress {
       repeats = 0;
     }
     if (next <= match) next = match + 1;
-    // All that was sent is there: acknowledgements that are still missing were lost.
+    // The member has all that was sent, so any missing acknowledgement was lost.
     if (flow == Flow::kStream && next == match + 1) in_flight = 0;
   }
-  // Its log does not agree at `index`; perhaps at `hint`.
+  // The member's log does not match at `index`; it may at `hint`.
   void Refuse(LogIndex index, LogIndex hint) {
     // A refusal of something older than what is known by now says nothing.
     if (index < match || index >= next) return;
-    // It has lost power, and with it what it had acknowledged.
+    // The member has lost power, and with it entries that it had acknowledged.
     if (index == match) match = LogIndex(0);
     ProbeFrom(std::max(match + 1, std::min(hint, index) + 1));
   }
   void WantState() { wants_state = flow != Flow::kSnapshot; }
-  // What was sent may be lost, or still on its way over a slow link or through a busy machine. There
-  // each repetition comes on top, so the wait follows the pace of the answers.
+  // Unacknowledged entries may be lost, or only slow. Retransmissions would make a slow link
+  // slower, so the timeout follows the pace of the member's replies.
   bool SeemsLost(MonoUs now, int64_t retransmit_us) const {
     constexpr int kDoublingsMax = 5;
     constexpr int64_t kWaitMaxUs = 5'000'000;
@@ -84,8 +84,8 @@ struct PeerProgress {
                             << std::min(repeats, kDoublingsMax);
     return in_flight == 0 || now >= moved_at + std::min(wait_us, kWaitMaxUs);
   }
-  // It answers what was sent behind the entries, so the way there is free. If it `was_away`, the long
-  // wait for this answer says nothing of the pace of the next ones.
+  // The member has replied to a heartbeat that was sent after the entries, so the link is free. If
+  // it `was_away`, the long wait for this reply says nothing of its pace.
   void HearBeat(Round beat, bool was_away) {
     if (beat <= sent_in) return;
     repeats = 0;
@@ -99,8 +99,8 @@ struct PeerProgress {
     ProbeFrom(flow == Flow::kProbe ? std::min(next, last) : match + 1);
     sent_before = before;
   }
-  // It has agreed to what was sent in that round. If that was before a repetition, nothing was lost
-  // and the rest is still on its way.
+  // The member has accepted the entries of that round. If they were sent before a retransmission,
+  // nothing was lost and the rest is still on its way.
   void ConfirmRound(Round with) {
     if (flow == Flow::kProbe && with <= sent_before.round && next < sent_before.next) {
       next = sent_before.next;
@@ -110,8 +110,8 @@ struct PeerProgress {
     if (in_flight > 0) --in_flight;
     stride += stride / kFirstStride;
   }
-  // A whole state is on its way there. How long it takes to arrive depends on its size: a vain try
-  // doubles the wait.
+  // A snapshot is being sent to the member. Its size is not known here, so each timeout doubles the
+  // next.
   bool AwaitsState(MonoUs now, int64_t snapshot_us) const {
     return flow == Flow::kSnapshot && now < moved_at + StateWait(snapshot_us);
   }
@@ -120,7 +120,7 @@ struct PeerProgress {
     flow = Flow::kProbe;
   }
   void AwaitStateUntil(MonoUs end, int64_t snapshot_us) { moved_at = end - StateWait(snapshot_us); }
-  // It is told where its log begins, instead of being sent a state: a probe like any other.
+  // A witness is told where its log begins, in place of a snapshot; that counts as a probe.
   void BeginAnew(Round with, MonoUs now) {
     ProbeFrom(next);
     in_flight = 1;
@@ -158,7 +158,7 @@ class PeerList {
   const PeerProgress* Find(const Member& member) const {
     return const_cast<PeerList*>(this)->Find(member);
   }
-  // Follows the membership; who is new there is sent what comes behind `last`.
+  // Adds and removes members. A new one is first sent the entries after `last`.
   void Follow(const Membership& membership, const Member& self, LogIndex last, MonoUs now) {
     std::erase_if(peers_,
                   [&](const PeerProgress& peer) { return !membership.Contains(peer.member); });

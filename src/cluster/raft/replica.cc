@@ -10,12 +10,11 @@
 namespace torc::cluster {
 namespace {
 
-// Voters go first. But a log may be the newest of all without knowing that its owner was made a
-// voter: the change went to others, whose logs are older, and they cannot win without its vote. So
-// whoever is no voter by its own log stands too, if all is silent for long (Ongaro 2014, 4.2.2); it
-// counts no vote and no copy of its own.
-//
-// A witness lets those with data go first: it could only hand over to them.
+// How much longer than a voter with data this replica waits before it stands for election. A
+// learner's log may be the newest of all while its promotion has reached only others, which cannot
+// win without its vote. So a learner stands too, after a long silence (Ongaro 2014, 4.2.2); it
+// counts no vote and no copy of its own. A witness waits a little: it could only transfer the
+// leadership to a voter with data.
 int64_t PatienceOf(const ReplicaState& state) {
   if (!state.IsVoter()) return 2 * state.options.election_us;
   return state.IsWitness() ? 2 * state.options.stagger_us : 0;
@@ -25,7 +24,7 @@ bool MayStand(const ReplicaState& state) {
   return state.IsVoter() || !state.Has(PlantedBug::kLearnerNeverStands);
 }
 
-// Where a log is to begin.
+// The point at which a kBegin message starts a witness's log.
 Checkpoint BeginningOf(const RaftMessage& message) {
   TORC_CHECK(message.entries.size() == 1, "a message that was checked when it was read");
   return {message.index, message.index_term,
@@ -63,8 +62,7 @@ void Replica::ContinueAlone(Term term, Log log, MonoUs now, Output* out) {
     state_.log.Reset(checkpoint.index, term, alone);
     state_.Install(checkpoint, out);
   } else {
-    state_.log.Append(
-        {term, LogEntry::Kind::kMembership, alone.epoch, {}, EncodeMembership(alone)});
+    state_.log.Append({term, LogEntry::Kind::kMembership, alone.epoch, EncodeMembership(alone)});
   }
   state_.FlushEntries(out);
   Stand(false, now, out);
@@ -83,7 +81,7 @@ void Replica::RecordRetirement(Output* out) {
 
 void Replica::Receive(const RaftMessage& message, MonoUs now, Output* out) {
   if (message.to != state_.self || message.group != state_.group) return;
-  // An answer would bring the term of this generation to members that it has left behind.
+  // A reply would carry this generation's term to members that a recovery has left behind.
   if (GenerationOf(message.term) < GenerationOf(state_.term)) return;
   using Kind = RaftMessage::Kind;
   switch (message.kind) {
@@ -108,7 +106,7 @@ void Replica::Receive(const RaftMessage& message, MonoUs now, Output* out) {
       OnReply(message, now, out);
       break;
     case Kind::kBegin:
-      // A witness has no state that another could take the place of: this is enough.
+      // A witness has no data, so this message is its whole snapshot.
       if (const auto begin = BeginningOf(message); begin.membership.IsWitness(state_.self)) {
         SnapshotArrived(message.from, message.term, begin, now, out);
       }
@@ -174,7 +172,7 @@ bool MaySendState(const Replica& primary, const Member& to, LogIndex index) {
 
 void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out) {
   state_.disk.Persisted(seq, level);
-  // Tells how far the log is kept by now; the rest is still owed.
+  // Acknowledges the entries that are durable by now; the others are acknowledged later.
   const LogIndex kept = state_.Kept();
   if (ack_owed_.has_value() && kept > ack_owed_->index) {
     ack_owed_->index = kept;
@@ -219,8 +217,9 @@ void Replica::OnReply(const RaftMessage& message, MonoUs now, Output* out) {
   const bool is_current =
       message.term == state_.term || state_.Has(PlantedBug::kOldTermReplyCounted);
   if (!IsPrimary() || !is_current) return;
-  // A new primary's store has only what it knows to be committed, and a state before the base of a
-  // dropped copy's log is of no use there.
+  // A follower that has dropped its copy tells its commit index. The leader's store has only what
+  // the leader knows to be committed, and a snapshot older than the follower's log would be of no
+  // use.
   if (message.transfer && state_.log.Matches(message.commit, message.index_term))
     state_.Commit(message.commit, out);
   leader_state_.OnReply(message, now);
@@ -235,7 +234,8 @@ void Replica::PeerLost(NodeId node, MonoUs now) {
   primary_lost_ = true;
   suspected_at_ = now;
   state_.quiescent = false;
-  // Not before its lease has surely lapsed, at every voter; then one after the other.
+  // Voters stand one after the other, and not before the old leader's lease has lapsed at all of
+  // them.
   const MonoUs promise_over =
       contact_at_ + state_.options.promise_us + state_.options.promise_us / 16;
   election_at_ = std::max(now, promise_over) + Stagger(state_.options.stagger_us * 2 / 5);
@@ -256,7 +256,7 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
   const size_t bytes_max = state_.options.log_bytes_kept_max;
   if (log.size_bytes() <= bytes_max) trimmed = std::min(trimmed, lacking);
   log.TrimTo(trimmed);
-  // A few long entries are many bytes.
+  // The log is also bounded in bytes, since a few entries may be long.
   while (log.size_bytes() > bytes_max && log.base_index() < lacking) {
     log.TrimTo(log.base_index() + 1);
   }
@@ -264,7 +264,7 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out) {
 }
 
 void Replica::ForgetShared(LogIndex applied) {
-  // A witness is not told of members that are away. In a silent group none is.
+  // A witness does not learn what absent members lack. A quiescent group has no absent member.
   if (state_.IsWitness()) return state_.quiescent ? Forget(applied) : void();
   const LogIndex shared = std::min({applied, state_.committed, state_.disk.written(),
                                     IsPrimary() ? leader_state_.KnownToAll() : state_.needed});
@@ -306,23 +306,17 @@ Result Replica::CanPropose() const {
   return IsPrimary() ? leader_state_.CanPropose() : Result::kNotPrimary;
 }
 
-void Replica::Propose(Proposal proposal, MonoUs now, Output* out) {
+void Replica::Propose(SharedBytes effects, MonoUs now, Output* out) {
   TORC_CHECK(CanPropose() == Result::kOk, "a proposal that was allowed");
-  leader_state_.Propose(std::move(proposal), now, out);
+  leader_state_.Propose(std::move(effects), now, out);
 }
 
-Result Replica::Retry(const UnitId& unit, LogIndex asked_at, Acks acks, Token token, Output* out) {
-  return IsPrimary() ? leader_state_.Retry(unit, asked_at, acks, token, out) : Result::kNotPrimary;
-}
-
-void Replica::Read(Token token, std::span<const uint64_t> key_hashes, ReadBy by, MonoUs now,
-                   Output* out) {
-  if (IsPrimary()) return leader_state_.Read(token, key_hashes, by, now, out);
-  out->outcomes.push_back({state_.group, token, Result::kNotPrimary, {}, state_.term});
+void Replica::Read(Token token, ReadBy by, MonoUs now, Output* out) {
+  if (IsPrimary()) return leader_state_.Read(token, by, now, out);
+  out->outcomes.push_back({state_.group, token, Result::kNotPrimary, state_.term});
 }
 
 bool Replica::LeaseStillHolds(Term term, MonoUs now) const {
-  if (state_.Has(PlantedBug::kLeaseNotRechecked)) return true;
   return IsPrimary() && term == state_.term && leader_state_.lease().Holds(now);
 }
 

@@ -10,10 +10,10 @@
 namespace torc::cluster {
 namespace {
 
-// How often a candidate's patience doubles: to some seconds.
+// How often a candidate's election timeout doubles; it ends at some seconds.
 constexpr int kDoublingsMax = 4;
-// The first questions for pre-votes come as fast as they may, then half as often, then a quarter: where a node has a
-// thousand groups, and hardly a processor, the questions alone would keep it busy.
+// The first pre-vote requests are sent at full rate, later ones at a half and then a quarter of it.
+// Else the requests of a thousand groups would keep a slow node busy.
 constexpr int kEagerPreVotes = 5;
 constexpr int kPreVoteDoublingsMax = 2;
 
@@ -57,8 +57,8 @@ void AskForVotes(const ReplicaState& state, RaftMessage::Kind kind, Term term, b
 
 }  // namespace
 
-// Where this voter stands in the queue behind its last primary, so that voters doubt one after the
-// other.
+// A delay by this voter's place after the last leader in the membership, so that voters time out
+// one after the other.
 int64_t Replica::Stagger(int64_t step_us) {
   const std::vector<Member>& voters = state_.membership().voters;
   size_t own = 0;
@@ -99,11 +99,12 @@ void Replica::OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* o
   reply.yes = vouches && message.term > state_.term && LogIsCurrent(state_, message) &&
               !primary_lives && !PromiseHolds(now);
   if (reply.yes) reply.term = message.term;
-  // Who wants to lead lacks what this witness has: it cannot win, and the witness may not wait.
+  // The candidate lacks entries that this witness has and cannot win, so the witness stands at
+  // once.
   const bool is_needed = state_.IsWitness() && state_.IsVoter() && !LogIsCurrent(state_, message) &&
                          state_.role == Role::kFollower && !primary_lives && !PromiseHolds(now);
-  // Somebody doubts a silent primary: let it speak. Whoever is no member (one that was removed and
-  // does not know) doubts in vain; all of a silent group know its members.
+  // A member's pre-vote wakes a quiescent group, so that its leader sends heartbeats again. A
+  // removed member's does not.
   const bool is_member = state_.membership().Contains(message.from);
   if (IsPrimary() && state_.quiescent && is_member) leader_state_.Wake(now);
   if (primary_is_silent_by_agreement && is_member) {
@@ -194,8 +195,8 @@ void Replica::Stand(bool is_transfer, MonoUs now, Output* out) {
   state_.primary.reset();
   state_.quiescent = false;
   votes_.clear();
-  // Votes may take longer than that: from machines that are overloaded, or disks that sync slowly. Who
-  // always gave up as soon would never lead.
+  // The timeout doubles, because votes from overloaded machines or slow disks may take longer than
+  // the first one.
   const int64_t step_us = state_.options.stagger_us << std::min(candidacies_, kDoublingsMax);
   election_at_ = now + step_us * 2 + Stagger(step_us / 2) + rng_.Between(0, step_us);
   ++candidacies_;

@@ -9,7 +9,7 @@
 namespace torc::cluster {
 namespace {
 
-// The log is not the primary's at the message's index.
+// The reply to a message whose previous index and term do not match this log.
 RaftMessage RefusalOf(const ReplicaState& state, const RaftMessage& message) {
   RaftMessage reply = state.Reply(message, RaftMessage::Kind::kAppendReply);
   reply.index = message.index;
@@ -22,7 +22,7 @@ RaftMessage RefusalOf(const ReplicaState& state, const RaftMessage& message) {
   return reply;
 }
 
-// Once the log has all that was committed before the message, in this term or an earlier one.
+// A follower has caught up once its log has all that was committed before the message.
 void NoteCaughtUp(const RaftMessage& message, ReplicaState* state) {
   if (state->has_caught_up && !state->lost_tail) return;
   if (state->verified < message.commit || !state->log.Matches(state->verified, state->term)) return;
@@ -34,8 +34,8 @@ void NoteLack(const RaftMessage& message, ReplicaState* state) {
   if (message.commit > state->log.last_index() && state->patience > 0) --state->patience;
 }
 
-// A new primary may have applied no more than this log has. Then the log and the disk stay as they
-// are, and the store goes on from the primary's state.
+// Gives a dropped copy its data back from a snapshot that its log already covers. The log and the
+// disk stay as they are.
 void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out) {
   state->is_dropped = false;
   state->patience = ReplicaState::kPatience;
@@ -43,7 +43,7 @@ void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out)
   out->store_steps.push_back({StoreStep::Kind::kInstall, state->group, {}, {}, checkpoint});
 }
 
-// Entries are acknowledged when they are kept; what needs no disk is answered at once.
+// Entries are acknowledged when they are durable. A message that adds none is answered at once.
 void Acknowledge(const ReplicaState& state, const RaftMessage& message, bool needs_disk,
                  std::optional<RaftMessage>* owed, Output* out) {
   RaftMessage reply = state.Reply(message, RaftMessage::Kind::kAppendReply);
@@ -120,7 +120,7 @@ void Replica::OnAppend(const RaftMessage& message, MonoUs now, Output* out) {
 }
 
 bool Replica::DropStaleCopy(Output* out) {
-  // Of a log that begins at 0 the primary may have all, too: earlier releases then send no state.
+  // If this log begins at 0, the leader's may too, and earlier releases then send no snapshot.
   const bool may_drop = state_.IsStale() && !state_.is_dropped && !IsPrimary() &&
                         !state_.IsWitness() && state_.log.base_index() > LogIndex(0);
   if (!may_drop) return false;
@@ -136,13 +136,14 @@ void Replica::OnHeartbeat(const RaftMessage& message, MonoUs now, Output* out) {
   const bool matches = state_.log.Matches(message.index, message.index_term);
   state_.Verified(matches ? message.index : state_.verified, message.commit, out);
   if (!matches && message.index > state_.log.base_index()) {
-    // The primary counts on what is forgotten here.
+    // The leader's match index is beyond this log: entries that were acknowledged are lost.
     out->has_forgotten |= !state_.lost_tail;
     return out->messages.push_back(RefusalOf(state_, message));
   }
   NoteCaughtUp(message, &state_);
-  // Silence only with everything in hand: the same end of the log, all of it committed. And not on
-  // the word of a primary that was reported lost just now: that may be its last message, come late.
+  // A follower becomes quiescent only if it has the leader's whole log, all of it committed. A
+  // leader that was reported lost just now is not believed: this may be its last message, come
+  // late.
   state_.quiescent = message.quiesce && now >= suspected_at_ + state_.options.election_us &&
                      state_.verified == state_.log.last_index() &&
                      state_.committed == state_.verified && state_.committed == message.commit;
@@ -180,7 +181,7 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
     state_.log.Reset(checkpoint.index, kept, checkpoint.membership);
   } else {
     while (state_.log.last_index() < checkpoint.index)
-      state_.log.Append(LogEntry{checkpoint.term, {}, {}, {}, {}});
+      state_.log.Append(LogEntry{checkpoint.term, {}, {}, {}});
   }
   if (checkpoint.term == state_.term) state_.lost_tail.reset();
   const bool is_kept = state_.Install(checkpoint, out);

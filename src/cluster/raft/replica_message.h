@@ -21,14 +21,14 @@ struct RaftMessage {
     kVoteReply,       // yes
     kAppend,  // index, index_term: what precedes `entries`; commit, round; hint: up to here all
               // members have the log, or for a witness all that can be reached
-    kAppendReply,  // yes: index is how far the log is the primary's and kept; no: index is what was
-                   // asked, hint is where to try, transfer: only a whole state helps, and
+    kAppendReply,  // yes: index is the durable matchIndex; no: index is what was
+                   // asked, hint is where to try, transfer: only a snapshot helps, and
                    // commit, index_term are its last committed entry; round
     kHeartbeat,  // commit, round; index, index_term: how far the receiver is known to be; hint: as in
-                 // kAppend; quiesce: "shall we fall silent?"
-    kHeartbeatReply,  // index: as in kAppendReply; round; quiesce: "I have"
-    kTimeoutNow,      // "stand for election at once": the last step of a hand-over
-    kBegin,           // to a witness: "your log begins behind index, index_term", which
+                 // kAppend; quiesce: the leader proposes quiescence
+    kHeartbeatReply,  // index: as in kAppendReply; round; quiesce: the follower is quiescent
+    kTimeoutNow,      // stand for election at once: the last step of a leadership transfer
+    kBegin,           // to a witness: "your log begins after index, index_term", which
                       // is committed; entries[0]: the membership there; commit, round.
                       // Answered by kAppendReply
   };

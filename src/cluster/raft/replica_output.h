@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/shared_bytes.h"
 #include "cluster/ids.h"
 #include "cluster/raft/membership.h"
 #include "cluster/raft/replica_message.h"
@@ -15,16 +14,12 @@
 
 namespace torc::cluster {
 
-// Names a request of the driver.
+// Names a read of the driver.
 using Token = StrongId<struct TokenTag, uint64_t>;
 
+// Any but kOk: the request has no effect.
 enum class Result : uint8_t {
-  kNone,       // no answer: the unit is not known here
-  kOk,         // agreed on, at the level asked for
-  kDuplicate,  // it was already, by an earlier try
-  kUnknown,    // it may have been, or may yet be; not to be answered with an error that says no
-               // effect
-  // All below: it has and will have no effect.
+  kOk,
   kNotPrimary,
   kNotReady,      // a new primary that has committed nothing yet, a change is under way, or too few
                   // of the voters that it would leave have answered of late
@@ -34,24 +29,9 @@ enum class Result : uint8_t {
   kStaleEpoch,  // made for an older topology than the group's last change
   kNoSuchMember,
 };
-constexpr bool HasNoEffect(Result result) {
-  return result >= Result::kNotPrimary;
-}
 
-// When a write is answered (W).
-enum class Acks : uint8_t { kOne, kMajority, kAll };
 // How a strong read makes sure that the primary still is one.
 enum class ReadBy : uint8_t { kLease, kRound };
-
-struct Proposal {
-  Token token;
-  Acks acks = Acks::kMajority;
-  Epoch epoch;
-  UnitId unit;
-  std::vector<uint64_t> key_hashes;
-  bool all_keys = false;
-  SharedBytes effects;
-};
 
 struct MembershipChange {
   enum class Kind : uint8_t { kAddLearner, kPromote, kRemove };
@@ -66,8 +46,7 @@ struct RequestOutcome {
   GroupId group;
   Token token;
   Result result{};
-  LogIndex index;         // of a write
-  Term term;              // of the term that answers
+  Term term;              // of the replica that answers
   bool by_lease = false;  // a read that must still pass LeaseStillHolds
 };
 
@@ -77,7 +56,7 @@ struct StoreStep {
     kClear,  // a replica begins here, empty: whatever an earlier one left is void
     kApply,  // entries first..last of the replica's log, which this replica did not execute itself
     kInstall,  // a received state takes the place of the store's
-    kReload,   // the store holds effects that were given up: start over from the last checkpoint
+    kReload,   // the store holds effects of truncated entries, and has to discard them
   };
   Kind kind{};
   GroupId group;
@@ -109,8 +88,8 @@ struct CommitAdvance {
   LogIndex committed;
 };
 
-// With ReplicaOptions::pause_first: another is to take over as soon as the driver, which executes no
-// more commands on the group's data, has said PausedForHandOver; or it stays, and goes on.
+// A leadership transfer goes on as soon as the driver, which executes no more commands on the group's
+// data, has said PausedForHandOver. `stays`: the transfer was given up, and commands may run again.
 struct HandOver {
   GroupId group;
   bool stays = false;

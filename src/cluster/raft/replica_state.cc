@@ -48,6 +48,7 @@ void ReplicaState::CheckInvariants() const {
   TORC_CHECK(applied <= log.last_index(), "applied <= last");
   TORC_CHECK(disk.written() <= log.last_index(), "written <= last");
   TORC_CHECK(disk.durable() <= disk.written(), "durable <= written");
+  TORC_CHECK(disk.kept_seq() <= disk.last_seq(), "only writes of this replica are kept");
 }
 
 void ReplicaState::AdoptTerm(Term next) {
@@ -57,9 +58,9 @@ void ReplicaState::AdoptTerm(Term next) {
   verified = committed;
 }
 
-// An acknowledgement is also a word never to follow an earlier primary again, so it counts only
-// once the term is kept like the entries: else a former primary could, after a restart here,
-// replace what was acknowledged.
+// An acknowledgement also promises never to follow an earlier leader again, so it waits until the
+// term is durable. Else, after a restart here, an earlier leader could overwrite what was
+// acknowledged.
 LogIndex ReplicaState::Kept() const {
   return disk.TermIsKept() ? std::min(verified, disk.durable()) : LogIndex(0);
 }
@@ -156,9 +157,9 @@ bool ReplicaState::Install(const Checkpoint& state, Output* out) {
 void ReplicaState::TrimWitness(Output* out) {
   const auto count = static_cast<size_t>(log.last_index() - log.base_index());
   size_t bytes = log.size_bytes() + count * sizeof(LogEntry);
-  // Each cut is a write.
+  // Each compaction costs a write, so the log may grow to twice this size first.
   const size_t kept = options.witness_bytes_kept;
-  // While it leads, it is there for what it has.
+  // A witness that leads needs its whole log, to pass it on.
   if (role == Role::kPrimary || bytes < 2 * kept || !membership().Contains(self)) return;
   LogIndex cut = log.base_index();
   while (cut < committed) {
@@ -207,7 +208,6 @@ void ReplicaState::Truncate(LogIndex first, Output* out) {
     return;
   }
   applied = checkpoint.index;
-  if (Has(PlantedBug::kDuplicateApplyAfterReload)) applied = log.base_index();
   if (Has(PlantedBug::kTailNotReloaded)) {
     applied = last;
   } else {
@@ -215,8 +215,8 @@ void ReplicaState::Truncate(LogIndex first, Output* out) {
   }
 }
 
-// Effects that were given up leave a trace. Whether this replica was the primary that acknowledged
-// them cannot be told after a restart, so all are reported.
+// Reports overwritten effects for lost-and-found. A restart forgets whether this replica
+// acknowledged them as leader, so all are reported.
 void ReplicaState::ReportLost(LogIndex first, bool replaced, Output* out) {
   for (LogIndex index = first; index <= log.last_index(); ++index) {
     if (log.At(index).kind != LogEntry::Kind::kEffects) continue;

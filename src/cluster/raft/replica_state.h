@@ -21,27 +21,26 @@ namespace torc::cluster {
 struct ReplicaOptions {
   Durability durability = Durability::kOs;
   int64_t heartbeat_us = 50'000;
-  int64_t election_us = 1'000'000;  // silence after which a voter doubts its primary
-  int64_t stagger_us = 100'000;     // between the first doubts of two voters
+  int64_t election_us = 1'000'000;  // the election timeout
+  int64_t stagger_us = 100'000;     // between the timeouts of two voters
   int64_t lease_us = 300'000;
   int64_t promise_us = 340'000;     // > lease_us by the largest ratio of two clocks' rates
-  int64_t quiesce_us = 1'000'000;   // without requests before the group falls silent
+  int64_t quiesce_us = 1'000'000;   // without requests before the group is quiescent
   int64_t retransmit_us = 150'000;  // without progress before entries are sent again
-  int64_t snapshot_us = 5'000'000;  // before a state transfer is tried again
+  int64_t snapshot_us = 5'000'000;  // before a snapshot is sent again
   int64_t transfer_us = 600'000;    // before a hand-over is given up
-  bool pause_first = false;         // before a hand-over: Output::hand_overs
   size_t append_entries_max = 256;  // in one message
   size_t append_bytes_max = 256 * 1024;
   size_t appends_in_flight_max = 16;  // per follower
-  size_t held_max = 16'384;           // proposals and reads that wait
+  size_t held_max = 16'384;           // reads that wait
   uint64_t promotion_lag_max = 64;    // entries a learner may lack when it becomes a voter
   uint64_t log_entries_kept = 256;    // behind a checkpoint, for followers slightly behind
-  // What a reachable member still lacks is kept as well, up to this much: one that is being sent a
-  // whole state would otherwise find, when it has it, that it needs the next one. A slow node may
-  // cost its primaries this much for each group, so it is small.
+  // Bytes of log kept for a reachable member that lacks them. Without these, a member that has just
+  // installed a snapshot would need the next one. A slow node may cost its leaders this much for
+  // each group, so it is small.
   size_t log_bytes_kept_max = 4 * 1024 * 1024;
-  // The end of a witness's log that it keeps whether or not somebody needs it: whoever was away for
-  // a moment may, if the primary is lost just then.
+  // Bytes of log that a witness always keeps: a copy that was away for a moment needs them if the
+  // leader is lost just then.
   size_t witness_bytes_kept = 64 * 1024;
   PlantedBugs planted{};
 };
@@ -58,11 +57,11 @@ struct ReplicaState {
   std::optional<Member> primary;
   bool quiescent = false;
   bool has_caught_up = false;  // with a primary, at some moment since it started
-  // So many more messages may tell of committed entries behind this log's end, with none that adds
-  // to it, before the copy is stale. After a start the first one is enough.
+  // A copy is stale after so many messages whose commit index is beyond this log, with none between
+  // that appends to it. After a start the first one is enough.
   static constexpr uint8_t kPatience = 20;
   uint8_t patience = 1;
-  bool is_dropped = false;  // the store has let go of the copy: only a whole state helps
+  bool is_dropped = false;  // the store has dropped the copy: it needs a snapshot
   std::optional<LostTail> lost_tail;
 
   // Durable, once `disk` says so.
@@ -88,35 +87,38 @@ struct ReplicaState {
   bool IsStale() const { return patience == 0; }
   bool IsWitness() const { return log.IsWitness(self); }
   bool Has(PlantedBug bug) const { return options.planted.Has(bug); }
-  // A new term begins without a vote; how much of the log its primary shares is not known.
+  // A new term begins without a vote, and only the committed entries are known to match its
+  // leader's.
   void AdoptTerm(Term next);
-  // How far this replica may say that its log is the primary's.
+  // The index that this replica may acknowledge: the log matches the leader's and is durable up to
+  // it.
   LogIndex Kept() const;
-  // From this replica, in its term.
+  // A message from this replica, in its term.
   RaftMessage NewMessage(RaftMessage::Kind kind, const Member& to) const;
-  // Of the same round.
+  // A reply that repeats the message's heartbeat round.
   RaftMessage Reply(const RaftMessage& to, RaftMessage::Kind kind) const;
 
   // --- What is asked of the driver
-  // Valid until the next one.
+  // The returned write is valid until the next call.
   Write& AddWrite(Write::Kind kind, Output* out);
   void FlushVote(Output* out);
   void FlushEntries(Output* out);
   void EmitApplies(Output* out);
   void Commit(LogIndex index, Output* out);
-  // In memory alone.
+  // Moves the checkpoint without writing a record of it.
   void MoveCheckpoint(LogIndex index);
-  // The log before `index`, which is committed, may go.
+  // Records a checkpoint at `index`, which is committed; the log before it may be compacted.
   void TakeCheckpoint(LogIndex index, Output* out);
-  // The log was reset to a state, which takes the place of the store's. True if that is durable at once.
+  // Installs a snapshot, to which the log has been reset. True if it is durable at once.
   bool Install(const Checkpoint& state, Output* out);
-  // A witness forgets what nobody needs.
+  // Compacts a witness's log, as far as no member needs it.
   void TrimWitness(Output* out);
-  // The log is the primary's up to `index`.
+  // The log matches the leader's up to `index`; advances the commit index accordingly.
   void Verified(LogIndex index, LogIndex primary_committed, Output* out);
-  // The entries behind `before` are the primary's: they take the place of others.
+  // Appends the leader's entries after `before`, and truncates those that conflict (Raft's
+  // AppendEntries).
   void TakeEntries(LogIndex before, const std::vector<LogEntry>& entries, Output* out);
-  // Gives up `first` and all behind it.
+  // Deletes the entry `first` and all after it.
   void Truncate(LogIndex first, Output* out);
   void ReportLost(LogIndex first, bool replaced, Output* out);
 };

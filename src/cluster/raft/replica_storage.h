@@ -70,8 +70,8 @@ struct Recovered {
   // With `retired`: a founder's first replica, of which only term and vote have reached the disk.
   bool has_lost_birth = false;
   std::optional<MonoUs> lost_tail_until{};  // it may lack entries that it acknowledged: lost_tail.h
-  // Of a replica that begins where another of the same process ended: the last write that one asked
-  // for. Numbers go on, so that the end of an old write is not taken for that of a new one.
+  // The last write of an earlier replica of this group in the same process. Numbers go on from it,
+  // so that an old write's completion is not taken for a new one's.
   WriteSeq last_seq;
 
   LogIndex last_index() const { return checkpoint.index + entries.size(); }

@@ -1,6 +1,7 @@
 #include "cluster/raft/replicated_log.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/check.h"
 #include "base/prefetch.h"
@@ -30,20 +31,14 @@ void ReplicatedLog::Append(LogEntry entry) {
     TORC_CHECK(membership.has_value(), "a membership entry that was checked before it was sent");
     memberships_.push_back({index, std::move(*membership)});
   }
-  if (entry.unit.origin != 0) units_[entry.unit] = index;
   size_bytes_ += entry.payload.size();
   entries_.push_back(std::move(entry));
-}
-
-void ReplicatedLog::Forget(const LogEntry& entry) {
-  size_bytes_ -= entry.payload.size();
-  if (entry.unit.origin != 0) units_.erase(entry.unit);
 }
 
 void ReplicatedLog::TruncateFrom(LogIndex first) {
   TORC_CHECK(first > base_, "truncation after the base");
   while (last_index() >= first) {
-    Forget(entries_.back());
+    size_bytes_ -= entries_.back().payload.size();
     entries_.pop_back();
   }
   while (memberships_.size() > 1 && memberships_.back().index >= first) memberships_.pop_back();
@@ -54,7 +49,7 @@ void ReplicatedLog::TrimTo(LogIndex index) {
   TORC_CHECK(index <= last_index(), "trimming within the log");
   base_term_ = TermAt(index);
   while (base_ < index) {
-    Forget(entries_.front());
+    size_bytes_ -= entries_.front().payload.size();
     entries_.pop_front();
     ++base_;
   }
@@ -85,12 +80,6 @@ void ReplicatedLog::Prefetch() const {
   const std::vector<Member>& voters = membership().voters;
   PrefetchBytes(voters.data(), voters.size() * sizeof(Member));
   if (!entries_.empty()) entries_.back().payload.Prefetch();
-}
-
-std::optional<LogIndex> ReplicatedLog::FindUnit(const UnitId& unit) const {
-  const auto found = units_.find(unit);
-  if (found == units_.end()) return std::nullopt;
-  return found->second;
 }
 
 }  // namespace torc::cluster

@@ -6,14 +6,11 @@
 //   base            committed        last
 //    |  entries...      |   tail ...   |        base <= checkpoint <= committed <= last
 //
-// The log also answers which membership is in force at an index, and whether a unit is in it
-// already.
+// The log also answers which membership is in force at an index.
 
 #include <absl/container/inlined_vector.h>
 
 #include <cstdint>
-#include <optional>
-#include <unordered_map>
 
 #include "base/lean_deque.h"
 #include "base/shared_bytes.h"
@@ -21,13 +18,6 @@
 #include "cluster/raft/membership.h"
 
 namespace torc::cluster {
-
-// Names one atomic unit of work over retries: who asked, the asker's own number for it.
-struct UnitId {
-  uint64_t origin = 0;  // 0: the unit has no name and is never retried
-  uint64_t sequence = 0;
-  bool operator==(const UnitId&) const = default;
-};
 
 struct LogEntry {
   enum class Kind : uint8_t {
@@ -38,7 +28,6 @@ struct LogEntry {
   Term term;
   Kind kind{};
   Epoch epoch;  // the topology it was made for
-  UnitId unit;
   SharedBytes payload;
   bool operator==(const LogEntry&) const = default;
 };
@@ -80,7 +69,6 @@ class ReplicatedLog {
   // Where the member was admitted; the base if that was before.
   LogIndex AdmissionOf(const Member& member) const;
 
-  std::optional<LogIndex> FindUnit(const UnitId& unit) const;
   // See PrefetchReplica.
   void Prefetch() const;
 
@@ -89,13 +77,7 @@ class ReplicatedLog {
     LogIndex index;
     Membership membership;
   };
-  struct UnitHash {
-    size_t operator()(const UnitId& unit) const {
-      return static_cast<size_t>(unit.origin * 0x9e3779b97f4a7c15ULL ^ unit.sequence);
-    }
-  };
   size_t Position(LogIndex index) const { return static_cast<size_t>(index - base_ - 1); }
-  void Forget(const LogEntry& entry);
 
   LogIndex base_;
   Term base_term_;
@@ -103,7 +85,6 @@ class ReplicatedLog {
   size_t size_bytes_ = 0;  // payloads of entries_
   // Ascending by index; the first is in force at the base.
   absl::InlinedVector<Placed, 1> memberships_;
-  std::unordered_map<UnitId, LogIndex, UnitHash> units_;
 };
 
 }  // namespace torc::cluster

@@ -44,10 +44,7 @@ TopologyResult TopologyCopy::Propose(const TopologyCommand& command, Replica* re
                                      Output* out) {
   const TopologyResult result = state_.Apply(command);
   if (result != TopologyResult::kOk) return result;
-  Proposal proposal;
-  proposal.epoch = replica->membership().epoch;
-  proposal.effects = EncodeTopologyCommand(command);
-  replica->Propose(std::move(proposal), now, out);
+  replica->Propose(EncodeTopologyCommand(command), now, out);
   applied_ = replica->log().last_index();
   return result;
 }

@@ -22,8 +22,7 @@ void WriteEntry(const LogEntry& entry, ByteWriter* writer) {
   writer->U8(static_cast<uint8_t>(entry.kind));
   writer->Varint(entry.term.value());
   writer->Varint(entry.epoch.value());
-  writer->Varint(entry.unit.origin);
-  if (entry.unit.origin != 0) writer->Varint(entry.unit.sequence);
+  writer->Varint(0);  // unit origin
   writer->Blob(entry.payload);
 }
 
@@ -34,8 +33,7 @@ LogEntry ReadEntry(ByteReader* reader) {
   entry.kind = static_cast<LogEntry::Kind>(kind);
   entry.term = Term(reader->Varint());
   entry.epoch = Epoch(reader->Varint());
-  entry.unit.origin = reader->Varint();
-  if (entry.unit.origin != 0) entry.unit.sequence = reader->Varint();
+  if (reader->Varint() != 0) reader->Varint();  // unit origin and sequence
   entry.payload = reader->Blob(kEntryBytesMax);
   const bool is_membership = reader->ok() && entry.kind == LogEntry::Kind::kMembership;
   if (is_membership && !DecodeMembership(entry.payload).has_value()) reader->Invalidate();

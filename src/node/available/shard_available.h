@@ -59,7 +59,7 @@ class ShardAvailable {
   Awaited Exchange(Awaited awaited) { return std::exchange(awaited_, awaited); }
   bool awaits() const { return awaited_.batch != 0; }
   void Hold(Awaited awaited, GroupWait wait) { waits_.emplace_back(awaited, wait); }
-  // The node has come further: `met` is told of the waits that are over.
+  // Calls `met` for each wait that the node's progress has ended.
   void Release(const std::function<void(GroupWait)>& met);
   // Whether reads that waited for other copies should be tried again; tells it once.
   bool TakeFetched() { return std::exchange(has_fetched_, false); }

@@ -18,8 +18,6 @@
 namespace torc::cluster {
 namespace {
 
-constexpr size_t kWaitingMessagesMax = 128;
-constexpr size_t kWaitingUnitBytesMax = 2048;
 constexpr int64_t kMessagesWaitUs = 3'000;
 constexpr int64_t kRedrawUs = 100'000;
 constexpr int64_t kLogTickUs = 100'000;
@@ -30,13 +28,10 @@ constexpr int64_t kLeaveUs = 3'000'000;
 constexpr int64_t kLeaveLookUs = 5'000;
 // After that it keeps redirecting clients, until none has come for this long.
 constexpr int64_t kStayUs = 200'000;
-// A token is the number of a unit or a read, shifted left; this bit marks a read.
-constexpr uint64_t kIsRead = 1;
 
 }  // namespace
 
-Consensus::Consensus(ConsensusParts parts)
-    : context_(std::move(parts)), incoming_(context_.shards.size()) {}
+Consensus::Consensus(ConsensusParts parts) : context_(std::move(parts)) {}
 
 MonoUs Consensus::Turn() {
   LookAtGate();
@@ -51,7 +46,8 @@ MonoUs Consensus::Turn() {
     context_.log->Tick(now.mono);
     marks_->Note(PresentEnd());
     CheckLostTails();
-    compactor_.Look(std::ranges::any_of(incoming_, &IncomingMessages::has_long_unit), now.mono);
+    const auto has_long_unit = [](const GroupDriver& it) { return it.incoming().has_long_unit(); };
+    compactor_.Look(std::ranges::any_of(group_drivers_, has_long_unit), now.mono);
     context_.settings = context_.shared_state->settings.Get();
     context_.shared_state->writes_given_up += lost_->Flush();
   }
@@ -65,7 +61,7 @@ MonoUs Consensus::Turn() {
   while (has_all_units && checks_->busy() && checks_->Look(context_.Mono())) Drain();
   context_.TickBy(flushes_->Look(now.mono));
   LookAtClocks(now);
-  if (!awaiting_all_.empty()) LookAtCopies(now.mono);
+  for (GroupDriver& driver : group_drivers_) driver.LookAtCopies(now.mono);
   PublishRoutes(now.mono);
   available_.Turn();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
@@ -80,8 +76,7 @@ MonoUs Consensus::Turn() {
 
 void Consensus::ReleaseSpareRoom(MonoUs now) {
   release_room_at_ = now + kReleaseRoomUs;
-  for (std::vector<ToShard>& messages : context_.messages) ReleaseRoom(&messages);
-  for (IncomingMessages& incoming : incoming_) incoming.ReleaseRoom();
+  for (GroupDriver& driver : group_drivers_) driver.ReleaseSpareRoom();
   ReleaseRoom(&touched_);
   output_ = {};
   context_.bus->ReleaseRoom();
@@ -91,24 +86,16 @@ void Consensus::ReleaseSpareRoom(MonoUs now) {
 // Nobody waits for a follower to apply a unit, and waking a shard costs as much as applying ten. So
 // applies are held until a message comes that somebody does wait for.
 void Consensus::PostMessages(MonoUs now) {
-  const auto may_wait = [](const std::vector<ToShard>& messages) {
-    return messages.size() < kWaitingMessagesMax &&
-           std::ranges::all_of(messages, [](const ToShard& message) {
-             return message.kind == ToShard::Kind::kApply &&
-                    message.unit.size() < kWaitingUnitBytesMax;
-           });
-  };
   bool any_waits = false;
   // The first shard comes last: when it reads a checkpoint request, the others already have theirs.
-  for (size_t shard = context_.messages.size(); shard-- > 0;) {
-    if (context_.messages[shard].empty()) continue;
-    if (now < post_at_ && may_wait(context_.messages[shard])) {
+  for (size_t shard = group_drivers_.size(); shard-- > 0;) {
+    GroupDriver& driver = group_drivers_[shard];
+    if (!driver.has_messages()) continue;
+    if (now < post_at_ && driver.MayHoldMessages()) {
       any_waits = true;
-      continue;
+    } else {
+      driver.PostMessages();
     }
-    mover_->memory().NotePosted(shard, context_.messages[shard]);
-    if (context_.shards[shard]->to_shard.Put(&context_.messages[shard]))
-      context_.shards[shard]->wake();
   }
   post_at_ = any_waits ? std::min(post_at_, now + kMessagesWaitUs) : MonoUs(INT64_MAX);
   context_.TickBy(post_at_);
@@ -149,8 +136,8 @@ bool Consensus::TakeMessages() {
   const MonoUs began = context_.Mono();
   bool has_all = true;
   for (size_t shard = 0; shard < context_.shards.size(); ++shard) {
-    const std::span<ToConsensus> messages =
-        incoming_[shard].Take(&context_.shards[shard]->from_shard);
+    GroupDriver& driver = group_drivers_[shard];
+    const std::span<ToConsensus> messages = driver.TakeMessages();
     if (!messages.empty()) context_.node->CheckFence(context_.Mono());
     for (size_t taken = 0, fetched = 0; taken < messages.size();) {
       if (taken == fetched) {
@@ -162,40 +149,13 @@ bool Consensus::TakeMessages() {
             });
       }
       ToConsensus& message = messages[taken++];
-      ProposalTracker& tracker = context_.trackers[message.partition.value()];
-      if (message.kind == ToConsensus::Kind::kStopped) {
-        tracker.Stopped(context_.Messages(message.partition));
-        continue;
+      if (!GroupDriver::IsForGroup(message)) {
+        TakeForNode(message, shard);
+      } else if (Replica* const replica = driver.Handle(message, began)) {
+        touched_.push_back(replica);
       }
-      if (message.kind == ToConsensus::Kind::kPublish) {
-        ForwardPublished(message.payload);
-        continue;
-      }
-      if (message.kind == ToConsensus::Kind::kTxn) {
-        txn_post_.Take(&message);
-        continue;
-      }
-      if (message.kind > ToConsensus::Kind::kStopped) {
-        TakeMade(message, shard);
-        continue;
-      }
-      // A message of a term that has ended is dropped; the shard's kStopped follows it.
-      Replica* const replica = context_.node->groups().Find(GroupId(message.partition.value()));
-      if (replica == nullptr || !tracker.Accepts(message.term)) continue;
-      if (message.kind == ToConsensus::Kind::kPaused) {
-        replica->leader_state().PausedForHandOver();
-      } else if (message.kind == ToConsensus::Kind::kPropose) {
-        Propose(message, replica, began);
-      } else if (message.kind == ToConsensus::Kind::kAwaitAll) {
-        if (!tracker.awaits_all()) awaiting_all_.push_back(message.partition);
-        tracker.AwaitAll(message.number, replica->committed());
-        continue;
-      } else {
-        Read(message, replica);
-      }
-      touched_.push_back(replica);
     }
-    has_all &= !incoming_[shard].has_more();
+    has_all &= !driver.incoming().has_more();
   }
   if (!has_all) context_.host->Wake();
   std::ranges::sort(touched_, {}, &Replica::group);  // not by address: a simulation must repeat
@@ -206,8 +166,9 @@ bool Consensus::TakeMessages() {
   return has_all;
 }
 
-// Handles a shard's message that is not for a replica.
-void Consensus::TakeMade(ToConsensus& message, size_t shard) {
+void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
+  if (message.kind == ToConsensus::Kind::kPublish) return ForwardPublished(message.payload);
+  if (message.kind == ToConsensus::Kind::kTxn) return txn_post_.Take(&message);
   if (message.kind == ToConsensus::Kind::kSaveBegan || message.kind == ToConsensus::Kind::kSaved) {
     mover_->sender().Take(message, context_.Mono());
   }
@@ -225,33 +186,6 @@ void Consensus::TakeMade(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kText) {
     metadata_.Change(message, shard);
   }
-}
-
-void Consensus::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
-  if (replica->CanPropose() != Result::kOk) {
-    // The replica is about to step down. The shard is told so, and undoes the unit.
-    ProposalTracker& tracker = context_.Tracker(replica->group());
-    if (replica->role() == Role::kPrimary) {
-      tracker.Committed(replica->committed(), context_.Messages(message.partition));
-    }
-    tracker.Yield(context_.Messages(message.partition));
-    return;
-  }
-  Proposal proposal;
-  proposal.token = Token(message.number << 1);
-  proposal.acks = Acks::kOne;  // the tracker counts commits
-  proposal.epoch = replica->membership().epoch;
-  proposal.effects = std::move(message.unit);
-  replica->Propose(std::move(proposal), now, context_.node->groups().output());
-  if (!mover_->pace().is_timing())
-    mover_->pace().Time(replica->group(), replica->log().last_index(), now);
-  context_.Tracker(replica->group()).Appended(message.number, replica->log().last_index());
-}
-
-void Consensus::Read(const ToConsensus& message, Replica* replica) {
-  const ReadBy by = context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
-  replica->Read(Token(message.number << 1 | kIsRead), {}, by, context_.Mono(),
-                context_.node->groups().output());
 }
 
 // --- What the node wants
@@ -290,8 +224,7 @@ void Consensus::DoOutput() {
     (void)context_.damage->Write(
         "it lacks writes that this node has acknowledged, so it is an old one");
   }
-  DoStoreSteps(groups);
-  DoRoles(groups);
+  TellGroupDrivers(groups);
   DoWrites(&groups.writes);
   for (const NodeFrame& frame : output_.frames) {
     // A probe behind megabytes of entries would make its node seem dead.
@@ -300,7 +233,6 @@ void Consensus::DoOutput() {
   }
   DoOutcomes(groups.outcomes);
   for (const SnapshotSend& send : groups.snapshot_sends) mover_->sender().Want(send);
-  context_.shared_state->elections_won += groups.elected.size();
   context_.routes_changed |= output_.routes_changed;
   rerouted_.insert(rerouted_.end(), output_.rerouted.begin(), output_.rerouted.end());
   context_.TickBy(output_.next_tick);
@@ -313,107 +245,34 @@ void Consensus::DoOutput() {
   }
 }
 
-void Consensus::DoStoreSteps(const Output& output) {
-  for (const LostEntry& lost : output.lost) {
-    // Entries that a snapshot replaces at a follower are usually in that snapshot, so they are not
-    // lost.
-    if (lost.replaced || !context_.Tracker(lost.group).settled()) lost_->Add(lost.entry.payload);
-  }
-  const auto give_up = [this](GroupId group, LogIndex first) {
-    context_.Tracker(group).Lost(first);
-    compactor_.NoteLost(group, first);
-  };
-  for (const LostEntry& lost : output.lost) give_up(lost.group, lost.index);
+void Consensus::TellGroupDrivers(const Output& output) {
+  for (const LostEntry& lost : output.lost) DriverOf(lost.group).OnLost(lost);
+  for (const LostEntry& lost : output.lost) DriverOf(lost.group).GiveUp(lost.group, lost.index);
   // An entry without effects is not among the lost ones, but one with effects may take its place.
   for (const StoreStep& step : output.store_steps) {
-    if (step.kind == StoreStep::Kind::kReload) give_up(step.group, step.first);
+    if (step.kind == StoreStep::Kind::kReload) DriverOf(step.group).GiveUp(step.group, step.first);
   }
   // Commits go out before any replica steps down, so that clients of committed units get their
   // replies.
-  for (const CommitAdvance& advance : output.commits) {
-    context_.Tracker(advance.group)
-        .Committed(advance.committed, context_.Messages(PartitionOfGroup(advance.group)));
-    if (mover_->pace().Ends(advance.group, advance.committed)) mover_->pace().End(context_.Mono());
-    if (!context_.shared_state->changes.is_on()) continue;
-    context_.shared_state->changes.Follow(PartitionOfGroup(advance.group),
-                                          context_.node->groups().Find(advance.group));
-  }
-  for (const StoreStep& step : output.store_steps) {
-    const PartitionId partition = PartitionOfGroup(step.group);
-    ProposalTracker& tracker = context_.Tracker(step.group);
-    const Replica* const replica = context_.node->groups().Find(step.group);
-    const bool replaces =
-        step.kind == StoreStep::Kind::kInstall || step.kind == StoreStep::Kind::kClear;
-    if (replaces) compactor_.NoteReplaced();
-    auto loaded =
-        step.kind == StoreStep::Kind::kInstall ? mover_->receiver().Take(step.group) : nullptr;
-    if (replica == nullptr && step.kind == StoreStep::Kind::kApply) continue;
-    const bool leads = replica != nullptr && replica->role() == Role::kPrimary;
-    if (tracker.leading() && !leads) tracker.Yield(context_.Messages(partition));
-    tracker.StoreStep(step, replica, std::move(loaded), context_.Messages(partition));
-  }
-  for (const CommitAdvance& advance : output.commits) {
-    ProposalTracker& tracker = context_.Tracker(advance.group);
-    if (!tracker.is_behind()) continue;
-    if (const Replica* const replica = context_.node->groups().Find(advance.group))
-      tracker.ApplyCommitted(*replica, context_.Messages(tracker.partition()));
-  }
-}
-
-// The shard begins to lead only when all its earlier units are settled, and not during a leadership
-// transfer: the target has been told that nobody is served here. Nor before the cluster's time is
-// known, or a live key could be taken for expired.
-void Consensus::BeginLeadership(const Replica& replica, ProposalTracker* tracker) {
-  if (!clocks_.is_set() || tracker->is_behind()) return;
-  if (replica.CanPropose() != Result::kOk || !replica.Established() || !tracker->settled()) return;
-  tracker->Lead(replica.term(), context_.Messages(tracker->partition()));
+  for (const CommitAdvance& advance : output.commits) DriverOf(advance.group).OnCommitted(advance);
+  for (const StoreStep& step : output.store_steps) DriverOf(step.group).OnStoreStep(step);
+  for (const CommitAdvance& advance : output.commits)
+    DriverOf(advance.group).CatchUp(advance.group);
+  for (const HandOver& hand_over : output.hand_overs)
+    DriverOf(hand_over.group).OnHandOver(hand_over);
+  for (const GroupId group : output.yielded) DriverOf(group).OnYielded(group);
+  for (const GroupId group : output.elected) DriverOf(group).OnElected(group);
+  const MonoUs now = context_.Mono();
+  for (const CommitAdvance& advance : output.commits)
+    DriverOf(advance.group).Settle(advance.group, now);
+  compactor_.CompactAllLogs(mover_->sender(), now);
 }
 
 void Consensus::LookAtClocks(GossipNow now) {
   const bool was_set = clocks_.is_set();
   clocks_.Look(now);
   if (was_set || !clocks_.is_set()) return;
-  // New leaders have waited for the clock.
-  for (ProposalTracker& tracker : context_.trackers) {
-    const Replica* const replica =
-        context_.node->groups().Find(GroupId(tracker.partition().value()));
-    if (replica != nullptr) BeginLeadership(*replica, &tracker);
-  }
-}
-
-void Consensus::DoRoles(const Output& output) {
-  for (const HandOver& hand_over : output.hand_overs) {
-    ProposalTracker& tracker = context_.Tracker(hand_over.group);
-    Replica* const replica = context_.node->groups().Find(hand_over.group);
-    if (replica == nullptr) continue;
-    if (tracker.leading()) {
-      tracker.Pause(!hand_over.stays, context_.Messages(tracker.partition()));
-    } else if (hand_over.stays) {
-      // The transfer was given up, but a unit that came during it has ended the term for the shard.
-      BeginLeadership(*replica, &tracker);
-    } else {
-      replica->leader_state().PausedForHandOver();
-      context_.node->groups().Flush(replica, context_.Mono());
-    }
-  }
-  for (const GroupId group : output.yielded) {
-    context_.shared_state->SetLease(PartitionOfGroup(group), MonoUs(INT64_MIN));
-    const Replica* const replica = context_.node->groups().Find(group);
-    const bool leads = replica != nullptr && replica->role() == Role::kPrimary &&
-                       replica->term() == context_.Tracker(group).term();
-    if (leads) continue;
-    context_.Tracker(group).Yield(context_.Messages(PartitionOfGroup(group)));
-  }
-  const MonoUs now = context_.Mono();
-  for (const CommitAdvance& advance : output.commits) {
-    Replica* const replica = context_.node->groups().Find(advance.group);
-    if (replica == nullptr) continue;
-    context_.Tracker(advance.group)
-        .NoteMembers(*replica, context_.Messages(PartitionOfGroup(advance.group)));
-    BeginLeadership(*replica, &context_.Tracker(advance.group));
-    compactor_.CompactLog(replica, mover_->sender(), now);
-  }
-  compactor_.CompactAllLogs(mover_->sender(), now);
+  for (GroupDriver& driver : group_drivers_) driver.BeginLeaderships();
 }
 
 void Consensus::DoWrites(std::vector<Write>* writes) {
@@ -422,25 +281,16 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
     // A no-op shows a new leader. The shards hear of it at once, because clients wait for it.
     const auto is_no_op = [](const LogEntry& entry) { return entry.kind == LogEntry::Kind::kNoOp; };
     if (std::ranges::any_of(write.entries, is_no_op)) rerouted_.push_back(write.group);
-    if (write.group == kTopologyGroup) {
-      if (write.kind != Write::Kind::kInstall) continue;
+    if (write.group != kTopologyGroup) {
+      DriverOf(write.group).OnWrite(write);
+    } else if (write.kind == Write::Kind::kInstall) {
       context_.log->AppendState(write.group, context_.node->topology_checkpoint());
-    } else if (write.kind == Write::Kind::kEntries) {
-      size_t bytes = 0;
-      for (const LogEntry& entry : write.entries) bytes += sizeof(LogEntry) + entry.payload.size();
-      context_.Tracker(write.group).NoteWritten(bytes);
-      mover_->memory().NoteAppended(bytes);
-    } else if (write.kind == Write::Kind::kRetire &&
-               context_.node->groups().Find(write.group) == nullptr) {
-      // The copy has moved to another node.
-      context_.Tracker(write.group)
-          .StoreStep({StoreStep::Kind::kClear, write.group, {}, {}, {}}, nullptr, nullptr,
-                     context_.Messages(PartitionOfGroup(write.group)));
     }
   }
   const MonoUs began = context_.Mono();
   const uint64_t position = context_.log->position();
-  if (!context_.log->Append(HeldBack(*writes))) return;
+  if (!context_.log->Append(WithPlantedDelay(*writes, context_.node->id(), started_at_, began)))
+    return;
   const GossipNow now = context_.Now();
   disk_watch_.NoteAppend(context_.log->position() - position, began, now.mono);
   for (const Write& write : *writes) {
@@ -452,52 +302,15 @@ void Consensus::DoOutcomes(const std::vector<RequestOutcome>& outcomes) {
   for (const RequestOutcome& outcome : outcomes) {
     if ((outcome.token.value() & CopyChecks::kTokenBit) != 0) {
       checks_->OnRead(outcome);
-      continue;
+    } else {
+      DriverOf(outcome.group).OnRead(outcome);
     }
-    if (outcome.group == kTopologyGroup || (outcome.token.value() & kIsRead) == 0) continue;
-    Replica* const replica = context_.node->groups().Find(outcome.group);
-    if (replica == nullptr || outcome.result != Result::kOk) continue;
-    if (outcome.by_lease && !replica->LeaseStillHolds(outcome.term, context_.Mono())) {
-      replica->Read(outcome.token, {}, ReadBy::kRound, context_.Mono(),
-                    context_.node->groups().output());
-      context_.node->groups().Flush(replica, context_.Mono());
-      continue;
-    }
-    const PartitionId partition = PartitionOfGroup(outcome.group);
-    PublishLease(context_.Tracker(outcome.group));
-    context_.Messages(partition)->push_back({.kind = ToShard::Kind::kReadsDone,
-                                             .partition = partition,
-                                             .number = outcome.token.value() >> 1});
   }
-}
-
-void Consensus::LookAtCopies(MonoUs now) {
-  std::erase_if(awaiting_all_, [&](PartitionId partition) {
-    ProposalTracker& tracker = context_.trackers[partition.value()];
-    const Replica* const replica = context_.node->groups().Find(GroupId(partition.value()));
-    // A replica that has stepped down has told the shard, which fails the waits.
-    if (replica == nullptr || replica->role() != Role::kPrimary) return true;
-    LogIndex kept = replica->committed();
-    for (const Member& voter : replica->membership().voters) {
-      if (replica->leader_state().Reachable(voter, now))
-        kept = std::min(kept, *replica->leader_state().MatchOf(voter));
-    }
-    tracker.KeptByAll(kept, context_.Messages(partition));
-    return !tracker.awaits_all();
-  });
-}
-
-// A shard that has not stopped yet would take the lease for one of its former leadership.
-void Consensus::PublishLease(const ProposalTracker& tracker) {
-  if (!tracker.leading() || !tracker.is_told_all()) return;
-  const Replica* const replica = context_.node->groups().Find(GroupId(tracker.partition().value()));
-  if (replica == nullptr || replica->role() != Role::kPrimary) return;
-  context_.shared_state->SetLease(tracker.partition(), replica->leader_state().lease().until());
 }
 
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
-  for (const ProposalTracker& tracker : context_.trackers) PublishLease(tracker);
+  for (GroupDriver& driver : group_drivers_) driver.PublishLeases();
   context_.shared_state->link_overflows = context_.bus->counters().overflows + messages_dropped_;
   context_.shared_state->frames_sent = context_.bus->counters().frames_out;
   context_.shared_state->frames_received = context_.bus->counters().frames_in;

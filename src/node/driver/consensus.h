@@ -1,9 +1,10 @@
 #pragma once
 
-// Consensus: the driver that makes this process a node of a cluster. It owns all Raft replicas, the
-// transport to the other nodes and the write-ahead log; the data belongs to the shards, which it
-// speaks to by messages (shard_link.h). A turn of all shards costs one append to the log and one
-// frame for each peer. Clocks, sockets and threads are its host's (driver_host.h).
+// Consensus: the driver that makes this process a node of a cluster. It runs the node's own machine
+// (gossip, topology, clock, operators' requests), and owns the transport to the other nodes and the
+// write-ahead log. The Raft groups of each shard have a GroupDriver; their data belongs to the shard,
+// which is spoken to by messages (shard_link.h). A turn of all shards costs one append to the log and
+// one frame for each peer. Clocks, sockets and threads are its host's (driver_host.h).
 //
 //   shards ──kPropose──▶ replicas ──entries──▶ log, peers
 //   shards ◀─kCommitted─ replicas ◀──acks───── peers
@@ -26,7 +27,7 @@
 #include "node/driver/copy_checks.h"
 #include "node/driver/disk_watch.h"
 #include "node/driver/driver_context.h"
-#include "node/driver/incoming_messages.h"
+#include "node/driver/group_driver.h"
 #include "node/driver/log_compactor.h"
 #include "node/driver/log_restorer.h"
 #include "node/driver/lost_and_found.h"
@@ -72,26 +73,22 @@ class Consensus final : private BusHandler {
   void GoOnLeaving(GossipNow now);
   // Handles the shards' messages. False if some are left for the next turn.
   bool TakeMessages();
-  void TakeMade(ToConsensus& message, size_t shard);
+  void TakeForNode(ToConsensus& message, size_t shard);
   void OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload);
   void ForwardPublished(std::string_view payload);
   // Sends a forward frame to a node, which may be this one.
   void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);
-  void Propose(ToConsensus& message, Replica* replica, MonoUs now);
-  void Read(const ToConsensus& message, Replica* replica);
   // Carries out the node's output (writes, frames, applies) until there is none left.
   void Drain();
   void DoOutput();
   void DoWrites(std::vector<Write>* writes);
-  void DoStoreSteps(const Output& output);
-  void BeginLeadership(const Replica& replica, ProposalTracker* tracker);
+  GroupDriver& DriverOf(GroupId group) {
+    return group_drivers_[group.value() % group_drivers_.size()];
+  }
+  void TellGroupDrivers(const Output& output);
   void LookAtClocks(GossipNow now);
-  void DoRoles(const Output& output);
   void DoOutcomes(const std::vector<RequestOutcome>& outcomes);
-  // Tells the shards which units have reached all copies, for `write-copies all`.
-  void LookAtCopies(MonoUs now);
-  void PublishLease(const ProposalTracker& tracker);
   void PublishLeases(MonoUs now);
   void PublishRoutes(MonoUs now);
   void PublishClusterMap();
@@ -125,7 +122,10 @@ class Consensus final : private BusHandler {
   EndMark PresentEnd() const;
   void CheckLostTails();
 
+  // --- consensus_start.cc
   NodeSettings Settings() const;
+  // The members that work on the replicas, once these exist.
+  void MakeGroupParts();
 
   DriverContext context_;
   LogCompactor compactor_{&context_};
@@ -140,6 +140,7 @@ class Consensus final : private BusHandler {
   std::unique_ptr<EndMarks> marks_;
   std::unique_ptr<LostAndFound> lost_;
   std::unique_ptr<PartitionMover> mover_;
+  std::vector<GroupDriver> group_drivers_;  // by shard
   std::unique_ptr<CopyChecks> checks_;
   std::unique_ptr<RemoteFlushes> flushes_;
 
@@ -147,11 +148,9 @@ class Consensus final : private BusHandler {
   MonoUs log_tick_at_{INT64_MIN};
   MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};
-  MonoUs post_at_{INT64_MAX};               // when batched applies are sent to the shards
-  MonoUs redraw_at_{INT64_MAX};             // when the cluster map is rebuilt in full
-  std::vector<GroupId> rerouted_;           // groups with a new leader since the last map
-  std::vector<PartitionId> awaiting_all_;   // their shards wait for all copies
-  std::vector<IncomingMessages> incoming_;  // by shard
+  MonoUs post_at_{INT64_MAX};      // when batched applies are sent to the shards
+  MonoUs redraw_at_{INT64_MAX};    // when the cluster map is rebuilt in full
+  std::vector<GroupId> rerouted_;  // groups with a new leader since the last map
   std::vector<Replica*> touched_;
   NodeOutput output_;
   uint64_t messages_dropped_ = 0;  // other nodes' pub/sub messages

@@ -64,7 +64,6 @@ NodeSettings Consensus::Settings() const {
   const ClusterOptions& options = *context_.options;
   NodeSettings settings;
   settings.replica.durability = DurabilityOf(options);
-  settings.replica.pause_first = true;
   settings.replica.planted = PlantedInProtocol();
   // Where coalesced heartbeats are understood a group that is awake costs a byte in each; to wake it costs more.
   settings.replica.quiesce_us = 10'000'000;
@@ -139,8 +138,26 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   for (const SharedChange& text : metadata_.Begin(*heard)) follow(text);
   started_at_ = context_.Mono();
   context_.node->SetCondition(PresentCondition(*started_at_));
+  MakeGroupParts();
+  for (const auto& [group, replica] : context_.node->groups().replicas()) {
+    if (group == kTopologyGroup) continue;
+    context_.Tracker(group).NoteMembers(*replica, context_.Messages(PartitionOfGroup(group)));
+  }
+  PublishClusterMap();  // of a node alone, as far as it knows
+  return Status::Ok();
+}
+
+void Consensus::MakeGroupParts() {
   const auto forward = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); };
   mover_ = std::make_unique<PartitionMover>(&context_, &compactor_, forward);
+  for (size_t shard = 0; shard < context_.shards.size(); ++shard) {
+    group_drivers_.emplace_back(GroupDriver::Parts{.context = &context_,
+                                                   .clocks = &clocks_,
+                                                   .compactor = &compactor_,
+                                                   .mover = mover_.get(),
+                                                   .lost = lost_.get()},
+                                shard);
+  }
   flushes_ = std::make_unique<RemoteFlushes>(
       RemoteFlushes::Parts{.node = context_.node.get(),
                            .trackers = context_.trackers,
@@ -155,12 +172,6 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
                               context_.trackers[of.value()].Current(as_of, context_.Messages(of));
                             },
                         .send = forward});
-  for (const auto& [group, replica] : context_.node->groups().replicas()) {
-    if (group == kTopologyGroup) continue;
-    context_.Tracker(group).NoteMembers(*replica, context_.Messages(PartitionOfGroup(group)));
-  }
-  PublishClusterMap();  // of a node alone, as far as it knows
-  return Status::Ok();
 }
 
 void Consensus::Stop() {

@@ -64,7 +64,7 @@ void CopyChecks::Take(Open open) {
   word.index = replica->log().last_index();
   const Token token(++last_number_ | kTokenBit);
   asked_.emplace(token.value(), open);
-  replica->Read(token, {}, read_by_, open.since, parts_.node->groups().output());
+  replica->Read(token, read_by_, open.since, parts_.node->groups().output());
   parts_.node->groups().Flush(replica, open.since);
 }
 

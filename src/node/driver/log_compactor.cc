@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "node/driver_bug.h"
 
 namespace torc::cluster {
 namespace {
@@ -40,7 +41,9 @@ void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, Mo
   if (!sender.Pins(replica->group()) &&
       tracker.TakeUnrecorded(*replica, std::max(kUnrecordedGroupBytesMin, share_bytes))) {
     // The log on disk still has all of these entries.
-    replica->CheckpointTaken(replica->committed(), now, context_->node->groups().output());
+    const bool takes_all = PlantedInProtocol().Has(PlantedBug::kCheckpointOfUncommitted);
+    replica->CheckpointTaken(takes_all ? replica->log().last_index() : replica->committed(), now,
+                             context_->node->groups().output());
   }
 }
 

@@ -152,7 +152,8 @@ Status LogRestorer::Identify(const RecoveredLog& recovered) {
   if (state.node == NodeId()) state.node = NodeId(context_->entropy->Seed() | 1);
   if (recovered.is_new) {
     // A log that is gone takes along what this node had promised.
-    state.incarnation = Incarnation(state.incarnation.value() + 1);
+    if (state.incarnation == Incarnation() || !IsPlanted(DriverBug::kIncarnationKept))
+      state.incarnation = Incarnation(state.incarnation.value() + 1);
     TORC_RETURN_IF_ERROR(context_->folder->Save(state));
   }
   recovered_.id = state.node;

@@ -47,6 +47,7 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
     case Kind::kReload:
+      if (IsPlanted(DriverBug::kAppliedAgainAfterUndo)) store_index_ = step.checkpoint.index;
       // Not from the checkpoint: what was given up is taken back, and the rest is still there.
       return Send(
           {.kind = ToShard::Kind::kUndoAfter, .number = units_.empty() ? 0 : units_.back().number},
@@ -60,9 +61,10 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
   ApplyCommitted(*replica, out);
 }
 
-// A primary may send a state that is committed, or one of its own term (MaySendState). So one that is
-// elected again with its own units in doubt goes on to its new no-op. Effects of another primary never
-// follow such units: that one would have told that they are committed.
+// Only committed entries are applied, with one exception. A leader that is elected again while its
+// own units are uncommitted also takes the entries without effects that follow them, up to its new
+// no-op: a snapshot must be committed, or of the leader's term (MaySendState). Another leader's
+// effects never follow such units, because that leader would have committed them.
 LogIndex ProposalTracker::LastToApply(const Replica& replica) const {
   if (IsPlanted(DriverBug::kInheritedTailApplied)) return due_index_;
   if (store_index_ <= replica.committed()) return std::min(due_index_, replica.committed());

@@ -12,7 +12,7 @@ constexpr size_t kDoingMax = 65'536;
 
 void RemoteFlushes::Take(const ToConsensus& message, MonoUs now) {
   if (message.kind == ToConsensus::Kind::kFlush) {
-    // By the clock, so that no answer to a former process fits.
+    // The number comes from the clock, so that no answer to a former process matches it.
     last_number_ = std::max(last_number_ + 1, static_cast<uint64_t>(now.value()));
     Asking& asking = asking_[last_number_];
     asking.flush = message.flush;

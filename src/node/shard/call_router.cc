@@ -183,7 +183,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
 
 [[gnu::always_inline]] inline Route CallRouter::Judge(Session& session, const Command& command,
                                                       Argv argv, const KeyRef& hint) {
-  // A visitor's was decided where its client is.
+  // For a command from another shard, its client's shard has decided whether it reads a copy.
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;
   if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
@@ -222,7 +222,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   }
   if (session.visiting && refused_.Has(session)) [[unlikely]]
     return SendBack();
-  // A visitor's was let in where its client is.
+  // A command from another shard was admitted by its client's shard.
   if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {
     if (const auto refusal = JudgeGrowth(session, command, argv)) return *refusal;
   }

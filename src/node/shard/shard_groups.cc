@@ -369,7 +369,7 @@ void ShardGroups::TouchUnsettled() {
 }
 
 uint64_t ShardGroups::EndRun(bool is_told) {
-  // Of commands that changed nothing; what they looked at may be elsewhere soon.
+  // Drops the undo records of commands that changed nothing: their partition may move soon.
   if (!state_.undo.empty()) state_.parts.shard->keyspace().undo().Forget(state_.undo.TakeAll());
   if (is_told) TouchUnsettled();
   // Before the reply to CONFIG SET, and before any read that goes by it.
@@ -387,7 +387,8 @@ uint64_t ShardGroups::EndRun(bool is_told) {
     const LocalGroup& group = state_.GroupOf(partition);
     const bool has_lease =
         (reads_by_lease || state_.touched.awaited(partition) == WriteCopies::kOne) &&
-        state_.parts.shared_state->LeaseHolds(partition, now);
+        state_.parts.shared_state->LeaseHolds(
+            partition, IsPlanted(DriverBug::kLeaseNeverLapses) ? MonoUs(0) : now);
     if (group.leading && !has_lease) unproven.push_back(partition);
     const bool is_enough = has_lease && (state_.touched.awaited(partition) == WriteCopies::kOne ||
                                          IsPlanted(DriverBug::kReplyBeforeCommit));

@@ -10,6 +10,7 @@
 #include "command/dispatcher.h"
 #include "command/pubsub.h"
 #include "command/tracking.h"
+#include "node/driver_bug.h"
 #include "node/shard/shard_groups.h"
 
 namespace torc::cluster {
@@ -77,7 +78,9 @@ void ShardGroups::Follow(PartitionId partition) {
         partition, state_.parts.now() +
                        (loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
     state_.parts.run_alone([this, partition, loss] { EndListening(partition, loss); });
-    group.tail.FailAll([this](GroupWait wait) { state_.Failed(wait); });
+    group.tail.FailAll([this](GroupWait wait) {
+      IsPlanted(DriverBug::kDoubtTakenForSuccess) ? state_.Met(wait) : state_.Failed(wait);
+    });
   }
   state_.outgoing.push_back(
       {ToConsensus::Kind::kStopped, partition, group.term, group.proposed, {}});

@@ -146,7 +146,7 @@ bool SnapshotSender::Advance(Job* job, MonoUs now) {
 
 // True if there is more that only the rate, or the next turn, keeps back.
 bool SnapshotSender::SendPieces(const Limits& limits, MonoUs now) {
-  // What a late turn has missed may be made up for.
+  // A turn that comes late may send what the rate allows for up to this long.
   constexpr int64_t kBurstUs = 10'000;
   std::vector<NodeId> served;
   bool has_more = false;

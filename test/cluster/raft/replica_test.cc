@@ -44,7 +44,7 @@ TEST_CASE("a learner that alone has the newest log stands, and the group lives o
   cluster.Run(10'000'000);
   const uint64_t next = cluster.Primary();
   REQUIRE(next != 0);
-  CHECK(cluster.ResultOf(cluster.Propose(next, "x")) == Result::kOk);
+  CHECK(cluster.IsCommitted(cluster.Propose(next, "x")));
   if (!cluster.at(next).membership().IsVoter(cluster.at(4).self())) {
     CHECK(cluster.Change(next, kPromote4) == Result::kOk);
   }
@@ -80,7 +80,7 @@ TEST_CASE("a replica that begins anew does not take its former self's writes for
   const MonoUs now(10'000'000);
   RaftMessage append = FromPrimary(RaftMessage::Kind::kAppend, 1);
   for (int i = 0; i < 10; ++i) {
-    append.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, {}, "x"});
+    append.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, "x"});
     table.Receive(append, now);
   }
   const WriteSeq former_last = table.output()->writes.back().seq;
@@ -98,7 +98,7 @@ TEST_CASE("an acknowledgement waits until the term it is given in is kept") {
   recovered.self = {NodeId(4), Incarnation(1), 0};
   recovered.term = Term(1);
   recovered.checkpoint.membership.voters = {{NodeId(1), Incarnation(1), 0}, recovered.self};
-  recovered.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, {}, "x"});
+  recovered.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, "x"});
   MonoUs now(10'000'000);
   Replica replica(GroupId(1), {.durability = Durability::kDisk}, recovered, 1, now);
   Output out;

@@ -8,23 +8,21 @@ namespace {
 
 using Kind = MembershipChange::Kind;
 
-TEST_CASE("an unknown outcome has a word of its own that never means no effect") {
+TEST_CASE("a primary that is cut off commits nothing, and comes to refuse proposals") {
   TinyCluster cluster(3);
   const uint64_t old_primary = cluster.RunUntilAnyPrimary();
   cluster.Isolate(old_primary);
-  const Token token = cluster.Propose(old_primary, "x");
-  CHECK(cluster.ResultOf(token) == Result::kNone);
+  const auto proposed = cluster.Propose(old_primary, "x");
   cluster.Run(3'000'000);
-  CHECK(cluster.ResultOf(token) == Result::kUnknown);
-  CHECK_FALSE(HasNoEffect(Result::kUnknown));
-  CHECK(HasNoEffect(cluster.at(old_primary).CanPropose()));
+  CHECK_FALSE(cluster.IsCommitted(proposed));
+  CHECK(cluster.at(old_primary).CanPropose() == Result::kNotPrimary);
 }
 
 TEST_CASE("a deposed primary that already applied its tail reports it lost and reloads") {
   TinyCluster cluster(3);
   const uint64_t old_primary = cluster.RunUntilAnyPrimary();
   cluster.Isolate(old_primary);
-  cluster.Propose(old_primary, "never committed", Acks::kOne);
+  cluster.Propose(old_primary, "never committed");
   CHECK(cluster.at(old_primary).state().applied > cluster.at(old_primary).committed());
   cluster.Run(4'000'000);
   CHECK(cluster.at(old_primary).Dirty());
@@ -51,7 +49,7 @@ TEST_CASE("entries of an old term are not committed by counting copies") {
   recovered.checkpoint.membership.voters = {{NodeId(1), Incarnation(1), 0},
                                             {NodeId(2), Incarnation(1), 0},
                                             {NodeId(3), Incarnation(1), 0}};
-  recovered.entries.push_back({Term(2), LogEntry::Kind::kEffects, {}, {}, "old"});
+  recovered.entries.push_back({Term(2), LogEntry::Kind::kEffects, {}, "old"});
   Output out;
   MonoUs now(10'000'000);
   Replica replica(GroupId(1), {}, recovered, 1, now);
@@ -207,20 +205,12 @@ TEST_CASE("move and failover: a plan made for an older topology is refused") {
         Result::kStaleEpoch);
 }
 
-TEST_CASE("an acknowledged write means the commit index, not a count of copies") {
-  TinyCluster cluster(3);
-  const uint64_t primary = cluster.RunUntilAnyPrimary();
-  const Token token = cluster.Propose(primary, "x");
-  REQUIRE(cluster.ResultOf(token) == Result::kOk);
-  CHECK(cluster.outcomes[token.value()].index <= cluster.at(primary).committed());
-}
-
 TEST_CASE("a keyspace event is not published before its write is committed") {
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   const LogIndex before = cluster.published[primary];
   cluster.Isolate(primary);
-  cluster.Propose(primary, "x", Acks::kOne);
+  cluster.Propose(primary, "x");
   CHECK(cluster.published[primary] == before);
   cluster.Heal();
   cluster.Run(300'000);
@@ -231,7 +221,7 @@ TEST_CASE("a process suspended for a minute wakes as primary and answers nothing
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(200'000);
-  const Token before = cluster.Read(primary, 1);
+  const Token before = cluster.Read(primary);
   REQUIRE(cluster.ResultOf(before) == Result::kOk);
   REQUIRE(cluster.outcomes[before.value()].by_lease);
   const Term term = cluster.outcomes[before.value()].term;
@@ -243,44 +233,25 @@ TEST_CASE("a process suspended for a minute wakes as primary and answers nothing
   CHECK(cluster.Primary() != 0);
   cluster.stopped.clear();
   cluster.Isolate(primary);
-  const Token after = cluster.Read(primary, 1);
-  CHECK(cluster.ResultOf(after) == Result::kNone);
+  const Token after = cluster.Read(primary);
+  CHECK_FALSE(cluster.ResultOf(after).has_value());
   cluster.Run(2'000'000);
   CHECK(cluster.ResultOf(after) == Result::kNotPrimary);
 }
 
-TEST_CASE(
-    "a strong read of a key with an uncommitted write waits for it, one of another key does not") {
+TEST_CASE("a new primary confirms no read before it has committed an entry of its term") {
   TinyCluster cluster(3);
-  const uint64_t primary = cluster.RunUntilAnyPrimary();
+  cluster.loses = [](const RaftMessage& message) {
+    return message.kind == RaftMessage::Kind::kAppend;
+  };
+  cluster.Run(3'000'000);
+  uint64_t primary = 1;
+  while (cluster.at(primary).role() != Role::kPrimary) ++primary;
+  const Token read = cluster.Read(primary);
   cluster.Run(200'000);
-  cluster.Isolate(primary);
-  cluster.Propose(primary, "x", Acks::kMajority, 5);
-  const Token same = cluster.Read(primary, 5);
-  const Token other = cluster.Read(primary, 6);
-  CHECK(cluster.ResultOf(same) == Result::kNone);
-  CHECK(cluster.ResultOf(other) == Result::kOk);
-  cluster.Heal();
-  cluster.Run(300'000);
-  CHECK(cluster.ResultOf(same) == Result::kOk);
-}
-
-TEST_CASE("a strong read of any key waits for an uncommitted write of all keys") {
-  TinyCluster cluster(3);
-  const uint64_t primary = cluster.RunUntilAnyPrimary();
-  cluster.Run(200'000);
-  cluster.Isolate(primary);
-  Proposal flush;
-  flush.token = Token(1000);
-  flush.all_keys = true;
-  flush.effects = "FLUSHALL";
-  cluster.at(primary).Propose(std::move(flush), cluster.now(), cluster.table(primary).output());
-  cluster.table(primary).Flush(&cluster.at(primary), cluster.now());
-  cluster.Settle();
-  const Token read = cluster.Read(primary, 17);
-  CHECK(cluster.ResultOf(read) == Result::kNone);
-  cluster.Heal();
-  cluster.Run(300'000);
+  CHECK_FALSE(cluster.ResultOf(read).has_value());
+  cluster.loses = nullptr;
+  cluster.Run(3'000'000);
   CHECK(cluster.ResultOf(read) == Result::kOk);
 }
 
@@ -313,8 +284,8 @@ TEST_CASE("a learner's copy counts for nothing until it is a voter, and it must 
   for (uint64_t node = 1; node <= 3; ++node) {
     if (node != primary) cluster.Cut(primary, node);
   }
-  const Token token = cluster.Propose(primary, "x");
-  CHECK(cluster.ResultOf(token) == Result::kNone);
+  const auto proposed = cluster.Propose(primary, "x");
+  CHECK_FALSE(cluster.IsCommitted(proposed));
 }
 
 TEST_CASE("a node that lost its state is nobody's voter") {
@@ -361,6 +332,7 @@ TEST_CASE("after a hand-over the old primary answers nothing by lease") {
   const Term term = cluster.at(primary).term();
   CHECK(cluster.at(primary).Transfer(cluster.at(transfer_target).self(), cluster.now()) ==
         Result::kOk);
+  cluster.at(primary).leader_state().PausedForHandOver();
   CHECK(cluster.at(primary).CanPropose() == Result::kTransferring);
   cluster.table(primary).Flush(&cluster.at(primary), cluster.now());
   CHECK_FALSE(cluster.at(primary).LeaseStillHolds(term, cluster.now()));
@@ -369,16 +341,17 @@ TEST_CASE("after a hand-over the old primary answers nothing by lease") {
 }
 
 TEST_CASE(
-    "with pause_first a primary serves until the driver has paused, and leaves no reply behind") {
-  TinyCluster cluster(3, 0, {.pause_first = true});
+    "a primary that hands over serves until the driver has paused, and leaves no reply behind") {
+  TinyCluster cluster(3);
+  cluster.pauses_for_hand_over = false;
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(200'000);
   const uint64_t transfer_target = primary % 3 + 1;
   CHECK(cluster.at(primary).Transfer(cluster.at(transfer_target).self(), cluster.now()) ==
         Result::kOk);
-  const Token during = cluster.Propose(primary, "x");
+  const auto during = cluster.Propose(primary, "x");
   CHECK(cluster.Primary() == primary);
-  CHECK(cluster.ResultOf(during) == Result::kOk);
+  CHECK(cluster.IsCommitted(during));
   cluster.at(primary).leader_state().PausedForHandOver();
   CHECK(cluster.at(primary).CanPropose() == Result::kTransferring);
   cluster.table(primary).Flush(&cluster.at(primary), cluster.now());
@@ -387,7 +360,8 @@ TEST_CASE(
 }
 
 TEST_CASE("a hand-over that nobody pauses for is given up, and the primary goes on") {
-  TinyCluster cluster(3, 0, {.pause_first = true});
+  TinyCluster cluster(3);
+  cluster.pauses_for_hand_over = false;
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(200'000);
   const uint64_t transfer_target = primary % 3 + 1;
@@ -410,7 +384,7 @@ TEST_CASE("a group without requests falls silent, holds no lease, and wakes when
   CHECK(cluster.batches == batches);
   CHECK(cluster.at(primary).term() == term);
   CHECK_FALSE(cluster.at(primary).LeaseStillHolds(term, cluster.now()));
-  const Token token = cluster.Read(primary, 1);
+  const Token token = cluster.Read(primary);
   CHECK(cluster.ResultOf(token) == Result::kOk);
   CHECK_FALSE(cluster.outcomes[token.value()].by_lease);
 }
@@ -427,40 +401,15 @@ TEST_CASE("the loss of a silent group's primary is noticed when somebody tells")
   CHECK(cluster.Primary() != 0);
 }
 
-TEST_CASE("a retried unit takes effect once") {
-  TinyCluster cluster(3);
-  const uint64_t primary = cluster.RunUntilAnyPrimary();
-  const UnitId unit{7, 1};
-  const LogIndex asked_at = cluster.at(primary).committed();
-  cluster.Propose(primary, "x", Acks::kMajority, 0, unit);
-  const auto retry = [&](UnitId again, LogIndex since) {
-    return cluster.at(primary).Retry(again, since, Acks::kMajority, Token(99),
-                                     cluster.table(primary).output());
-  };
-  CHECK(retry(unit, asked_at) == Result::kDuplicate);
-  CHECK(retry({7, 2}, asked_at) == Result::kNone);
-}
-
-TEST_CASE("a retry that the log no longer reaches back to is unknown, not executed again") {
-  TinyCluster cluster(3, 0, {.log_entries_kept = 0});
-  const uint64_t primary = cluster.RunUntilAnyPrimary();
-  Replica& replica = cluster.at(primary);
-  const LogIndex asked_at = replica.committed();
-  for (int i = 0; i < 5; ++i) cluster.Propose(primary, "x");
-  replica.CheckpointTaken(replica.committed(), cluster.now(), cluster.table(primary).output());
-  CHECK(replica.Retry({7, 1}, asked_at, Acks::kMajority, Token(99),
-                      cluster.table(primary).output()) == Result::kUnknown);
-}
-
 TEST_CASE("an owner counts only at its own level of durability") {
   TinyCluster cluster(3, 0, {.durability = Durability::kDisk});
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   for (uint64_t node = 1; node <= 3; ++node) {
     if (node != primary) cluster.slow_disks.insert(node);
   }
-  const Token token = cluster.Propose(primary, "x");
+  const auto proposed = cluster.Propose(primary, "x");
   cluster.Run(200'000);
-  CHECK(cluster.ResultOf(token) == Result::kNone);
+  CHECK_FALSE(cluster.IsCommitted(proposed));
 }
 
 TEST_CASE("a cut that swallowed an acknowledgement is not taken for a slow link afterwards") {

@@ -65,7 +65,7 @@ TEST_CASE_FIXTURE(StaleCopy, "a dropped copy votes, and takes a state where entr
   cluster.DeliverStates();
   cluster.Run(1'000'000);
   CHECK(HasCopy(cluster.at(stale)));
-  CHECK(cluster.ResultOf(cluster.Propose(third, "y")) == Result::kOk);
+  CHECK(cluster.IsCommitted(cluster.Propose(third, "y")));
 }
 
 TEST_CASE("a new primary learns from a dropped copy how much is committed") {

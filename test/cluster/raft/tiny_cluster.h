@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -68,24 +69,27 @@ class TinyCluster {
     return Primary();
   }
 
-  Token Propose(uint64_t node, std::string effects, Acks acks = Acks::kMajority, uint64_t key = 0,
-                UnitId unit = {}) {
-    const Token token(++last_token_);
-    Proposal proposal;
-    proposal.token = token;
-    proposal.acks = acks;
-    proposal.key_hashes = {key};
-    proposal.unit = unit;
-    proposal.effects = std::move(effects);
-    at(node).Propose(std::move(proposal), now_, table(node).output());
+  // Where an entry was appended.
+  struct Proposed {
+    uint64_t node = 0;
+    LogIndex index;
+    Term term;
+  };
+  Proposed Propose(uint64_t node, std::string effects) {
+    at(node).Propose(std::move(effects), now_, table(node).output());
+    const Proposed proposed{node, at(node).log().last_index(), at(node).term()};
     table(node).Flush(&at(node), now_);
     Settle();
-    return token;
+    return proposed;
   }
-  Token Read(uint64_t node, uint64_t key, ReadBy by = ReadBy::kLease) {
+  // Whether its leader has seen it committed.
+  bool IsCommitted(const Proposed& proposed) {
+    const Replica& leader = at(proposed.node);
+    return leader.term() == proposed.term && leader.committed() >= proposed.index;
+  }
+  Token Read(uint64_t node) {
     const Token token(++last_token_);
-    const std::vector<uint64_t> hashes{key};
-    at(node).Read(token, hashes, by, now_, table(node).output());
+    at(node).Read(token, ReadBy::kLease, now_, table(node).output());
     table(node).Flush(&at(node), now_);
     Settle();
     return token;
@@ -96,10 +100,10 @@ class TinyCluster {
     Settle();
     return result;
   }
-  // kNone while it waits.
-  Result ResultOf(Token token) const {
+  // Nothing while the read waits.
+  std::optional<Result> ResultOf(Token token) const {
     const auto found = outcomes.find(token.value());
-    return found == outcomes.end() ? Result::kNone : found->second.result;
+    return found == outcomes.end() ? std::nullopt : std::optional(found->second.result);
   }
 
   void Cut(uint64_t a, uint64_t b) { cut_.insert({a, b}), cut_.insert({b, a}); }
@@ -152,6 +156,7 @@ class TinyCluster {
   std::set<uint64_t> slow_disks;                  // nodes whose writes stay in memory
   std::function<bool(const RaftMessage&)> loses;  // messages that do not arrive, if set
   int64_t delay_us = 0;                           // of each message
+  bool pauses_for_hand_over = true;               // at once, when a leader asks for that
   bool hold_states = false;                       // whole states stay on their way
   std::vector<SnapshotSend> held_states;
   int states_sent = 0;
@@ -191,6 +196,11 @@ class TinyCluster {
     for (const StoreStep& step : output.store_steps) steps[id].push_back(step);
     for (const CommitAdvance& advance : output.commits) published[id] = advance.committed;
     for (const RequestOutcome& outcome : output.outcomes) outcomes[outcome.token.value()] = outcome;
+    for (const HandOver& hand_over : output.hand_overs) {
+      if (hand_over.stays || !pauses_for_hand_over) continue;
+      at(id).leader_state().PausedForHandOver();
+      node->table->Flush(&at(id), now_);
+    }
     std::vector<RaftMessage> bundled = output.messages;
     batches += Bundle(&bundled).size();
     for (const RaftMessage& message : output.messages) {

@@ -38,20 +38,20 @@ TEST_CASE("a witness leads only to give a copy what that one lacks, and is never
   Trio trio;
   REQUIRE(trio.primary != kWitness);
   trio.StarveOther();
-  const Token token = trio.Propose(trio.primary, "agreed on by the witness");
-  CHECK(trio.ResultOf(token) == Result::kOk);
-  const LogIndex index = trio.outcomes[token.value()].index;
+  const auto proposed = trio.Propose(trio.primary, "agreed on by the witness");
+  CHECK(trio.IsCommitted(proposed));
+  const LogIndex index = proposed.index;
   REQUIRE_FALSE(trio.at(trio.other).log().Has(index));
   trio.stopped = {trio.primary};
   trio.loses = nullptr;
   for (int i = 0; i < 500 && trio.Primary() != trio.other; ++i) {
     trio.Run(GroupTable::kTickUs);
-    CHECK(HasNoEffect(trio.at(kWitness).CanPropose()));
+    CHECK(trio.at(kWitness).CanPropose() != Result::kOk);
   }
   REQUIRE(trio.Primary() == trio.other);
   REQUIRE(trio.at(trio.other).log().Has(index));
   CHECK(trio.at(trio.other).log().At(index).payload == "agreed on by the witness");
-  CHECK(trio.ResultOf(trio.Propose(trio.other, "more")) == Result::kOk);
+  CHECK(trio.IsCommitted(trio.Propose(trio.other, "more")));
   CHECK(trio.states_sent == 0);
   CHECK(trio.steps[kWitness].empty());
 }
@@ -60,15 +60,15 @@ TEST_CASE("two of three go on without any one of them") {
   for (const uint64_t lost : {1, 2, 3}) {
     CAPTURE(lost);
     Trio trio;
-    const Token before = trio.Propose(trio.primary, "before");
-    REQUIRE(trio.ResultOf(before) == Result::kOk);
+    const auto before = trio.Propose(trio.primary, "before");
+    REQUIRE(trio.IsCommitted(before));
     trio.stopped = {lost};
     trio.Run(4'000'000);
     const uint64_t next = trio.Primary();
     REQUIRE(next != 0);
     CHECK(next != kWitness);
-    CHECK(trio.ResultOf(trio.Propose(next, "after")) == Result::kOk);
-    CHECK(trio.at(next).committed() > trio.outcomes[before.value()].index);
+    CHECK(trio.IsCommitted(trio.Propose(next, "after")));
+    CHECK(trio.at(next).committed() > before.index);
   }
 }
 
@@ -86,9 +86,9 @@ TEST_CASE("a witness serves nobody while it leads") {
   }
   REQUIRE(trio.at(kWitness).role() == Role::kPrimary);
   CHECK(trio.at(kWitness).CanPropose() == Result::kTransferring);
-  CHECK(HasNoEffect(trio.ResultOf(trio.Read(kWitness, 1))));
+  CHECK(trio.ResultOf(trio.Read(kWitness)) == Result::kTransferring);
   const MembershipChange remove{Kind::kRemove, NodeId(trio.primary), Incarnation(1), {}};
-  CHECK(HasNoEffect(trio.Change(kWitness, remove)));
+  CHECK(trio.Change(kWitness, remove) == Result::kTransferring);
 }
 
 TEST_CASE(
@@ -110,9 +110,9 @@ TEST_CASE(
   // Out of reach for long: then only the other copy can help, and nothing is lost meanwhile.
   trio.Isolate(trio.other);
   trio.Run(2'000'000);
-  Token last;
+  TinyCluster::Proposed last;
   for (int i = 0; i < 100; ++i) last = trio.Propose(trio.primary, effects);
-  REQUIRE(trio.ResultOf(last) == Result::kOk);
+  REQUIRE(trio.IsCommitted(last));
   trio.stopped = {trio.primary};
   trio.Heal();
   trio.Run(5'000'000);
@@ -121,20 +121,20 @@ TEST_CASE(
   trio.Run(5'000'000);
   const uint64_t next = trio.Primary();
   REQUIRE(next == trio.primary);
-  CHECK(trio.at(trio.other).committed() >= trio.outcomes[last.value()].index);
+  CHECK(trio.at(trio.other).committed() >= last.index);
 }
 
 TEST_CASE("a witness has its end of the log again after a restart") {
   Trio trio;
   trio.StarveOther();
-  const Token token = trio.Propose(trio.primary, "x");
-  REQUIRE(trio.ResultOf(token) == Result::kOk);
+  const auto proposed = trio.Propose(trio.primary, "x");
+  REQUIRE(trio.IsCommitted(proposed));
   trio.stopped = {trio.primary};
   trio.Restart(kWitness);
   trio.loses = nullptr;
   trio.Run(5'000'000);
   REQUIRE(trio.Primary() == trio.other);
-  CHECK(trio.at(trio.other).committed() >= trio.outcomes[token.value()].index);
+  CHECK(trio.at(trio.other).committed() >= proposed.index);
 }
 
 TEST_CASE("a new witness is told where its log begins, and is sent no state") {
@@ -153,7 +153,7 @@ TEST_CASE("a new witness is told where its log begins, and is sent no state") {
   CHECK(cluster.states_sent == 0);
   for (const StoreStep& step : cluster.steps[3]) CHECK(step.kind == StoreStep::Kind::kClear);
   cluster.stopped = {3 - primary};
-  CHECK(cluster.ResultOf(cluster.Propose(primary, "y")) == Result::kOk);
+  CHECK(cluster.IsCommitted(cluster.Propose(primary, "y")));
 }
 
 // --- From one kind of member to another
@@ -241,10 +241,9 @@ TEST_CASE("a witness is told where to begin by one membership, and nothing else"
     return batch.has_value() && batch->messages.at(0) == begin;
   };
   CHECK_FALSE(arrives());
-  begin.entries = {{Term(1), LogEntry::Kind::kEffects, {}, {}, "x"}};
+  begin.entries = {{Term(1), LogEntry::Kind::kEffects, {}, "x"}};
   CHECK_FALSE(arrives());
-  begin.entries = {
-      {Term(1), LogEntry::Kind::kMembership, {}, {}, EncodeMembership(TwoAndWitness())}};
+  begin.entries = {{Term(1), LogEntry::Kind::kMembership, {}, EncodeMembership(TwoAndWitness())}};
   CHECK(arrives());
   begin.entries.push_back(begin.entries[0]);
   CHECK_FALSE(arrives());

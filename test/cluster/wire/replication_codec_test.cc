@@ -25,10 +25,10 @@ MessageBatch Sample() {
   append.index_term = Term(299);
   append.commit = LogIndex(999'999);
   append.round = Round(77);
-  append.entries.push_back({Term(300), LogEntry::Kind::kNoOp, {}, {}, ""});
-  append.entries.push_back({Term(300), LogEntry::Kind::kEffects, Epoch(9), {5, 6}, "SET a b"});
+  append.entries.push_back({Term(300), LogEntry::Kind::kNoOp, {}, ""});
+  append.entries.push_back({Term(300), LogEntry::Kind::kEffects, Epoch(9), "SET a b"});
   append.entries.push_back(
-      {Term(300), LogEntry::Kind::kMembership, Epoch(9), {}, EncodeMembership(membership)});
+      {Term(300), LogEntry::Kind::kMembership, Epoch(9), EncodeMembership(membership)});
   batch.messages.push_back(append);
   RaftMessage beat;
   beat.kind = RaftMessage::Kind::kHeartbeatReply;
@@ -46,6 +46,13 @@ TEST_CASE("a batch survives its bytes") {
   const std::optional<MessageBatch> twin = DecodeBatch(NodeId(1), NodeId(2), bytes);
   REQUIRE(twin.has_value());
   CHECK(twin->messages == batch.messages);
+}
+
+TEST_CASE("the unit origin and sequence that the format allows an entry are skipped") {
+  std::string bytes;
+  EncodeBatch(Sample(), &bytes);
+  bytes.replace(bytes.find("SET a b") - 2, 1, "\x05\x06");
+  CHECK(DecodeBatch(NodeId(1), NodeId(2), bytes).value().messages == Sample().messages);
 }
 
 TEST_CASE("a heartbeat in a batch is small") {
@@ -91,23 +98,20 @@ TEST_CASE("counts beyond their limits are refused before anything is reserved") 
   CHECK(DecodeMembership(EncodeMembership(crowd)) == crowd);
 }
 
-TEST_CASE("a log forgets the membership and the units of what is cut off") {
+TEST_CASE("a log forgets the membership and the bytes of what is cut off") {
   Membership first;
   first.voters = {{NodeId(1), Incarnation(1), 0}};
   Membership second = first;
   second.version = 1;
   second.voters.push_back({NodeId(2), Incarnation(1), 0});
   ReplicatedLog log(LogIndex(0), Term(0), first);
-  log.Append({Term(1), LogEntry::Kind::kEffects, {}, {9, 1}, "a"});
-  log.Append({Term(1), LogEntry::Kind::kMembership, {}, {}, EncodeMembership(second)});
-  log.Append({Term(1), LogEntry::Kind::kEffects, {}, {9, 2}, "bc"});
+  log.Append({Term(1), LogEntry::Kind::kEffects, {}, "a"});
+  log.Append({Term(1), LogEntry::Kind::kMembership, {}, EncodeMembership(second)});
+  log.Append({Term(1), LogEntry::Kind::kEffects, {}, "bc"});
   CHECK(log.membership() == second);
   CHECK(log.MembershipAt(LogIndex(1)) == first);
-  CHECK(log.FindUnit({9, 2}) == LogIndex(3));
   log.TruncateFrom(LogIndex(2));
   CHECK(log.membership() == first);
-  CHECK_FALSE(log.FindUnit({9, 2}).has_value());
-  CHECK(log.FindUnit({9, 1}) == LogIndex(1));
   CHECK(log.size_bytes() == 1);
 }
 
@@ -116,9 +120,9 @@ TEST_CASE("a trimmed log still knows the term of its base and the membership in 
   Membership second;
   second.version = 1;
   ReplicatedLog log(LogIndex(0), Term(0), first);
-  log.Append({Term(1), LogEntry::Kind::kMembership, {}, {}, EncodeMembership(second)});
-  log.Append({Term(2), LogEntry::Kind::kEffects, {}, {}, "a"});
-  log.Append({Term(3), LogEntry::Kind::kEffects, {}, {}, "b"});
+  log.Append({Term(1), LogEntry::Kind::kMembership, {}, EncodeMembership(second)});
+  log.Append({Term(2), LogEntry::Kind::kEffects, {}, "a"});
+  log.Append({Term(3), LogEntry::Kind::kEffects, {}, "b"});
   log.TrimTo(LogIndex(2));
   CHECK(log.base_index() == LogIndex(2));
   CHECK(log.TermAt(LogIndex(2)) == Term(2));

@@ -14,7 +14,7 @@ struct History {
   explicit History(size_t bytes_max = size_t{8} << 20) { kept.Configure(7, bytes_max); }
   void Add(uint16_t partition, SharedBytes payload) {
     kept.Recover(PartitionId(partition), ++last[partition],
-                 {term, LogEntry::Kind::kEffects, {}, {}, std::move(payload)});
+                 {term, LogEntry::Kind::kEffects, {}, std::move(payload)});
     kept.Hold(PartitionId(partition), true);
   }
   static std::string UnitOf(const std::vector<std::string_view>& words) {
@@ -116,8 +116,7 @@ TEST_CASE("who has read all at one copy can go on at a new one") {
   old.Del(0, "-");
   CHECK(old.Read(&place).empty());
   old.Del(0, "a");
-  old.kept.Recover(PartitionId(0), ++old.last[0],
-                   {old.term, LogEntry::Kind::kMembership, {}, {}, {}});
+  old.kept.Recover(PartitionId(0), ++old.last[0], {old.term, LogEntry::Kind::kMembership, {}, {}});
   History joined;
   joined.last[0] = old.last[0];
   joined.Del(0, "b");

@@ -57,7 +57,7 @@ struct Bench {
     for (uint32_t i = 0; i < groups; ++i) {
       writes[i].kind = Write::Kind::kEntries;
       writes[i].group = GroupId(i);
-      writes[i].entries.push_back({Term(3), {}, Epoch(9), {uint64_t{1} << 60, 12345}, payload});
+      writes[i].entries.push_back({Term(3), {}, Epoch(9), payload});
     }
     return writes;
   }

@@ -1,0 +1,236 @@
+#include "node/driver/group_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/memory.h"
+#include "node/driver_bug.h"
+
+namespace torc::cluster {
+
+GroupDriver::GroupDriver(const Parts& parts, size_t shard)
+    : parts_(parts),
+      context_(parts.context),
+      shard_(shard),
+      port_(context_->shards[shard]),
+      out_(&context_->messages[shard]) {}
+
+// --- From the shard
+
+bool GroupDriver::IsForGroup(const ToConsensus& message) {
+  using enum ToConsensus::Kind;
+  return message.kind <= kStopped && message.kind != kPublish && message.kind != kTxn;
+}
+
+Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now) {
+  const GroupId group(message.partition.value());
+  ProposalTracker& tracker = context_->Tracker(group);
+  if (message.kind == ToConsensus::Kind::kStopped) {
+    tracker.Stopped(out_);
+    return nullptr;
+  }
+  // A message of a term that has ended is dropped; the shard's kStopped follows it.
+  Replica* const replica = Find(group);
+  if (replica == nullptr || !tracker.Accepts(message.term)) return nullptr;
+  if (message.kind == ToConsensus::Kind::kPaused) {
+    replica->leader_state().PausedForHandOver();
+  } else if (message.kind == ToConsensus::Kind::kPropose) {
+    Propose(message, replica, now);
+  } else if (message.kind == ToConsensus::Kind::kAwaitAll) {
+    if (!tracker.awaits_all()) awaiting_all_.push_back(group);
+    tracker.AwaitAll(message.number, replica->committed());
+    return nullptr;
+  } else {
+    const ReadBy by = context_->shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
+    replica->Read(Token(message.number), by, context_->Mono(), context_->node->groups().output());
+  }
+  return replica;
+}
+
+void GroupDriver::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
+  ProposalTracker& tracker = context_->Tracker(replica->group());
+  if (replica->CanPropose() != Result::kOk) {
+    // The replica is about to step down. The shard is told so, and undoes the unit.
+    if (replica->role() == Role::kPrimary) tracker.Committed(replica->committed(), out_);
+    tracker.Yield(out_);
+    return;
+  }
+  replica->Propose(std::move(message.unit), now, context_->node->groups().output());
+  if (!parts_.mover->pace().is_timing())
+    parts_.mover->pace().Time(replica->group(), replica->log().last_index(), now);
+  tracker.Appended(message.number, replica->log().last_index());
+}
+
+// --- From the replicas
+
+void GroupDriver::OnLost(const LostEntry& lost) {
+  // Entries that a snapshot replaces at a follower are usually in that snapshot, so they are not lost.
+  if (lost.replaced || !context_->Tracker(lost.group).settled())
+    parts_.lost->Add(lost.entry.payload);
+}
+
+void GroupDriver::GiveUp(GroupId group, LogIndex first) {
+  context_->Tracker(group).Lost(first);
+  parts_.compactor->NoteLost(group, first);
+}
+
+void GroupDriver::OnCommitted(const CommitAdvance& advance) {
+  context_->Tracker(advance.group).Committed(advance.committed, out_);
+  if (parts_.mover->pace().Ends(advance.group, advance.committed))
+    parts_.mover->pace().End(context_->Mono());
+  if (context_->shared_state->changes.is_on())
+    context_->shared_state->changes.Follow(PartitionOfGroup(advance.group), Find(advance.group));
+}
+
+void GroupDriver::OnStoreStep(const StoreStep& step) {
+  ProposalTracker& tracker = context_->Tracker(step.group);
+  const Replica* const replica = Find(step.group);
+  const bool installs = step.kind == StoreStep::Kind::kInstall;
+  if (installs || step.kind == StoreStep::Kind::kClear) parts_.compactor->NoteReplaced();
+  auto loaded = installs ? parts_.mover->receiver().Take(step.group) : nullptr;
+  if (replica == nullptr && step.kind == StoreStep::Kind::kApply) return;
+  const bool leads = replica != nullptr && replica->role() == Role::kPrimary;
+  if (tracker.leading() && !leads) tracker.Yield(out_);
+  tracker.StoreStep(step, replica, std::move(loaded), out_);
+}
+
+void GroupDriver::CatchUp(GroupId group) {
+  ProposalTracker& tracker = context_->Tracker(group);
+  if (!tracker.is_behind()) return;
+  if (const Replica* const replica = Find(group)) tracker.ApplyCommitted(*replica, out_);
+}
+
+void GroupDriver::OnHandOver(const HandOver& hand_over) {
+  ProposalTracker& tracker = context_->Tracker(hand_over.group);
+  Replica* const replica = Find(hand_over.group);
+  if (replica == nullptr) return;
+  if (tracker.leading()) {
+    tracker.Pause(!hand_over.stays, out_);
+  } else if (hand_over.stays) {
+    // The transfer was given up, but a unit that came during it has ended the term for the shard.
+    BeginLeadership(*replica);
+  } else {
+    replica->leader_state().PausedForHandOver();
+    context_->node->groups().Flush(replica, context_->Mono());
+  }
+}
+
+void GroupDriver::OnYielded(GroupId group) {
+  context_->shared_state->SetLease(PartitionOfGroup(group), MonoUs(INT64_MIN));
+  ProposalTracker& tracker = context_->Tracker(group);
+  const Replica* const replica = Find(group);
+  const bool leads =
+      replica != nullptr && replica->role() == Role::kPrimary && replica->term() == tracker.term();
+  if (!leads) tracker.Yield(out_);
+}
+
+// The shard does not lead yet: that waits for the first commit of the term.
+void GroupDriver::OnElected(GroupId group) {
+  ++context_->shared_state->elections_won;
+  if (IsPlanted(DriverBug::kServesBeforeOwnTerm))
+    context_->Tracker(group).Lead(Find(group)->term(), out_);
+}
+
+void GroupDriver::Settle(GroupId group, MonoUs now) {
+  Replica* const replica = Find(group);
+  if (replica == nullptr) return;
+  context_->Tracker(group).NoteMembers(*replica, out_);
+  BeginLeadership(*replica);
+  parts_.compactor->CompactLog(replica, parts_.mover->sender(), now);
+}
+
+// The shard begins to lead only when all its earlier units are settled, and not during a leadership
+// transfer: the target has been told that nobody is served here. Nor before the cluster's time is
+// known, or a live key could be taken for expired.
+void GroupDriver::BeginLeadership(const Replica& replica) {
+  ProposalTracker& tracker = context_->Tracker(replica.group());
+  if (!parts_.clocks->is_set() || tracker.is_behind()) return;
+  if (replica.CanPropose() != Result::kOk || !replica.Established() || !tracker.settled()) return;
+  tracker.Lead(replica.term(), out_);
+}
+
+void GroupDriver::OnWrite(const Write& write) {
+  ProposalTracker& tracker = context_->Tracker(write.group);
+  if (write.kind == Write::Kind::kEntries) {
+    size_t bytes = 0;
+    for (const LogEntry& entry : write.entries) bytes += sizeof(LogEntry) + entry.payload.size();
+    tracker.NoteWritten(bytes);
+    parts_.mover->memory().NoteAppended(bytes);
+  } else if (write.kind == Write::Kind::kRetire && Find(write.group) == nullptr) {
+    // The copy has moved to another node.
+    tracker.StoreStep({StoreStep::Kind::kClear, write.group, {}, {}, {}}, nullptr, nullptr, out_);
+  }
+}
+
+void GroupDriver::OnRead(const RequestOutcome& outcome) {
+  Replica* const replica = Find(outcome.group);
+  if (replica == nullptr || outcome.result != Result::kOk) return;
+  if (outcome.by_lease && !replica->LeaseStillHolds(outcome.term, context_->Mono())) {
+    replica->Read(outcome.token, ReadBy::kRound, context_->Mono(),
+                  context_->node->groups().output());
+    context_->node->groups().Flush(replica, context_->Mono());
+    return;
+  }
+  PublishLease(context_->Tracker(outcome.group));
+  out_->push_back({.kind = ToShard::Kind::kReadsDone,
+                   .partition = PartitionOfGroup(outcome.group),
+                   .number = outcome.token.value()});
+}
+
+// --- Between outputs
+
+void GroupDriver::BeginLeaderships() {
+  for (size_t i = shard_; i < context_->trackers.size(); i += context_->shards.size()) {
+    if (const Replica* const replica = Find(GroupId(static_cast<uint32_t>(i))))
+      BeginLeadership(*replica);
+  }
+}
+
+void GroupDriver::LookAtCopies(MonoUs now) {
+  std::erase_if(awaiting_all_, [&](GroupId group) {
+    ProposalTracker& tracker = context_->Tracker(group);
+    const Replica* const replica = Find(group);
+    // A replica that has stepped down has told the shard, which fails the waits.
+    if (replica == nullptr || replica->role() != Role::kPrimary) return true;
+    LogIndex kept = replica->committed();
+    for (const Member& voter : replica->membership().voters) {
+      if (replica->leader_state().Reachable(voter, now))
+        kept = std::min(kept, *replica->leader_state().MatchOf(voter));
+    }
+    tracker.KeptByAll(kept, out_);
+    return !tracker.awaits_all();
+  });
+}
+
+// A shard that has not stopped yet would take the lease for one of its former leadership.
+void GroupDriver::PublishLease(const ProposalTracker& tracker) {
+  if (!tracker.leading() || !tracker.is_told_all()) return;
+  const Replica* const replica = Find(GroupId(tracker.partition().value()));
+  if (replica == nullptr || replica->role() != Role::kPrimary) return;
+  context_->shared_state->SetLease(tracker.partition(), replica->leader_state().lease().until());
+}
+
+void GroupDriver::PublishLeases() {
+  for (size_t i = shard_; i < context_->trackers.size(); i += context_->shards.size())
+    PublishLease(context_->trackers[i]);
+}
+
+bool GroupDriver::MayHoldMessages() const {
+  constexpr size_t kHeldMessagesMax = 128;
+  constexpr size_t kHeldUnitBytesMax = 2048;
+  return out_->size() < kHeldMessagesMax && std::ranges::all_of(*out_, [](const ToShard& message) {
+           return message.kind == ToShard::Kind::kApply && message.unit.size() < kHeldUnitBytesMax;
+         });
+}
+
+void GroupDriver::PostMessages() {
+  parts_.mover->memory().NotePosted(shard_, *out_);
+  if (port_->to_shard.Put(out_)) port_->wake();
+}
+
+void GroupDriver::ReleaseSpareRoom() {
+  ReleaseRoom(out_);
+  incoming_.ReleaseRoom();
+}
+
+}  // namespace torc::cluster
