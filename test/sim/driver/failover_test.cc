@@ -62,6 +62,32 @@ TEST_CASE_FIXTURE(Quiet,
   CHECK(result.replaced == 0);
 }
 
+TEST_CASE_FIXTURE(Quiet,
+                  "with write-copies 1 an acknowledged write that is lost goes to lost-and-found") {
+  Simulation it(1, [](DriverWorld* world) {
+    Shape{}(world);
+    world->options.write_copies = WriteCopies::kOne;
+  });
+  it.Found();
+  it.AwaitSettled();
+  const size_t leader = LeaderOf(it.world, GroupId(it.clients.PartitionOfKey(0).value())).value();
+  it.clients.WriteAt(leader, 0);
+  it.world.RunFor(100'000);
+  it.cluster.Isolate(leader, 3'000'000);
+  it.clients.WriteAt(leader, 0);
+  it.world.RunFor(3'000'000);
+  it.AwaitSettled();
+  const size_t read = it.clients.Read(0);
+  it.world.RunFor(1'000'000);
+  const History& history = it.clients.history();
+  CHECK(history[1].ending == Ending::kOk);
+  CHECK(history[read].accesses[0].value == 1);
+  CHECK(it.world.machines[leader]
+            .disk->Content("./clusterdir/lost-and-found")
+            .ends_with("$3\r\nSET\r\n$4\r\n{0}0\r\n$1\r\n2\r\n"));
+  CHECK(it.world.violation() == "");
+}
+
 TEST_CASE_FIXTURE(Quiet, "jumps of the wall clock depose nobody") {
   Simulation it(5, Shape{});
   it.Found();
