@@ -31,16 +31,16 @@ bool ClusterView::IsWantedHere(GroupId group) const {
          table_->witness(partition) == self();
 }
 
-// One that is admitted again has another name. A membership of the version that admitted it, or a
-// later one, settles it when agreed on. Else it may have been admitted by a primary that could not
-// have it agreed on: the primary of a later term knows that this is void, but nothing of what a
-// still later one does.
+// A replica that is added again is a different Member. A committed membership that omits the member
+// proves its removal if its version is at least the member's birth. Otherwise the member may have
+// been added by a leader that could not commit the change: the leader of that or a later term knows
+// that the change is void, but knows nothing about terms after its own.
 bool ClusterView::IsFormer(const GroupMember& named) const {
   const Replica* replica = groups_->Find(named.group);
   if (replica == nullptr || replica->membership().Contains(named.member)) return false;
   if (GenerationOf(named.term) > GenerationOf(replica->term())) return false;
   const Membership& committed = replica->log().MembershipAt(replica->committed());
-  // A replica that has just begun does not know who belongs to its group.
+  // A replica that was just created does not know its group's members yet.
   if (committed.voters.empty() || committed.Contains(named.member)) return false;
   return named.member.birth <= committed.version ||
          (replica->Established() && named.term <= replica->term());
@@ -49,16 +49,16 @@ bool ClusterView::IsFormer(const GroupMember& named) const {
 std::optional<NodeId> ClusterView::PrimaryOf(PartitionId partition) const {
   const std::optional<Announcement> announced = gossip_->board().Of(partition);
   const Replica* replica = groups_->Find(GroupId(partition.value()));
-  // A witness leads for a moment, and serves nobody.
+  // A witness leads only briefly, and serves no clients.
   const bool is_newer = replica != nullptr && replica->primary().has_value() &&
                         !replica->membership().IsWitness(*replica->primary()) &&
                         (!announced.has_value() || replica->term() >= announced->term);
   if (is_newer) return replica->primary()->node;
   if (announced.has_value()) {
-    // Nobody has announced it since we led it.
+    // An announcement that names this node is stale: no newer leader has announced itself yet.
     return announced->primary == self() ? std::nullopt : std::optional(announced->primary);
   }
-  // As a rule, while a cluster is so young that not everybody has heard of everything.
+  // In a new cluster not all announcements have arrived yet; the placement is a good guess.
   const bool is_placed = table_.has_value() && partition.value() < table_->partition_count();
   const NodeId first = is_placed ? table_->primary(partition) : NodeId();
   return first == NodeId() || first == self() ? std::nullopt : std::optional(first);

@@ -1,7 +1,7 @@
 #pragma once
 
-// ClusterView: what a node knows of its cluster, put together from gossip (who is there, who leads
-// what), the topology (who belongs to it, who should own what) and its own replicas.
+// ClusterView: what a node knows about its cluster, combined from gossip (which nodes are alive,
+// who leads what), the topology (members and placement) and its own replicas.
 
 #include <optional>
 #include <vector>
@@ -18,31 +18,31 @@ namespace torc::cluster {
 
 class ClusterView {
  public:
-  // All must outlive it.
+  // The arguments must outlive this object.
   ClusterView(const Gossip* gossip, const TopologyFollower* follower, const GroupTable* groups)
       : gossip_(gossip), follower_(follower), groups_(groups) {}
 
   NodeId self() const { return groups_->node(); }
   const TopologyState& topology() const { return follower_->state(); }
-  // Null before there is one.
+  // Null until the topology has a placement.
   const PlacementTable* placement() const { return table_.has_value() ? &*table_ : nullptr; }
-  // The topology has another one.
+  // Decodes the topology's placement. Call it when that has changed.
   void ReadPlacement();
 
   uint64_t LowestGenerationOf(GroupId group) const { return groups_->LowestGenerationOf(group); }
 
-  // See Node.
+  // These three are documented in node.h.
   std::optional<NodeId> PrimaryOf(PartitionId partition) const;
   std::optional<NodeAddress> AddressOf(NodeId node) const;
   std::vector<NodeView> Nodes() const;
   bool IsAlive(NodeId node) const;
-  // Another node that is there, at random; 0 if there is none.
+  // A random other node that is alive; 0 if there is none.
   NodeId AnyAlive(Rng* rng) const;
 
-  // The placement, or for the topology's group its rules, has this node in the group; or it is not
-  // known.
+  // Whether the placement (for the topology group: the choice of voters) puts this node in the
+  // group. Also true while that is unknown.
   bool IsWantedHere(GroupId group) const;
-  // Whether the group goes on without that replica for good.
+  // Whether that replica has been removed from its group for good.
   bool IsFormer(const GroupMember& named) const;
 
  private:

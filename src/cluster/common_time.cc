@@ -7,7 +7,7 @@
 namespace torc::cluster {
 namespace {
 
-// Clocks that differ by less agree.
+// Clocks that differ by less than this count as agreeing.
 constexpr int64_t kAgreeMs = 500;
 constexpr int64_t kWaitUs = 5'000'000;
 constexpr int64_t kLastsUs = 10'000'000;
@@ -18,8 +18,8 @@ std::optional<int64_t> MiddleOf(std::vector<int64_t> clocks_ms) {
   return clocks_ms[(clocks_ms.size() - 1) / 2];
 }
 
-// What more than half of the members' clocks agree on; without such a majority, what lies in the
-// middle of them all.
+// Returns the median clock if more than half of the members' clocks agree with it, or if all clocks
+// are measured and their number is odd. Otherwise nothing.
 std::optional<int64_t> MostOf(const std::vector<int64_t>& clocks_ms, size_t members) {
   const int64_t middle = *MiddleOf(clocks_ms);
   const auto agree = std::count_if(clocks_ms.begin(), clocks_ms.end(), [=](int64_t clock) {

@@ -1,15 +1,15 @@
 #pragma once
 
-// CommonTime: the time that a cluster's keys expire by. Wall clocks are set by people and by NTP, one
-// machine at a time; were each node to go by its own, a key would live an hour too long, or end an hour
-// too early, when another node takes over. So nodes go by what most of their clocks agree on, and by
-// their monotonic clocks in between: a clock that jumps moves nothing.
+// CommonTime: the time by which a cluster's keys expire. People and NTP set wall clocks one machine
+// at a time; if each node used its own, a key could expire an hour late or early after a failover.
+// So nodes use the time that a majority of their clocks agree on, and advance it by their monotonic
+// clocks: a jump of one wall clock has no effect.
 //
-// A clock is told as what it shows when our monotonic clock is 0, in milliseconds since the Unix
-// epoch: as long as nobody sets it that is a constant. All machines' sets, and so their times, agree
-// to within the network's round trip. Small differences are made up for a millisecond at a time, so
-// that time does not go back; a large one is followed once it has lasted, for then the operator has
-// set the clocks of most machines.
+// A wall clock is represented as its reading when our monotonic clock was 0, in milliseconds since
+// the Unix epoch; that is constant unless the clock is set. All nodes measure the same clocks, so
+// their times agree to within a network round trip. Small differences are slewed a millisecond at a
+// time, so that time does not go back. A large one is adopted once it has persisted, because the
+// operator has then set the clocks of most machines.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,15 +22,16 @@ namespace torc::cluster {
 
 class CommonTime {
  public:
-  // `kept`: the time that a former process on this machine went by, since the machine was started.
-  // Otherwise nothing is known until another node tells it (Hear), most clocks are, or, for five seconds, only those of others. A node
-  // that hears nobody goes by its own clock after ten.
+  // `kept`: the clock that an earlier process on this machine has used since the machine booted.
+  // Without it the time is unknown until another node sends it (Hear) or a majority of clocks
+  // agree. After five seconds the median of the other nodes' clocks is enough; after ten, a node
+  // that hears nobody uses its own clock.
   explicit CommonTime(std::optional<int64_t> kept) : clock_ms_(kept.value_or(0)), known_(kept) {}
 
-  // From time to time. `clocks_ms`: our own first, then those of others, as far as they have been
-  // measured; `members`: how many nodes the cluster has. True if there was a jump.
+  // Call periodically. `clocks_ms`: our own clock first, then the others that have been measured.
+  // `members`: the cluster's node count. Returns true if the time jumped or has just become known.
   bool Look(const std::vector<int64_t>& clocks_ms, size_t members, MonoUs now);
-  // Another node went by `time` when it answered a question of `asked_at`.
+  // Another node's common time was `time` when it answered a request sent at `asked_at`.
   void Hear(UnixMs time, MonoUs asked_at, MonoUs now);
 
   bool known() const { return known_; }
@@ -39,8 +40,8 @@ class CommonTime {
  private:
   int64_t clock_ms_;
   bool known_;
-  std::optional<MonoUs> began_{};       // the first look
-  std::optional<MonoUs> differs_at_{};  // since then most clocks have shown another time
+  std::optional<MonoUs> began_{};       // time of the first Look
+  std::optional<MonoUs> differs_at_{};  // since when the majority has differed from clock_ms_
 };
 
 }  // namespace torc::cluster

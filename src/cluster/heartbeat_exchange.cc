@@ -14,7 +14,7 @@ void HeartbeatExchange::SendAll() {
       if (member == led->self()) return;
       CoalescedHeartbeat& heartbeat = heartbeats[member.node];
       if (heartbeat.groups.empty()) heartbeat.to = member.incarnation;
-      // A member of a former life is about to be removed; heartbeats look after it.
+      // A member of an earlier incarnation is about to be removed; per-group heartbeats cover it.
       if (heartbeat.to != member.incarnation) return;
       heartbeat.groups.push_back({of, led->term(), member.birth});
     };

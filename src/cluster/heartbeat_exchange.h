@@ -12,7 +12,7 @@ class HeartbeatExchange {
  public:
   HeartbeatExchange(GroupTable* groups, NodeTurn* turn) : groups_(groups), turn_(turn) {}
 
-  // One heartbeat to each node that has a member of a group which is led here and awake.
+  // Sends one heartbeat to each node that has a member of a non-quiescent group led here.
   void SendAll();
   void Receive(NodeId from, const NodeAddress& source, const CoalescedHeartbeat& heartbeat) {
     heartbeat.is_answer ? OnAnswer(from, heartbeat) : Answer(from, source, heartbeat);

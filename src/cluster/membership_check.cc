@@ -9,13 +9,13 @@
 namespace torc::cluster {
 namespace {
 
-// Before a replica that should be elsewhere asks again whether it may go.
+// The interval between checks by a replica that the placement does not put on this node.
 constexpr int64_t kMembershipCheckUs = 300'000;
-// The topology's voters are chosen by those that vote, so a replica with an old list cannot tell that
-// it is none of them: it asks now and then.
+// The choice of the topology's voters depends on the current voters, so a replica with a stale
+// membership cannot tell that it was removed. It checks at this interval regardless.
 constexpr int64_t kRareMembershipCheckUs = 5'000'000;
 
-// The group's primary, or, as it may be gone, one of those that were members when we heard last.
+// Picks the node to ask: the group's leader or, since that may be gone, a last known voter.
 NodeId WhoKnows(const Replica& replica, const ClusterView& view, Rng* rng) {
   const bool has_partition = replica.group() != kTopologyGroup;
   const auto primary =
@@ -67,7 +67,7 @@ bool MembershipCheck::IsRemoved(const GroupMember& former) const {
   const Replica* replica = groups_->Find(former.group);
   const bool is_here = replica != nullptr && replica->self() == former.member;
   if (!is_here || replica->role() == Role::kPrimary) return false;
-  // The question may have been asked before an operator had the group continued from here.
+  // The check may have been sent before an operator recovered the group from this replica.
   return GenerationOf(former.term) == GenerationOf(replica->term());
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// MembershipCheck: finds replicas that their groups have removed. Such a replica hears no more of its
-// group, and a quiescent one would not even wonder. So those that the placement does not want here
-// ask other nodes whether they still belong.
+// MembershipCheck: finds local replicas that their groups have removed. Such a replica gets no more
+// messages, and a quiescent one has no timeout to notice that. So replicas that the placement does
+// not put on this node ask other nodes whether they are still members.
 
 #include <set>
 #include <vector>
@@ -18,18 +18,18 @@ class MembershipCheck {
   MembershipCheck(const ClusterView* view, const GroupTable* groups, Rng* rng, NodeTurn* turn)
       : view_(view), groups_(groups), rng_(rng), turn_(turn) {}
 
-  // The group's replica is asked about if the placement does not want it here.
+  // Schedules a check of the group's replica if the placement does not put it on this node.
   void Review(GroupId group) {
     if (!view_->IsWantedHere(group)) maybe_removed_.insert(group);
   }
   void Forget(GroupId group) { maybe_removed_.erase(group); }
   bool has_unwanted() const { return !maybe_removed_.empty(); }
 
-  // Sends the questions that are due.
+  // Sends the checks that are due.
   void Ask();
   // Tells another node which of its replicas were removed for good, if any.
   void Answer(NodeId to, const NodeAddress& address, const std::vector<GroupMember>& named);
-  // Whether a replica that an answer names is the one here, and has to go.
+  // Whether the replica named in a reply is the local one, and must be retired.
   bool IsRemoved(const GroupMember& former) const;
 
  private:
@@ -37,7 +37,7 @@ class MembershipCheck {
   const GroupTable* groups_;
   Rng* rng_;
   NodeTurn* turn_;
-  std::set<GroupId> maybe_removed_;  // not wanted here, and still here
+  std::set<GroupId> maybe_removed_;  // still here, against the placement
   MonoUs ask_at_{INT64_MIN};
   MonoUs rare_ask_at_{INT64_MIN};
 };

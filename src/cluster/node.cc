@@ -12,12 +12,12 @@
 namespace torc::cluster {
 namespace {
 
-// How often a node checks for work that no event announces.
+// How often a node polls for work that no event triggers.
 constexpr int64_t kIdleLookUs = 1'000'000;
 constexpr int64_t kHeartbeatsInLease = 2;
 // The wait before a membership change or a leadership transfer that was refused is tried again.
 constexpr int64_t kStepUs = 50'000;
-// One check may cause work for the next. After so many, the rest waits for the next turn.
+// One poll may cause work for the next. After this many, the rest waits for the next turn.
 constexpr int kLooksMax = 4;
 
 MemberRecord SelfRecord(const NodeSettings& settings, const NodeRecovered& recovered) {
@@ -80,7 +80,7 @@ Node::Node(NodeSettings settings, NodeRecovered recovered, GossipNow now)
 
 void Node::Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                    GossipNow now) {
-  // Frames of this size fill the sockets' buffers, where the answer to a probe cannot overtake them.
+  // Frames of this size fill the socket buffers, and a probe's ack queues up after them.
   constexpr size_t kBacklogFrameBytes = size_t{64} << 10;
   turn_.set_now(now);
   if (payload.size() >= kBacklogFrameBytes) Feed(GossipPeerBacklog{from});
@@ -100,7 +100,7 @@ void Node::Tick(GossipNow now) {
     heartbeats_.SendAll();
   }
   groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), heartbeat_at_) : kNever;
-  // The room that the last burst took is given back.
+  // Once all groups are quiescent, free the buffers that the last burst has grown.
   if (groups_at_ != kNever || !groups_.output()->empty()) return;
   *groups_.output() = {};
   taken_ = {};
@@ -326,7 +326,7 @@ void Node::DrainGroups() {
   }
 }
 
-// Takes out what concerns the topology group.
+// Handles the topology group's output and removes it from taken_.
 void Node::KeepOwnSteps() {
   const auto is_own = [](const auto& item) { return item.group == kTopologyGroup; };
   const Replica* replica = groups_.Find(kTopologyGroup);
@@ -368,7 +368,7 @@ void Node::NoticeCommits() {
   }
 }
 
-// Something has changed that may concern any group: each is looked at once.
+// Rechecks every group, after a change that may concern any of them.
 void Node::ReviewGroups() {
   for (const auto& [group, replica] : groups_.replicas()) {
     if (replica->role() == Role::kPrimary && group != kTopologyGroup) leader_.Add(group);

@@ -1,21 +1,21 @@
 #pragma once
 
-// One node of a cluster, without its data: everything that nodes say to one another and decide by
-// it. It founds a cluster from the config file or joins one, finds out who is there, follows the
-// topology and votes on it, leads and leaves groups as the placement wants it, and knows who leads
-// what.
+// One node of a cluster, without its data: all protocols between nodes, and the decisions based on
+// them. It bootstraps a cluster from the config file or joins one, detects which nodes are alive,
+// follows the topology and votes on it, leads and leaves groups as the placement requires, and
+// knows who leads what.
 //
 //   frames, ticks, resets ──▶ ┌────────────────────────────────────────────┐ ──▶ frames
 //   "that is on disk"     ──▶ │ Gossip   Bootstrap   topology   GroupTable │ ──▶ writes
 //   requests, by replica  ──▶ └────────────────────────────────────────────┘ ──▶ steps for stores
 //
 // It is pure: no socket, disk, clock or thread. All replicas of the node are in its GroupTable and
-// belong to the thread that drives it; their data lives elsewhere, which is why the steps of their
-// stores leave as output. The state of the topology group lives here.
+// belong to the thread that drives it. Their data lives elsewhere, so the steps for their stores
+// are returned as output. Only the topology group's state machine lives here.
 //
-// A turn: the driver reads its clocks, hands in all that has happened, calls on replicas what its
-// clients want, and ends with TakeOutput. What it then does may lead to more calls (an outcome
-// whose lease has lapsed is read again); it takes the output again until that is empty.
+// In each turn the driver reads its clocks, passes in all events, calls replicas for its clients'
+// requests, and ends with TakeOutput. Acting on the output may cause more calls (a read whose lease
+// has expired is retried), so the driver takes the output until it is empty.
 //
 //   node.Receive(from, source, kind, payload, now);     // any number of events
 //   Replica* replica = node.groups().Find(group);       // requests: CanPropose, Propose, Read, …
@@ -61,7 +61,7 @@ class Node {
   Node& operator=(const Node&) = delete;
 
   // Events.
-  // An opened frame. `source`: where an answer reaches the sender.
+  // Handles a verified frame. `source`: the address to reply to.
   void Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                GossipNow now);
   // Call it at NodeOutput::next_tick. Earlier and later calls do no harm.
@@ -70,72 +70,72 @@ class Node {
   void PeerReset(NodeId peer, GossipNow now);
   // The group's writes up to this number have reached that level of durability.
   void Persisted(GroupId group, WriteSeq seq, Durability level, GossipNow now);
-  // The driver has found out that this node is the one at that place of cluster-nodes.
+  // The driver has found that this node is at that index of cluster-nodes.
   void SetPlace(size_t place, GossipNow now);
   void SetAddress(const NodeAddress& address, GossipNow now);
   void SetZone(const std::string& zone, GossipNow now);
-  // From now on the node sees to it that the topology has its current metadata and weight.
+  // From now on the node keeps its metadata and weight up to date in the topology.
   void Describe(const NodeMetadata& metadata, uint32_t weight, GossipNow now);
-  // CLUSTER MEET: whoever is at the address is asked for all it knows.
+  // CLUSTER MEET: asks the node at the address for its full gossip state.
   void Meet(const NodeAddress& address, GossipNow now);
-  // An operator wants the topology changed: CLUSTER DRAIN, a new weight, FORGET. The node asks for
-  // it until the topology has it, for some seconds; whether it does can be seen there.
+  // An operator's change to the topology: CLUSTER DRAIN, a new weight, FORGET. The node repeats the
+  // proposal for some seconds, until the topology has it. The result shows only in topology().
   void Request(const TopologyCommand& proposal, GossipNow now);
-  // A node without a list begins a cluster by itself, which others may join then.
+  // Makes a node without cluster-nodes bootstrap a one-node cluster, which others may then join.
   void FoundAlone(GossipNow now);
-  // An operator has confirmed the plan, which is this turn's.
+  // Carries out a plan that an operator has confirmed. The plan must be from this turn.
   void Recover(const RecoveryPlan& plan, GossipNow now);
   void SetCondition(const NodeCondition& condition) { health_.SetCondition(condition); }
   // The process is about to stop: the node transfers its leaderships and tells the others.
   void Leave(GossipNow now);
 
-  // At most so many of the groups led here have a learner on any one node.
+  // At most `count` of the groups led here have a learner on any one node.
   void LimitLearners(int64_t count) { leader_.LimitLearners(count); }
 
-  // The replicas here. The driver calls what concerns requests, checkpoints and snapshots of data
-  // groups on them, and hands events only to the node.
+  // The local replicas. The driver calls them directly for requests, checkpoints and snapshots of
+  // data groups; all events go through the node.
   GroupTable& groups() { return groups_; }
   const GroupTable& groups() const { return groups_; }
 
-  // Ends a turn: fills `output` with all that came of it. Cheap if nothing did.
+  // Ends a turn and moves its results to `output`. Cheap if there are none.
   void TakeOutput(GossipNow now, NodeOutput* output);
 
   // The driver saves these; NodeOutput says when.
   const BootstrapState& bootstrap() const { return bootstrap_.state(); }
   const std::string& topology_checkpoint() const { return copy_.checkpoint(); }
 
-  // What clients ask for.
+  // Queries, for clients.
   NodeId id() const { return groups_.node(); }
-  // There is a cluster, and this node knows its topology.
+  // Whether a cluster exists and this node knows its topology.
   bool founded() const { return topology().founded(); }
-  // This node is not yet a member of the cluster that may own something.
+  // Whether this node is not yet a member that may own partitions.
   bool joining() const;
-  const TopologyState& topology() const { return follower_.state(); }  // as far as it is known here
+  const TopologyState& topology() const { return follower_.state(); }  // may be stale
   Epoch epoch() const { return topology().epoch(); }
   // Partitions led here whose copies are not yet where they should be.
   size_t MovingCount() const { return leader_.count(); }
-  // Whether some replica here is about to go.
+  // Whether some local replica is about to be removed.
   bool has_unwanted() const { return memberships_.has_unwanted(); }
   const HealthWatch& health() const { return health_; }
   RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
   const RecoveryCounts& recovered() const { return recovered_; }
-  // Between the arrival of clients' requests and their turn at the replicas: a process that was
-  // suspended must not answer them for partitions that have gone on without it.
+  // Call after clients' requests arrive and before they reach the replicas: a process that was
+  // suspended must not serve partitions that have been recovered without it.
   void CheckFence(MonoUs now) {
     if (now >= healing_.fenced_from() && !groups_.is_fenced()) groups_.SetFenced(true, now);
   }
-  // The same as topology(), or the end of the own log of it if that is newer.
+  // Returns topology(), or the state at the end of the local topology log if that is newer.
   TopologyState NewestTopology() const;
   // Null before there is one. Valid until the next event.
   const PlacementTable* placement() const { return view_.placement(); }
-  // Who leads the partition, as far as it is known: by our own replica or by what was announced,
-  // whichever is newer, and before that by the placement. If it is this node, CanPropose of its
-  // replica says whether it is ready.
+  // The partition's leader, as far as is known: from the local replica or from gossip, whichever is
+  // newer, and failing both from the placement. If it is this node, the replica's CanPropose says
+  // whether it is ready.
   std::optional<NodeId> PrimaryOf(PartitionId partition) const {
     return view_.PrimaryOf(partition);
   }
   std::optional<NodeAddress> AddressOf(NodeId node) const { return view_.AddressOf(node); }
-  // Everybody in the topology or known by gossip, this node included, ascending by id.
+  // All nodes in the topology or known by gossip, this node included, ascending by id.
   std::vector<NodeView> Nodes() const { return view_.Nodes(); }
   // The failure detector: members, clock differences, its own health.
   const Gossip& gossip() const { return gossip_; }
@@ -182,7 +182,7 @@ class Node {
   HealthWatch health_{&view_, &gossip_, &groups_, settings_.partition_count, settings_.seed | 1};
   SelfHealing healing_{&view_, &groups_, &health_, settings_.keeper.replace_after_us};
   RecoveryCounts recovered_;
-  std::vector<RecoveryPlan::Step> ordered_;  // from here, and not yet seen to be done
+  std::vector<RecoveryPlan::Step> ordered_;  // recoveries ordered by this node, not yet done
   MonoUs ordered_until_;
 
   NodeBootstrap bootstrap_{
@@ -195,7 +195,7 @@ class Node {
   MembershipCheck memberships_{&view_, &groups_, &rng_, &turn_};
   HeartbeatExchange heartbeats_{&groups_, &turn_};
 
-  // A write in this turn's output goes with topology_checkpoint(): it stays as it is.
+  // A write in this turn's output refers to topology_checkpoint(), which must not change meanwhile.
   bool copy_is_written_ = false;
   bool leaving_ = false;
 
@@ -206,7 +206,7 @@ class Node {
   MonoUs health_at_{INT64_MIN};
   MonoUs heartbeat_at_{INT64_MIN};
 
-  Output taken_;  // of the groups, while it is sorted
+  Output taken_;  // the groups' output, while DrainGroups dispatches it
 };
 
 }  // namespace torc::cluster

@@ -61,8 +61,8 @@ void NodeBootstrap::Take(BootstrapOutput output) {
       "no key outlives the nodes");
 }
 
-// Makes the replicas that this node is a founder of and does not have yet. `afresh`: it hears of
-// the bootstrap for the first time; else an earlier process may have voted in these groups.
+// Creates the replicas that the record puts on this node, unless they exist. `afresh`: the node has
+// just learnt of the bootstrap; otherwise an earlier process may have voted in these groups.
 void NodeBootstrap::BeginGroups(const BootstrapRecord& record, bool afresh) {
   const TopologyCommand& command = record.command;
   const auto names_us = [&](const TopologyNode& node) {
@@ -94,8 +94,8 @@ void NodeBootstrap::BeginGroup(GroupId group, const Membership& membership, bool
   groups_->Find(group)->BeginAfresh(stands, turn_->mono(), groups_->output());
 }
 
-// A node finds its place in the list by dialling it and meeting itself. Gossip asks some of the
-// list, and stops when one has answered.
+// A node finds its index in the list by dialling the entries until it reaches itself. Gossip is not
+// enough for that: it dials only some of the list, and stops at the first answer.
 void NodeBootstrap::LookForPlace() {
   if (view_->topology().founded() || settings_->place.has_value() || settings_->initial.empty())
     return;

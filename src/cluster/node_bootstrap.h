@@ -1,10 +1,10 @@
 #pragma once
 
-// NodeBootstrap: a node's part in creating a cluster. The first 1, 3, 5 or 7 nodes of the list agree
-// on a record (topology/topology_bootstrap.h) that names nodes, voters and the first placement. It
-// is on every founder's disk, so each begins its groups by itself, however late it comes. Nobody else
-// begins a group: other nodes join, whether they are in the list or not, and so does a founder that
-// has lost its disk.
+// NodeBootstrap: a node's part in creating a cluster. The founders, which are the first nodes of
+// cluster-nodes (FounderCount), agree on a record (topology/topology_bootstrap.h) that names nodes,
+// voters and the first placement. The record is on every founder's disk, so each creates its
+// replicas by itself, however late it starts. No other node creates a group: the others join,
+// whether they are in the list or not, and so does a founder that has lost its disk.
 
 #include <functional>
 #include <utility>
@@ -31,15 +31,15 @@ class NodeBootstrap {
         turn_(turn),
         take_topology_(std::move(take_topology)) {}
 
-  // With what the disk has: at the start, and when the node has found its place in the list.
+  // Restores the persisted state. Called at startup, and when the node has found its list index.
   void SetUp(BootstrapState state);
   const BootstrapState& state() const { return protocol_.state(); }
 
   void Receive(const BootstrapMessage& message) { Take(protocol_.Receive(message, turn_->mono())); }
   void Tick();
-  // A founder may have come back: what is unanswered is repeated at the next tick.
+  // A founder may have come back: unanswered messages are resent at the next tick.
   void Hurry() { protocol_.Hurry(turn_->mono()); }
-  // The node has learnt of a cluster that exists.
+  // Called when the node learns of an existing cluster.
   void Join(const TopologyState& topology);
   void LookForPlace();
 

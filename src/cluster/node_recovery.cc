@@ -1,4 +1,4 @@
-// Node: its reports, and groups that have lost their quorum for good (recovery_plan.h).
+// Node: health reports, and recovery of groups that have lost their quorum (recovery_plan.h).
 
 #include <algorithm>
 #include <map>
@@ -9,7 +9,7 @@
 namespace torc::cluster {
 namespace {
 
-// For so long orders are repeated while their groups are down.
+// How long recovery orders are repeated while their groups stay down.
 constexpr int64_t kOrderUs = 10'000'000;
 
 }  // namespace
@@ -88,7 +88,7 @@ void Node::Recover(const RecoveryPlan& plan, GossipNow now) {
   }
 }
 
-// An order holds only for the copy that it was planned with, and only while the group is down.
+// An order is valid only for the copy that it was planned with, and only while the group is down.
 void Node::Obey(const std::vector<RecoveryOrder>& orders) {
   for (const RecoveryOrder& order : orders) {
     const GroupId group = order.from.group;
@@ -100,7 +100,7 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     if (replica == nullptr || !HasCopy(*replica) || order.drops_copy) {
       DrainGroups();
       replica = groups_.Bear(group, FirstVersionOf(term), turn_.mono());
-      // The topology's state is written after the replica's birth, when the order is repeated.
+      // The topology's state is written after the replica is created, when the order is repeated.
       if (replica == nullptr || group == kTopologyGroup) continue;
     }
     if (group != kTopologyGroup) {
@@ -118,7 +118,8 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
   }
 }
 
-// Replicas of a group that was continued without them: left alone they could elect a primary of their own.
+// Retires replicas whose group was recovered without them: they could otherwise elect a leader of
+// their own.
 void Node::RetireSuperseded() {
   std::vector<GroupId> superseded;
   for (const auto& [group, replica] : groups_.replicas()) {

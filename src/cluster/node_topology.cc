@@ -64,7 +64,7 @@ void Node::AskForTopology() {
   turn_.SendTo(*holder == NodeId() ? view_.AnyAlive(&rng_) : *holder, std::move(question));
 }
 
-// The sender tries again if this one cannot be taken now.
+// Installs a snapshot of the topology. If that is not possible now, the sender retries.
 void Node::TakeCopy(TopologyTransfer transfer) {
   const SnapshotSend& send = transfer.send;
   Replica* replica = groups_.Find(kTopologyGroup);

@@ -1,7 +1,7 @@
 #pragma once
 
-// NodeTurn: what the parts of a Node share during a turn: its time, its output so far, and when the
-// node next looks for work that no event announces.
+// NodeTurn: what the parts of a Node share during a turn: the time, the output so far, and when the
+// node next polls for work that no event triggers (Node::Look).
 
 #include <algorithm>
 #include <set>
@@ -24,13 +24,13 @@ class NodeTurn {
   // Queues a replication frame. SendTo drops it if the address is unknown, or this node's own.
   void Send(NodeId to, const NodeAddress& address, std::string payload);
   void SendTo(NodeId to, std::string payload);
-  // For the operator's log. Attempts are repeated, so each text is reported once.
+  // Queues a line for the operator's log. Attempts are retried, so each text is reported only once.
   void Complain(std::string complaint);
 
   MonoUs look_at() const { return look_at_; }
-  // The node looks for work in this turn, or in the next if it is looking now.
+  // Makes the node poll in this turn, or once more if it is polling now.
   void Hurry() { look_at_ = now_.mono; }
-  // The next look comes in that time at the latest; after SetLook, exactly then.
+  // LookAgain schedules the next poll within `in_us`; SetLook, exactly then.
   void LookAgain(int64_t in_us) { look_at_ = std::min(look_at_, now_.mono + in_us); }
   void SetLook(int64_t in_us) { look_at_ = now_.mono + in_us; }
 

@@ -18,30 +18,31 @@ namespace torc::cluster {
 
 struct NodeSettings {
   ReplicaOptions replica{};
-  GossipConfig gossip{};  // its partition_count is ours
+  GossipConfig gossip{};  // its partition_count is overridden by the one below
   KeeperOptions keeper{};
-  uint32_t partition_count = 1024;  // for good: a node with another number cannot join
-  uint32_t copies = 3;              // if this node founds the cluster; then the topology says it
+  uint32_t partition_count = 1024;  // fixed for good: a node with another count cannot join
+  uint32_t copies = 3;              // used at bootstrap only; afterwards the topology decides
   ClusterSection section{};         // the directives that must agree at the bootstrap
-  // The nodes of the config file, in its order: the first of them found the cluster, and all are
-  // seeds. Without any the node only listens.
+  // The nodes of the config file, in its order: the first few bootstrap the cluster, and all are
+  // gossip seeds. If it is empty the node only listens.
   std::vector<NodeAddress> initial{};
-  std::optional<size_t> place{};  // ours in `initial`; nothing: not in it, or not known yet
-  MonoUs founds_from{INT64_MIN};  // until then it begins no bootstrap, and may only join
+  std::optional<size_t> place{};  // our index in `initial`; nothing: absent, or not known yet
+  MonoUs founds_from{INT64_MIN};  // until then the node starts no bootstrap, and may only join
   NodeAddress address{};          // where others reach us
   std::string zone{};
   uint32_t weight = 1;
-  uint64_t seed = 1;  // random, another one for each process
+  uint64_t seed = 1;  // random, different for each process
 };
 
-// What the node's disk has. The driver draws an id (not 0) and incarnation 1 for an empty one, and
-// a new incarnation, with no groups, where a crash took what was promised (SurvivesWhole).
+// The state recovered from the node's disk. For an empty disk the driver picks a random id (not 0)
+// and incarnation 1. If a crash has lost promised state (SurvivesWhole), it picks a new
+// incarnation, with no groups.
 struct NodeRecovered {
   NodeId id{};
   Incarnation incarnation{};
   BootstrapState bootstrap{};
-  std::map<GroupId, Recovered> groups{};  // retired ones and the topology's among them
-  std::string topology{};                 // goes with the checkpoint of kTopologyGroup
+  std::map<GroupId, Recovered> groups{};  // including retired ones and the topology group
+  std::string topology{};                 // the state at the checkpoint of kTopologyGroup
 };
 
 // A payload for FrameSession::Seal.
@@ -52,32 +53,32 @@ struct NodeFrame {
   std::string payload{};
 };
 
-// All that happened in one turn. The driver does what is in it in the order of its fields.
+// The results of one turn. The driver acts on them in the order of the fields.
 struct NodeOutput {
-  // Node::bootstrap() has changed: it is synced to disk before anything else here is done.
+  // Node::bootstrap() has changed and must be synced to disk before the rest is acted on.
   bool save_bootstrap = false;
-  // Of all groups: writes. Those of kind kCheckpoint and kInstall for kTopologyGroup come with the
-  // bytes of Node::topology_checkpoint(). Of data groups only: all the rest. Messages are in
-  // `frames` already. A group is over here when it has a write of kind kRetire and no replica: its
-  // data may go.
+  // The writes are those of all groups; kCheckpoint and kInstall writes for kTopologyGroup take
+  // their bytes from Node::topology_checkpoint(). The other fields cover data groups only, and
+  // messages are already in `frames`. A group with a kRetire write and no replica has left this
+  // node: its data may be deleted.
   Output groups{};
-  // To be sent once the writes were handed to the disk, which need not have done them.
+  // To be sent after the writes are submitted to the disk; they need not have completed.
   std::vector<NodeFrame> frames{};
   // For the operator's log.
   std::vector<std::string> complaints{};
-  // PrimaryOf, Nodes or the placement may say something else than before.
+  // The results of PrimaryOf or Nodes, or the placement, may have changed.
   bool routes_changed = false;
-  // PrimaryOf may, of these groups, whether or not that is set.
+  // Groups whose PrimaryOf may have changed, whether or not routes_changed is set.
   std::vector<GroupId> rerouted{};
-  // Another process lives a newer life under our id: this one must end.
+  // Another process has our id with a newer incarnation: this one must exit.
   bool identity_conflict = false;
-  // After Leave: everybody was told, as far as we can tell. After a drain: the topology has let us
-  // go, and no group has a replica here. The process may end. It may be said again.
+  // The process may exit. After Leave: all nodes were told, as far as we know. After a drain: the
+  // topology has removed this node, and it has no replicas left. May be set more than once.
   bool left = false;
   // Node::Tick is due then; INT64_MAX: never.
   MonoUs next_tick{INT64_MAX};
 
-  // Keeps what memory it has.
+  // Keeps the vectors' capacity.
   void Clear() {
     rerouted.clear();
     save_bootstrap = routes_changed = identity_conflict = left = false;
@@ -88,7 +89,7 @@ struct NodeOutput {
   }
 };
 
-// Partitions that this process has continued without their quorum.
+// Counts the partitions that this process has recovered after they lost their quorum.
 struct RecoveryCounts {
   uint64_t from_copy = 0;
   uint64_t empty = 0;

@@ -10,7 +10,7 @@
 namespace torc::cluster {
 namespace {
 
-// Before a change of voters that was not possible is tried again.
+// The wait before a change of voters that was not possible is retried.
 constexpr int64_t kVoterStepUs = 50'000;
 
 }  // namespace
@@ -21,7 +21,7 @@ void TopologyGovernor::Govern(const std::optional<BootstrapRecord>& record,
   Replica* const replica = groups_->Find(kTopologyGroup);
   if (replica == nullptr || !replica->Established() || !copy_->IsSettled(*replica)) return;
   if (copy_->state().generation() < view_->topology().generation())
-    return;  // it is about to be retired
+    return;  // this replica is about to be retired
   std::vector<TopologyCommand> commands = Decide(*replica, record, proposals);
   if (auto raise = RaiseGenerations(ordered)) commands.push_back(std::move(*raise));
   for (const TopologyCommand& command : commands) {
@@ -63,15 +63,16 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
   if (!copy_->state().founded()) {
     return record.has_value() ? std::vector{record->command} : std::vector<TopologyCommand>();
   }
-  // Whom nobody has heard of is as good as dead: it may have gone while everybody was down. So is a node
-  // that keeps no writes.
+  // A node that gossip has never heard of counts as dead: it may have gone while the whole cluster
+  // was down. So does a node whose disk takes no writes.
   std::set<NodeId> unreachable;
-  // Who is drained asks for its removal itself; the dead own what they are still meant to have.
+  // Nodes that must not be removed yet. A draining node requests its own removal; a dead node stays
+  // while the placement still names it.
   std::set<NodeId> owners;
   for (const auto& [id, known] : view_->topology().nodes()) {
     const NodeHealth health = health_->Of(id);
     if (health >= NodeHealth::kFailing) unreachable.insert(id);
-    // A dead node stays listed while a group may need it back, or its disk wants mending.
+    // A dead node also stays while a group may need it back, or while its disk awaits repair.
     const bool stays = known.status == NodeStatus::kDead &&
                        (health == NodeHealth::kFailing || health_->MayBeVoter(id));
     if (known.status == NodeStatus::kDraining || stays) owners.insert(id);
@@ -86,7 +87,7 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
   std::vector<TopologyCommand> commands =
       keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
   std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));
-  // Of two proposals for the next version of a text only one is granted.
+  // Of two proposals for the next version of a metadata record, only one is accepted.
   std::set<std::string> named;
   for (TopologyCommand& proposal : *proposals) {
     if (!IsNews(view_->topology(), proposal) ||
@@ -95,7 +96,7 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
     }
     commands.push_back(std::move(proposal));
   }
-  // Copies move once nobody comes or goes: a node that joins is active a moment later.
+  // The placement changes only when no other command is pending: a joining node is active shortly.
   if (!commands.empty() || placed_ == view_->topology().epoch()) return commands;
   const auto placement = NextPlacement(PolicyOf(view_->topology()), view_->topology());
   if (placement.has_value()) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// TopologyGovernor: the work of the topology group's primary. It grants proposals, declares nodes
+// TopologyGovernor: the work of the topology group's leader. It accepts proposals, declares nodes
 // dead, computes the next placement, and moves the group's own voters to where they should be.
 
 #include <optional>
@@ -31,7 +31,7 @@ class TopologyGovernor {
         turn_(turn) {}
 
   // Acts only while this node leads the topology group and all of its log is committed; then
-  // `proposals` is emptied. `record`: of the bootstrap, which becomes the log's first command.
+  // `proposals` is emptied. `record`: the bootstrap record, which becomes the log's first command.
   // `ordered`: the recoveries that this node has decided on.
   void Govern(const std::optional<BootstrapRecord>& record,
               const std::vector<RecoveryPlan::Step>& ordered,
@@ -52,7 +52,7 @@ class TopologyGovernor {
   TopologyCopy* copy_;
   GroupLeader* leader_;
   NodeTurn* turn_;
-  Epoch placed_;  // the topology of this epoch has the placement that it should have
+  Epoch placed_;  // an epoch whose placement is known to need no change
 };
 
 }  // namespace torc::cluster

@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kProposalsMax = 256;
 constexpr int64_t kRequestUs = 10'000'000;
-// Before a proposal is repeated.
+// The wait before a proposal is repeated.
 constexpr int64_t kRepeatUs = 200'000;
 
 }  // namespace
@@ -53,7 +53,7 @@ void TopologyProposer::Propose(TopologyProposal proposal) {
   }
   if (proposal.hops == 0) return;
   --proposal.hops;
-  // The first to have a new epoch is its primary, as a rule.
+  // The first node to have a new epoch is usually the topology group's leader.
   NodeId next = gossip_->board().epoch().holder;
   if (replica != nullptr && replica->primary().has_value()) next = replica->primary()->node;
   if (next == groups_->node() || !view_->IsAlive(next) || rng_->Chance(0.3))
@@ -76,15 +76,15 @@ void TopologyProposer::RepeatRequests() {
   }
 }
 
-// A node that the topology does not know as it is says so until it does. A drained one may go when
-// no group needs it any more.
+// Proposes this node's entry and metadata until the topology has them. A draining node proposes its
+// removal once it has no replicas left.
 void TopologyProposer::AskToJoinOrLeave() {
   const TopologyNode self = OwnTopologyNode(*settings_, *view_, groups_->incarnation());
   const TopologyNode* known = view_->topology().Find(groups_->node());
-  // One that was given up while it was drained is still needed by what is here.
+  // A node that was declared dead and removed while draining may still hold needed replicas.
   if (drained_) turn_->output().left |= groups_->replicas().empty();
   if (!view_->topology().founded() || drained_) return;
-  // One that was given up for its disk comes back when that takes writes again.
+  // A node that was declared dead for its disk rejoins only when the disk takes writes again.
   const bool is_given_up = known == nullptr || known->status == NodeStatus::kDead;
   if (is_given_up && IsFailing(health_->condition().ailment)) return;
   const bool is_known = known != nullptr && known->incarnation == self.incarnation &&

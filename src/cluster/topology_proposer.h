@@ -1,8 +1,8 @@
 #pragma once
 
-// TopologyProposer: gets changes to the primary of the topology group: what operators request, and
-// this node's own request to join, leave or change its entry. Proposals may be lost on the way, so each
-// is repeated until the topology shows it.
+// TopologyProposer: forwards proposals to the leader of the topology group: operators' requests,
+// and this node's own request to join, leave or change its entry. Proposals may be lost on the way,
+// so each is repeated until the topology shows it.
 
 #include <optional>
 #include <utility>
@@ -32,7 +32,7 @@ class TopologyProposer {
         rng_(rng),
         turn_(turn) {}
 
-  // Passes a proposal on towards the primary, or keeps it if that is here.
+  // Forwards a proposal towards the leader, or queues it if this node is the leader.
   void Propose(TopologyProposal proposal);
   // The proposals that have reached this node as the primary; the governor takes them.
   std::vector<TopologyCommand>& received() { return received_; }
@@ -43,7 +43,7 @@ class TopologyProposer {
 
   const std::optional<NodeMetadata>& metadata() const { return metadata_; }
   void set_metadata(const NodeMetadata& metadata) { metadata_ = metadata; }
-  // The topology has just replaced `before`.
+  // Called after the topology has changed; `before` is the previous one.
   void OnTopology(const TopologyState& before);
   void AskToJoinOrLeave();
 
@@ -64,7 +64,7 @@ class TopologyProposer {
   std::vector<TopologyCommand> received_;
   std::vector<Pending> requests_;
   std::optional<NodeMetadata> metadata_;
-  bool drained_ = false;  // the topology has let this node go: it does not come back by itself
+  bool drained_ = false;  // removed from the topology after a drain: does not rejoin by itself
   MonoUs join_at_{INT64_MIN};
 };
 

@@ -8,7 +8,7 @@
 namespace torc::cluster {
 namespace {
 
-// A step that comes this much later than promised means that the process was not running.
+// A step this much later than the requested tick means that the process was paused.
 constexpr int64_t kPauseUs = 300'000;
 
 }  // namespace
@@ -37,8 +37,8 @@ GossipOutput Gossip::Step(const GossipEvent& event, GossipNow now) {
   return out;
 }
 
-// What we would conclude from the silence of others while we were not listening is worth nothing:
-// probes in flight are dropped and suspicions last longer by as much.
+// Silence from others during our own pause proves nothing: probes in flight are dropped, and
+// suspicions are extended by the length of the pause.
 void Gossip::NoticePause() {
   if (promised_tick_ == kNever || now_.mono - promised_tick_ < kPauseUs) return;
   const int64_t lost_us = now_.mono - promised_tick_;
@@ -81,7 +81,7 @@ void Gossip::Handle(const GossipStart& event) {
   }
   joined_ = seeds_.empty();
   next_join_ = joined_ ? kNever : now_.mono;
-  // Nodes started together do not go on in step.
+  // Random offsets keep nodes that start together from running in lockstep.
   const auto some = [this](int64_t interval_us) {
     return now_.mono + static_cast<int64_t>(rng_.Below(static_cast<uint64_t>(interval_us)));
   };
@@ -100,8 +100,8 @@ void Gossip::Handle(const GossipReceive& event) {
       wrong_about_us = true;
     }
   }
-  // Whoever is wrong about us hears so directly: we may not be on its list of those to be told, nor
-  // it on ours.
+  // A sender with a wrong record of this node is corrected directly: it may not gossip to us, nor
+  // we to it.
   if (wrong_about_us && !out_->identity_conflict) {
     GossipMessage news{.kind = GossipKind::kNews};
     news.updates.emplace_back(MemberUpdate{self(), NodeId()});
@@ -197,7 +197,7 @@ void Gossip::Handle(const GossipForget& event) {
   members_.Remove(index);
 }
 
-// A new version of our own record, told at once.
+// Raises the version of our own record and gossips it at once.
 void Gossip::ChangeSelf(MemberState state) {
   MemberRecord record = self();
   ++record.version;
@@ -213,11 +213,11 @@ void Gossip::Apply(const MemberUpdate& update) {
   const int index = members_.Find(record.id);
   const bool live = record.state == MemberState::kAlive || record.state == MemberState::kSuspect;
   if (index == MemberTable::kNone) {
-    // Of the dead and departed nobody needs to hear for the first time.
+    // An unknown node that is dead or has left need not be added.
     if (!live) return;
     const int added = members_.Add(record);
     if (added == MemberTable::kNone) return;
-    // Somewhere in the present round, so that it is not probed by all at the same time.
+    // Insert it at a random position of this round, so that not all nodes probe it at once.
     const size_t at = round_next_ + rng_.Below(round_.size() - round_next_ + 1);
     round_.insert(round_.begin() + static_cast<std::ptrdiff_t>(at), record.id);
     out_->changes.push_back({std::nullopt, record});
@@ -245,7 +245,7 @@ void Gossip::SetMember(int index, const MemberRecord& record) {
   out_->changes.push_back({before, record});
 }
 
-// Whatever others say about us that is not exactly what we say is answered with a newer record.
+// Refutes a record about this node with a newer one, unless it is older than ours or the same.
 void Gossip::ApplyToSelf(const MemberRecord& record) {
   if (record.incarnation > self().incarnation) {
     out_->identity_conflict = true;
@@ -289,7 +289,7 @@ void Gossip::SendNews() {
     told.push_back(member);
     Send(member, {.kind = GossipKind::kNews});
   }
-  // One of those we suspect hears it directly: it is in nobody's interest that it learns too late.
+  // Tell one suspect directly, so that it has time to refute.
   if (!suspects_.empty()) {
     TellOfItself(members_.Find(suspects_[rng_.Below(suspects_.size())]));
   }
@@ -307,7 +307,7 @@ void Gossip::Send(int member, GossipMessage message) {
   out_->sends.push_back({record.id, record.address, std::move(message)});
 }
 
-// Fills the message with news, and first of all with what its receiver should know about itself.
+// Piggybacks pending updates. If the receiver is not thought alive, its own record goes first.
 void Gossip::Pack(NodeId to, GossipMessage* message) {
   size_t room = kGossipBytesMax - EncodedHeadBytes(*message);
   for (const GossipUpdate& update : message->updates) room -= EncodedBytes(update);

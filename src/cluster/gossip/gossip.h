@@ -1,33 +1,32 @@
 #pragma once
 
-// Gossip: who is there, who is not, and the newest epochs, with a load per node that does not grow
-// with their number. SWIM (Das, Gupta, Motivala 2002) with Lifeguard (Dadgar, Phillips, Currey
-// 2018).
+// Gossip: failure detection and dissemination of the newest epochs, with a load per node that does
+// not grow with the cluster. SWIM (Das, Gupta, Motivala 2002) with Lifeguard (Dadgar, Phillips,
+// Currey 2018).
 //
 //   Probing     Each interval one member, in a shuffled round, is pinged. Without an ack it is
 //               pinged again and a few others are asked to ping it. Without any answer it becomes
 //               suspect. It learns so at once and may refute, by raising the version of its record;
 //               if it does not, it is declared dead. How long it has depends on how many accuse it
 //               (gossip_suspicion.h).
-//   Own health  Failed probes without a word from those asked for help, and suspicions of
-//               ourselves, mean that we are the sick one: we wait longer. A node that finds that it
-//               has not run for a while takes back what it would have concluded from the silence.
-//   News        A change rides on every message and, while there is any, goes to a few random
-//               members in quick succession, each update a bounded number of times
-//               (gossip_queue.h).
-//   Repair      Rarely, and on joining, two nodes compare digests and exchange what differs. Dead
-//               members, and seeds that nobody lives at, are tried now and then.
-//   Reset       A connection that was reset means that a process has ended: its node is probed at
-//               once and, if silent, suspected for a short time only.
-//   Backlog     An ack may wait behind megabytes that its node has sent before, or is writing to
+//   Own health  Failed probes without a nack from the helpers, and suspicions of this node, suggest
+//               that the fault is local, so timeouts grow. A node that finds that it was paused
+//               discards what it would have concluded from the silence.
+//   Updates     Pending updates are piggybacked on every message, and also sent to a few random
+//               members at short intervals, each a bounded number of times (gossip_queue.h).
+//   Repair      Anti-entropy: rarely, and on joining, two nodes compare digests and exchange what
+//               differs. Dead members, and seeds with no live member, are retried now and then.
+//   Reset       A connection reset suggests that a process has exited: its node is probed at once
+//               and, if silent, suspected for a short time only.
+//   Backlog     An ack may be delayed by megabytes that its node has sent earlier, or is writing to
 //               its disk. While large frames come from a node, and a little longer, it is not
-//               suspected, and a suspicion of it begins anew.
+//               suspected, and the timer of an existing suspicion restarts.
 //
-// Gossip decides nothing that must be agreed on. Who owns a partition is for its group, who is a
-// member of the cluster for the topology log; gossip may be late or wrong about both without harm.
+// Gossip decides nothing that needs consensus. A partition's group decides who owns it, and the
+// topology log decides who is a member; gossip may be late or wrong about both without harm.
 //
-// A pure machine: the same events at the same times give the same outputs. It calls nobody and
-// keeps no clock.
+// A pure state machine: the same events at the same times give the same outputs. It has no
+// callbacks and reads no clock.
 
 #include <optional>
 #include <unordered_map>
@@ -49,15 +48,14 @@ struct GossipNow {
   int64_t clock_ms() const { return wall.value() - mono.value() / 1000; }
 };
 
-// Begins; the seeds are asked for everything until one answers. Without seeds we are the first.
-// Members known from elsewhere (the topology, a state file) are taken as alive until they are found
-// dead.
+// Starts gossip. The seeds are asked for their full state until one answers; without seeds this is
+// the first node. Members in `known` (from the topology or a state file) count as alive until they
+// are found dead.
 struct GossipStart {
   std::vector<NodeAddress> seeds;
   std::vector<MemberRecord> known{};
 };
-// A message came in. `source` is where it came from: answers go there, for the sender may have
-// moved.
+// A message has arrived. Replies go to `source`, because the sender's address may have changed.
 struct GossipReceive {
   NodeId from;
   NodeAddress source;
@@ -82,13 +80,13 @@ struct GossipAnnounceEpoch {
 struct GossipSetAddress {
   NodeAddress address;
 };
-// Somebody else to ask for everything.
+// Adds a seed and asks it for its full state.
 struct GossipMeet {
   NodeAddress address;
 };
-// We are about to stop, on purpose.
+// This node is about to shut down gracefully.
 struct GossipLeave {};
-// The topology no longer has this node: nothing more is known or said about it.
+// The node was removed from the topology: its record and pending updates are dropped.
 struct GossipForget {
   NodeId id;
 };
@@ -103,23 +101,23 @@ struct GossipSend {
 };
 
 struct MemberChange {
-  std::optional<MemberRecord> before;  // nothing: a newcomer
+  std::optional<MemberRecord> before;  // nothing: a new member
   MemberRecord after;
 };
 
 struct GossipOutput {
   std::vector<GossipSend> sends;
   std::vector<MemberChange> changes;
-  std::vector<Announcement> announcements;  // news from others
-  std::optional<EpochUpdate> epoch;         // news from others
-  bool identity_conflict = false;           // somebody else lives a newer life under our id: stop
-  bool left = false;  // everybody was told that we leave, as far as we can tell
+  std::vector<Announcement> announcements;  // newly learnt from other nodes
+  std::optional<EpochUpdate> epoch;         // newly learnt from other nodes
+  bool identity_conflict = false;           // a newer incarnation uses our id: stop
+  bool left = false;  // our leave has been disseminated, as far as we can tell
   MonoUs next_tick;   // a GossipTick is due then
 };
 
 class Gossip {
  public:
-  // `self` says who we are; its state is alive.
+  // `self` is this node's record; its state is set to alive.
   Gossip(const GossipConfig& config, MemberRecord self, uint64_t seed);
 
   GossipOutput Step(const GossipEvent& event, GossipNow now);
@@ -129,10 +127,9 @@ class Gossip {
   const MemberRecord& self() const { return members_.at(kSelf).record; }
   int health_score() const { return health_.score(); }
   bool joined() const { return joined_; }
-  // The largest clock difference to a live member that is surely there: |skew| less half a round
-  // trip.
+  // A lower bound on the largest clock difference to a live member: |skew| minus half a round trip.
   int64_t SkewMsMax() const;
-  // Of all members whose clocks have been measured of late, our own first: as GossipMember::clock_ms.
+  // Our own clock, then those of recently measured members, each as in GossipMember::clock_ms.
   std::vector<int64_t> ClocksMs(GossipNow now) const;
 
  private:
@@ -143,11 +140,11 @@ class Gossip {
     NodeId target;
     MonoUs sent;
     MonoUs deadline;
-    bool indirect = false;  // others have been asked
+    bool indirect = false;  // indirect probes have been requested
     bool after_reset = false;
     int nacks_missing = 0;
   };
-  // A ping on behalf of somebody else.
+  // An indirect probe: a ping on behalf of another node.
   struct Relay {
     uint32_t seq = 0;  // of our ping
     NodeId target;

@@ -59,7 +59,7 @@ void Encode(const EpochUpdate& update, ByteWriter* out) {
   out->U64(update.holder.value());
 }
 
-// A number with a limit of its own; above it the input is invalid.
+// Reads a varint; a value above `max` makes the input invalid.
 uint64_t Bounded(ByteReader* in, uint64_t max) {
   const uint64_t value = in->Varint();
   if (value > max) in->Invalidate();

@@ -1,7 +1,7 @@
 #pragma once
 
 // Gossip messages as bytes; FORMAT.md has the layout. Decoding trusts nothing: every length, count,
-// kind, state and bit is checked, and what follows the end of the message makes it invalid.
+// kind, state and bit is checked, and trailing bytes make a message invalid.
 
 #include <optional>
 #include <string>
@@ -16,7 +16,7 @@ size_t EncodedBytes(const GossipUpdate& update);
 // Bytes of the message without its updates.
 size_t EncodedHeadBytes(const GossipMessage& message);
 
-// Appends the message, which must keep its limits (kHostBytesMax, kGossipUpdatesMax).
+// Appends the message, which must be within the limits (kHostBytesMax, kGossipUpdatesMax).
 void EncodeGossip(const GossipMessage& message, std::string* out);
 // Nothing when the bytes are not exactly one valid message.
 std::optional<GossipMessage> DecodeGossip(std::string_view bytes);

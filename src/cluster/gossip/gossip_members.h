@@ -1,6 +1,6 @@
 #pragma once
 
-// Everybody a node has heard of, and the rule which of two statements about a node is newer.
+// The table of all nodes that gossip knows, and the rule for which of two records is newer.
 
 #include <optional>
 #include <span>
@@ -16,15 +16,15 @@ bool IsNewer(const MemberRecord& a, const MemberRecord& b);
 
 struct GossipMember {
   MemberRecord record;
-  // What this member's wall clock showed when our monotonic one was 0, from the exchange with the
-  // shortest round trip of late; error below half of that round trip.
+  // This member's wall clock when our monotonic clock was 0, measured by the recent probe with the
+  // shortest round trip. The error is below half of that round trip.
   int64_t clock_ms = 0;
   int64_t round_trip_us = 0;  // 0: never measured
-  MonoUs measured_at{};       // by the last exchange, however slow
-  MonoUs busy_until{};        // until then a probe of it may go unanswered
+  MonoUs measured_at{};       // time of the last measurement, however slow
+  MonoUs busy_until{};        // until then an unanswered probe does not make it suspect
 };
 
-// Members keep their index as long as they are known; others move when one is forgotten.
+// Indexes are stable until Remove, which moves the last member into the freed index.
 class MemberTable {
  public:
   explicit MemberTable(int members_max) : members_max_(static_cast<size_t>(members_max)) {}
@@ -47,7 +47,7 @@ class MemberTable {
   int live_count() const { return live_count_; }
 
   static size_t BucketOf(NodeId id) { return static_cast<size_t>(id.value() % kDigestBuckets); }
-  // XOR of the digests of the records of each bucket. A suspicion is not part of it: it passes.
+  // XOR of the digests of each bucket's records. Suspect counts as alive: suspicion is transient.
   const Digests& digests() const { return digests_; }
 
  private:
@@ -65,7 +65,7 @@ class AnnouncementBoard {
  public:
   explicit AnnouncementBoard(int partition_count) : posted_(static_cast<size_t>(partition_count)) {}
 
-  // True when it is news. An announcement for a partition that does not exist is none.
+  // Returns true if the update is newer than what is known; false for an unknown partition.
   bool Post(const Announcement& announcement);
   bool Post(const EpochUpdate& update);
 
@@ -74,7 +74,7 @@ class AnnouncementBoard {
   const EpochUpdate& epoch() const { return epoch_; }
 
   static size_t BucketOf(PartitionId partition) { return partition.value() % kDigestBuckets; }
-  // The epoch is in every bucket.
+  // The epoch is mixed into every bucket's digest.
   Digests digests() const;
   void AppendBucket(size_t bucket, std::vector<GossipUpdate>* updates) const;
 

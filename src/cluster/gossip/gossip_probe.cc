@@ -1,4 +1,4 @@
-// Probing and what follows from it: pings, requests for help, suspicions and deaths. See gossip.h.
+// Failure detection: pings, indirect probes, suspicions and deaths. See gossip.h.
 
 #include <algorithm>
 #include <cstdlib>
@@ -29,7 +29,7 @@ void Gossip::ShuffleRound() {
 
 void Gossip::ProbeNext() {
   next_probe_ = now_.mono + config_.probe_interval_us * health_.multiplier();
-  // At most one new round per turn: when nobody is left there is nothing to do.
+  // Reshuffle only once before giving up: there may be no member left to probe.
   for (int rounds = 0; rounds < 2; ++rounds) {
     while (round_next_ < round_.size()) {
       const NodeId target = round_[round_next_++];
@@ -96,7 +96,7 @@ void Gossip::GiveUp(const Probe& probe) {
   const int index = members_.Find(probe.target);
   const bool is_busy = index != MemberTable::kNone && now_.mono < members_.at(index).busy_until;
   if (is_busy && !probe.after_reset) return;
-  // Helpers that are silent too speak against us rather than against the target.
+  // Missing nacks suggest that the fault is here rather than at the target (Lifeguard).
   if (probe.nacks_missing > 0) health_.Worse();
   if (index == MemberTable::kNone) return;
   MemberRecord record = members_.at(index).record;
@@ -115,7 +115,7 @@ void Gossip::GiveUp(const Probe& probe) {
   }
 }
 
-// Starts the clock of a member that has just become suspect.
+// Starts the suspicion timer of a member that has just become suspect.
 void Gossip::Suspect(int index, NodeId accuser) {
   const NodeId id = members_.at(index).record.id;
   const int live = members_.live_count();
@@ -204,7 +204,8 @@ void Gossip::MeasureSkew(const Probe& probe, UnixMs wall) {
   const int64_t round_trip_us = std::max<int64_t>(1, now_.mono - probe.sent);
   const int64_t clock_ms = wall.value() - (now_.mono.value() - round_trip_us / 2) / 1000;
   member.measured_at = now_.mono;
-  // A slow exchange says little, unless the clock was set; and what was measured long ago grows old.
+  // A slow round trip measures poorly, so it is ignored unless the clock was set. The stored round
+  // trip grows each time, so that an old measurement is eventually replaced.
   const bool was_set = std::abs(clock_ms - member.clock_ms) > round_trip_us / 1000 + 2;
   if (member.round_trip_us != 0 && round_trip_us > member.round_trip_us * 3 / 2 && !was_set) {
     member.round_trip_us += member.round_trip_us / 8 + 1;
@@ -233,7 +234,7 @@ void Gossip::OnNack(const GossipReceive& event) {
   }
 }
 
-// A member that we hold for suspect or dead hears so from us, that it may refute.
+// Tells a member that we consider it suspect or dead, so that it can refute.
 void Gossip::TellOfItself(int member) {
   if (member == MemberTable::kNone) return;
   const MemberState state = members_.at(member).record.state;

@@ -1,8 +1,8 @@
 #pragma once
 
-// News waiting to be passed on. An update about one subject replaces an older one about the same
-// subject; each is handed out a bounded number of times, those handed out least first. So the queue
-// is bounded by the number of nodes and partitions, and a message by its bytes.
+// Updates waiting to be disseminated. An update replaces an older one about the same subject. Each
+// is sent a bounded number of times, the least sent first. So the queue is bounded by the number of
+// nodes and partitions, and a message by its bytes.
 
 #include <cstdint>
 #include <map>
@@ -18,7 +18,7 @@ class BroadcastQueue {
  public:
   // Replaces what is queued about the same node, partition or epoch.
   void Push(const GossipUpdate& update);
-  // Nothing more is said about a node.
+  // Drops the queued update about a node.
   void Forget(NodeId id);
 
   // Appends updates to `message` while they fit into `bytes_max` bytes in all, counts them as sent,

@@ -1,12 +1,11 @@
 #pragma once
 
-// How long a silent node has to speak up before it is declared dead, and how healthy we are
-// ourselves. (Lifeguard: Dadgar, Phillips, Currey 2018.)
+// How long a suspect has to refute before it is declared dead, and this node's local health
+// (Lifeguard: Dadgar, Phillips, Currey 2018).
 //
-// A suspicion begins with a long time-out. Each further accuser, who failed to reach the node
-// independently, shortens it, down to the minimum: a node that nobody reaches is dead soon, and one
-// whom a single accuser misses because the accuser itself is slow or badly connected has time to
-// refute.
+// A suspicion begins with a long timeout. Each further accuser that independently failed to reach
+// the node shortens it, down to the minimum. So a node that nobody reaches is soon declared dead,
+// while a node accused only by one slow or badly connected peer has time to refute.
 
 #include <vector>
 
@@ -16,17 +15,17 @@ namespace torc::cluster {
 
 class Suspicion {
  public:
-  // `confirmations` further accusers bring the time-out from `max_us` down to `min_us`; none are
-  // needed when 0 can exist (two nodes): then it lasts max_us.
+  // `confirmations` further accusers bring the timeout from `max_us` down to `min_us`. With 0 (two
+  // nodes, so nobody can confirm) it stays at `max_us`.
   Suspicion(NodeId accuser, MonoUs now, int64_t min_us, int64_t max_us, int confirmations);
 
-  // True when the accuser is new and still counts: then its accusation is worth passing on.
+  // Returns true if the accuser is new and still counts; its accusation is then worth gossiping.
   bool Confirm(NodeId accuser);
-  // Strong evidence of our own: not later than `deadline`.
+  // Caps the deadline, when this node has strong evidence of its own.
   void Hurry(MonoUs deadline);
-  // Time that did not count because we were not running.
+  // Extends the deadline by the time for which this process was paused.
   void Postpone(int64_t by_us) { start_ += by_us, hurry_ += hurry_.value() == 0 ? 0 : by_us; }
-  // The node has given a sign of life, though no answer.
+  // Restarts the timer: the node has shown a sign of life, though it has not refuted.
   void Restart(MonoUs now) { start_ = now, hurry_ = MonoUs(); }
   MonoUs Deadline() const;
 
@@ -43,10 +42,11 @@ class Suspicion {
 int64_t SuspicionMinUs(const GossipConfig& config, int live_count);
 int64_t SuspicionMaxUs(const GossipConfig& config, int live_count);
 
-// How often an update is sent before it is news no more.
+// How many times an update is sent before it is dropped from the queue.
 int RetransmitLimit(const GossipConfig& config, int live_count);
 
-// A count of signs that we are slow or deaf ourselves, 0 to max: probes then wait longer.
+// Lifeguard's local health score, 0 to max. It counts signs that this node is slow or is losing
+// messages; probe timeouts grow with it.
 class LocalHealth {
  public:
   explicit LocalHealth(int max) : max_(max) {}

@@ -1,4 +1,4 @@
-// Joining, and repair of what news has missed. See gossip.h.
+// Joining, and anti-entropy for the updates that dissemination has missed. See gossip.h.
 
 #include <algorithm>
 
@@ -10,8 +10,8 @@ namespace {
 
 // Seeds asked at a time.
 constexpr uint64_t kSeedsAsked = 3;
-// Messages of one answer to a digest or a join, at most: 4096 nodes and 16384 partitions take
-// fewer.
+// The maximum number of messages in a reply to a digest or a join; 4096 nodes and 16384 partitions
+// take fewer.
 constexpr size_t kSyncMessagesMax = 1024;
 
 }  // namespace
@@ -44,7 +44,7 @@ void Gossip::SendDigest() {
   Send(member, {.kind = GossipKind::kDigest, .digests = AllDigests()});
 }
 
-// A seed at whose address no live member is known to be, at random; null if there is none.
+// Returns a random seed at whose address no live member is known; null if there is none.
 const NodeAddress* Gossip::StrangeSeed() {
   const auto is_known = [&](const NodeAddress& seed) {
     return std::ranges::any_of(members_.all(), [&](const GossipMember& member) {
@@ -60,9 +60,10 @@ const NodeAddress* Gossip::StrangeSeed() {
   return strange.empty() ? nullptr : strange[rng_.Below(strange.size())];
 }
 
-// Both sides of a healed partition hold the other for dead, or, if all processes began while it
-// lasted, have never heard of it: somebody has to try. A seed whose name is not the address that
-// its node gives is tried for good, so it is sent digests, which cost no answer if they agree.
+// After a network partition heals, each side considers the other dead, or has never heard of it if
+// all processes started meanwhile; so dead members and unknown seeds are retried. A seed listed
+// under a name other than its node's address is retried forever, so seeds get digests, which need
+// no reply if they match.
 void Gossip::ProbeLost() {
   next_lost_probe_ = now_.mono + config_.lost_probe_interval_us;
   const int member = RandomMember(false, NodeId());
@@ -93,15 +94,15 @@ void Gossip::OnSync(const GossipReceive& event) {
   }
 }
 
-// Everything in `buckets`, in as many messages as it takes; a lost one is made up for by the next
-// exchange.
+// Sends everything in `buckets`, in as many messages as it takes. The next exchange makes up for a
+// lost one.
 void Gossip::SendSync(NodeId to, const NodeAddress& address, uint32_t buckets,
                       uint32_t want_buckets) {
   std::vector<GossipUpdate> updates;
   for (const GossipMember& known : members_.all()) {
     if ((buckets >> MemberTable::BucketOf(known.record.id) & 1U) == 0) continue;
     MemberRecord record = known.record;
-    // A suspicion passes or becomes a death; repeating it here would make us an accuser.
+    // A suspicion ends in refutation or death; repeating it here would make us an accuser.
     if (record.state == MemberState::kSuspect) record.state = MemberState::kAlive;
     updates.emplace_back(MemberUpdate{std::move(record), self().id});
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The words of gossip: what nodes tell each other and in which messages. The protocol is in
-// gossip.h, the bytes are in gossip_codec.h and FORMAT.md.
+// The types of gossip: updates, and the messages that carry them. The protocol is in gossip.h, the
+// bytes are in gossip_codec.h and FORMAT.md.
 
 #include <array>
 #include <cstdint>
@@ -25,11 +25,12 @@ struct NodeAddress {
   bool operator==(const NodeAddress&) const = default;
 };
 
-// In order of precedence: of two statements about the same life and version, the later state wins.
+// In order of precedence: for the same incarnation and version, the later state wins.
 enum class MemberState : uint8_t { kAlive = 0, kSuspect = 1, kDead = 2, kLeft = 3 };
 
-// One statement about one node. Newer is the higher (incarnation, version), then the later state.
-// Only the node itself raises its version: to refute a suspicion, to tell a new address, to leave.
+// The state of one node. Records are ordered by (incarnation, version, state); `version` is SWIM's
+// incarnation number. Only the node itself raises it: to refute a suspicion, to announce a new
+// address, or to leave.
 struct MemberRecord {
   NodeId id{};
   Incarnation incarnation{};
@@ -39,7 +40,7 @@ struct MemberRecord {
   bool operator==(const MemberRecord&) const = default;
 };
 
-// A record on its way, and who says so: a suspicion counts once for each accuser.
+// A gossiped record and its accuser, if any: a suspicion counts once for each accuser.
 struct MemberUpdate {
   MemberRecord record{};
   NodeId accuser{};
@@ -58,7 +59,7 @@ struct Announcement {
   bool operator==(const Announcement&) const = default;
 };
 
-// The newest topology epoch that somebody has applied, and who, to fetch it from.
+// The newest topology epoch that some node has applied, and a node to fetch it from.
 struct EpochUpdate {
   Epoch epoch;
   NodeId holder;
@@ -67,25 +68,25 @@ struct EpochUpdate {
 
 using GossipUpdate = std::variant<MemberUpdate, Announcement, EpochUpdate>;
 
-// All that nodes know is spread over this many buckets, each with a digest, so that two nodes find
-// what they know differently in one exchange.
+// The gossip state is split into this many buckets, each with a digest, so that two nodes find
+// their differences in one exchange.
 inline constexpr size_t kDigestBuckets = 32;
 using Digests = std::array<uint64_t, kDigestBuckets>;
 
 enum class GossipKind : uint8_t {
   kPing = 1,     // are you there?
-  kAck = 2,      // yes; or, relayed, `target` is
+  kAck = 2,      // yes; if relayed: `target` is there
   kPingReq = 3,  // please ping `target` for me
   kNack = 4,     // I pinged `target` for you and have heard nothing yet
   kNews = 5,     // updates only
   kJoin = 6,     // I am new here: tell me everything
   kDigest = 7,   // this is what I know, in digests
-  kSync = 8,     // updates of the buckets in which we differ; answer with yours of `want_buckets`
+  kSync = 8,     // updates of the buckets that differ; reply with those of `want_buckets`
 };
 
 struct GossipMessage {
   GossipKind kind = GossipKind::kNews;
-  uint32_t seq = 0;           // ping, ack, pingreq, nack: the prober's number of the probe
+  uint32_t seq = 0;           // ping, ack, pingreq, nack: the prober's sequence number
   NodeId target{};            // pingreq, nack, relayed ack: the node probed; else 0
   UnixMs wall{};              // ping, ack: the sender's clock
   uint32_t want_buckets = 0;  // sync: one bit per bucket
@@ -94,25 +95,25 @@ struct GossipMessage {
   bool operator==(const GossipMessage&) const = default;
 };
 
-// The bytes of a whole message, at most; with its frame it stays below an Ethernet packet.
+// The maximum size of a message; with its frame it fits into one Ethernet packet.
 inline constexpr size_t kGossipBytesMax = 1280;
-// Updates of one message, at most. (The smallest take 4 bytes.)
+// The maximum number of updates in a message. (The smallest take 4 bytes.)
 inline constexpr size_t kGossipUpdatesMax = 320;
 
 struct GossipConfig {
   int64_t probe_interval_us = 100'000;  // a new probe starts this often
-  int64_t probe_timeout_us = 60'000;    // without ack after this, others are asked
+  int64_t probe_timeout_us = 60'000;    // without an ack by then, indirect probes start
   int64_t indirect_timeout_us = 100'000;
   int indirect_probes = 3;
-  int64_t news_interval_us = 50'000;  // while there is news, it is sent this often …
-  int news_fanout = 3;                // … to this many
+  int64_t news_interval_us = 50'000;  // pending updates are sent this often …
+  int news_fanout = 3;                // … to this many members
   int retransmit_factor = 4;          // an update is sent this * (1 + ceil(log10(nodes + 1))) times
-  int64_t suspicion_min_us = 300'000;    // for one node; + 80 ms for each factor of ten nodes
-  int64_t suspicion_spread = 3;          // without confirmations it lasts this much longer
-  int confirmations = 3;                 // that bring it down to the minimum
+  int64_t suspicion_min_us = 300'000;  // for one node; + 80 ms for each factor of ten nodes
+  int64_t suspicion_spread = 3;        // an unconfirmed suspicion lasts this many times the minimum
+  int confirmations = 3;               // this many bring a suspicion down to the minimum
   int64_t reset_suspicion_us = 150'000;  // after a connection was reset
   int64_t reset_probe_timeout_us = 40'000;
-  int64_t backlog_us = 500'000;  // after a large frame from a node
+  int64_t backlog_us = 500'000;  // how long a large frame shields its sender from suspicion
   int64_t sync_interval_us = 10'000'000;
   int64_t lost_probe_interval_us = 2'000'000;  // a dead member is tried this often
   int64_t join_interval_us = 300'000;

@@ -10,18 +10,18 @@
 namespace torc::cluster {
 namespace {
 
-// Entries that a copy may lack under load.
+// How many entries a copy may lag under load and still count as in sync.
 constexpr uint64_t kInSyncLagMax = 256;
-// Until a new primary knows where its members are.
+// How long a new leader assumes that followers are in sync while it awaits their first replies.
 constexpr int64_t kFirstRepliesUs = 500'000;
-// Longer than a change of primary takes, beside the reports of it.
+// A group is down when unserved this long: longer than a leader change, excluding report delay.
 constexpr int64_t kDownUs = 900'000;
-// After a failure, until all groups that it takes down are known, and all others have a primary again.
+// Time after a failure until all groups that it takes down are known, and the others have a leader.
 constexpr int64_t kSteadyUs = 3'000'000;
-// From then on a starting node does not wait for a group that is down: at a cold start it may be the
-// first, and others may be started only when it is ready.
+// A starting node stops waiting for a group that has been unserved this long: at a cold start it
+// may be the first node, and the others may be started only when it is ready.
 constexpr int64_t kStartAloneUs = 5'000'000;
-// Gossip may take many seconds to tell a node that it is cut off, so the fence does not wait for it.
+// Gossip may take many seconds to tell a node that it is cut off, so fencing has its own timeouts.
 constexpr int64_t kRemindUs = 400'000;
 constexpr int64_t kUnheardUs = 1'000'000;
 
@@ -77,7 +77,7 @@ NodeHealth HealthWatch::Of(NodeId node) const {
 
 std::optional<NodeId> HealthWatch::TakeUnannounced(MonoUs now) {
   if (now < search_at_) return std::nullopt;
-  // Longer than a report takes to follow a hand-over.
+  // The interval is longer than a report takes to reflect a leadership transfer.
   search_at_ = now + 2 * (kLookUs + ReportExchange::IntervalUs(live_.size()));
   const auto before = std::exchange(unannounced_, std::nullopt);
   for (const NodeId id : live_) {
@@ -178,8 +178,9 @@ bool HealthWatch::IsInSync(const Replica& primary, const Member& voter, MonoUs n
   if (!leader_state.Reachable(voter, now)) return false;
   const LogIndex match = leader_state.MatchOf(voter).value_or(LogIndex(0));
   if (match < leader_state.start()) return now < leader_state.began_at() + kFirstRepliesUs;
-  if (match < primary.log().base_index()) return false;  // it waits for a whole state
-  // Of two copies one that is behind is no second one: the witness may lack what it needs.
+  if (match < primary.log().base_index()) return false;  // it needs a snapshot
+  // With two copies and a witness, a lagging copy does not count, because the witness may lack the
+  // entries that it needs.
   return primary.membership().witnesses.empty() || match + kInSyncLagMax >= primary.committed();
 }
 
@@ -201,11 +202,11 @@ void HealthWatch::ReportLed(const Replica& primary, MonoUs now, NodeReport* repo
   const size_t wanted = primary.group() == kTopologyGroup
                             ? WantedTopologyVoters(topology, members).size()
                             : topology.copies();
-  // With two copies and a witness, a missing witness makes each copy a needed one.
+  // With two copies and a witness, losing the witness makes both copies indispensable.
   const bool is_safe = copies >= wanted && (in_sync.size() == members.voters.size() ||
                                             (in_sync.size() > quorum && members.witnesses.empty()));
   (is_safe ? report->safe : report->at_risk).push_back(primary.group());
-  // No wait makes it safer to stop a node of such a group, or of a cluster that has no other.
+  // Waiting does not make it safer to stop a member of a safe group, or a cluster's only node.
   if (is_safe || topology.nodes().size() <= 1) return;
   for (const Member& voter : in_sync) {
     const bool is_last_copy = copies == 1 && !members.IsWitness(voter);
@@ -236,7 +237,7 @@ UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) con
   return unserved;
 }
 
-// --- The judgement
+// --- Judging the reports
 
 void HealthWatch::JudgeGroups(const NodeReport& own, MonoUs now) {
   std::vector<GroupHealth> reported(watched_.size() + 1, GroupHealth::kDown);
@@ -262,7 +263,7 @@ void HealthWatch::JudgeGroups(const NodeReport& own, MonoUs now) {
   for (size_t i = 0; i < watched_.size(); ++i) {
     Watched& group = watched_[i];
     const bool was_down = group.health == GroupHealth::kDown;
-    // A node that does report needs a moment for it, and a group that is down stays so meanwhile.
+    // A silent node is trusted only after it had time to report; until then a group stays down.
     const bool trusts = is_any_silent && now >= silent_since_ + down_us;
     if (reported[i] != GroupHealth::kDown) {
       group = {reported[i], std::nullopt};
@@ -289,7 +290,7 @@ std::optional<MonoUs> HealthWatch::LastTouch(const NodeReport& own, MonoUs now) 
     last = std::max(last, std::optional(reports_.HeardAt(id)));
   }
   if (!LeadsTopology(own)) return last;
-  // A leader at rest does not notice that it has been deposed.
+  // A quiescent leader does not notice that it was deposed, so it needs replies from a majority.
   const std::vector<Member>& voters = groups_->Find(kTopologyGroup)->membership().voters;
   std::vector<MonoUs> heard = {now};
   for (const Member& voter : voters) {
@@ -302,7 +303,7 @@ std::optional<MonoUs> HealthWatch::LastTouch(const NodeReport& own, MonoUs now) 
 
 void HealthWatch::KeepInTouch(const NodeReport& own, MonoUs now) {
   const bool heals = condition_.on_quorum_loss != OnQuorumLoss::kWait;
-  // During an upgrade there may be nobody to answer, and nothing is healed.
+  // During an upgrade the peers may be unable to answer, and no healing takes place.
   const bool is_trusted = condition_.has_former_peer && IsServed(kTopologyGroup);
   const std::optional<MonoUs> last = is_trusted ? now : LastTouch(own, now);
   if (!touched_at_.has_value() || !heals) touched_at_ = now;
@@ -335,7 +336,7 @@ bool HealthWatch::IsWholeHere(GroupId group, MonoUs now) const {
 
 HealthWatch::Unready HealthWatch::JudgeReadiness(const Known& known, MonoUs now) {
   lacking_ = 0;
-  // Without a quorum of the topology nothing is placed: the node's share is what its disk has.
+  // Without a topology quorum the placement cannot change: the node's share is what its disk has.
   if (!*began_empty_ && UnservedUs(kTopologyGroup, now) >= kStartAloneUs) {
     for (const auto& [group, replica] : groups_->replicas()) {
       const bool counts = replica->state().IsVoter() || HasKnownLoss(*replica);
@@ -356,7 +357,7 @@ HealthWatch::Unready HealthWatch::JudgeReadiness(const Known& known, MonoUs now)
   const bool is_any_missed = std::ranges::any_of(topology.nodes(), [&](const auto& node) {
     return node.second.status != NodeStatus::kDead && Of(node.first) >= NodeHealth::kFailing;
   });
-  // An empty node may stand in the place of the missed one, and is then to get its share too.
+  // An empty node may be the replacement of a missing one, and must then get that node's share too.
   const bool is_settled = is_any_missed ? !*began_empty_ && Of(kTopologyGroup) != GroupHealth::kDown
                                         : Of(kTopologyGroup) == GroupHealth::kSafe;
   if (!is_settled || unplaced_ == topology.epoch()) return Unready::kNotPlaced;

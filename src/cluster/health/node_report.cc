@@ -133,7 +133,7 @@ std::optional<ReportMessage> DecodeReport(std::string_view bytes) {
     stamp->number = reader.Varint();
   }
   if (reader.remaining() > 0) message.report = ReadNodeReport(&reader);
-  // What follows is of later releases.
+  // Trailing bytes are ignored: later releases may add fields.
   if (!reader.ok() || message.own.run == 0) return std::nullopt;
   return message;
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// NodeReport: what a node tells all others of its disk and its groups. Each node judges the cluster's
-// health by the reports of all (health_watch.h). The bytes are in FORMAT.md, section 5.
+// NodeReport: what a node tells all others about its disk and its groups. Each node judges the
+// cluster's health from all reports (health_watch.h). The bytes are in FORMAT.md, section 5.
 
 #include <cstdint>
 #include <optional>
@@ -14,47 +14,47 @@
 namespace torc::cluster {
 
 enum class Ailment : uint8_t { kNone, kSlowDisk, kCutLink, kFullDisk, kFailedDisk };
-// A failing node keeps no writes.
+// A failing node cannot persist writes.
 constexpr bool IsFailing(Ailment ailment) {
   return ailment >= Ailment::kFullDisk;
 }
 
-// What becomes of a partition that has lost its quorum (self_healing.h); the most careful choice first.
+// What happens to a partition that has lost its quorum (self_healing.h); the most cautious first.
 enum class OnQuorumLoss : uint8_t { kWait, kEmpty, kBestCopy };
 
-// A group that no node leads, as far as the reporting node knows, and what that node has of it.
+// A group without a leader, as far as the reporting node knows, and that node's copy of it.
 struct UnservedGroup {
   enum class Copy : uint8_t { kNone, kSound, kDamaged };
   GroupId group;
   uint64_t generation = 0;  // the highest that the node has heard of
   Copy copy = Copy::kNone;
-  // The end of the copy's log. Of the topology: 0, and the newest epoch that the node has.
+  // The end of the copy's log. For the topology group: term 0, and the node's newest epoch.
   Term last_term{};
   LogIndex last_index{};
   bool operator==(const UnservedGroup&) const = default;
 };
 
-// All lists ascend.
+// All lists are sorted in ascending order.
 struct NodeReport {
   Ailment ailment = Ailment::kNone;
-  bool is_whole = false;    // it has had all its copies since it started
+  bool is_whole = false;    // all its replicas have caught up since it started
   bool is_damaged = false;  // some replica has lost entries, and has not got them back yet
   bool is_diskless = false;
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   // The groups that it leads with a quorum: those with all their copies, and the others.
   std::vector<GroupId> safe{};
   std::vector<GroupId> at_risk{};
-  std::vector<NodeId> voters{};  // of any of these
-  std::vector<NodeId> needed{};  // a group at risk would be down without one of them
+  std::vector<NodeId> voters{};  // the voters of all these groups
+  std::vector<NodeId> needed{};  // nodes without which a group at risk would be down
   std::vector<UnservedGroup> unserved{};
-  Epoch epoch{};  // of its topology; only of a node that is set to heal
+  Epoch epoch{};  // of its topology; set only if self-healing is enabled
   bool operator==(const NodeReport&) const = default;
 };
 
-// Null if the node does not find the group unserved.
+// Returns null if the report does not list the group as unserved.
 const UnservedGroup* FindUnserved(const NodeReport& report, GroupId group);
 
-// Names one report of one process.
+// Identifies one report of one process.
 struct ReportStamp {
   uint64_t run = 0;  // random; 0: there is no report
   uint64_t number = 0;
@@ -70,11 +70,11 @@ struct ReportMessage {
 void EncodeReport(const ReportMessage& message, std::string* out);
 std::optional<ReportMessage> DecodeReport(std::string_view bytes);
 
-// The receiver is to continue a group alone, from what it had reported.
+// Orders the receiver to recover a group as its only voter, from the copy that it has reported.
 struct RecoveryOrder {
   UnservedGroup from;
-  uint64_t generation = 0;  // that it begins
-  bool drops_copy = false;  // it begins empty, whatever it has
+  uint64_t generation = 0;  // the new generation
+  bool drops_copy = false;  // the group restarts empty, even if there is a copy
   bool operator==(const RecoveryOrder&) const = default;
 };
 

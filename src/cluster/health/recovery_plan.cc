@@ -12,8 +12,9 @@
 namespace torc::cluster {
 namespace {
 
-// Two operators on the two sides of a cut may each continue a group. Their generations differ by the
-// places of the two nodes in the topology, so that one of them gives way when the cut heals.
+// Operators on both sides of a network partition may each recover a group. The generation includes
+// the chosen node's index in the topology, so the two differ and the lower one yields when the
+// network heals.
 uint64_t NextGeneration(uint64_t highest, NodeId node, const TopologyState& topology) {
   constexpr uint64_t kPlaces = 64;
   const auto place = std::distance(topology.nodes().begin(), topology.nodes().lower_bound(node));

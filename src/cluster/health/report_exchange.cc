@@ -65,7 +65,7 @@ std::vector<std::pair<NodeId, ReportMessage>> ReportExchange::Due(std::span<cons
   std::vector<std::pair<NodeId, ReportMessage>> due;
   for (const NodeId id : peers) {
     Peer& peer = peers_[id];
-    // A message that shows the lack of the peer's report asks for it.
+    // If the peer's report is missing, keep sending: `held` shows that, and so requests it.
     if (peer.acknowledged == stamp_ && peer.report.has_value()) continue;
     if (now < peer.sent_at + (IntervalUs(peers.size()) << peer.unanswered)) continue;
     peer.sent_at = now;

@@ -1,8 +1,8 @@
 #pragma once
 
-// ReportExchange: brings this node's report to all others, and keeps theirs. A report is sent when it
-// changes, and again until it is acknowledged, so a cluster at rest need exchange nothing. Releases that know
-// no reports never answer, and are asked ever more seldom.
+// ReportExchange: sends this node's report to all others, and stores theirs. A report is sent when
+// it changes and resent until it is acknowledged, so an idle cluster need exchange nothing.
+// Releases without reports never answer, and are retried with exponential backoff.
 
 #include <map>
 #include <optional>
@@ -21,37 +21,37 @@ class ReportExchange {
 
   const NodeReport& own() const { return own_; }
   void SetOwn(NodeReport report);
-  // Null if none has come since the peer was last lost.
+  // The peer's report; null if none has arrived since the peer was last lost.
   const NodeReport* Of(NodeId peer) const;
 
   // Returns the acknowledgement, if one is owed.
   std::optional<ReportMessage> Receive(NodeId from, ReportMessage message, MonoUs now);
-  // The peer's process may have ended: what it said holds no more.
+  // Drops the peer's report, because its process may have exited.
   void Forget(NodeId peer) { peers_.erase(peer); }
   void ForgetAll() { peers_.clear(); }
-  // Has the report sent again under a new number, which it returns.
+  // Gives the report a new number, so that it is sent again. Returns that number.
   uint64_t Renew() { return ++stamp_.number; }
-  // Whether the peer's report is known to have held after this node's got that number.
+  // Whether the peer has confirmed its report after receiving ours with at least that number.
   bool HasAnswered(NodeId peer, uint64_t number) const;
-  // When its last message came; long ago if none has.
+  // When the peer's last message arrived; the distant past if none has.
   MonoUs HeardAt(NodeId peer) const;
-  // Has the report sent to the peer again, for the sake of the answer.
+  // Resends the report to the peer, in order to get a reply.
   void Remind(NodeId peer);
-  // What is due for `peers`, which ascend. All others are forgotten.
+  // Returns the messages that are due to `peers`, which must be sorted. Forgets all other peers.
   std::vector<std::pair<NodeId, ReportMessage>> Due(std::span<const NodeId> peers, MonoUs now);
 
-  // The least time between two reports to one of so many peers: a node sends 200 a second at most.
+  // The minimum interval between reports to one peer, so that a node sends at most 200 a second.
   static int64_t IntervalUs(size_t peer_count);
 
  private:
   struct Peer {
     std::optional<NodeReport> report;
-    ReportStamp held;          // of `report`
+    ReportStamp held;          // the stamp of `report`
     ReportStamp acknowledged;  // our report that the peer has
-    uint64_t answered = 0;     // the latest number of ours that it had while `report` was its own
+    uint64_t answered = 0;     // our latest report number for which the peer has confirmed `report`
     MonoUs sent_at{INT64_MIN / 2};
     MonoUs heard_at{INT64_MIN / 2};
-    int unanswered = 0;  // messages since its last one
+    int unanswered = 0;  // messages sent since the peer's last one
   };
 
   ReportStamp stamp_;

@@ -9,9 +9,9 @@
 namespace torc::cluster {
 namespace {
 
-// Longer than an election in the topology's group, and shorter than it takes a cluster to be steady.
+// Longer than an election in the topology group, and shorter than a cluster takes to become steady.
 constexpr int64_t kFenceAfterUsMin = 2'000'000;
-// Until the reports and announcements of all have come.
+// How long a node stays fenced after regaining contact, for reports and announcements to arrive.
 constexpr int64_t kInTouchUs = 500'000;
 
 }  // namespace
@@ -37,7 +37,7 @@ void SelfHealing::Look(bool was_suspended, MonoUs now) {
       !looked_at_.has_value() && std::ranges::any_of(groups_->replicas(), has_entries);
   looked_at_ = now;
   const std::optional<MonoUs> since = health_->out_of_touch_since();
-  // While it misses only the leader, the others vouch for it there.
+  // A node that misses only the leader is not cut off: the others tell the leader it is alive.
   const bool is_cut_off =
       since.has_value() && (TakeCensus().gone > 0 || health_->UnheardCount(now) > 1);
   const int64_t cut_off_us = is_cut_off ? now - *since : 0;
@@ -49,7 +49,7 @@ void SelfHealing::Look(bool was_suspended, MonoUs now) {
   if (now >= *out_of_touch_at_ + kInTouchUs && !LacksTopology()) out_of_touch_at_.reset();
 }
 
-// Gossip will bring it, but perhaps later than the reports came.
+// Whether a report shows a newer topology than ours. Gossip brings it, but perhaps later.
 bool SelfHealing::LacksTopology() const {
   return std::ranges::any_of(health_->live(), [&](NodeId id) {
     const NodeReport* const report = health_->ReportOf(id);
@@ -88,7 +88,7 @@ std::vector<RecoveryPlan::Step> SelfHealing::Plan(MonoUs now) const {
   const bool may_heal = own.on_quorum_loss != OnQuorumLoss::kWait || own.is_diskless;
   if (!may_heal || !view_->topology().founded() || !health_->is_steady()) return {};
   const Replica* const topology = groups_->Find(kTopologyGroup);
-  // Votes can arrive before gossip does: a new leader may still take the nodes that elected it for gone.
+  // Votes can arrive before gossip does: a new leader may still consider its own voters gone.
   const bool governs =
       topology != nullptr && topology->Established() && !health_->out_of_touch_since().has_value();
   const bool stands_in =
@@ -123,10 +123,10 @@ bool SelfHealing::IsDue(GroupId group, const Census& census, MonoUs now) const {
     const UnservedGroup* const found = report == nullptr ? nullptr : FindUnserved(*report, group);
     return found != nullptr && found->copy != UnservedGroup::Copy::kNone;
   }));
-  // So many may yet elect a leader: they may have come back, or have been fenced, until just now.
+  // This many copies may still elect a leader: they may have been down or fenced until just now.
   if (copies * 2 >= view_->topology().copies()) return health_->SteadyUs(now) >= replace_after_us_;
   if (census.gone > 0 && !census.may_return) return true;
-  // The node that led it may have been in touch with others until it was found gone here.
+  // The old leader may have been in touch with others until this node found it gone.
   const bool is_fenced_there = census.gone == 0 || health_->SteadyUs(now) >= FenceAfterUs() * 3 / 2;
   return is_fenced_there && health_->UnservedUs(group, now) >= replace_after_us_;
 }

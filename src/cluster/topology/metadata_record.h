@@ -1,8 +1,9 @@
 #pragma once
 
-// MetadataRecord: a text that all nodes of a cluster have: a user's rules, a library of functions. It is
-// a policy of the topology. The last change counts: each has a version one above the one that its
-// author knew, so a proposal that is repeated, or late, never brings back what was changed since.
+// MetadataRecord: cluster metadata that all nodes share, such as a user's ACL rules or a function
+// library. It is stored as a policy of the topology. The last writer wins: each change has a
+// version one above the one that its author knew, so a repeated or late proposal never undoes a
+// newer change.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,12 +16,12 @@
 namespace torc::cluster {
 
 struct MetadataRecord {
-  // What all of them may take: a topology travels as a whole.
+  // The size limit for all records together, because a topology is sent as a whole.
   static constexpr size_t kAllBytesMax = size_t{4} << 20;
   static constexpr size_t kBytesMax = size_t{1} << 20;
-  // Their policies' names begin with it.
+  // The prefix of the records' policy names.
   static constexpr std::string_view kPrefix = "text/";
-  // And those of the same form that the nodes keep for themselves.
+  // The prefix for records of the same form that the nodes use internally.
   static constexpr std::string_view kRecordPrefix = "record/";
 
   uint64_t version = 0;
@@ -29,14 +30,14 @@ struct MetadataRecord {
 };
 
 std::string EncodeSharedText(const MetadataRecord& shared);
-// Nothing if the bytes are not exactly one.
+// Returns nothing if the bytes are not exactly one record.
 std::optional<MetadataRecord> DecodeSharedText(std::string_view bytes);
 TopologyCommand ProposalForRecord(std::string name, const MetadataRecord& shared);
-// As the topology has it; nothing if it has none of that name.
+// Returns the topology's record of that name; nothing if there is none.
 std::optional<MetadataRecord> FindSharedText(const TopologyState& topology,
                                              const std::string& name);
 
-// Whether the command would change the topology, and should: a text must be newer than its last.
+// Whether the command would change the topology. A record must also have a newer version.
 bool IsNews(const TopologyState& topology, const TopologyCommand& command);
 
 }  // namespace torc::cluster

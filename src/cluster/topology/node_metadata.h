@@ -1,7 +1,7 @@
 #pragma once
 
-// NodeMetadata: what a node says of itself beside its address. It is a policy of the topology, which
-// releases that do not know it keep and pass over. The bytes are in FORMAT.md.
+// NodeMetadata: what a node publishes about itself besides its address. It is stored as a policy of
+// the topology, which releases that do not know it preserve and ignore. The bytes are in FORMAT.md.
 
 #include <cstdint>
 #include <optional>
@@ -17,27 +17,27 @@ struct NodeMetadata {
   static constexpr size_t kTextBytesMax = 255;
 
   uint32_t memory_mb = 0;  // for keys; 0: not known
-  bool rests = false;      // it keeps its copies, and others lead them
-  // For clients, in place of the node's address; empty or 0: that holds.
+  bool rests = false;      // the node keeps its copies, but leaves leadership to others
+  // Announced to clients in place of the node's address; empty or 0: the address applies.
   std::string hostname{};
   std::string client_ipv4{};
   std::string client_ipv6{};
   uint16_t client_port = 0;
   uint16_t client_tls_port = 0;
-  // Where clients know it as a replica; 0: nowhere.
+  // The ports at which clients see the node as a replica; 0: none.
   uint16_t replica_port = 0;
   uint16_t replica_tls_port = 0;
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
-  bool lacks_transactions = false;  // it was written by a release from before standalone-port
+  bool lacks_transactions = false;  // written by a release without standalone-port
   bool operator==(const NodeMetadata&) const = default;
 };
 
-// What puts it into the topology.
+// Returns the command that stores the metadata in the topology.
 TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata);
-// Nothing if the bytes do not begin with one: later releases may say more.
+// Returns nothing if malformed. Trailing bytes are ignored: later releases may add fields.
 std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes);
-// An empty one if the node has said nothing.
+// Returns empty metadata if the node has published none.
 NodeMetadata NodeMetadataOf(const TopologyState& topology, NodeId id);
 
 }  // namespace torc::cluster

@@ -44,7 +44,7 @@ size_t FounderCount(size_t initial_nodes) {
 Bootstrap::Bootstrap(Options options, BootstrapState state)
     : options_(std::move(options)), state_(std::move(state)), tell_us_(options_.retry_us) {
   leading_id_ = std::max(options_.draw, state_.promised_id + 1);
-  // It may have ended before the others heard that they are founded.
+  // The previous process may have exited before the other founders got the record.
   if (!state_.founded.has_value()) return;
   for (size_t place = 0; place < options_.founders; ++place) unaware_.insert(place);
   unaware_.erase(options_.place);
@@ -59,8 +59,8 @@ BootstrapMessage Bootstrap::To(size_t place, BootstrapKind kind) const {
   return message;
 }
 
-// The leader asks whoever has not promised, again and again; once founded, everybody tells whoever
-// may not know.
+// The leader keeps asking the founders that have not promised. After the bootstrap, every founder
+// sends the record to those that may not have it.
 BootstrapOutput Bootstrap::Tick(MonoUs now) {
   BootstrapOutput out;
   if (now < retry_at_) return out;
@@ -114,7 +114,7 @@ void Bootstrap::OnRefuse(const BootstrapMessage& message, BootstrapOutput* out) 
   if (done()) return;
   if (!message.reason.empty()) out->complaints.push_back(message.reason);
   if (!Leads() || message.cluster_id < leading_id_) return;
-  // The clock was set back since: we ask again with a later id.
+  // The founder has seen an id at least as high, so the clock was set back: retry with a higher id.
   leading_id_ = message.cluster_id + 1;
   promised_.clear();
 }
@@ -168,7 +168,7 @@ void Bootstrap::OnAsk(const BootstrapMessage& message, BootstrapOutput* out) {
   const std::string difference = FirstDifference(options_.section, message.section);
   if (!difference.empty()) {
     refusal.cluster_id = 0;
-    // Who reads it there takes "ours" for its own.
+    // The reason is logged by the leader, so "ours" and "theirs" are swapped in it.
     const std::string differs = "founder " + std::to_string(options_.place) + " differs in ";
     refusal.reason = differs + FirstDifference(message.section, options_.section);
     out->complaints.push_back(differs + difference);
@@ -216,7 +216,7 @@ BootstrapRecord Bootstrap::MakeRecord() const {
     record.command.nodes.back().status = NodeStatus::kActive;
     if (place < voters) record.voters.voters.push_back({node.id, node.incarnation, 0});
   }
-  // The same for all, whatever version of the planner each of them has.
+  // The record carries the placement, so that it is the same whatever a founder's planner version.
   TopologyState founded;
   founded.Apply(record.command);
   const std::optional<TopologyCommand> placement = NextPlacement(PolicyOf(founded), founded);
@@ -224,7 +224,7 @@ BootstrapRecord Bootstrap::MakeRecord() const {
   return record;
 }
 
-// Of all that was ever asked for, only the last promise counts, and only as who gave it.
+// Only the last promise counts, and only for the node id and incarnation that gave it.
 bool Bootstrap::MayFound(const BootstrapMessage& message) const {
   const TopologyCommand& command = message.record.command;
   const bool names_us = std::ranges::any_of(command.nodes, [&](const TopologyNode& node) {
@@ -239,7 +239,7 @@ void Bootstrap::OnFound(const BootstrapMessage& message, MonoUs now, BootstrapOu
   const uint64_t id = message.record.command.cluster_id;
   if (MayFound(message)) {
     Found(message.record, out);
-    // The leader is telling the others just now.
+    // The leader is sending the record to the others right now, so wait before resending it.
     retry_at_ = now + 10 * options_.retry_us;
   }
   const bool is_ours = done() && state_.cluster_id == id;

@@ -1,22 +1,22 @@
 #pragma once
 
-// How a cluster is founded from its config files, once. The founders are the first of the initial
-// nodes (FounderCount); the first in the list leads. It draws a cluster id, asks every founder for
-// a promise to found that cluster and no other, and when all have promised tells them to. Safety
-// does not hang on the leader: a node that has a cluster refuses every other and names its own; a
-// promise is kept on disk before it is given; ids grow, and a promise is followed by none to a lower
-// one; "found" is obeyed only for the cluster promised last, by the life of the node that promised.
-// So two ids can never both be founded, whoever crashes or loses a disk in between, and however late
-// a message comes.
+// How a cluster is bootstrapped from its config files, once. The founders are the first of the
+// initial nodes (FounderCount); the first in the list leads. It picks a cluster id, asks every
+// founder for a promise to bootstrap that cluster and no other, and when all have promised sends
+// kFound. Safety does not depend on the leader: a node that has a cluster refuses every other and
+// names its own; a promise is durable before it is sent; ids grow, and a node never promises a
+// lower id than before; kFound is obeyed only for the id promised last, and only by the incarnation
+// that promised. So two ids can never both be bootstrapped, whoever crashes or loses a disk in
+// between, and however late a message arrives.
 //
-// Every founder tells those that may not know yet what was founded, for the leader may be gone.
+// Every founder resends the record to those that may not have it, because the leader may be gone.
 //
-// Each founder compares the leader's cluster section with its own. One that differs is refused and
-// is told which directive differs. That is asked here only: a later edit of the list locks nobody
+// Each founder compares the leader's cluster section with its own. If they differ it refuses, and
+// names the directive. This is checked only at bootstrap: a later edit of the list locks nobody
 // out.
 //
-// A pure machine. What it wants kept (promise, record) is kept by the driver before it sends the
-// messages that come with it.
+// A pure state machine. The driver makes its state (promise, record) durable before sending the
+// messages of the same output.
 
 #include <cstdint>
 #include <map>
@@ -38,8 +38,8 @@ uint64_t HashSection(const ClusterSection& section);
 // does.
 std::string FirstDifference(const ClusterSection& ours, const ClusterSection& theirs);
 
-// What founds a cluster: the first entry of its topology log, with the first placement, and the
-// voters of that log.
+// The outcome of a bootstrap: the first entry of the topology log, with the first placement, and
+// the voters of that log.
 struct BootstrapRecord {
   TopologyCommand command;  // kFound
   Membership voters;
@@ -55,10 +55,10 @@ struct BootstrapMessage {
     kPromise,  // founder to leader: cluster_id, self
     kRefuse,   // founder to leader: reason; cluster_id that it has or has promised, if any
     kFound,    // leader or founder to founder: record
-    kFounded,  // back: cluster_id
+    kFounded,  // reply to kFound: cluster_id
   };
   Kind kind{};
-  size_t from = 0;  // place in the list of founders
+  size_t from = 0;  // index in the list of founders
   size_t to = 0;
   uint64_t cluster_id = 0;
   ClusterSection section;
@@ -67,23 +67,23 @@ struct BootstrapMessage {
   BootstrapRecord record;
 };
 
-// What must outlive the process: empty on a new disk.
+// The durable state; empty on a new disk.
 struct BootstrapState {
   uint64_t promised_id = 0;
-  uint64_t cluster_id = 0;                 // this node belongs to it; 0: to none yet
+  uint64_t cluster_id = 0;                 // this node's cluster; 0: none yet
   std::optional<BootstrapRecord> founded;  // if this node is one of its founders
 };
 
-// How many of the initial nodes must agree: 1, 2 or 3 of as many, then as many as vote on the
-// topology.
+// How many of the initial nodes must agree: all of them if there are at most 3, otherwise as many
+// as vote on the topology.
 size_t FounderCount(size_t initial_nodes);
 
 struct BootstrapOutput {
   bool save = false;  // state() must be on disk before the messages leave
   std::vector<BootstrapMessage> messages;
-  // Set in the step that founds: begin the topology group with it.
+  // Set in the step that completes the bootstrap: the topology group starts from it.
   std::optional<BootstrapRecord> founded;
-  // For the log and the operator: who differs in what, or that there is a cluster already.
+  // For the operator's log: which founder differs in which directive, or that a cluster exists.
   std::vector<std::string> complaints;
 };
 
@@ -94,14 +94,13 @@ class Bootstrap {
     uint32_t partition_count = 1024;
     uint32_t copies = 3;
     size_t founders = 1;  // how many
-    size_t place = 0;     // ours among them
+    size_t place = 0;     // our index among them
     TopologyNode self;
     // The cluster's id if this node leads: larger than those before it (the clock, with random
     // bits), not 0.
     uint64_t draw = 1;
     int64_t retry_us = 100'000;
-    // Who has been told what was founded and does not answer is told again ever more rarely, up to
-    // this.
+    // The limit of the backoff for resending the record to a founder that does not answer.
     int64_t tell_us_max = 10'000'000;
   };
 
@@ -110,18 +109,18 @@ class Bootstrap {
   BootstrapOutput Tick(MonoUs now);
   BootstrapOutput Receive(const BootstrapMessage& message, MonoUs now);
 
-  // Without disks a founder that has promised may be a member of a running cluster a moment later.
-  // Then the leader keeps asking all, and counts only promises that it has just heard.
+  // Without disks, a founder that has promised may be a member of a running cluster a moment later.
+  // With `lapse` the leader therefore keeps asking all founders, and counts only recent promises.
   void set_promises_lapse(bool lapse) { promises_lapse_ = lapse; }
-  // The node has become a member of a cluster otherwise: it founds no other.
+  // Records that the node has joined an existing cluster, so that it bootstraps no other.
   BootstrapOutput Join(uint64_t cluster_id);
-  // Somebody has come back: it may need to be told at once.
+  // Resets the backoff: a node has come back, and may need the record at once.
   void Hurry(MonoUs now);
-  // Founders that the topology no longer has as they were need not be told.
+  // Stops sending the record to founders that are removed, dead, or in a new incarnation.
   void GiveUpOn(const TopologyState& topology);
 
   bool done() const { return state_.cluster_id != 0; }
-  // A bootstrap waits for our next Tick.
+  // Whether this node leads an unfinished bootstrap, which needs further Ticks.
   bool IsUnderWay() const { return Leads() && !done(); }
   const BootstrapState& state() const { return state_; }
 
@@ -142,11 +141,11 @@ class Bootstrap {
   BootstrapState state_;
   uint64_t leading_id_ = 0;                  // the id we ask promises for
   std::map<size_t, TopologyNode> promised_;  // founders that promised it
-  std::map<size_t, MonoUs> promised_at_;     // when the others last said so
+  std::map<size_t, MonoUs> promised_at_;     // when each other founder last promised
   bool promises_lapse_ = false;
-  std::set<size_t> unaware_;  // founders that may not know what was founded
+  std::set<size_t> unaware_;  // founders that may not have the record
   MonoUs retry_at_{INT64_MIN};
-  int64_t tell_us_ = 0;  // until they are told again
+  int64_t tell_us_ = 0;  // the current interval for resending the record
 };
 
 }  // namespace torc::cluster

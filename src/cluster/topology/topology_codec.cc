@@ -24,7 +24,7 @@ BootstrapRecord ReadRecord(ByteReader* reader) {
   return record;
 }
 
-// True if the payload is of that content; what follows is left to read.
+// Reads the first byte, and returns whether it is `content`.
 bool IsContent(ByteReader* reader, PayloadContent content) {
   return reader->U8() == static_cast<uint8_t>(content);
 }

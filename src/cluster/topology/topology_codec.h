@@ -1,7 +1,7 @@
 #pragma once
 
-// The bytes of what nodes say to one another about the topology (FORMAT.md, section 4): bootstrapping a
-// cluster, and asking for a newer topology. Bounded like everything that comes from outside.
+// The encoding of messages about the topology (FORMAT.md, section 4): bootstrapping a cluster, and
+// asking for a newer topology. Decoding bounds every length, as for all external input.
 
 #include <optional>
 #include <string>

@@ -25,7 +25,8 @@ void TopologyCopy::Do(const StoreStep& step, const ReplicatedLog& log) {
     if (!log.Has(i)) continue;
     const LogEntry& entry = log.At(i);
     if (entry.kind == LogEntry::Kind::kEffects) {
-      // What this version cannot read, it cannot have proposed; others see the same bytes.
+      // An undecodable command is skipped: this version cannot have proposed it, and others see the
+      // same bytes.
       const auto command = DecodeTopologyCommand(entry.payload);
       if (command.has_value()) state_.Apply(*command);
     }

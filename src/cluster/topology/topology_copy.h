@@ -1,8 +1,8 @@
 #pragma once
 
-// What the topology group's replica on this node replicates: a TopologyState, its last checkpoint,
-// and how far it has come. To that group it is what a store is to a data group. A primary's copy
-// runs ahead of what is agreed on, so whoever acts on it asks IsCommitted first.
+// TopologyCopy: the state machine of the topology group's local replica: a TopologyState, its last
+// checkpoint, and the applied index. It is to that group what a store is to a data group. A leader
+// applies commands before they are committed, so check IsCommitted before acting on the state.
 
 #include <string>
 
@@ -13,32 +13,32 @@ namespace torc::cluster {
 
 class TopologyCopy {
  public:
-  // Entries between two checkpoints: they are few, and what is lost with a state costs a fetch.
+  // Entries between two checkpoints. Entries are rare, and a lost state has to be fetched again.
   static constexpr uint64_t kCheckpointEvery = 16;
 
-  // `checkpoint`: the bytes found on disk at `index`; none for a copy that begins.
+  // `checkpoint`: the state found on disk, as of `index`; empty for a new copy.
   TopologyCopy(std::string checkpoint, LogIndex index);
 
   const TopologyState& state() const { return state_; }
   const std::string& checkpoint() const { return checkpoint_; }
 
-  // Does a step that the replica asks for. Steps come in order and before anything is proposed.
+  // Carries out a step that the replica requests. Steps come in order, and before any proposal.
   void Do(const StoreStep& step, const ReplicatedLog& log);
-  // The bytes of a received state that the replica is about to install, or has.
+  // Stores the bytes of a snapshot that the replica is about to install, or has just installed.
   void ReplaceCheckpoint(std::string bytes) { checkpoint_ = std::move(bytes); }
 
-  // With all entries of the replica's log, agreed on or not.
+  // The state after all entries of the replica's log, committed or not.
   TopologyState StateAtEnd(const Replica& replica) const;
 
-  // The group has agreed on the state.
+  // Whether all applied entries are committed.
   bool IsCommitted(const Replica& replica) const { return applied_ <= replica.committed(); }
-  // Nor is anything else under way: the state is that of the end of the log.
+  // Whether the whole log is applied and committed.
   bool IsSettled(const Replica& replica) const {
     return IsCommitted(replica) && applied_ == replica.log().last_index();
   }
   // Executes a command at the primary and appends it if it changes anything.
   TopologyResult Propose(const TopologyCommand& command, Replica* replica, MonoUs now, Output* out);
-  // Takes a checkpoint if it is time. The write that asks for it goes with checkpoint().
+  // Takes a checkpoint if one is due. The resulting write takes its bytes from checkpoint().
   void MaybeCheckpoint(Replica* replica, MonoUs now, Output* out);
 
  private:

@@ -1,9 +1,9 @@
 #pragma once
 
-// How a node that does not vote on the topology keeps up with it. Gossip tells that somebody has a
-// newer epoch; the follower asks that node for its topology, one question at a time, and takes what
-// is newer. No epoch, no traffic. What is sent is always a committed state, so a follower is stale
-// at worst, never wrong.
+// How a node that does not vote on the topology keeps up with it. Gossip reports that some node has
+// a newer epoch; the follower asks that node for its topology, one request at a time, and adopts it
+// if it is newer. Without a new epoch there is no traffic. Only committed states are sent, so a
+// follower is stale at worst, never wrong.
 
 #include <optional>
 
@@ -18,15 +18,15 @@ class TopologyFollower {
 
   const TopologyState& state() const { return state_; }
 
-  // Somebody has a newer topology.
+  // Whether another node has a newer topology.
   bool IsBehind() const { return newest_ > state_.epoch(); }
   // Gossip says that `holder` has `epoch`.
   void Heard(NodeId holder, Epoch epoch);
-  // Whom to ask now for its topology; nothing while up to date or while an answer may still come.
-  // The holder may have lost it, or be gone, and nobody repeats old news: every other time it is
-  // node 0, which means any member that is alive.
+  // Returns the node to ask now for its topology; nothing while up to date or awaiting a reply. The
+  // holder may have lost it or be gone, and gossip does not repeat old updates, so every other call
+  // returns node 0, which means any live member.
   std::optional<NodeId> WhomToAsk(MonoUs now);
-  // An answer. False if it was not newer, or is of another cluster.
+  // Adopts a received topology. Returns false if it is not newer, or is of another cluster.
   bool Take(TopologyState answer);
 
  private:
@@ -35,7 +35,7 @@ class TopologyFollower {
   Epoch newest_;
   NodeId holder_;
   MonoUs ask_at_{INT64_MIN};
-  bool asks_anyone_ = false;  // next time
+  bool asks_anyone_ = false;  // the next request goes to any live member
 };
 
 }  // namespace torc::cluster

@@ -17,7 +17,7 @@ TopologyCommand About(CommandKind kind, const TopologyNode& node, NodeStatus sta
   return command;
 }
 
-// Whether another node answers where this one was: it has lost its disk, or was replaced.
+// Whether a reachable node has this node's address: it has lost its disk, or was replaced.
 bool IsReplaced(const TopologyState& topology, const std::set<NodeId>& unreachable,
                 const TopologyNode& node) {
   if (node.address.empty() || node.address[0] == ':') return false;  // its host is not known
@@ -35,8 +35,8 @@ std::vector<TopologyCommand> TopologyKeeper::Decide(const TopologyState& topolog
   std::erase_if(unreachable_since_,
                 [&](const auto& item) { return !unreachable.contains(item.first); });
   for (const NodeId id : unreachable) unreachable_since_.emplace(id, now);
-  // With half of all nodes out of sight it is more likely that we are: nobody is declared dead
-  // then.
+  // If half of the nodes are unreachable, this node is more likely the one that is cut off: the
+  // timeout then declares nobody dead.
   const auto dead = static_cast<size_t>(std::ranges::count_if(topology.nodes(), [&](auto& item) {
     return item.second.status == NodeStatus::kDead && unreachable.contains(item.first);
   }));

@@ -1,9 +1,9 @@
 #pragma once
 
-// What the primary of the topology group does on its own: declares nodes dead that have been
-// unreachable for long enough, or in whose place another one answers, lets drained and dead nodes
-// go once they own nothing, and keeps the voters spread. Pure decisions; the results are commands
-// for the log and a wanted membership for the group.
+// What the leader of the topology group does on its own: it declares nodes dead that have been
+// unreachable for long enough, or whose address another node has taken; removes drained and dead
+// nodes once they own nothing; and keeps the voters spread over zones. Pure decisions: the results
+// are commands for the log and a target membership for the group.
 
 #include <map>
 #include <set>
@@ -15,7 +15,7 @@
 namespace torc::cluster {
 
 struct KeeperOptions {
-  int64_t replace_after_us = 30'000'000;  // unreachable for so long: its copies are made anew
+  int64_t replace_after_us = 30'000'000;  // a node unreachable this long has its copies rebuilt
   size_t dead_at_once_max = 1;            // per decision, and never a majority of all nodes
 };
 
@@ -23,8 +23,8 @@ class TopologyKeeper {
  public:
   explicit TopologyKeeper(const KeeperOptions& options) : options_(options) {}
 
-  // `unreachable`: whom the failure detector calls dead now. `owners`: who holds a copy of
-  // anything, or should. What should be appended to the topology log, now.
+  // Returns the commands to append to the topology log now. `unreachable`: the nodes that count as
+  // failed at present. `owners`: the nodes that hold a copy of anything, or should.
   std::vector<TopologyCommand> Decide(const TopologyState& topology,
                                       const std::set<NodeId>& unreachable,
                                       const std::set<NodeId>& owners, MonoUs now);
@@ -34,7 +34,7 @@ class TopologyKeeper {
   std::map<NodeId, MonoUs> unreachable_since_;
 };
 
-// The voters of the topology group as NextStep wants them.
+// The target voters of the topology group, in the form that NextStep takes.
 std::vector<WantedOwner> WantedTopologyVoters(const TopologyState& topology,
                                               const Membership& present);
 

@@ -101,8 +101,7 @@ TopologyResult TopologyState::Join(const TopologyNode& node) {
   TopologyNode next = node;
   next.weight = present.weight;  // only kSetWeight changes an operator's choice
   next.status = present.status;
-  // One that was given up and is back starts again from the beginning; so does one that lost its
-  // disk.
+  // A node that returns after being declared dead, or after losing its disk, joins again.
   if (present.status == NodeStatus::kDead || node.incarnation > present.incarnation) {
     next.status = NodeStatus::kJoining;
   }
@@ -127,7 +126,7 @@ TopologyResult TopologyState::Edit(const TopologyCommand& command) {
       node.weight = command.nodes[0].weight;
       return TopologyResult::kOk;
     case Kind::kRemove:
-      // Only who is on the way out can go: a removal decided before the node came back is void.
+      // Only a draining or dead node can be removed: a removal decided before it rejoined is stale.
       if (node.status != NodeStatus::kDraining && node.status != NodeStatus::kDead) {
         return TopologyResult::kStale;
       }

@@ -1,9 +1,9 @@
 #pragma once
 
 // What the whole cluster agrees on: its nodes with zones and weights, where partitions should be,
-// and policies. The state of the topology group's log: every node applies the same commands in the
-// same order and arrives at the same epoch. A command that changes nothing, or comes too late, says
-// so and leaves the epoch alone.
+// and policies (named values). It is the topology group's state machine: every node applies the
+// same commands in the same order and arrives at the same epoch. A command that changes nothing, or
+// is stale, returns that result and leaves the epoch alone.
 
 #include <cstdint>
 #include <map>
@@ -19,8 +19,8 @@ namespace torc::cluster {
 enum class NodeStatus : uint8_t {
   kJoining,  // known, not yet given partitions
   kActive,
-  kDraining,  // keeps what it has until it is elsewhere
-  kDead,      // declared so; its copies are made anew elsewhere
+  kDraining,  // keeps its copies until they have moved
+  kDead,      // declared dead; its copies are rebuilt elsewhere
 };
 
 struct TopologyNode {
@@ -58,8 +58,8 @@ struct TopologyCommand {
 
 enum class TopologyResult : uint8_t {
   kOk,
-  kUnchanged,       // it was so already
-  kAlreadyFounded,  // there is a cluster here; it is not founded over
+  kUnchanged,       // the command changes nothing
+  kAlreadyFounded,  // a cluster exists, and cannot be bootstrapped again
   kNotFounded,
   kNoSuchNode,
   kFormerLife,  // the node is known with a later incarnation
@@ -80,7 +80,7 @@ class TopologyState {
   uint64_t cluster_id() const { return cluster_id_; }
   uint64_t section_hash() const { return section_hash_; }
   uint32_t partition_count() const { return partition_count_; }
-  // How many each partition should have, if there are as many nodes.
+  // How many copies each partition should have, if there are enough nodes.
   uint32_t copies() const { return copies_; }
   // Grows by one with each change of anything here.
   Epoch epoch() const { return epoch_; }
@@ -91,9 +91,9 @@ class TopologyState {
   const std::string& placement() const { return placement_; }
   const std::map<std::string, std::string>& policies() const { return policies_; }
 
-  // Of the topology's group (generation.h).
+  // The generation of the topology group (generation.h).
   uint64_t generation() const;
-  // The group goes on from this state, whose epoch leaps beyond any that the lost voters had reached.
+  // Starts a new generation from this state. The epoch jumps past any that the lost voters reached.
   void BeginGeneration(uint64_t next);
   // By partition, the generation below which no replica may lead; partitions past the end have 0.
   // Announcements do not outlive a restart of all nodes; this does.

@@ -1,7 +1,7 @@
 #pragma once
 
-// Which nodes vote on the topology: 1, 3, 5 or 7 of them, over as many zones as there are, changing
-// as little as possible. The rest follow.
+// Chooses the nodes that vote on the topology: 1, 3, 5 or 7 of them, spread over all zones, with as
+// few changes as possible. The other nodes only follow (topology_follower.h).
 
 #include <span>
 #include <vector>
@@ -13,9 +13,8 @@ namespace torc::cluster {
 // 1 voter for up to 2 usable nodes, 3 for up to 4, 5 for up to 49, then 7.
 size_t TopologyVoterCount(size_t usable_nodes);
 
-// A choice among nodes that are neither dead nor draining. `present` voters stay while they are
-// usable and no zone is crowded because of them; ties go to the lower id, so that every node would
-// choose the same.
+// Chooses among nodes that are neither dead nor draining. `present` voters stay while they are
+// usable and do not overfill a zone; ties go to the lower id, so that all nodes agree.
 std::vector<NodeId> ChooseTopologyVoters(const TopologyState& topology,
                                          std::span<const NodeId> present);
 

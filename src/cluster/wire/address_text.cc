@@ -5,7 +5,7 @@
 namespace torc::cluster {
 namespace {
 
-// Takes the port behind the last `mark` off the text.
+// Parses the port after the last `mark`, and removes both from the text.
 bool TakePort(char mark, std::string_view* text, uint16_t* port) {
   const size_t at = text->rfind(mark);
   if (at == std::string_view::npos) return false;

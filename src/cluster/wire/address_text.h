@@ -1,7 +1,7 @@
 #pragma once
 
-// A node's address as one word, as the topology keeps it: host:port@bus_port,tls_port. The host may
-// contain colons (IPv6). A port that is not there is 0.
+// A node's address as one string, as the topology stores it: host:port@bus_port,tls_port. The host
+// may contain colons (IPv6). An absent port is 0.
 
 #include <optional>
 #include <string>
@@ -12,7 +12,7 @@
 namespace torc::cluster {
 
 std::string AddressText(const NodeAddress& address);
-// Nothing if it is not exactly such a word.
+// Returns nothing unless the text has exactly that form.
 std::optional<NodeAddress> ParseAddress(std::string_view text);
 
 }  // namespace torc::cluster

@@ -7,7 +7,7 @@ namespace {
 
 // A node has at most a replica of each partition and one of the topology.
 constexpr uint64_t kGroupMembersMax = kSlotCount + 1;
-// Numbers that leave room to count on.
+// The limit for terms, indexes and births: it leaves room to increment them without overflow.
 constexpr uint64_t kCountableMax = uint64_t{1} << 62;
 constexpr size_t kMembershipBytesMax = 4096;
 
@@ -83,7 +83,7 @@ std::optional<TopologyTransfer> DecodeTransfer(NodeId from, NodeId to, std::stri
   if (!membership.has_value()) return std::nullopt;
   send.checkpoint.membership = *membership;
   transfer.state = reader.Bytes(reader.remaining());
-  // The state of a group that has agreed on nothing yet has no bytes.
+  // The state is empty if the group has not committed anything yet.
   if (!transfer.state.empty() && !TopologyState::Decode(transfer.state)) return std::nullopt;
   return transfer;
 }

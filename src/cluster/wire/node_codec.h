@@ -1,8 +1,8 @@
 #pragma once
 
-// What nodes say to one another beside the words of their replicas and of the bootstrap (FORMAT.md,
-// sections 3 and 4): proposals for the topology, its state for a replica that is far behind, and which
-// replicas have left their groups. Decoding trusts nothing.
+// Messages between nodes other than those of Raft and the bootstrap (FORMAT.md, sections 3 and 4):
+// topology proposals, topology snapshots for a replica that is far behind, and membership checks.
+// Decoding trusts nothing.
 
 #include <optional>
 #include <string>
@@ -15,20 +15,20 @@
 
 namespace torc::cluster {
 
-// A command that somebody wants in the topology log, on its way to that group's primary.
+// A command proposed for the topology log, on its way to that group's leader.
 struct TopologyProposal {
   static constexpr uint8_t kHopsMax = 3;
-  uint8_t hops = kHopsMax;  // it may be passed on so often
+  uint8_t hops = kHopsMax;  // how many more times it may be forwarded
   TopologyCommand command;
 };
 
-// A checkpoint of the topology group and its bytes.
+// A snapshot of the topology group: its checkpoint and the encoded state.
 struct TopologyTransfer {
   SnapshotSend send;
   std::string state;
 };
 
-// A replica by its group and its name there, and the newest term it has heard of.
+// Identifies a replica by group and member, with the newest term that it has seen.
 struct GroupMember {
   GroupId group;
   Member member;
@@ -40,10 +40,10 @@ void EncodeProposal(const TopologyProposal& proposal, std::string* out);
 std::optional<TopologyProposal> DecodeProposal(std::string_view bytes);
 
 void EncodeTransfer(const TopologyTransfer& transfer, std::string* out);
-// `from` and `to` are the frame's.
+// `from` and `to` come from the frame.
 std::optional<TopologyTransfer> DecodeTransfer(NodeId from, NodeId to, std::string_view bytes);
 
-// `content` is kMembershipCheck or kFormerMembers; all replicas are on one node, which the frame names.
+// `content` is kMembershipCheck or kFormerMembers. The frame names the node of all the replicas.
 void EncodeGroupMembers(PayloadContent content, const std::vector<GroupMember>& members,
                         std::string* out);
 std::optional<std::vector<GroupMember>> DecodeGroupMembers(PayloadContent content, NodeId node,

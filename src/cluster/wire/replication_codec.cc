@@ -14,7 +14,7 @@ constexpr uint8_t kQuiesce = 4;
 constexpr uint8_t kHasEntries = 8;
 constexpr uint8_t kKnownFlags = 15;
 
-// A message's fields, or an entry's, hardly ever take more: so much is reserved for each.
+// Bytes reserved for the fields of each message or entry; they hardly ever take more.
 constexpr size_t kHeadBytesMost = 64;
 constexpr size_t kHeadBytesLeast = 30;  // of a message
 
@@ -64,7 +64,7 @@ void WriteMessage(const RaftMessage& message, ByteWriter* writer) {
   for (const LogEntry& entry : message.entries) WriteEntry(entry, writer);
 }
 
-// Only numbers that leave room to count on are taken.
+// Larger numbers are rejected, so that incrementing one cannot overflow.
 constexpr uint64_t kNumberMax = uint64_t{1} << 62;
 
 uint64_t ReadNumber(ByteReader* reader) {

@@ -1,9 +1,9 @@
 #pragma once
 
-// The bytes of what replicas say to one another (FORMAT.md, section 3): the payload of a
-// replication frame is a batch, all that one node has to say to another in one turn. The frame
-// around it names cluster, sender and receiver and is checked before any of this is read; here
-// every length and count is bounded as well.
+// The encoding of Raft messages (FORMAT.md, section 3). The payload of a replication frame is a
+// batch: all messages from one node to another in one turn. The frame around it names cluster,
+// sender and receiver and is checked before any of this is read; here every length and count is
+// bounded as well.
 
 #include <cstddef>
 #include <optional>
@@ -21,7 +21,7 @@ enum class PayloadContent : uint8_t {
   kTopologyQuestion = 3,
   kTopologyAnswer = 4,
   kProposal = 5,            // for the topology (node_codec.h)
-  kTopologyTransfer = 6,    // its state, for a replica that is far behind
+  kTopologyTransfer = 6,    // a topology snapshot, for a replica that is far behind
   kMembershipCheck = 7,     // "do these replicas of mine still belong to their groups?"
   kFormerMembers = 8,       // "these replicas of yours do not"
   kCoalescedHeartbeat = 9,  // coalesced_heartbeat.h
@@ -32,11 +32,11 @@ enum class PayloadContent : uint8_t {
 inline constexpr size_t kMessageEntriesMax = 4'096;
 inline constexpr size_t kEntryBytesMax = 4 << 20;
 
-// Appends the batch's messages. Sender and receiver are the frame's, so are not repeated; `from`
-// and `to` of the messages must agree with them.
+// Appends the batch's messages. The frame names sender and receiver, so they are not repeated;
+// `from` and `to` of the messages must agree with them.
 void EncodeBatch(const MessageBatch& batch, std::string* out);
-// Nothing if the bytes are not exactly one batch within the limits. A membership that an entry
-// carries is decoded too, so that what is taken into a log is sound.
+// Returns nothing if the bytes are not exactly one batch within the limits. Membership entries are
+// decoded too, so that no malformed one enters a log.
 std::optional<MessageBatch> DecodeBatch(NodeId from, NodeId to, std::string_view bytes);
 
 }  // namespace torc::cluster

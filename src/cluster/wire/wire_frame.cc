@@ -14,7 +14,7 @@ constexpr uint32_t kMagic = 0x42524f54;  // "TORB"
 constexpr uint8_t kFormat = 1;
 constexpr size_t kCrcBytes = 4;
 
-// In time that does not depend on where they differ.
+// Compares in constant time.
 bool EqualTags(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;
   unsigned difference = 0;
@@ -24,7 +24,7 @@ bool EqualTags(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-// `tag` has FrameTagBytes().
+// `tag` has FrameTagBytes() bytes.
 void WriteTag(const FrameIdentity& identity, std::string_view bytes, std::span<char> tag) {
   if (identity.authenticator == nullptr) {
     StoreLe(tag.data(), Crc32c(0, bytes));
@@ -58,7 +58,7 @@ struct FrameHeader {
   SessionId echo;
   uint64_t sequence = 0;
 
-  // Nothing when the shape is wrong.
+  // Returns nothing if the header is malformed.
   static std::optional<FrameHeader> Read(std::string_view bytes, const FrameIdentity& identity) {
     ByteReader in(bytes.substr(0, kFrameHeadBytes));
     if (in.U32() != kMagic || in.U8() != kFormat) return std::nullopt;
@@ -162,7 +162,7 @@ OpenedFrame FrameSession::Open(std::string_view frame) {
   }
   const std::string_view payload = signed_part.substr(kFrameHeadBytes);
   if (head->kind == static_cast<uint8_t>(FrameKind::kHello)) return TakeHello(*head, payload);
-  // Not for this life of ours, or from a life of its sender that is over.
+  // The frame is for another session of ours, or from an earlier session of its sender.
   if (head->echo != identity_.session || head->session < opened_session_) {
     greeted_session_ = head->session;
     return {FrameVerdict::kNeedsHello};
@@ -186,7 +186,7 @@ OpenedFrame FrameSession::TakeHello(const FrameHeader& head, std::string_view pa
   if (!in.done()) return {FrameVerdict::kDamaged};
   sends_cluster_id_ = may_have_id;
   if (head.echo != identity_.session) {
-    // Nobody we have just talked to: it may be recorded. Tell it who we are now.
+    // The hello does not echo our session, so it may be a replay. Reply with our current session.
     greeted_session_ = head.session;
     return {FrameVerdict::kNeedsHello};
   }
@@ -212,7 +212,7 @@ bool FrameSession::IsFresh(SessionId session, uint64_t sequence) {
   const auto bit = [](uint64_t s) { return uint64_t{1} << (s % 64); };
   const auto word = [this](uint64_t s) -> uint64_t& { return seen_[s % kWindow / 64]; };
   if (sequence > newest_) {
-    // The places between are taken over from numbers that have left the window.
+    // Clear the bits of the skipped numbers: they are left over from numbers outside the window.
     if (sequence - newest_ >= kWindow) {
       seen_.fill(0);
     } else {

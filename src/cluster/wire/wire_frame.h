@@ -3,22 +3,22 @@
 // Frames: how everything travels between nodes, in datagrams and on streams. FORMAT.md has the
 // bytes.
 //
-//   A frame names its cluster, sender and receiver, carries a number that is used once, and ends in
-//   a tag: a CRC32C, or a keyed MAC where the cluster has a secret. What is damaged, cut short,
-//   foreign, forged or heard before changes nothing.
+//   A frame names its cluster, sender and receiver, carries a sequence number, and ends in a tag: a
+//   CRC32C, or a keyed MAC if the cluster has a secret. A frame that is damaged, truncated,
+//   foreign, forged or replayed has no effect.
 //
-//   Replays. Every process draws a session number when it starts, larger than those before it. A
-//   frame carries its sender's session and the one it believes its receiver to be in; only frames
-//   that name our present session are opened, so nothing recorded in an earlier life of ours, or
-//   meant for somebody else, is of any use. Within a session each sequence number is opened once. A
-//   frame that does not know our session yet is answered with a hello that tells it; a hello is
-//   believed when it names our session, which is then proof that it answers us.
+//   Replays. Every process picks a session number at startup, larger than all earlier ones. A frame
+//   carries its sender's session and echoes the receiver's. Only frames that echo our current
+//   session are opened, so a frame recorded for an earlier process or another node is useless.
+//   Within a session each sequence number is opened once. A frame that does not echo our session is
+//   answered with a hello that tells it. A hello is trusted if it echoes our session, which proves
+//   that it is a reply to this process.
 //
 //   Versions. A hello says which versions of the payloads a node speaks; both use the highest they
 //   share. From version 2 on a hello also carries the cluster id of its sender.
 //
-// Pure: sessions know no socket and no clock; whoever owns the socket resends what was refused for
-// want of a hello, or lets the protocol's own repetition do so.
+// Pure: sessions know no socket and no clock. The socket's owner resends frames that were refused
+// before the hello, or leaves that to the protocol's own retries.
 
 #include <array>
 #include <cstdint>
@@ -33,7 +33,7 @@ namespace torc::cluster {
 
 // What a payload is. Values are on the wire.
 enum class FrameKind : uint8_t {
-  kHello = 0,  // made and understood here
+  kHello = 0,  // created and consumed by FrameSession itself
   kGossip = 1,
   kReplication = 2,
   kTransfer = 3,  // snapshots and moves
@@ -43,7 +43,7 @@ inline constexpr uint8_t kFrameKindMax = 4;
 
 inline constexpr size_t kFrameHeadBytes = 60;
 inline constexpr size_t kFrameTagBytesMax = 32;
-// What a stream's reader may be made to buffer.
+// The most that a stream's reader can be made to buffer.
 inline constexpr size_t kFramePayloadMax = 8 << 20;
 
 // A keyed MAC over a shared secret. The secret never appears here.
@@ -58,7 +58,7 @@ class FrameAuthenticator {
 
 // Identifies the cluster on the wire: frames of another one are refused.
 using ClusterTag = StrongId<struct ClusterTagTag, uint64_t>;
-// One life of a process, larger than those before it.
+// Identifies one run of a process; larger than those of earlier runs.
 using SessionId = StrongId<struct SessionIdTag, uint64_t>;
 
 inline constexpr uint8_t kVersionWithClusterId = 2;
@@ -68,27 +68,25 @@ struct FrameVersions {
   uint8_t max = 1;
 };
 
-// What all sessions of a process share; outlives them. `authenticator` null: CRC32C only.
+// Shared by all sessions of a process, and must outlive them. Without `authenticator`: CRC32C only.
 struct FrameIdentity {
   ClusterTag cluster;
   NodeId self;
   SessionId session;
   FrameVersions versions{};
   const FrameAuthenticator* authenticator = nullptr;
-  uint64_t cluster_id = 0;  // drawn when the cluster was founded; 0: this node belongs to none yet
+  uint64_t cluster_id = 0;  // chosen at bootstrap; 0: this node belongs to no cluster yet
 };
 
 enum class FrameVerdict : uint8_t {
-  kOpened,  // kind and payload are valid
-  kHello,   // a hello was taken in: frames can be sealed for this peer now, what was held may be
-            // sent
-  kNeedsHello,    // authentic, but of or for another life: send MakeHello()'s frame back
-  kStaleSession,  // our session is not above one that the peer has seen: draw a larger one than
-                  // `floor`
+  kOpened,        // kind and payload are valid
+  kHello,         // a hello was accepted: frames can be sealed now, and held ones sent
+  kNeedsHello,    // authentic, but from or for another session: reply with MakeHello()
+  kStaleSession,  // the peer has seen a later session of ours: pick one above `floor`
   kReplayed,      // opened before, or too old to tell
-  kDamaged,       // not a frame, cut short, wrong tag
+  kDamaged,       // not a frame, truncated, or with a wrong tag
   kForeign,       // another cluster, another receiver, another sender than the session's
-  kVersion,       // no version in common, or not the one agreed on
+  kVersion,       // no version in common, or the frame's is not one of ours
 };
 
 struct OpenedFrame {
@@ -98,7 +96,7 @@ struct OpenedFrame {
   SessionId floor{};           // with kStaleSession
 };
 
-// What the head of a frame says before anything is checked but its shape: whom to hand it to.
+// The header fields needed to route a frame. Only their form is checked, not the tag.
 struct FrameHead {
   ClusterTag cluster;
   NodeId sender;
@@ -106,7 +104,7 @@ struct FrameHead {
   SessionId session;
   size_t frame_bytes = 0;
 };
-// What lies behind a payload.
+// The size of the tag that follows a payload.
 size_t FrameTagBytes(const FrameIdentity& identity);
 // Nothing when `bytes` cannot be the beginning of a frame of this identity's kind. `bytes` may be
 // longer than the frame. With fewer than kFrameHeadBytes bytes, ask again with more.
@@ -117,28 +115,27 @@ struct FrameHeader;
 // Our side of the conversation with one peer.
 class FrameSession {
  public:
-  // `peer` 0: not known yet (a seed's address); it is learnt from the first frame that opens or
-  // greets.
+  // `peer` 0: not known yet (a seed's address); it is learnt from the first valid frame or hello.
   FrameSession(const FrameIdentity* identity, NodeId peer) : identity_(*identity), peer_(peer) {}
 
-  // Appends a frame. `payload` keeps kFramePayloadMax.
+  // Appends a frame. `payload` must not exceed kFramePayloadMax.
   void Seal(FrameKind kind, std::string_view payload, std::string* out);
-  // Makes a frame around a payload that is in its place: between kFrameHeadBytes and
-  // FrameTagBytes() bytes of room, which it fills.
+  // Seals a payload without copying it. `frame` has kFrameHeadBytes of room before the payload and
+  // FrameTagBytes() after it, which are filled in.
   void SealInPlace(FrameKind kind, std::span<char> frame);
   // Checks exactly one frame.
   OpenedFrame Open(std::string_view frame);
-  // Appends the hello that answers the last frame that needed one, or greets first.
+  // Appends a hello: the reply to the last frame that needed one, or else the opening one.
   void MakeHello(std::string* out);
 
-  // A hello has told us the peer's session: what we seal will be opened.
+  // Whether a hello has told us the peer's session, so that it will accept our frames.
   bool ready() const { return peer_session_ != SessionId(); }
   NodeId peer() const { return peer_; }
-  // The highest version both speak; ours alone before a hello.
+  // The highest version that both speak; before a hello, our own highest.
   uint8_t version() const { return version_ != 0 ? version_ : identity_.versions.max; }
-  // Whether hellos to this peer carry the cluster id; false until it has sent one.
+  // Whether hellos to this peer carry the cluster id; false until the peer has sent a hello.
   bool sends_cluster_id() const { return sends_cluster_id_; }
-  // As the peer's hellos have told; nothing if its version has none.
+  // The cluster id from the peer's hellos; nothing if its version sends none.
   std::optional<uint64_t> peer_cluster_id() const { return peer_cluster_id_; }
 
  private:
@@ -152,7 +149,7 @@ class FrameSession {
 
   const FrameIdentity& identity_;
   NodeId peer_;
-  SessionId peer_session_;     // as a hello told; echoed in what we seal
+  SessionId peer_session_;     // from the peer's hello; echoed in our frames
   SessionId greeted_session_;  // of the last frame that needed a hello
   uint8_t version_ = 0;        // agreed; 0: not yet
   bool sends_cluster_id_ = false;
