@@ -88,7 +88,7 @@ size_t KeyExpiry::SweepTable(DbIndex db, PartitionId partition, UnixMs now, size
   };
   const auto drop = [&](Entry* entry) {
     keyspace_->BeforeWrite(db, partition, entry);
-    // An entry whose last part went has had its effect.
+    // If the entry goes because its last part expired, ExpireParts has already emitted the effect.
     if (entry->ExpiredAt(now)) {
       EmitExpired(db, entry->key());
       ++keyspace_->stats_.expired_by_sweep;

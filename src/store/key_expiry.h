@@ -1,10 +1,10 @@
 #pragma once
 
-// KeyExpiry: removes a keyspace's keys and fields when they are due: on access, and by a sweep.
+// KeyExpiry: removes a keyspace's expired keys and hash fields, on access and by a sweep.
 //
-// Deadlines are indexed per table by a heap of segments (the table's ranks): a segment is visited
-// when its earliest deadline is due, its due entries are removed and the rest give the segment its
-// next deadline.
+// Each table indexes deadlines in a heap of its segments, ranked by their earliest deadline. When
+// that deadline passes, the sweep visits the segment, removes its expired entries, and ranks it
+// again by the remaining ones.
 
 #include <string_view>
 
@@ -24,13 +24,14 @@ class KeyExpiry {
   void SuspendExpiry(bool suspended) { expiry_suspended_ = suspended; }
   bool is_suspended() const { return expiry_suspended_; }
 
-  // For Keyspace. FindDue is Find for a key of which something is due.
+  // For Keyspace. FindDue is the slow path of Find, for a key that has expired or has expired
+  // parts.
   FoundEntry FindDue(DbIndex db, const KeyRef& key, UnixMs now);
-  // Emits the DEL and the event of an expiry and counts it; the entry still exists.
+  // Emits the DEL and the "expired" event for a key, and counts it. Does not remove the entry.
   void EmitExpired(DbIndex db, std::string_view key);
 
  private:
-  // Removes due parts of the entry's value, with their effect; returns how many.
+  // Removes expired parts of the entry's value and emits their effect. Returns how many.
   size_t ExpireParts(DbIndex db, PartitionId partition, Entry* entry, UnixMs now, size_t parts_max);
   size_t SweepTable(DbIndex db, PartitionId partition, UnixMs now, size_t* budget);
 

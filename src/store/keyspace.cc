@@ -10,7 +10,7 @@
 namespace torc {
 namespace {
 
-// Keys are short: for them a call of memcmp takes longer than to compare.
+// Keys are usually short, so calling memcmp would cost more than the comparison itself.
 inline bool IsSameKey(std::string_view one, std::string_view other) {
   constexpr size_t kWord = sizeof(uint64_t);
   if (one.size() != other.size()) return false;
@@ -47,7 +47,7 @@ Keyspace::~Keyspace() {
 }
 
 KeyRef Keyspace::Ref(std::string_view key) const {
-  // With one partition there is nothing to find out: the slot is not computed.
+  // With one partition the slot need not be computed.
   const int partition_count = options_->partition_count;
   return {key, HashBytes(key, options_->hash_seed),
           partition_count == 1 ? PartitionId(0) : PartitionOf(KeySlot(key), partition_count)};
@@ -83,7 +83,7 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   return *ops;
 }
 
-// Nearly every command comes here, and half of its instructions were calls.
+// Flattened because nearly every command runs this, and calls would be half of its instructions.
 [[gnu::flatten]] Keyspace::Found Keyspace::Peek(DbIndex db, const KeyRef& key) const {
   EntryTable* table = TableOf(db, key.partition);
   if (table == nullptr) return {};
@@ -93,7 +93,7 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   return {slot, slot.entry()};
 }
 
-// Every command comes by here: no call, unless something is due.
+// Flattened because every command runs this: it makes no call unless something has expired.
 [[gnu::flatten]] Keyspace::Found Keyspace::Find(DbIndex db, const KeyRef& key, UnixMs now) {
   const auto [slot, entry] = Peek(db, key);
   if (entry != nullptr && (entry->ExpiredAt(now) || entry->PartsDueAt(now))) [[unlikely]]
@@ -112,8 +112,8 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
   Database& database = GetOrMake(db);
   PartitionTable& table = database.tables[key.partition.value()];
   if (found) BeforeWrite(db, key.partition, found.entry);
-  // One that has expired but was left where it is, because expiry is suspended, must not be there
-  // twice.
+  // While expiry is suspended, an expired entry may still be in the table. It is removed first, so
+  // that the key is not there twice.
   if (!found && expiry_.is_suspended() && database.expiry_count > 0) [[unlikely]] {
     if (const Found expired = Peek(db, key)) {
       expiry_.EmitExpired(db, key.text);
@@ -207,7 +207,7 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
                            .inline_bytes = entry->inline_bytes(),
                            .expiry_ms = expiry_ms,
                            .clock = entry->clock()};
-  // The old entry is freed by Reshape: its value is copied from a view taken before.
+  // Reshape frees the old entry, so its value is copied out first.
   char value[Entry::kInlineBytesMax];
   const std::string_view old_value = entry->inline_value();
   std::memcpy(value, old_value.data(), old_value.size());
@@ -254,7 +254,7 @@ void Keyspace::ForEach(DbIndex db, const std::function<void(const Entry&)>& visi
 }
 
 void Keyspace::Flush(DbIndex db, FlushMode mode) {
-  // So much is freed before the command ends; more would keep everybody waiting.
+  // This many items are freed before the command returns; more would stall the other clients.
   constexpr size_t kItemsAtOnce = 1000;
   if (Get(db) == nullptr) return;
   std::unique_ptr<Database> database = std::move(databases_[db.value()]);

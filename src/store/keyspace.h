@@ -3,7 +3,7 @@
 // Keyspace: all keys of one shard. For each database and partition it has a table of entries; it
 // knows expiry, access clocks, memory and effects, and nothing of commands or replies.
 //
-// One shard's thread alone touches it. Pointers to entries die at the next write to their table.
+// Only the shard's thread accesses it. A write to a table invalidates pointers to its entries.
 
 #include <algorithm>
 #include <cstddef>
@@ -50,16 +50,16 @@ class Keyspace {
   // --- Keys
   KeyRef Ref(std::string_view key) const;
   uint64_t HashOf(std::string_view key) const { return HashBytes(key, options_->hash_seed); }
-  // For batches (EntryTable::Prefetch): where the key will be looked for.
+  // Returns where the key will be looked up, for batched prefetching (EntryTable::Prefetch).
   EntryTable::Sought Seek(DbIndex db, const KeyRef& key) const {
     return {TableOf(db, key.partition), key.hash};
   }
 
-  // The key's entry, unless it is absent or expired at `now`. An expired one is removed on the way
-  // (an effect), or merely hidden while expiry is suspended. Parts of its value that are due are
-  // removed likewise, but while expiry is suspended they are still there.
+  // Returns the key's entry, unless it is absent or expired at `now`. An expired entry is removed,
+  // which emits an effect, or only hidden while expiry is suspended. Expired parts of its value
+  // (hash fields) are removed likewise, but stay in the value while expiry is suspended.
   Found Find(DbIndex db, const KeyRef& key, UnixMs now);
-  // The entry whether expired or not; removes nothing.
+  // Returns the entry even if it has expired; removes nothing.
   Found Peek(DbIndex db, const KeyRef& key) const;
   // Gives the key a new entry of this shape with an uninitialised value, in place of `found` (whose
   // old value is freed) or as a new key. The value must be filled in at once.
@@ -67,28 +67,28 @@ class Keyspace {
   // Like Put over an existing entry, but the caller has taken over the old value's box: it is not
   // freed.
   Entry* Reshape(DbIndex db, const KeyRef& key, Found found, const Entry::Shape& shape);
-  // Removes and frees the entry. The table's slot is gone after this.
+  // Removes and frees the entry. `found.slot` is invalid afterwards.
   void Remove(DbIndex db, const KeyRef& key, Found found);
-  // The request that runs now, if a value may keep its memory; null otherwise. Returns the one
-  // before.
+  // Sets the running request whose memory a value may keep, or null if there is none. Returns the
+  // previous one.
   RequestBlock* OfferRequest(RequestBlock* request) { return std::exchange(request_, request); }
   RequestBlock* request() const { return request_; }
-  // Puts an entry made elsewhere, with its value, under its key (found nothing); owns it then.
+  // Inserts an entry made elsewhere, with its value, and takes ownership. The key must be absent.
   void Adopt(DbIndex db, const KeyRef& key, Entry* entry);
-  // Removes the entry but not what its value holds outside: the caller has taken that over.
+  // Removes the entry without freeing its boxed value, which the caller has taken over.
   void RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found);
-  // Sets, changes or (kNoExpiry) removes the deadline; the entry may move: the new one is returned.
+  // Sets, changes or (kNoExpiry) removes the deadline. Returns the entry, which may have moved.
   Entry* SetExpiry(DbIndex db, const KeyRef& key, Found found, int64_t expiry_ms);
 
-  // The value of the entry becomes that of `other`, an entry outside any table with the same shape,
-  // and the other way round.
+  // Swaps the entry's value with that of `other`, an entry of the same shape that is in no table.
   void SwapValue(DbIndex db, const KeyRef& key, Found found, Entry* other);
 
-  // Sets the earliest deadline of the value's parts; the entry may move: the new one is returned.
+  // Sets the earliest deadline of the value's parts. Returns the entry, which may have moved.
   Entry* SetPartsDeadline(DbIndex db, const KeyRef& key, Found found, int64_t deadline_ms);
-  // After an entry was given its value by other means than the setters above.
+  // Indexes an entry's deadlines for expiry. Call it if the entry got its value other than through
+  // the setters above.
   void NoteDeadlines(DbIndex db, const KeyRef& key, const Entry& entry);
-  // Call before a value is changed in place. CommandContext::Write and the functions above do.
+  // Call before changing a value in place. CommandContext::Write and the functions above call it.
   void BeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
     if (entry->boxed()) usage_.NoteWriting(db, partition, *entry);
     if (writes_are_shown_) [[unlikely]]
@@ -100,12 +100,13 @@ class Keyspace {
   // Visits every entry of a database, expired ones included. The visitor must not write.
   void ForEach(DbIndex db, const std::function<void(const Entry&)>& visit) const;
   enum class FlushMode { kNow, kInBackground };
-  // Empties a database. Reclaim frees the memory in slices; kNow: the first thousand keys at once.
+  // Empties a database. Graveyard::Reclaim frees the memory in slices; with kNow the first thousand
+  // keys are freed at once.
   void Flush(DbIndex db, FlushMode mode);
   void Swap(DbIndex a, DbIndex b);
   std::vector<DbIndex> NonEmptyDatabases() const;
   PartitionTable* TableOf(DbIndex db, PartitionId partition) const;  // null: an unused database
-  // A hash of all logical content; equal content gives equal digests however it came about.
+  // A hash of all logical content: equal content gives equal digests, however it was written.
   uint64_t Digest() const;
   uint64_t EntryDigest(DbIndex db, const Entry& entry) const;
 
@@ -116,7 +117,7 @@ class Keyspace {
   }
   UnixMs now() const { return access_clock_.now(); }
 
-  // --- Its parts
+  // --- Components
   KeyExpiry& expiry() { return expiry_; }
   const KeyExpiry& expiry() const { return expiry_; }
   KeySampler& sampler() { return sampler_; }
@@ -138,7 +139,7 @@ class Keyspace {
   const TypeOps& ops(const Entry& entry) const;
   const KeyspaceOptions& options() const { return *options_; }
   EffectFeed& feed() { return *feed_; }
-  // Where effects go from now on: its own feed, or that of the shard that has borrowed this one.
+  // Sets where effects go: to this shard's feed, or to that of the shard that has borrowed it.
   void set_feed(EffectFeed* feed) { feed_ = feed; }
   size_t shard_index() const { return shard_index_; }
   void set_shard_index(size_t index) { shard_index_ = index; }
@@ -147,7 +148,7 @@ class Keyspace {
   TextPacker& packer() { return packer_; }
 
  private:
-  // The parts work on its tables.
+  // The components access the tables directly.
   friend class KeyExpiry;
   friend class KeySampler;
   friend class SnapshotWalk;
@@ -173,7 +174,7 @@ class Keyspace {
   std::unique_ptr<Database> system_;                  // kSystemDb; likewise
   Keyspace* twin_ = nullptr;
   UndoLog* undo_log_ = nullptr;
-  bool writes_are_shown_ = false;  // to a snapshot, or to undo_log_
+  bool writes_are_shown_ = false;  // whether a snapshot or undo_log_ must see writes
   size_t shard_index_ = 0;
   KeyspaceStats stats_;
   KeyExpiry expiry_{this};

@@ -1,4 +1,4 @@
-// What a keyspace counts: keys, deadlines and bytes, by database and type.
+// A keyspace's statistics: keys, deadlines and bytes, by database and type.
 
 #include "store/keyspace_figures.h"
 

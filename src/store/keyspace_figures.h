@@ -1,6 +1,6 @@
 #pragma once
 
-// What a keyspace counts: for INFO, MEMORY STATS and CONFIG RESETSTAT.
+// A keyspace's statistics, for INFO, MEMORY STATS and CONFIG RESETSTAT.
 
 #include <array>
 #include <cstddef>
@@ -18,20 +18,21 @@ struct KeyspaceStats {
   uint64_t expired_parts = 0;  // fields of hashes
   uint64_t evicted_keys = 0;
   uint64_t lazyfreed_keys = 0;  // freed in the background
-  // Of activedefrag: blocks of memory that were moved or left, keys of which some were or none.
+  // For activedefrag: allocations moved (hits) or left in place (misses), and keys of which some
+  // allocation was moved (key hits) or none (key misses).
   uint64_t defrag_hits = 0;
   uint64_t defrag_misses = 0;
   uint64_t defrag_key_hits = 0;
   uint64_t defrag_key_misses = 0;
-  int64_t defrag_percent = 0;     // of the time, now
-  int64_t defrag_ns = 0;          // for how long it has been wanted, in all
-  int64_t defrag_current_ns = 0;  // the same since it was last wanted; 0: it is not
-  uint64_t changes =
-      0;  // since the start; INFO's rdb_changes_since_last_save counts from the last save
+  int64_t defrag_percent = 0;     // share of the time currently given to defrag
+  int64_t defrag_ns = 0;          // total time for which defrag has been active
+  int64_t defrag_current_ns = 0;  // time of the current active period; 0: not active
+  // Changes since start-up; INFO's rdb_changes_since_last_save counts from the last save.
+  uint64_t changes = 0;
 };
 
-// What the keys of one type take: their entries, with the values that lie in them, and what other
-// values hold outside.
+// Memory used by the keys of one type: their entries, including inline values, and what boxed
+// values allocate outside the entries.
 struct TypeFigures {
   size_t key_count = 0;
   size_t entry_bytes = 0;

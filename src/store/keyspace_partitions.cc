@@ -49,7 +49,7 @@ void KeyspacePartitions::PutPartition(PartitionId partition, PartitionData data)
 
 void KeyspacePartitions::DropPartition(PartitionData data) {
   for (auto& [db, table] : data) {
-    // Until it is freed it counts here, or where a snapshot still needs it.
+    // Until it is freed, the table counts in this keyspace, or in the one whose snapshot needs it.
     Keyspace& last = table.owed_to != nullptr ? *table.owed_to : *keyspace_;
     last.usage_.CountIn(table);
     last.graveyard_.Bury(std::move(table));

@@ -14,7 +14,7 @@ void KeyspaceUndo::SetUndo(UndoLog* undo) {
 }
 
 void KeyspaceUndo::ImageOf(DbIndex db, PartitionId partition, const Entry& entry) {
-  // A value whose last part has just expired is no value: its key is about to go.
+  // A value whose last part has just expired counts as absent: its key is about to be removed.
   if (entry.has_parts_deadline() && keyspace_->ops(entry).length(entry) == 0) {
     return keyspace_->undo_log_->AddAbsent(db, partition, entry.key(), &entry);
   }
@@ -36,13 +36,13 @@ void KeyspaceUndo::KeepFlushed(DbIndex db, PartitionId partition, PartitionTable
       db, partition, std::exchange(*table, PartitionTable(keyspace_->options_->hash_seed)));
 }
 
-// A database that was flushed while changes may be taken back: each table is an image.
+// Keeps a flushed database so that the flush can be undone: each table becomes an image.
 void KeyspaceUndo::KeepFlushed(DbIndex db, std::unique_ptr<Database> database) {
   const bool needed = keyspace_->snapshot_.Needs(database.get());
   for (size_t i = 0; i < database->tables.size(); ++i) {
     KeepFlushed(db, PartitionId(static_cast<uint16_t>(i)), &database->tables[i]);
   }
-  // The walk of a snapshot knows it by its address.
+  // The snapshot walk refers to the database by its address.
   if (needed) keyspace_->graveyard_.KeepForSnapshot(std::move(database));
 }
 
@@ -50,8 +50,8 @@ void KeyspaceUndo::UndoOne(UndoImage& image) {
   if (image.kind == UndoImage::Kind::kSwap)
     return keyspace_->partitions_.Swap(image.db, image.other_db, image.partition);
   if (image.kind == UndoImage::Kind::kTable) {
-    // What came into being after the flush has images of its own, which were behind this one.
-    // Its bytes still count where it was flushed.
+    // Keys created after the flush have later images of their own, which are already undone. The
+    // table's bytes still count in the keyspace where it was flushed.
     Keyspace& flushed = keyspace_->twin_ != nullptr && keyspace_->twin_->undo_log_ != nullptr
                             ? *keyspace_->twin_
                             : *keyspace_;

@@ -1,7 +1,7 @@
 #pragma once
 
-// KeyspaceUndo: gives an UndoLog the images of a keyspace's changes, and takes back those that a
-// group has never committed.
+// KeyspaceUndo: records undo images of a keyspace's changes in an UndoLog, and rolls back the
+// changes that a Raft group never committed.
 
 #include <memory>
 #include <vector>
@@ -15,15 +15,17 @@ class KeyspaceUndo {
  public:
   explicit KeyspaceUndo(Keyspace* keyspace) : keyspace_(keyspace) {}
 
-  // The log gets an image of whatever changes from now on; null: none.
+  // Sets the log that receives an image of every change from now on; null turns this off.
   void SetUndo(UndoLog* undo);
-  // Takes changes back, the last first, without an effect; or frees the images: they stay.
+  // Undo rolls the changes back, newest first, and emits no effects. Forget frees the images and
+  // keeps the changes.
   void Undo(std::vector<UndoImage> images);
   void Forget(std::vector<UndoImage> images);
-  // Keyspace::BeforeWrite without an undo image. Returns the log that needs a patch from the caller, if any.
+  // Like Keyspace::BeforeWrite, but records no undo image. Returns the log to which the caller must
+  // add a patch, or null if none is needed.
   UndoLog* BeforePatch(DbIndex db, PartitionId partition, Entry* entry);
 
-  // For Keyspace and its other parts, while there is a log.
+  // For Keyspace and its other components, only while an UndoLog is set.
   void ImageOf(DbIndex db, PartitionId partition, const Entry& entry);
   void KeepFlushed(DbIndex db, std::unique_ptr<Database> database);
   void KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table);

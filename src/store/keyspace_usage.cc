@@ -5,7 +5,7 @@
 namespace torc {
 namespace {
 
-// From the back: what a command removes it has mostly touched just before.
+// Searches from the back: a command usually removes an entry that it has just touched.
 template <typename List>
 auto FindWriting(List& writing, const Entry& entry) {
   auto at = writing.end();

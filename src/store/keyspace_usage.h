@@ -19,34 +19,35 @@ class KeyspaceUsage {
   // Bytes of tables (buckets and directories) over all databases, or of one.
   size_t TableBytes() const;
   size_t TableBytes(DbIndex db) const;
-  // Bytes of entries and their values (size classes), flushed ones that wait included; those of
-  // one database, by type. Exact between commands.
+  // data_bytes: the allocated bytes (size classes) of entries and values, including flushed ones
+  // not yet freed. Figures: the counts of one database, by type. Both are exact between commands.
   size_t data_bytes() const { return data_bytes_; }
   FiguresByType Figures(DbIndex db) const;
-  // The same, counted anew by looking at each entry: for tests.
+  // Like Figures, but recomputed from every entry. For tests.
   FiguresByType CountFigures(DbIndex db) const;
-  // What commands have written since the last call is as large now as it will be: the bytes of
-  // these values are counted. To be called after each command.
+  // Counts the bytes of the values written since the last call, whose sizes are now final. Call it
+  // after each command.
   void EndWrites() {
     if (!writing_.empty()) CountWritten();
   }
 
-  // For Keyspace and its other parts.
-  // `entry` leaves or enters the counts of its database. A boxed value counts from the next
-  // EndWrites on, not while it may change: so figures are exact, and no type keeps any.
+  // For Keyspace and its other components.
+  // These remove `entry` from its database's counts, or add it. A boxed value is not counted while
+  // it may change, only from the next EndWrites on. So the counts are exact, and no type has to
+  // keep its own.
   void CountOut(Database& database, PartitionTable& table, const Entry& entry);
   void CountIn(Database& database, PartitionTable& table, const Entry& entry);
   void NoteWriting(DbIndex db, PartitionId partition, const Entry& entry);
   void AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes);
-  // A whole table comes or goes.
+  // These add or subtract the bytes of a whole table.
   void CountIn(const PartitionTable& table) { data_bytes_ += table.data_bytes(); }
   void CountOut(const PartitionTable& table) { data_bytes_ -= table.data_bytes(); }
-  // A new entry whose boxed value is yet to be filled in.
+  // Registers a new entry whose boxed value is yet to be filled in.
   void NoteNew(PartitionTable* table, const Entry* entry) { writing_.push_back({table, entry}); }
   bool is_writing() const { return !writing_.empty(); }
 
  private:
-  // Entries with boxed values that the command under way may change: their values do not count.
+  // An entry whose boxed value the running command may change. The value is uncounted meanwhile.
   struct Writing {
     PartitionTable* table;
     const Entry* entry;

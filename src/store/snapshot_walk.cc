@@ -13,7 +13,7 @@ void SnapshotWalk::Begin(SnapshotVisitor* visitor) {
   TORC_CHECK(!walk_.under_way, "one snapshot at a time");
   walk_ = {.under_way = true, .visitor = visitor, .databases = {}, .partition = 0, .hash = 0};
   keyspace_->NoteWhoIsShownWrites();
-  // The walk takes the last first: databases in ascending order.
+  // The walk takes databases from the back, so this order visits them in ascending order.
   for (size_t i = keyspace_->databases_.size() + 1; i-- > 0;) {
     const DbIndex db =
         i < keyspace_->databases_.size() ? DbIndex(static_cast<uint32_t>(i)) : kSystemDb;
@@ -44,21 +44,22 @@ void SnapshotWalk::ShowAll(PartitionTable* table) {
   table->owed_to = nullptr;
 }
 
-// The table at the walk's place, wherever it is now; null if the snapshot lacks nothing of it.
+// Returns the table at the walk's position, in whichever keyspace it is now; null if it is not
+// owed.
 PartitionTable* SnapshotWalk::OwedTable() const {
   const auto& [db, database] = walk_.databases.back();
   PartitionTable* table = &database->tables[walk_.partition];
   if (table->owed_to != keyspace_ && keyspace_->twin_ != nullptr) {
     const PartitionId partition(static_cast<uint16_t>(walk_.partition));
     table = keyspace_->twin_->TableOf(db, partition);
-    // It may have come back to a database that was flushed meanwhile.
+    // The table may have moved back here, into the replacement of a database flushed meanwhile.
     if (table == nullptr || table->owed_to != keyspace_) table = keyspace_->TableOf(db, partition);
   }
   return table != nullptr && table->owed_to == keyspace_ ? table : nullptr;
 }
 
-// Shows the entries of a segment that were not; returns how many it looked at. Stops in the middle
-// when the visitor is full: the segment is then looked through again.
+// Visits a segment's unvisited entries and returns how many entries it looked at. Stops early if
+// the visitor is full; the segment is then scanned again.
 size_t SnapshotWalk::VisitSegment(const PartitionTable& table,
                                   const EntryTable::SegmentView& segment) {
   // A segment that can be split has no more entries than this.

@@ -1,28 +1,29 @@
 #pragma once
 
-// SnapshotWalk: a walk over all entries of one instant while writes go on.
+// SnapshotWalk: visits all entries as they were at one instant, while writes continue.
 //
-// The idea: each entry has a mark, one bit, and so has its table. Between snapshots they are all
-// equal. A snapshot begins by turning the tables' marks over: now the entries that it has not
-// seen are those whose mark differs, and they are all that were there at that instant, as new
-// entries get the new mark. The walk visits table after table in the order of hashes and marks what
-// it has shown. A write shows the entry it is about to change or remove first, if its mark differs;
-// that is the whole price of a write, and while no snapshot is under way it is one branch.
+// The idea: each entry has a one-bit mark, and so has its table. Between snapshots they are equal.
+// A snapshot begins by flipping the tables' marks. New entries get the new mark, so the entries
+// whose mark differs are exactly those that existed at that instant and have not been visited yet.
+// The walk goes through each table in hash order and marks the entries it visits. Before a write
+// changes or removes an entry whose mark differs, it passes the entry to the visitor. That is the
+// whole cost to a write, and while no snapshot is under way it is one branch.
 //
-// So nothing depends on where an entry stands: segments may split, merge and displace entries while
-// the walk passes. An entry that moved behind the walk was shown before, or is new. One that stays
-// is met, since its hash does not change.
+// So nothing depends on where an entry is stored: segments may split, merge and displace entries
+// during the walk. An entry that moves into the part already walked has been visited, or is new.
+// Any other is reached, since its hash does not change.
 //
-// A database that is flushed is kept until the walk has passed it, and swapped databases are known
-// by their address. A snapshot that is given up goes on marking in silence, because the next one
-// needs equal marks.
+// A flushed database is kept until the walk has passed it, and swapped databases are identified by
+// their address. An abandoned snapshot keeps marking entries without a visitor, because the next
+// snapshot needs equal marks.
 //
-// A table that moves to the twin keyspace, because a cluster's node changes its role, stays owed to
-// the snapshot: writes there show its entries, and the walk looks for it there.
+// A table is *owed* to a snapshot until all its entries are visited. It stays owed if it moves to
+// the twin keyspace because the node's role changes: writes there still pass its entries to the
+// visitor, and the walk looks for it there.
 //
-// Considered and refused: versions per segment, where a write saves the whole segment first. It
-// makes a write pay for up to 500 neighbours, however large, and must be thought of wherever a
-// segment splits, merges or lends a slot to its neighbour.
+// Considered and refused: versions per segment, where a write saves the whole segment first. A
+// write would pay for up to 500 neighbours, however large, and all code that splits or merges
+// segments, or lends a slot to a neighbour, would have to handle versions.
 
 #include <utility>
 #include <vector>
@@ -36,24 +37,24 @@ class SnapshotWalk {
  public:
   explicit SnapshotWalk(Keyspace* keyspace) : keyspace_(keyspace) {}
 
-  // From now on Advance shows the visitor, which must outlive the snapshot, each entry that
-  // is there now, exactly once and as it is now, whatever happens to it meanwhile. One snapshot at
-  // a time.
+  // Starts a snapshot. `visitor`, which must outlive it, gets each entry that exists now, exactly
+  // once and with its current value, whatever happens to it later. Only one snapshot may run at a
+  // time.
   void Begin(SnapshotVisitor* visitor);
-  // Goes on by about `entries_max` entries; true while there are more.
+  // Advances by about `entries_max` entries. Returns true while there are more.
   bool Advance(size_t entries_max);
-  // The visitor is shown nothing any more. Advance must still be called until it is false.
+  // Stops calling the visitor. Advance must still be called until it returns false.
   void Abandon() { walk_.visitor = nullptr; }
   bool under_way() const { return walk_.under_way; }
 
-  // For Keyspace and its other parts.
-  // Shows an entry of a table that is owed to some snapshot, of this keyspace or of its twin.
+  // For Keyspace and its other components.
+  // Visits and marks an entry of a table that is owed to a snapshot of this keyspace or its twin.
   static void Show(const PartitionTable& table, Entry* entry);
-  // All that it lacks of a table which is about to leave its database.
+  // Visits all unvisited entries of a table that is about to leave its database.
   static void ShowAll(PartitionTable* table);
   // Whether a database that is flushed must be kept because the snapshot has not passed it.
   bool Needs(const Database* database) const;
-  // A table that is owed has become the only one of `database`: the walk comes there last.
+  // Adds `database`, whose only table is an owed one, to the end of the walk.
   void AddOwed(DbIndex db, Database* database) {
     walk_.databases.insert(walk_.databases.begin(), {db, database});
   }
@@ -62,9 +63,9 @@ class SnapshotWalk {
   struct Walk {
     bool under_way = false;
     SnapshotVisitor* visitor = nullptr;                    // null: abandoned
-    std::vector<std::pair<DbIndex, Database*>> databases;  // left; the walk is in the last one
-    size_t partition = 0;                                  // where in it
-    uint64_t hash = 0;  // all entries of that table with lower hashes were shown
+    std::vector<std::pair<DbIndex, Database*>> databases;  // remaining; the last is the current
+    size_t partition = 0;                                  // within the current database
+    uint64_t hash = 0;  // all entries of that table with lower hashes have been visited
   };
 
   PartitionTable* OwedTable() const;

@@ -8,8 +8,8 @@
 namespace torc {
 namespace {
 
-// What a key was before the change that `image` takes back; null if it was absent. `after` is what
-// the key was after that change, and is consumed.
+// Returns the key's entry from before the change that `image` undoes, or null if it was absent.
+// `after` is its entry after that change, and is consumed.
 Entry* StepBack(Keyspace* keyspace, const UndoImage& image, Entry* after) {
   const bool is_patch = image.patch != nullptr;
   TORC_CHECK(!is_patch || after != nullptr, "a patch has its key");

@@ -1,18 +1,19 @@
 #pragma once
 
-// UndoLog: what keys were before changes that may yet have to be taken back. In a cluster a primary
-// executes first and asks the others then; if it is deposed before they agree, the values that its
-// last units replaced come back.
+// UndoLog: the previous state of keys whose changes may have to be rolled back. In a cluster the
+// leader executes a command first and replicates it afterwards; if it is deposed and its last units
+// are never committed, the values that they replaced are restored.
 //
-// The keyspace shows each entry before it is written or removed, and each key before it comes into
-// being. Whoever ends a unit takes the images that belong to it, in the order in which they were
-// made; applied from the last to the first (Keyspace::Undo) they give the state before the unit.
-// So an image too many is harmless, one too few is not.
+// The keyspace records an *image* of each entry before it is written or removed, and of the absence
+// of each key that is created. When a unit ends, its images are taken out in the order in which
+// they were made; applied in reverse (KeyspaceUndo::Undo) they restore the state before the unit.
+// So an extra image is harmless, but a missing one is not.
 //
-// An image costs what the change costs, whatever the size of the value. Most are copies of the entry,
-// which share a boxed value until it is written; a collection then copies only the nodes on the way.
-// A string has no nodes, so where some of its bytes are written, or only a key's deadline changes, the
-// image is a patch: what was overwritten, and no reference to the value.
+// An image costs in proportion to the change, whatever the size of the value. Most images are
+// copies of the entry, which share a boxed value until it is written; a collection then copies only
+// the nodes on the path to the change. A string has no nodes, so when some of its bytes are
+// written, or only a key's deadline changes, the image is a patch: what was overwritten, without a
+// reference to the value.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +27,7 @@
 
 namespace torc {
 
-// What a change in place has overwritten. It applies to the key as that change left it.
+// What an in-place change overwrote. The patch applies to the key as that change left it.
 struct UndoPatch {
   struct Range {
     size_t offset;
@@ -37,17 +38,17 @@ struct UndoPatch {
   std::vector<Range> ranges{};           // kBytes: in the order in which they were overwritten
 };
 
-// One key, or all of one table, as it was.
+// The previous state of one key, or of a whole table.
 struct UndoImage {
   enum class Kind : uint8_t { kEntry, kAbsent, kTable, kExpiry, kBytes, kSwap };
   Kind kind = Kind::kAbsent;
   DbIndex db{};
   PartitionId partition{};
-  DbIndex other_db{};               // kSwap: the partition's tables in the two were exchanged
-  Entry* entry = nullptr;           // kEntry: owned; Keyspace::Forget frees it
-  const Entry* original = nullptr;  // kEntry: where it was
-  std::string key{};                // kAbsent, kExpiry, kBytes
-  std::unique_ptr<PartitionTable> table{};  // kTable: it was emptied by a flush
+  DbIndex other_db{};                       // kSwap: its table was swapped with that of `db`
+  Entry* entry = nullptr;                   // kEntry: owned; KeyspaceUndo::Forget frees it
+  const Entry* original = nullptr;          // kEntry: the address of the copied entry
+  std::string key{};                        // kAbsent, kExpiry, kBytes
+  std::unique_ptr<PartitionTable> table{};  // kTable: the table that a flush removed
   std::unique_ptr<UndoPatch> patch{};       // kExpiry, kBytes
 
   bool is_of_table() const { return kind == Kind::kTable || kind == Kind::kSwap; }
@@ -56,39 +57,40 @@ struct UndoImage {
 
 class UndoLog {
  public:
-  // `copy`: an entry of its own with what `entry` holds. Called once for each entry and unit.
+  // Records `copy`, a separate entry with the contents of `entry`. Called once per entry and unit.
   void AddEntry(DbIndex db, PartitionId partition, const Entry* entry, Entry* copy);
-  // `entry` has just come into being.
+  // Records that `key` was absent before `entry` was created.
   void AddAbsent(DbIndex db, PartitionId partition, std::string_view key, const Entry* entry);
   void AddTable(DbIndex db, PartitionId partition, PartitionTable table);
   void AddSwap(DbIndex db, DbIndex other_db, PartitionId partition) {
     images_.push_back(
         {.kind = UndoImage::Kind::kSwap, .db = db, .partition = partition, .other_db = other_db});
   }
-  // Returns the patch, to be filled in before the unit ends. It does not cover the entry.
+  // Returns the patch, to be filled in before the unit ends. A patch does not count for Covers.
   UndoPatch* AddPatch(UndoImage::Kind kind, DbIndex db, PartitionId partition,
                       std::string_view key);
-  // Whether the entry at this address needs no image: it has one, or came into being since.
+  // Whether the entry at this address needs no image: it has one, or was created in this unit.
   bool Covers(const Entry* entry) const;
-  // An entry without an image has moved to this address, which a covered one may have had.
+  // Call when an entry without an image moves to this address, which a covered entry may have had.
   void Uncover(const Entry* entry);
 
   bool empty() const { return seen_.empty() && images_.empty(); }
-  // All images since the last unit's end. Those of commands that changed nothing are among them.
+  // Takes all images since the last unit ended, including those of commands that changed nothing.
   std::vector<UndoImage> TakeAll();
-  // Only those of one key: an expiry, or an eviction, within or before a command. Whether the key
-  // goes with it, or only a part of its value: then what is written to it next needs a new image.
+  // TakeOf takes only the images of one key, for an expiry or eviction within or before a command.
+  // Rest::kNothing: the whole key is removed. Rest::kValue: only part of its value is, so the next
+  // write to the key needs a new image.
   enum class Rest : uint8_t { kNothing, kValue };
   std::vector<UndoImage> TakeOf(DbIndex db, std::string_view key, Rest rest);
 
  private:
-  // Beyond so many addresses a search through all of them takes longer than hashing.
+  // With more addresses than this, a linear search is slower than hashing.
   static constexpr size_t kListedMax = 32;
   void See(const Entry* entry);
 
   std::vector<UndoImage> images_;
   std::vector<const Entry*> seen_;
-  std::unordered_set<const Entry*> many_seen_;  // the same, if they are many
+  std::unordered_set<const Entry*> many_seen_;  // seen_ as a set, once it exceeds kListedMax
 };
 
 }  // namespace torc

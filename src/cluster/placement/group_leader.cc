@@ -50,7 +50,7 @@ std::vector<Announcement> GroupLeader::LeadNoticed(bool leaving, MonoUs now) {
   return news;
 }
 
-// False if the group is as it should be, or not led here.
+// Returns false if the group matches the placement, or is not led here.
 bool GroupLeader::LeadGroup(GroupId group, bool leaving, MonoUs now,
                             std::vector<Announcement>* news) {
   Replica* const replica = groups_->Find(group);
@@ -63,7 +63,7 @@ bool GroupLeader::LeadGroup(GroupId group, bool leaving, MonoUs now,
   const Announcement present{partition, replica->term(),
                              ConfigVersion(replica->membership().version), view_->self()};
   const std::optional<Announcement> said = gossip_->board().Of(partition);
-  // Who leads is told at once; with which members, when they are those that are wanted.
+  // A new leader is announced at once; its membership only when that matches the placement.
   const bool is_known =
       said.has_value() && said->term == present.term && (goes_on || said == present);
   if (!is_known) news->push_back(present);
@@ -98,7 +98,7 @@ void GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, 
   }
 }
 
-// Takes the next step from the members there are to those that are wanted. False if there is none.
+// Takes the next step from the current members towards `wanted`. Returns false if there is none.
 bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
   const auto step = NextStep(replica->membership(), replica->self(), wanted, Gone(*replica, now),
                              view_->topology().epoch());
@@ -106,7 +106,7 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
   if (step->transfer_to.has_value()) {
     (void)replica->Transfer(*step->transfer_to, now);
   } else if (!IsTooEarly(*replica, step->change, now)) {
-    // One that has begun goes on: it may need several newcomers.
+    // A group that already has a learner is exempt from the limits: it may need several.
     const bool begins = step->change.kind == MembershipChange::Kind::kAddLearner &&
                         replica->group() != kTopologyGroup && !Teaches(*replica);
     if (begins && !HasRoom(step->change.node)) {
@@ -123,8 +123,9 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
   return true;
 }
 
-// A new placement may be for the successor of a node whose end nobody has noticed yet. Two voters of
-// which that node is one would be no quorum, so the third stays until its last answer has grown stale.
+// A new placement may bring in the successor of a node whose failure nobody has detected yet. Two
+// voters that include that node would have no quorum, so the third voter is not removed until the
+// failed node's last reply has gone stale.
 bool GroupLeader::IsTooEarly(const Replica& replica, const MembershipChange& change,
                              MonoUs now) const {
   const Membership& present = replica.membership();
@@ -145,7 +146,7 @@ bool GroupLeader::Teaches(const Replica& replica) const {
                              [&](const Member& learner) { return view_->IsAlive(learner.node); });
 }
 
-// Somebody that still answers is not gone, whatever was declared.
+// A voter that still replies does not count as gone, whatever the topology says.
 std::vector<NodeId> GroupLeader::Gone(const Replica& replica, MonoUs now) const {
   std::vector<NodeId> gone = GoneVoters(replica.membership(), view_->topology());
   std::erase_if(gone, [&](NodeId id) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// GroupLeader: brings the groups that this node leads to where the placement wants them, one step at
-// a time: a member more, a member less, another primary.
+// GroupLeader: moves the Raft groups that this node leads towards the placement, one step at a
+// time: it adds a member, removes a member, or transfers leadership.
 
 #include <cstdint>
 #include <map>
@@ -16,32 +16,34 @@ namespace torc::cluster {
 
 class GroupLeader {
  public:
-  // Of the groups led here, so many are sent to newcomers at a time: a node that joins would else be
-  // sent all that it is to have at once.
+  // At most this many of the groups led here catch up learners at a time. Otherwise a joining node
+  // would be sent all of its partitions at once.
   static constexpr int64_t kTaughtMax = 64;
 
-  // Both must outlive it.
+  // All three must outlive the GroupLeader.
   GroupLeader(const ClusterView* view, const Gossip* gossip, GroupTable* groups)
       : view_(view), gossip_(gossip), groups_(groups) {}
 
-  // The group is led here, and perhaps neither announced nor as it is wanted.
+  // Tracks a group led here whose leader may not be announced yet, or which may not match the
+  // placement.
   void Add(GroupId group) { restless_[group].reset(); }
-  // The same, and its next step may be possible now.
+  // Like Add, and queues the group for LeadNoticed because its next step may be possible now.
   void Notice(GroupId group) {
     Add(group);
     noticed_.push_back(group);
   }
   bool has_noticed() const { return !noticed_.empty(); }
   size_t count() const { return restless_.size(); }
-  // No more groups than so many have a learner on one node. For each, all members keep the log.
+  // Limits how many groups may have a learner on the same node. While a group has one, all its
+  // members retain the log.
   void LimitLearners(int64_t count) { learners_max_ = count; }
-  // The next step of each; returns who leads what, as far as others do not know it. `leaving`: this
-  // node hands all of them on.
+  // Takes the next step in each tracked group. Returns the leader announcements that gossip does
+  // not have yet. `leaving`: this node transfers leadership of all its groups.
   std::vector<Announcement> Lead(bool leaving, MonoUs now);
-  // The same for those alone that were noticed: each commit of one on its way is a reason.
+  // Like Lead, but only for the groups passed to Notice, as happens on each commit in a group that
+  // is still changing.
   std::vector<Announcement> LeadNoticed(bool leaving, MonoUs now);
-  // Takes the next step from the members there are to those that are wanted. False if there is
-  // none.
+  // Takes the next step from the current members towards `wanted`. Returns false if there is none.
   bool Approach(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
 
  private:
@@ -58,11 +60,11 @@ class GroupLeader {
   const ClusterView* view_;
   const Gossip* gossip_;
   GroupTable* groups_;
-  // With the node, if any, that it waits to have room for another learner.
+  // The tracked groups. The value, if set, is the node on which the group waits to add a learner.
   std::map<GroupId, std::optional<NodeId>> restless_;
   std::vector<GroupId> noticed_;
   int64_t taught_ = 0;                  // groups led here that have learners
-  std::map<NodeId, int64_t> learners_;  // of these, by where they are
+  std::map<NodeId, int64_t> learners_;  // their learners, counted by node
   Epoch epoch_;
   MonoUs epoch_since_{INT64_MIN / 2};
   int64_t learners_max_ = kTaughtMax;

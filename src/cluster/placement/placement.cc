@@ -16,12 +16,13 @@
 namespace torc::cluster {
 namespace {
 
-// Few tokens mean few runs of slots; three a node are enough for the caps to do the rest.
+// Few tokens mean few runs of slots. Three per node suffice, because the load caps do the rest.
 constexpr int kTokensMin = 96;
 constexpr int kTokensPerNode = 3;
-// Runs of slots are cut at one of about this many aligned places unless balance needs a finer cut …
+// Runs of slots are cut at one of about this many aligned positions, unless balance needs a finer
+// cut.
 constexpr int kAlignedCuts = 512;
-// … but up to this many partitions, tables are short however they are cut.
+// Up to this many partitions cuts are not aligned: the table is short however it is cut.
 constexpr int kFewPartitions = 4096;
 
 int Quantum(int partition_count) {
@@ -32,7 +33,8 @@ int TokenBudget(size_t node_count) {
   return std::max(kTokensMin, kTokensPerNode * static_cast<int>(node_count));
 }
 
-// Above this, runs of slots are merged: CLUSTER SLOTS has about 100 bytes for each.
+// Runs of slots are merged when there are more than this: each adds about 100 bytes to CLUSTER
+// SLOTS.
 int RunsWanted(size_t node_count) {
   return std::min(1800, 60 + 30 * static_cast<int>(node_count));
 }
@@ -63,7 +65,7 @@ class Participants {
   NodeId id(int index) const { return ids_[static_cast<size_t>(index)]; }
   const std::vector<ShareNode>& members() const { return members_; }
   const ShareNode& member(int index) const { return members_[static_cast<size_t>(index)]; }
-  // kVacant when the node is not (or no longer) a member.
+  // Returns kVacant if the node does not take part.
   int IndexOf(NodeId id) const {
     const auto at = std::lower_bound(ids_.begin(), ids_.end(), id);
     return at != ids_.end() && *at == id ? static_cast<int>(at - ids_.begin()) : kVacant;
@@ -160,7 +162,7 @@ class Planner {
     return named;
   }
 
-  // Which partitions each cell carries: the same problem with one copy, the cells being its nodes.
+  // Assigns partitions to cells. This is the placement problem with one copy and cells as nodes.
   std::vector<std::vector<int>> DealToCells(const std::vector<Cell>& cells) const {
     std::vector<double> weights;
     double weight_sum = 0;
@@ -199,7 +201,8 @@ class Planner {
     return partitions;
   }
 
-  // The cell in which most of a partition's previous owners are now; the first such, or kVacant.
+  // Returns the cell that has most of the partition's previous owners (the first, on a tie), or
+  // kVacant.
   int MostCommonCell(int partition, const std::vector<int>& cell_of) const {
     std::vector<int> cells;
     for (const NodeId id : previous_->owners(PartitionId(static_cast<uint16_t>(partition)))) {
@@ -250,7 +253,7 @@ class Planner {
     }
   }
 
-  // Copies what may stay of the previous table into the draft.
+  // Copies the previous table's owners into the draft, as far as they can stay.
   void Keep(const Cell& group, const std::vector<int>& partitions, PlacementDraft* draft,
             std::vector<int>* primary) const {
     std::vector<int> local(static_cast<size_t>(participants_.count()), kVacant);
@@ -272,7 +275,7 @@ class Planner {
     }
   }
 
-  // The primary, then the other owners in the ring's order.
+  // Writes a partition's owners: the primary, then the others in ring order.
   void Write(const Ring& ring, Ring::Position place, std::span<const int> owners, int primary,
              const Cell& group, int partition) {
     std::vector<int> order = {primary};

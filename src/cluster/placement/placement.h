@@ -1,24 +1,23 @@
 #pragma once
 
 // Placement: which nodes own which partition, as an explicit table computed from the nodes, a
-// policy and the table before. The ring proposes (ring.h), shares and load caps balance
-// (placement_shares.h, placement_copies.h, placement_primaries.h), and in cells mode nodes are
-// first grouped (placement_cells.h). The same inputs give the same table on every machine; the
-// topology log records the result.
+// policy and the previous table. The ring proposes owners (ring.h), fair shares and load caps
+// balance them (placement_shares.h, placement_copies.h, placement_primaries.h), and in cells mode
+// nodes are first grouped (placement_cells.h). The same inputs give the same table on every
+// machine; the topology log records the result.
 //
-// What holds of a table, whatever the inputs:
-//   - a partition has min(copies, nodes of weight > 0) distinct owners, the first of them its
-//   primary;
-//   - no zone has more copies of a partition than it must: one while there are as many zones as
-//   copies;
+// Invariants of a table, whatever the inputs:
+//   - a partition has min(copies, nodes of weight > 0) distinct owners; the first is its primary;
+//   - no zone has more copies of a partition than necessary: one, if there are at least as many
+//     zones as copies;
 //   - in ring mode (for cells see placement_cells.h) a node's copies stay within LoadMax of its
-//   fair share, and so do its primaries;
-//   - neighbours by slot share owners where balance allows, so tables have few runs.
-// Given a table before, owners that may stay do stay, and no table that keeps these rules would
-// move fewer copies (placement_detours.h). So runs grow more as nodes come and go: CLUSTER SLOTS
-// with the masters only stays below 150 KB at 200 nodes; with replicas listed too, below 256 KB for
-// 1024 partitions, but 16384 partitions that grew node by node pass that beyond 75 nodes (390 KB at
-// 200), since fewer runs would have to be paid for with data moved.
+//     fair share, and so do its primaries;
+//   - adjacent partitions share owners where balance allows, so tables have few runs (slot ranges).
+// Given a previous table, owners stay wherever they can, and no table that keeps these rules would
+// move fewer copies (placement_detours.h). So runs multiply as nodes come and go, since merging
+// them would mean moving data. CLUSTER SLOTS with masters only stays below 150 KB at 200 nodes.
+// With replicas listed it stays below 256 KB for 1024 partitions; a cluster of 16384 partitions
+// that grew node by node exceeds that beyond 75 nodes (390 KB at 200).
 
 #include <algorithm>
 #include <cstdint>
@@ -31,8 +30,8 @@
 
 namespace torc::cluster {
 
-// What the operator calls a zone (rack, availability zone), numbered by whoever keeps the node
-// list.
+// A zone as the operator defines it (rack, availability zone). The owner of the node list assigns
+// the numbers.
 using ZoneId = StrongId<struct ZoneIdTag, uint32_t>;
 
 struct PlacementNode {
@@ -66,7 +65,7 @@ class PlacementTable {
   PlacementTable(int partition_count, int copies, std::vector<NodeId> owners);
 
   int partition_count() const { return partition_count_; }
-  // Owners of each partition; below the policy's when there are fewer nodes.
+  // The number of owners per partition; less than the policy's `copies` if there are fewer nodes.
   int copies() const { return copies_; }
   // The first is the primary, the others follow in the ring's order.
   std::span<const NodeId> owners(PartitionId partition) const {
@@ -79,8 +78,8 @@ class PlacementTable {
   const std::vector<std::vector<NodeId>>& cells() const { return cells_; }
   void set_cells(std::vector<std::vector<NodeId>> cells) { cells_ = std::move(cells); }
 
-  // Who votes on a partition without having its data (placement_witnesses.h); by partition, or
-  // empty.
+  // The witness of each partition: a voter that has no data (placement_witnesses.h). Indexed by
+  // partition; empty if there are no witnesses.
   const std::vector<NodeId>& witnesses() const { return witnesses_; }
   void set_witnesses(std::vector<NodeId> witnesses) { witnesses_ = std::move(witnesses); }
   std::optional<NodeId> witness(PartitionId partition) const {
@@ -97,9 +96,9 @@ class PlacementTable {
   std::vector<NodeId> witnesses_;
 };
 
-// The table for `nodes`, with the least movement from `previous` (null: a fresh one; it must have
-// the policy's partition count). Refuses an impossible policy, repeated ids and a list without any
-// weight.
+// Returns the table for `nodes` that moves the least data from `previous`, which is null for the
+// first table and otherwise must have the policy's partition count. Fails on an invalid policy, on
+// duplicate ids, and if no node has a weight above 0.
 StatusOr<PlacementTable> PlanPlacement(const PlacementPolicy& policy,
                                        std::span<const PlacementNode> nodes,
                                        const PlacementTable* previous);

@@ -46,9 +46,10 @@ class CellFormer {
     return Sorted();
   }
 
-  // Fills one cell after the other, heavy nodes first: a node of each zone in turn, of the zone
-  // with most nodes left. So every zone is spread as evenly as can be, and nodes of like weight
-  // meet: a cell carries no more than its lightest nodes can.
+  // Fills one cell after the other, heavy nodes first, taking a node from each zone in turn and
+  // preferring the zone with most nodes left. This spreads every zone as evenly as possible and
+  // puts nodes of similar weight together, which matters because a cell's lightest nodes limit its
+  // capacity.
   std::vector<Cell> Deal(const Cell& members, size_t cell_count) const {
     std::map<int, std::deque<int>> left;  // by zone, heavy ones first
     for (const int node : members) left[nodes_[static_cast<size_t>(node)].zone].push_back(node);
@@ -81,7 +82,7 @@ class CellFormer {
     return node;
   }
 
-  // How unlike the cell's nodes a node of this weight would be.
+  // The difference between `weight` and that of the cell's lightest node.
   int64_t WeightGap(const Cell& cell, int64_t weight) const {
     int64_t lightest = INT64_MAX;
     for (const int node : cell) {
@@ -98,7 +99,7 @@ class CellFormer {
       if (a_small != b_small) return a_small;
       const size_t a_same = ZoneCount(cells_[a], zone);
       const size_t b_same = ZoneCount(cells_[b], zone);
-      // With one zone for all, only size counts.
+      // If all nodes are in one zone, these counts are just the cell sizes.
       if (zones_matter() && a_same != b_same) return a_same < b_same;
       const int64_t weight = nodes_[static_cast<size_t>(node)].weight;
       const int64_t a_gap = WeightGap(cells_[a], weight);
@@ -127,7 +128,7 @@ class CellFormer {
     for (size_t i = 1; i < split.size(); ++i) cells_.push_back(std::move(split[i]));
   }
 
-  // Mends the first cell that is too small; false when there is none.
+  // Repairs the first cell that is too small. Returns false if there is none.
   bool RepairOne() {
     const auto small = std::find_if(cells_.begin(), cells_.end(),
                                     [&](const Cell& cell) { return cell.size() < copies_; });
@@ -143,7 +144,7 @@ class CellFormer {
     return true;
   }
 
-  // Takes a node from the largest cell that can spare one, of the zone most needed.
+  // Takes a node from the largest cell that can spare one, from the zone that `needy` lacks most.
   bool Borrow(Cell* needy) {
     Cell* lender = nullptr;
     for (Cell& cell : cells_) {
@@ -163,14 +164,14 @@ class CellFormer {
     return true;
   }
 
-  // Copies of one partition that some zone of the cell must hold.
+  // The most copies of one partition that a single zone of the cell must hold.
   int Crowding(const Cell& cell) const {
     std::vector<ShareNode> members;
     for (const int node : cell) members.push_back(nodes_[static_cast<size_t>(node)]);
     return ZoneCopiesMax(members, static_cast<int>(std::min(copies_, cell.size())));
   }
 
-  // Exchanges two nodes so that a cell with too few zones gets better and the other one stays good.
+  // Swaps two nodes so that a cell with too few zones improves and the other cell gets no worse.
   bool SwapForZones() {
     const int wanted = ZoneCopiesMax(nodes_, static_cast<int>(copies_));
     for (Cell& cell : cells_) {
@@ -212,7 +213,7 @@ std::vector<Cell> FormCells(std::span<const ShareNode> nodes, int copies,
 double CellWeight(std::span<const ShareNode> nodes, const Cell& cell, int copies) {
   std::vector<ShareNode> members;
   for (const int node : cell) members.push_back(nodes[static_cast<size_t>(node)]);
-  // What each node holds of a great many partitions dealt fairly within the cell.
+  // Computes each node's share of a large number of partitions, spread fairly within the cell.
   constexpr int kMany = 1 << 20;
   const std::vector<double> shares =
       FairShares(members, copies, ZoneCopiesMax(members, copies), kMany);

@@ -61,7 +61,7 @@ std::vector<NodeId> ReadNodes(ByteReader* reader) {
   return nodes;
 }
 
-// One node named by its number.
+// Reads one node, encoded as its index in `nodes`.
 NodeId ReadOwner(const std::vector<NodeId>& nodes, ByteReader* reader) {
   const uint64_t number = reader->Varint();
   if (number < nodes.size()) return nodes[number];
@@ -104,7 +104,7 @@ std::vector<std::vector<NodeId>> ReadCells(const std::vector<NodeId>& nodes, Byt
   return cells;
 }
 
-// One for each partition, none of whose owners it is.
+// Reads one witness per partition. A witness must not be an owner of its partition.
 std::vector<NodeId> ReadWitnesses(const PlacementTable& table, const std::vector<NodeId>& nodes,
                                   ByteReader* reader) {
   std::vector<NodeId> witnesses;
@@ -142,7 +142,7 @@ std::string EncodePlacement(const PlacementTable& table) {
     writer.Varint(cell.size());
     for (const NodeId node : cell) writer.Varint(numbers.at(node));
   }
-  // Servers that know no witnesses can read the others.
+  // Witnesses come last, so servers without witness support can read tables that have none.
   WriteWitnesses(table.witnesses(), numbers, &writer);
   return bytes;
 }

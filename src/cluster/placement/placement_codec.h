@@ -1,7 +1,7 @@
 #pragma once
 
-// The bytes of a placement, as the topology log carries it (FORMAT.md, section 4). Neighbouring
-// partitions with the same owners are written once.
+// The encoding of a placement in the topology log (FORMAT.md, section 4). Adjacent partitions with
+// the same owners are written once.
 
 #include <optional>
 #include <string>
@@ -12,7 +12,7 @@
 namespace torc::cluster {
 
 std::string EncodePlacement(const PlacementTable& table);
-// Nothing if the bytes are not exactly one placement within the limits.
+// Returns nullopt unless the bytes are exactly one placement within the limits.
 std::optional<PlacementTable> DecodePlacement(std::string_view bytes);
 
 }  // namespace torc::cluster

@@ -11,10 +11,10 @@
 namespace torc::cluster {
 namespace {
 
-// The caps that Fill goes through; after the last, anybody who fits.
+// The number of caps that Fill tries. After the last, any node that fits is accepted.
 constexpr int kTurns = 4;
 
-// Below this a node is hungry: it is fed up to its share.
+// A node with a load below this is "hungry": Rebalance fills it up to its share.
 int HungryBelow(double share) {
   return RoundedDown(0.8 * share);
 }
@@ -47,9 +47,9 @@ void CopyBalancer::Fill() {
   }
 }
 
-// One vacant place of every position from `first` to the end of its segment, or as many as the node
-// chosen has room for. A node that owns a neighbour, best of all one that makes the segment equal
-// to it, goes first; among equals the one that is further below its share.
+// Gives one node a vacant place in each position from `first` to the end of its segment, as far as
+// the node has room. Prefers a node that owns an adjacent segment, above all one that makes the two
+// segments equal; among equals, the node that is furthest below its share.
 void CopyBalancer::FillSegment(int first) {
   int end = first + 1;
   while (end < draft_.size() && !draft_.StartsSegment(end) && !draft_.StartsHeldSegment(end)) ++end;
@@ -103,8 +103,8 @@ void CopyBalancer::FillPlace(int position) {
   draft_.Replace(position, kVacant, chosen);
 }
 
-// No donor gives more than down to this: room for pieces cut at aligned positions, never more than
-// 15 %.
+// The lowest load a donor may fall to. The slack below its share, at most 15 %, allows pieces to be
+// cut at aligned positions.
 int CopyBalancer::KeepsMin(double share) const {
   const int slack = std::min(quantum_ - 1, RoundedDown(0.15 * share));
   return std::max(0, RoundedDown(share) - slack);
@@ -129,9 +129,9 @@ void CopyBalancer::Rebalance() {
   DetourRemover(std::move(bounds), &draft_).Run();
 }
 
-// Nodes above their largest load must give anyway: they go down to the common level, relative to
-// their shares, that feeds all the hungry. Only when that is not enough may they, as everybody, go
-// down to the minimum.
+// Sets keeps_. Nodes above their maximum load must donate anyway: they go down to the common level,
+// relative to their shares, that frees the `wanted` copies for the hungry nodes. Only if that is
+// not enough may they go down to KeepsMin, like all other nodes.
 void CopyBalancer::SetKeeps(int wanted) {
   const auto keep_at = [&](int node, double level) {
     const double share = draft_.share(node);
@@ -174,7 +174,7 @@ void CopyBalancer::Relieve(int node) {
   const double share = draft_.share(node);
   const auto below_share = [&](int n) { return draft_.load(n) < RoundedUp(draft_.share(n)); };
   const auto below_max = [&](int n) { return draft_.load(n) < LoadMax(n); };
-  // Places that were only just given to it can be given to others for nothing.
+  // Places first assigned to the node in this plan can be reassigned without moving data.
   while (draft_.load(node) > RoundedUp(share)) {
     const int want = draft_.load(node) - RoundedUp(share);
     if (MovePiece({node}, NodesWhere(below_share), want, Moves::kFreeOnly)) continue;
@@ -229,8 +229,8 @@ void CopyBalancer::Consider(const Piece& segment, int want, Best* best) const {
       std::max(1, draft_.load(segment.from) - keeps_[static_cast<size_t>(segment.from)]);
   const int room = std::max(1, LoadMax(segment.to) - draft_.load(segment.to));
   const Piece piece = Cut(segment, std::min({want, spare, room}));
-  // Segments added per quantum moved; then the fuller donor and the emptier receiver; then the
-  // ring's preference.
+  // The score counts segments added per quantum moved, then favours the fuller donor and the
+  // emptier receiver, then the ring's preference.
   double score = (SegmentsAdded(piece, segment) + 0.5) * quantum_ / piece.count;
   const double balance = 10.0 + 1600.0 / quantum_;
   score -= balance * draft_.load(segment.from) / (from_share + 1);
@@ -242,8 +242,8 @@ void CopyBalancer::Consider(const Piece& segment, int want, Best* best) const {
   if (!best->piece || score < best->score) *best = {piece, score};
 }
 
-// The whole segment when it is small enough, else a part of it that begins or ends where the
-// segment does and whose other end is aligned.
+// Returns the whole segment if it has at most `want` positions, else a prefix or suffix of it, cut
+// at an aligned position if possible.
 CopyBalancer::Piece CopyBalancer::Cut(const Piece& segment, int want) const {
   if (segment.count <= want) return segment;
   const int end = segment.first + segment.count;
@@ -295,9 +295,10 @@ std::vector<CopyBalancer::Edge> CopyBalancer::FindEdges() const {
   return edges;
 }
 
-// The chain from a donor to a receiver, in the order receiver to donor, over "a segment of u's fits
-// v" that moves least data, and of those the shortest one found: edges that move none are followed
-// first (0-1 breadth first search). Empty when there is none.
+// Finds the chain from a donor to a receiver that moves the least data, and of those the shortest
+// found. An edge u -> v means that a segment of u fits v; edges that move no data are followed
+// first (0-1 breadth-first search). Returns the nodes from receiver to donor; empty if there is no
+// chain.
 CopyBalancer::Nodes CopyBalancer::FindChain(const std::vector<Edge>& edges, const Nodes& donors,
                                             const Nodes& receivers, Moves moves) const {
   const auto node_count = static_cast<size_t>(draft_.node_count());
@@ -335,8 +336,8 @@ CopyBalancer::Nodes CopyBalancer::FindChain(const std::vector<Edge>& edges, cons
   return {};
 }
 
-// Moves up to `want` positions along each edge of the best chain, but neither end past its share by
-// more than the one that must move.
+// Moves up to `want` positions along each edge of the best chain. Neither end goes past its share,
+// except that at least one position moves.
 bool CopyBalancer::MoveAlongChain(const Nodes& donors, const Nodes& receivers, int want,
                                   Moves moves) {
   const std::vector<Edge> edges = FindEdges();
@@ -354,8 +355,8 @@ bool CopyBalancer::MoveAlongChain(const Nodes& donors, const Nodes& receivers, i
   return moved > 0;
 }
 
-// `chain` runs from receiver to donor. Two edges may want the same position, so each is checked
-// again when its turn comes; if one fails, those before it are taken back.
+// `chain` runs from receiver to donor. Two edges may use the same position, so each is checked
+// again before it is applied; if one fails, the earlier ones are undone.
 bool CopyBalancer::ApplyChain(const std::vector<Edge>& edges, const Nodes& chain, int offset) {
   std::vector<Piece> done;
   for (size_t i = 0; i + 1 < chain.size(); ++i) {

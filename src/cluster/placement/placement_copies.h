@@ -1,18 +1,20 @@
 #pragma once
 
-// Which nodes hold a copy of each partition: the ring proposes, load caps decide, and what has to
-// move between nodes moves in whole segments or in pieces cut at aligned positions.
+// CopyBalancer: chooses the nodes that hold a copy of each partition. The ring proposes nodes and
+// load caps limit them. Copies move between nodes in whole segments, or in pieces cut at aligned
+// positions.
 //
-//   Fill       gives each vacant place to the first node clockwise that fits and is below a cap;
-//              the cap rises from just under the share to the largest load, so that the last places
-//              find room.
-//   Rebalance  feeds nodes that are far below their share (they have just joined) and relieves
-//              those above their largest load, one piece at a time. Donors may give until they are
-//              15 % below their share, so a joining node takes few, large pieces from few donors
-//              and not a crumb from everybody. When no donor and receiver suit each other directly
-//              (zones), one position moves along a chain.
+//   Fill       gives each vacant place to the first node clockwise that fits and is below a cap.
+//              The cap rises from just under the share to the maximum load, so that the last
+//              places find room.
+//   Rebalance  moves copies to nodes that are far below their share (they have just joined) and
+//              away from nodes above their maximum load, one piece at a time. Donors may give
+//              until they are 15 % below their share, so a joining node takes a few large pieces
+//              from few donors instead of a little from every node. If zones rule out every direct
+//              move from a donor to a receiver, positions move along a chain of nodes.
 //
-// Each move is data that somebody must fetch, so there are as few as the caps allow. Deterministic.
+// Each move is data to transfer, so there are as few as the caps allow. The result is
+// deterministic.
 
 #include <optional>
 #include <vector>
@@ -24,24 +26,24 @@ namespace torc::cluster {
 
 class CopyBalancer {
  public:
-  // `places` gives each position of the draft its point on the ring; pieces are cut at positions
-  // that are multiples of `quantum` where possible. All outlive the balancer.
+  // `places` gives each position of the draft its point on the ring. Pieces are cut at multiples of
+  // `quantum` where possible. `ring`, `places` and `draft` must outlive the balancer.
   CopyBalancer(const Ring& ring, const std::vector<Ring::Position>& places, int quantum,
                PlacementDraft* draft);
 
-  // Fills every vacant place. Needs a draft whose nodes and zones suffice.
+  // Fills every vacant place. The draft must have enough nodes and zones.
   void Fill();
   void Rebalance();
 
  private:
-  // `count` positions from `first`, all owned by `from` and fit for `to`.
+  // `count` positions starting at `first`, all of which `from` owns and `to` may take.
   struct Piece {
     int from = 0;
     int to = 0;
     int first = 0;
     int count = 0;
   };
-  // An edge of the graph of possible moves: a segment, and whether the giver holds its data.
+  // An edge in the graph of possible moves: a segment, and whether the donor holds its data.
   struct Edge {
     int first = 0;
     int count = 0;  // 0: no edge
@@ -53,7 +55,7 @@ class CopyBalancer {
     double score = 0;
   };
   using Nodes = std::vector<int>;
-  // Whether data may move, or only places that their present owner was given in this plan.
+  // kFreeOnly allows only moves that transfer no data: of places first assigned in this plan.
   enum class Moves { kAny, kFreeOnly };
 
   void FillPlace(int position);
@@ -86,7 +88,7 @@ class CopyBalancer {
   const std::vector<Ring::Position>& places_;
   int quantum_;
   PlacementDraft& draft_;
-  std::vector<int> keeps_;  // a donor gives until it would be below this
+  std::vector<int> keeps_;  // by node: the load below which it does not donate
 };
 
 }  // namespace torc::cluster

@@ -50,9 +50,8 @@ void DetourRemover::AddEdges(int first, int count) {
   }
 }
 
-// The exchanges that end at `to`. Beside the nodes there is a store, numbered NodeCount(): a node
-// that can spare a copy takes one from it (and passes on one of its own), a node with room puts one
-// into it.
+// Visits the edges that end at `to`. The graph has one virtual node, numbered NodeCount(), with an
+// edge to each node that can spare a copy and an edge from each node that has room for one.
 template <typename Visit>
 void DetourRemover::EdgesInto(int to, Visit visit) const {
   for (int from = 0; from < NodeCount(); ++from) {
@@ -68,9 +67,9 @@ void DetourRemover::EdgesInto(int to, Visit visit) const {
   }
 }
 
-// A circle of negative cost in the order of giving, the first not repeated at the end; empty if
-// there is none. Bellman and Ford: distances that still fall after as many rounds as there are
-// nodes fall for ever, and the way back from one of them leads into a circle.
+// Returns a negative-cost cycle in the direction of giving, without repeating its first node; empty
+// if there is none. Bellman-Ford: if a distance still falls after as many rounds as there are
+// nodes, following the parents from its node leads into such a cycle.
 std::vector<int> DetourRemover::FindCircle() const {
   const int size = NodeCount() + 1;
   std::vector<int> distance(static_cast<size_t>(size), 0);
@@ -99,7 +98,7 @@ std::vector<int> DetourRemover::FindCircle() const {
   return circle;
 }
 
-// Goes round as often as each exchange has positions left. Returns what was saved.
+// Applies the cycle repeatedly while every edge has positions left. Returns the moves saved.
 int DetourRemover::Perform(const std::vector<int>& circle) {
   int count = draft_.size();
   int cost = 0;
@@ -120,8 +119,8 @@ int DetourRemover::Perform(const std::vector<int>& circle) {
   return -cost * performed;
 }
 
-// Two exchanges may want the same position, so each is checked again when its turn comes; if one
-// fails, those before it are taken back.
+// Two exchanges may use the same position, so each is checked again before it is applied; if one
+// fails, the earlier ones are undone.
 bool DetourRemover::PerformOnce(const std::vector<int>& circle, int offset) {
   struct Done {
     int position;

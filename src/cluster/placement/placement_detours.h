@@ -1,18 +1,19 @@
 #pragma once
 
-// Takes back moves that a plan can do without. The balancers of placement_copies.h go one piece at
-// a time, so where zones and caps are tight a copy may change nodes only to make room for another
-// one.
+// DetourRemover: undoes unnecessary moves of a plan. The balancer of placement_copies.h moves one
+// piece at a time, so where zones and caps are tight a copy may change nodes only to make room for
+// another one.
 //
 // Think of a draft as a flow of copies to nodes that costs one for each copy on a node that did not
-// hold it. A circle of exchanges (a gives a position to b, b another one to c, … back to a) leaves
-// all loads as they are; it may also begin at a node that can spare a copy and end at one that has
-// room. A circle that brings more copies home than it carries away makes the draft cheaper, and
-// when there is none left, no draft within the same bounds of load is cheaper (Klein 1967, for
-// minimum cost flows). So what a plan moves after this is the least that caps and zones allow.
+// hold it. A cycle of exchanges (a gives a position to b, b another one to c, … back to a) leaves
+// all loads unchanged; it may also begin at a node that can spare a copy and end at one that has
+// room. A cycle that returns more copies to their previous holders than it takes from them makes
+// the draft cheaper, and when none is left, no draft within the same load bounds is cheaper (cycle
+// cancelling for minimum-cost flows, Klein 1967). So the plan then moves the least that caps and
+// zones allow.
 //
-// Each circle costs a search over node pairs, O(nodes^3) at worst, and saves at least one copy:
-// there are as many as there were detours.
+// Finding a cycle takes a search over node pairs, O(nodes^3) at worst. Each cycle saves at least
+// one copy, so there are at most as many cycles as detours.
 
 #include <vector>
 
@@ -22,19 +23,19 @@ namespace torc::cluster {
 
 class DetourRemover {
  public:
-  // What a node's load may become. Present loads need not be within it, but get no worse.
+  // The allowed range of a node's load. A load may start outside it, but then gets no worse.
   struct Bounds {
     int least = 0;
     int most = 0;
   };
   DetourRemover(std::vector<Bounds> bounds, PlacementDraft* draft);
 
-  // Returns how many copies fewer the draft moves than before.
+  // Returns the number of copy moves saved.
   int Run();
 
  private:
-  // The best row of positions that one node can give another: the cost is what the draft's rises by
-  // for each of them.
+  // The best run of positions that one node can give another. `cost` is the change in the draft's
+  // cost per position.
   struct Edge {
     int cost = 2;  // above all real costs: no edge
     int first = 0;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The working copy of a placement: partitions against node indexes. The balancers turn drafts into
-// better drafts; placement.h turns the last one into a table.
+// PlacementDraft: the working copy of a placement, which maps partitions to node indexes. The
+// balancers improve it step by step; placement.h turns the result into a table.
 //
 // The partitions of a draft are a list of positions 0..size-1 in slot order (all partitions of the
 // data set, or those of one cell). A *segment* is a maximal run of positions with equal owners;
@@ -22,7 +22,7 @@ struct DraftNode {
 
 class PlacementDraft {
  public:
-  // All places vacant.
+  // Creates a draft in which all places are vacant.
   PlacementDraft(std::vector<DraftNode> nodes, int size, int copies, int zone_copies_max);
 
   int size() const { return size_; }
@@ -39,11 +39,11 @@ class PlacementDraft {
   // Whether `node` may take the place of `leaving` (an owner, or kVacant) at `position`: it is not
   // an owner yet and its zone has room without `leaving`.
   bool Fits(int position, int node, int leaving) const;
-  // Puts `node` where `leaving` was; loads follow.
+  // Replaces `leaving` by `node` and updates their loads.
   void Replace(int position, int leaving, int node);
 
-  // Remembers the present owners as those that hold the data already: what they keep costs nothing
-  // to move.
+  // Records the current owners as the nodes that already hold the data: leaving a copy with them
+  // moves nothing.
   void MarkHeld();
   // Whether `node` was an owner of `position` when MarkHeld was called.
   bool Holds(int position, int node) const;

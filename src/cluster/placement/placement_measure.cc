@@ -140,7 +140,7 @@ int ZoneClashes(const PlacementPolicy& policy, std::span<const PlacementNode> no
 
 double QuorumLosingPairs(std::span<const PlacementNode> nodes, const PlacementTable& table) {
   const auto count = static_cast<double>(Weighted(nodes).size());
-  // Two failures take the majority of two to four copies; five and more survive any two.
+  // Two failures break the quorum of two to four copies; five or more copies survive any two.
   if (table.copies() > 4 || table.copies() < 2 || count < 2) return 0;
   std::set<std::pair<NodeId, NodeId>> pairs;
   for (int p = 0; p < table.partition_count(); ++p) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a placement is judged by. Tests, plots and an operator's report use the same numbers.
+// Measures of a placement's quality. Tests, plots and an operator's report use the same numbers.
 
 #include <span>
 #include <vector>
@@ -11,9 +11,9 @@ namespace torc::cluster {
 
 struct NodeLoad {
   NodeId id;
-  double copies_share = 0;  // fair shares (placement_shares.h) …
+  double copies_share = 0;  // this and the next: fair shares (placement_shares.h)
   double primaries_share = 0;
-  int copies = 0;  // … and what the table gives
+  int copies = 0;  // this and the next: what the table assigns
   int primaries = 0;
 };
 
@@ -26,8 +26,8 @@ std::vector<NodeLoad> MeasureLoads(const PlacementPolicy& policy,
 int CopiesMoved(const PlacementTable& before, const PlacementTable& after);
 // Partitions whose primary differs.
 int PrimariesChanged(const PlacementTable& before, const PlacementTable& after);
-// The least that any table with the new fair shares must move from the old fair shares: what nodes
-// gain.
+// The fewest copies that must move to get from the old fair shares to the new ones: the sum of what
+// nodes gain.
 double CopiesMovedMin(const PlacementPolicy& policy, std::span<const PlacementNode> before,
                       std::span<const PlacementNode> after);
 
@@ -36,17 +36,17 @@ double CopiesMovedMin(const PlacementPolicy& policy, std::span<const PlacementNo
 int ZoneClashes(const PlacementPolicy& policy, std::span<const PlacementNode> nodes,
                 const PlacementTable& table);
 
-// Share of the pairs of nodes of weight > 0 whose failure together takes some partition's majority.
+// The fraction of pairs of nodes (weight > 0) whose joint failure costs some partition its quorum.
 double QuorumLosingPairs(std::span<const PlacementNode> nodes, const PlacementTable& table);
 
 enum class SlotsReplicas : uint8_t { kOmit, kList };
 struct SlotsSize {
   int runs = 0;
-  int size_bytes =
-      0;  // of the whole CLUSTER SLOTS reply in RESP2, as Redis 7 writes it without host names
+  // The size of the whole CLUSTER SLOTS reply in RESP2, as Redis 7 writes it without host names.
+  int size_bytes = 0;
 };
-// With addresses like 10.128.12.34:6379. Neighbouring partitions are one run when the nodes listed
-// are equal.
+// Assumes addresses like 10.128.12.34:6379. Adjacent partitions form one run if the same nodes are
+// listed for them.
 SlotsSize MeasureClusterSlots(const PlacementTable& table, SlotsReplicas replicas);
 
 }  // namespace torc::cluster

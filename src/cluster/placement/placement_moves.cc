@@ -5,7 +5,7 @@
 namespace torc::cluster {
 namespace {
 
-// A node whose zone nobody knows (it left the cluster) stands in a zone of its own.
+// A node whose zone is unknown (it has left the cluster) counts as being in a zone of its own.
 bool SameZone(const ZoneOfNode& zones, NodeId a, NodeId b) {
   const auto x = zones.find(a);
   const auto y = zones.find(b);
@@ -18,8 +18,8 @@ int OthersInZone(std::span<const NodeId> voters, NodeId node, const ZoneOfNode& 
   }));
 }
 
-// Who is added next: the wanted node, not there yet, with fewest voters in its zone; primaries
-// first.
+// Returns the node to add next: of the desired nodes that are not voters yet, the one with fewest
+// voters in its zone. The desired primary wins a tie.
 NodeId Newcomer(std::span<const NodeId> voters, std::span<const NodeId> desired,
                 const ZoneOfNode& zones) {
   NodeId best;
@@ -34,8 +34,8 @@ NodeId Newcomer(std::span<const NodeId> voters, std::span<const NodeId> desired,
   return best;
 }
 
-// Who leaves next: the unwanted voter in the most crowded zone; of equals one that is not the
-// primary.
+// Returns the voter to remove next: the unwanted one in the most crowded zone. On a tie it avoids
+// the primary.
 NodeId Leaver(std::span<const NodeId> voters, NodeId primary, std::span<const NodeId> desired,
               const ZoneOfNode& zones) {
   NodeId best;
@@ -72,12 +72,13 @@ std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId pri
   if (newcomer != NodeId() && has_room) return PlacementStep{StepKind::kAddVoter, newcomer};
   if (leaver != NodeId()) {
     if (leaver != primary) return PlacementStep{StepKind::kRemoveVoter, leaver};
-    // The primary hands over before it leaves: to the one wanted, or to any that stays.
+    // The primary transfers leadership before it leaves: to the desired primary if that is a voter,
+    // else to any voter that stays.
     for (const NodeId transfer_target : desired) {
       if (Contains(voters, transfer_target))
         return PlacementStep{StepKind::kTransferPrimary, transfer_target};
     }
-    // Nobody who stays is a voter yet.
+    // None of the desired nodes is a voter yet.
     return PlacementStep{StepKind::kAddVoter, newcomer};
   }
   if (primary != desired[0]) return PlacementStep{StepKind::kTransferPrimary, desired[0]};

@@ -22,8 +22,9 @@ bool HaveWitnesses(const TopologyState& topology, const PlacementTable* present)
   });
 }
 
-// Unless an operator has given weights, or some node does not say what it has. In eighths of the
-// smallest: machines that are sold as equal differ by some megabytes.
+// Weights nodes by their memory, unless an operator has set weights or some node does not report
+// its memory. Weights are rounded to eighths of the smallest node, because nominally equal machines
+// differ by some megabytes.
 void WeighByMemory(const TopologyState& topology, std::vector<PlacementNode>* nodes) {
   constexpr uint64_t kParts = 8;
   constexpr uint64_t kRatioMax = 1000;

@@ -1,7 +1,7 @@
 #pragma once
 
-// From the topology to a placement and back: which nodes take part, whether the table in the log is
-// still the one to have, and who is wanted where.
+// Connects topology and placement: which nodes take part, whether the table in the topology log is
+// up to date, and which members each group should have.
 
 #include <optional>
 #include <vector>
@@ -12,32 +12,32 @@
 
 namespace torc::cluster {
 
-// The nodes that may own something: active ones by their weight, draining ones with weight 0. Who
-// is joining or dead is left out. Zones are numbered in the order of their names.
+// The nodes to plan with: active ones with their weight, draining ones with weight 0. Joining and
+// dead nodes are left out. Zones are numbered in the order of their names.
 std::vector<PlacementNode> PlacementNodes(const TopologyState& topology);
 
-// The policy that the topology stands for.
+// The placement policy that the topology's settings define.
 PlacementPolicy PolicyOf(const TopologyState& topology);
 
-// The command that sets the placement for the nodes of today, moving as little as possible; nothing
-// when the present one is it, or when no node may own anything. O(partitions x nodes).
+// Returns the command that sets the placement for the current nodes, moving as little as possible;
+// nullopt if the placement is up to date, or if no node may own anything. O(partitions x nodes).
 std::optional<TopologyCommand> NextPlacement(const PlacementPolicy& policy,
                                              const TopologyState& topology);
 
-// Servers of earlier releases cannot read what tells of witnesses. So a node of a cluster with two
-// copies says in the topology that it can, by this command, and witnesses are placed once all do.
+// Servers of earlier releases cannot decode witnesses. So in a cluster with two copies each node
+// records in the topology, with this command, that it can. Witnesses are placed once all have.
 TopologyCommand ReadsWitnesses(NodeId id);
 bool IsSaid(const TopologyState& topology, const TopologyCommand& policy);
-// What was said by nodes that have gone is taken back.
+// Returns commands that delete the metadata and ReadsWitnesses records of removed nodes.
 std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology);
 
-// The owners of a partition with the lives the topology knows of them, as NextStep wants them, and
-// its witness.
+// Returns a partition's owners and its witness, each with its incarnation from the topology, as
+// input for NextStep.
 std::vector<WantedOwner> WantedOwners(const PlacementTable& table, PartitionId partition,
                                       const TopologyState& topology);
 
-// Nodes of voters that will not come back as what they were: dead, known with a later incarnation,
-// or not known any more. None before there is a topology.
+// Returns the nodes of voters that will not come back: the topology lists them as dead, with a
+// later incarnation, or not at all. Empty before bootstrap.
 std::vector<NodeId> GoneVoters(const Membership& present, const TopologyState& topology);
 
 }  // namespace torc::cluster

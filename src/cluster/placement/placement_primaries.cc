@@ -51,8 +51,8 @@ void PrimaryBalancer::FillPosition(int position) {
   ++load_[static_cast<size_t>(primary(position))];
 }
 
-// The vacant positions from `first` that share their owners: a neighbour's primary takes them if it
-// owns them and has room, else each goes its own way.
+// Fills the vacant positions from `first` on that have the same owners. A neighbour's primary takes
+// them all if it owns them and has room; otherwise each is filled separately.
 void PrimaryBalancer::FillSegment(int first) {
   int end = first + 1;
   while (end < draft_.size() && !draft_.StartsSegment(end) && primary(end) == kVacant) ++end;
@@ -162,7 +162,7 @@ bool PrimaryBalancer::Shift(const Nodes& donors, const Nodes& receivers, int wan
   const Nodes chain = FindChain(donors, receivers);
   if (chain.size() < 2) return false;
   const auto share = [&](int node) { return share_[static_cast<size_t>(node)]; };
-  // Neither end may pass its share by more than the one primary that must move.
+  // Neither end of the chain may go past its share, except that at least one primary must move.
   int count = std::min({want, load(chain.front()) - RoundedDown(share(chain.front())),
                         RoundedUp(share(chain.back())) - load(chain.back())});
   count = std::max(count, 1);
@@ -218,7 +218,7 @@ PrimaryBalancer::Nodes PrimaryBalancer::FindChain(const Nodes& donors,
   return {};
 }
 
-// Hands over `count` positions at the end of the segment that needs fewer cuts.
+// Gives `to` the first or the last `count` positions of the segment, whichever needs fewer cuts.
 void PrimaryBalancer::Hand(const Segment& segment, int count, int to) {
   const int end = segment.first + segment.count;
   int first = segment.first;

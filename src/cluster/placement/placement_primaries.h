@@ -1,13 +1,14 @@
 #pragma once
 
-// Which of a partition's owners is its primary. Changing it moves no data (the group hands
-// leadership over), so primaries are balanced after copies, over the owners that are there.
+// PrimaryBalancer: chooses which of a partition's owners is its primary. Changing it moves no data
+// (the group transfers leadership), so primaries are balanced after copies, among the chosen
+// owners.
 //
-// A node's fair share of primaries is its share of copies divided by the number of copies: giving
-// each owner an equal part of every partition would do it exactly, so whole-numbered assignments
-// within rounding exist, and shifting primaries along shortest chains of co-owners finds one (this
-// is maximum flow by augmenting paths). Previous primaries stay where they may; pieces are cut as
-// in placement_copies.h.
+// A node's fair share of primaries is its share of copies divided by the number of copies. Giving
+// each owner an equal fraction of every partition would meet it exactly, so an integral assignment
+// within rounding exists, and shifting primaries along shortest chains of co-owners finds one
+// (maximum flow by augmenting paths). Previous primaries stay where they can; pieces are cut as in
+// placement_copies.h.
 
 #include <vector>
 
@@ -18,12 +19,12 @@ namespace torc::cluster {
 
 class PrimaryBalancer {
  public:
-  // `primary` has one node or kVacant for each position; those that are no owners become vacant.
+  // `primary` has a node or kVacant for each position. An entry that names a non-owner is vacated.
   PrimaryBalancer(const Ring& ring, const std::vector<Ring::Position>& places, int quantum,
                   const PlacementDraft& draft, std::vector<int>* primary);
 
-  // Fills the vacant positions and balances. Above `runs_wanted` runs of one primary, short runs
-  // are handed to a neighbour's primary where loads allow.
+  // Fills the vacant positions and balances. If there are more than `runs_wanted` runs (ranges with
+  // one primary), short ones are given to an adjacent run's primary where loads allow.
   void Run(int runs_wanted);
 
  private:
@@ -62,8 +63,8 @@ class PrimaryBalancer {
   std::vector<int>& primary_;
   std::vector<double> share_;
   std::vector<int> load_;
-  std::vector<Segment>
-      edges_;  // [from, to]: the best segment led by `from` and owned by `to`; count 0: none
+  // By Edge(from, to): the longest segment led by `from` and owned by `to`; count 0 if none.
+  std::vector<Segment> edges_;
 };
 
 }  // namespace torc::cluster

@@ -5,9 +5,9 @@
 namespace torc::cluster {
 namespace {
 
-// In each deal every item keeps its shard as long as the shard has less than its quota; the others
-// go to the emptiest shard. Quotas differ by one; the larger ones go to the shards with most
-// present items.
+// In each Deal, a partition stays on its shard while that shard is below its quota; the others go
+// to the first shard that is. Quotas differ by at most one; the larger ones go to the shards that
+// currently have the most partitions.
 class Dealer {
  public:
   Dealer(std::span<const NodePartition> partitions, int shard_count, std::vector<int>* shards)
@@ -46,8 +46,8 @@ class Dealer {
     ++count_[static_cast<size_t>(shard)];
   }
 
-  // How full each shard is to become, so that after `items` more the fullest and the emptiest
-  // differ by one.
+  // Returns each shard's target count, such that with `items` added the fullest and the emptiest
+  // differ by at most one.
   std::vector<int> Quotas(const std::vector<size_t>& items) const {
     std::vector<int> present = count_;
     for (const size_t i : items) {
@@ -79,7 +79,7 @@ std::vector<int> DealToShards(std::span<const NodePartition> partitions, int sha
   std::vector<int> shards(partitions.size(), kNoShard);
   Dealer dealer(partitions, shard_count, &shards);
   dealer.Deal(true);
-  // The same dealer goes on from what the primaries filled, so that replicas level the sums.
+  // The dealer continues from the primaries' counts, so that the replicas even out the totals.
   dealer.Deal(false);
   return shards;
 }

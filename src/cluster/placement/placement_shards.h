@@ -1,7 +1,7 @@
 #pragma once
 
-// Which shard of a node has which of its partitions: an explicit table, primaries dealt evenly, and
-// all copies evenly too, with as few hand-overs between shards as that allows.
+// Assigns a node's partitions to its shards, as an explicit table. Primaries are spread evenly, and
+// so are all copies together, with as few moves between shards as that allows.
 
 #include <span>
 #include <vector>
@@ -15,12 +15,12 @@ inline constexpr int kNoShard = -1;
 struct NodePartition {
   PartitionId partition;
   bool is_primary = false;
-  int shard = kNoShard;  // where it is now; kNoShard for a new one
+  int shard = kNoShard;  // its current shard; kNoShard for a new partition
 };
 
-// The shard of each of `partitions`, in their order. Per shard, primaries differ by one at most and
-// so do all copies. `shard_count` > 0; a present shard at or above it counts as kNoShard. O(n *
-// shards).
+// Returns the shard for each of `partitions`, in order. The shards' counts of primaries differ by
+// at most one, and so do their counts of all copies. `shard_count` > 0; a current shard at or above
+// it counts as kNoShard. O(n * shards).
 std::vector<int> DealToShards(std::span<const NodePartition> partitions, int shard_count);
 
 }  // namespace torc::cluster

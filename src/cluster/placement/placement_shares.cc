@@ -56,8 +56,8 @@ std::vector<double> FairShares(std::span<const ShareNode> nodes, int copies, int
   std::vector<std::vector<size_t>> zones(static_cast<size_t>(ZoneCount(nodes)));
   for (size_t i = 0; i < nodes.size(); ++i) zones[static_cast<size_t>(nodes[i].zone)].push_back(i);
 
-  // A zone that overflows is filled to its brim by itself and leaves the game; the level of the
-  // others only rises by that, so no decision has to be taken back.
+  // A zone that overflows is filled to its limit on its own and excluded from further rounds. That
+  // only raises the level of the others, so no decision has to be undone.
   double amount = static_cast<double>(copies) * partition_count;
   std::vector<size_t> rising(nodes.size());
   for (size_t i = 0; i < nodes.size(); ++i) rising[i] = i;

@@ -8,7 +8,7 @@
 namespace torc::cluster {
 namespace {
 
-// Each evens out what the one before left.
+// Passes over all partitions. Each evens out the imbalance that the previous one left.
 constexpr int kRounds = 3;
 
 class WitnessPlan {
@@ -22,7 +22,7 @@ class WitnessPlan {
   }
 
   size_t seat_count() const { return seats_.size(); }
-  // Looks at one partition. Of each seat: whether it is as good as any by its place.
+  // Starts on one partition: sets `fits` on the seats (candidate nodes) that have the best rank.
   void Begin(PartitionId partition) {
     int best = kNever;
     for (Seat& seat : seats_) seat.rank = 0;
@@ -36,7 +36,7 @@ class WitnessPlan {
     for (const Seat& seat : seats_) best = std::min(best, seat.rank);
     for (Seat& seat : seats_) seat.fits = seat.rank == best;
   }
-  // The one there was, unless it does not fit or others have much less to do.
+  // Keeps the previous witness, unless it does not fit or another seat is clearly less loaded.
   NodeId Choose(std::optional<NodeId> before) {
     Seat* present = nullptr;
     Seat* idlest = nullptr;
@@ -63,7 +63,7 @@ class WitnessPlan {
     ZoneId zone;
     uint32_t weight = 1;
     int taken = 0;
-    int rank = 0;  // 0 in a zone without copies, 1 in one with, kNever on a copy's node
+    int rank = 0;  // 0: its zone has no copy; 1: its zone has one; kNever: the node has one
     bool fits = false;
   };
 
@@ -74,7 +74,7 @@ class WitnessPlan {
 
   const PlacementTable& table_;
   std::map<NodeId, ZoneId> zones_;
-  std::vector<Seat> seats_;  // as `nodes` are ordered
+  std::vector<Seat> seats_;  // in the order of `nodes`
 };
 
 }  // namespace

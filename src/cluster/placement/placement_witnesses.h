@@ -1,8 +1,8 @@
 #pragma once
 
-// Where the witnesses of partitions with two copies are (membership.h): on a node that has no copy,
-// in a third zone while there is one, and as many on each node as its weight says. They are planned
-// after the copies, which they must not move; a witness has no data, so it moves cheaply.
+// Places the witnesses (membership.h) of partitions with two copies: on a node that has no copy, in
+// a third zone if there is one, and in proportion to node weight. Witnesses are planned after the
+// copies, so that they never move one; a witness has no data, so moving it is cheap.
 
 #include <span>
 #include <vector>
@@ -11,11 +11,11 @@
 
 namespace torc::cluster {
 
-// With fewer or more copies a majority needs none.
+// Only partitions with this many copies need a witness for their quorum.
 inline constexpr int kCopiesBesideWitness = 2;
 
-// By partition; empty if there are too few nodes of weight > 0. Those of `previous` (null: none)
-// stay where they can. O(partitions x nodes).
+// Returns the witness of each partition; empty if there are too few nodes of weight > 0. The
+// witnesses of `previous` (may be null) stay where they can. O(partitions x nodes).
 std::vector<NodeId> PlanWitnesses(std::span<const PlacementNode> nodes, const PlacementTable& table,
                                   const PlacementTable* previous);
 

@@ -2,10 +2,10 @@
 
 // The consistent-hash ring that proposes where copies go.
 //
-// Every member owns tokens, points on a circle of 2^64 positions, in proportion to its weight;
-// token j of a member is a hash of (salt, id, j), so a member's tokens never depend on who else is
-// there. A position is owned by the tokens that follow it clockwise: walking on from a position
-// meets the members in the order in which they are proposed.
+// Every member owns tokens, points on a circle of 2^64 positions, in proportion to its weight.
+// Token j of a member is a hash of (salt, id, j), so its position never depends on the other
+// members. Walking clockwise from a position meets the members in the order in which they are
+// proposed as its owners.
 //
 // Partitions do not hash to random positions: partition p of P sits at p/P of the circle, so
 // partitions that are neighbours by slot sit between the same two tokens and get the same proposal.
@@ -32,11 +32,11 @@ class Ring {
   // A position on the circle.
   using Position = uint64_t;
 
-  // `token_budget` tokens are dealt by weight, at least one to each member that has any. O(T log
-  // T).
+  // Distributes `token_budget` tokens by weight, at least one to each member of weight > 0. Takes
+  // O(T log T) for T tokens.
   Ring(std::span<const RingMember> members, int token_budget, uint64_t salt);
 
-  // Where item `index` of `count` sits: index / count of the circle.
+  // The position of item `index` of `count`: index / count of the way round the circle.
   static Position PositionOf(int index, int count) {
     return UINT64_MAX / static_cast<uint64_t>(count) * static_cast<uint64_t>(index);
   }

@@ -20,7 +20,7 @@ void Note(const Services& services, const Session& session, AclLogEntry entry,
           size_t argument_bytes) {
   if (services.process->access == nullptr) return;
   const UnixMs now(services.process->clock->WallMs());
-  // Of a script's command it is its caller's line.
+  // For a command in a script, the entry shows the client that called the script.
   const Session& client = session.script_caller == nullptr ? session : *session.script_caller;
   const Transport transport =
       services.clients == nullptr ? Transport() : services.clients->TransportOf(client);
@@ -31,7 +31,7 @@ void Note(const Services& services, const Session& session, AclLogEntry entry,
   });
 }
 
-// The database that the command will find selected: a queued one, that of the SELECT before it.
+// The database the command will run in. Inside MULTI, that of the last queued SELECT, if any.
 DbIndex SelectedFor(const Session& session) {
   const Transaction* const queue = session.transaction.get();
   const bool queueing = queue != nullptr && !queue->executing;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Access: whether a session's user may run a call, and what is said and kept when not. The
-// dispatcher asks before every command, EXEC and scripts again for each of theirs.
+// Access: checks whether a session's user may run a call, and words and logs refusals. The
+// dispatcher checks before every command; EXEC and scripts check again for each command they run.
 
 #include <string>
 #include <string_view>
@@ -15,41 +15,41 @@ namespace torc {
 struct Services;
 class CommandContext;
 
-// What the process knows of users: one for all shards.
+// The process's users and ACL log, shared by all shards.
 struct AccessControl {
   AclUsers users;
   AclLog log;
 };
 
-// True for nearly all clients: nothing needs to be checked. A session without a user is the
-// engine's own.
+// Whether ACL checks can be skipped, as for nearly all clients. A session without a user is
+// internal to the engine.
 inline bool MayDoEverything(const Session& session) {
   return session.user == nullptr || session.user->unrestricted();
 }
 
-// What redis.acl_check_cmd asks; notes nothing.
+// Checks a call without logging a refusal, as redis.acl_check_cmd needs.
 AclVerdict CheckAccess(const Session& session, const Command& command, Argv argv);
 // For SORT's BY and GET: whether the session's user may run the command and read any key.
 bool MayReadAllKeys(const CommandContext& context);
 
-// A refusal in words, without a code word: "No permissions to access a key". `verbose` names the
-// key or channel, as ACL DRYRUN does.
+// Returns the text of a refusal, without the error code: "No permissions to access a key".
+// `verbose` names the key or channel, as ACL DRYRUN does.
 std::string RefusalText(const AclVerdict& verdict, const AclUser& user, const Command& command,
                         Argv argv, bool verbose);
-// Keeps a refusal in ACL LOG. Of kAuth, `object` is the command's name as it was typed.
+// Records a refusal in ACL LOG. For kAuth, `object` is the command's name as the client typed it.
 void NoteRefusal(const Services& services, const Session& session, AclReason reason,
                  AclContext context, std::string_view object, std::string_view user);
 // The same for a call that CheckAccess refused.
 void NoteRefusal(const Services& services, const Session& session, const AclVerdict& verdict,
                  AclContext context, const Command& command, Argv argv);
 
-// Where ACL LOAD and SAVE find the file. The server implements it.
+// The file that ACL LOAD and ACL SAVE use. The server implements this interface.
 class AclFile {
  public:
   virtual ~AclFile() = default;
-  // Empty: there is none.
+  // Empty if there is no ACL file.
   virtual const std::string& path() const = 0;
-  // The message of an error is what the client reads.
+  // An error's message is sent to the client.
   virtual StatusOr<std::string> Read() = 0;
   virtual Status Replace(const std::string& text) = 0;
 };

@@ -1,7 +1,7 @@
 #pragma once
 
-// AclLog: who was refused what, newest first (ACL LOG), and how often (INFO). One per process: a
-// refusal is rare enough for a lock.
+// AclLog: recent ACL refusals, newest first (ACL LOG), and their counts (INFO). There is one per
+// process: refusals are rare enough for a lock.
 
 #include <array>
 #include <cstdint>
@@ -22,8 +22,8 @@ struct AclLogEntry {
   uint64_t count = 1;
   AclReason reason = AclReason::kCommand;
   AclContext context = AclContext::kTopLevel;
-  // The command, key, channel or database; of a failed AUTH the command's name; of a certificate
-  // nothing.
+  // The refused command, key, channel or database. For a failed AUTH, the command's name; for a
+  // certificate, empty.
   std::string object;
   std::string user;
   std::string client_line = {};
@@ -33,10 +33,10 @@ struct AclLogEntry {
 
 class AclLog {
  public:
-  // A refusal like one of the newest is counted there, which moves to the front.
+  // Logs a refusal. If a recent entry matches, increments its count and moves it to the front.
   void Add(AclLogEntry entry);
   void Reset();
-  // The newest, at most `count_max`.
+  // Returns the newest entries, at most `count_max`.
   std::vector<AclLogEntry> Newest(size_t count_max) const;
   uint64_t refusals(AclReason reason) const;
 
@@ -44,7 +44,7 @@ class AclLog {
   int64_t length_max = 128;
 
  private:
-  // How far back a like one is looked for, in entries and in time.
+  // How far back Add looks for a matching entry, in entries and in time.
   static constexpr size_t kLookBackEntries = 10;
   static constexpr int64_t kLookBackMs = 60000;
 

@@ -23,7 +23,7 @@ uint32_t CategoryBit(std::string_view name) {
   return 0;
 }
 
-// By the name that clients use, or by its own if it was renamed.
+// Finds a command by the name that clients use, or by its original name if it was renamed.
 const Command* FindForRule(const CommandRegistry& registry, std::string_view name) {
   if (const Command* command = registry.FindFull(name)) return command;
   if (!registry.has_renamed()) return nullptr;
@@ -33,8 +33,8 @@ const Command* FindForRule(const CommandRegistry& registry, std::string_view nam
   return CommandRegistry::FindSub(*command, name.substr(bar + 1));
 }
 
-// A command that Redis has and this server lacks: nothing to allow or forbid, but no mistake
-// either.
+// Whether Redis has this command and this server does not. A rule that names it has no effect, but
+// is not an error.
 bool IsAbsent(const CommandRegistry& registry, std::string_view name) {
   const std::string_view top = name.substr(0, name.find('|'));
   return IsRedisCommand(name) || (IsRedisCommand(top) && FindForRule(registry, top) == nullptr);
@@ -46,7 +46,8 @@ std::optional<uint32_t> DatabaseNumber(std::string_view text) {
   return static_cast<uint32_t>(*number);
 }
 
-// The databases that the arguments name. What is no number is left to the command to refuse.
+// Returns the databases that the arguments name. Invalid numbers are left for the command to
+// refuse.
 std::vector<uint32_t> NamedDatabases(std::string_view command, Argv argv) {
   std::vector<uint32_t> databases;
   const auto add = [&](size_t at) {
@@ -158,7 +159,7 @@ AclFault AclSelector::AddKeyPattern(std::string_view rule) {
     if (bit == 0 || (access & bit) != 0) return AclFault::kSyntax;
     access |= bit;
   }
-  // "%" alone would give no access to anything (Redis takes it, and stumbles over it later).
+  // "%" alone would grant no access (Redis accepts it, and fails on it later).
   if (access == 0) return AclFault::kSyntax;
   if (rule.front() == '%' && at < rule.size()) ++at;  // the '~'
   const std::string_view glob = rule.substr(at);
@@ -273,7 +274,7 @@ AclFault AclSelector::ApplyCategory(std::string_view name, bool allow,
     for (const Command& each : registry.all()) SetBit(each.index, true);
     all_commands_ = false;
   }
-  // A container in the category takes all its subcommands with it, as in Redis.
+  // As in Redis, the rule covers all subcommands of a container command in the category.
   for (const Command& command : registry.all()) {
     if ((command.acl_categories & category) != 0) Set(command, allow);
   }
@@ -387,7 +388,8 @@ std::string AclSelector::DatabasesText() const {
 }
 
 std::string AclSelector::Rules() const {
-  // As a rule "~*" means all keys, behind which no pattern is taken. Here it is one of the patterns.
+  // The rule "~*" means allkeys, after which no pattern is accepted. So a "*" that is just one of
+  // the patterns is written as "%RW~*".
   std::string text;
   const std::string keys = KeysText();
   for (const std::string_view word : Split(keys, ' ')) {

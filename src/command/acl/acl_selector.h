@@ -1,12 +1,12 @@
 #pragma once
 
-// AclSelector: one set of permissions, which commands on which keys and channels, and in which
-// databases. A user has one of its own and any number of further ones; a call is allowed if one of
-// them allows all of it.
+// AclSelector: one set of permissions: which commands, on which keys and channels, and in which
+// databases. A user has a root selector and any number of others; a call is allowed if one of them
+// allows all of it.
 //
-// Commands are a bit per registered command, subcommands included, beside the rules as they were
-// given: the bits decide, the rules are shown. Which command a rule names is found when the rule is
-// given, so a check costs one bit, and a glob match per key or channel.
+// Allowed commands are stored as one bit per registered command or subcommand; the rules as given
+// are kept only for display. A rule's command is looked up when the rule is applied, so a check
+// costs one bit test, and a glob match per key or channel.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,31 +34,31 @@ enum class AclFault : uint8_t {
   kNoSuchPassword,
   kBadHash,
 };
-// Redis's words for it.
+// Returns Redis's error text for the fault.
 std::string_view AclFaultText(AclFault fault);
 
-// What of a call is not allowed, in the order of what tells most.
+// Which part of a call is denied, from the least to the most informative.
 enum class AclDenial : uint8_t { kNone, kDatabase, kCommand, kKey, kChannel };
 
-// FLUSHALL is refused to whom one database is closed.
+// Stands for all databases: FLUSHALL is refused to a user who is restricted to some of them.
 inline constexpr uint32_t kAllDatabases = ~uint32_t{0};
 
 struct AclVerdict {
   AclDenial denial = AclDenial::kNone;
-  // Of the key or channel among the arguments; of a database it is the number, or kAllDatabases.
+  // The argument index of the key or channel; for a database, its number or kAllDatabases.
   uint32_t position = 0;
   bool allowed() const { return denial == AclDenial::kNone; }
 };
 
-// A call that is checked, with its keys once somebody asked for them.
+// A call being checked. Its keys are extracted on first use.
 class AclCall {
  public:
   AclCall(const Command& command_in, Argv argv_in, DbIndex db_in)
       : command(command_in), argv(argv_in), db(db_in) {}
   const Command& command;
   const Argv argv;
-  const DbIndex db;  // that the client has selected
-  // None if the arguments do not fit the key specs: the command itself will refuse them.
+  const DbIndex db;  // the client's selected database
+  // Empty if the arguments do not fit the key specs: the command itself will refuse them.
   const std::vector<KeyArgument>& keys() {
     if (!keys_) keys_ = KeysOf(command, argv).value_or(std::vector<KeyArgument>());
     return *keys_;
@@ -77,11 +77,11 @@ class AclSelector {
   };
   enum class Channels : uint8_t { kNone, kAll };
 
-  // Nothing but, perhaps, all channels.
+  // Creates a selector that allows nothing, except all channels if `channels` is kAll.
   explicit AclSelector(Channels channels) : all_channels_(channels == Channels::kAll) {}
 
-  // One word of the rule language that is about commands, keys, channels or databases. After a fault the
-  // selector may have changed: rules are tried on a copy.
+  // Applies one ACL rule about commands, keys, channels or databases. A failed rule may still
+  // change the selector, so apply rules to a copy.
   AclFault Apply(std::string_view rule, const CommandRegistry& registry);
 
   bool allows_everything() const {
@@ -91,18 +91,18 @@ class AclSelector {
   bool AllowsCommand(const Command& command, Argv argv) const;
   // Whether the key may be used in the ways that the bits of `use` (KeyUse) say.
   bool AllowsKey(std::string_view key, uint16_t use) const;
-  // Whether every key there may ever be can be read.
+  // Whether every possible key can be read.
   bool ReadsAllKeys() const;
-  // `as_pattern`: the text is a pattern to subscribe to, and must be one of the selector's own.
+  // `as_pattern`: `channel` is a pattern to subscribe to, and must equal one of the selector's.
   bool AllowsChannel(std::string_view channel, bool as_pattern) const;
 
   // As ACL GETUSER shows them: "-@all +get", "~a* %R~b", "&c*".
   std::string CommandsText() const;
   std::string KeysText() const;
   std::string ChannelsText() const;
-  // "db=0,3", "resetdbs" for none; empty: all, which is said nowhere.
+  // Returns "db=0,3", or "resetdbs" if no database is allowed, or "" if all are.
   std::string DatabasesText() const;
-  // As ACL LIST and configuration files have it: rules that make this of a new selector.
+  // Returns the rules that turn a new selector into this one, as in ACL LIST and config files.
   std::string Rules() const;
 
  private:
@@ -121,17 +121,17 @@ class AclSelector {
     return all_commands_ ||
            (index / 64 < commands_.size() && (commands_[index / 64] >> (index % 64) & 1) != 0);
   }
-  // Keeps the rule, and forgets those before it that it makes meaningless.
+  // Records the rule for display, and drops earlier rules that it overrides.
   void KeepRule(std::string_view name, bool allow);
 
-  std::vector<uint64_t> commands_;                         // a bit by Command::index
-  std::map<size_t, std::vector<std::string>> first_args_;  // by index: allowed with these only
-  std::vector<std::string> command_rules_;                 // "+get", "-@hash", behind "±@all"
+  std::vector<uint64_t> commands_;                         // one bit per Command::index
+  std::map<size_t, std::vector<std::string>> first_args_;  // by index: allowed first arguments
+  std::vector<std::string> command_rules_;                 // "+get", "-@hash"; follow "±@all"
   std::vector<KeyPattern> keys_;
   std::vector<std::string> channels_;
-  std::optional<std::vector<uint32_t>> databases_;  // none: all of them
+  std::optional<std::vector<uint32_t>> databases_;  // nullopt: all databases
   bool all_commands_ = false;
-  bool began_with_all_ = false;  // the rules are shown behind "+@all" instead of "-@all"
+  bool began_with_all_ = false;  // the rules are shown after "+@all" instead of "-@all"
   bool all_keys_ = false;
   bool all_channels_;
 };

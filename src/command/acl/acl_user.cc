@@ -22,7 +22,7 @@ std::string HashOf(std::string_view password) {
   return Hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
-// Of equal length: in time that tells nothing of where they differ.
+// Compares two hashes of equal length in constant time.
 bool SameHash(std::string_view a, std::string_view b) {
   unsigned difference = 0;
   for (size_t i = 0; i < a.size(); ++i) difference |= static_cast<unsigned>(a[i] ^ b[i]);
@@ -71,8 +71,8 @@ AclFault AclUser::Apply(std::string_view rule, const CommandRegistry& registry,
   } else {
     fault = selectors_.front().Apply(rule, registry);
   }
-  // Only the first selector or the last one, if it is new, may have come to allow everything: there
-  // may be thousands.
+  // A rule can make only the first selector, or a new last one, allow everything. Checking just
+  // those two matters because there may be thousands.
   if (selectors_.front().allows_everything() || selectors_.back().allows_everything()) {
     unrestricted_ = true;
   } else if (unrestricted_) {
@@ -122,7 +122,7 @@ AclVerdict AclUser::Check(AclCall& call) const {
   for (const AclSelector& selector : selectors_) {
     const AclVerdict verdict = selector.Check(call);
     if (verdict.allowed()) return verdict;
-    // What came furthest tells most.
+    // The selector that got furthest through the checks gives the most informative refusal.
     if (verdict.denial > worst.denial ||
         (verdict.denial == worst.denial && verdict.position > worst.position)) {
       worst = verdict;

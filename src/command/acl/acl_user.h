@@ -1,9 +1,10 @@
 #pragma once
 
-// AclUser: who a client may be. Passwords, kept as SHA-256 digests, and what the user may do: a
-// selector of its own and further ones, of which one must allow the whole of a call.
+// AclUser: a user that clients can authenticate as. It has passwords, stored as SHA-256 digests,
+// and permissions: a root selector and any number of others, one of which must allow the whole
+// call.
 //
-// A user of the table in acl_users.h never moves: sessions point at it.
+// A user in the table of acl_users.h never moves in memory, because sessions point to it.
 
 #include <string>
 #include <string_view>
@@ -15,37 +16,38 @@ namespace torc {
 
 class AclUser {
  public:
-  // May not log in and may do nothing; `channels` is what acl-pubsub-default says.
+  // Creates a disabled user without permissions. `channels` is the value of acl-pubsub-default.
   AclUser(std::string name, AclSelector::Channels channels);
 
   const std::string& name() const { return name_; }
-  // May log in.
+  // Whether the user may authenticate.
   bool enabled() const { return enabled_; }
-  // Any password will do.
+  // Whether any password is accepted.
   bool nopass() const { return nopass_; }
-  // May run every command on every key and channel, in every database: then nothing needs to be checked.
+  // Whether the user may run every command on every key, channel and database, and so needs no
+  // checks.
   bool unrestricted() const { return unrestricted_; }
   const std::vector<std::string>& password_hashes() const { return password_hashes_; }
-  // The first is the user's own.
+  // The first is the root selector.
   const std::vector<AclSelector>& selectors() const { return selectors_; }
 
-  // One word of the rule language, a selector in parentheses included. `channels` as above, for
-  // what is made anew. After a fault the user may have changed: rules are tried on a copy.
+  // Applies one ACL rule, which may be a selector in parentheses. `channels` is as above, for new
+  // or reset selectors. A failed rule may still change the user, so apply rules to a copy.
   AclFault Apply(std::string_view rule, const CommandRegistry& registry,
                  AclSelector::Channels channels);
   // Compares in constant time.
   bool HasPassword(std::string_view password) const;
 
   AclVerdict Check(AclCall& call) const;
-  // Whether a selector that allows the command also reads every key there may ever be: what SORT's
-  // BY and GET need, whose keys nobody can tell before they are read.
+  // Whether some selector both allows the command and can read every possible key. SORT's BY and
+  // GET need this, because their keys are not known in advance.
   bool ReadsAllKeys(const Command& command, Argv argv, DbIndex db) const;
   bool AllowsChannel(std::string_view channel, bool as_pattern) const;
 
   // "on", "nopass", "sanitize-payload", …
   std::vector<std::string_view> Flags() const;
-  // As ACL LIST and configuration files have it, without "user" and the name: rules that make this
-  // of a new user.
+  // Returns the rules that turn a new user into this one, as in ACL LIST and configuration files,
+  // without "user" and the name.
   std::string Rules() const;
 
  private:
@@ -63,8 +65,8 @@ class AclUser {
   std::vector<AclSelector> selectors_;
 };
 
-// Rules as people write them, with selectors made whole again: the words of "(+get ~x)" are one
-// rule. The rest of an unmatched one is the error.
+// ACL rules with each selector joined into one: the words of "(+get ~x)" are one rule. If a
+// parenthesis is never closed, `unmatched` is the word that opens it.
 struct AclRules {
   std::vector<std::string> rules;
   std::string unmatched;  // empty if all parentheses match

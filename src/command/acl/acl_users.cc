@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kNothingChanged =
     "WARNING: ACL errors detected, no change to the previously active ACL rules was performed";
 
-// Reads the lines of an ACL file into a table; gathers what is wrong with them.
+// Reads the lines of an ACL file into a table, and collects their errors.
 class FileReader {
  public:
   FileReader(const std::string& path, const CommandRegistry& registry,
@@ -49,7 +49,7 @@ class FileReader {
     if (!joined.unmatched.empty()) {
       return Fail(": Unmatched parenthesis in selector definition. ");
     }
-    // A word that is unknown hides the others of its line.
+    // Only the first faulty rule of a line is reported.
     for (const std::string& rule : joined.rules) {
       const AclFault fault = user.Apply(TrimBlanks(rule), registry_, channels_);
       if (fault == AclFault::kNone) continue;

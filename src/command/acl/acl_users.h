@@ -1,11 +1,11 @@
 #pragma once
 
-// AclUsers: all users of the process, one table for its shards. There is always a user "default":
-// what a client is before it says who it is.
+// AclUsers: all users of the process, in one table shared by its shards. There is always a user
+// "default", which a client has until it authenticates.
 //
-// Users change while no other shard runs a command (ACL SETUSER and its like are commands over the
-// whole data set); between changes any shard reads them without a lock. A user never moves; when
-// one is removed, its sessions are told to let go of it before it ends.
+// Users change only while no other shard runs a command (ACL SETUSER and the like are commands over
+// the whole data set); between changes any shard reads them without a lock. A user never moves in
+// memory; when one is removed, its sessions are told to release it before it is destroyed.
 
 #include <functional>
 #include <map>
@@ -28,27 +28,27 @@ class AclUsers {
   AclUsers();
 
   const AclUser& default_user() const { return *default_user_; }
-  // Whether a client is in without a word: the default user logs in with any password.
+  // Whether clients need no AUTH: the default user is enabled and accepts any password.
   bool open() const { return default_user_->enabled() && default_user_->nopass(); }
-  // Null if there is none.
+  // Returns null if there is no such user.
   const AclUser* Find(std::string_view name) const;
-  // Null if the name, its password or its being switched off stand against it. Takes as long for a
-  // user that is not there.
+  // Returns null if the user is unknown or disabled, or the password is wrong. Takes as long for an
+  // unknown user as for a known one.
   const AclUser* Authenticate(std::string_view name, std::string_view password) const;
   // In the order of names.
   const Table& all() const { return users_; }
 
-  // Makes the user, or changes it, by all of the rules or by none. The error is Redis's text.
+  // Creates or changes the user, applying all of the rules or none. The error is Redis's text.
   Status Set(std::string_view name, Argv words, const CommandRegistry& registry);
-  // requirepass: the default user has this password only; none at all if it is empty.
+  // For requirepass: makes this the default user's only password, or sets nopass if it is empty.
   void SetDefaultPassword(std::string_view password);
-  // Null if there is none. The default user must stay.
+  // Removes and returns the user. Returns null if there is none, or if it is the default user.
   std::unique_ptr<AclUser> Remove(std::string_view name);
-  // As an ACL file has them: a line "user <name> <rules>" each.
+  // Returns the text of an ACL file: one line "user <name> <rules>" per user.
   std::string FileText() const;
-  // Takes the users of an ACL file's text instead of its own, all or none: what an error says is
-  // every fault of the text. `path` is how it names the file. Users that were replaced end up in
-  // `replaced`, for their sessions' sake; the default user's sessions stay.
+  // Replaces all users by those in an ACL file's text, or changes nothing and returns an error that
+  // lists every faulty line, naming the file as `path`. The old users move to `replaced`, because
+  // sessions still point to them; the default user is updated in place, so its sessions stay.
   Status Load(std::string_view text, const std::string& path, const CommandRegistry& registry,
               Table* replaced);
 
@@ -62,8 +62,8 @@ class AclUsers {
   AclUser* default_user_;
 };
 
-// One rule after the other; the error names the rule that is refused: "Error in ACL SETUSER
-// modifier '…': …".
+// Applies the rules in order. An error names the refused rule: "Error in ACL SETUSER modifier '…':
+// …".
 Status ApplyRules(AclUser& user, Argv words, const CommandRegistry& registry,
                   AclSelector::Channels channels);
 

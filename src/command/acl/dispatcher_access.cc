@@ -1,5 +1,5 @@
-// The dispatcher's part in permissions: what a user may not run is refused, kept in ACL LOG and
-// answered in Redis's words, which depend on where the command stood.
+// The dispatcher's ACL checks. A command that the user may not run is refused, recorded in ACL LOG,
+// and gets Redis's error text, which differs at top level, in EXEC and in a script.
 
 #include <string>
 #include <vector>
@@ -32,8 +32,9 @@ std::string RefusalAtExec(const AclVerdict& verdict) {
   return text + "no permission";
 }
 
-// Another node forwards EVALSHA as EVAL (loop/forward/forwarded_scripts.h), for users who may run only the
-// former, too. What its client really sent was checked there.
+// Other nodes forward EVALSHA as EVAL (loop/forward/forwarded_scripts.h), even for users who may
+// run only EVALSHA, so a forwarded EVAL is also allowed if EVALSHA is. The forwarding node has
+// checked the command that the client really sent.
 AclVerdict CheckCall(const Services& services, const Session& session, const Command& command,
                      Argv argv) {
   const AclVerdict verdict = CheckAccess(session, command, argv);

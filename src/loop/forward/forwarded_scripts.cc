@@ -35,7 +35,7 @@ void KeepScript(const Services& services, const Command& command, Argv argv) {
   ScriptCache& scripts = services.process->scripting->scripts();
   scripts.Trim();
   const bool is_load = command.container != nullptr;
-  std::string error;  // the other node tells the client
+  std::string error;  // ignored: the other node reports it to the client
   scripts.Get(*text, is_load ? ScriptCache::Source::kLoad : ScriptCache::Source::kEval, &error);
 }
 

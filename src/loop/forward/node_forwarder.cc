@@ -17,15 +17,16 @@ namespace torc {
 namespace {
 
 constexpr uint64_t kRetryMs = 10;
-// How long a command waits for a node to take it; a failover takes a tenth of that.
+// How long a command waits for a node to accept it. A failover takes a tenth of this.
 constexpr int64_t kGiveUpNs = 5000 * kNsPerMs;
 constexpr int64_t kConnectNs = 2000 * kNsPerMs;
 // A client with a command in flight sends no other while the link has this many bytes unanswered.
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
-// With more slots than this, every slot counts as read.
+// Once this many slots are recorded as having a read in flight, every slot counts as having one.
 constexpr size_t kReadSlotsMax = 256;
 
-// A read has no receipt. Sent again, it would see a later write of its client that has one.
+// Whether the client has a read of `slot` in flight. A read has no receipt, so if it were retried
+// it would see a later stamped write of the same client.
 bool FollowsRead(const ForwardedCalls& calls, int slot) {
   return calls.read_slots.size() >= kReadSlotsMax || std::ranges::count(calls.read_slots, slot) > 0;
 }
@@ -47,7 +48,7 @@ std::string_view NothingFor(const Session& session) {
   return session.protocol == 3 ? "_\r\n" : "*-1\r\n";
 }
 
-// Whether the forwarder is asked about all of the connection's commands.
+// Updates Session::forwards, which makes all of the connection's commands pass the forwarder.
 void NoteForwards(Connection& connection) {
   const ForwardedCalls& calls = connection.forwarded;
   connection.session().forwards = calls.awaited > 0 || calls.own != nullptr || calls.has_lost_watch;
@@ -138,7 +139,7 @@ void NodeForwarder::LoseWatch(Connection& connection) {
 Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) {
   const ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited > 0) return AwaitReplies(connection);
-  // What is watched must be in one place.
+  // All watched keys must be on one node.
   const bool is_split = route.is_local() ? calls.watches
                                          : !connection.session().watches.empty() ||
                                                (calls.watches && !Leads(*calls.own, route.slot));
@@ -151,7 +152,7 @@ Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) 
 }
 
 Route NodeForwarder::FailTransaction(Connection& connection) {
-  LoseWatch(connection);  // whatever is watched by now
+  LoseWatch(connection);  // drops any watches that remain
   EndWatch(connection);
   Session& session = connection.session();
   session.transaction.reset();
@@ -198,7 +199,7 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
     return FailTransaction(connection);
   }
   if (is_split) {
-    // What was watched and what is changed are in two places.
+    // The watched keys and the transaction's keys are on different nodes.
     EndWatch(connection);
     return Route::Refused(errors::kCrossSlot);
   }
@@ -229,7 +230,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (connection.forwarded.blocks) return AwaitReplies(connection);
   const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
-    return is_elsewhere ? Route() : route;  // queued here; EXEC is routed for all
+    return is_elsewhere ? Route() : route;  // queued here; EXEC routes the whole queue
   }
   if (session.transaction != nullptr && command.Has(kRunsQueue)) {
     return RouteTransaction(connection, command, argv, route);
@@ -237,7 +238,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (!is_elsewhere && !route.is_local()) return route;
   if (command.full_name == "watch") return RouteWatch(connection, argv, route);
   if (route.is_local()) return RouteLocal(connection, command, route);
-  // It would need a second link of its own.
+  // A client that watches keys on another node would need a second dedicated link to block.
   if (command.Has(kBlocking) && connection.forwarded.watches) return route;
   const Call call = {
       .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
@@ -276,7 +277,7 @@ bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request
   return true;
 }
 
-// --- On its way
+// --- Sending
 
 const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCopies write_copies) {
   const std::string_view user = session.user == nullptr ? std::string_view("default")
@@ -389,7 +390,7 @@ NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
   link->is_shared = is_shared;
   link->began_ns = NowNs();
   if (is_shared) shared_[place] = link;
-  retry_.StartOnce(kRetryMs);  // somebody looks whether it gets there
+  retry_.StartOnce(kRetryMs);  // so that EndHopeless checks that it connects
   return link;
 }
 
@@ -399,7 +400,7 @@ void NodeForwarder::Flush() {
   filled_.clear();
 }
 
-// --- What comes back
+// --- Replies
 
 void NodeForwarder::TakeReplies() {
   if (links_.empty() && parked_.empty()) [[likely]]
@@ -427,13 +428,13 @@ void NodeForwarder::TakeReplies() {
 void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
   const Call& call = outcome.call;
   Connection& client = *call.client;
-  // The client gives its own link back, unless it watches keys over it.
+  // The client's dedicated link is released, unless the client watches keys over it.
   const bool keeps =
       call.use == NodeLink::Use::kWatches && outcome.fate == NodeLink::Fate::kAnswered;
   std::vector<int>& watched = client.forwarded.watched_slots;
   if (keeps && std::ranges::count(watched, call.hash_slot) == 0) watched.push_back(call.hash_slot);
   if (link->holder != nullptr && !keeps) {
-    // The WATCH is sent again, but not those before it.
+    // This WATCH is retried, but the earlier ones on the link are lost.
     client.forwarded.has_lost_watch |= call.use == NodeLink::Use::kWatches && !watched.empty();
     Release(client, outcome.fate == NodeLink::Fate::kAnswered ? Reuse::kYes : Reuse::kNo);
   }
@@ -476,8 +477,7 @@ void NodeForwarder::Disconnect(const Call& call) {
 }
 
 void NodeForwarder::Park(Call call, Buffer command) {
-  // A client that has hung up may have sent later commands elsewhere; this one must not follow
-  // them.
+  // A disconnected client may have sent later commands elsewhere; this one must not run after them.
   if (call.client->ended()) return Disconnect(call);
   const int64_t now_ns = NowNs();
   if (call.give_up_ns == 0) call.give_up_ns = now_ns + kGiveUpNs;
@@ -492,8 +492,8 @@ void NodeForwarder::GiveUp(const Call& call) {
   Finish(call, EncodedError(errors::kSlotNotServed));
 }
 
-// A client's commands are sent again in their order, and only when all have come back. Else two of them
-// could go by different links, and the later one be run first.
+// A client's commands are retried in order, and only once all that it awaits are parked. Otherwise
+// two of them could take different links, and the later one could run first.
 void NodeForwarder::RetryParked() {
   std::deque<Parked> all = std::exchange(parked_, {});
   std::ranges::sort(all, IsSentBefore, &Parked::call);
@@ -547,7 +547,7 @@ void NodeForwarder::Release(Connection& connection, Reuse reuse) {
     spare_.push_back(link);
   } else {
     link->End("its client needs it no more");
-    NoteNews(link);  // it may have ended before
+    NoteNews(link);  // End does not notify if the link had already ended
   }
 }
 

@@ -1,13 +1,14 @@
 #pragma once
 
-// NodeForwarder: runs commands of this shard's clients at the nodes that lead their keys, so that
-// any node will do for a client that knows no cluster (cluster-forward). One connection to each
-// node carries what all of them send; who blocks or watches keys there gets one of its own.
+// NodeForwarder: forwards commands of this shard's clients to the nodes that lead their keys, so
+// that a client without cluster support can use any node (cluster-forward). All clients share one
+// link to each node; a client that blocks or watches keys there gets a dedicated link.
 //
-// What a node did not run, because the slot had just moved or the node was gone, waits until
-// somebody leads the slot, and is sent there. So is a write that was on its way when a node ended, if it
-// has a stamp, as those of standalone-port have: the leader knows whether it ran. Of another write nobody
-// but its client can know that: the client's connection ends, as its connection to that node would have.
+// A command that a node did not run, because the slot had just moved or the node was down, is
+// parked until the slot has a leader, and is then sent there. A write that was in flight when a
+// node failed is retried too if it has a stamp, as those of standalone-port do: the leader knows
+// whether it ran. For any other write only the client can find that out, so its connection is
+// closed, just as a direct connection to the failed node would have been.
 
 #include <atomic>
 #include <cstdint>
@@ -41,7 +42,7 @@ struct NodeAccess {
   bool for_all_clients = false;  // cluster-forward; else only for those of standalone-port
   bool encrypts = false;         // prefer TLS; else only where a node has no plain port
   std::atomic<uint64_t>* commands_forwarded = nullptr;
-  Entropy* entropy = nullptr;  // any thread
+  Entropy* entropy = nullptr;  // thread-safe
 };
 
 class NodeForwarder final : public Forwarder {
@@ -59,17 +60,17 @@ class NodeForwarder final : public Forwarder {
   explicit NodeForwarder(Parts parts);
 
   Route Reroute(Session& session, const Command& command, Argv argv, Route route) override;
-  // Another shard found that the slot of our client's request has moved to another node: true if
-  // the command goes there, and its reply comes later.
+  // Called when another shard finds that the slot of our client's request has moved to another
+  // node. Returns true if the command is forwarded there; its reply then comes later.
   bool TakesOver(Connection& connection, const RemoteBatch::Request& request);
 
   // Delivers the replies that have come. Call it between the event loop and the execute phase.
   void TakeReplies();
-  // TakeReplies has something to do.
+  // Whether TakeReplies has work to do.
   bool has_news() const { return !news_.empty(); }
   // Sends the turn's commands; call it at the end of the turn.
   void Flush();
-  // The connection ends: nothing it waits for at another node matters any more.
+  // Called when the client's connection closes: ends its dedicated link, if it has one.
   void Abandon(Connection& connection);
 
  private:
@@ -87,29 +88,30 @@ class NodeForwarder final : public Forwarder {
   Route RouteWatch(Connection& connection, Argv argv, Route route);
   static Route AwaitReplies(Connection& connection);
   bool Leads(const NodeLink& link, int slot) const;
-  // A call for `called_slot` belongs to another node than the connection's watched keys: is that
-  // because these have moved?
+  // For a call whose `called_slot` is on a different node than the connection's watched keys:
+  // returns whether that is because the watched keys have moved.
   bool HasWatchMoved(const Connection& connection, int called_slot) const;
   // Ends the connection's watch at another node; its next EXEC may run.
   void EndWatch(Connection& connection);
-  // Ends all its watches, here and elsewhere; its next EXEC returns nil.
+  // Ends all of the connection's watches, local and remote; its next EXEC returns nil.
   void LoseWatch(Connection& connection);
-  // Answers EXEC with nil.
+  // Replies to EXEC with nil.
   Route FailTransaction(Connection& connection);
-  // Keeps the scripts that a call brings (forwarded_scripts.h). False: it has to wait for the shards.
+  // Caches the scripts that a call contains (forwarded_scripts.h). Returns false if the call must
+  // first wait for the other shards.
   bool KeepScripts(Session& session, const Command& command, Argv argv);
   // Whether a command with this use would overtake others of the connection.
   bool MustAwait(const Connection& connection, NodeLink::Use use) const;
-  // `write`: puts the command into a buffer, with room for a stamp if it is told so.
+  // `write` appends the command to a buffer, with room for a stamp if its second argument is true.
   template <typename Write>
   Route Send(Connection& connection, Call call, const Write& write);
-  // The command has been written to the link.
+  // Queues the call whose command was just written to the link's buffer, and stamps it if needed.
   void Add(NodeLink* link, Call call);
   // Counts one more reply that the connection awaits from another node.
   void NoteAwaited(Connection& connection, int slot);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);
 
-  // The link for a call; null: nobody takes it just now.
+  // Returns the link for a call, or null if no node can take it now.
   NodeLink* LinkFor(const Call& call);
   NodeLink* LinkTo(uint16_t place, bool is_shared);
   void NoteNews(NodeLink* link) { news_.push_back(link); }
@@ -122,8 +124,8 @@ class NodeForwarder final : public Forwarder {
   void RetryParked();
   void GiveUp(const Call& call);
   void Finish(const Call& call, std::string_view reply);
-  // Takes back the client's own link. Reuse::kYes: the link has no state left, and may serve
-  // another.
+  // Releases the client's dedicated link. Reuse::kYes: the link has no state left, and may serve
+  // another client.
   enum class Reuse : bool { kNo, kYes };
   void Release(Connection& connection, Reuse reuse);
   void RemoveEnded();
@@ -137,10 +139,10 @@ class NodeForwarder final : public Forwarder {
   StampLanes lanes_;
   bool retry_due_ = false;
   uint64_t seen_roles_ = 0;
-  uint64_t uncounted_ = 0;  // forwarded since the last Flush
+  uint64_t uncounted_ = 0;  // commands forwarded since the last Flush
   int64_t complained_ns_ = 0;
   std::vector<std::unique_ptr<NodeLink>> links_;
-  std::vector<NodeLink*> shared_;  // by place in the cluster map's nodes; null: not looked up
+  std::vector<NodeLink*> shared_;  // by index in the cluster map's nodes; null: not looked up
   std::vector<NodeLink*> spare_;   // unshared links that no client holds
   std::vector<NodeLink*> news_;
   std::vector<NodeLink*> filled_;  // links with commands added since the last Flush

@@ -13,12 +13,12 @@ namespace torc {
 namespace {
 
 constexpr unsigned kKeepAliveS = 60;
-// A command that the network holds back must not arrive after its client has given up on it and
-// sent others by another route.
+// A command delayed in the network must not arrive after its client has given up on it and sent
+// later commands by another route.
 constexpr unsigned kSilenceMaxMs = 1500;
 
-// Whether the reply says that the command did not run. A blocked client that is unblocked by force
-// has not got anything yet.
+// Whether the reply says that the command did not run. That includes a blocking command that was
+// unblocked by force: it has not received anything yet.
 bool SaysNotRun(std::string_view reply) {
   return StartsWith(reply, "-") &&
          (StartsWith(reply.substr(1), errors::kNotRun) || StartsWith(reply, "-UNBLOCKED force"));
@@ -55,7 +55,7 @@ void NodeLink::End(std::string why) {
   if (ended()) return;
   end_ = why.empty() ? "it has ended" : std::move(why);
   connector_.Cancel();
-  // A write that is in doubt must not take effect behind those that follow it by another way.
+  // A write with an unknown outcome must not take effect after later ones sent by another route.
   stream_.Reset();
   Tell();
 }
@@ -83,7 +83,7 @@ void NodeLink::OnEnd(StreamEnd end) {
 }
 
 void NodeLink::Say(std::string_view word, std::string_view argument) {
-  if (ended()) return;  // behind the reply that this answers
+  if (ended()) return;  // the link ended after the reply that led here
   std::vector<std::string_view> args = {"CLUSTER", "FORWARD", word};
   if (!argument.empty()) args.push_back(argument);
   Buffer command;
@@ -132,7 +132,7 @@ Buffer* NodeLink::Begin(const Caller* caller) {
 
 void NodeLink::Add(const Call& call, const Stamp* stamp) {
   if (stamp != nullptr) {
-    // It is the first word of the last command: of EXEC, if there are several.
+    // The stamp is the first word of the last command, which in a transaction is EXEC.
     constexpr size_t kBeforeBytes = std::string_view("\n$32\r\n").size();
     constexpr size_t kBehindBytes = std::string_view("\r\n$4\r\nEXEC\r\n").size();
     const size_t at = call.reply_count > 1 ? commands_.size() - kBehindBytes - sizeof(Stamp)

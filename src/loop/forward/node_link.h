@@ -1,10 +1,10 @@
 #pragma once
 
-// NodeLink: a connection to another node's port for clients, over which that node runs commands of
-// this node's clients (CLUSTER FORWARD). They leave many at a time, are answered in order, and are
-// kept until then: what did not run there can be sent again, there or elsewhere.
+// NodeLink: a connection to another node's client port, over which that node runs commands of this
+// node's clients (CLUSTER FORWARD). Commands are pipelined, and kept until their replies arrive, so
+// that one which did not run can be retried, on that node or another.
 //
-// The network's callbacks only collect. Next tells what has become of the commands.
+// The network callbacks only buffer input; Next reports the outcome of each command.
 
 #include <cstdint>
 #include <deque>
@@ -39,8 +39,8 @@ class NodeLink final : private StreamHandler {
   // How a command uses its link.
   enum class Use : uint8_t {
     kShares,     // it shares the link with other clients
-    kBlocks,     // it may wait for long: until it is answered the link is its client's
-    kWatches,    // WATCH: the link stays its client's
+    kBlocks,     // it may block: the link is dedicated to its client until the reply
+    kWatches,    // WATCH: the link stays dedicated to its client
     kUsesWatch,  // the EXEC that follows such a WATCH
   };
   struct Call {
@@ -51,9 +51,9 @@ class NodeLink final : private StreamHandler {
     uint32_t reply_slot = 0;
     uint32_t reply_count = 1;  // more for MULTI … EXEC; the client gets the last
     bool wants_reply = true;
-    bool only_reads = false;  // it may run twice
+    bool only_reads = false;  // read-only, so safe to run twice
     bool is_stamped = false;  // it has room for a stamp, and may be sent twice
-    int64_t give_up_ns = 0;   // set once a node has not run it
+    int64_t give_up_ns = 0;   // deadline for retries; set when the call is first parked
     int64_t sent_ns = 0;      // set for stamped and for blocking commands
     LanePlace place{};
   };
@@ -71,7 +71,8 @@ class NodeLink final : private StreamHandler {
     const TlsContext* tls = nullptr;  // null: none
   };
 
-  // Begins to connect. `on_news`: Next has something to do. All pointers must outlive the link.
+  // Starts connecting. `on_news` is called when Next has work to do. All pointers must outlive the
+  // link.
   NodeLink(EventLoop* loop, Target target, const cluster::LinkProof* proof,
            std::function<void(NodeLink*)> on_news);
 
@@ -81,10 +82,10 @@ class NodeLink final : private StreamHandler {
   Buffer* Begin(const Caller* caller);
   // Queues the command just written. `stamp` fills the room that it has for one.
   void Add(const Call& call, const Stamp* stamp = nullptr);
-  // Sends what was added, as far as the connection takes it.
+  // Sends the queued commands, as far as the connection accepts them.
   void Flush();
-  // Reads the replies that have come. True if `outcome` now tells the fate of the oldest command;
-  // it is valid until the next call.
+  // Reads the replies that have arrived. Returns true if it has set `outcome` for the oldest
+  // command; `outcome` is valid until the next call.
   bool Next(Outcome* outcome);
   // Closes the link: no more replies will come.
   void End(std::string why);
@@ -100,7 +101,7 @@ class NodeLink final : private StreamHandler {
   const std::string& node() const { return target_.node; }
   std::string address() const { return target_.host + ":" + std::to_string(target_.port); }
 
-  Connection* holder = nullptr;  // the client that has it to itself, if any
+  Connection* holder = nullptr;  // the client that the link is dedicated to, if any
   bool is_shared = false;
   int64_t began_ns = 0;
   StampLane* lane = nullptr;
@@ -110,7 +111,7 @@ class NodeLink final : private StreamHandler {
   struct Pending {
     Call call;  // without a client: the link's own command
     size_t size_bytes = 0;
-    uint32_t reply_count = 0;  // so far
+    uint32_t reply_count = 0;  // replies received so far
     bool refused = false;
   };
 
@@ -143,7 +144,7 @@ class NodeLink final : private StreamHandler {
   std::deque<Pending> pending_;
   const Caller* caller_ = nullptr;  // of the last command added
   bool settling_ = false;
-  bool refuses_all_ = false;  // the other node did not take the last caller
+  bool refuses_all_ = false;  // the other node rejected the last Caller
   bool drops_first_ = false;  // Next has reported the oldest command
 
   Buffer input_;

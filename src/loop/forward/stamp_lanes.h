@@ -1,8 +1,9 @@
 #pragma once
 
-// StampLanes: numbers the writes that a shard forwards (command/cluster/stamp.h). Each link has a lane
-// of its own, so that a write which waits, for a key or for a failed node, does not keep the receipts of
-// all others from being dropped. Lanes are used again, since leaders remember each for minutes.
+// StampLanes: numbers the writes that a shard forwards (command/cluster/stamp.h). Each link has its
+// own lane (a sequence of numbers), so that a write waiting for a key or a failed node does not
+// keep leaders from dropping the receipts of all other writes. Lanes are reused, because leaders
+// remember each one for minutes.
 
 #include <cstdint>
 #include <deque>
@@ -20,28 +21,29 @@ struct StampLane {
   bool is_taken = false;
 };
 
-// What a call keeps of its stamp.
+// The state that a call keeps about its stamp.
 struct LanePlace {
-  StampLane* lane = nullptr;  // null: it has none
+  StampLane* lane = nullptr;  // null: the call has no number
   uint64_t number = 0;
-  uint32_t round = 0;     // in which it was last sent
-  bool in_doubt = false;  // it may have run
+  uint32_t round = 0;     // the lane's round when the call was last sent
+  bool in_doubt = false;  // the call may have run
 };
 
 class StampLanes {
  public:
-  // `seed`: no other StampLanes of the cluster has had it.
+  // `seed` must differ from that of every other StampLanes the cluster has had.
   explicit StampLanes(uint64_t seed) : next_sender_(seed) {}
 
   StampLane* Take();
-  // Its link has ended. It is free once all its numbers are closed.
+  // Called when the lane's link has ended. The lane is free once all its numbers are closed.
   void GiveBack(StampLane* lane);
 
-  // For a call that is sent now. It gets a number of `lane` unless it has one.
+  // Returns the stamp for a call about to be sent. The call gets the next number of `lane`, unless
+  // it already has a number.
   static Stamp Open(StampLane* lane, int slot, LanePlace* place);
-  // Its link has ended without a reply.
+  // Records that the call's link ended without a reply, so the call may have run.
   static void Doubt(LanePlace* place);
-  // The call will not be sent under this number again.
+  // Closes the call's number: the call will not be sent under it again.
   void Close(LanePlace* place);
 
  private:
