@@ -30,7 +30,7 @@ PlantedBugs PlantedInProtocol() {
   return {static_cast<PlantedBug>(std::max(PlantedNumber(), kFirst) - kFirst)};
 }
 
-// As a buffer would that is written when its time has come. What is not an entry takes it along.
+// Acts like a write buffer that is flushed on a timer, and by any write other than entries.
 const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId node,
                                            std::optional<MonoUs> started_at, MonoUs now) {
   struct Buffer {

@@ -1,10 +1,10 @@
 #pragma once
 
 // Bugs that can be planted in the driver on purpose, to show that the simulator and
-// redis-tests/cluster/faults.py find them; cluster/planted_bug.h has those of the protocol. They exist
-// only in sim_driver_planted and torc-server-planted, which take one from the environment
-// (TORC_DRIVER_BUG); otherwise IsPlanted is constant false and the compiler drops every branch. Not for
-// headers: only this room is compiled for that server.
+// redis-tests/cluster/faults.py find them; cluster/planted_bug.h has those of the protocol. They
+// exist only in sim_driver_planted and torc-server-planted, which read the bug from
+// TORC_DRIVER_BUG; otherwise IsPlanted is constant false and the compiler drops every branch. Do
+// not use this in headers: only this room is recompiled for that server.
 
 #include <cstdint>
 #include <optional>
@@ -17,50 +17,52 @@ namespace torc::cluster {
 
 enum class DriverBug : uint8_t {
   kNone,
-  kReplyBeforeCommit,  // a write is acknowledged before the group has agreed
-  kReadNotHeld,        // a read's reply leaves at once, whatever it may have seen
-  kUndoSkipped,        // a deposed primary keeps the changes that were given up
-  kLogHeldBack,        // entries count as kept while they wait in the process to be written
-  kReplayedTwice,      // a node that starts does twice what its log has
+  kReplyBeforeCommit,  // a write is acknowledged before it is committed
+  kReadNotHeld,        // a read's reply is sent at once, even if it saw uncommitted writes
+  kUndoSkipped,        // a deposed leader does not undo its discarded writes
+  kLogHeldBack,        // entries count as durable while they are still buffered in the process
+  kReplayedTwice,      // a starting node applies its log twice
   // --- Transactions (txn/README.md)
   kLocksIgnored,         // a lock is granted although another transaction has it
   kPlainIgnoresLocks,    // a plain command does not wait for a lock
-  kReadsNotConfirmed,    // a transaction that only reads does not ask whether it has kept its locks
-  kPrepareWithoutLocks,  // a secondary that has lost the locks says yes
-  kPrepareNotHeld,       // it says yes before its intent is committed
+  kReadsNotConfirmed,    // a read-only transaction does not confirm that it still has its locks
+  kPrepareWithoutLocks,  // a secondary that has lost its locks votes yes
+  kPrepareNotHeld,       // a secondary votes yes before its intent is committed
   kCommitNotHeld,        // the primary tells the secondaries before its decision is committed
   kIntentNotRestored,    // a new leader forgets the intents in its partition
-  kIntentNotLocked,      // it does not lock their keys
-  kDecisionNotRestored,  // it forgets the decisions
-  kIntentExpires,        // a secondary gives an intent up when the coordinator is silent
-  kAbortWhileLocked,     // the primary says "aborted" of a transaction that can still commit
-  kDoubtTakenForAbort,   // the coordinator runs it again when the primary's leader was deposed
+  kIntentNotLocked,      // a new leader does not lock the keys of those intents
+  kDecisionNotRestored,  // a new leader forgets the decisions
+  kIntentExpires,        // a secondary drops an intent when the coordinator is silent
+  kAbortWhileLocked,     // the primary reports "aborted" for a transaction that can still commit
+  kDoubtTakenForAbort,   // the coordinator retries a transaction whose primary lost its leader
   kForgottenEarly,       // the primary forgets its decision before the coordinator has heard it
-  kAppliedNotHeld,       // a secondary says "applied" before that is committed
+  kAppliedNotHeld,       // a secondary reports "applied" before that is committed
   kChangedWatchHanded,   // a leader hands over a watch whose key has changed
   // --- Elections
-  kInheritedTailApplied,  // a new leader applies entries of an earlier one before they are committed
+  kInheritedTailApplied,  // a new leader applies uncommitted entries of an earlier term
   // --- Forwarding
   kReceiptsNotRestored,  // a new leader forgets which forwarded writes have run
   // --- Faults that operators have met
-  kReadyWithoutCopies,   // a node says that it is ready as soon as it runs
-  kDamagedLogVotes,      // a node whose log is cut votes as if it were whole
+  kReadyWithoutCopies,   // a node reports ready as soon as it starts
+  kDamagedLogVotes,      // a node with a truncated log votes as if the log were complete
   kGroupPlaceNotCopied,  // what XREADGROUP NOACK has delivered does not reach the copies
   // --- Transactions again
-  kPreparedBeforePrimary,  // the secondary of two prepares before the primary has its locks
+  kPreparedBeforePrimary,  // with two partitions, the secondary prepares before the primary locks
   // --- The driver's part of Raft
-  kIncarnationKept,        // a node that has lost its log claims to be who it was
+  kIncarnationKept,        // a node that has lost its log keeps its incarnation
   kAppliedAgainAfterUndo,  // a deposed leader applies its log again from the last checkpoint
   kServesBeforeOwnTerm,    // a new leader serves before it has committed an entry of its term
   kLeaseNeverLapses,       // a shard trusts a lease until the consensus thread revokes it
-  kDoubtTakenForSuccess,   // a deposed leader acknowledges the writes that wait
+  kDoubtTakenForSuccess,   // a deposed leader acknowledges its pending writes
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS
 bool IsPlanted(DriverBug bug);
-// Of a simulator whose core is compiled for them: 100 + the number of a PlantedBug.
+// The bug planted in the protocol: TORC_DRIVER_BUG is 100 + the number of a PlantedBug. Only for a
+// simulator whose protocol core is compiled with such bugs.
 PlantedBugs PlantedInProtocol();
-// What goes to the log now, in place of `writes`. `node` and `started_at` name the process.
+// Returns what to write to the log now, instead of `writes`. `node` and `started_at` identify the
+// process.
 const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId node,
                                            std::optional<MonoUs> started_at, MonoUs now);
 #else

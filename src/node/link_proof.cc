@@ -41,13 +41,14 @@ std::string LinkProof::Challenge(ClientId connection) const {
 
 std::string LinkProof::Answer(std::string_view challenge) const {
   const bool has_id = challenge.find('@') != std::string_view::npos;
-  // A node that tells no id although all of ours do is another cluster's, and refuses this answer.
+  // If all our nodes send an id, one that sends none belongs to another cluster, and rejects this
+  // response.
   return has_id || all_tell_id_ ? Tag(challenge) + IdSuffix() : Tag(challenge);
 }
 
 std::string LinkProof::Tag(std::string_view challenge) const {
   if (authenticator_ == nullptr) return {};
-  // No frame of the bus begins like this: who makes a node answer learns the tag of none.
+  // No bus frame has this prefix, so a challenge cannot be used to obtain the tag of a frame.
   const std::string text = "torc link:" + std::string(challenge);
   std::string tag(authenticator_->tag_bytes(), '\0');
   const std::lock_guard lock(mutex_);

@@ -1,10 +1,10 @@
 #pragma once
 
-// LinkProof: how one node believes that a connection to its port for clients is another node's: it
-// asks something that only who knows the cluster's secret can answer. Each connection is asked
-// something else, so an answer that somebody has recorded is worth nothing. Challenge and answer
-// end in "@" and the cluster id of their authors, which must be the same. A release without cluster
-// ids leaves that out, and is let in while the cluster has a node of it.
+// LinkProof: authenticates a connection to the client port as another node's, by challenge and
+// response over the cluster secret. Each connection gets a different challenge, so a recorded
+// response cannot be replayed. Challenge and response end in "@" and the sender's cluster id, and
+// the two ids must match. A release without cluster ids omits that suffix, and is admitted while
+// the cluster has a node of such a release.
 
 #include <atomic>
 #include <cstdint>
@@ -19,21 +19,22 @@
 
 namespace torc::cluster {
 
-// For all threads.
+// Thread-safe.
 class LinkProof {
  public:
-  // Takes as long as the first SecretAuthenticator, unless the secret is empty.
+  // Slow unless the secret is empty: it constructs a SecretAuthenticator.
   LinkProof(std::string_view secret, std::string_view cluster_name, Entropy* entropy);
 
-  // For the bus; null without a secret.
+  // Returns an authenticator for the bus; null without a secret.
   std::unique_ptr<SecretAuthenticator> NewAuthenticator() const;
-  // `all_tell_id`: no node of the cluster has a release without cluster ids.
+  // `all_tell_id`: every node of the cluster runs a release that sends its cluster id.
   void SetCluster(uint64_t cluster_id, bool all_tell_id);
   std::string Challenge(ClientId connection) const;
-  // The same for all nodes of this cluster; may be empty without a secret.
+  // Returns the response, which is the same on all nodes of this cluster. May be empty without a
+  // secret.
   std::string Answer(std::string_view challenge) const;
-  // Whether that is what somebody with the secret says. Without one `is_local` decides: then
-  // nodes speak to none but this machine's processes on the bus as well.
+  // Whether `answer` is the correct response for this connection. Without a secret `is_local`
+  // decides, just as the bus then talks only to processes on this machine.
   bool Admits(ClientId connection, std::string_view answer, bool is_local) const;
 
  private:
@@ -42,9 +43,9 @@ class LinkProof {
 
   std::atomic<uint64_t> cluster_id_ = 0;
   std::atomic<bool> all_tell_id_ = false;
-  const std::string drawn_;  // by this process
+  const std::string drawn_;  // random; chosen by this process
   mutable std::mutex mutex_;
-  std::unique_ptr<SecretAuthenticator> authenticator_;  // guarded by it; null: there is no secret
+  std::unique_ptr<SecretAuthenticator> authenticator_;  // guarded by mutex_; null: no secret
 };
 
 }  // namespace torc::cluster

@@ -1,21 +1,21 @@
 #pragma once
 
-// What a shard's thread and the consensus thread say to one another. Replicas live on the consensus
+// The messages between a shard's thread and the consensus thread. Replicas live on the consensus
 // thread, so that a command that runs for a second causes no failover; the data lives on shards.
-// Each direction is a mailbox: a turn's messages are put in at once and taken out at once.
+// Each direction is a mailbox: a turn's messages are put in together and taken out together.
 //
-// A term, as the messages tell it:
+// The messages of one term:
 //
 //   consensus              shard
-//   kApply …        ──▶    committed entries of other primaries go into the copies
+//   kApply …        ──▶    entries committed by other leaders are applied to the copies
 //   kLead           ──▶    the partition is served from now on
-//                   ◀──    kPropose …: units that were executed, each with a number that grows
-//   kCommitted      ──▶    units up to this number are committed: replies leave
+//                   ◀──    kPropose …: executed units, with increasing numbers
+//   kCommitted      ──▶    units up to this number are committed: replies are sent
 //   kPause          ──▶    another node is to take over: requests wait from now on
-//                   ◀──    kPaused: after all that was executed
-//   kFollow         ──▶    the term is over; the partition is served no more
+//                   ◀──    kPaused: follows the last unit that was executed
+//   kFollow         ──▶    the term is over; the shard stops serving the partition
 //                   ◀──    kStopped: no proposal of that term follows
-//   kUndoAfter      ──▶    units beyond this number were given up: their changes are taken back
+//   kUndoAfter      ──▶    units after this number were discarded: their changes are undone
 //   kApply …        ──▶
 
 #include <atomic>
@@ -37,10 +37,10 @@
 
 namespace torc::cluster {
 
-// Number of a unit of effects, or of a read, of one shard.
+// Sequence number of a unit of effects, or of a read, within one shard.
 using UnitNumber = uint64_t;
 
-// A user's rules or a library of functions, by the name of a MetadataRecord.
+// A change to a user's rules or to a function library. `name` is that of its MetadataRecord.
 struct SharedChange {
   std::string name{};
   std::optional<std::string> text{};  // nothing: it was removed
@@ -48,35 +48,35 @@ struct SharedChange {
 
 struct ToShard {
   enum class Kind : uint8_t {
-    kApply,       // unit: one that is committed, or a part of it
-    kClear,       // the partition's data is void
-    kInstall,     // loaded: takes the place of the partition's data; null: nothing does
+    kApply,       // unit: a committed unit, or a part of one
+    kClear,       // drop the partition's data
+    kInstall,     // loaded: replaces the partition's data; null: leaves it empty
     kLead,        // term
     kPause,       // term
-    kResume,      // the hand-over was given up
+    kResume,      // the leadership transfer was aborted
     kFollow,      //
-    kUndoAfter,   // number; units that are not committed, beyond it
+    kUndoAfter,   // number: undo the uncommitted units after it
     kCommitted,   // number; index: of that unit in the log
-    kKeptByAll,   // number: units up to it have come to all copies
+    kKeptByAll,   // number: all copies have the units up to it
     kReadsDone,   // number: reads up to it may be answered
-    kSave,        // number: names the request; the partition's state is wanted, as it is now
-    kSaveSome,    // the same, a stretch at a time; with the number again: the next stretch
+    kSave,        // number: identifies the request; take a snapshot of the partition now
+    kSaveSome,    // like kSave, but in stretches; repeating the number asks for the next stretch
     kSaveNoMore,  // number
-    kCheckpoint,  // payloads[0]: path; all partitions as they are now go there
-    kMessage,     // payloads: a channel, and what somebody published there on another node
-    kText,        // change: of another node's client, or of before this process began
-    kTextKept,    // number: of a change here, which the cluster has now
-    kTextFailed,  // number: the same, but nobody knows whether it ever will
-    kClusterMap,  // cluster map
-    kKeysKept,    // more batches of available keys are safe, or answered
+    kCheckpoint,  // payloads[0]: path; write a checkpoint of all partitions there
+    kMessage,     // payloads: a channel, and a message published to it on another node
+    kText,        // change: made on another node, or before this process started
+    kTextKept,    // number: of a metadata change made here, which is now committed
+    kTextFailed,  // number: of a metadata change made here, whose outcome is unknown
+    kClusterMap,  // cluster_map
+    kKeysKept,    // more batches of available keys are safe, or have been answered
     kMayPublish,  // SharedNodeState::messages_out has room again
     kMayWrite,    // SharedNodeState::window has room again
-    kRoom,  // term: a node; number, signed: its room for the keys served here (shared_eviction.h)
-    kCurrent,  // number: as of when the copy is current (copy_reads.h); 0: it is whole, no more is known
-    kSeed,       // number: the cluster's hash seed, which the node has just learned
+    kRoom,        // term: a node id; number, signed: its room for our keys (shared_eviction.h)
+    kCurrent,     // number: the copy is current as of then (copy_reads.h); 0: complete, age unknown
+    kSeed,        // number: the cluster's hash seed, which the node has just learned
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
     kFlushDone,  // a RemoteFlush is done
-    kTxn,        // number: a node; payloads[0]: its message of a transaction (txn/txn_message.h)
+    kTxn,        // number: the sending node; payloads[0]: its message (txn/txn_message.h)
   };
   Kind kind{};
   PartitionId partition{};
@@ -91,30 +91,30 @@ struct ToShard {
   std::optional<DbIndex> db{};  // nothing: all
 };
 
-// What a message holds until the shard has handled it, if there may be many like it.
+// The memory that a message holds until the shard handles it. Only kApply counts: it can pile up.
 inline uint64_t BacklogBytesOf(const ToShard& message) {
   return message.kind == ToShard::Kind::kApply ? sizeof(ToShard) + message.unit.size() : 0;
 }
 
 struct ToConsensus {
   enum class Kind : uint8_t {
-    kPropose,   // term, number; unit, or uncut, which IncomingMessages makes parts of
-    kRead,      // term, number: is this still the primary?
-    kAwaitAll,  // term, number: of a unit that all copies are to have, as far as they can be reached
+    kPropose,   // term, number; unit, or uncut, which IncomingMessages splits into parts
+    kRead,      // term, number: confirm that this node is still the leader
+    kAwaitAll,  // term, number: report when all reachable copies have this unit
     kPublish,   // payload: EncodeMessage
-    kTxn,       // number: a node; term: its shard; payload: a message of a transaction
+    kTxn,       // number: the target node; term: its shard; payload: a transaction message
     kPaused,    // term
     kStopped,
-    kSaveBegan,        // number: of the request; the state has the units before this message
-    kSaved,            // number; state, or null if it was given up
-    kCheckpointBegan,  // number; payload: why not, if it did not
-    kCheckpointMade,   // number; term: the file's bytes; payload: what failed
-    kText,             // number, change: a client of this shard made it
+    kSaveBegan,        // number: of the request; the snapshot has the units before this message
+    kSaved,            // number; state, or null if the save was aborted
+    kCheckpointBegan,  // number; payload: the error, if it could not begin
+    kCheckpointMade,   // number; term: the file's size in bytes; payload: the error, if any
+    kText,             // number, change: made by a client of this shard
     kAdminRequest,     // admin_request
-    kCheckCopy,        // a kCurrent of now is wanted
-    kSurveyed,  // number: the version of a policy that is to change; payload: an objection, or none
+    kCheckCopy,        // asks for an up-to-date kCurrent
+    kSurveyed,  // number: the version of a pending policy change; payload: an objection, if any
     kFlush,     // flush
-    kFlushed,   // number: of a kFlush, after its unit; term: 0 if the shard has not done it
+    kFlushed,   // number: of a kFlush; follows its unit; term: 0 if the shard did not flush
   };
   Kind kind{};
   PartitionId partition{};
@@ -129,7 +129,7 @@ struct ToConsensus {
   std::unique_ptr<UncutValue> uncut{};
 };
 
-// Lists that are used again keep the room of the largest burst: now and then they give it back.
+// Reused vectors keep the capacity of their largest burst, so it is released at this interval.
 inline constexpr int64_t kReleaseRoomUs = 2'000'000;
 template <typename Item>
 void ReleaseRoom(std::vector<Item>* items) {
@@ -139,7 +139,8 @@ void ReleaseRoom(std::vector<Item>* items) {
 template <typename Message>
 class Mailbox {
  public:
-  // Leaves `messages` empty. True if the box was: then its owner has to be woken.
+  // Leaves `messages` empty. Returns true if the mailbox was empty: then the caller must wake its
+  // owner.
   bool Put(std::vector<Message>* messages) {
     const std::lock_guard lock(mutex_);
     const bool was_empty = messages_.empty();
@@ -162,18 +163,18 @@ class Mailbox {
     cluster::ReleaseRoom(&messages_);
   }
 
-  std::atomic<uint64_t> taken_bytes = 0;  // BacklogBytesOf all messages that were handled
+  std::atomic<uint64_t> taken_bytes = 0;  // the sum of BacklogBytesOf over all handled messages
 
  private:
   std::mutex mutex_;
   std::vector<Message> messages_;
 };
 
-// A shard as the consensus thread reaches it.
+// The consensus thread's handle to a shard.
 struct ShardPort {
   Mailbox<ToShard> to_shard;
   Mailbox<ToConsensus> from_shard;
-  std::function<void()> wake;  // any thread
+  std::function<void()> wake;  // thread-safe
 };
 
 }  // namespace torc::cluster

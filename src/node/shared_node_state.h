@@ -1,7 +1,7 @@
 #pragma once
 
-// What the consensus thread and the shards show to one another, to be read at any time: until when
-// this node may answer strong reads of each partition by itself, figures, and the settings in force.
+// State shared by the consensus thread and the shards, readable at any time: each partition's read
+// lease, stats, and the current settings.
 
 #include <atomic>
 #include <cstdint>
@@ -62,7 +62,7 @@ class SharedNodeState {
   void SetLease(PartitionId partition, MonoUs until) {
     until_us_[partition.value()].store(until.value(), std::memory_order_release);
   }
-  // `now` is read from the clock after the reply was computed.
+  // Read `now` from the clock after the reply has been computed.
   bool LeaseHolds(PartitionId partition, MonoUs now) const {
     return now.value() < until_us_[partition.value()].load(std::memory_order_acquire);
   }
@@ -78,8 +78,8 @@ class SharedNodeState {
   std::atomic<uint64_t> transaction_retries = 0;
   std::atomic<uint64_t> lock_wait_us = 0;
   std::atomic<uint64_t> intents = 0;
-  std::atomic<uint64_t> text_bytes = 0;          // of all texts that the nodes share
-  std::atomic<uint64_t> pending_text_bytes = 0;  // of changes that the topology does not have yet
+  std::atomic<uint64_t> text_bytes = 0;          // size of all cluster metadata
+  std::atomic<uint64_t> pending_text_bytes = 0;  // size of its uncommitted changes
 
   std::atomic<uint64_t> elections_won = 0;
   std::atomic<uint64_t> writes_given_up = 0;
@@ -87,19 +87,19 @@ class SharedNodeState {
   Posted<std::vector<ClusterLinkView>> links;
   Posted<ClusterMoveView> move;
   Posted<std::shared_ptr<const ClusterHealth>> health;
-  std::vector<std::atomic<uint64_t>> partition_bytes;  // by the shards, while they may evict
-  std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, and more recent
-  std::atomic<uint64_t> garbage_bytes = 0;             // in that: dropped copies, not freed yet
-  std::atomic<uint64_t> checkpoint_backlog_bytes = 0;  // by the first shard
-  std::atomic<bool> may_cancel_checkpoint = false;     // likewise: what it holds on to is garbage
-  std::atomic<bool> rations_keys = false;  // eviction goes by kRoom alone, not by maxmemory
+  std::vector<std::atomic<uint64_t>> partition_bytes;  // set by the shards if they may evict
+  std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, but more recent
+  std::atomic<uint64_t> garbage_bytes = 0;             // part of that: dropped, not yet freed
+  std::atomic<uint64_t> checkpoint_backlog_bytes = 0;  // set by the first shard
+  std::atomic<bool> may_cancel_checkpoint = false;     // likewise; its data counts as garbage
+  std::atomic<bool> rations_keys = false;  // eviction follows kRoom alone, not maxmemory
   SharedWindow window;
-  std::atomic<int64_t> behind_at_us = 0;     // by the shards: when one last had a long backlog
-  std::atomic<bool> has_redirected = false;  // by the shards; taken back by a node that leaves
-  Posted<LiveSettings> settings;             // by the first shard
-  std::atomic<bool> reads_by_lease = true;   // by the shards: cluster-read-lease
-  std::atomic<bool> awaits_seed = false;     // the hash seed in `settings` is yet to change
-  std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // by the shards: the last one made here
+  std::atomic<int64_t> behind_at_us = 0;             // when a shard last had a long backlog
+  std::atomic<bool> has_redirected = false;          // set by the shards; reset by a leaving node
+  Posted<LiveSettings> settings;                     // set by the first shard
+  std::atomic<bool> reads_by_lease = true;           // set by the shards: cluster-read-lease
+  std::atomic<bool> awaits_seed = false;             // the hash seed in `settings` is not final yet
+  std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // last commit of a local metadata change
   ChangeHistory changes;
   FormerLeads former_leads;
   MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits

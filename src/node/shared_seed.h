@@ -1,7 +1,8 @@
 #pragma once
 
-// The hash seed that all nodes of a cluster have, so that they keep keys and elements in one order
-// and a cursor is good on every copy. Nobody sends or stores it, and nodes of any age arrive at it.
+// The hash seed that all nodes of a cluster share, so that they keep keys and elements in the same
+// order and a cursor is valid on every copy. It is never sent or stored: each node derives it,
+// whenever it joined.
 
 #include <cstdint>
 #include <string>
@@ -13,7 +14,8 @@
 
 namespace torc::cluster {
 
-// Tells it to a shard. `secret`: cluster-secret, without which clients cannot compute the seed.
+// Returns the message that gives a shard the seed. `secret` is cluster-secret, without which
+// clients cannot compute the seed.
 inline ToShard SeedMessage(uint64_t cluster_id, std::string_view secret) {
   std::string text = "torc hash seed";
   ByteWriter writer(&text);

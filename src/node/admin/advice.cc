@@ -50,7 +50,8 @@ std::string AmissBeforeBootstrap(const Node& node, const Advice::Configured& con
          "says why, cluster-nodes differs between them: each needs the same list in the same order";
 }
 
-// Clients would be sent to the same place for the slots of both.
+// Returns an address that two live nodes announce, or "". Clients would be sent there for the slots
+// of both.
 std::string SharedAddress(const Node& node, const std::vector<NodeView>& nodes) {
   std::set<std::string> taken;
   for (const NodeView& view : nodes) {
@@ -119,7 +120,7 @@ std::optional<std::string> Advice::Look(const Node& node, const Configured& conf
 std::optional<std::string> Advice::NoteMembership(const Node& node, bool began_in_cluster) {
   if (!node.founded() || !began_in_cluster) return std::nullopt;
   const bool is_outside = node.topology().Find(node.id()) == nullptr;
-  // An outdated topology may be from before the node came.
+  // An outdated topology may predate this node's join.
   if (is_outside && node.epoch() < node.gossip().board().epoch().epoch) return std::nullopt;
   if (!std::exchange(was_outside_, is_outside) || is_outside) return std::nullopt;
   return "this node was not a member when it started, as after CLUSTER DRAIN or when it has been "

@@ -1,6 +1,7 @@
 #pragma once
 
-// Advice: what a node that has no cluster yet waits for. Later troubles are in health_text.h.
+// Advice: log lines on what a node without a cluster is waiting for, and on settings that conflict
+// with the cluster's. Troubles at run time are in health_text.h.
 
 #include <optional>
 #include <string>
@@ -14,20 +15,21 @@ class Advice {
  public:
   struct Seed {
     NodeAddress address;
-    std::optional<NodeId> node;  // that answers there
+    std::optional<NodeId> node;  // the node that responds at that address
   };
   // What the node's configuration says.
   struct Configured {
     std::vector<Seed> seeds;
-    bool founds = false;  // they are those of cluster-nodes
+    bool founds = false;  // the seeds come from cluster-nodes
     bool has_joins = false;
     uint32_t copies = 0;
   };
 
   bool IsDue(MonoUs now) const { return now >= look_at_; }
-  // A line for the log, once, when the same has been amiss for some seconds.
+  // Returns a log line, once, when the same problem has lasted for some seconds.
   std::optional<std::string> Look(const Node& node, const Configured& configured, MonoUs now);
-  // A line for the log when a node that had left its cluster is a member again. For each topology.
+  // Returns a log line when a node that had left its cluster is a member again. Call it for each
+  // new topology.
   std::optional<std::string> NoteMembership(const Node& node, bool began_in_cluster);
 
  private:

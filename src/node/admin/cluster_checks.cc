@@ -11,7 +11,7 @@
 namespace torc::cluster {
 namespace {
 
-// A name is not looked up, so nothing is known of it.
+// Returns false for a host name: names are not resolved here.
 bool IsRemoteIp(const std::string& host) {
   in6_addr address;
   const bool is_ip = inet_pton(AF_INET, host.c_str(), &address) == 1 ||

@@ -1,7 +1,7 @@
 #pragma once
 
 // Checks of the cluster's directives against one another and the server's, for --check-config and
-// the start. Each directive by itself is checked where it is declared (cluster_options.h).
+// at startup. Each directive by itself is checked where it is declared (cluster_options.h).
 
 #include <cstdint>
 #include <span>
@@ -22,7 +22,7 @@ struct ClientPorts {
 // Whether the cluster's own ports can be listened on beside these.
 Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports);
 
-// Lines for the operator: what the server can start with, but is hardly meant.
+// Returns warnings about settings that the server can start with, but that are probably unintended.
 std::vector<std::string> LikelyMistakes(const ClusterOptions& options,
                                         std::span<const std::string> bind);
 

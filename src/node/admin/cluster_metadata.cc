@@ -74,7 +74,7 @@ void ClusterMetadata::Look(const TopologyState& topology, MonoUs now, Output* ou
       pending.version = 0;
       pending.until = now + kKeepUs;
     } else if (now >= pending.until) {
-      // The cluster's is what counts: it is followed again below.
+      // The cluster's version wins: Follow applies it again below.
       followed_.erase(name);
       followed_epoch_ = Epoch();
       Append(pending.waiting, &output->failed);
@@ -82,7 +82,8 @@ void ClusterMetadata::Look(const TopologyState& topology, MonoUs now, Output* ou
     } else if (topology.founded() && (pending.version != 0 || proposed++ < kProposedMax)) {
       const uint64_t version = FindSharedText(topology, name).value_or(MetadataRecord()).version;
       if (version < pending.version) continue;
-      // At first, and when another node's change came in between: the last one counts.
+      // Propose the change, or propose it again if another node's came in between: the last one
+      // wins.
       pending.version = version + 1;
       output->proposals.push_back(ProposalForRecord(name, {pending.version, pending.text}));
     }

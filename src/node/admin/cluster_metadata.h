@@ -1,13 +1,13 @@
 #pragma once
 
-// ClusterMetadata: between the commands of this process that change users and libraries of functions,
-// and the topology, which brings them to all nodes. A change is done here first; it counts once the
-// topology has it, and the client hears so. What other nodes changed goes to the first shard.
+// ClusterMetadata: replicates this process's changes to users and function libraries through the
+// topology, which brings them to all nodes. A change is applied here first, and acknowledged to the
+// client once the topology has committed it. Other nodes' changes go to the first shard.
 //
-// Edits of the configured users (user_edits.h) hold here from the start. They go to the topology once
-// the node knows that its own is current, so that they are merged with no outdated user.
+// Edits of the configured users (user_edits.h) apply here from startup. They are proposed once the
+// node knows that its topology is current, so that they are never merged with an outdated user.
 //
-// Pure. On the consensus thread.
+// Pure. Runs on the consensus thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,10 +26,10 @@ namespace torc::cluster {
 
 class ClusterMetadata {
  public:
-  // After so long a change has failed: its client is not told that it was done. One that waits for
-  // its turn has time for as long as others are kept.
+  // A change that is not committed within this time fails, and is not acknowledged. One that is
+  // still queued does not time out as long as others are being committed.
   static constexpr int64_t kKeepUs = 10'000'000;
-  // Changes that are proposed at a time: TopologyProposer drops what is too much for it.
+  // The most changes proposed at a time: TopologyProposer drops proposals beyond its capacity.
   static constexpr size_t kProposedMax = 128;
 
   // The client of a shard that waits for a change.
@@ -41,25 +41,26 @@ class ClusterMetadata {
     std::vector<TopologyCommand> proposals{};
     std::vector<Waiting> kept{};
     std::vector<Waiting> failed{};
-    std::vector<SharedChange> changes{};  // for this process to follow
+    std::vector<SharedChange> changes{};  // for this process to apply
   };
 
-  // Before Begin.
+  // Call it before Begin.
   void SetEdits(UserEdits edits) { edits_ = std::move(edits); }
-  // Once, with a topology that is current. Returns the lines for the log.
+  // Queues the edits for proposal. Call it once, with a current topology. Returns the log lines.
   UserEdits::Outcome ShareEdits(const TopologyState& topology, MonoUs now);
-  // Whether the topology has all that ShareEdits had for it.
+  // Whether the topology has all changes that ShareEdits queued.
   bool has_shared_edits() const;
 
-  // After a start the node's topology may be older than what it had, or than the cluster's. These are
-  // the texts of the newest that is known; Look goes back to no older one.
+  // After a restart the node's topology may be older than before, or than the cluster's. Returns
+  // the metadata of the newest known topology; Look never goes back to an older one.
   std::vector<SharedChange> Begin(const TopologyState& newest);
-  // What Begin was given was never agreed on.
+  // Lets Look go back to older topologies: the one given to Begin may never have been committed.
   void ForgetBeginning() { first_epoch_ = Epoch(); }
   void Change(SharedChange change, Waiting waiting, MonoUs now);
-  // What follows from the topology as it is now.
+  // Completes, proposes or fails pending changes, and collects other nodes' changes from the
+  // topology.
   void Look(const TopologyState& topology, MonoUs now, Output* output);
-  // Whether Look may have something to do though the topology is the same.
+  // Whether Look may have work even if the topology has not changed.
   bool busy() const { return !pending_.empty(); }
 
  private:
@@ -68,18 +69,19 @@ class ClusterMetadata {
     uint64_t version = 0;  // as it was proposed; 0: not yet
     std::vector<Waiting> waiting{};
     MonoUs until{};
-    bool is_edit = false;  // nobody waits for it, and it is tried until it is kept
+    bool is_edit = false;  // no client waits for it; retried until it is committed
   };
 
   void TakeKept(const TopologyState& topology, MonoUs now, Output* output);
   void Follow(const TopologyState& topology, std::vector<SharedChange>* changes);
 
   std::map<std::string, Pending> pending_;
-  // Hashes of what this process has: a version that was not agreed on comes again with another text.
+  // Hashes of the records applied here. Versions would not do: an uncommitted one can recur with
+  // another text.
   std::map<std::string, uint64_t> followed_;
   Epoch first_epoch_;
   Epoch followed_epoch_;
-  MonoUs progress_until_{INT64_MIN};  // kKeepUs after the last change that was kept
+  MonoUs progress_until_{INT64_MIN};  // kKeepUs after the last committed change
   std::optional<UserEdits> edits_;    // until they are shared
 };
 

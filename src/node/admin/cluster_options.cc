@@ -66,14 +66,14 @@ std::string WithoutBrackets(const std::string& host) {
   return has_them ? host.substr(1, host.size() - 2) : host;
 }
 
-// A name or an IP address; that of IPv6 may have an interface.
+// Whether it is a host name or an IP address; an IPv6 address may end in %interface.
 bool IsHost(const std::string& host) {
   in6_addr address;
   return std::ranges::all_of(host, IsHostnameCharacter) ||
          inet_pton(AF_INET6, host.substr(0, host.find('%')).c_str(), &address) == 1;
 }
 
-// "host:port" of "redis://host:port/0".
+// Returns "host:port" for "redis://host:port/0".
 std::string_view WithoutUrlParts(std::string_view text) {
   for (const std::string_view scheme :
        {"redis://", "rediss://", "valkey://", "valkeys://", "tcp://"}) {
@@ -84,7 +84,7 @@ std::string_view WithoutUrlParts(std::string_view text) {
   return text;
 }
 
-// Blanks, commas or semicolons separate them, also within a quoted word.
+// Splits at blanks, commas and semicolons, even within a quoted word.
 std::vector<std::string> AddressWords(ConfigWords words) {
   std::vector<std::string> addresses;
   for (std::string word : words) {
@@ -206,7 +206,8 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
                  &options->tombstone_grace_s);
 }
 
-// A port, or +N for so much above another one: then nodes on one machine can share a file.
+// Takes a port, or +N for N above the client port, so that nodes on one machine can share a config
+// file.
 void DeclareRelativePort(ConfigRegistry& config, std::string_view name, GivenPort* port) {
   const auto set = [=](ConfigWords words, ConfigSource) {
     const std::string_view text = words.empty() ? std::string_view() : words[0];

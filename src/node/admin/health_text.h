@@ -1,6 +1,6 @@
 #pragma once
 
-// The judgement of a node's HealthWatch in the operator's words, each trouble with its cause and remedy.
+// Describes the findings of a node's HealthWatch for the operator, each with its cause and remedy.
 
 #include <string>
 #include <vector>
@@ -11,12 +11,13 @@
 
 namespace torc::cluster {
 
-// `cluster_map`: as the node's shards route by. A partition without a live primary in it is down at once.
+// `cluster_map`: the map that the node's shards route by. A partition without a live leader in it
+// counts as down at once.
 ClusterHealth DescribeHealth(const Node& node, const ClusterMap& cluster_map);
 
 std::string TokenText(const RecoveryPlan& plan);
 
-// Tells the log of each finding that has lasted for some seconds, once, and of the end of them all.
+// Logs each finding once, when it has lasted for some seconds, and logs when all have cleared.
 class HealthLog {
  public:
   void Look(const ClusterHealth& health, MonoUs now);

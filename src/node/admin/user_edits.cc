@@ -56,7 +56,7 @@ SharedChange UserEdits::Overlay(SharedChange shared) const {
   const std::optional<std::string> rules = RulesOf(now_, name);
   const std::optional<RuleParts> now = PartsOf(rules);
   const std::optional<RuleParts> before = PartsOf(RulesOf(*before_, name));
-  // One node that is started without its password must not open all of them.
+  // One node that is started without its password must not remove the password on all nodes.
   const bool opens = name == "default" && now.has_value() && now->needs_no_password() &&
                      before.has_value() && !before->needs_no_password();
   if (now == before || opens) return shared;

@@ -1,11 +1,11 @@
 #pragma once
 
 // UserEdits: what an operator has changed in a node's configured users (requirepass, `user` lines,
-// aclfile) since the node last took them in.
+// aclfile) since the node last loaded them.
 //
-// The cluster keeps each user that a command has changed, and its version overrides the files. An edit
-// of a file is a later change, and overrides the cluster's. Passwords and permissions count separately,
-// so a new password does not bring back a permission that a command has taken away.
+// The cluster keeps each user that a command has changed, and its version overrides the files. An
+// edit of a file is a later change, and overrides the cluster's. Passwords and permissions count
+// separately, so a new password does not bring back a permission that a command has taken away.
 
 #include <map>
 #include <optional>
@@ -19,7 +19,7 @@
 
 namespace torc::cluster {
 
-// By the user's name, as AclUser::Rules.
+// Each user's rules, as AclUser::Rules returns them, by user name.
 using UserRules = std::map<std::string, std::string>;
 
 class UserEdits {
@@ -30,13 +30,13 @@ class UserEdits {
       : now_(std::move(now)), before_(std::move(before)) {}
 
   bool any() const { return before_.has_value() && *before_ != now_; }
-  // The cluster's version of a text, with the edit that concerns it, if any.
+  // Returns the cluster's version of a record with the edit for that user applied, if there is one.
   SharedChange Overlay(SharedChange shared) const;
-  // A command has changed this text since the start: that is later than any edit.
+  // A command has changed this record since startup, which overrides any edit.
   void Supersede(const std::string& text_name) { superseded_.insert(text_name); }
 
   struct Outcome {
-    std::vector<SharedChange> changes;  // that the cluster is to take over
+    std::vector<SharedChange> changes;  // to propose to the cluster
     std::vector<std::string> notices;   // for the log
     std::vector<std::string> warnings;
   };

@@ -7,14 +7,14 @@
 namespace torc::cluster {
 namespace {
 
-// Of maxmemory: a warning begins, and ends, so that it is not given again and again.
+// Percentages of maxmemory at which the warning is raised and cleared; the gap avoids repeats.
 constexpr size_t kTightPercent = 90;
 constexpr size_t kEasedPercent = 80;
 
 }  // namespace
 
 std::optional<CapacityWatch::News> CapacityWatch::Look(const Figures& figures) {
-  // A node that joins has no share yet to judge by.
+  // A joining node has no share of the partitions yet, so the capacity is unknown.
   if (figures.node_bytes_max > 0 && figures.data_bytes_max == 0) return std::nullopt;
   std::string capacity = "maxmemory is not set: the machines' memory limits what the cluster holds";
   if (figures.node_bytes_max > 0) {
@@ -23,7 +23,7 @@ std::optional<CapacityWatch::News> CapacityWatch::Look(const Figures& figures) {
                       HumanBytes(figures.node_bytes_max).c_str());
   }
   if (capacity != said_) return News{said_ = std::move(capacity)};
-  // A cache that evicts is full as a rule.
+  // A cache that evicts is normally full.
   if (figures.node_bytes_max == 0 || figures.may_evict) return std::nullopt;
   const size_t percent = figures.node_bytes / (figures.node_bytes_max / 100 + 1);
   if (percent < kEasedPercent) is_tight_ = false;

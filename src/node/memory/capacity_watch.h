@@ -1,7 +1,7 @@
 #pragma once
 
-// CapacityWatch: what the log says of how much a cluster can hold, and of a node that is almost
-// full. Pure: figures in, a line out.
+// CapacityWatch: log lines on how much the cluster can hold, and on a node that is almost full.
+// Pure: stats in, a line out.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +25,7 @@ class CapacityWatch {
     bool is_warning = false;
   };
 
-  // News for the operator: once, until the figures are others.
+  // Returns a line for the operator once, and nothing more until the stats change.
   std::optional<News> Look(const Figures& figures);
 
  private:

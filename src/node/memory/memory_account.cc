@@ -15,7 +15,7 @@ int64_t MemoryAccount::Overhead(int64_t rest_bytes, bool moves, MonoUs now) {
   return std::min(least_rest_[0], least_rest_[1]);
 }
 
-// What two periods in a row have needed: a single burst costs no key.
+// The reserve is what two consecutive periods have needed, so a single burst evicts no key.
 int64_t MemoryAccount::Reserve(int64_t burst_bytes, MonoUs now) {
   constexpr int64_t kPeriodUs = 500'000;
   if (now >= bursts_began_ + kPeriodUs) {
@@ -27,7 +27,7 @@ int64_t MemoryAccount::Reserve(int64_t burst_bytes, MonoUs now) {
   return reserve_bytes_;
 }
 
-// A burst that has lasted is overhead now, and does not count twice.
+// A burst that has lasted now counts as overhead; this keeps it from counting twice.
 void MemoryAccount::Settle(int64_t growth_bytes) {
   if (growth_bytes <= 0) return;
   for (int64_t* bytes : {&reserve_bytes_, &most_burst_[0], &most_burst_[1]}) {
@@ -40,12 +40,12 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   const int64_t limit = figures.limit_bytes;
   int64_t rest =
       std::max<int64_t>(figures.used_bytes - figures.data_bytes - figures.transit_bytes, 0);
-  // A request larger than maxmemory is refused when it has come: no eviction makes room for it.
+  // A request larger than maxmemory is refused once it has arrived, so nothing is evicted for it.
   const int64_t usual = std::min({rest, least_rest_[0], least_rest_[1]});
   if (rest > limit) rest = usual;
   const int64_t overhead = Overhead(rest, figures.moves, now);
   const int64_t data = figures.data_bytes - std::min(figures.stale_bytes, figures.data_bytes);
-  // A partition on its way is in memory twice for a moment, which is worth no key.
+  // A moving partition is briefly in memory twice, which is no reason to evict keys.
   const int64_t counted = data + std::max(overhead, rest - (figures.moves ? limit / 6 : 0));
   const int64_t burst = figures.moves ? 0 : rest - overhead + figures.backlog_bytes;
   Settle(overhead - std::exchange(last_overhead_bytes_, overhead));
@@ -55,13 +55,13 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
 
   const int64_t all = counted + figures.transit_bytes;
   ceiling_bytes_ = std::max(limit, std::min(ceiling_bytes_, all + 4 * StepBytes(limit)));
-  // What is on its way when writers stop still arrives.
+  // Writes in flight still arrive after the writers stop.
   const bool is_over = all > ceiling_bytes_ - reserve / 6;
   const bool has_shrunk = data < std::exchange(last_data_bytes_, data);
   if (!is_over || has_shrunk || !figures.is_current) helped_at_ = now;
   is_stuck_ = is_stuck_ ? room < 0 : now >= helped_at_ + kPatienceUs;
 
-  // What was evicted may be among the entries that wait.
+  // Evictions may be among the entries that are not applied yet.
   if (!figures.is_current) room = std::max<int64_t>(room, 0);
   return {.room_bytes = room < limit / 4 ? std::optional(room) : std::nullopt,
           .holds_writers = is_over && !is_stuck_,

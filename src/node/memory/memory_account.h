@@ -5,13 +5,13 @@
 //   | keys and copies | overhead | log tails, writes in flight |
 //   0                          97 %                          100 %
 //
-// Overhead is what lasts and is no key: tables, replicas, clients. It is the least that was seen of
-// such memory in the last seconds, so a burst costs no key. Keys are evicted to keep both below the
-// mark, or lower while what clients have in flight needs more than the rest: the reserve. Log tails
-// get what is left beside it, and are cut before a key goes for them. Near maxmemory writers wait,
-// unless waiting has not helped for a second.
+// Overhead is long-lived memory other than keys: tables, replicas, clients. It is measured as the
+// minimum of the last seconds, so a burst evicts no key. Keys are evicted to keep keys plus
+// overhead below the 97 % mark, or lower if the reserve for writes in flight needs more than the
+// rest. Log tails get what the reserve leaves, and are truncated before a key is evicted for them.
+// Near maxmemory writers wait, unless waiting has not helped for a second.
 //
-// Pure: the figures and the time come in.
+// Pure: the caller passes in the stats and the time.
 
 #include <algorithm>
 #include <array>
@@ -26,7 +26,7 @@ class MemoryAccount {
  public:
   static constexpr int64_t kKeysPercent = 97;
 
-  // Whether a node is so near its limit that it frees what it holds beside its keys.
+  // Whether a node is so near its limit that it should free what it holds other than keys.
   static bool IsNearlyFull(int64_t used_bytes, int64_t limit_bytes) {
     return used_bytes > limit_bytes - limit_bytes / 16;
   }
@@ -35,30 +35,31 @@ class MemoryAccount {
     int64_t limit_bytes = 0;  // maxmemory, not 0
     int64_t used_bytes = 0;
     int64_t data_bytes = 0;     // keys and copies
-    int64_t stale_bytes = 0;    // of these, copies that are dropped, or have not caught up
-    int64_t transit_bytes = 0;  // entries that are kept for others, or are yet to be applied
-    int64_t backlog_bytes = 0;  // of these, the latter
-    bool moves = false;         // whole partitions come or go
-    bool is_current = true;     // the shards have applied what they were given until the last look
+    int64_t stale_bytes = 0;    // part of data_bytes: copies that are dropped or lagging
+    int64_t transit_bytes = 0;  // entries kept for other nodes, or not yet applied
+    int64_t backlog_bytes = 0;  // part of transit_bytes: entries not yet applied
+    bool moves = false;         // partitions are being sent or received
+    bool is_current = true;     // the shards have applied all they were sent up to the last Look
   };
   struct Verdict {
     // By how much keys may grow; negative: they must shrink. Nothing: the node is far from full.
     std::optional<int64_t> room_bytes{};
     bool holds_writers = false;
-    // Too little can be evicted. The shards go by maxmemory itself, and may refuse writes.
+    // Too little can be evicted. The shards fall back to plain maxmemory, and may refuse writes.
     bool is_stuck = false;
   };
   Verdict Look(const Figures& figures, MonoUs now);
 
-  // What writes in flight have taken of late; half as much again is kept free.
+  // The memory recently used by writes in flight; 1.5 times this is kept free.
   int64_t reserve_bytes() const { return reserve_bytes_; }
 
-  // What log tails may take beside `other_bytes`, of `bytes_max` if memory is not short.
+  // The memory allowed for log tails in addition to `other_bytes`; `bytes_max` if memory is not
+  // short.
   static int64_t LogBytes(int64_t limit_bytes, int64_t other_bytes, int64_t bytes_max) {
     const int64_t least = limit_bytes / 100;
     return std::min(bytes_max, std::max(least, limit_bytes - least - other_bytes));
   }
-  // A step of the account: what may be written between two looks.
+  // One step: the bytes that may be written between two calls of Look.
   static int64_t StepBytes(int64_t limit_bytes) {
     return std::clamp<int64_t>(limit_bytes / 200, 256 << 10, 8 << 20);
   }
@@ -68,16 +69,17 @@ class MemoryAccount {
   void Settle(int64_t growth_bytes);
   int64_t Reserve(int64_t burst_bytes, MonoUs now);
 
-  std::array<int64_t, 2> least_rest_{INT64_MAX, INT64_MAX};  // in this period, and in the last
+  std::array<int64_t, 2> least_rest_{INT64_MAX, INT64_MAX};  // in this period and the previous
   MonoUs period_began_{INT64_MIN / 2};
   int64_t last_overhead_bytes_ = 0;
-  std::array<int64_t, 2> most_burst_{};  // likewise
+  std::array<int64_t, 2> most_burst_{};  // in this period and the previous
   MonoUs bursts_began_{INT64_MIN / 2};
   int64_t reserve_bytes_ = 0;
-  // Writers wait above it. It is maxmemory, or follows the use down to one that was lowered.
+  // Writers wait above this. It is maxmemory; after maxmemory is lowered, it follows usage down to
+  // it.
   int64_t ceiling_bytes_ = INT64_MAX;
   int64_t last_data_bytes_ = 0;
-  MonoUs helped_at_;  // when that last fell, or no writer had to wait
+  MonoUs helped_at_;  // when the data last shrank, or no writer had to wait
   bool is_stuck_ = false;
 };
 

@@ -13,12 +13,12 @@ namespace torc::cluster {
 namespace {
 
 constexpr int64_t kTellUs = 100'000;
-// While writers wait, and once more behind a burst of writes.
+// Shorter intervals: for reports while writers wait, and for one more Look after a burst of writes.
 constexpr int64_t kHoldingTellUs = 25'000;
 constexpr int64_t kSoonUs = 3'000;
-// A node that is silent for so long keeps nobody waiting.
+// A node that is silent for this long stops holding back writers.
 constexpr int64_t kSilenceUs = 300'000;
-// More than a checkpoint has on its way when nobody writes.
+// More than a checkpoint's backlog when no client writes.
 constexpr int64_t kCheckpointBacklogBytes = int64_t{4} << 20;
 
 int64_t MemoryOf(const ReplicatedLog& log) {
@@ -26,7 +26,7 @@ int64_t MemoryOf(const ReplicatedLog& log) {
                               (log.last_index() - log.base_index()) * sizeof(LogEntry));
 }
 
-// It has a long unit, which may be longer than any bound.
+// Whether the log begins with a part of a long unit, which may exceed any bound.
 bool BeginsWithPart(const ReplicatedLog& log) {
   const LogEntry& first = log.At(log.base_index() + 1);
   return first.kind == LogEntry::Kind::kEffects &&
@@ -56,7 +56,8 @@ void MemoryKeeper::NoteArrived(size_t bytes, MonoUs now) {
   has_arrivals_ = true;
 }
 
-// Earlier releases never speak of holds, so one such word tells the other that this is none.
+// Earlier releases never send hold messages, so sending one tells the peer that this release is
+// newer.
 void MemoryKeeper::NoteHeard(NodeId node) {
   Peer& peer = peers_[node];
   peer.is_heard = true;
@@ -93,7 +94,7 @@ void MemoryKeeper::SetWindow(MonoUs now) {
   const auto holds = [=](const auto& peer) { return now < peer.second.holds_until; };
   is_held_ = is_far_ahead_ || std::ranges::any_of(peers_, holds);
   if (is_held_) due_at_ = std::min(due_at_, now + kSoonUs);
-  // A byte in flight takes about four, and other nodes write, too.
+  // A byte in flight takes about four bytes of memory, and other nodes write too.
   const int64_t step =
       MemoryAccount::StepBytes(static_cast<int64_t>(parts_.settings->memory_limit_bytes));
   const int64_t bytes = is_held_ ? 0 : std::clamp(free_bytes_ / 16, step, SharedWindow::kBytesMax);
@@ -120,7 +121,7 @@ MemoryKeeper::Need MemoryKeeper::NeedOf(const Replica& replica, MonoUs now) cons
 }
 
 int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
-  std::vector<std::tuple<Need, int64_t, Replica*>> keeping;  // with the negative size
+  std::vector<std::tuple<Need, int64_t, Replica*>> keeping;  // size negated: largest first
   int64_t bytes = 0;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
     if (group == kTopologyGroup || MemoryOf(replica->log()) == 0) continue;
@@ -133,7 +134,7 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
   const int64_t bound =
       limit == 0 ? bytes_max : MemoryAccount::LogBytes(limit, other_bytes, bytes_max);
   for (auto& [need, size, replica] : keeping) {
-    // No later commit comes by to drop the last few entries.
+    // An idle group has no later commit that would drop its last few entries.
     if (may_cut && (replica->quiescent() || (bytes > bound && !IsWitness(*replica)))) {
       bytes -= MemoryOf(replica->log());
       replica->ForgetShared(parts_.trackers[replica->group().value()].whole_index());
@@ -158,8 +159,8 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
   return bytes;
 }
 
-// A follower applies an entry, and drops it, when it hears that it is committed. With writes to many
-// partitions that would be with the next heartbeat.
+// A follower applies an entry, and drops it, when it learns that it is committed. With writes
+// spread over many partitions that would otherwise wait for the next heartbeat.
 bool MemoryKeeper::TellCommits(MonoUs now) {
   bool has_told = false;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
@@ -172,7 +173,7 @@ bool MemoryKeeper::TellCommits(MonoUs now) {
   return has_told;
 }
 
-// All of them: the partitions that come first may be the ones that have grown.
+// Drops all stale copies: the snapshots that arrive first may be of the partitions that have grown.
 bool MemoryKeeper::DropStaleCopies() {
   bool has_dropped = false;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
@@ -208,10 +209,11 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
     backlog_bytes += static_cast<int64_t>(shards_[i].posted_bytes - taken);
     figures.is_current &= taken >= shards_[i].awaited_bytes;
   }
-  // A message and a log share the bytes of an entry.
+  // A kApply message and the log share an entry's bytes.
   figures.transit_bytes = std::max(log_bytes, backlog_bytes);
   figures.backlog_bytes = backlog_bytes;
-  // A key that is evicted ahead of a checkpoint waits for the disk: to evict more would not help.
+  // A key evicted before the checkpoint has saved it waits for the disk, so evicting more would not
+  // help.
   const auto unsaved_bytes =
       static_cast<int64_t>(parts_.shared_state->checkpoint_backlog_bytes.load());
   figures.transit_bytes += unsaved_bytes;
@@ -263,7 +265,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   const bool rations = limit != 0 && parts_.settings->may_evict;
   MemoryAccount::Verdict verdict;
   if (rations) {
-    // Anew: the logs are shorter.
+    // Measure again: the logs may be shorter now.
     verdict = account_.Look(Measure(static_cast<int64_t>(AllocatedBytes()), log_bytes, now), now);
   } else {
     account_ = {};
@@ -277,7 +279,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   std::optional<int64_t> room;
   if (verdict.room_bytes.has_value() && (is_step || is_time || (holds_ && !held)) &&
       (was_written_ || *verdict.room_bytes < 0)) {
-    // A part: what was allowed or asked for the last time may not show here yet.
+    // Report only a fraction: the effect of the previous report may not show here yet.
     room = std::max(*verdict.room_bytes / (is_time ? 2 : 4), -used / 50);
     was_written_ = false;
   }

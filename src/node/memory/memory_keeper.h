@@ -1,8 +1,8 @@
 #pragma once
 
-// MemoryKeeper: holds a node to its maxmemory, on the consensus thread. It cuts log tails, tells
-// primaries how much room their keys have here (shared_eviction.h), and has writers wait
-// (write_window.h). It looks ten times a second, and whenever a step's worth of bytes was appended.
+// MemoryKeeper: keeps a node within its maxmemory, on the consensus thread. It truncates log tails,
+// tells leaders how much room their keys have here (shared_eviction.h), and makes writers wait
+// (write_window.h). It checks ten times a second, and after each MemoryAccount::StepBytes appended.
 
 #include <cstdint>
 #include <functional>
@@ -21,7 +21,7 @@
 
 namespace torc::cluster {
 
-// What the logs of all replicas may take while memory is not short.
+// The memory allowed for the logs of all replicas while memory is not short.
 size_t LogMemoryBound(const LiveSettings& settings);
 
 class MemoryKeeper {
@@ -35,38 +35,38 @@ class MemoryKeeper {
     WorkQueue* queue = nullptr;
     std::span<ShardPort* const> shards{};
     std::span<std::vector<ToShard>> messages{};               // by shard
-    std::function<void(NodeId, std::string_view)> send = {};  // a forward frame; to itself, too
+    std::function<void(NodeId, std::string_view)> send = {};  // a forward frame; also to this node
   };
   // All parts must outlive it.
   explicit MemoryKeeper(Parts parts) : parts_(std::move(parts)), shards_(parts_.shards.size()) {}
 
   void NoteAppended(size_t bytes) { appended_bytes_ += static_cast<int64_t>(bytes); }
-  // These messages are about to leave for the shard.
+  // Records messages that are about to be sent to the shard.
   void NotePosted(size_t shard, std::span<const ToShard> messages);
   void NoteHeard(NodeId node);
   void NoteGone(NodeId node) { peers_.erase(node); }
   // A partition is sent or received.
   void NoteMove(MonoUs now);
   void NoteArrived(size_t bytes, MonoUs now);
-  // Its release takes a state whose length is not known yet.
+  // Whether that node's release accepts a snapshot whose length is not known yet.
   bool TakesStreams(NodeId node) const;
 
-  // What a node with copies of this one's partitions has said.
+  // Handle the reports of a node that has copies of partitions led here.
   void OnRoom(NodeId from, int64_t room_bytes);
   void OnHold(NodeId from, bool holds, MonoUs now);
 
-  // True if replicas have output. `may_cut`: logs may be made shorter now.
+  // Returns true if replicas have output. `may_cut`: logs may be truncated now.
   bool Look(bool may_cut, MonoUs now);
-  // Of a look that no other event brings; INT64_MAX: none.
+  // When Look must be called even without another event; INT64_MAX: never.
   MonoUs due_at() const { return due_at_; }
 
  private:
-  // Who needs a log; the first ones are cut first.
+  // Who needs a log's entries. Logs are truncated in this order.
   enum class Need : uint8_t {
-    kNextPrimary,  // this node, should it come to lead
-    kAbsent,       // a member that does not answer, or needs the whole state anyway
-    kFollower,     // one that is taking it
-    kState,        // one that is being sent the state before it
+    kNextPrimary,  // this node, if it becomes leader
+    kAbsent,       // a member that is unresponsive, or needs a snapshot anyway
+    kFollower,     // a member that is receiving the entries
+    kState,        // a member that is being sent the snapshot that precedes them
   };
   struct Peer {
     bool is_heard = false;  // since the last look
@@ -76,11 +76,11 @@ class MemoryKeeper {
     MonoUs holds_until{INT64_MIN};
   };
   struct Shard {
-    uint64_t posted_bytes = 0;   // of units to apply, ever
-    uint64_t awaited_bytes = 0;  // the same when room was last told
+    uint64_t posted_bytes = 0;   // total of all units sent to be applied
+    uint64_t awaited_bytes = 0;  // posted_bytes at the last periodic report
   };
   Need NeedOf(const Replica& replica, MonoUs now) const;
-  // Returns what the logs take afterwards.
+  // Returns the memory that the logs use afterwards.
   int64_t LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now);
   bool TellCommits(MonoUs now);
   bool DropStaleCopies();
@@ -102,9 +102,9 @@ class MemoryKeeper {
   bool has_arrivals_ = false;  // since the last look
   bool is_purging_ = false;
   bool holds_ = false;         // this node is above its maxmemory
-  bool is_far_ahead_ = false;  // of followers that answer: their entries would have to be cut
-  bool is_held_ = false;       // by either, or by another node
-  bool was_written_ = false;   // since room was last told
+  bool is_far_ahead_ = false;  // responsive followers lag so far that the logs exceed their bound
+  bool is_held_ = false;       // writers wait: because of is_far_ahead_, or some node's hold
+  bool was_written_ = false;   // since room was last reported
 };
 
 }  // namespace torc::cluster

@@ -1,7 +1,7 @@
 #pragma once
 
-// MessageBacklog: the memory of published messages that wait between the shards and the consensus
-// thread, in one direction. Writes wait in the same line. Any thread.
+// MessageBacklog: the memory of published messages queued between the shards and the consensus
+// thread, in one direction. Writes wait in the same queue. Thread-safe.
 
 #include <atomic>
 #include <cstddef>
@@ -13,7 +13,7 @@ class MessageBacklog {
   explicit MessageBacklog(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   void Add(size_t text_bytes) { bytes_ += kMessageBytes + text_bytes; }
-  // True if it was full, and is no longer.
+  // Returns true if the backlog was full and now has room.
   bool Remove(size_t text_bytes) {
     const size_t bytes = kMessageBytes + text_bytes;
     const size_t before = bytes_.fetch_sub(bytes);
@@ -22,7 +22,7 @@ class MessageBacklog {
   bool is_full() const { return bytes_ > bytes_max_; }
 
  private:
-  static constexpr size_t kMessageBytes = 256;  // about what a message takes beside its text
+  static constexpr size_t kMessageBytes = 256;  // approximate overhead per message
   const size_t bytes_max_;
   std::atomic<size_t> bytes_ = 0;
 };

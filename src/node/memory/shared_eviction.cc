@@ -10,7 +10,8 @@ uint64_t BytesAbove(const Holding& holding, uint64_t level) {
   return holding.bytes - std::min(holding.bytes, level * holding.partition_count);
 }
 
-// The highest size of a partition that frees so many bytes, bit by bit; none has 2^48.
+// Returns the highest cap on partition size that frees `bytes`, found bit by bit. No partition
+// reaches 2^48 bytes.
 uint64_t LevelThatFrees(std::span<const Holding> holdings, uint64_t bytes) {
   uint64_t level = 0;
   for (uint64_t bit = uint64_t{1} << 47; bit > 0; bit >>= 1) {
@@ -35,7 +36,7 @@ std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t roo
   for (const Holding& holding : holdings) {
     const auto count = static_cast<int64_t>(holding.partition_count);
     const int64_t below = static_cast<int64_t>(level) * count - static_cast<int64_t>(holding.bytes);
-    // Half of the way to the level: the sizes are some milliseconds old.
+    // Allow growth only halfway to the level: the sizes are some milliseconds old.
     if (room_bytes < 0) {
       shares.push_back(below < 0 ? below : below / 2);
     } else {

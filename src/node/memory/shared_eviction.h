@@ -1,10 +1,10 @@
 #pragma once
 
-// Eviction in a cluster. Most of a node's memory holds copies, which only their primaries may evict.
-// If each node evicted its own keys when it is full, the one that is full first would evict all of
-// them while the others go on writing. So a node that is nearly full tells each of its primaries,
-// itself among them, by how much their keys may grow or must shrink (memory_account.h). A shard
-// keeps to the lowest of these limits, and evicts as it writes.
+// Eviction in a cluster. Most of a node's memory holds copies, which only their leaders may evict.
+// If each node evicted its own keys when full, the first to fill up would evict all of its keys
+// while the others go on writing. So a nearly full node tells the leader of each of its partitions,
+// itself included, by how much their keys may grow or must shrink (memory_account.h). A shard obeys
+// the lowest of these limits, and evicts as it writes.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,16 +17,16 @@
 
 namespace torc::cluster {
 
-// Partitions that are evicted together: those of one primary on a node, or of one shard.
+// Partitions that are evicted together: those of one leader on a node, or of one shard.
 struct Holding {
   uint64_t bytes = 0;
   uint64_t partition_count = 0;
 };
-// By how much each holding may grow; negative: it must shrink. What is missing comes from those with
-// the largest partitions, down to one level. The others may grow towards it.
+// Returns by how much each holding may grow; negative: must shrink. A shortfall is taken from the
+// holdings with the largest partitions, down to a common level. The others may grow towards it.
 std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t room_bytes);
 
-// A shard's part in it.
+// A shard's side of shared eviction.
 class SharedEviction {
  public:
   // All must outlive it.
@@ -34,13 +34,14 @@ class SharedEviction {
                  SharedNodeState* shared_state)
       : eviction_(eviction), served_(served), copies_(copies), shared_state_(shared_state) {}
 
-  // That node has room for so many more bytes of this shard's keys. Its word lapses unless repeated.
+  // That node has room for `room_bytes` more of this shard's keys. The limit expires unless
+  // renewed.
   void Allow(NodeId node, int64_t room_bytes, MonoUs now);
-  // Partitions with so many bytes are served from now on; negative: no more.
+  // The shard has started to serve partitions of this size; negative: it has stopped.
   void NoteServed(int64_t bytes);
-  // A slice of what is above the limit; true if there is more.
+  // Evicts a slice of what exceeds the limit. Returns true if more remains.
   bool Step(MonoUs now);
-  // Shows the consensus thread how large the shard's partitions are.
+  // Publishes the sizes of the shard's partitions for the consensus thread.
   void Weigh(size_t shard_count, MonoUs now);
 
  private:

@@ -1,9 +1,9 @@
 #pragma once
 
-// WriteWindow: back pressure on clients. A write that is not committed yet is in memory several
-// times: as a value, an undo image, a log entry and frames. So only so many bytes of writes are in
-// flight on a node, and none begins while some node with copies is above its maxmemory. Large and
-// small writes have a window each: a small one never waits for large ones.
+// WriteWindow: back pressure on clients. An uncommitted write is in memory several times: as a
+// value, an undo image, a log entry and frames. So the bytes of writes in flight on a node are
+// limited, and no write starts while a node with copies is above its maxmemory. Large and small
+// writes have separate windows, so a small one never waits for large ones.
 
 #include <algorithm>
 #include <array>
@@ -14,38 +14,38 @@
 
 namespace torc::cluster {
 
-// What all threads of a node see of it.
+// The part of the window that all threads of a node share.
 struct SharedWindow {
   static constexpr int64_t kBytesMax = int64_t{16} << 20;
 
-  std::atomic<int64_t> bytes_max = kBytesMax;  // by the consensus thread; 0: all writers wait
+  std::atomic<int64_t> bytes_max = kBytesMax;  // set by the consensus thread; 0: all writers wait
   std::array<std::atomic<int64_t>, 2> bytes{};
   std::array<std::atomic<bool>, 2> is_awaited{};
 };
 
-// A shard's part in it.
+// A shard's side of the window.
 class WriteWindow {
  public:
   // `shared` must outlive it.
   explicit WriteWindow(SharedWindow* shared) : shared_(shared) {}
 
-  // A unit of this size was proposed; it was committed, or its term has ended.
+  // Add: a unit of this size was proposed. Remove: it was committed, or its term has ended.
   void Add(size_t unit_bytes) { unshared_[KindOf(unit_bytes)] += CostOf(unit_bytes); }
   void Remove(size_t unit_bytes) { unshared_[KindOf(unit_bytes)] -= CostOf(unit_bytes); }
-  // Other shards see it: once for many units.
+  // Publishes this shard's changes to the other shards, once for many units.
   void Share() {
     for (size_t kind = 0; kind < unshared_.size(); ++kind) {
       if (unshared_[kind] != 0) shared_->bytes[kind] += std::exchange(unshared_[kind], 0);
     }
   }
 
-  // If not, some shard's TakeOpened says when to ask again.
+  // Whether a write may start. If not, some shard's TakeOpened signals when to retry.
   bool Admits(size_t request_bytes) {
     const size_t kind = KindOf(request_bytes);
     if (IsOpen(kind)) [[likely]]
       return true;
     shared_->is_awaited[kind] = true;
-    return IsOpen(kind);  // who has opened it just now did not know that anybody waits
+    return IsOpen(kind);  // it may have opened just before is_awaited was set
   }
   bool is_awaited() const { return shared_->is_awaited[0] || shared_->is_awaited[1]; }
   bool TakeOpened() {
@@ -60,7 +60,7 @@ class WriteWindow {
 
  private:
   static constexpr size_t kLargeBytesMin = size_t{16} << 10;
-  // A small write may be behind so much on a link.
+  // Bounds the bytes of large writes that a small write may queue behind on a link.
   static constexpr int64_t kLargeInFlightBytesMax = int64_t{4} << 20;
   static constexpr size_t kUnitOverheadBytes = 256;
 

@@ -18,7 +18,7 @@
 namespace torc::cluster {
 namespace {
 
-// Nodes within reach have a change of the topology some heartbeats after it is committed.
+// Time for a committed topology change to get to all reachable nodes: a few heartbeats.
 constexpr int64_t kTextSpreadsUs = 500'000;
 
 constexpr std::string_view kBehindRefused =
@@ -38,7 +38,7 @@ size_t BytesOf(Argv argv) {
   return bytes;
 }
 
-// Whether the call may bring data, now and not at a later EXEC.
+// Whether the call may add data now, rather than at a later EXEC.
 bool MayGrow(const Session& session, const Command& command) {
   if (session.transaction != nullptr) {
     return command.Has(kRunsQueue) &&
@@ -48,7 +48,7 @@ bool MayGrow(const Session& session, const Command& command) {
          (command.spec.group == torc::Group::kScripting && !command.Has(kReadonly));
 }
 
-// For WAIT and WAITAOF. Without a partition it may concern any.
+// Records a write for WAIT and WAITAOF. Without `partition` it counts for all partitions.
 void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopies copies,
                const ShardGroupsParts& parts) {
   if (session.visiting) return;
@@ -215,7 +215,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
     return Route::Refused(kBehindRefused);
   const PartitionId partition = state_->PartitionOfSlot(slot);
   if (state_->Of(partition).paused.Has(partition)) {
-    // A copy needs no primary.
+    // A read from a copy needs no leader.
     if (state_->GroupOf(partition).leading || session.forward_round != 0) return kRetryRoute;
     const Route route = JudgeElsewhere(session, command, came_us);
     return session.reads_copy ? route : kRetryRoute;
@@ -232,8 +232,8 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
         command.reach == Reach::kProcess) [[unlikely]] {
       if (const auto route = JudgeLocks(session, command, argv)) return *route;
     }
-    // Another shard's is judged again where it runs, once that shard has it or is borrowed.
-    // What else reads, too: a script, a transaction.
+    // A command for another shard's partition is routed again there, or once that is borrowed.
+    // Anything that may read, such as a script or a transaction, waits for the commit.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
     const bool only_writes = command.Has(kWrite) && state_->write_copies == WriteCopies::kOne;
     const WriteCopies copies = only_writes ? WriteCopies::kOne : WriteCopies::kMost;
@@ -242,11 +242,11 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   }
   if (!state_->PrimaryElsewhere(partition) &&
       state_->cluster_map_count < state_->Of(partition).cluster_map_count) {
-    // The partition's shard has heard who leads now, and this one is about to.
+    // The partition's shard has a newer cluster map, which this shard is about to get.
     state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
     return kRetryRoute;
   }
-  // Any node begins a walk.
+  // Any node may start a CLUSTERSCAN.
   if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
   return JudgeElsewhere(session, command, came_us);
 }
@@ -276,7 +276,7 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
   if (session.forward_round != 0 || session.visiting || session.standalone)
     return Elsewhere(partition);
   if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
-    // A library that was just loaded here is still on its way to the node that runs the call.
+    // A library that was just loaded here may not have reached the node that runs the call yet.
     const int64_t now_us = state_->parts.now().value();
     if (metadata_->has_pending() ||
         now_us < state_->parts.shared_state->text_kept_at_us + kTextSpreadsUs) {
@@ -343,7 +343,7 @@ bool CallRouter::ReadCopy(Session& session, Argv argv) {
   if (!is_there || state_->GroupOf(partition).leading) return false;
   Shard& copies = *state_->Of(partition).copy_shard;
   copies.BeginTurn();
-  copies.keyspace().expiry().SuspendExpiry(true);  // what is due is hidden, and left to the primary
+  copies.keyspace().expiry().SuspendExpiry(true);  // hide expired keys; the leader deletes them
   copies.Execute(session, argv);
   return true;
 }
@@ -357,14 +357,14 @@ Route CallRouter::Elsewhere(PartitionId partition) const {
 std::string_view CallRouter::Redirection(const Session& session, const Route& route) {
   WriteMoved(route.slot, state_->cluster_map.nodes[route.node], session,
              state_->cluster_map.endpoint_type, &redirect_);
-  // Seldom written: all shards share the line.
+  // Write only on a change: all shards share this cache line.
   if (!state_->parts.shared_state->has_redirected)
     state_->parts.shared_state->has_redirected = true;
   return redirect_;
 }
 
 void CallRouter::HoldServed(Session& session) {
-  // All shards are held if there are several. Its own shard sends the reply.
+  // All shards are borrowed, if there are several. The client's own shard sends the reply.
   const auto is_home = [&](const ShardState* shard) {
     return shard->parts.shard->services().outbox == session.outbox;
   };

@@ -1,7 +1,7 @@
 #pragma once
 
 // CallRouter: the cluster as a shard's commands see it. Above all it decides whether a call may run
-// here, by Redis Cluster's rules and in its words.
+// here, with Redis Cluster's rules and error texts.
 
 #include <optional>
 #include <string>
@@ -82,9 +82,9 @@ class CallRouter final : public ClusterInterface {
                          std::optional<int64_t> came_us);
   // The route to the leader of a partition that is not led here.
   Route Elsewhere(PartitionId partition) const;
-  // The route for a partition that is not led here. `came_us`: of a read that has waited.
+  // The route for a partition that is not led here. `came_us`: when a retried read first arrived.
   Route JudgeElsewhere(Session& session, const Command& command, std::optional<int64_t> came_us);
-  // For a call that may add data: nothing if it can run now, else its route.
+  // For a call that may add data: returns nothing if it can run now, else its route.
   std::optional<Route> JudgeGrowth(const Session& session, const Command& command, Argv argv);
 
   // --- call_router_locks.cc: plain commands beside transactions (node/txn/)
@@ -93,10 +93,10 @@ class CallRouter final : public ClusterInterface {
   std::optional<MonoUs> LockedSince(const Command& command, Argv argv, int slot);
   // Nothing if the call may run.
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
-  // The route by which a command goes back to its client's forwarder, to be sent here again.
+  // The route that returns a command to its client's forwarder, which sends it here again.
   Route SendBack() const;
 
-  // --- call_router_former_leads.cc. The Judge… return a local route if the call may run.
+  // --- call_router_former_leads.cc. The Judge functions return a local route if the call may run.
   Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
                        std::optional<int64_t> came_us);
   Route JudgeScan(Argv argv, int64_t came_us);

@@ -37,8 +37,9 @@ bool IsFlushCall(const Command& command, Argv argv) {
 
 }  // namespace
 
-// A client that has said READONLY and asks only leaders would never learn that the slot has moved. It
-// cannot be told from one that wants the copy, so the read is made fresh, while there is a leader.
+// A client that sent READONLY but reads only from leaders would never learn that the slot has
+// moved. It looks the same as one that wants the copy, so the read is made fresh while there is a
+// leader.
 CopyReads::Verdict CallRouter::JudgeFormerLead(const CopyReads::Read& read) {
   const PartitionId partition = read.partition;
   const bool awaits_transfer_target =
@@ -61,7 +62,7 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
     client.flush.reset();
     client.flushed.clear();
   }
-  // A flush that CLIENT PAUSE holds back begins when that is over.
+  // A flush that CLIENT PAUSE holds back begins when the pause ends.
   if (!is_scan &&
       state_->parts.shard->services().process->pause.ActiveAt(state_->parts.shard->now()))
     return {};
@@ -79,7 +80,7 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
     route = JudgeFlush(client, is_of_one ? std::optional(session.db) : std::nullopt, since_us);
   }
   if (route.kind == Route::Kind::kRetry) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
-  // It is judged again when all shards are borrowed.
+  // A local command is routed again once all shards are borrowed.
   if (route.kind == Route::Kind::kRetry ||
       (route.is_local() && !state_->parts.shard->exclusive())) {
     client.waits_since_us = since_us;
@@ -87,7 +88,7 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   return route;
 }
 
-// The copies that the scan reads have all that was acknowledged before it began.
+// Ensures that the copies the scan reads have every write acknowledged before the scan began.
 Route CallRouter::JudgeScan(Argv argv, int64_t came_us) {
   const std::optional<uint64_t> cursor = ParseScanCursor(argv[1]);
   if (!cursor || state_->cluster_map.primaries.empty()) return {};
@@ -126,7 +127,8 @@ ClusterInterface::Scanned CallRouter::ScanOf(PartitionId partition, int64_t bega
   return {.is_gone = former.WasLostDuring(partition, began_s)};
 }
 
-// What the node has handed over is flushed first, where it is now; then what it leads.
+// First flushes the partitions that the node has handed over, at their new leaders; then those it
+// leads.
 Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us) {
   const int64_t until_us = came_us + kFlushPatienceUs;
   const bool is_late = state_->parts.now().value() >= until_us;
@@ -146,9 +148,9 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
       handed_over.push_back(partition);
     }
   }
-  // A unit in the middle of a hand-over would end the term, and the client's connection.
+  // Proposing a unit during a hand-over would end the term and close the client's connection.
   if (handed_over.empty()) return hands_over && !is_late ? kRetryRoute : Route();
-  // Who tidies up such a node does not mean the cluster's keys.
+  // An operator who flushes a drained node does not mean to delete the cluster's keys.
   if (IsDrained(state_->cluster_map)) return Route::Refused(kFlushAfterDrain);
   if (is_late) return Route::Refused(kFlushUnconfirmed);
   for (const PartitionId partition : handed_over) client.flushed[partition.value()] = true;

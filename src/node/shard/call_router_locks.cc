@@ -1,4 +1,4 @@
-// CallRouter: a plain command waits while a transaction (node/txn/) has a lock in its way.
+// CallRouter: a plain command waits while a transaction (node/txn/) holds a conflicting lock.
 
 #include <algorithm>
 
@@ -58,7 +58,7 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
       KeepOldest(&since, LockedSince(session.transaction->command(i),
                                      session.transaction->Args(i, &views), state_->slot));
     }
-    // What it watches may be about to change by a transaction that has committed.
+    // A committed transaction may be about to change a key that the client watches.
     for (const auto& [table, watch] : session.watches) {
       const std::string_view exists[] = {"EXISTS", watch.record->key};
       KeepOldest(&since, LockedSince(*state_->parts.commands->FindOwn("exists"), exists,
@@ -66,8 +66,8 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
     }
   }
   if (!since.has_value()) return std::nullopt;
-  // The lock may stay for as long as another partition is down. Others' commands must not wait behind
-  // this one, so it goes back to where its client is, and is sent again.
+  // The lock may be held for as long as another partition is down. Other clients' commands must not
+  // queue up behind this one, so it goes back to its client's node or shard, and is sent again.
   const bool holds_up_others = session.forward_round != 0 || session.visiting;
   const bool is_stuck = state_->parts.now() >= *since + kLockIsStuckUs;
   if (!is_stuck || state_->slot == kNoSlot || (!holds_up_others && !session.standalone)) {

@@ -15,7 +15,7 @@ bool SlotOfCall(const Command& command, Argv argv, const KeyRef& hint, int* slot
     *slot = own;
     return true;
   }
-  // What does not fit the specs is refused by the command itself.
+  // The command itself rejects arguments that do not fit its key specs.
   const auto keys = KeysOf(command, argv);
   if (!keys) return true;
   for (const KeyArgument& key : *keys) {

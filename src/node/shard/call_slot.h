@@ -9,8 +9,8 @@
 
 namespace torc::cluster {
 
-// Sets `*slot` if it is kNoSlot and the call has keys; false if these are in several slots, or in
-// another. `hint`: its first key, if that is known.
+// Sets `*slot` if it is kNoSlot and the call has keys. Returns false if the keys are in several
+// slots, or not in `*slot`. `hint`: the call's first key, if known.
 bool SlotOfCall(const Command& command, Argv argv, const KeyRef& hint, int* slot);
 
 }  // namespace torc::cluster

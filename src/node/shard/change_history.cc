@@ -14,16 +14,17 @@
 namespace torc::cluster {
 namespace {
 
-// What a unit takes beside its bytes.
+// Memory overhead per unit, in addition to its bytes.
 constexpr size_t kKeptUnitBytes = 64;
-// Of one partition in one call: the others have their turn, and the lock is held briefly.
+// Units per partition and call, so that other partitions get their turn and the lock is held
+// briefly.
 constexpr size_t kUnitsAtOnce = 1000;
-// A call ends when it has looked at so much, whether the client wanted it or not.
+// A call ends after examining this many bytes, whether or not the client wanted them.
 constexpr size_t kReadBytesMax = size_t{8} << 20;
 
 }  // namespace
 
-// --- Keeping
+// --- Recording
 
 void ChangeHistory::Configure(uint64_t cluster_id, size_t bytes_max) {
   if (cluster_id == cluster_id_ && bytes_max == bytes_max_) return;
@@ -104,7 +105,7 @@ void ChangeHistory::Recover(PartitionId id, LogIndex index, const LogEntry& entr
   if (!is_on()) return;
   const std::lock_guard lock(mutex_);
   Partition& partition = partitions_[id.value()];
-  // The term of the entry before is not known.
+  // The term of the preceding entry is unknown.
   if (!partition.from || index != partition.seen + 1) Restart(&partition, {index - 1, Term()});
   Add(id, index, entry);
 }
@@ -124,11 +125,11 @@ bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mar
     return true;
   }
   const auto [index, term] = **mark;
-  // Of a partition that is elsewhere by now, its owners say whether something is missing.
+  // If the partition has moved away, its current owners report any gap.
   if (index < partition.from->index) return !partition.is_held;
   const auto next = std::ranges::upper_bound(partition.units, index, {},
                                              [](const Unit& unit) { return unit.mark.index; });
-  // Behind --unsafe-recover the same indexes have other entries.
+  // After --unsafe-recover the same indexes hold different entries.
   const Term own = next == partition.units.begin() ? partition.from->term : (next - 1)->mark.term;
   const bool is_other = index <= partition.seen ? own != term : own > term;
   if (is_other && own != Term() && term != Term()) return !partition.is_held;
@@ -141,7 +142,7 @@ bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mar
   return true;
 }
 
-// One call's way through units that were collected.
+// One Read call's pass over the collected units.
 class ChangeHistory::Reading {
  public:
   Reading(Place* place, const ChangeVisitor* visit) : place_(place), visit_(visit) {}
@@ -152,7 +153,7 @@ class ChangeHistory::Reading {
     Advance(&queue);
     if (queue.next < queue.units.size()) waiting_.push_back(std::move(queue));
   }
-  // Goes on with those that waited for other partitions, as long as any can.
+  // Resumes the queues that wait for other partitions, until none can advance.
   void Finish() {
     for (bool has_moved = true; has_moved;) {
       has_moved = false;
@@ -168,7 +169,7 @@ class ChangeHistory::Reading {
     std::optional<TxnRecord> record{};  // of the next unit, while it waits
   };
 
-  // A partition that the client does not follow holds nothing up.
+  // A partition that the client does not follow blocks nothing.
   bool IsFollowed(const TxnPart& part) const {
     return part.partition.value() < place_->marks.size() &&
            place_->marks[part.partition.value()].has_value();
@@ -259,8 +260,8 @@ ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit) c
   return ChangesRead::kOk;
 }
 
-// In hexadecimal: u64 cluster · varint first · for each partition varint index + 1, or 0 if it has no
-// mark, and then varint term · u32 CRC32C.
+// In hexadecimal: u64 cluster · varint first · for each partition varint index + 1, or 0 if it has
+// no mark, and then varint term · u32 CRC32C.
 std::string ChangeHistory::Encode(const Place& place) const {
   std::string bytes;
   ByteWriter out(&bytes);

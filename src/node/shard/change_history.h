@@ -1,15 +1,16 @@
 #pragma once
 
-// ChangeHistory: the latest units that the groups of this node have agreed on, for CHANGES. A unit has
-// the same index in the log at every copy, so a client's place, an index for each partition, is good
-// at any node that has kept enough: behind a failover, a move or a restart.
+// ChangeHistory: the latest units committed by this node's groups, for CHANGES. A unit has the same
+// log index on every copy, so a client's place (one index per partition) stays valid after a
+// failover, a move or a restart, on any node that has kept enough history.
 //
-// A transaction over several partitions is told whole with its primary's unit, which then has the
-// secondaries' effects too. That unit waits until the place has passed their intents, and their own
-// units, which tell nothing, until it has passed the decision: so each slot's changes stay in order.
-// These waits follow real time, and cannot go round in a circle.
+// A transaction over several partitions is reported whole with its primary's unit, which includes
+// the secondaries' effects. That unit waits until the place has passed the secondaries' intents.
+// Their own units report nothing, and wait until the place has passed the decision. So each slot's
+// changes stay in order. These waits follow real time, so they are deadlock-free.
 //
-// The consensus thread adds, and any shard reads. The oldest units of all partitions go first.
+// The consensus thread adds units, and any shard reads them. The oldest unit is dropped first,
+// whatever its partition.
 
 #include <atomic>
 #include <cstddef>
@@ -31,14 +32,14 @@ class ChangeHistory {
  public:
   explicit ChangeHistory(size_t partition_count) : partition_count_(partition_count) {}
 
-  // --- The consensus thread's
+  // --- Consensus thread only
   // With `bytes_max` 0 nothing is kept, and the other calls cost nothing.
   void Configure(uint64_t cluster_id, size_t bytes_max);
   // Takes what the replica has committed since the last call; null: this node has no copy.
   void Follow(PartitionId partition, const Replica* replica);
-  // Whether this node has a whole copy, and so will get what follows.
+  // Sets whether this node has a complete copy, and so will receive the units that follow.
   void Hold(PartitionId partition, bool is_held);
-  // A committed entry, as the log on disk has it at the start.
+  // Adds a committed entry that was read from the log on disk at startup.
   void Recover(PartitionId partition, LogIndex index, const LogEntry& entry);
 
   // --- Any thread
@@ -54,7 +55,7 @@ class ChangeHistory {
   };
   struct Unit {
     Mark mark;          // the place of its last entry
-    SharedBytes bytes;  // none: it only says where a term begins
+    SharedBytes bytes;  // empty: the unit only marks the start of a term
   };
   struct Partition {
     // All units after this mark are kept; nothing: the partition was never on this node.
@@ -67,7 +68,8 @@ class ChangeHistory {
     size_t forgotten = 0;  // dropped units that order_ still lists
 
     const Mark& last() const { return units.empty() ? *from : units.back().mark; }
-    // Also behind the entries that change no key: a new copy begins behind those that admit it.
+    // Includes trailing entries that change no key: a new copy starts after the membership entries
+    // that add it.
     Mark end() const { return is_in_unit ? last() : Mark{seen, last().term}; }
   };
   struct Place {
@@ -80,7 +82,7 @@ class ChangeHistory {
   void Add(PartitionId id, LogIndex index, const LogEntry& entry);
   void Restart(Partition* partition, Mark from);
   void Trim();
-  // Appends some of the units behind `*mark`, which it sets if it is not. False at a gap.
+  // Appends some of the units after `*mark`; initializes an unset mark. Returns false at a gap.
   static bool Collect(const Partition& partition, std::optional<Mark>* mark,
                       std::vector<Unit>* units);
   std::string Encode(const Place& place) const;
@@ -92,8 +94,8 @@ class ChangeHistory {
   uint64_t cluster_id_ = 0;
   std::atomic<size_t> bytes_max_ = 0;
   size_t size_bytes_ = 0;
-  std::vector<Partition> partitions_;  // none while nothing is kept
-  std::deque<PartitionId> order_;      // of all units
+  std::vector<Partition> partitions_;  // empty while the history is off
+  std::deque<PartitionId> order_;      // the partition of each unit, oldest first
 };
 
 }  // namespace torc::cluster

@@ -14,7 +14,7 @@
 namespace torc::cluster {
 namespace {
 
-// Looked up and prefetched together.
+// Commands that are looked up and prefetched in one batch.
 constexpr size_t kReplayedTogether = 64;
 constexpr size_t kReplayedBytesMax = size_t{64} << 10;
 
@@ -24,7 +24,7 @@ CopyApplier::CopyApplier(ShardState* state) : state_(state) {
   state_->copy_shard->Welcome(replay_session_, ClientId(0));
   replay_session_.internal = true;
   replay_session_.standalone = true;  // MOVE and COPY reach all of its databases
-  replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // commands tell a copy by it
+  replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // marks it as a copy's session
 }
 
 CopyApplier::~CopyApplier() {
@@ -35,7 +35,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   Keyspace& copies = state_->copy_shard->keyspace();
   LocalGroup& group = state_->GroupOf(partition);
   TORC_CHECK(!group.leading, "only copies are replaced");
-  // What was not committed is gone with the data it was about.
+  // Uncommitted units are dropped together with the data they changed.
   group.tail.Commit(UINT64_MAX, &copies);
   group.units.Clear();
   group.handed_watches = std::string();
@@ -60,7 +60,8 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   TORC_CHECK(view_.Decode(*unit), "an entry that is committed can be read");
   for (const UnitEffect& effect : view_.effects) {
     const auto args = view_.Args(effect);
-    // Earlier releases log it within a transaction, although functions are not a partition's.
+    // Earlier releases log FUNCTION within a transaction, although functions belong to no
+    // partition.
     if (EqualsIgnoreCase(args[0], "FUNCTION")) continue;
     const bool is_of_partition = IsOfWholePartition(args[0]);
     const bool is_record = effect.db == kSystemDb;
@@ -81,7 +82,7 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     batch.args.insert(batch.args.end(), args.begin(), args.end());
     if (batch.commands.size() == kReplayedTogether) Replay();
   }
-  // What is long does not wait for more.
+  // A long unit is replayed at once instead of being batched.
   if (unit->size() <= kReplayedBytesMax && !block.has_value()) {
     if (has_batched()) batch_units_.push_back(std::move(payload));
     return;

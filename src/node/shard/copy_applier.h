@@ -16,11 +16,10 @@ class CopyApplier {
   CopyApplier(const CopyApplier&) = delete;
   CopyApplier& operator=(const CopyApplier&) = delete;
 
-  // Units are collected and run many at a time, whatever partitions they are about: call Replay
-  // before anything looks at the copies.
+  // Units are batched across partitions: call Replay before anything reads the copies.
   void Apply(PartitionId partition, SharedBytes payload);
   void Replay();
-  // Replaces the copy; null: by an empty one.
+  // Replaces the copy with `loaded`, or with an empty one if that is null.
   void Install(PartitionId partition, LoadedPartition* loaded);
   void ReleaseSpareRoom();
 

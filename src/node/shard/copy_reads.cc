@@ -10,7 +10,7 @@ void CopyReads::SetCurrent(PartitionId partition, int64_t current_us) {
   has_news_ |= current_us > kAgeUnknown;
 }
 
-// Unless the answer to an earlier question will do.
+// Requests a check of the copy, unless the reply to an earlier request will do.
 void CopyReads::Ask(const Read& read, int64_t needed_us) {
   Copy& copy = copies_[read.partition.value()];
   if (read.current_us >= copy.unanswered_since_us) copy.unanswered_since_us = read.now_us;
@@ -26,14 +26,14 @@ CopyReads::Verdict CopyReads::Judge(Session& session, const Read& read) {
   const int64_t age_us = is_by_age ? int64_t{read.level.age_ms_max} * 1000 : 0;
   int64_t needed_us = read.came_us - age_us;
   if (client.seen_elsewhere[partition]) {
-    // What it sent there may not have run yet.
+    // Commands that the client has forwarded to the leader may not have run yet.
     if (session.forwards && age_us == 0) return Verdict::kPrimary;
   } else if (sees_all_ && !is_by_age) {
     needed_us = client.began_us;
   }
   if (read.current_us >= needed_us) {
     if (age_us == 0) client.seen_elsewhere[partition] = false;
-    // Ahead of time, so that the next reads need not wait.
+    // Check ahead of time, so that the next reads need not wait.
     const int64_t soon_us = needed_us + age_us / 2;
     if (read.current_us < soon_us) Ask(read, soon_us);
     return Verdict::kHere;

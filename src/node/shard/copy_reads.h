@@ -1,9 +1,10 @@
 #pragma once
 
-// CopyReads: whether a copy on this node is new enough for a client's read. A copy is *current as of*
-// a moment if it has every write that was acknowledged before it; the consensus thread finds that out
-// when it is asked (copy_checks.h). A read that needs a later moment waits for it, about a round trip.
-// If no answer comes the read is left to the primary. Nobody is asked while nobody reads so.
+// CopyReads: decides whether a copy on this node is fresh enough for a client's read. A copy is
+// *current as of* a moment if it has every write acknowledged before that moment; the consensus
+// thread checks that on request (copy_checks.h). A read that needs a later moment waits for a
+// check, about one round trip. If the check gets no reply, the read goes to the leader. Without
+// such reads there are no checks.
 
 #include <algorithm>
 #include <atomic>
@@ -26,29 +27,30 @@ class CopyReads {
   struct Read {
     PartitionId partition;
     ReadLevel level;         // kSession, or kOne with an age
-    int64_t current_us = 0;  // as of when the copy is current
-    int64_t came_us = 0;     // when the read was first looked at
+    int64_t current_us = 0;  // the copy is current as of this time
+    int64_t came_us = 0;     // when the read was first routed
     int64_t now_us = 0;
   };
 
-  // `sees_all`: a client does all over one connection (cluster-forward). Messages go to `out`, which
-  // must outlive the object.
+  // `sees_all`: each client sends all its commands over one connection (cluster-forward). Messages
+  // go to `out`, which must outlive the object.
   CopyReads(size_t partition_count, bool sees_all, std::vector<ToConsensus>* out)
       : sees_all_(sees_all), out_(out), copies_(partition_count) {}
 
-  // As of when the copy of one of this shard's partitions is current. Thread-safe.
+  // The time as of which this shard's copy of the partition is current. Thread-safe.
   int64_t current_us(PartitionId partition) const { return copies_[partition.value()].current_us; }
   void SetCurrent(PartitionId partition, int64_t current_us);
 
-  // For this shard's clients, whichever shard has the copy. The session has its ClusterSession.
+  // Decides a read by one of this shard's clients, whichever shard has the copy. The session must
+  // have a ClusterSession.
   Verdict Judge(Session& session, const Read& read);
-  // For a read that needs the copy current as of `needed_us`, and waits up to kLongPatienceUs.
+  // Decides a read that needs the copy current as of `needed_us`, and may wait kLongPatienceUs.
   Verdict Await(const Read& read, int64_t needed_us);
-  // Waiting commands are to be judged again by this time.
+  // Has waiting commands retried by this time at the latest.
   void RetryAt(int64_t at_us) { retry_at_us_ = std::min(retry_at_us_.value_or(at_us), at_us); }
   void NoteNews() { has_news_ = true; }
   bool waiting() const { return retry_at_us_.has_value(); }
-  // Whether waiting reads, on any shard, should be judged again. Resets the flag.
+  // Whether waiting reads, on any shard, should be retried. Resets the flag.
   bool TakeNews() { return std::exchange(has_news_, false); }
   void NoteTime(int64_t now_us);
 

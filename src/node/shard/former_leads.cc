@@ -14,7 +14,7 @@ void FormerLeads::Lost(PartitionId partition, Keys keys, int64_t now_s) {
 
 bool FormerLeads::ScannedHere(int64_t now_s) {
   scanned_s_ = now_s;
-  // Once a second, so that a node that has just started hears of it, too.
+  // Notify once a second, so that a node that has just started learns of the scan too.
   return told_s_.exchange(now_s) != now_s;
 }
 

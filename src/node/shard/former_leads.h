@@ -1,11 +1,12 @@
 #pragma once
 
-// FormerLeads: the partitions that this node has led until a while ago. Clients go by a slot map that
-// may be that old, or visit one node after another while leads move. So for some time the node still
-// answers for such a partition: READONLY reads are fresh, SCAN includes it, and FLUSHALL reaches it.
+// FormerLeads: the partitions that this node led until recently. A client may use a slot map that
+// old, or visit the nodes one by one while leadership moves. So for some time the node stays
+// responsible for such a partition: READONLY reads are fresh, SCAN includes it, and FLUSHALL
+// reaches it.
 //
-// A process does not know what it led before it started, and assumes it led what the placement gives
-// it. All times are Unix seconds. Thread-safe.
+// A process does not know what it led before it started, and assumes it led what the placement
+// gives it. All times are Unix seconds. Thread-safe.
 
 #include <atomic>
 #include <cstddef>
@@ -18,26 +19,27 @@ namespace torc::cluster {
 
 class FormerLeads {
  public:
-  // How old a client's slot map is taken to be at most, and how long it may pause within a scan.
+  // The assumed maximum age of a client's slot map, and of a pause within a scan.
   static constexpr int64_t kRecentS = 60;
   // How long a scan of all nodes may take to get to this one.
   static constexpr int64_t kScanS = 300;
 
   explicit FormerLeads(size_t partition_count) : leads_(partition_count) {}
 
-  // --- What happens
+  // --- Events
   void Start(int64_t now_s) { started_s_ = now_s; }
   // The node was in the cluster before this process started.
   void Recovered() { has_recovered_ = true; }
-  // Whether the placement wants this node to lead it.
+  // Sets whether the placement makes this node the partition's leader.
   void SetPlacedHere(PartitionId partition, bool is_here) { At(partition).is_placed = is_here; }
   enum class Keys : bool { kNone, kSome };
   void Lost(PartitionId partition, Keys keys, int64_t now_s);
-  // A client scans this node, or another. True if the others should hear of it again.
+  // A client scans this node (ScannedHere) or another. Returns true if the other nodes should be
+  // notified again.
   bool ScannedHere(int64_t now_s);
   void ScannedElsewhere(int64_t now_s) { scanned_s_ = now_s; }
 
-  // --- What follows for a partition that the node does not lead
+  // --- Queries about a partition that the node does not lead
   // Whether a client that connected at that time may still take this node for the leader.
   bool MisleadsClient(PartitionId partition, int64_t connected_s) const;
   bool IsFlushed(PartitionId partition, int64_t now_s) const;
@@ -59,7 +61,8 @@ class FormerLeads {
   };
   Lead& At(PartitionId partition) { return leads_[partition.value()]; }
   const Lead& At(PartitionId partition) const { return leads_[partition.value()]; }
-  // Until when it is assumed to have been led, with keys, before the process started.
+  // Until when this node is assumed to have led the partition, with keys, before the process
+  // started.
   int64_t AssumedUntil(const Lead& lead) const;
 
   std::vector<Lead> leads_;  // by partition

@@ -1,7 +1,7 @@
 #pragma once
 
-// A partition's uncommitted tail, as its shard keeps it: units that were executed and may yet be
-// given up, each with the undo images that take it back, and the replies that wait for them.
+// A partition's uncommitted tail on its shard: units that were executed but may still be discarded,
+// each with its undo images, and the replies that wait for them.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace torc::cluster {
 
-// A ticket (CommitWaits) of a shard of this process: its client's command touched the partition.
+// A CommitWaits ticket, and the shard that owns it, for a command that touched the partition.
 struct GroupWait {
   size_t shard = 0;
   uint64_t ticket = 0;
@@ -28,8 +28,8 @@ class GroupTail {
     budget_ = budget;
     window_ = window;
   }
-  // A unit was executed. Numbers grow. `leaving_bytes`: of an eviction, what it frees in the end.
-  // `written_bytes`: of a command, the size of its unit.
+  // Adds an executed unit; numbers must increase. `leaving_bytes`: for an eviction, the memory that
+  // its commit frees. `written_bytes`: for a command, the size of its unit.
   void Add(UnitNumber number, std::vector<UndoImage> images, int64_t leaving_bytes,
            size_t written_bytes) {
     units_.push_back({number, std::move(images), leaving_bytes, written_bytes});
@@ -46,7 +46,7 @@ class GroupTail {
     }
     units_.erase(units_.begin(), units_.begin() + static_cast<ptrdiff_t>(count));
   }
-  // Takes back all units beyond `number`, the last first.
+  // Undoes all units after `number`, newest first.
   void UndoAfter(UnitNumber number, Keyspace* keyspace) {
     for (; !units_.empty() && units_.back().number > number; units_.pop_back()) {
       budget_->AddLeavingBytes(-units_.back().leaving_bytes);
@@ -61,8 +61,8 @@ class GroupTail {
   bool empty() const { return units_.empty(); }
   UnitNumber last() const { return units_.empty() ? 0 : units_.back().number; }
 
-  // The wait is over when the number is committed, or all copies have it, or the read of that number
-  // is confirmed.
+  // Each registers a wait that ends when, in this order: the unit is committed; all copies have the
+  // unit; the read is confirmed.
   void AwaitUnit(UnitNumber number, GroupWait wait) { unit_waits_.push_back({number, wait}); }
   void AwaitAll(UnitNumber number, GroupWait wait) { all_waits_.push_back({number, wait}); }
   void AwaitRead(UnitNumber number, GroupWait wait) { read_waits_.push_back({number, wait}); }

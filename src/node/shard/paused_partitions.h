@@ -1,8 +1,9 @@
 #pragma once
 
-// Partitions whose requests wait, because another node is about to serve them: first until what was
-// executed here is committed, then until it is known who serves. Not for long: then the client is
-// told what there is to tell. A node that stops pauses all it leads at once.
+// Partitions whose requests wait because another node is about to lead them: first until the units
+// executed here are committed, then until the new leader is known. After a short deadline the
+// requests are routed by what is known then. A stopping node pauses all partitions it leads at
+// once.
 
 #include <algorithm>
 #include <atomic>

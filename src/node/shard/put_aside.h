@@ -1,8 +1,8 @@
 #pragma once
 
-// While a ShardGroups::PutAside lives others run in the middle of a command, and what that has noted
-// is put aside. Their replies do not wait for it: EndRun comes next for what its client ran before, or
-// DropTouches.
+// ShardGroups::PutAside saves the state of a command that yields, and restores it on destruction.
+// The replies of the commands that run meanwhile must not wait for that command. So the caller next
+// calls either EndRun, for what the command's client ran before it, or DropTouches.
 
 #include <utility>
 #include <vector>
@@ -13,7 +13,7 @@ namespace torc::cluster {
 
 class ShardGroups::PutAside {
  public:
-  explicit PutAside(ShardGroups* groups);  // null: this is no cluster's node
+  explicit PutAside(ShardGroups* groups);  // null: not in cluster mode
   ~PutAside();
   PutAside(const PutAside&) = delete;
   PutAside& operator=(const PutAside&) = delete;

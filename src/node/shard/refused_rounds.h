@@ -2,9 +2,9 @@
 
 // RefusedRounds: keeps a pipeline in order when one of its commands is refused and sent again.
 //
-// The sender, another node or another shard, has more commands on their way by then. None of them may
-// run before the refused one. So commands carry the number of their sender's round, the rest of a
-// round is refused too, and the sender begins a new round when it hears of the refusal.
+// By then the sender, another node or another shard, has more commands in flight, and none of them
+// may run before the refused one. So each command carries its sender's round number, the rest of
+// the round is refused too, and the sender starts a new round when it learns of the refusal.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -18,10 +18,10 @@ namespace torc::cluster {
 
 class RefusedRounds {
  public:
-  // A refusal is remembered at least until so many other clients have had one.
+  // A refusal is remembered at least until this many other clients have been refused.
   static constexpr size_t kClientsMax = 16384;
 
-  // `session` is a link of another node, or stands in for a client of another shard.
+  // `session` is a link from another node, or stands in for a client of another shard.
   void Note(const Session& session) {
     if (newer_.size() >= kClientsMax) older_ = std::exchange(newer_, {});
     newer_[session.id.value()] = RoundOf(session);

@@ -1,4 +1,4 @@
-// ShardGroups: work between commands, and what the shards and the consensus thread show each other.
+// ShardGroups: background work between commands, and updates of the shared state.
 
 #include <algorithm>
 
@@ -53,7 +53,7 @@ bool ShardGroups::WorkBetweenTurns() {
   const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();
   if (!move_slices_.Begin(has_work, state_.last_number, now)) return owes;
   const MonoUs end = now + state_.parts.live->move_slice_us;
-  // A command that has yielded may have changed keys whose images are yet to come.
+  // A command that has yielded may have changed keys whose undo images the saver has not seen.
   const bool may_save = !state_.parts.shard->keyspace().locks().locks_keys();
   bool goes_on = true;
   do {
@@ -68,8 +68,8 @@ bool ShardGroups::WorkBetweenTurns() {
 
 bool ShardGroups::Survey() {
   std::optional<ModeSurvey>& survey = state_.available.survey();
-  // A shard that has not heard of the change may still write such keys, also into a shard that it
-  // has borrowed.
+  // A shard that does not know the new policy yet may still write affected keys, even into a shard
+  // that it has borrowed.
   const bool is_known = std::ranges::all_of(shards_, [&](const ShardGroups* shard) {
     return shard->state_.available.policy_version() >= survey->version();
   });

@@ -31,8 +31,8 @@ bool ShardCheckpoint::Begin(std::span<Keyspace* const> all, const std::string& p
       parts_.snapshots->JobOptions("temp-base", path.substr(slash + 1), false);
   options.file.directory = path.substr(0, slash);
   options.file.checksum = true;
-  // A base is rewritten as often as every 64 MB of log; compressing it took 4 % of a busy node's
-  // time.
+  // A checkpoint is rewritten as often as every 64 MB of log; compressing it costs 4 % of a busy
+  // node's time.
   options.snapshot.compress = false;
   options.snapshot.with_system = true;
   job_ = std::make_unique<SnapshotJob>(all, parts_.disk, parts_.queue, std::move(options));

@@ -1,7 +1,7 @@
 #pragma once
 
-// ShardCheckpoint: all partitions of the process, those it serves and its copies, as they are at one
-// instant, in one RDB file: the base of the cluster's log. Made in slices, by the forkless snapshot.
+// ShardCheckpoint: a point-in-time snapshot of all partitions of the process, led or copied, in one
+// RDB file. It is the base of the cluster's log, and is written in slices by the forkless snapshot.
 
 #include <functional>
 #include <memory>
@@ -34,11 +34,11 @@ class ShardCheckpoint {
   bool Begin(std::span<Keyspace* const> all, const std::string& path);
   bool under_way() const { return job_ != nullptr; }
   size_t backlog_bytes() const { return job_ == nullptr ? 0 : job_->backlog_bytes(); }
-  // A checkpoint holds on to partitions that were replaced or flushed after it began. A node that needs
-  // that memory cancels it, but not each time: the log grows until one is finished.
+  // A checkpoint holds on to partitions that were replaced or flushed after it began. A node that
+  // needs that memory cancels it, but not each time: the log grows until one is finished.
   bool may_cancel() const { return under_way() && unfinished_count_ < kUnfinishedMax; }
   void Cancel() { job_->Cancel(); }
-  // Does a slice of the work; true if the next may follow at once.
+  // Does a slice of the work. Returns true if the next slice may follow at once.
   bool Step();
   // Returns the file's size or the failure, once, when the checkpoint is done.
   std::optional<StatusOr<uint64_t>> TakeResult();
@@ -50,10 +50,10 @@ class ShardCheckpoint {
 
   Parts parts_;
   std::unique_ptr<SnapshotJob> job_;
-  int unfinished_count_ = 0;  // checkpoints in a row
+  int unfinished_count_ = 0;  // consecutive failed or cancelled checkpoints
 };
 
-// Loads such a file into the keyspaces that have the partitions, which are empty. Blocks.
+// Loads a checkpoint into the keyspaces that own its partitions, which must be empty. Blocks.
 Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& services,
                       const std::function<Keyspace&(PartitionId)>& owner);
 

@@ -14,7 +14,7 @@
 namespace torc::cluster {
 namespace {
 
-// The time for one slice of messages: usually, and while the backlog grows.
+// The length of one slice of message handling: normally, and at most while the backlog grows.
 constexpr int64_t kMessagesUs = 200;
 constexpr int64_t kMessagesBehindUs = 1'000'000;
 // What the rest of a turn usually takes, unless a client's command is slow.
@@ -38,7 +38,7 @@ ShardGroups::ShardGroups(Parts parts)
   tracking->AddFeed(&copies_ear_);
   Eviction& eviction = state_.parts.shard->eviction();
   for (LocalGroup& group : state_.groups) group.tail.Attach(&eviction.budget(), &state_.window);
-  // A unit in the middle of a hand-over would end the term before its time.
+  // Proposing an eviction during a hand-over would end the term early.
   eviction.set_spared([this](PartitionId partition) { return state_.paused.Has(partition); });
   state_.copy_shard->keyspace().expiry().SuspendExpiry(true);
   state_.parts.shard->keyspace().partitions().SetTwin(&state_.copies());
@@ -58,7 +58,7 @@ ShardGroups::~ShardGroups() {
   Keyspace& keyspace = state_.parts.shard->keyspace();
   keyspace.undo().Forget(state_.undo.TakeAll());
   keyspace.undo().SetUndo(nullptr);
-  // A snapshot may outlive this object: it keeps what it lacks of the copies.
+  // A snapshot may outlive this object, so let it take over the copies that it has yet to save.
   for (size_t i = 0; i < state_.groups.size(); ++i) {
     state_.copies().partitions().DropPartition(
         state_.copies().partitions().TakePartition(PartitionId(static_cast<uint16_t>(i))));
@@ -96,8 +96,8 @@ void ShardGroups::RefillMessages() {
   state_.parts.in->Take(&messages_);
 }
 
-// Clients are served between slices. If they take long, so does the next slice: copies must keep up.
-// Time in which other threads had the core is no reason for that, nor is one slow turn among many.
+// Clients are served between slices. If they take long, the next slice is longer too, so that the
+// copies keep up. Neither time lost to other threads nor a single slow turn lengthens it.
 int64_t ShardGroups::MessagesSliceUs() {
   constexpr int kSlowTurnsMin = 4;
   if (messages_cut_at_cpu_us_ == 0) return kMessagesUs;
@@ -138,7 +138,7 @@ void ShardGroups::HandleMessages() {
     state_.parts.shared_state->behind_at_us = began.value();
   const bool is_behind = handled_ < messages_.size() && messages_.size() > kBacklogMessages;
   messages_cut_at_cpu_us_ = is_behind ? ThreadCpuUs() : 0;
-  // The mailbox wakes the shard for its first message only, which may have come meanwhile.
+  // Only the mailbox's first message wakes the shard, and it may have arrived in the meantime.
   RefillMessages();
   state_.HandOver();
   if (copies_ear_.has_pending()) state_.parts.run_alone([this] { copies_ear_.SendPending(); });
@@ -147,12 +147,12 @@ void ShardGroups::HandleMessages() {
   }
 }
 
-// Runs with all shards borrowed. The checkpoint has what each shard has read of its messages before
-// the request, and what it has proposed before its answer.
+// Runs with all shards borrowed. The checkpoint contains each shard's messages before kCheckpoint,
+// and the units that it proposed before its kCheckpointBegan.
 void ShardGroups::BeginCheckpoint() {
   std::vector<Keyspace*> all;
   for (ShardGroups* groups : shards_) {
-    // The first shard's request is sent last, so the others have theirs.
+    // The first shard's kCheckpoint is sent last, so the other shards already have theirs.
     while (!groups->at_checkpoint_) {
       groups->HandleMessages();
       if (groups->at_checkpoint_ || groups->handled_ == groups->messages_.size()) continue;
@@ -191,7 +191,7 @@ void ShardGroups::Handle(ToShard& message) {
   Keyspace& copies = state_.copy_shard->keyspace();
   switch (message.kind) {
     case ToShard::Kind::kApply:
-      return;  // seen to above
+      return;  // handled above
     case ToShard::Kind::kClear:
       state_.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);
       [[fallthrough]];
@@ -293,12 +293,11 @@ void ShardGroups::Recover(ToShard message) {
   if (message.kind != ToShard::Kind::kSeed) {
     ShardGroups& owner = *shards_[message.partition.value() % shards_.size()];
     owner.Handle(message);
-    // Nothing else frees what the log has dropped or replaced until the node serves.
+    // During recovery nothing else frees the data that the log drops or replaces.
     owner.copies().graveyard().Reclaim(SIZE_MAX);
     return;
   }
-  state_.parts.shared_state->former_leads
-      .Recovered();  // only a member knows the seed from its disk
+  state_.parts.shared_state->former_leads.Recovered();  // only a member has the seed on disk
   AdoptSeed(message.number);
 }
 
@@ -307,7 +306,7 @@ void ShardGroups::EndRecovery() {
   for (ShardGroups* groups : shards_) groups->applier_.Replay();
 }
 
-// A node learns the seed before it gets any key. One that has keys all the same keeps its own seed.
+// A node learns the seed before it gets any key. If it has keys anyway, it keeps its own seed.
 void ShardGroups::AdoptSeed(uint64_t seed) {
   awaits_seed_ = false;
   KeyspaceOptions& options = state_.parts.options->keyspace;
@@ -372,7 +371,7 @@ uint64_t ShardGroups::EndRun(bool is_told) {
   // Drops the undo records of commands that changed nothing: their partition may move soon.
   if (!state_.undo.empty()) state_.parts.shard->keyspace().undo().Forget(state_.undo.TakeAll());
   if (is_told) TouchUnsettled();
-  // Before the reply to CONFIG SET, and before any read that goes by it.
+  // Publish the setting before the reply to CONFIG SET, and before any read that depends on it.
   const bool reads_by_lease = state_.parts.options->reads_by_lease;
   if (state_.parts.shared_state->reads_by_lease != reads_by_lease)
     state_.parts.shared_state->reads_by_lease = reads_by_lease;
@@ -380,8 +379,8 @@ uint64_t ShardGroups::EndRun(bool is_told) {
       !state_.available.awaits())
     return 0;
   const MonoUs now = state_.parts.now();
-  // Without a lease the group is asked whether this node leads. That it agrees on a unit is no proof:
-  // the others may have done so long before this run, and have chosen another primary since.
+  // Without a lease the group must confirm that this node still leads. A commit is no proof: the
+  // followers may have accepted the unit long before this run, and elected another leader since.
   std::vector<PartitionId> unproven;
   state_.touched.EraseIf([&](PartitionId partition) {
     const LocalGroup& group = state_.GroupOf(partition);

@@ -1,18 +1,18 @@
 #pragma once
 
-// ShardGroups: a shard's part in the groups of a cluster. Its partitions are in one of two places:
-// those that this node leads in the shard's own keyspace, where clients, expiry, eviction, SCAN and
-// FLUSHALL find them; copies of what others lead in a second engine shard on the same thread, which
-// knows no client and never expires anything. A change of role moves a partition from one to the
-// other.
+// ShardGroups: a shard's side of the cluster's Raft groups. Partitions that this node leads are in
+// the shard's own keyspace, where clients, expiry, eviction, SCAN and FLUSHALL find them. Copies of
+// partitions that other nodes lead are in a second engine shard on the same thread, which has no
+// clients and never expires anything. A change of role moves a partition from one to the other.
 //
-// What commands change here leaves as units of effects for the consensus thread, and their replies
-// wait until the group has committed them. A reply that only read waits for what it may have seen, and for
-// proof that this node still leads, unless a lease says so.
+// The changes that commands make go to the consensus thread as units of effects, and the replies
+// wait until the group has committed them. The reply to a read waits until the writes it may have
+// seen are committed and, unless a lease holds, until the group confirms that this node still
+// leads.
 //
-// With several shards each has the groups of its own partitions. Whoever has borrowed a shard (see
-// loop/THREADS.md) works on its groups, too: units get their numbers and leave through their own
-// shard, in order, and the client's shard hears when the group has committed them.
+// With several shards, each has the groups of its own partitions. A thread that has borrowed a
+// shard (loop/THREADS.md) also works on that shard's groups: units are numbered and sent by their
+// own shard, in order, and the client's shard is notified when they are committed.
 
 #include <optional>
 #include <string>
@@ -43,26 +43,27 @@ class ShardGroups final : public BackgroundWork {
   ShardGroups(const ShardGroups&) = delete;
   ShardGroups& operator=(const ShardGroups&) = delete;
 
-  // Gives it the ShardGroups of all shards, by index, itself included. Call it before any shard's
+  // Sets the ShardGroups of all shards, by index, including this one. Call it before any shard's
   // first turn.
   void Join(std::vector<ShardGroups*> shards);
 
-  // --- The loop's calls
-  // Handles the consensus thread's messages; true if held replies may be released.
+  // --- Called by the loop
+  // Handles the consensus thread's messages. Returns true if held replies may be released.
   bool BeginTurn();
   // Whether held replies may be released. Resets the flag.
   bool TakeRelease() { return std::exchange(state_.release, false); }
-  // Whether requests that waited for a hand-over, a copy or room are tried again, on all shards.
+  // Whether all shards should retry the requests that wait for a hand-over, a copy or room. Resets
+  // the flags.
   bool TakeResumed();
   // Whether writers are waiting for room in the write window.
   bool holds_writers() const { return state_.window.is_awaited(); }
   const CopyReads& copy_reads() const { return state_.copy_reads; }
   bool pausing() const { return !state_.paused.empty(); }
-  // Another shard's client asks for a partition that waits for a hand-over.
+  // Whether the partition waits for a hand-over. Thread-safe, for other shards' clients.
   bool IsPaused(PartitionId partition) const { return state_.paused.Has(partition); }
-  // What the replies of the commands that ran since the last call wait for. `is_told`: the client
-  // also gets what it has not asked for just now, which may tell of any change so far. For
-  // ReplyQueue::HoldNew.
+  // Returns the ticket, for ReplyQueue::HoldNew, that the replies of the commands since the last
+  // call wait for; 0 if none. `is_told`: the client also gets pushed messages, which may reveal any
+  // change so far.
   uint64_t EndRun(bool is_told);
   // Sends the turn's units and other messages to the consensus thread.
   void HandOver() { state_.HandOver(); }
@@ -85,15 +86,15 @@ class ShardGroups final : public BackgroundWork {
   // --- For commands that other nodes have to run (loop/forward/node_forwarder.h)
   const ClusterMap& cluster_map() const { return state_.cluster_map; }
   CallRouter& router() { return router_; }
-  // Who leads a slot, as a place in the cluster map's nodes; kNobody: that is not known.
+  // The index of the slot's leader in the cluster map's nodes; kNobody if unknown.
   uint16_t PrimaryOf(int slot) const { return state_.PrimaryOf(state_.PartitionOfSlot(slot)); }
   uint64_t role_changes() const { return role_changes_; }  // counts changes in who leads what
 
-  // --- Recovery, before there are clients: committed units and states go into the copies. Of the
-  // first shard, for all.
+  // --- Recovery, before clients connect: committed units and snapshots go into the copies. Called
+  // on the first shard, for all shards.
   void Recover(ToShard message);
   void EndRecovery();
-  // A client may be quicker than the first cluster map: its request waits for that.
+  // Makes requests that arrive before the first cluster map wait for it.
   void AwaitClusterMap();
   Status LoadBase(const std::string& path);
   // Applies a change of users or functions that a client of another node has made.
@@ -101,10 +102,10 @@ class ShardGroups final : public BackgroundWork {
     metadata_.FollowText(change, ShardMetadata::When::kAtStart);
   }
 
-  // A slice of what no client waits for: shard_background.cc. True if memory is still to be freed.
+  // Does a slice of background work (shard_background.cc). Returns true if more is ready to do.
   bool WorkBetweenTurns();
 
-  // --- BackgroundWork: a checkpoint under way, of the first shard for all
+  // --- BackgroundWork: the first shard writes the checkpoint for all shards
   bool Step() override;
   bool HasStep() const override { return checkpoint_.under_way(); }
   void EveryTick() override;
@@ -112,7 +113,7 @@ class ShardGroups final : public BackgroundWork {
 
  private:
   void Handle(ToShard& message);
-  void HandleForNode(ToShard& message);  // one that is about no partition
+  void HandleForNode(ToShard& message);  // for a message that concerns no partition
   // Handles messages up to the next that asks for a checkpoint, or has to wait.
   void HandleMessages();
   void RefillMessages();
@@ -127,9 +128,9 @@ class ShardGroups final : public BackgroundWork {
   // Requests for partitions that have just lost their primary wait for the next one.
   void AwaitPrimaries();
   void Commit(PartitionId partition, UnitNumber number);
-  void AdoptSeed(uint64_t seed);  // with all shards
-  // Clients that wait for keys of the partition, watch them, keep copies of them or listen to its
-  // shard channels would hear no more of it here: they are told. With all shards.
+  void AdoptSeed(uint64_t seed);  // runs with all shards borrowed
+  // Notifies the clients that block on, watch or track keys of the partition, or subscribe to its
+  // shard channels: this node will have no more events for them. Runs with all shards borrowed.
   enum class Loss : bool { kDeposed, kHandedOver };
   void EndListening(PartitionId partition, Loss loss);
   void FlushForOther(PartitionId partition, Term term, UnitNumber number,
@@ -153,16 +154,16 @@ class ShardGroups final : public BackgroundWork {
   UnitNumber checkpoint_number_ = 0;
   std::vector<ToShard> messages_;
   size_t handled_ = 0;                  // of messages_
-  int64_t messages_cut_at_cpu_us_ = 0;  // 0: there is no long backlog of messages
-  uint16_t slow_turns_ = 0;             // a bit for each of the last such turns
+  int64_t messages_cut_at_cpu_us_ = 0;  // thread CPU time; 0: no long backlog of messages
+  uint16_t slow_turns_ = 0;             // a bit per recent turn with a backlog; 1: slow
   MonoUs release_room_at_{INT64_MIN};
-  bool at_checkpoint_ = false;     // the next message asks for one: all shards wait for the instant
-  bool awaits_seed_ = false;       // messages wait until all shards have the cluster's seed
-  bool checkpoint_waits_ = false;  // until another shard can handle what came before it
+  bool at_checkpoint_ = false;  // the next message is kCheckpoint: waits for all shards to reach it
+  bool awaits_seed_ = false;    // messages wait until all shards have the cluster's seed
+  bool checkpoint_waits_ = false;  // another shard cannot yet handle its earlier messages
   MoveSlices move_slices_;
   SharedEviction shared_eviction_{&state_.parts.shard->eviction(), &state_.parts.shard->keyspace(),
                                   &state_.copies(), state_.parts.shared_state};
-  CapacityWatch capacity_;  // the first shard's, for all
+  CapacityWatch capacity_;  // used by the first shard only
   MonoUs capacity_at_{INT64_MIN};
   uint64_t role_changes_ = 0;
   bool may_publish_ = false;

@@ -13,7 +13,7 @@ constexpr std::string_view kUserPrefix = "user/";
 constexpr std::string_view kLibraryPrefix = "library/";
 constexpr std::string_view kSettingPrefix = "setting/";
 constexpr size_t kNameBytesMax = 400;
-// What a moment is in HasJustFollowed.
+// How far back HasJustFollowed looks.
 constexpr int64_t kJustUs = 10'000'000;
 
 std::string_view PrefixOf(ClusterText kind) {
@@ -21,7 +21,7 @@ std::string_view PrefixOf(ClusterText kind) {
   return kind == ClusterText::kUser ? kUserPrefix : kLibraryPrefix;
 }
 
-// The command that brings the text about; its words view `change`.
+// Returns the command that applies the change. Its words point into `change`.
 std::vector<std::string_view> CommandFor(const SharedChange& change) {
   const std::string_view name = change.name;
   if (StartsWith(name, kLibraryPrefix)) {
@@ -56,7 +56,7 @@ std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t byte
 
 void ShardMetadata::Share(ClusterText kind, std::string_view name,
                           std::optional<std::string> text) {
-  // Of a node that is not in a cluster yet they are its own.
+  // On a node that is not in a cluster yet, changes stay local.
   if (follows_text_ || !state_->cluster_map.founded) return;
   ToConsensus message{.kind = ToConsensus::Kind::kText, .number = ++state_->last_number};
   message.change = std::make_unique<SharedChange>();

@@ -1,10 +1,10 @@
 #pragma once
 
-// ShardMetadata: users and libraries of functions, which all nodes of a cluster have in common. A
-// command changes them here first, and its reply waits until the topology has the change.
+// ShardMetadata: users and function libraries, which all nodes of a cluster share. A command
+// changes them on this node first, and its reply waits until the topology has committed the change.
 //
-// The topology also keeps settings that clients of standalone-port have changed. Running nodes get those
-// from the command itself, so only a node that starts takes them from there.
+// The topology also stores settings changed by clients of standalone-port. Running nodes get those
+// from the command itself, so a node reads them from the topology only at startup.
 
 #include <map>
 #include <optional>
@@ -30,10 +30,10 @@ class ShardMetadata {
 
   // Changes made here since the last Await.
   size_t unawaited_count() const { return shared_.size(); }
-  // The reply waits for each of them, until EndTexts.
+  // Makes the reply wait for each of those changes, until EndTexts is called for it.
   void Await(GroupWait wait);
   void EndTexts(UnitNumber number, bool is_kept);
-  // Some change made here is not committed yet.
+  // Whether some change made here is not committed yet.
   bool has_pending() const { return !pending_.empty(); }
 
  private:
@@ -45,7 +45,7 @@ class ShardMetadata {
   ShardState* state_;
   std::vector<UnitNumber> shared_;
   std::map<UnitNumber, Pending> pending_;
-  MonoUs tidy_at_{INT64_MIN};  // of ShardState::followed_texts
+  MonoUs tidy_at_{INT64_MIN};  // when to prune ShardState::followed_texts next
   bool follows_text_ = false;
 };
 

@@ -1,4 +1,5 @@
-// ShardGroups: a partition is served here, or no longer; and what another node asks of one that is.
+// ShardGroups: taking and losing the leadership of a partition, and flushes that other nodes
+// request.
 
 #include <algorithm>
 #include <array>
@@ -16,11 +17,12 @@
 namespace torc::cluster {
 namespace {
 
-// How long requests wait for a hand-over, or for an election, and for the name of who has taken
-// over. A replica gives up sooner.
+// How long requests wait for a hand-over or an election, and then to learn the new leader. A
+// replica gives up sooner.
 constexpr int64_t kPauseUs = 1'000'000;
 constexpr int64_t kTransferTargetUs = 500'000;
-// The same when it is known who takes over: that takes seconds on a machine that is overloaded.
+// The wait when the transfer target is known: on an overloaded machine it needs seconds to take
+// over.
 constexpr int64_t kKnownTransferTargetUs = 5'000'000;
 
 constexpr std::string_view kWaitOver =
@@ -42,7 +44,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.term = term;
   group.committed_index = LogIndex(0);
   group.first_slot = SlotsOf(partition, static_cast<int>(state_.groups.size())).first;
-  group.committed = group.proposed;  // what an earlier term of ours had left open was given up
+  group.committed = group.proposed;  // units left uncommitted in an earlier term were discarded
   group.units.Clear();
   state_.paused.Resume(partition);
   transactions_.Lead(partition);
@@ -72,7 +74,7 @@ void ShardGroups::Follow(PartitionId partition) {
     state_.copy_reads.SetCurrent(partition, CopyReads::kAgeUnknown);
     group.leading = false;
     ++role_changes_;
-    // After a hand-over there will be one, however slowly its vote comes to the disk.
+    // After a hand-over there will be a new leader, however long it takes to make its vote durable.
     const Loss loss = state_.paused.Has(partition) ? Loss::kHandedOver : Loss::kDeposed;
     state_.paused.Pause(
         partition, state_.parts.now() +
@@ -109,7 +111,8 @@ void ShardGroups::EndListening(PartitionId partition, Loss loss) {
       services.dispatcher->EndWait(*session, kWaitOver);
       continue;
     }
-    // Like a new command it waits until the next leader is known, and gets MOVED or is forwarded.
+    // Like a new command, the blocked one waits until the next leader is known, and then gets MOVED
+    // or is forwarded.
     const std::unique_ptr<BlockedCommand> blocked = services.process->blocking->Remove(*session);
     session->reply_mode = blocked->reply_mode;
     if (blocked->stamp.has_value())
@@ -122,7 +125,7 @@ void ShardGroups::EndListening(PartitionId partition, Loss loss) {
   for (const Services* shard : services.process->shards) shard->pubsub->EndShardChannels(is_there);
 }
 
-// With all shards.
+// Runs with all shards borrowed.
 void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber number,
                                 std::optional<DbIndex> db) {
   const Services& services = state_.parts.shard->services();

@@ -1,7 +1,8 @@
 #pragma once
 
-// ShardState: what ShardGroups and its parts have in common: the shard's groups, its copies, and what
-// waits for them. The shard's thread uses it, or one that has borrowed the shard (loop/THREADS.md).
+// ShardState: the state shared by ShardGroups and its parts: the shard's groups, its copies, and
+// what waits for them. Used by the shard's thread, or by one that has borrowed the shard
+// (loop/THREADS.md).
 
 #include <atomic>
 #include <functional>
@@ -60,35 +61,35 @@ struct ShardGroupsParts {
   Snapshots* snapshots = nullptr;
   Disk* disk = nullptr;
   WorkQueue* queue = nullptr;
-  // Runs its work with all shards lent to this one, soon; at once if there is only one.
+  // Runs the function soon, with all other shards borrowed; at once if there is only one shard.
   std::function<void(std::function<void()>)> run_alone = {};
 };
 
 // A partition's group, as its shard sees it.
 struct LocalGroup {
-  std::atomic<bool> leading = false;  // others read it
-  bool served = true;                 // here or elsewhere, by the last cluster map
+  std::atomic<bool> leading = false;  // other shards read it
+  bool served = true;                 // has a leader, according to the last cluster map
   bool listed = false;                // in ShardState::unsettled
-  int first_slot = 0;                 // stands for any of the partition
+  int first_slot = 0;                 // stands for any slot of the partition
   Term term;
   UnitNumber proposed = 0;  // the last unit
   UnitNumber committed = 0;
   LogIndex committed_index;  // of that unit, if it is of this term; else 0
   GroupTail tail;
   UnitAssembly units;
-  std::string handed_watches;  // of a copy, if its last unit has any (txn/key_interests.h)
+  std::string handed_watches;  // copies only: from the last unit, if any (txn/key_interests.h)
 };
 
 struct ShardState {
   explicit ShardState(ShardGroupsParts given);
 
-  // The shard that has the partition. Its state may be used while it is this one or borrowed.
+  // The shard that owns the partition. Use its state only if it is this shard or is borrowed.
   ShardState& Of(PartitionId partition) const { return *shards[partition.value() % shards.size()]; }
   LocalGroup& GroupOf(PartitionId partition) const {
     return Of(partition).groups[partition.value()];
   }
   bool Holds(PartitionId partition) const;
-  // Calls `visit` for this one and those that are borrowed.
+  // Calls `visit` for this shard and for each borrowed one.
   template <typename Visit>
   void ForEachHeld(const Visit& visit) {
     visit(*this);
@@ -98,21 +99,21 @@ struct ShardState {
   }
   Keyspace& copies() const { return copy_shard->keyspace(); }  // partitions that others lead
   PartitionId PartitionOfSlot(int of_slot) const;
-  // Who leads it, as a place in the cluster map's nodes; kNobody: that is not known.
+  // The index of the partition's leader in the cluster map's nodes; kNobody if unknown.
   uint16_t PrimaryOf(PartitionId partition) const;
   bool PrimaryElsewhere(PartitionId partition) const;
   int64_t NowS() const { return parts.clock->WallMs() / 1000; }
 
-  // A reply waits for the group's last unit, which is not committed yet.
+  // Makes a reply wait for the group's last unit, which is not committed yet.
   void AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait);
-  // A wait of a client of any shard is satisfied (Met), or can never be (Failed).
+  // Ends a wait of any shard's client: it is satisfied (Met), or can never be (Failed).
   void Met(GroupWait wait);
   void Failed(GroupWait wait);
   // Sends `outgoing` to the consensus thread.
   void HandOver();
 
   ShardGroupsParts parts;
-  std::vector<ShardState*> shards{this};  // all of the process, by index
+  std::vector<ShardState*> shards{this};  // all shards of the process, by index
   std::unique_ptr<Shard> copy_shard;
   std::vector<LocalGroup> groups;  // by partition
   std::vector<ToConsensus> outgoing;
@@ -137,11 +138,11 @@ struct ShardState {
   std::atomic<uint64_t> cluster_map_count = 0;
   ShardAvailable available{
       {parts.available, &cluster_map, parts.write_copies, parts.forwards, parts.wake_consensus}};
-  // Users and libraries that other nodes have just changed; the first shard's, for all.
+  // Users and libraries that other nodes changed recently. Only the first shard's map is used.
   std::map<std::string, MonoUs, std::less<>> followed_texts;
 
   // The state of the command that is running.
-  int slot = kNoSlot;                             // its scripts' calls included
+  int slot = kNoSlot;                             // also covers the calls of its script
   WriteCopies write_copies = WriteCopies::kMost;  // as its client has asked
   PartitionId last_changed;
   std::optional<PartitionId> flushed_alone;  // a flush is limited to this partition

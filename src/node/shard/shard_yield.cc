@@ -1,4 +1,4 @@
-// ShardGroups: a command that lets others run in its middle (loop/long_command.h).
+// ShardGroups: support for a command that yields to others (loop/long_command.h).
 
 #include <utility>
 
@@ -28,7 +28,7 @@ ShardGroups::PutAside::~PutAside() {
   groups_->state_.write_copies = write_copies_;
   groups_->state_.last_changed = last_changed_;
   groups_->state_.available.Exchange(awaited_);
-  // Its own reply has to wait for what it reads.
+  // The resumed command's reply must wait for what it reads.
   if (slot_ == kNoSlot) return;
   const PartitionId partition = groups_->state_.PartitionOfSlot(slot_);
   if (groups_->state_.Holds(partition)) groups_->state_.touched.Add(partition);

@@ -1,7 +1,7 @@
 #pragma once
 
-// TouchedPartitions: the partitions that the replies of one shard have to wait for. It belongs to the
-// shard that executes the commands, also for partitions that it has borrowed.
+// TouchedPartitions: the partitions that the replies of one shard have to wait for. It belongs to
+// the shard that executes the commands, also for partitions that it has borrowed.
 
 #include <utility>
 #include <vector>
@@ -15,7 +15,7 @@ class TouchedPartitions {
  public:
   explicit TouchedPartitions(size_t partition_count) : awaited_(partition_count, kUntouched) {}
 
-  // `awaited` is not kConfigured. The most that was asked for counts.
+  // `awaited` must not be kConfigured. The highest level added for a partition wins.
   void Add(PartitionId partition, WriteCopies awaited = WriteCopies::kMost) {
     if (awaited_[partition.value()] < awaited) Raise(partition, awaited);
   }

@@ -11,7 +11,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr size_t kVarintBytesMax = 10;
-// What a unit of unusual size leaves behind is given back.
+// Buffer capacity above this, left by an unusually large unit, is released.
 constexpr size_t kSpareBytesMax = size_t{64} << 10;
 constexpr uint8_t kFirstPart = 2;
 constexpr uint8_t kNextPart = 3;
@@ -23,8 +23,8 @@ char* WriteVarint(char* to, uint64_t value) {
   return to;
 }
 
-// How long a unit with this first part is, if it ends soon behind the argument that is cut there: as
-// one with a large value does, which is then copied once, part by part.
+// Predicts a unit's size from its first part, assuming that the unit ends soon after the argument
+// that is cut there. That holds for a unit with a large value, which is then copied only once.
 size_t ForetoldBytes(std::string_view first_part) {
   constexpr size_t kRestBytes = 256;
   constexpr uint64_t kArgumentBytesMax = uint64_t{4} << 30;
@@ -150,7 +150,7 @@ bool IsLaterPart(std::string_view payload) {
 }
 
 std::optional<std::string_view> UnitAssembly::Add(const SharedBytes& payload) {
-  // As a request begins, and as long as the head of a value.
+  // Starts like a request, and is as long as a value's header.
   constexpr std::string_view kHead = "*               ";
   const bool goes_on = IsLaterPart(payload);
   if (!goes_on || !is_open_) Clear();

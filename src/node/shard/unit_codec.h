@@ -1,15 +1,17 @@
 #pragma once
 
-// A unit of effects as the payload of a log entry, and back. All numbers are varints (LEB128).
+// The encoding of a unit of effects as the payload of a log entry. All numbers are varints
+// (LEB128).
 //
 //   u8 format, 1
 //   for each effect: database · count of arguments · for each argument its length and its bytes
 //
 // The arguments are the effect's replay form (store/effects.h): a deterministic command.
 //
-// A long unit travels in parts, an entry each, so that it holds up neither the log nor heartbeats:
+// A long unit is split into parts, one entry each, so that it delays neither the log nor
+// heartbeats:
 //
-//   u8 2, 3 or 4: the first part, one behind it, the last · bytes: together the unit
+//   u8 2 (first part), 3 (middle part) or 4 (last part) · the next bytes of the unit
 
 #include <cstddef>
 #include <cstdint>
@@ -37,14 +39,14 @@ bool HasMoreParts(std::string_view payload);
 // Whether the payload is a part that is not the first.
 bool IsLaterPart(std::string_view payload);
 
-// Puts parts together again. A unit whose end never comes, because its primary was deposed, is
-// forgotten when the next one begins.
+// Reassembles a unit from its parts. A unit whose last part never arrives, because its leader was
+// deposed, is dropped when the next unit begins.
 class UnitAssembly {
  public:
-  // The unit that is complete with this payload: a view into it, or into the assembly until the next
-  // call. Nothing if there is more to come.
+  // Returns the unit that this payload completes, or nothing if more parts follow. The view points
+  // into the payload, or into the assembly, where it is valid until the next call.
   std::optional<std::string_view> Add(const SharedBytes& payload);
-  // The block of a unit that was just put together, for a value to keep (RequestBlock); else null.
+  // The buffer of the unit just reassembled, which a value may adopt (RequestBlock); else null.
   Buffer* block() { return whole_.empty() ? nullptr : &whole_; }
   void Clear() {
     if (parts_.capacity() > 0) parts_ = std::vector<SharedBytes>();
@@ -54,7 +56,7 @@ class UnitAssembly {
 
  private:
   Buffer whole_;
-  std::vector<SharedBytes> parts_;  // that whole_ has no room for; shared with the log
+  std::vector<SharedBytes> parts_;  // parts that do not fit in whole_; shared with the log
   bool is_open_ = false;
 };
 
@@ -65,14 +67,14 @@ bool IsOfWholePartition(std::string_view name);
 // The two databases of a SWAPDB; nothing for another effect.
 std::optional<std::pair<DbIndex, DbIndex>> SwappedBy(std::span<const std::string_view> effect);
 
-// A long value in the middle of a unit, still in the memory of its key: to copy it at once would
-// hold up all other clients.
+// A long value within a unit that still points into its key's memory: copying it in one go would
+// stall all other clients.
 class UncutValue {
  public:
   UncutValue(std::shared_ptr<const char> text, size_t size_bytes)
       : text_(std::move(text)), rest_(text_.get(), size_bytes) {}
   bool empty() const { return rest_.empty(); }
-  // The payload of the next part.
+  // Cuts off the next part and returns its payload.
   SharedBytes Cut();
 
  private:
@@ -82,19 +84,20 @@ class UncutValue {
 
 class UnitEncoder {
  public:
-  // One of the two.
+  // Exactly one of the two fields is set.
   struct Part {
     SharedBytes payload{};
     std::unique_ptr<UncutValue> uncut{};
   };
 
-  // `kept`: the bytes of an argument longer than kWholeUnitBytesMax, which is then not copied.
+  // `kept`: shared ownership of an argument longer than kWholeUnitBytesMax, which is then not
+  // copied.
   void Add(DbIndex db, std::span<const std::string_view> args,
            const std::shared_ptr<const char>& kept = nullptr);
   size_t size_bytes() const { return parts_bytes_ + bytes_.size(); }
-  // The unit so far, if it has at most kWholeUnitBytesMax.
+  // The unit so far. Valid only if its size is at most kWholeUnitBytesMax.
   std::string_view bytes() const { return bytes_; }
-  // The parts of a unit that is longer than that.
+  // Returns the parts of a unit that is longer than kWholeUnitBytesMax.
   std::vector<Part> TakeParts();
   // Ends the unit, so that the next can begin.
   void Clear();
@@ -116,7 +119,7 @@ struct UnitEffect {
   size_t arg_count = 0;
 };
 
-// Used again for one unit after another, so that nothing is allocated once it is warm.
+// A decoded unit. Reuse it for one unit after another, so that it stops allocating once warm.
 struct UnitView {
   std::vector<UnitEffect> effects;
   std::vector<std::string_view> args;
@@ -124,7 +127,7 @@ struct UnitView {
   std::span<const std::string_view> Args(const UnitEffect& effect) const {
     return std::span(args).subspan(effect.first_arg, effect.arg_count);
   }
-  // False if the payload is not exactly one unit. It must outlive the view.
+  // Returns false if the payload is not exactly one unit. The payload must outlive the view.
   bool Decode(std::string_view payload);
 };
 

@@ -13,14 +13,14 @@
 namespace torc::cluster {
 namespace {
 
-// Of a SET whose key has kept the bytes where the request brought them; else null.
+// Returns the long value of a SET whose key has adopted the request's buffer; else null.
 std::shared_ptr<const char> LongValueOf(const Effect& effect, const Keyspace& keyspace) {
   if (effect.args.size() < 3 || effect.args[2].size() <= kWholeUnitBytesMax) return nullptr;
   const Keyspace::Found found = keyspace.Peek(effect.db, keyspace.Ref(effect.args[1]));
   return found ? ShareText(*found.entry, effect.args[2]) : nullptr;
 }
 
-// What an eviction holds until its group has agreed: the key's image, and the unit on its way.
+// The memory that an eviction holds until it is committed: the key's undo image and the unit.
 int64_t LeavingBytes(const Keyspace& keyspace, size_t unit_bytes,
                      std::span<const UndoImage> images) {
   size_t bytes = unit_bytes + sizeof(ToConsensus);
@@ -33,7 +33,7 @@ int64_t LeavingBytes(const Keyspace& keyspace, size_t unit_bytes,
 
 }  // namespace
 
-// Nothing for an effect on functions, which the topology brings to all nodes.
+// Returns nothing for an effect on functions, which the topology replicates to all nodes.
 std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect) const {
   const Keyspace& keyspace = state_->parts.shard->keyspace();
   if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
@@ -49,7 +49,7 @@ std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect)
   return keyspace.Ref(effect.args[keys->front().position]).partition;
 }
 
-// A unit is one group's, but for FLUSHALL and FLUSHDB, which are everybody's.
+// A unit belongs to one group, except that FLUSHALL, FLUSHDB and SWAPDB go to all groups led here.
 UnitProposer::UnitPart& UnitProposer::PartOf(PartitionId partition) {
   for (UnitPart& part : parts()) {
     if (part.partition == partition) return part;
@@ -66,7 +66,7 @@ void UnitProposer::OnEffect(const Effect& effect) {
   if (IsPlanted(DriverBug::kGroupPlaceNotCopied) && effect.args[0] == "XGROUP" &&
       effect.args[1] == "SETID")
     return;
-  // A unit in which more happens than that one key expires is a command's, with all its images.
+  // A unit that does more than expire or evict one key counts as a command's, with all its images.
   const bool is_of_one_key =
       effect.cause != Cause::kCommand &&
       (part_count_ == 0 ||
@@ -94,7 +94,7 @@ void UnitProposer::OnEffect(const Effect& effect) {
 
 void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
   if (part_count_ == 0) return SendEvents(state_, state_->events.TakeNew());
-  // Commands that changed nothing leave images, too, also of other partitions.
+  // Commands that changed nothing also leave undo images, even for other partitions.
   state_->ForEachHeld([this](ShardState& shard) {
     auto images = unit_cause_ == Cause::kCommand
                       ? shard.undo.TakeAll()
@@ -110,7 +110,7 @@ void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
         if (is_own(image)) own.push_back(std::move(image));
       }
       std::erase_if(images, is_own);
-      // A flush changes nothing where nothing was.
+      // A flush of an empty partition needs no unit.
       if (part_count_ > 1 && !has_keys && own.empty()) continue;
       Propose(partition, &part, std::move(own));
     }
@@ -150,7 +150,8 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
                  unit_cause_ == Cause::kCommand ? unit_bytes : 0);
   if (!std::exchange(group.listed, true)) shard.unsettled.push_back(partition);
   state_->last_changed = partition;
-  // An expiry or an eviction is nobody's: a command that sees it has touched the partition.
+  // No reply waits for an expiry or eviction as such: a command that sees it has touched the
+  // partition itself.
   if (unit_cause_ == Cause::kCommand) state_->touched.Add(partition, state_->write_copies);
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// UnitProposer: the effects of a command become a unit, which is proposed to its partition's group.
-// The undo images of the command stay with the group until the unit is committed.
+// UnitProposer: collects a command's effects into a unit, and proposes it to the partition's group.
+// The command's undo images stay with the group until the unit is committed.
 
 #include <optional>
 #include <span>
@@ -33,7 +33,7 @@ class UnitProposer final : public EffectSink {
 
   ShardState* state_;
   // The state of the unit that is being recorded.
-  std::vector<UnitPart> parts_;  // the first stays between units, for its encoder's memory
+  std::vector<UnitPart> parts_;  // the first is kept between units, to reuse its memory
   size_t part_count_ = 0;        // of this unit
   Cause unit_cause_ = Cause::kCommand;
   DbIndex unit_db_;

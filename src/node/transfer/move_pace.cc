@@ -7,20 +7,21 @@ namespace torc::cluster {
 namespace {
 
 constexpr uint64_t kFirstBytesPerS = 2 * MovePace::kBytesPerSMin;
-// Fewer writes than take so long together say nothing, and are hardly worth a slower move.
+// Timed writes that total less than this are too few to judge by, or to slow a move down for.
 constexpr double kTimedUsMin = 2'000;
-// No client notices so much more.
+// Added latency that no client notices.
 constexpr double kUnnoticedUs = 200;
-// A write that takes longer may never end: its primary may have been deposed.
+// A write that takes longer may never commit: its leader may have been deposed.
 constexpr int64_t kTimedUsMax = 100'000;
-// Of what is usual each look replaces such a part. More of what is quicker: a bulk load, or a bad
-// moment, must not excuse the next move. Less during a move that cannot be any slower: what clients
-// wait then is not the move's fault, and must not keep it crawling for hours.
+// Weights of a new sample in the moving average of the usual latency. A faster sample weighs more,
+// so that a bulk load or a bad moment does not excuse the next move. A sample weighs little during
+// a move at the minimum rate: the latency then is not the move's fault, and must not keep it
+// crawling for hours.
 constexpr double kLearnedPart = 1.0 / 16;
 constexpr double kLearnedPartOfQuicker = 1.0 / 4;
 constexpr double kLearnedPartInMove = 1.0 / 128;
-// By such a part the rate grows with each look, until clients first notice. From then on it finds
-// their limit again and again, and each time they wait: that is to be rare.
+// Each Look raises the rate by 1/kFirstGrowth until clients first notice, then by 1/kLaterGrowth:
+// from then on the rate keeps hitting their limit and delaying them, which should be rare.
 constexpr uint64_t kFirstGrowth = 8;
 constexpr uint64_t kLaterGrowth = 32;
 
@@ -66,7 +67,7 @@ void MovePace::Look(const Sight& sight, MonoUs now) {
   }
   const double allowed_us =
       *usual_us_ * static_cast<double>(100 + sight.slowdown_percent) / 100 + kUnnoticedUs;
-  // A limit far above what is sent would take long to be felt again.
+  // A limit far above the actual rate would take long to have an effect again.
   const uint64_t present = bytes_per_s_ == 0 ? sent_per_s : std::min(bytes_per_s_, 2 * sent_per_s);
   const bool is_noticed = *wait_us > allowed_us;
   was_noticed_ |= is_noticed;

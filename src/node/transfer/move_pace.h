@@ -1,11 +1,11 @@
 #pragma once
 
-// MovePace: how fast partitions may be sent, so that clients hardly notice. A move competes with
-// them for cores, disks and links, here and at other nodes; whichever is short shows in how long a
-// write takes to be committed. So one write at a time is timed, and while they take much longer than
-// usual the rate falls.
+// MovePace: limits the rate at which partitions are sent, so that clients hardly notice. A move
+// competes with them for cores, disks and links, on this node and others; any shortage shows in the
+// commit latency. So one write at a time is timed, and the rate falls while writes take much longer
+// than usual.
 //
-// Pure: the time comes in.
+// Pure: the caller passes in the time.
 
 #include <cstdint>
 #include <optional>
@@ -20,12 +20,12 @@ class MovePace {
   static constexpr uint64_t kBytesPerSMin = uint64_t{2} << 20;
 
   bool is_timing() const { return timed_.has_value(); }
-  // A write was proposed. Not while is_timing().
+  // Starts timing a write that was just proposed. Must not be called while is_timing().
   void Time(GroupId group, LogIndex index, MonoUs now) { timed_ = {group, index, now}; }
   bool Ends(GroupId group, LogIndex committed) const {
     return timed_.has_value() && timed_->group == group && timed_->index <= committed;
   }
-  // The write is committed.
+  // The timed write is committed.
   void End(MonoUs now);
 
   struct Sight {
@@ -44,13 +44,13 @@ class MovePace {
     LogIndex index;
     MonoUs since;
   };
-  // The mean wait of a write that arrives at a random moment since the last look; nothing if too
+  // The mean latency of a write that arrives at a random moment since the last Look; nothing if too
   // few were timed.
   std::optional<double> TakeWaitUs(MonoUs now);
   void Learn(double wait_us, bool moves);
 
   std::optional<Timed> timed_;
-  double waits_us_ = 0;  // the sum of those since the last look, and of their squares
+  double waits_us_ = 0;  // sums since the last Look: of the latencies, and of their squares
   double squared_waits_ = 0;
   std::optional<double> usual_us_;
   uint64_t bytes_per_s_ = 0;

@@ -31,7 +31,7 @@ std::optional<std::string> MoveProgress::Look(uint64_t moving, uint64_t bytes_se
     view_.bytes_per_s = (bytes_sent - std::exchange(rate_bytes_, bytes_sent)) * kSecondUs /
                         static_cast<uint64_t>(now - std::exchange(rate_at_, now));
   }
-  // One that stands still is told of less often.
+  // A stalled move is logged less often.
   if (now < said_at_ + (view_.bytes_per_s > 0 ? kSayUs : 12 * kSayUs)) return std::nullopt;
   said_at_ = now;
   const std::string left =

@@ -1,7 +1,7 @@
 #pragma once
 
-// MoveProgress: how far the partitions that this node leads have come on their way to where they
-// should be. A move lasts from when one is out of place until none is.
+// MoveProgress: the progress of moving the partitions that this node leads to where they belong. A
+// move lasts from when one partition is misplaced until none is.
 
 #include <cstdint>
 #include <optional>
@@ -14,8 +14,8 @@ namespace torc::cluster {
 
 class MoveProgress {
  public:
-  // A few times a second. `bytes_sent`: since the process began. Returns a line for the log, every
-  // few seconds and at the end of a move that had one.
+  // Call it a few times a second. `bytes_sent`: since the process began. Returns a log line every
+  // few seconds, and at the end of a move that has logged one.
   std::optional<std::string> Look(uint64_t moving, uint64_t bytes_sent, MonoUs now);
   // The progress so far, without its targets and sources.
   const ClusterMoveView& view() const { return view_; }

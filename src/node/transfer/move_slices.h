@@ -1,10 +1,11 @@
 #pragma once
 
-// MoveSlices: when a shard saves a partition that moves, or frees one that has moved. Each takes some
-// milliseconds, and a write that comes then waits for a slice in each of its turns, as do the threads
-// that share the core. So while clients write the slices are spread out, unless the work piles up.
+// MoveSlices: decides when a shard works on saving a moving partition, or on freeing a moved one.
+// Each takes some milliseconds. Meanwhile a write waits for one slice in each of its turns, as do
+// threads that share the core. So while clients write the slices are spread out, unless the work
+// piles up.
 //
-// Pure: the time comes in.
+// Pure: the caller passes in the time.
 
 #include <cstdint>
 #include <utility>
@@ -24,19 +25,19 @@ class MoveSlices {
     is_spread_ = has_work && now < busy_until_ && now < work_since_ + kSpreadUsMax;
     return has_work && (!is_spread_ || now >= next_at_);
   }
-  // The slice has taken from `began` until now.
+  // Records that the slice ran from `began` until `now`.
   void End(MonoUs began, MonoUs now) {
     constexpr int64_t kRestsInSlice = 5;
     next_at_ = now + kRestsInSlice * (now - began);
   }
-  // If so, the next slice waits for a turn that clients or the shard's tick bring about.
+  // If true, the next slice waits for a turn caused by clients or by the shard's tick.
   bool is_spread() const { return is_spread_; }
 
  private:
   uint64_t writes_ = 0;
   MonoUs busy_until_{INT64_MIN};
   bool had_work_ = false;
-  MonoUs work_since_;  // since when there has always been work
+  MonoUs work_since_;  // since when there has been work without a break
   MonoUs next_at_{INT64_MIN};
   bool is_spread_ = false;
 };

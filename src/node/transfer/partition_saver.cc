@@ -16,14 +16,14 @@ namespace torc::cluster {
 namespace {
 
 constexpr size_t kSavedPieceBytes = size_t{64} << 10;
-// Into memory that may be new to the process: a virtual machine can take 50 µs for a page.
+// Bytes copied per step. The target memory may be fresh, and a page fault can take 50 µs in a VM.
 constexpr size_t kCopiedStepBytes = size_t{16} << 10;
 constexpr size_t kStretchBytes = size_t{512} << 10;
 constexpr size_t kSavedStepBytesMax = size_t{512} << 10;
-// Of a large value: its members are small, and each takes its time.
+// Bytes of a large value per step. Its members are small, and each costs time.
 constexpr size_t kClonedStepBytes = size_t{32} << 10;
 
-// Without it the receiver would take all keys for new, and evict them in any order.
+// Without access data the receiver would treat all keys as new, and evict them in any order.
 RdbAccess AccessOf(EvictionPolicy policy) {
   if (policy == EvictionPolicy::kNoEviction) return RdbAccess::kNone;
   if (ClockKindOf(policy) == ClockKind::kLfu) return RdbAccess::kFrequency;
@@ -42,14 +42,14 @@ struct PartitionSaver::Save {
   PartitionId partition;
   UnitNumber number;
   SnapshotProducer records;
-  std::unique_ptr<PartitionState> state = std::make_unique<PartitionState>();  // null: given up
-  // The databases that are left, each with its keys that the walk has to pass over.
+  std::unique_ptr<PartitionState> state = std::make_unique<PartitionState>();  // null: aborted
+  // The remaining databases, each with the keys that the walk must skip.
   std::map<DbIndex, std::set<std::string, std::less<>>> left;
-  uint64_t hash = 0;     // in the first of them, all keys below it are saved
-  Buffer made;           // on its way into the state's last piece
-  bool is_made = false;  // all of it
+  uint64_t hash = 0;     // in the first remaining database, all keys below this hash are saved
+  Buffer made;           // bytes yet to be copied into the state's last piece
+  bool is_made = false;  // all records have been produced
   bool in_stretches = false;
-  bool waits = false;  // until the next stretch is asked for
+  bool waits = false;  // paused until the next stretch is requested
 };
 
 PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
@@ -57,7 +57,7 @@ PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<T
 
 PartitionSaver::~PartitionSaver() = default;
 
-// Null if it has no keys there.
+// Returns null if the partition has no keys in that database.
 const PartitionTable* PartitionSaver::TableOf(DbIndex db, PartitionId partition) const {
   for (const Keyspace* keyspace : {served_, copies_}) {
     if (keyspace->partitions().KeyCount(db, partition) > 0) return keyspace->TableOf(db, partition);
@@ -137,7 +137,7 @@ void PartitionSaver::GiveUp(PartitionId partition) {
   }
 }
 
-// One segment of the table, or as much of it as makes a step.
+// Saves one segment of the table, or as much of it as fits in a step.
 void PartitionSaver::Walk(Save* save) {
   constexpr size_t kTogether = 32;
   auto& [db, done] = *save->left.begin();
@@ -145,7 +145,7 @@ void PartitionSaver::Walk(Save* save) {
   segment_.clear();
   if (const PartitionTable* const table = TableOf(db, save->partition)) {
     const auto segment = table->SegmentAt(save->hash);
-    // It may have been merged with one that the walk has passed.
+    // The segment may have been merged with one that the walk has passed.
     const bool overlaps = segment.first_hash() < save->hash;
     segment.ForEach([&](const torc::Entry* entry) {
       if (!overlaps || served_->HashOf(entry->key()) >= save->hash) segment_.push_back(entry);

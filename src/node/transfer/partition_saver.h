@@ -1,11 +1,11 @@
 #pragma once
 
-// PartitionSaver: partitions as they were at one instant each, saved in slices while commands go on.
+// PartitionSaver: point-in-time snapshots of single partitions, saved in slices while commands run.
 //
-// A walk goes through a partition in the order of hashes. What a unit changes ahead of the walk is
-// saved from the unit's undo images, which are the keys as they were, and the walk passes these keys
-// over. So a save needs no mark in the entries, and any number of them run beside a snapshot of the
-// whole keyspace. A large value is saved from a clone that shares its nodes.
+// A walk visits the partition in hash order. Keys that a unit changes ahead of the walk are saved
+// from the unit's undo images, which hold their old state, and the walk skips them. So a save needs
+// no mark in the entries, and any number of saves can run alongside a snapshot of the whole
+// keyspace. A large value is saved from a clone that shares its nodes.
 
 #include <cstdint>
 #include <deque>
@@ -27,20 +27,20 @@ class PartitionSaver {
   PartitionSaver(const PartitionSaver&) = delete;
   PartitionSaver& operator=(const PartitionSaver&) = delete;
 
-  // A kSave, kSaveSome or kSaveNoMore. A new number marks the instant, as a kSaveBegan says; one
-  // kSaved follows each message that asks.
+  // Handles a kSave, kSaveSome or kSaveNoMore. A new number starts a save as of now, and sends
+  // kSaveBegan. Each request for data gets one kSaved.
   void Handle(const ToShard& message, EvictionPolicy policy);
-  // A unit has changed the partition. A flush ends its saves without a state.
+  // A unit has changed the partition. A flush or a SWAPDB aborts its saves.
   void NoteUnit(PartitionId partition, std::span<const UndoImage> images);
-  // The partition has changed other than by a unit: its saves end without a state.
+  // Aborts the partition's saves, because it has changed other than by a unit.
   void GiveUp(PartitionId partition);
 
   void ReleaseRoom() { room_.Release(); }
 
   bool busy() const { return !saves_.empty(); }
   bool has_work() const;
-  // About 0.1 ms of the oldest save that does not wait; only while no command is in the middle of
-  // its changes.
+  // Does about 0.1 ms of the oldest save that is not paused. Call it only while no command is in
+  // the middle of its changes.
   void Step();
 
  private:
@@ -48,7 +48,7 @@ class PartitionSaver {
   void Begin(const ToShard& message, EvictionPolicy policy);
   const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
   void Walk(Save* save);
-  // Records, until there are enough for a piece of the state; and a part of these into the piece.
+  // Make produces records until they fill a piece of the state; Copy copies some into that piece.
   void Make(Save* save);
   void Copy(Save* save);
 

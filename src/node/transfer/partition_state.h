@@ -1,7 +1,7 @@
 #pragma once
 
-// A partition's data on its way to another node: an RDB file of its keys alone. It is made in slices
-// between commands (partition_saver.h), and loaded on a thread that serves no client.
+// A partition's data on its way to another node: an RDB file of its keys alone. It is made in
+// slices between commands (partition_saver.h), and loaded on a thread that serves no client.
 
 #include <cstdint>
 #include <deque>
@@ -20,12 +20,12 @@ struct PartitionState {
   void Add(std::string_view piece);
 
   std::deque<Buffer> pieces{};
-  uint64_t size_bytes = 0;  // of all that were added
-  bool has_more = false;    // the saver waits until the next stretch is asked for
-  bool has_time = false;    // its load is throttled, to leave the core to others
+  uint64_t size_bytes = 0;  // total of all pieces ever added
+  bool has_more = false;    // the saver is paused until the next stretch is requested
+  bool has_time = false;    // load it slowly, to leave the core to others
 };
 
-// A state's keys, loaded but in no shard's keyspace yet. Any thread may use it, one at a time.
+// A snapshot's keys, loaded but in no shard's keyspace yet. Any thread may use it, one at a time.
 class LoadedPartition {
  public:
   struct Settings {

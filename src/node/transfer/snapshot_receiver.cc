@@ -8,13 +8,14 @@
 namespace torc::cluster {
 namespace {
 
-// Without a piece: the sender has given up, and the log need not keep what has come.
+// After this long without a piece the sender has given up, and the log may drop the partial
+// snapshot.
 constexpr int64_t kArrivalSilenceUs = 30'000'000;
-// Small states are loaded at leisure while few of them wait.
+// Small snapshots are loaded slowly as long as few are waiting.
 constexpr uint64_t kSmallStateBytesMax = uint64_t{4} << 20;
 constexpr ptrdiff_t kFewStatesMax = 2;
-// The log is synced after so much of states: what a second has brought would keep the kernel busy
-// for many milliseconds on end.
+// The log is synced after this many bytes of snapshots: syncing a whole second's worth would keep
+// the kernel busy for many milliseconds at a stretch.
 constexpr size_t kUnsyncedStateBytesMax = size_t{1} << 20;
 
 }  // namespace
@@ -27,7 +28,8 @@ void SnapshotReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
     const TransferPiece& first = found->second->first;
     return first.from == piece.from && first.to == piece.to && first.term == piece.term;
   };
-  // A sender that has lost its patience would never see the end of a slow load.
+  // Ignore a resend during the load: otherwise a sender that times out would restart a slow load
+  // forever.
   if (found != arrivals_.end() && found->second->is_whole && is_of_own_term()) return;
   if (piece.offset == 0) {
     if (found != arrivals_.end()) Drop(found->second);
@@ -63,11 +65,11 @@ void SnapshotReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
 
 void SnapshotReceiver::Drop(const std::shared_ptr<Arrival>& arrival) {
   parts_.log->DropState(arrival->first.group);
-  // To free its keys takes as long as to load them.
+  // Freeing the keys takes as long as loading them.
   parts_.queue->Run([arrival] { arrival->loaded = std::unique_ptr<LoadedPartition>(); }, [] {});
 }
 
-// False if the state is of no use.
+// Returns false if the snapshot is not used.
 bool SnapshotReceiver::Install(Arrival* arrival, MonoUs now) {
   const TransferPiece& first = arrival->first;
   if (!arrival->loaded.ok()) {

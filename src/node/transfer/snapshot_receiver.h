@@ -1,9 +1,9 @@
 #pragma once
 
-// SnapshotReceiver: whole partitions that primaries send. Each piece goes to the log as it comes; the
-// whole is loaded on a thread of its own; only then does the replica hear of it. So the shard gets
-// tables that are ready, the primary's next entries find their keys, and a sender is never ahead of
-// the loading by more than it has under way.
+// SnapshotReceiver: receives snapshots of partitions from their leaders. Each piece is written to
+// the log on arrival, the complete snapshot is loaded on a separate thread, and only then is the
+// replica told. So the shard gets ready-made tables, the leader's next entries find their keys, and
+// a sender is never ahead of the loading by more than its transfers under way.
 
 #include <functional>
 #include <map>
@@ -30,12 +30,13 @@ class SnapshotReceiver {
   // All parts must outlive it.
   explicit SnapshotReceiver(Parts parts) : parts_(std::move(parts)) {}
 
-  // Pieces come in order: a first one starts over, one that does not follow is dropped.
+  // Pieces must arrive in order: a first piece restarts the transfer, one out of sequence is
+  // dropped.
   void OnPiece(const TransferPiece& piece, MonoUs now);
-  // Tells replicas of the states that are loaded, and forgets those whose end does not come. True if
-  // there is output of theirs, which must be done before the next piece.
+  // Hands loaded snapshots to their replicas, and drops stalled transfers. Returns true if the
+  // replicas may have output, which must be processed before the next piece.
   bool Deliver(MonoUs now);
-  // For the replica's StoreStep::kInstall; null if no state has come.
+  // Returns the snapshot for the replica's StoreStep::kInstall; null if none has arrived.
   std::unique_ptr<LoadedPartition> Take(GroupId group);
 
  private:
@@ -43,8 +44,8 @@ class SnapshotReceiver {
     TransferPiece first;  // without its bytes
     PartitionState state;
     MonoUs heard_at;
-    bool is_whole = false;   // the queue's thread has `state` and `loaded`
-    bool is_loaded = false;  // it has given them back
+    bool is_whole = false;   // all pieces are here; the queue's thread owns `state` and `loaded`
+    bool is_loaded = false;  // the queue's thread has given them back
     Loaded loaded = std::unique_ptr<LoadedPartition>();
   };
   bool Install(Arrival* arrival, MonoUs now);

@@ -9,12 +9,13 @@
 namespace torc::cluster {
 namespace {
 
-// Nothing overtakes a frame that is on its way, and a turn's writes wait for its piece.
+// Pieces are small: nothing overtakes a frame in flight, and a turn's writes wait for its piece.
 constexpr size_t kSentPieceBytes = size_t{128} << 10;
-// Beyond it a connection has enough to do.
+// A connection with this many unsent bytes gets no further piece.
 constexpr size_t kUnsentStateBytesMax = size_t{512} << 10;
 constexpr int64_t kSenderLookUs = 100'000;
-// For a commit, and for the receiver's word; the latter gets a second more for each megabyte.
+// Timeout for the commit, and for the receiver's reply; the latter gets one more second per
+// megabyte.
 constexpr int64_t kSenderPatienceUs = 5'000'000;
 
 }  // namespace
@@ -39,7 +40,7 @@ void SnapshotSender::Want(const SnapshotSend& send) {
   };
   queued_.remove_if(is_same);
   EndIf(is_same);
-  // A voter that is behind is a copy that is missing now; a learner is one to come.
+  // Voters go first: a lagging voter is a copy missing now, a learner only a future one.
   const Replica* const replica = parts_.groups->Find(send.group);
   const bool is_urgent = replica != nullptr && replica->membership().IsVoter(send.to);
   queued_.insert(is_urgent ? queued_.begin() : queued_.end(), {.send = send});
@@ -61,7 +62,7 @@ void SnapshotSender::Take(ToConsensus& message, MonoUs now) {
     job->phase = job->state == nullptr ? Phase::kFailed : Phase::kSaved;
     job->give_up_at = now + kSenderPatienceUs;
   } else if (job->index == LogIndex(0)) {
-    // All that the shard had done was proposed before this message.
+    // Every unit in the snapshot was proposed before this kSaveBegan.
     const Replica* const replica = parts_.groups->Find(job->send.group);
     const ProposalTracker& tracker = parts_.trackers[message.partition.value()];
     if (replica != nullptr && tracker.Accepts(job->send.term)) {
@@ -82,7 +83,7 @@ bool SnapshotSender::Pins(GroupId group) const {
   return std::ranges::any_of(jobs_, [=](const Job& job) { return job.send.group == group; });
 }
 
-// The primary that asked for the job, which is told to go on waiting; null if the job is over.
+// Returns the leader that asked for the job, and extends its timeout; null if the job is over.
 Replica* SnapshotSender::SenderOf(const Job& job, MonoUs now) const {
   Replica* const replica = parts_.groups->Find(job.send.group);
   const bool leads =
@@ -101,7 +102,7 @@ Replica* SnapshotSender::SenderOf(const Job& job, MonoUs now) const {
 }
 
 void SnapshotSender::BeginNext(const Limits& limits) {
-  // How large a state is shows only when it is saved.
+  // A snapshot's size is unknown until it is saved, so only a few are saved at a time.
   constexpr size_t kSavingMax = 4;
   size_t count = 0;
   size_t saving = 0;
@@ -125,7 +126,7 @@ void SnapshotSender::BeginNext(const Limits& limits) {
   }
 }
 
-// False if the job is over.
+// Returns false if the job is over.
 bool SnapshotSender::Advance(Job* job, MonoUs now) {
   const Replica* const replica = SenderOf(*job, now);
   if (replica == nullptr) return false;
@@ -144,7 +145,7 @@ bool SnapshotSender::Advance(Job* job, MonoUs now) {
   return job->phase != Phase::kCatchingUp || match < job->index;
 }
 
-// True if there is more that only the rate, or the next turn, keeps back.
+// Returns true if more pieces are ready, and wait only for the rate limit or the next turn.
 bool SnapshotSender::SendPieces(const Limits& limits, MonoUs now) {
   // A turn that comes late may send what the rate allows for up to this long.
   constexpr int64_t kBurstUs = 10'000;

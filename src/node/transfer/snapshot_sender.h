@@ -1,17 +1,17 @@
 #pragma once
 
-// SnapshotSender: whole partitions for replicas that are too far behind the log, a few at a time and no
-// faster than the operator allows.
+// SnapshotSender: sends snapshots of partitions to replicas that are too far behind the log, a few
+// at a time and no faster than the operator allows.
 //
 //   queued ──▶ saving ──▶ saved ──▶ sending ──▶ sent ──▶ catching up
 //              └──── these count as under way ─────┘
 //
-// The shard saves the partition as it is at the end of the log, a stretch ahead of what is sent.
-// That state leaves once the group has agreed on its last entry.
+// The shard saves the partition as of the end of the log, one stretch ahead of the sending. The
+// snapshot is sent once its last entry is committed.
 //
-// A new primary may need others to agree on anything who need the state
-// first: one was gone for long, and another has lost its disk. Then it leaves before, to a voter that
-// makes a majority with this node: what both have is committed.
+// A new leader may be unable to commit anything until followers get a snapshot: say, one was down
+// for long and another has lost its disk. Then the snapshot is sent before the commit, to a voter
+// that forms a majority with this node: what both have is committed (MaySendState).
 
 #include <cstdint>
 #include <functional>
@@ -31,10 +31,10 @@ class SnapshotSender {
  public:
   struct Parts {
     GroupTable* groups = nullptr;
-    std::span<const ProposalTracker> trackers{};       // by partition
-    std::function<void(ToShard)> tell = {};            // the shard of the message's partition
-    std::function<size_t(NodeId)> waiting_bytes = {};  // on the connection to that node
-    std::function<bool(NodeId)> takes_streams = {};    // else a state is saved whole
+    std::span<const ProposalTracker> trackers{};              // by partition
+    std::function<void(ToShard)> tell = {};                   // sends to the partition's shard
+    std::function<size_t(NodeId)> waiting_bytes = {};         // on the connection to that node
+    std::function<bool(NodeId)> takes_streams = {};           // false: save the snapshot in one go
     std::function<void(NodeId, std::string_view)> send = {};  // the payload of a transfer frame
   };
   struct Limits {
@@ -47,7 +47,7 @@ class SnapshotSender {
 
   // Queues the snapshot that a replica's output asks for.
   void Want(const SnapshotSend& send);
-  // A shard's kSaveBegan or kSaved.
+  // Handles a shard's kSaveBegan or kSaved.
   void Take(ToConsensus& message, MonoUs now);
   // The connection to that node was reset, so the pieces on their way are lost.
   void PeerReset(NodeId peer);
@@ -62,13 +62,13 @@ class SnapshotSender {
  private:
   enum class Phase : uint8_t { kQueued, kSaving, kSaved, kSending, kSent, kCatchingUp, kFailed };
   struct Job {
-    SnapshotSend send{};  // from kSending on with the state's checkpoint
+    SnapshotSend send{};  // from kSending on, includes the snapshot's checkpoint
     Phase phase = Phase::kQueued;
     UnitNumber number = 0;  // of the request to the shard
-    LogIndex index{};  // of the state, 0 while unknown; kCatchingUp: what the receiver is to reach
+    LogIndex index{};  // the snapshot's, 0 if unknown; in kCatchingUp, what the receiver must reach
     std::unique_ptr<PartitionState> state{};
     uint64_t offset = 0;
-    bool has_asked = false;  // for the state's next stretch
+    bool has_asked = false;  // the next stretch has been requested
     MonoUs give_up_at{INT64_MAX};
   };
   void Tell(const Job& job, ToShard::Kind kind) const;

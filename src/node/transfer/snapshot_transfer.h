@@ -1,7 +1,7 @@
 #pragma once
 
-// A partition's state on its way to a replica that is too far behind for the log: the payload of
-// transfer frames, in pieces, since a frame has a limit. The bytes are in FORMAT.md.
+// The payload of transfer frames: a partition's snapshot for a replica that is too far behind the
+// log, split into pieces because frames are limited in size. The bytes are in FORMAT.md.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,14 +23,15 @@ struct TransferPiece {
   Member to;
   Term term;
   Checkpoint checkpoint;
-  uint64_t total_bytes = 0;  // 0 with bytes: not known yet, and more follows
+  uint64_t total_bytes = 0;  // 0 in a piece with bytes: not known yet, more follows
   uint64_t offset = 0;
   std::string_view bytes{};
 };
 
-// Appends the payload of its frame.
+// Appends the payload of the piece's frame.
 void EncodeTransferPiece(const TransferPiece& piece, std::string* out);
-// Nothing if the bytes are not exactly one piece within the limits. It views them.
+// Returns nothing unless the payload is exactly one piece within the limits. The piece points into
+// the payload.
 std::optional<TransferPiece> DecodeTransferPiece(std::string_view payload);
 
 }  // namespace torc::cluster
