@@ -67,12 +67,14 @@ class FileReader {
   int number_ = 0;
 };
 
-void AllowEverything(AclUser& user) {
+AclUser NewDefaultUser(std::string_view name) {
+  AclUser user(std::string(name), AclSelector::Channels::kAll);
   // None of these rules names a command: any registry will do.
   const CommandRegistry none;
   for (const char* rule : {"on", "nopass", "~*", "&*", "+@all"}) {
     (void)user.Apply(rule, none, AclSelector::Channels::kAll);
   }
+  return user;
 }
 
 }  // namespace
@@ -95,8 +97,7 @@ Status ApplyRules(AclUser& user, Argv words, const CommandRegistry& registry,
 }
 
 AclUsers::AclUsers() {
-  auto user = std::make_unique<AclUser>(std::string(kDefaultName), AclSelector::Channels::kAll);
-  AllowEverything(*user);
+  auto user = std::make_unique<AclUser>(NewDefaultUser(kDefaultName));
   default_user_ = user.get();
   users_.emplace(kDefaultName, std::move(user));
 }
@@ -163,7 +164,7 @@ Status AclUsers::Load(std::string_view text, const std::string& path,
     *default_user_ = std::move(*given->second);
     reader.table.erase(given);
   } else {
-    AllowEverything(*default_user_);
+    *default_user_ = NewDefaultUser(kDefaultName);
   }
   auto own = users_.extract(users_.find(kDefaultName));
   *replaced = std::move(users_);

@@ -269,6 +269,18 @@ TEST_CASE("categories are listed, and what is in them") {
   CHECK(engine.Run("ACL CAT nothing") == "(error) ERR Unknown category 'nothing'");
 }
 
+TEST_CASE("ACL LOAD of a file without the default user resets that user, as a restart does") {
+  MemoryAclFile file;
+  EngineHarness engine;
+  engine.shard().services().process->acl_file = &file;
+  const std::string at_start = engine.Run("ACL LIST");
+  CHECK(engine.Run("ACL SETUSER default db=0 skip-sanitize-payload '(+get ~k)'") == "OK");
+  CHECK(engine.Run("ACL LOAD") == "OK");
+  CHECK(engine.Run("ACL LIST") == at_start);
+  CHECK(engine.Run("SELECT 1") == "OK");
+  engine.shard().services().process->acl_file = nullptr;
+}
+
 TEST_CASE("users go to the ACL file and come back; nobody but the default user stays connected") {
   Fixture f("+@all");
   CHECK(f.engine.Run("ACL SAVE").find("not configured to use an ACL file") != std::string::npos);
