@@ -129,6 +129,17 @@ class Forward(ClusterTest):
         self.assertEqual(self.links[1].call("LLEN", key), 1)
         self.assertEqual(waiting[0].call("BLPOP", key, 0), [key.encode(), b"c"])
 
+    def test_a_client_that_leaves_at_once_is_no_fault_of_the_leader(self):
+        key = self.key_of(1)
+        node = self.cluster.nodes[0]
+        logged = len(node.log())
+        for _ in range(50):
+            link = self.link(node.port)
+            link.send(("BLPOP", key, 0))
+            link.close()
+        self.assertEqual(self.link(node.port).call("BLPOP", key, 0.01), None)
+        self.assertNotIn("can't be forwarded", node.log()[logged:])
+
     def test_only_nodes_speak_for_others(self):
         link = self.link(self.cluster.nodes[0].port)
         self.assertIn("for the nodes", self.error_of(link, "CLUSTER", "FORWARD", "FOR", "default", 0, 2, 0, 0))

@@ -546,15 +546,15 @@ void NodeForwarder::Release(Connection& connection, Reuse reuse) {
   if (reuse == Reuse::kYes && !link->ended() && spare_.size() < kSparesMax) {
     spare_.push_back(link);
   } else {
-    link->End("its client needs it no more");
-    NoteNews(link);  // End does not notify if the link had already ended
+    link->Dismiss();
+    NoteNews(link);  // Dismiss does not notify if the link had already ended
   }
 }
 
 void NodeForwarder::Abandon(Connection& connection) {
   NodeLink* const link = connection.forwarded.own;
   if (link == nullptr) return;
-  link->End("its client has gone");
+  link->Dismiss();
   if (link->idle()) Release(connection, Reuse::kNo);
 }
 
@@ -568,7 +568,7 @@ void NodeForwarder::RemoveEnded() {
   std::replace_if(shared_.begin(), shared_.end(), is_done, nullptr);
   std::erase_if(links_, [&](const auto& link) {
     if (!is_done(link.get())) return false;
-    if (!link->serves()) Complain(*link);
+    if (!link->serves() && !link->is_dismissed()) Complain(*link);
     if (link->lane != nullptr) lanes_.GiveBack(link->lane);
     return true;
   });

@@ -53,11 +53,16 @@ void NodeLink::Tell() {
 
 void NodeLink::End(std::string why) {
   if (ended()) return;
-  end_ = why.empty() ? "it has ended" : std::move(why);
+  end_ = why.empty() ? "the connection is closed" : std::move(why);
   connector_.Cancel();
   // A write with an unknown outcome must not take effect after later ones sent by another route.
   stream_.Reset();
   Tell();
+}
+
+void NodeLink::Dismiss() {
+  is_dismissed_ |= !ended();
+  End({});
 }
 
 void NodeLink::OnConnected(StatusOr<Stream> stream) {
@@ -97,7 +102,7 @@ void NodeLink::Greet() {
 }
 
 void NodeLink::ReadGreeting(std::string_view reply) {
-  if (StartsWith(reply, "-")) return End("it says " + Escaped(TrimBlanks(reply.substr(1))));
+  if (StartsWith(reply, "-")) return End("it replied: " + Escaped(TrimBlanks(reply.substr(1))));
   if (phase_ == Phase::kProves) {
     phase_ = Phase::kServes;
     return Flush();
@@ -180,14 +185,14 @@ bool NodeLink::Next(Outcome* outcome) {
       continue;
     }
     if (pending_.empty()) {
-      End("it answers what was not asked");
+      End("it sent a reply with no command pending");
       break;
     }
     Pending& first = pending_.front();
     reply_bytes_ = size_bytes;
     if (first.call.client == nullptr) {
       refuses_all_ = StartsWith(reply, "-");
-      if (refuses_all_) End("it says " + Escaped(TrimBlanks(reply.substr(1))));
+      if (refuses_all_) End("it replied: " + Escaped(TrimBlanks(reply.substr(1))));
       DropFirst();
       continue;
     }
@@ -204,7 +209,7 @@ bool NodeLink::Next(Outcome* outcome) {
                 .reply = reply};
     return true;
   }
-  if (scanner_.broken()) End("it does not answer in Redis's protocol");
+  if (scanner_.broken()) End("its reply is not valid RESP");
   while (ended() && !pending_.empty() && pending_.front().call.client == nullptr) DropFirst();
   if (!ended() || pending_.empty()) {
     has_told_ = false;

@@ -89,12 +89,15 @@ class NodeLink final : private StreamHandler {
   bool Next(Outcome* outcome);
   // Closes the link: no more replies will come.
   void End(std::string why);
+  // The same because its client needs it no more, which is no fault of the other node.
+  void Dismiss();
 
   // Whether the link takes no commands for now: one was refused, and later ones must not overtake
   // those sent before the refusal came.
   bool settling() const { return settling_; }
   bool ended() const { return !end_.empty(); }
   const std::string& end() const { return end_; }  // the reason why it ended
+  bool is_dismissed() const { return is_dismissed_; }
   bool serves() const { return phase_ == Phase::kServes; }
   bool idle() const { return pending_.empty(); }
   size_t waiting_bytes() const { return commands_.size(); }
@@ -136,6 +139,7 @@ class NodeLink final : private StreamHandler {
   Connector connector_;
   Stream stream_;
   std::string end_;
+  bool is_dismissed_ = false;
   bool has_told_ = false;  // on_news was called since the last Next that found nothing
 
   Buffer commands_;  // the commands that are not answered yet
