@@ -83,6 +83,17 @@ struct CowNodes {
   static void Release(const Item& item) { Traits::Release(item); }
   static void Release(const Child& child) { Unref(child.node); }
 
+  // Asks for the share counts that a node's slots refer to. An atomic change of a count waits for its
+  // cache line, so without this the misses of a node's dozens of counts would come one after another.
+  static void PrefetchCounts(const Branch* branch) {
+    for (uint32_t i = 0; i < branch->count; ++i) PrefetchLine(branch->slots[i].node);
+  }
+  static void PrefetchCounts(const Leaf* leaf) {
+    if constexpr (requires { Traits::CountOf(leaf->slots[0]); }) {
+      for (uint32_t i = 0; i < leaf->count; ++i) PrefetchLine(Traits::CountOf(leaf->slots[i]));
+    }
+  }
+
   // Asks for the whole node. A binary search in a node that is not cached would wait for one line
   // after another; so it waits about once.
   static void Prefetch(const Node* node, int level) {
@@ -106,6 +117,7 @@ struct CowNodes {
   template <class Slot>
   static void Destroy(Node* node) {
     auto* array = As<Slot>(node);
+    PrefetchCounts(array);
     for (uint32_t i = 0; i < array->count; ++i) Release(array->slots[i]);
     Free(array);
   }
@@ -117,6 +129,7 @@ struct CowNodes {
   template <class Slot>
   static Node* CopyAs(Node* node) {
     const auto* from = As<Slot>(node);
+    PrefetchCounts(from);
     Array<Slot>* const to = New<Slot>(node->level);
     to->count = from->count;
     std::copy_n(from->slots, from->count, to->slots);

@@ -29,16 +29,26 @@ bool CowTree<Traits>::FreeSome(size_t budget) {
     }
     if (ShareCount::IsOne(node->refs) && node->level == 0 && node->count > 0) {
       Leaf* const leaf = Nodes::AsLeaf(node);
+      Nodes::PrefetchCounts(leaf);
       for (; leaf->count > 0 && budget > 0; --budget) Traits::Release(leaf->slots[--leaf->count]);
       continue;
     }
     // It is shared, or nothing is left in it.
+    const bool is_shared = !ShareCount::IsOne(node->refs);
     Nodes::Unref(node);
     --budget;
-    if (parent != nullptr) {
-      --parent->count;
-    } else {
+    if (parent == nullptr) {
       root_ = nullptr;
+      break;
+    }
+    --parent->count;
+    if (!is_shared) continue;
+    // Most siblings of a shared node are shared too, and go without another descent.
+    Nodes::PrefetchCounts(parent);
+    for (; parent->count > 0 && budget > 0; --parent->count, --budget) {
+      Node* const sibling = parent->slots[parent->count - 1].node;
+      if (ShareCount::IsOne(sibling->refs)) break;
+      Nodes::Unref(sibling);
     }
   }
   return AnyLeft();

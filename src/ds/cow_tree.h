@@ -43,6 +43,7 @@ namespace torc {
 //   static uint64_t Weight(const Item&);  at least 1; constant while the item is in a tree
 //   static void Retain(const Item&);      one more leaf has this item
 //   static void Release(const Item&);     one less; the last one frees what it refers to
+//   static const void* CountOf(const Item&);  optional: the address of what those two change
 template <class Traits>
 class CowTree {
   using Nodes = CowNodes<Traits>;

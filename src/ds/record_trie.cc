@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/prefetch.h"
 #include "base/share_count.h"
 
 namespace torc {
@@ -86,6 +87,8 @@ RecordTrie::Branch* RecordTrie::OwnBranch(Link* link) {
                                                              .least_rank = branch->least_rank,
                                                              .links = branch->links,
                                                              .counts = branch->counts};
+  // An atomic change of a count waits for its cache line: the lines are fetched together first.
+  for (const Link child : copy->links) PrefetchLine(BlockOf(child));
   for (const Link child : copy->links) Ref(child);
   Unref(*link);
   *link = LinkTo(copy);

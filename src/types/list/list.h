@@ -60,6 +60,7 @@ struct ListTreeTraits {
   static uint64_t Weight(const Item& item) { return item.count; }
   static void Retain(const Item& item) { ShareCount::Add(item.block->refs); }
   static void Release(const Item& item) { UnrefBlock(item.block); }
+  static const void* CountOf(const Item& item) { return &item.block->refs; }
 };
 using ListTree = CowTree<ListTreeTraits>;
 

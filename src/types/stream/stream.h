@@ -41,6 +41,7 @@ struct StreamBlockTraits {
   static uint64_t Weight(const Item& /*item*/) { return 1; }
   static void Retain(const Item& item) { RetainStreamBlock(item.block); }
   static void Release(const Item& item) { ReleaseStreamBlock(item.block); }
+  static const void* CountOf(const Item& item) { return &item.block->refs; }
 };
 using StreamBlockTree = CowTree<StreamBlockTraits>;
 

@@ -48,6 +48,7 @@ struct ScoreTreeTraits {
   static uint64_t Weight(const Item& /*item*/) { return 1; }
   static void Retain(const Item& item) { ShareCount::Add(item.member->refs); }
   static void Release(const Item& item) { UnrefMember(item.member); }
+  static const void* CountOf(const Item& item) { return &item.member->refs; }
 };
 using ScoreTree = CowTree<ScoreTreeTraits>;
 
