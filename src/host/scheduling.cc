@@ -46,14 +46,14 @@ void RestForAMoment() {
 }
 
 void GiveWay() {
-  using Clock = std::chrono::steady_clock;
-  constexpr Clock::duration kKeptMin = std::chrono::microseconds(100);
-  constexpr Clock::duration kKeptMax = std::chrono::milliseconds(4);
-  thread_local Clock::time_point kept_until;
-  const Clock::time_point before = Clock::now();
+  using SteadyClock = std::chrono::steady_clock;
+  constexpr SteadyClock::duration kKeptMin = std::chrono::microseconds(100);
+  constexpr SteadyClock::duration kKeptMax = std::chrono::milliseconds(4);
+  thread_local SteadyClock::time_point kept_until;
+  const SteadyClock::time_point before = SteadyClock::now();
   if (before < kept_until) return;
   sched_yield();
-  const Clock::time_point now = Clock::now();
+  const SteadyClock::time_point now = SteadyClock::now();
   kept_until = now + std::clamp((now - before) / 4, kKeptMin, kKeptMax);
 }
 

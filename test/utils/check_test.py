@@ -137,6 +137,14 @@ class Steps(Sandbox):
         done = self.steps('in_idle_time "$root/idle.log" sh -c "echo made; exit 3"; step rest finish_idle_work; finish')
         self.assertEqual(done.stdout.splitlines()[-4:], ["made", "", "failed: rest", "0 passed, 1 failed"])
 
+    def test_a_path_leads_to_the_test_of_its_room(self):
+        rooms = {"src/wal/batch.cc": "wal", "src/node/driver/consensus.cc": "node", "test/types/zset": "types_zset",
+                 "src/features/acl/x.h": "features_acl", "test/sim/driver/x.cc": "sim_driver", "src/main.cc": "",
+                 "test/support/x.cc": "", "README.md": ""}
+        for path, room in rooms.items():
+            done = self.steps(f"root={ROOT}; room_of {path}")
+            self.assertEqual((done.stdout.strip(), done.returncode == 0), (room, bool(room)), path)
+
     def test_a_ctest_that_dies_without_a_summary_is_a_failure(self):
         self.ctest("Segmentation fault\\n", 139)
         done = self.steps("run_tests asan; finish")

@@ -15,6 +15,13 @@ function(torc_precompile name)
   target_compile_options(${name} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endfunction()
 
+# The same with the standard headers and these of Torc's own. The result names them by their absolute paths, so ccache must
+# not hand it to another clone.
+function(torc_precompile_ours name)
+  torc_precompile(${name} ${TORC_STANDARD_HEADERS} ${ARGN})
+  set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
+endfunction()
+
 # torc_use_precompiled(<target> <name>). Not where files are compiled one by one: there a missing include shows.
 function(torc_use_precompiled target name)
   if(TORC_TOGETHER AND PROJECT_IS_TOP_LEVEL)
@@ -33,8 +40,16 @@ endif()
 torc_precompile(torc_server_headers ${TORC_STANDARD_HEADERS})
 target_compile_options(torc_server_headers PRIVATE ${TORC_NO_EXCEPTIONS})
 
-# For the rooms, and for tools that do not use doctest, whose REQUIRE throws.
+torc_precompile_ours(torc_command_headers <command/context.h> <command/dispatcher.h> <command/key_extraction.h>)
+target_compile_options(torc_command_headers PRIVATE ${TORC_NO_EXCEPTIONS})
+
+# torc_compile_like_server(<target> [COMMANDS]): for the rooms, and for tools that do not use doctest, whose REQUIRE throws.
+# COMMANDS: its files include command/context.h, which takes longer to read than most rooms' own code.
 function(torc_compile_like_server target)
   target_compile_options(${target} PRIVATE ${TORC_NO_EXCEPTIONS})
-  torc_use_precompiled(${target} torc_server_headers)
+  if(COMMANDS IN_LIST ARGN)
+    torc_use_precompiled(${target} torc_command_headers)
+  else()
+    torc_use_precompiled(${target} torc_server_headers)
+  endif()
 endfunction()

@@ -59,12 +59,21 @@ check_format() {
 
 fix_format() { cxx_files | xargs -r -d '\n' -n 16 -P "$jobs" clang-format-14 -i; }
 
+configure() {
+  cmake --preset "$1" "${configure_arguments[@]}" >"build/$1.configure.log" 2>&1 || { cat "build/$1.configure.log"; return 1; }
+}
+
 build() {
   local preset=$1
   shift
-  cmake --preset "$preset" "${configure_arguments[@]}" >"build/$preset.configure.log" 2>&1 ||
-    { cat "build/$preset.configure.log"; return 1; }
-  cmake --build --preset "$preset" -j "$jobs" "$@"
+  configure "$preset" && cmake --build --preset "$preset" -j "$jobs" "$@"
+}
+
+# room_of PATH: the name of the unit test for a file or folder of src/ or test/, as test/CMakeLists.txt forms it.
+room_of() {
+  [[ $1/ =~ ^(src|test)/((types|features)/[^/]+|sim/driver|[^/]+)/ ]] || return
+  local room=${BASH_REMATCH[2]}
+  [[ -d $root/src/$room || $room == sim* ]] && [[ -d $root/test/$room && $room != @(types|features) ]] && echo "${room//\//_}"
 }
 
 # build_former_server COMMIT: builds that commit's server from git, and names it to the tests of upgrades.
