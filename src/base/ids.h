@@ -63,6 +63,10 @@ inline constexpr int64_t kNsPerMs = 1000 * kNsPerUs;
 using Slot = StrongId<struct SlotTag, uint16_t>;
 // Index of a run of consecutive slots, 0..partition count - 1.
 using PartitionId = StrongId<struct PartitionIdTag, uint16_t>;
+// The shard that owns a partition.
+constexpr size_t ShardOf(PartitionId partition, size_t shard_count) {
+  return partition.value() % shard_count;
+}
 using DbIndex = StrongId<struct DbIndexTag, uint32_t>;
 using ClientId = StrongId<struct ClientIdTag, uint64_t>;
 // A cluster node: random, drawn once and kept, whatever its address. 0 is nobody.

@@ -99,8 +99,8 @@ Shard::~Shard() {
 void Shard::DealPartitions() {
   const std::vector<Keyspace*>& shards = services_.process->dataset->shards();
   for (int i = 0; i < services_.process->dataset->partition_count(); ++i) {
-    services_.process->dataset->SetOwner(PartitionId(static_cast<uint16_t>(i)),
-                                         shards[static_cast<size_t>(i) % shards.size()]);
+    const PartitionId partition(static_cast<uint16_t>(i));
+    services_.process->dataset->SetOwner(partition, shards[ShardOf(partition, shards.size())]);
   }
 }
 

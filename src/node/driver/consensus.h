@@ -84,7 +84,7 @@ class Consensus final : private BusHandler {
   void DoOutput();
   void DoWrites(std::vector<Write>* writes);
   GroupDriver& DriverOf(GroupId group) {
-    return group_drivers_[group.value() % group_drivers_.size()];
+    return group_drivers_[ShardOf(PartitionOfGroup(group), group_drivers_.size())];
   }
   void TellGroupDrivers(const Output& output);
   void LookAtClocks(GossipNow now);

@@ -139,10 +139,6 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   started_at_ = context_.Mono();
   context_.node->SetCondition(PresentCondition(*started_at_));
   MakeGroupParts();
-  for (const auto& [group, replica] : context_.node->groups().replicas()) {
-    if (group == kTopologyGroup) continue;
-    context_.Tracker(group).NoteMembers(*replica, context_.Messages(PartitionOfGroup(group)));
-  }
   PublishClusterMap();  // of a node alone, as far as it knows
   return Status::Ok();
 }
@@ -150,14 +146,10 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
 void Consensus::MakeGroupParts() {
   const auto forward = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); };
   mover_ = std::make_unique<PartitionMover>(&context_, &compactor_, forward);
-  for (size_t shard = 0; shard < context_.shards.size(); ++shard) {
-    group_drivers_.emplace_back(GroupDriver::Parts{.context = &context_,
-                                                   .clocks = &clocks_,
-                                                   .compactor = &compactor_,
-                                                   .mover = mover_.get(),
-                                                   .lost = lost_.get()},
-                                shard);
-  }
+  const GroupDriver::Parts parts{
+      .clocks = &clocks_, .compactor = &compactor_, .mover = mover_.get(), .lost = lost_.get()};
+  for (size_t shard = 0; shard < context_.shards.size(); ++shard)
+    group_drivers_.emplace_back(&context_, parts, shard);
   flushes_ = std::make_unique<RemoteFlushes>(
       RemoteFlushes::Parts{.node = context_.node.get(),
                            .trackers = context_.trackers,

@@ -53,7 +53,7 @@ struct DriverContext : ConsensusParts {
   ProposalTracker& Tracker(GroupId group) { return trackers[group.value()]; }
   // The messages for the partition's shard, which gets them at the end of the turn.
   std::vector<ToShard>* Messages(PartitionId partition) {
-    return &messages[partition.value() % messages.size()];
+    return &messages[ShardOf(partition, messages.size())];
   }
   void Tell(ToShard message) { Messages(message.partition)->push_back(std::move(message)); }
   // The next turn comes at that time at the latest.

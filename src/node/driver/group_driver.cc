@@ -8,12 +8,18 @@
 
 namespace torc::cluster {
 
-GroupDriver::GroupDriver(const Parts& parts, size_t shard)
-    : parts_(parts),
-      context_(parts.context),
+GroupDriver::GroupDriver(DriverContext* context, const Parts& parts, size_t shard)
+    : context_(context),
+      parts_(parts),
       shard_(shard),
-      port_(context_->shards[shard]),
-      out_(&context_->messages[shard]) {}
+      port_(context->shards[shard]),
+      out_(&context->messages[shard]) {
+  for (ProposalTracker& tracker : context->trackers) {
+    if (ShardOf(tracker.partition(), context->shards.size()) != shard) continue;
+    trackers_.push_back(&tracker);
+    if (const Replica* const replica = ReplicaOf(tracker)) tracker.NoteMembers(*replica, out_);
+  }
+}
 
 // --- From the shard
 
@@ -180,9 +186,8 @@ void GroupDriver::OnRead(const RequestOutcome& outcome) {
 // --- Between outputs
 
 void GroupDriver::BeginLeaderships() {
-  for (size_t i = shard_; i < context_->trackers.size(); i += context_->shards.size()) {
-    if (const Replica* const replica = Find(GroupId(static_cast<uint32_t>(i))))
-      BeginLeadership(*replica);
+  for (const ProposalTracker* tracker : trackers_) {
+    if (const Replica* const replica = ReplicaOf(*tracker)) BeginLeadership(*replica);
   }
 }
 
@@ -205,14 +210,13 @@ void GroupDriver::LookAtCopies(MonoUs now) {
 // A shard that has not stopped yet would take the lease for one of its former leadership.
 void GroupDriver::PublishLease(const ProposalTracker& tracker) {
   if (!tracker.leading() || !tracker.is_told_all()) return;
-  const Replica* const replica = Find(GroupId(tracker.partition().value()));
+  const Replica* const replica = ReplicaOf(tracker);
   if (replica == nullptr || replica->role() != Role::kPrimary) return;
   context_->shared_state->SetLease(tracker.partition(), replica->leader_state().lease().until());
 }
 
 void GroupDriver::PublishLeases() {
-  for (size_t i = shard_; i < context_->trackers.size(); i += context_->shards.size())
-    PublishLease(context_->trackers[i]);
+  for (const ProposalTracker* tracker : trackers_) PublishLease(*tracker);
 }
 
 bool GroupDriver::MayHoldMessages() const {

@@ -22,13 +22,13 @@ class GroupDriver {
  public:
   // The node's; all outlive it.
   struct Parts {
-    DriverContext* context = nullptr;
     const ClockKeeper* clocks = nullptr;
     LogCompactor* compactor = nullptr;
     PartitionMover* mover = nullptr;
     LostAndFound* lost = nullptr;
   };
-  GroupDriver(const Parts& parts, size_t shard);
+  // The node's replicas are recovered by now; the shard is told their members.
+  GroupDriver(DriverContext* context, const Parts& parts, size_t shard);
   GroupDriver(GroupDriver&&) = default;
 
   // --- From the shard
@@ -70,15 +70,19 @@ class GroupDriver {
 
  private:
   Replica* Find(GroupId group) const { return context_->node->groups().Find(group); }
+  Replica* ReplicaOf(const ProposalTracker& tracker) const {
+    return Find(GroupId(tracker.partition().value()));
+  }
   void Propose(ToConsensus& message, Replica* replica, MonoUs now);
   void BeginLeadership(const Replica& replica);
   void PublishLease(const ProposalTracker& tracker);
 
-  Parts parts_;
   DriverContext* context_;
+  Parts parts_;
   size_t shard_;
   ShardPort* port_;
-  std::vector<ToShard>* out_;  // the shard gets them at the end of the turn
+  std::vector<ToShard>* out_;               // the shard gets them at the end of the turn
+  std::vector<ProposalTracker*> trackers_;  // of the shard's partitions
   IncomingMessages incoming_;
   std::vector<GroupId> awaiting_all_;  // the shard waits for all their copies
 };

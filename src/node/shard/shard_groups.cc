@@ -291,7 +291,7 @@ void ShardGroups::AwaitClusterMap() {
 
 void ShardGroups::Recover(ToShard message) {
   if (message.kind != ToShard::Kind::kSeed) {
-    ShardGroups& owner = *shards_[message.partition.value() % shards_.size()];
+    ShardGroups& owner = *shards_[ShardOf(message.partition, shards_.size())];
     owner.Handle(message);
     // During recovery nothing else frees the data that the log drops or replaces.
     owner.copies().graveyard().Reclaim(SIZE_MAX);

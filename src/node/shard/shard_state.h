@@ -84,7 +84,7 @@ struct ShardState {
   explicit ShardState(ShardGroupsParts given);
 
   // The shard that owns the partition. Use its state only if it is this shard or is borrowed.
-  ShardState& Of(PartitionId partition) const { return *shards[partition.value() % shards.size()]; }
+  ShardState& Of(PartitionId partition) const { return *shards[ShardOf(partition, shards.size())]; }
   LocalGroup& GroupOf(PartitionId partition) const {
     return Of(partition).groups[partition.value()];
   }

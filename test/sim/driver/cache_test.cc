@@ -2,6 +2,7 @@
 // workload `healing`.
 #include <doctest/doctest.h>
 
+#include "sim/driver/bulk_writer.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"
@@ -37,6 +38,26 @@ struct Cache : Simulation {
 
   size_t owner = 0;  // of kList
 };
+
+TEST_CASE_FIXTURE(Quiet, "a node that drops its stale copies before it is refilled loses nothing") {
+  Simulation it(1, [](DriverWorld* chosen) {
+    Shape{}(chosen);
+    chosen->options.live.log_memory_bytes = 1;
+    chosen->drops_stale_copies = true;
+  });
+  it.Found();
+  it.clients.Start(6, {.think_us_max = 60'000});
+  BulkWriter bulk(&it.world);
+  bulk.Start(0.02);
+  it.world.RunFor(3'000'000);
+  it.cluster.Kill(0, 2'000'000);
+  it.world.RunFor(3'000'000);
+  bulk.Stop();
+  const DriverResult result = it.Finish();
+  INFO(result.story);
+  CHECK(result.violation == "");
+  CHECK(result.copies_dropped > 0);
+}
 
 TEST_CASE_FIXTURE(Quiet, "a node that starts while it is cut off stays fenced") {
   Cache it(OnQuorumLoss::kBestCopy);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/raft/generation.h"
 #include "node/shard/unit_codec.h"
+#include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_process.h"
 
 namespace torc::cluster::sim {
@@ -81,10 +82,8 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
   if (replica.leader_state().lease().until() > now + replica.state().options.lease_us)
     world_->Violate("a lease outlasts the promises behind it" + Where(replica));
   for (size_t other = 0; other < world_->machines.size(); ++other) {
-    const DriverProcess* const process = world_->machines[other].process;
-    if (other == machine || process == nullptr) continue;
-    const Replica* const rival = process->node().groups().Find(replica.group());
-    if (!HoldsLease(other, rival)) continue;
+    const Replica* const rival = ReplicaAt(*world_, other, replica.group());
+    if (other == machine || !HoldsLease(other, rival)) continue;
     // A group is recovered beside a leader that can commit nothing, and so answers nobody.
     const Replica& older = rival->term() < replica.term() ? *rival : replica;
     if (GenerationOf(rival->term()) == GenerationOf(replica.term()) || older.Established())
@@ -95,9 +94,9 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
 // Of the voters that run, and have not lost any of their log.
 std::vector<const Replica*> ClusterWatch::SoundVoters(const Replica& leader) const {
   std::vector<const Replica*> voters;
-  for (const DriverMachine& machine : world_->machines) {
-    if (machine.process == nullptr || machine.has_lost_writes) continue;
-    const Replica* const replica = machine.process->node().groups().Find(leader.group());
+  for (size_t machine = 0; machine < world_->machines.size(); ++machine) {
+    if (world_->machines[machine].has_lost_writes) continue;
+    const Replica* const replica = ReplicaAt(*world_, machine, leader.group());
     if (replica != nullptr && leader.membership().IsVoter(replica->self()))
       voters.push_back(replica);
   }
