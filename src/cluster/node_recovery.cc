@@ -136,7 +136,7 @@ void Node::RetireSuperseded() {
   for (const GroupId group : superseded) Retire(group);
   turn_.Complain(
       "some partitions were recovered without this node while it was away: it drops its copies of "
-      "them, and gets the present ones");
+      "them, and fetches the current data");
 }
 
 }  // namespace torc::cluster

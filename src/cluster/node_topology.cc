@@ -26,7 +26,8 @@ void Node::TakeTopology(TopologyState topology) {
   if (!topology.founded()) return;
   if (ours != 0 && ours != topology.cluster_id()) {
     return turn_.Complain(
-        "a node of another cluster, with the same name and secret, is in touch: stop it, and give "
+        "a node of another cluster, with the same name and secret, has connected: stop it, and "
+        "give "
         "each cluster its own cluster-name");
   }
   if (topology.partition_count() != settings_.partition_count) {

@@ -150,7 +150,7 @@ std::string HealingText(const std::vector<RecoveryPlan::Step>& steps) {
   const size_t count = steps.size() - (has_topology ? 1 : 0);
   if (has_topology) {
     return count == 0 ? "most nodes have restarted without disks, so the topology has lost its "
-                        "quorum: it goes on from the newest copy"
+                        "quorum: it is recovered from the newest copy"
                       : "all nodes have restarted without disks: the cluster begins anew, EMPTY";
   }
   const auto empty = static_cast<size_t>(std::ranges::count_if(

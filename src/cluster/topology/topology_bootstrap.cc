@@ -161,7 +161,7 @@ void Bootstrap::OnAsk(const BootstrapMessage& message, BootstrapOutput* out) {
       out->messages.push_back(std::move(refusal));
       return;
     }
-    refusal.reason = "this node belongs to a cluster already; it is not founded over";
+    refusal.reason = "a node of cluster-nodes belongs to a cluster already, and refuses a new one";
     out->messages.push_back(std::move(refusal));
     return;
   }
@@ -246,7 +246,7 @@ void Bootstrap::OnFound(const BootstrapMessage& message, MonoUs now, BootstrapOu
   BootstrapMessage reply =
       To(message.from, is_ours ? BootstrapKind::kFounded : BootstrapKind::kRefuse);
   reply.cluster_id = is_ours ? id : 0;
-  if (!is_ours) reply.reason = "this node has promised no such cluster";
+  if (!is_ours) reply.reason = "a node of cluster-nodes has not agreed to this cluster id";
   out->messages.push_back(std::move(reply));
 }
 

@@ -89,11 +89,12 @@ std::string Amiss(const Node& node, const Advice::Configured& configured) {
   };
   if (differs(&NodeReport::is_diskless)) {
     return "some nodes have cluster-durability none, and others have disks. A partition survives "
-           "the restart of all nodes only if most of its copies are on disks: give all the same";
+           "the restart of all nodes only if most of its copies are on disks: set the same on all "
+           "nodes";
   }
   if (differs(&NodeReport::on_quorum_loss)) {
     return "cluster-on-quorum-loss differs between the nodes, so the most careful choice holds "
-           "(wait, then empty): give all the same";
+           "(wait, then empty): set the same on all nodes";
   }
   const size_t listed = configured.seeds.size();
   if (node.health().condition().is_diskless && configured.founds && !configured.has_joins &&

@@ -100,7 +100,7 @@ std::vector<std::string> LikelyMistakes(const ClusterOptions& options,
     if (options.nodes.empty() && options.joins.empty()) return mistakes;
     return {
         "cluster-nodes and cluster-join have no effect without 'cluster-enabled yes': this is a "
-        "single server, and its keys are on no other"};
+        "single server, and its keys are not replicated"};
   }
   AddListMistakes(options, bind, &mistakes);
   if (IsWildcard(options.announce_host)) {

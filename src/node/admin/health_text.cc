@@ -47,8 +47,8 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
         state, "is gone: it does not answer",
         member.status == NodeStatus::kDead
             ? "Bring it back if you can: it stays listed while partitions count on its copies"
-            : "Start it, or mend the network. After cluster-replace-after its copies are "
-              "made anew on other nodes");
+            : "Start it, or repair the network. After cluster-replace-after its copies are "
+              "rebuilt on other nodes");
   }
   if (report == nullptr) return;
   if (report->ailment == Ailment::kSlowDisk) {
@@ -56,14 +56,14 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
         "Find what else uses the disk, or replace it");
   } else if (report->ailment == Ailment::kCutLink) {
     add(state, "cannot connect to a node that others reach, and lets others lead its partitions",
-        "Mend the network between the two; its log says which does not answer");
+        "Repair the network between the two; its log says which does not answer");
   } else if (report->ailment == Ailment::kFullDisk) {
     add(state, "has a full disk, and keeps no writes",
-        "Make room in its dir. After cluster-replace-after its copies are made anew on other "
+        "Make room in its dir. After cluster-replace-after its copies are rebuilt on other "
         "nodes");
   } else if (report->ailment == Ailment::kFailedDisk) {
     add(state, "has a disk that fails, and keeps no writes",
-        "Mend the disk and restart the node. After cluster-replace-after its copies are made anew "
+        "Repair the disk and restart the node. After cluster-replace-after its copies are rebuilt "
         "on other nodes");
   } else if (report->is_damaged) {
     add("catching_up", "has lost a part of its log, and waits to get it from the others",
@@ -175,7 +175,7 @@ std::string StepText(const Node& node, const RecoveryPlan::Step& step) {
   return name + Format("continues from the copy of %s, term %llu, index %llu%s%s\n", label.c_str(),
                        static_cast<unsigned long long>(from.last_term.value()), index,
                        from.copy == UnservedGroup::Copy::kDamaged ? ", which was DAMAGED" : "",
-                       is_failing ? "; mend that node's disk first" : "");
+                       is_failing ? "; repair that node's disk first" : "");
 }
 
 void AddRecovery(const Node& node, ClusterHealth* health) {
@@ -199,7 +199,7 @@ void AddRecovery(const Node& node, ClusterHealth* health) {
   health->recovery_token = TokenText(plan);
   health->recovery +=
       "Writes that only the missing copies have will be LOST, also if their nodes come back. If no "
-      "other node with its disk can be started, and none runs beyond a cut in the network, send:\n"
+      "other node with its disk can be started, and none runs behind a network partition, send:\n"
       "CLUSTER RECOVER CONFIRM " +
       health->recovery_token + "\n";
 }

@@ -94,8 +94,8 @@ UserEdits::Outcome UserEdits::Compare(const TopologyState& topology) const {
   }
   if (!edited.empty()) {
     outcome.notices.push_back(
-        "requirepass, the 'user' lines or aclfile were edited: on all nodes the edit replaces what "
-        "commands had made of the users " +
+        "requirepass, the 'user' lines or aclfile were edited: on all nodes the edit overrides "
+        "earlier changes by commands to the users " +
         NamesText(edited));
   }
   if (!overridden.empty()) {

@@ -38,7 +38,7 @@ Status AvailableNode::Recover(const Disks& disks, NodeId self, uint64_t seed) {
   const bool is_lost = read.code() == StatusCode::kCorruption || (has_files && !has_policy);
   if (is_lost && disks.policy.has_value()) {
     Log(LogLevel::kWarning,
-        "Cluster: clusterdir is damaged: %s/%s is missing or cannot be read. It is made anew from "
+        "Cluster: clusterdir is damaged: %s/%s is missing or cannot be read. It is rebuilt from "
         "the topology",
         disks.directory.c_str(), kPolicyFile);
     policy_.reset();

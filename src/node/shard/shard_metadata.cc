@@ -73,7 +73,7 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
   if (StartsWith(change.name, kSettingPrefix)) {
     const std::string setting = change.name.substr(kSettingPrefix.size());
     if (when != When::kAtStart || !change.text || state_->parts.config->WasGiven(setting)) return;
-    Log(LogLevel::kNotice, "Cluster: %s is '%s', as CONFIG SET on standalone-port has left it",
+    Log(LogLevel::kNotice, "Cluster: %s is '%s', as last set by CONFIG SET on standalone-port",
         setting.c_str(), change.text->c_str());
   }
   const std::vector<std::string_view> words = CommandFor(change);
@@ -94,7 +94,7 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
   const std::string_view reply = session.replies.bytes().view();
   if (StartsWith(reply, "-") && change.text.has_value()) {
     Log(LogLevel::kWarning,
-        "Cluster: '%s' of another node cannot be had here: %s. Give this node the same release and "
+        "Cluster: cannot apply '%s' from another node: %s. Give this node the same release and "
         "configuration",
         change.name.c_str(), std::string(reply.substr(1, reply.find('\r') - 1)).c_str());
   }

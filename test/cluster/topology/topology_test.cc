@@ -326,7 +326,7 @@ TEST_CASE("a second bootstrap over a cluster is refused") {
   CHECK_FALSE(founders.machines[0].done());
   CHECK(founders.machines[1].state().founded->command.cluster_id == 100);
   REQUIRE_FALSE(founders.complaints.empty());
-  CHECK(founders.complaints[0].find("not founded over") != std::string::npos);
+  CHECK(founders.complaints[0].find("refuses a new one") != std::string::npos);
 }
 
 TEST_CASE("a leader that forgets between promise and bootstrap cannot found twice") {

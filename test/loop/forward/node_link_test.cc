@@ -157,7 +157,7 @@ TEST_CASE("a node that does not let us in has run nothing") {
   bench.Answer("HELLO", "-ERR unknown subcommand 'forward'\r\n");
   bench.AwaitTold(1);
   CHECK(bench.told == Told{"SET a: not run"});
-  CHECK(bench.link->end() == "it says ERR unknown subcommand 'forward'");
+  CHECK(bench.link->end() == "it replied: ERR unknown subcommand 'forward'");
 }
 
 TEST_CASE("whom the other node does not know it does not serve") {
