@@ -49,6 +49,8 @@ target_link_libraries(torc_types_zset PUBLIC torc_types_set)
 target_link_libraries(torc_types_geo PUBLIC torc_types_zset)
 target_link_libraries(torc_types_sort PUBLIC torc_types_hash torc_types_list torc_types_set torc_types_string
   torc_types_zset)
+# All nodes must compute the same sketch, whether or not their processors have a fused multiply-add.
+target_compile_options(torc_types_sketch PRIVATE -ffp-contract=off)
 # Lua 5.1 with Redis's cjson, both without their shared libraries: a script's calls cost less.
 target_include_directories(torc_features_scripting SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
 target_link_libraries(torc_features_scripting PRIVATE ${LUA_CJSON_LIBRARY} ${LUA_LIBRARY} m)

@@ -31,6 +31,11 @@ enum class Group : uint8_t {
   kStream,
   kBitmap,
   kArray,
+  kBloom,
+  kCuckoo,
+  kCountMin,
+  kTopK,
+  kTDigest,
 };
 
 // Flags, with Redis's meaning. Those up to kNoMulti are shown by COMMAND.
@@ -105,6 +110,11 @@ enum AclCategory : uint32_t {
   kAclTransaction = 1U << 19,
   kAclScripting = 1U << 20,
   kAclArray = 1U << 21,
+  kAclBloom = 1U << 22,
+  kAclCuckoo = 1U << 23,
+  kAclCountMin = 1U << 24,
+  kAclTopK = 1U << 25,
+  kAclTDigest = 1U << 26,
 };
 
 // What a command does with a key it names.

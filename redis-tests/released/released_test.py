@@ -84,6 +84,17 @@ ARRING ring 3 a b c d
 ARRING ring 5 e
 ARSEEK ring 9
 ARINSERT ring f
+BF.INSERT bloom CAPACITY 2 ITEMS a b c
+BF.INSERT sparse CAPACITY 1000000 ITEMS a b
+CF.INSERT cuckoo CAPACITY 4 ITEMS a a b c c c c
+CF.DEL cuckoo b
+CMS.INITBYPROB counts 0.1 0.1
+CMS.INCRBY counts a 3 b 5
+CMS.MERGE counts 1 counts WEIGHTS 2
+TOPK.RESERVE top 2 2 2 0.9
+TOPK.INCRBY top a 5 b 9 c 12 d 1
+TDIGEST.CREATE digest COMPRESSION 2
+TDIGEST.ADD digest {" ".join(str(i * i) for i in range(30))}
 MULTI
 SET transaction 1
 INCR transaction
@@ -174,7 +185,19 @@ def stream_of(link, key):
             info[b"max-deleted-entry-id"], groups, *producers]
 
 
+# By type: commands that tell what a sketch holds, each with the arguments after the key. They show how it hashes, too.
+OF_SKETCHES = {
+    b"MBbloom--": ("BF.DEBUG", "BF.MEXISTS a b c d"),
+    b"MBbloomCF": ("CF.INFO", "CF.COUNT a", "CF.COUNT b", "CF.COUNT c"),
+    b"CMSk-TYPE": ("CMS.INFO", "CMS.QUERY a b c"),
+    b"TopK-TYPE": ("TOPK.LIST WITHCOUNT", "TOPK.COUNT a b c d"),
+    b"TDIS-TYPE": ("TDIGEST.INFO", "TDIGEST.QUANTILE 0 0.5 1"),
+}
+
+
 def value_of(link, key, kind):
+    if kind in OF_SKETCHES:
+        return [link.ask(name, key, *arguments) for name, *arguments in map(str.split, OF_SKETCHES[kind])]
     if kind == b"string":
         return link.ask("GET", key)
     if kind == b"list":

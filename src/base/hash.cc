@@ -1,5 +1,7 @@
 #include "base/hash.h"
 
+#include "base/bytes.h"
+
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #pragma GCC diagnostic ignored "-Wshadow"
@@ -21,6 +23,22 @@ Hash128 HashBytes128(std::initializer_list<std::string_view> parts) {
   }
   const XXH128_hash_t hash = XXH3_128bits_digest(&state);
   return {hash.low64, hash.high64};
+}
+
+uint64_t Murmur64(std::string_view text, uint64_t seed) {
+  constexpr uint64_t kMultiplier = 0xc6a4a7935bd1e995ULL;
+  constexpr unsigned kMurmurShift = 47;
+  uint64_t hash = seed ^ (text.size() * kMultiplier);
+  for (; text.size() >= 8; text.remove_prefix(8)) {
+    uint64_t word = LoadLe<uint64_t>(text.data()) * kMultiplier;
+    word ^= word >> kMurmurShift;
+    hash = (hash ^ (word * kMultiplier)) * kMultiplier;
+  }
+  uint64_t tail = 0;
+  for (size_t i = 0; i < text.size(); ++i) tail |= uint64_t{static_cast<uint8_t>(text[i])} << 8 * i;
+  if (!text.empty()) hash = (hash ^ tail) * kMultiplier;
+  hash = (hash ^ (hash >> kMurmurShift)) * kMultiplier;
+  return hash ^ (hash >> kMurmurShift);
 }
 
 }  // namespace torc

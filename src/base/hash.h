@@ -20,4 +20,8 @@ Hash128 HashBytes128(std::initializer_list<std::string_view> parts);
 // Any thread. Equal bytes and seed give equal hashes on every machine.
 uint64_t HashBytes(std::string_view bytes, uint64_t seed);
 
+// Austin Appleby's MurmurHash64A, over little-endian words: what Redis's formats of HyperLogLogs and
+// Bloom filters are defined by.
+uint64_t Murmur64(std::string_view text, uint64_t seed);
+
 }  // namespace torc

@@ -60,6 +60,11 @@ constexpr FlagName kCategoryNames[] = {
     {kAclConnection, "@connection"},
     {kAclTransaction, "@transaction"},
     {kAclScripting, "@scripting"},
+    {kAclBloom, "@bloom"},
+    {kAclCuckoo, "@cuckoo"},
+    {kAclCountMin, "@cms"},
+    {kAclTopK, "@topk"},
+    {kAclTDigest, "@tdigest"},
 };
 
 template <size_t kCount>
@@ -109,9 +114,10 @@ std::vector<std::string_view> AclCategoryNames(uint32_t categories) {
 
 std::string_view GroupName(Group group) {
   static constexpr std::string_view kNames[] = {
-      "generic", "string",       "list",       "set",    "sorted-set", "hash",
-      "pubsub",  "transactions", "connection", "server", "scripting",  "hyperloglog",
-      "cluster", "geo",          "stream",     "bitmap", "array",
+      "generic", "string",       "list",       "set",     "sorted-set", "hash",
+      "pubsub",  "transactions", "connection", "server",  "scripting",  "hyperloglog",
+      "cluster", "geo",          "stream",     "bitmap",  "array",      "bf",
+      "cf",      "cms",          "topk",       "tdigest",
   };
   return kNames[static_cast<size_t>(group)];
 }

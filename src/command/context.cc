@@ -43,13 +43,13 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   const Keyspace::Found found = owner.Find(session.db, key, now);
   if (!found) return found;
   owner.BeforeWrite(session.db, key.partition, found.entry);
-  if (!session.no_touch) owner.access_clock().Touch(found.entry);
+  if (!session.no_touch) owner.access_clock().TouchWritten(found.entry);
   return found;
 }
 
 [[gnu::flatten]] Keyspace::Found CommandContext::WritePart(const KeyRef& key) {
   const Keyspace::Found found = Find(key);
-  if (found && !session.no_touch) Owner(key).access_clock().Touch(found.entry);
+  if (found && !session.no_touch) Owner(key).access_clock().TouchWritten(found.entry);
   return found;
 }
 

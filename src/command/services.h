@@ -238,6 +238,9 @@ struct Services {
   ClientDirectory* clients = nullptr;   // all of the process; null: no clients but the caller
   ClusterInterface* cluster = nullptr;  // null: this is no cluster's node
   Forwarder* forwarder = nullptr;       // null: other nodes' calls are not forwarded
+  // Whether a member of the cluster runs a release that could not apply a sketch's changes. Null:
+  // this is no cluster's node.
+  const bool* peers_lack_sketches = nullptr;
 };
 
 }  // namespace torc

@@ -14,4 +14,15 @@ inline bool RefuseOtherType(CommandContext& context, const Entry* entry, ValueTy
   return true;
 }
 
+// Whether no filter or sketch may be made just now: then an error has been replied.
+inline bool RefuseNewSketch(CommandContext& context) {
+  const bool* const peers_lack_sketches = context.services.peers_lack_sketches;
+  if (peers_lack_sketches == nullptr || !*peers_lack_sketches || context.session.internal)
+    return false;
+  context.reply.Error(
+      "ERR A node of the cluster runs a release without filters and sketches: upgrade all nodes "
+      "first");
+  return true;
+}
+
 }  // namespace torc

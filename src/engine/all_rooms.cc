@@ -26,6 +26,8 @@
 #include "types/list/list_commands.h"
 #include "types/set/set.h"
 #include "types/set/set_commands.h"
+#include "types/sketch/sketch_commands.h"
+#include "types/sketch/sketch_type.h"
 #include "types/sort/sort_commands.h"
 #include "types/stream/stream_commands.h"
 #include "types/stream/stream_type.h"
@@ -47,6 +49,7 @@ void RegisterAllCommands(CommandRegistry& registry) {
   RegisterGeoCommands(registry);
   RegisterStreamCommands(registry);
   RegisterArrayCommands(registry);
+  RegisterSketchCommands(registry);
   RegisterSortCommands(registry);
   RegisterKeyCommands(registry);
   RegisterConnectionCommands(registry);
@@ -74,6 +77,7 @@ TypeTable AllTypes() {
   types[static_cast<size_t>(ValueType::kHash)] = &kHashType;
   types[static_cast<size_t>(ValueType::kStream)] = &kStreamType;
   types[static_cast<size_t>(ValueType::kArray)] = &kArrayType;
+  types[static_cast<size_t>(ValueType::kModule)] = &kSketchType;
   return types;
 }
 

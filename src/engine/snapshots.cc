@@ -43,7 +43,8 @@ SnapshotJob::Options Snapshots::JobOptions(std::string temp_name, std::string na
   // As in Redis, idle times are written only while a policy looks at them.
   const EvictionPolicy policy = parts_.services->eviction->options().policy;
   RdbAccess access = RdbAccess::kNone;
-  if (policy == EvictionPolicy::kAllkeysLru || policy == EvictionPolicy::kVolatileLru) {
+  if (policy == EvictionPolicy::kAllkeysLru || policy == EvictionPolicy::kVolatileLru ||
+      ClockKindOf(policy) == ClockKind::kLrm) {
     access = RdbAccess::kIdleTime;
   } else if (ClockKindOf(policy) == ClockKind::kLfu) {
     access = RdbAccess::kFrequency;

@@ -290,14 +290,6 @@ uint32_t RdbLoader::Clock() const {
 void RdbLoader::ReadRecord(uint8_t byte) {
   reader_->StringInto(&key_);
   if (!reader_->ok()) return;
-  if (byte == static_cast<uint8_t>(RdbType::kModule)) {
-    // Refused at the end, when it is known how many there are.
-    last_passed_over_ = true;
-    expiry_ms_ = Entry::kNoExpiry;
-    idle_s_ = -1;
-    frequency_ = -1;
-    return modules_.SkipKey(*reader_);
-  }
   const TypeOps* ops = OpsFor(byte);
   if (ops == nullptr) return;
   const LoadedValue value =
@@ -311,7 +303,10 @@ void RdbLoader::ReadRecord(uint8_t byte) {
   // Where replication goes on from this file, keys end only by the primary's DEL.
   const bool keeps_expired = options_.keep_expired || stats_.stream_position >= 0;
   last_passed_over_ = value.empty || (expired && !keeps_expired);
-  if (value.empty) {
+  if (value.unknown_module.has_value()) {
+    modules_.NoteKey(
+        *value.unknown_module);  // refused at the end, when it is known how many there are
+  } else if (value.empty) {
     ++stats_.keys_empty;
   } else if (last_passed_over_) {
     ++stats_.keys_expired;

@@ -8,30 +8,28 @@
 namespace torc {
 namespace {
 
-// In a module's value or field: what comes next.
-enum ModuleOpcode : uint64_t {
-  kEnd = 0,
-  kSigned = 1,
-  kUnsigned = 2,
-  kFloat = 3,
-  kDouble = 4,
-  kString = 5
-};
+constexpr std::string_view kModuleNameCharacters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 }  // namespace
 
 // Six bits for each character, the first highest; the lowest ten bits are a version.
 std::string ModuleTypeName(uint64_t id) {
-  constexpr std::string_view kCharacters =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6) name += kCharacters[id >> shift & 63];
+  for (int shift = 58; shift >= 10; shift -= 6) name += kModuleNameCharacters[id >> shift & 63];
   return name;
+}
+
+uint64_t ModuleTypeId(std::string_view name, uint64_t version) {
+  uint64_t id = 0;
+  for (const char character : name) id = id << 6 | kModuleNameCharacters.find(character);
+  return id << 10 | version;
 }
 
 void SkipModuleValue(RdbReader& reader) {
   while (reader.ok()) {
-    switch (reader.Length()) {
+    switch (static_cast<ModuleOpcode>(reader.Length())) {
+      using enum ModuleOpcode;
       case kEnd:
         return;
       case kSigned:
@@ -55,18 +53,13 @@ void SkipModuleValue(RdbReader& reader) {
 
 void ModuleData::SkipBesideKeys(RdbReader& reader) {
   const std::string name = ModuleTypeName(reader.Length());
-  if (reader.Length() != kUnsigned) reader.Fail("a module's field does not say when it applies");
+  if (static_cast<ModuleOpcode>(reader.Length()) != ModuleOpcode::kUnsigned)
+    reader.Fail("a module's field does not say when it applies");
   reader.Length();
   SkipModuleValue(reader);
   if (!reader.ok()) return;
   Log(LogLevel::kWarning,
       "What the module '%s' keeps beside the keys is left out: Torc has no modules", name.c_str());
-}
-
-void ModuleData::SkipKey(RdbReader& reader) {
-  const std::string name = ModuleTypeName(reader.Length());
-  SkipModuleValue(reader);
-  if (reader.ok()) ++keys_[name];
 }
 
 std::string ModuleData::Refusal() const {

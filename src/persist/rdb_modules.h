@@ -1,8 +1,8 @@
 #pragma once
 
-// Data of Redis's modules in an RDB file. Torc has none, so nobody here can read them: what a
-// module keeps beside the keys is left out, keys that hold its values are refused, and the operator
-// is told whose they are.
+// Data of Redis's modules in an RDB file. Torc has no modules, and reads only the values of its
+// filters and sketches (types/sketch). What a module keeps beside the keys is left out, keys that
+// hold other values of modules are refused, and the operator is told whose they are.
 
 #include <cstdint>
 #include <map>
@@ -12,8 +12,13 @@
 
 namespace torc {
 
+// In a module's value or field: what comes next.
+enum class ModuleOpcode : uint64_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
+
 // The nine characters of a module's type that its id holds: "ReJSON-RL".
 std::string ModuleTypeName(uint64_t id);
+// The id of a type of this name, which has nine of the characters A-Z, a-z, 0-9, - and _.
+uint64_t ModuleTypeId(std::string_view name, uint64_t version);
 // Passes a module's value: opcodes with their numbers and strings up to the end mark.
 void SkipModuleValue(RdbReader& reader);
 
@@ -21,8 +26,8 @@ class ModuleData {
  public:
   // Behind the opcode: reads over what a module keeps beside the keys, and tells the log of it.
   void SkipBesideKeys(RdbReader& reader);
-  // Behind the key's name: reads over its value and counts it.
-  void SkipKey(RdbReader& reader);
+  // Counts a key whose value was passed over.
+  void NoteKey(uint64_t id) { ++keys_[ModuleTypeName(id)]; }
   // "12 keys hold values of modules, which Torc does not have: ReJSON-RL (10), TSDB-TYPE (2)"; empty
   // if none does.
   std::string Refusal() const;

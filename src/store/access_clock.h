@@ -3,7 +3,8 @@
 // What an entry's 28-bit clock means.
 //
 //   LRU    time of the last use, in sixteenths of a second (wraps after 194 days)
-//   FIFO   time of the last write, in the same unit: being read changes nothing
+//   LRM    time of the last write command, in the same unit: being read changes nothing
+//   FIFO   time at which the whole value was set: changes of its parts do not count either
 //   LFU    16 bits: minute of the last use or decay; 12 bits: Morris's approximate counter as Redis
 //          documents it, in sixteenths: it starts at 5, grows by 1 with probability
 //          1/((count-5)*log_factor+1), and loses one per decay_minutes of silence
@@ -54,10 +55,18 @@ class AccessClock {
     }
     TouchCounted(entry);
   }
+  // Touch for a command that writes.
+  void TouchWritten(Entry* entry) {
+    if (kind_ == ClockKind::kLru || kind_ == ClockKind::kLrm) [[likely]] {
+      if (entry->clock() != fresh_) entry->set_clock(fresh_);
+      return;
+    }
+    TouchCounted(entry);
+  }
   // How little an entry would be missed, compared with others under the same kind of clock.
   uint64_t Dispensability(const Entry& entry) const;
 
-  // Milliseconds since the last use (for FIFO: the last write). Meaningful under LRU and FIFO.
+  // Milliseconds since the last use (for LRM and FIFO: the last write). Meaningful under these three.
   int64_t IdleMs(const Entry& entry) const {
     return static_cast<int64_t>((TicksNow() - entry.clock()) & kMask) * 1000 / kTicksPerSecond;
   }

@@ -30,6 +30,7 @@ enum class EventClass : char {
   kEvicted = 'e',
   kStream = 't',
   kArray = 'a',
+  kModule = 'd',
   kKeyMiss = 'm',
   kNew = 'n',
   kOverwritten = 'o',

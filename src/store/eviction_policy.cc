@@ -17,7 +17,9 @@ constexpr ConfigChoice kChoices[] = {Choice("volatile-lru", EvictionPolicy::kVol
                                      Choice("noeviction", EvictionPolicy::kNoEviction),
                                      Choice("volatile-fifo", EvictionPolicy::kVolatileFifo),
                                      Choice("allkeys-fifo", EvictionPolicy::kAllkeysFifo),
-                                     Choice("allkeys-s3fifo", EvictionPolicy::kAllkeysS3Fifo)};
+                                     Choice("allkeys-s3fifo", EvictionPolicy::kAllkeysS3Fifo),
+                                     Choice("volatile-lrm", EvictionPolicy::kVolatileLrm),
+                                     Choice("allkeys-lrm", EvictionPolicy::kAllkeysLrm)};
 
 }  // namespace
 

@@ -18,15 +18,17 @@ enum class EvictionPolicy : uint8_t {
   kAllkeysRandom,
   kAllkeysFifo,
   kAllkeysS3Fifo,
+  kAllkeysLrm,
   kVolatileLru,
   kVolatileLfu,
   kVolatileRandom,
   kVolatileFifo,
   kVolatileTtl,
+  kVolatileLrm,
 };
 
 // What the access clock of an entry holds (access_clock.h).
-enum class ClockKind : uint8_t { kLru, kLfu, kFifo, kS3Fifo };
+enum class ClockKind : uint8_t { kLru, kLrm, kLfu, kFifo, kS3Fifo };
 
 // Which keys a policy may take.
 enum class KeyScope : uint8_t { kAll, kVolatile };
@@ -46,6 +48,9 @@ constexpr ClockKind ClockKindOf(EvictionPolicy policy) {
       return ClockKind::kFifo;
     case EvictionPolicy::kAllkeysS3Fifo:
       return ClockKind::kS3Fifo;
+    case EvictionPolicy::kAllkeysLrm:
+    case EvictionPolicy::kVolatileLrm:
+      return ClockKind::kLrm;
     default:
       return ClockKind::kLru;
   }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -29,7 +30,7 @@ enum class ValueType : uint8_t {
   kSet,
   kSortedSet,
   kHash,
-  kModule,
+  kModule,  // filters and sketches, which Redis has in a module
   kStream,
   kArray
 };
@@ -47,6 +48,8 @@ struct LoadedValue {
   std::string_view inline_bytes = {};  // if not; lives until the reader's next read: a view of what
                                        // it read, or of its scratch()
   int64_t parts_deadline_ms = INT64_MAX;  // if boxed: as Entry::parts_deadline_ms
+  // With `empty`: the id of the module type, unknown to Torc, whose value was passed over.
+  std::optional<uint64_t> unknown_module = {};
 };
 
 // A large value as it was, for a snapshot, while its key goes on being written: a clone that shares
@@ -71,7 +74,9 @@ class ClonedValue {
 using CommandSink = std::function<void(std::span<const std::string_view> argv)>;
 
 struct TypeOps {
-  std::string_view name;  // what TYPE returns
+  std::string_view name;  // what INFO counts its keys under, and as a rule what TYPE returns
+  // What TYPE returns where several kinds of value share the type; else null.
+  std::string_view (*kind_name)(const Entry& entry) = nullptr;
   // What OBJECT ENCODING returns.
   std::string_view (*encoding)(const Entry& entry);
   // Frees what the entry's value holds outside the entry itself.
@@ -92,7 +97,7 @@ struct TypeOps {
   // would be. The box's first two lines are on their way. Null: that is not worth it.
   void (*prefetch_part)(const Entry& entry, std::string_view part) = nullptr;
 
-  // --- For undo images of strings; null for other types, whose copy_value is O(1).
+  // --- For undo images; null for types whose copy_value is O(1), and whose images are no patches.
 
   // Like copy_value for a boxed value, but O(1): the two share it until one is written.
   void (*share_value)(const Entry& from, Entry* to) = nullptr;
@@ -151,9 +156,15 @@ struct TypeOps {
   // Null, or a null result: the value is small, `save` is quick.
   std::unique_ptr<ClonedValue> (*clone)(const Entry& entry);
   // Emits commands that make an equal value under this entry's key, of at most some 64 elements
-  // each: RPUSH, SADD, HSET, ZADD. For logs in command form and for debugging.
+  // each: RPUSH, SADD, HSET, ZADD. For logs in command form and for debugging. Null: no commands
+  // but RESTORE make such a value.
   void (*rebuild)(const Entry& entry, const CommandSink& emit);
 };
+
+// What TYPE returns for an entry of this type.
+inline std::string_view TypeNameOf(const TypeOps& ops, const Entry& entry) {
+  return ops.kind_name == nullptr ? ops.name : ops.kind_name(entry);
+}
 
 // Types by number; null where this build has no such type.
 using TypeTable = std::array<const TypeOps*, kValueTypeCount>;

@@ -11,7 +11,7 @@
 //
 // An image costs in proportion to the change, whatever the size of the value. Most images are
 // copies of the entry, which share a boxed value until it is written; a collection then copies only
-// the nodes on the path to the change. A string has no nodes, so when some of its bytes are
+// the nodes on the path to the change. When some bytes of a string or a sketch are
 // written, or only a key's deadline changes, the image is a patch: what was overwritten, without a
 // reference to the value.
 
@@ -34,7 +34,7 @@ struct UndoPatch {
     std::string bytes;
   };
   int64_t expiry_ms = Entry::kNoExpiry;  // kExpiry
-  size_t size_bytes = 0;                 // kBytes: the string's length, which can only have grown
+  size_t size_bytes = 0;                 // kBytes: the value's length, which can only have grown
   std::vector<Range> ranges{};           // kBytes: in the order in which they were overwritten
 };
 

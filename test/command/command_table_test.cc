@@ -198,38 +198,49 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
   for (const Command& command : registry.all()) {
     if (table.find(command.full_name) == table.end()) beyond.insert(command.full_name);
   }
-  CHECK(beyond == std::set<std::string>{
-                      "delifeq", "msetex", "quorum", "getversions", "setversion", "cluster|policy",
-                      "cluster|repair", "cluster|scanavailable",
-                      // Redis 7.4: deadlines of fields
-                      "hexpire", "hexpireat", "hexpiretime", "hpersist", "hpexpire", "hpexpireat",
-                      "hpexpiretime", "hpttl", "httl",
-                      // Redis 8.0
-                      "hgetdel", "hgetex", "hsetex",
-                      // Redis 8.2
-                      "xackdel", "xdelex",
-                      // Redis 8.4
-                      "delex", "digest",
-                      // Redis 8.8 and Valkey 9.2
-                      "increx", "xidmprecord", "xnack",
-                      // Redis 8.8: arrays
-                      "arcount", "ardel", "ardelrange", "arget", "argetrange", "argrep", "arinfo",
-                      "arinsert", "arlastitems", "arlen", "armget", "armset", "arnext", "arop",
-                      "arring", "arscan", "arseek", "arset",
-                      // Redis 8.2 and Valkey 9.1, in a cluster
-                      "cluster|forward", "cluster|slot-stats", "clusterscan",
-                      // Of Redis only as a Sentinel
-                      "sentinel",
-                      // Redis 8.10
-                      "blmovem", "lmovem", "sdiffcard", "sunioncard", "himport", "himport|discard",
-                      "himport|discardall", "himport|help", "himport|prepare", "himport|set",
-                      // Valkey 8.0 and 8.1
-                      "client|capa", "script|show", "commandlog", "commandlog|get",
-                      "commandlog|help", "commandlog|len", "commandlog|reset",
-                      // Redis 8.6
-                      "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset", "hotkeys|start",
-                      "hotkeys|stop", "xcfgset", "cluster|drain", "cluster|health",
-                      "cluster|recover", "client|quorum", "changes"});
+  CHECK(beyond ==
+        std::set<std::string>{
+            "delifeq", "msetex", "quorum", "getversions", "setversion", "cluster|policy",
+            "cluster|repair", "cluster|scanavailable",
+            // Redis 7.4: deadlines of fields
+            "hexpire", "hexpireat", "hexpiretime", "hpersist", "hpexpire", "hpexpireat",
+            "hpexpiretime", "hpttl", "httl",
+            // Redis 8.0
+            "hgetdel", "hgetex", "hsetex",
+            // Redis 8.2
+            "xackdel", "xdelex",
+            // Redis 8.4
+            "delex", "digest",
+            // Redis 8.8 and Valkey 9.2
+            "increx", "xidmprecord", "xnack",
+            // Redis 8.8: arrays
+            "arcount", "ardel", "ardelrange", "arget", "argetrange", "argrep", "arinfo", "arinsert",
+            "arlastitems", "arlen", "armget", "armset", "arnext", "arop", "arring", "arscan",
+            "arseek", "arset",
+            // Filters and sketches of Redis 8; the rate limiter of redis-cell
+            "bf.add", "bf.card", "bf.debug", "bf.exists", "bf.info", "bf.insert", "bf.loadchunk",
+            "bf.madd", "bf.mexists", "bf.reserve", "bf.scandump", "cf.add", "cf.addnx", "cf.count",
+            "cf.del", "cf.exists", "cf.info", "cf.insert", "cf.insertnx", "cf.loadchunk",
+            "cf.mexists", "cf.reserve", "cf.scandump", "cms.incrby", "cms.info", "cms.initbydim",
+            "cms.initbyprob", "cms.merge", "cms.query", "tdigest.add", "tdigest.byrank",
+            "tdigest.byrevrank", "tdigest.cdf", "tdigest.create", "tdigest.info", "tdigest.max",
+            "tdigest.merge", "tdigest.min", "tdigest.quantile", "tdigest.rank", "tdigest.reset",
+            "tdigest.revrank", "tdigest.trimmed_mean", "topk.add", "topk.count", "topk.incrby",
+            "topk.info", "topk.list", "topk.query", "topk.reserve", "cl.throttle",
+            // Redis 8.2 and Valkey 9.1, in a cluster
+            "cluster|forward", "cluster|slot-stats", "clusterscan",
+            // Of Redis only as a Sentinel
+            "sentinel",
+            // Redis 8.10
+            "blmovem", "lmovem", "sdiffcard", "sunioncard", "himport", "himport|discard",
+            "himport|discardall", "himport|help", "himport|prepare", "himport|set",
+            // Valkey 8.0 and 8.1
+            "client|capa", "script|show", "commandlog", "commandlog|get", "commandlog|help",
+            "commandlog|len", "commandlog|reset",
+            // Redis 8.6
+            "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset", "hotkeys|start",
+            "hotkeys|stop", "xcfgset", "cluster|drain", "cluster|health", "cluster|recover",
+            "client|quorum", "changes"});
 }
 
 TEST_CASE("every command says what it is for, and its syntax can be read") {

@@ -126,8 +126,8 @@ TEST_CASE("each policy over all keys holds the limit and tells of what it evicts
 }
 
 TEST_CASE("volatile policies take keys with a deadline only, and then nothing") {
-  for (const char* policy :
-       {"volatile-lru", "volatile-lfu", "volatile-random", "volatile-fifo", "volatile-ttl"}) {
+  for (const char* policy : {"volatile-lru", "volatile-lfu", "volatile-random", "volatile-fifo",
+                             "volatile-ttl", "volatile-lrm"}) {
     CAPTURE(policy);
     EngineHarness engine;
     engine.Run(std::string("CONFIG SET maxmemory-policy ") + policy);
@@ -160,6 +160,30 @@ TEST_CASE("LRU keeps what was used and lets go of what was not") {
     kept += engine.Run("EXISTS key:" + std::to_string(i)) == "1" ? 1 : 0;
   }
   CHECK(kept > 980);
+}
+
+TEST_CASE("LRM keeps what was changed and lets go of what was only read") {
+  EngineHarness engine;
+  engine.Run("CONFIG SET maxmemory-policy allkeys-lrm");
+  for (int i = 0; i < 4000; ++i) Set(engine, i);
+  engine.AdvanceMs(1000);
+  for (int i = 0; i < 1000; ++i) engine.Run("SETRANGE key:" + std::to_string(i) + " 0 x");
+  engine.AdvanceMs(1000);
+  for (int i = 1000; i < 4000; ++i) engine.Run("GET key:" + std::to_string(i));
+  CHECK(engine.Run("OBJECT IDLETIME key:0") == "1");
+  CHECK(engine.Run("OBJECT IDLETIME key:1000") == "2");
+  LimitTo(engine, 0);
+  for (int i = 4000; i < 5000; ++i) Set(engine, i);
+  int kept = 0;
+  for (int i = 0; i < 1000; ++i) {
+    kept += engine.Run("EXISTS key:" + std::to_string(i)) == "1" ? 1 : 0;
+  }
+  CHECK(kept > 980);
+  engine.Run("XGROUP CREATE stream group 0 MKSTREAM");
+  engine.Run("XADD stream * field value");
+  engine.AdvanceMs(1000);
+  engine.Run("XREADGROUP GROUP group consumer STREAMS stream >");
+  CHECK(engine.Run("OBJECT IDLETIME stream") == "0");
 }
 
 TEST_CASE("under s3fifo keys that are asked for once do not displace those in use") {

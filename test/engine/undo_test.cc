@@ -262,6 +262,25 @@ struct LargeValue {
   std::vector<std::string_view> changes;
 };
 
+TEST_CASE(
+    "the undo images of a sketch stay small when a command writes its bytes again and again") {
+  FakeClock clock;
+  TestShard test({.partition_count = 1}, &clock);
+  Client client(&test.shard());
+  Keyspace& keyspace = test.shard().keyspace();
+  RunNumbered(client, "CF.RESERVE k 4 MAXITERATIONS 65535 EXPANSION 0", 0);
+  const uint64_t digest = keyspace.Digest();
+  UndoLog undo;
+  keyspace.undo().SetUndo(&undo);
+  RunNumbered(client, "CF.INSERT k ITEMS x x x x x x", 0);
+  std::vector<UndoImage> images = undo.TakeAll();
+  CHECK(images.at(0).patch->ranges.size() < 10'000);
+  CHECK(keyspace.Digest() != digest);
+  keyspace.undo().Undo(std::move(images));
+  keyspace.undo().SetUndo(nullptr);
+  CHECK(keyspace.Digest() == digest);
+}
+
 TEST_CASE("an undo image takes memory for the change, not for the value") {
   constexpr size_t kParts = 4000;
   constexpr size_t kChanges = 20;
@@ -282,6 +301,14 @@ TEST_CASE("an undo image takes memory for the change, not for the value") {
       {"", "SADD k member#", {"SADD k new#", "SPOP k", "RENAME k other;RENAME other k"}},
       {"", "HSET k field# value#", {"HSET k new# v", "HEXPIRE k 99 FIELDS 1 new#", "HDEL k new#"}},
       {"", "ZADD k # member#", {"ZADD k # new#", "ZPOPMIN k", "EXPIRE k 9#"}},
+      {"BF.RESERVE k 0.01 500000", "BF.ADD k #", {"BF.ADD k new#"}},
+      {"BF.RESERVE k 0.01 4010", "BF.ADD k #", {"BF.MADD k a# b# c# d# e#"}},
+      {"CF.RESERVE k 1024", "CF.ADD k #", {"CF.ADD k new#", "CF.DEL k #"}},
+      {"CMS.INITBYDIM k 50000 5", "CMS.INCRBY k # 1", {"CMS.INCRBY k # 1"}},
+      {"TOPK.RESERVE k 5 10000 5 0.9", "TOPK.ADD k #", {"TOPK.INCRBY k new# 9#"}},
+      {"TDIGEST.CREATE k",
+       "TDIGEST.ADD k #",
+       {"TDIGEST.ADD k # # # # # # # # # # # # # # # # # # # # # # # # # #"}},
       {"", "ARSET k # value#", {"ARSET k # new", "ARDEL k #"}},
       {"XADD k * f v", "XGROUP CREATE k g# 0", {"XREADGROUP GROUP g# c STREAMS k >"}},
       {"XGROUP CREATE k g 0 MKSTREAM",

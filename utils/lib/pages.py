@@ -37,7 +37,7 @@ class Literals:
         if kind == "directive":
             name = code.split()[0]
             return "" if name in self.names else name
-        words = re.match(r"(?:[A-Z][A-Z0-9-]* ?)*", code).group().lower().split()  # none: a command of the shell
+        words = re.match(r"(?:[A-Z](?:[A-Z0-9-]|\.[A-Z])* ?)*", code).group().lower().split()  # none: a command of the shell
         if words and words[0] not in self.names:
             return words[0].upper()
         return next((word.upper() for word in words[1:] if word not in self.words), "")

@@ -7,6 +7,7 @@ namespace {
 
 constexpr uint8_t kRests = 1;
 constexpr uint8_t kKnowsTransactions = 2;
+constexpr uint8_t kKnowsSketches = 4;
 
 std::string NodeMetadataName(NodeId id) {
   return std::string(NodeMetadata::kPrefix) + std::to_string(id.value());
@@ -19,7 +20,8 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   ByteWriter writer(&command.bytes);
   writer.U32(node_metadata.memory_mb);
   writer.U8((node_metadata.rests ? kRests : 0) |
-            (node_metadata.lacks_transactions ? 0 : kKnowsTransactions));
+            (node_metadata.lacks_transactions ? 0 : kKnowsTransactions) |
+            (node_metadata.lacks_sketches ? 0 : kKnowsSketches));
   writer.Blob(node_metadata.hostname);
   writer.Blob(node_metadata.client_ipv4);
   writer.Blob(node_metadata.client_ipv6);
@@ -44,6 +46,7 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   const uint8_t flags = reader.U8();
   node_metadata.rests = (flags & kRests) != 0;
   node_metadata.lacks_transactions = (flags & kKnowsTransactions) == 0;
+  node_metadata.lacks_sketches = (flags & kKnowsSketches) == 0;
   node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);

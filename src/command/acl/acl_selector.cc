@@ -16,7 +16,7 @@ bool HasBlank(std::string_view text) {
 }
 
 uint32_t CategoryBit(std::string_view name) {
-  for (uint32_t bit = kAclKeyspace; bit <= kAclArray; bit <<= 1) {
+  for (uint32_t bit = kAclKeyspace; bit <= kAclTDigest; bit <<= 1) {
     const auto names = AclCategoryNames(bit);
     if (!names.empty() && EqualsIgnoreCase(names[0].substr(1), name)) return bit;
   }

@@ -93,6 +93,7 @@ struct ClusterMap {
   std::vector<ClusterNodeView> nodes;
   uint64_t own_id = 0;
   bool lacks_transactions = false;  // some member does
+  bool lacks_sketches = false;      // some member runs a release without them
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
   // By partition, places in `nodes`: who leads it, and who else should have a copy.

@@ -299,7 +299,8 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
           const bool is_wanted =
               slot >= cursor->slot && slot < end && options.Matches(entry.key()) &&
               !entry.ExpiredAt(context.now) &&
-              (!options.type || EqualsIgnoreCase(owner.ops(entry).name, *options.type));
+              (!options.type ||
+               EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type));
           if (is_wanted) keys.push_back(entry.key());
         });
   } while (position != 0 && seen < options.count);

@@ -93,7 +93,8 @@ constexpr CommandSpec kTouch = {.name = "touch",
 void Type(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const Entry* entry = context.Read(key, Touch::kNo);
-  context.reply.SimpleString(entry == nullptr ? "none" : context.Owner(key).ops(*entry).name);
+  context.reply.SimpleString(entry == nullptr ? "none"
+                                              : TypeNameOf(context.Owner(key).ops(*entry), *entry));
 }
 
 constexpr CommandSpec kType = {.name = "type",

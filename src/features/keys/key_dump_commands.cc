@@ -5,6 +5,7 @@
 #include <string>
 
 #include "command/context.h"
+#include "command/value_type.h"
 #include "features/keys/key_commands.h"
 #include "persist/payload_footer.h"
 #include "persist/rdb_loader.h"
@@ -71,7 +72,7 @@ uint32_t ClockFor(const AccessClock& clock, const RestoreOptions& options) {
   if (options.frequency >= 0 && clock.kind() == ClockKind::kLfu) {
     return clock.ClockForCount(static_cast<uint32_t>(options.frequency));
   }
-  if (options.idle_s >= 0 && clock.kind() == ClockKind::kLru) {
+  if (options.idle_s >= 0 && (clock.kind() == ClockKind::kLru || clock.kind() == ClockKind::kLrm)) {
     const int64_t idle_s = std::min<int64_t>(options.idle_s, AccessClock::kMask);
     return clock.ClockForIdleMs(idle_s * 1000);
   }
@@ -131,6 +132,8 @@ void Restore(CommandContext& context, ArgCursor args) {
   Entry* entry = LoadPayload(owner, *context.services.process->types, key.text, payload, expiry_ms,
                              ClockFor(owner.access_clock(), options));
   if (entry == nullptr) return context.reply.Error(kBadFormat);
+  if (entry->type() == ValueType::kModule && RefuseNewSketch(context))
+    return FreeEntry(owner, entry);
   const std::optional<ValueType> old_type = TypeFound(old);
   if (old) owner.Remove(context.session.db, key, old);
   if (expiry_ms != Entry::kNoExpiry && expiry_ms <= context.now.value()) {

@@ -25,7 +25,7 @@ constexpr int kPositionBits = kTablePositionBits;
 constexpr uint64_t kPositionMask = (uint64_t{1} << kPositionBits) - 1;
 
 bool HasType(const Keyspace& owner, const Entry& entry, const ScanOptions& options) {
-  return !options.type || EqualsIgnoreCase(owner.ops(entry).name, *options.type);
+  return !options.type || EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type);
 }
 
 // What a walk met that the caller wants to know of.

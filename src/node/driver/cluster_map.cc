@@ -135,8 +135,9 @@ ClusterMap BuildClusterMap(const Node& node) {
                                  .standalone_port = node_metadata.standalone_port,
                                  .standalone_tls_port = node_metadata.standalone_tls_port,
                                  .lacks_transactions = node_metadata.lacks_transactions});
-    cluster_map.lacks_transactions |=
-        node_metadata.lacks_transactions && cluster_map.nodes.back().status != "dead";
+    if (cluster_map.nodes.back().status == "dead") continue;
+    cluster_map.lacks_transactions |= node_metadata.lacks_transactions;
+    cluster_map.lacks_sketches |= node_metadata.lacks_sketches;
   }
   const PlacementTable* const placement = node.placement();
   if (placement == nullptr) return cluster_map;

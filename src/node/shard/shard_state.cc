@@ -11,7 +11,9 @@ ShardState::ShardState(ShardGroupsParts given)
     : parts(std::move(given)),
       copy_shard(std::make_unique<Shard>(parts.options, parts.commands, parts.types, parts.config,
                                          parts.clock)),
-      groups(static_cast<size_t>(parts.options->keyspace.partition_count)) {}
+      groups(static_cast<size_t>(parts.options->keyspace.partition_count)) {
+  parts.shard->services().peers_lack_sketches = &cluster_map.lacks_sketches;
+}
 
 bool ShardState::Holds(PartitionId partition) const {
   const ShardState& owner = Of(partition);

@@ -190,9 +190,10 @@ KeyList Trial::List(const Step& step) {
   const std::string& pattern = step.args[2];
   const auto take = [&](const Entry& entry) {
     ++list.seen;
-    const bool fits =
-        !entry.ExpiredAt(parts_.now) && (pattern == "*" || GlobMatch(pattern, entry.key())) &&
-        (step.args.size() == 3 || EqualsIgnoreCase(served_->ops(entry).name, step.args[3]));
+    const bool fits = !entry.ExpiredAt(parts_.now) &&
+                      (pattern == "*" || GlobMatch(pattern, entry.key())) &&
+                      (step.args.size() == 3 ||
+                       EqualsIgnoreCase(TypeNameOf(served_->ops(entry), entry), step.args[3]));
     if (fits) list.keys.emplace_back(entry.key());
   };
   const std::set<Scratch::Key>& tried = parts_.scratch->keys();

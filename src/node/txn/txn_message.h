@@ -28,7 +28,7 @@ inline constexpr size_t kTxnMessageBytesMax = 3 * kTxnBytesMax;
 // they are built again: about a second.
 inline constexpr size_t kCopiedCollectionBytesMax = size_t{16} << 20;
 inline constexpr std::string_view kCopiesTooLarge =
-    "-ERR A command can copy at most 16 MB of lists, sets, sorted sets, hashes and streams between "
+    "-ERR A command can copy at most 16 MB of values other than strings between "
     "partitions: give its keys a common {hash tag}. Nothing was changed\r\n";
 
 // Names one attempt of a transaction, or a client's interest in keys.

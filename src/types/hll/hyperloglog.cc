@@ -6,6 +6,7 @@
 #include <cstring>
 #include <limits>
 
+#include "base/hash.h"
 #include "types/hll/sparse_runs.h"
 
 namespace torc {
@@ -30,23 +31,6 @@ uint64_t LoadLittle(const char* bytes, size_t count) {
 
 void StoreLittle(char* bytes, uint64_t value) {
   for (size_t i = 0; i < sizeof(value); ++i) bytes[i] = static_cast<char>(value >> (8 * i));
-}
-
-// Austin Appleby's MurmurHash2, 64-bit version, over little-endian words.
-uint64_t Murmur64(std::string_view text, uint64_t seed) {
-  constexpr uint64_t kMultiplier = 0xc6a4a7935bd1e995ULL;
-  constexpr unsigned kShift = 47;
-  uint64_t hash = seed ^ (text.size() * kMultiplier);
-  const char* at = text.data();
-  size_t left = text.size();
-  for (; left >= 8; at += 8, left -= 8) {
-    uint64_t word = LoadLittle(at, 8) * kMultiplier;
-    word ^= word >> kShift;
-    hash = (hash ^ (word * kMultiplier)) * kMultiplier;
-  }
-  if (left > 0) hash = (hash ^ LoadLittle(at, left)) * kMultiplier;
-  hash = (hash ^ (hash >> kShift)) * kMultiplier;
-  return hash ^ (hash >> kShift);
 }
 
 // A register's six bits lie in one byte or two; the header's end and the string's own terminator

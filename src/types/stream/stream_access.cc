@@ -31,8 +31,12 @@ StreamKey ReadStreamForUpdate(CommandContext& context, const KeyRef& key) {
 
 StreamKey StreamForUpdate(CommandContext& context, const KeyRef& key, Entry* entry) {
   const StreamKey found = StreamIn(context, entry);
-  if (found.stream != nullptr)
-    context.Owner(key).BeforeWrite(context.session.db, key.partition, entry);
+  if (found.stream == nullptr) return found;
+  Keyspace& owner = context.Owner(key);
+  owner.BeforeWrite(context.session.db, key.partition, entry);
+  // The look-up was a read, which all other clocks have counted.
+  if (owner.access_clock().kind() == ClockKind::kLrm && !context.session.no_touch)
+    owner.access_clock().TouchWritten(entry);
   return found;
 }
 

@@ -10,6 +10,7 @@ void RegisterStringCompareCommands(CommandRegistry& registry);  // DELEX, DELIFE
 void RegisterStringNumberCommands(CommandRegistry& registry);   // INCR and its kin
 void RegisterIncrexCommand(CommandRegistry& registry);          // INCREX
 void RegisterStringMultiCommands(CommandRegistry& registry);    // MSET, MSETNX, MSETEX
+void RegisterThrottleCommand(CommandRegistry& registry);        // CL.THROTTLE
 
 inline void RegisterStringCommands(CommandRegistry& registry) {
   RegisterStringSetCommands(registry);
@@ -18,6 +19,7 @@ inline void RegisterStringCommands(CommandRegistry& registry) {
   RegisterStringNumberCommands(registry);
   RegisterIncrexCommand(registry);
   RegisterStringMultiCommands(registry);
+  RegisterThrottleCommand(registry);
 }
 
 }  // namespace torc
