@@ -353,6 +353,7 @@ class Row:
     job: Job
     figure: str = "cpu_ms"
     in_cluster: bool = True
+    at_peer: bool = True
 
 
 def small_changes(of: str, size: int, prepare: Callable[[Contestant, int], object], script: str) -> Row:
@@ -360,6 +361,16 @@ def small_changes(of: str, size: int, prepare: Callable[[Contestant, int], objec
     names = ", ".join(dict.fromkeys(words.split()[0] for words in script.split(";")))
     return Row(17, f"500 × {names}; {of}", (size, 10 * size),
                job(prepare, lambda server, _size: server.pipeline(numbered(script, 500), 10)))
+
+
+def sketch_changes(of: str, size: int, create: str, script: str) -> Row:
+    """`create` has `#` for the size. The first 20,000 rounds bring the pages into being. redis-server has no sketches."""
+    def prepare(server: Contestant, size: int) -> None:
+        server.link.ask(*create.replace("#", str(size)).split())
+        server.pipeline(numbered(script.replace("new", "old"), 20_000))
+    names = ", ".join(words.split()[0] for words in script.split(";"))
+    return Row(18, f"20,000 × {names}; {of}", (size, 100 * size),
+               job(prepare, lambda server, _size: server.pipeline(numbered(script, 20_000), 10)), at_peer=False)
 
 
 ROWS = [
@@ -445,13 +456,16 @@ ROWS = [
     small_changes("a sorted set with a member of N bytes", 1_600_000, with_long_part("ZADD", "k", 0), "ZADD k # new#;ZPOPMAX k"),
     small_changes("a stream with an entry of N bytes", 1_600_000, with_long_part("XADD", "k", "1-0", "f"),
                   "XADD k 1-# f v;XDEL k 1-#"),
+    sketch_changes("a Bloom filter of N", 100_000, "BF.RESERVE k 0.01 #", "BF.ADD k new#"),
+    sketch_changes("a cuckoo filter of N", 100_000, "CF.RESERVE k #", "CF.ADD k new#"),
+    sketch_changes("a count-min sketch of width N", 10_000, "CMS.INITBYDIM k # 5", "CMS.INCRBY k new# 1"),
+    sketch_changes("a top-k sketch of width N", 5_000, "TOPK.RESERVE k 10 # 5 0.9", "TOPK.ADD k new#"),
 ]
 
 
-def cell(row: Row, size: int, options: argparse.Namespace) -> tuple[float, float]:
-    programs = Program(options.ours, Leader if options.cluster else Server), Program(options.peer)
-    ours, peer = (getattr(row.job(program, size), row.figure) for program in programs)
-    return ours, peer
+def cell(row: Row, size: int, options: argparse.Namespace) -> list[float]:
+    programs = [Program(options.ours, Leader if options.cluster else Server)] + ([Program(options.peer)] if row.at_peer else [])
+    return [getattr(row.job(program, size), row.figure) for program in programs]
 
 
 def print_row(row: Row, options: argparse.Namespace) -> None:
@@ -459,9 +473,9 @@ def print_row(row: Row, options: argparse.Namespace) -> None:
     figures = []
     for size in row.sizes:
         try:
-            ours, peer = cell(row, size, options)
-            figures.append(ours)
-            cells.append(f"{size:,}: {ours:,.1f} / {peer:,.1f}")
+            both = cell(row, size, options)
+            figures.append(both[0])
+            cells.append(f"{size:,}: " + " / ".join(f"{figure:,.1f}" for figure in both))
         except (OSError, RuntimeError, AssertionError, ValueError) as failure:
             cells.append(f"{size:,}: {type(failure).__name__} {failure}")
     growth = f"{figures[1] / max(figures[0], 0.1):.1f}" if len(figures) == 2 else ""
@@ -492,7 +506,7 @@ def main(arguments: list[str]) -> None:
     signal.alarm(options.limit)
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    print("| # | job | Torc / redis-server | ten times as much | growth |\n|---|---|---|---|---|")
+    print("| # | job | Torc / redis-server | the larger size | growth |\n|---|---|---|---|---|")
     for row in ROWS:
         if (options.only is None or row.number in options.only) and (row.in_cluster or not options.cluster):
             print_row(row, options)
