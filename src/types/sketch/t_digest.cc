@@ -143,10 +143,11 @@ double Distribution::ValueAt(uint64_t rank) const {
 }
 
 double Distribution::WeightBelow(double value) const {
-  const auto equal = std::ranges::equal_range(centroids_, value, {}, &Centroid::mean);
-  const auto high = static_cast<size_t>(equal.begin() - centroids_.begin());
-  if (!equal.empty() || high == 0 || high == centroids_.size())
-    return static_cast<double>(before_[high] + before_[high + equal.size()]) / 2;
+  const auto index_of = [this](auto at) { return static_cast<size_t>(at - centroids_.begin()); };
+  const size_t high = index_of(std::ranges::lower_bound(centroids_, value, {}, &Centroid::mean));
+  const size_t above = index_of(std::ranges::upper_bound(centroids_, value, {}, &Centroid::mean));
+  if (above > high || high == 0 || high == centroids_.size())
+    return static_cast<double>(before_[high] + before_[above]) / 2;
   // Half of each neighbour is taken to lie evenly between the two, unless it is one observation.
   const Centroid& left = centroids_[high - 1];
   const Centroid& right = centroids_[high];
