@@ -4,12 +4,13 @@ namespace torc {
 
 uint64_t ByteReader::LongVarint() {
   uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
-    const uint8_t byte = U8();
-    if (!ok_) return 0;
-    if (shift == 63 && byte > 1) return Fail<uint64_t>();
-    value |= static_cast<uint64_t>(byte & 0x7f) << shift;
-    if ((byte & 0x80) == 0) return value;
+  for (size_t at = 0; at < rest_.size(); ++at) {
+    const auto byte = static_cast<uint8_t>(rest_[at]);
+    if (at == 9 && byte > 1) break;
+    value |= static_cast<uint64_t>(byte & 0x7f) << (7 * at);
+    if (byte >= 0x80) continue;
+    rest_.remove_prefix(at + 1);
+    return value;
   }
   return Fail<uint64_t>();
 }

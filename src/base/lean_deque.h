@@ -41,8 +41,9 @@ class LeanDeque {
       near_[head_] = std::move(far_->front());
       far_->pop_front();
     }
-    head_ = (head_ + 1) % kNearMax;
     if (--size_ == kNearMax) far_.reset();
+    // One that is mostly empty then stays within its first cache line.
+    head_ = size_ == 0 ? 0 : (head_ + 1) % kNearMax;
   }
   void pop_back() {
     if (far_ == nullptr) {
@@ -55,7 +56,7 @@ class LeanDeque {
   void clear() { *this = {}; }
 
  private:
-  size_t size_ = 0;
+  uint32_t size_ = 0;
   uint32_t head_ = 0;                   // of near_, which is a ring
   std::unique_ptr<std::deque<T>> far_;  // null unless size_ > kNearMax
   std::array<T, kNearMax> near_{};

@@ -19,7 +19,7 @@ void SharedBytes::Own() const {
 }
 
 void SharedBytes::Disown() {
-  if (block_ != nullptr && ShareCount::Drop(block_->owners)) ::operator delete(block_);
+  if (ShareCount::Drop(block_->owners)) ::operator delete(block_);
 }
 
 }  // namespace torc

@@ -26,7 +26,9 @@ class SharedBytes {
     std::swap(block_, other.block_);
     return *this;
   }
-  ~SharedBytes() { Disown(); }
+  ~SharedBytes() {
+    if (block_ != nullptr) Disown();
+  }
 
   operator std::string_view() const { return view(); }  // NOLINT(google-explicit-constructor)
   std::string_view view() const {

@@ -9,6 +9,7 @@
 #include "bus/bus_state.h"
 #include "bus/exposure.h"
 #include "net/clock.h"
+#include "net/event_loop.h"
 
 namespace torc::cluster {
 
@@ -33,7 +34,7 @@ Status Bus::State::Listen() {
     const bool optional = StartsWith(word, "-");
     if (optional) word.remove_prefix(1);
     auto listener = Listener::Tcp(loop, word, port, kBacklog,
-                                  [this](Stream stream) { Accept(std::move(stream)); });
+                                  [this](Stream stream) { Admit(std::move(stream), options.tls); });
     if (listener.ok()) {
       port = listener->port();
       listeners.push_back(std::move(listener).value());
@@ -65,6 +66,7 @@ void Bus::State::Send(NodeId to, const NodeAddress& address, FrameKind kind,
 }
 
 void Bus::State::Flush() {
+  if (!moving.empty()) MoveOn();
   if (std::exchange(some_closed, false)) {
     std::erase_if(talks, [](const auto& talk) { return !talk->open(); });
   }
@@ -114,6 +116,11 @@ Status Bus::Listen() {
   return state_->Listen();
 }
 
+void Bus::ShareListeners(Bus* other) {
+  state_->guests[other->state_->identity.self] = other->state_.get();
+  other->state_->options.tls = state_->options.tls;
+}
+
 uint16_t Bus::port() const {
   return state_->listeners.empty() ? state_->options.port : state_->listeners.front().port();
 }
@@ -146,6 +153,20 @@ bool Bus::Connected(NodeId peer) const {
   return known != nullptr && known->talk != nullptr;
 }
 
+std::vector<ConnectedPeer> Bus::ConnectedPeers() const {
+  std::vector<ConnectedPeer> connected;
+  for (const auto& [id, peer] : state_->peers) {
+    if (peer->talk == nullptr) continue;
+    connected.push_back({id, peer->talk->session().value(), peer->cluster_id.value_or(0),
+                         peer->talk->peer_shard_count()});
+  }
+  return connected;
+}
+
+uint64_t Bus::link_changes() const {
+  return state_->link_changes;
+}
+
 std::optional<NodeId> Bus::NodeAt(const NodeAddress& address) const {
   return state_->NodeAt(address);
 }
@@ -171,6 +192,8 @@ void Bus::Forget(NodeId peer) {
 
 void Bus::SetTls(const TlsContext* tls) {
   state_->options.tls = tls;
+  for (const auto& [id, guest] : state_->guests)
+    guest->loop->Post([to = guest, tls] { to->options.tls = tls; });
 }
 
 std::string Bus::OwnHost() const {

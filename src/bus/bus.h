@@ -112,6 +112,14 @@ struct BusLink {
   size_t send_buffer_used_bytes = 0;
 };
 
+// A node with which frames can be exchanged right now.
+struct ConnectedPeer {
+  NodeId node;
+  uint64_t link = 0;         // identifies the connection
+  uint64_t cluster_id = 0;   // 0: it has none, or its release tells none
+  uint16_t shard_count = 0;  // 0: its release has no streams for shards
+};
+
 enum class Lane : uint8_t { kUsual, kBulk, kUrgent };
 
 // What waits for one peer in one lane, at most. Beyond it the oldest frames are dropped.
@@ -142,6 +150,9 @@ class Transport {
   virtual size_t WaitingBytes(NodeId peer) const = 0;
   // Whether frames can be exchanged right now.
   virtual bool Connected(NodeId peer) const = 0;
+  virtual std::vector<ConnectedPeer> ConnectedPeers() const = 0;
+  // Grows whenever the result of ConnectedPeers changes.
+  virtual uint64_t link_changes() const = 0;
   // Not connected, and the last dials have failed.
   virtual bool FailsToReach(NodeId peer) const = 0;
   // Who has answered a frame for node 0 at the address, while it is connected; this node, too.
@@ -171,6 +182,9 @@ class Bus final : public Transport {
 
   // Begins to accept connections. The message of an error is for the operator.
   Status Listen();
+  // From now on the connections that are meant for `other`, a bus of this process that does not listen,
+  // are moved to its loop; and it uses this one's TLS context. Before either loop runs.
+  void ShareListeners(Bus* other);
   // --- Transport
   uint16_t port() const override;
   void Send(NodeId to, const NodeAddress& address, FrameKind kind, std::string_view payload,
@@ -179,6 +193,8 @@ class Bus final : public Transport {
   void ReleaseRoom() override;
   size_t WaitingBytes(NodeId peer) const override;
   bool Connected(NodeId peer) const override;
+  std::vector<ConnectedPeer> ConnectedPeers() const override;
+  uint64_t link_changes() const override;
   bool FailsToReach(NodeId peer) const override;
   std::optional<NodeId> NodeAt(const NodeAddress& address) const override;
   std::optional<uint64_t> PeerClusterId(NodeId peer) const override;

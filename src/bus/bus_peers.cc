@@ -42,12 +42,6 @@ void Remember(const NodeAddress& address, NodeAddress* known) {
   if (!IsSamePlace(address, *known)) *known = address;
 }
 
-// From the connection that stays: one that is dropped may have the peer's word from before it had an
-// id, and never gets the next.
-void NoteClusterId(Peer* peer) {
-  if (peer->talk != nullptr) peer->cluster_id = peer->talk->peer_cluster_id();
-}
-
 bool IsUnknown(const Conversation& talk) {
   return talk.open() && !talk.introduced() && talk.dialled() == Dialled::kByPeer;
 }
@@ -139,7 +133,7 @@ void Bus::State::DropFrames(Peer* peer) {
                              peer->bulk.Clear(&spares) + peer->transfers.Clear(&spares);
 }
 
-void Bus::State::Accept(Stream stream) {
+Conversation* Bus::State::Admit(Stream stream, const TlsContext* tls) {
   const auto unknown = [](const auto& talk) { return IsUnknown(*talk); };
   if (static_cast<size_t>(std::count_if(talks.begin(), talks.end(), unknown)) >= kUnknownTalksMax) {
     // Nodes introduce themselves at once: the oldest is none.
@@ -148,9 +142,37 @@ void Bus::State::Accept(Stream stream) {
     Drop(oldest);
   }
   talks.push_back(
-      std::make_unique<Conversation>(this, identity, DialTarget{}, std::move(stream), options.tls));
+      std::make_unique<Conversation>(this, identity, DialTarget{}, std::move(stream), tls));
   talks.back()->deadline = MonotonicNow() + kIntroductionUs;
   Watch();
+  return talks.back().get();
+}
+
+bool Bus::State::OnOtherReceiver(Conversation* talk, NodeId receiver, std::string_view hello) {
+  const auto guest = guests.find(receiver);
+  if (guest != guests.end()) moving.push_back({talk, guest->second, std::string(hello)});
+  return guest != guests.end();
+}
+
+void Bus::State::MoveOn() {
+  for (Moving& next : std::exchange(moving, {})) {
+    if (!next.talk->open()) continue;
+    some_closed = true;
+    next.talk->MoveTo(next.to->loop, [to = next.to, hello = std::move(next.hello)](Stream stream) {
+      to->Adopt(std::move(stream), hello);
+    });
+  }
+}
+
+void Bus::State::Adopt(Stream stream, std::string_view hello) {
+  Admit(std::move(stream), nullptr)->TakeFirstBytes(hello);
+}
+
+// The cluster id is taken from the connection that stays: one that is dropped may have the peer's word
+// from before it had an id, and never gets the next.
+void Bus::State::NoteLink(Peer* peer) {
+  ++link_changes;
+  if (peer->talk != nullptr) peer->cluster_id = peer->talk->peer_cluster_id();
 }
 
 void Bus::State::Identify(Peer* stranger, Peer* peer) {
@@ -176,12 +198,12 @@ void Bus::State::OnIntroduced(Conversation* talk) {
   peer->unexplained_ends = 0;
   peer->dial_again = MonoUs();
   talk->dialled() == Dialled::kByUs ? BeginDialled(talk, peer) : BeginAccepted(talk, peer);
-  NoteClusterId(peer);
+  NoteLink(peer);
   if (peer->talk != nullptr) Write(peer);
 }
 
 void Bus::State::OnClusterId(Conversation* talk) {
-  if (talk->peer != nullptr) NoteClusterId(talk->peer);
+  if (talk->peer != nullptr) NoteLink(talk->peer);
 }
 
 void Bus::State::BeginDialled(Conversation* talk, Peer* peer) {
@@ -232,7 +254,7 @@ void Bus::State::Detach(Conversation* talk) {
     return each->open() && each->introduced() && each->peer == peer;
   });
   peer->talk = other == talks.end() ? nullptr : other->get();
-  NoteClusterId(peer);
+  NoteLink(peer);
   if (peer->talk == nullptr)
     std::erase_if(known_at, [peer](const auto& each) { return each.second == peer->id; });
   if (peer->has_frames() && !std::exchange(peer->to_flush, true)) to_flush.push_back(peer);

@@ -83,7 +83,13 @@ class Bus::State final : public ConversationOwner {
   void Dial(Peer* peer);
   void OnDialled(Peer* peer, StatusOr<Stream> stream);
   void DialFailed(Peer* peer, const Status& why);
-  void Accept(Stream stream);
+  // Begins a conversation that the peer has dialled. `tls` null: plain, or the handshake is done.
+  Conversation* Admit(Stream stream, const TlsContext* tls);
+  bool OnOtherReceiver(Conversation* talk, NodeId receiver, std::string_view hello) override;
+  void MoveOn();
+  // Takes a connection that another bus has accepted, and from which it has read `hello`.
+  void Adopt(Stream stream, std::string_view hello);
+  void NoteLink(Peer* peer);
   void OnIntroduced(Conversation* talk) override;
   void OnClusterId(Conversation* talk) override;
   void BeginDialled(Conversation* talk, Peer* peer);
@@ -126,6 +132,16 @@ class Bus::State final : public ConversationOwner {
   // All conversations. Those that are closed are destroyed by the next Flush.
   std::vector<std::unique_ptr<Conversation>> talks;
   bool some_closed = false;
+  uint64_t link_changes = 0;
+
+  // The buses of ShareListeners, and the connections that go to them with the next Flush.
+  struct Moving {
+    Conversation* talk;
+    State* to;
+    std::string hello;
+  };
+  std::unordered_map<NodeId, State*> guests;
+  std::vector<Moving> moving;
 };
 
 }  // namespace torc::cluster

@@ -105,7 +105,7 @@ void Conversation::Take(const FrameStream::Frame& frame) {
   switch (frame.opened.verdict) {
     case FrameVerdict::kOpened:
       if (!introduced_) return Refuse(BusRefusal::kReplayed);
-      return owner_.OnOpened(this, frame.opened, frame.frame_bytes);
+      return owner_.OnOpened(this, frame.opened, frame.bytes.size());
     case FrameVerdict::kHello:
       return TakeHello();
     case FrameVerdict::kNeedsHello:
@@ -120,7 +120,7 @@ void Conversation::Take(const FrameStream::Frame& frame) {
     case FrameVerdict::kDamaged:
       return Refuse(BusRefusal::kDamaged);
     case FrameVerdict::kForeign:
-      return TakeForeign(frame.head);
+      return TakeForeign(frame);
     case FrameVerdict::kVersion:
       return Refuse(BusRefusal::kVersion);
   }
@@ -147,8 +147,12 @@ void Conversation::SetClusterId(uint64_t cluster_id) {
   if (stream_.open() && session_.sends_cluster_id() && !RefuseOtherCluster()) SendHello();
 }
 
-void Conversation::TakeForeign(const FrameHead& head) {
+void Conversation::TakeForeign(const FrameStream::Frame& frame) {
+  const FrameHead& head = frame.head;
   if (head.cluster != identity_.cluster) return Refuse(BusRefusal::kOtherCluster);
+  const bool is_first = dialled_ == Dialled::kByPeer && !answered_ && stream_.reading();
+  if (is_first && owner_.OnOtherReceiver(this, head.receiver, frame.bytes))
+    return stream_.PauseReading();
   if (head.sender != identity_.self || !owner_.OnOwnHello(head.session)) {
     return Refuse(BusRefusal::kOtherNode);
   }

@@ -15,8 +15,10 @@
 // An end that refuses the first hello sends the reason before it closes, so that the other can tell a
 // refusal from a process that was killed.
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "bus/bus.h"
 #include "bus/frame_queue.h"
@@ -49,6 +51,9 @@ class ConversationOwner {
   virtual void OnRefused(Conversation* talk, BusRefusal why, std::string_view detail) = 0;
   // Somebody with our node ID greets us in this session. Returns whether that is ourselves.
   virtual bool OnOwnHello(SessionId session) = 0;
+  // The first frame is for another receiver. Returns whether the owner will pass the connection on
+  // with MoveTo; nothing more is read then.
+  virtual bool OnOtherReceiver(Conversation* talk, NodeId receiver, std::string_view hello) = 0;
   // It is closed, but still there: the owner destroys it later. Not said after a Close.
   virtual void OnEnded(Conversation* talk, ConversationEnd end) = 0;
 
@@ -80,6 +85,12 @@ class Conversation final : private StreamHandler {
   bool writable() const { return introduced_ && !blocked_ && stream_.open(); }
   // Seals the block and sends it; what the kernel does not take at once goes as the peer reads.
   void Write(FrameBlock block, SpareBlocks* spares);
+  // As Stream::MoveTo.
+  void MoveTo(EventLoop* loop, std::function<void(Stream)> take) {
+    stream_.MoveTo(loop, std::move(take));
+  }
+  // For a stream that was moved here: what has been read from it already.
+  void TakeFirstBytes(std::string_view bytes) { OnRead(bytes); }
   // Idempotent.
   void Close() { stream_.Close(); }
 
@@ -90,6 +101,7 @@ class Conversation final : private StreamHandler {
   SessionId session() const { return identity_.session; }
   uint8_t version() const { return session_.version(); }
   std::optional<uint64_t> peer_cluster_id() const { return session_.peer_cluster_id(); }
+  uint16_t peer_shard_count() const { return session_.peer_shard_count(); }
   // Why the peer has refused our hello, if it said so. Not authenticated: for the log only.
   std::optional<BusRefusal> peer_refusal() const { return peer_refusal_; }
   UnixMs created() const { return created_; }
@@ -121,7 +133,7 @@ class Conversation final : private StreamHandler {
   void TakeHello();
   // Refuses a peer of another cluster; returns whether it is one.
   bool RefuseOtherCluster();
-  void TakeForeign(const FrameHead& head);
+  void TakeForeign(const FrameStream::Frame& frame);
   void Refuse(BusRefusal why, std::string_view detail = {});
   void SendHello();
   // Returns the buffer if it is not needed any more.

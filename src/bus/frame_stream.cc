@@ -25,7 +25,8 @@ std::optional<FrameStream::Frame> FrameStream::Next() {
     return std::nullopt;
   }
   consumed_bytes_ = head->frame_bytes;
-  return Frame{*head, session_.Open(bytes.substr(0, head->frame_bytes)), head->frame_bytes};
+  const std::string_view frame = bytes.substr(0, head->frame_bytes);
+  return Frame{*head, session_.Open(frame), frame};
 }
 
 }  // namespace torc::cluster

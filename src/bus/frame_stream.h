@@ -27,9 +27,9 @@ class FrameStream {
   void Add(std::string_view bytes) { input_.Add(bytes); }
 
   struct Frame {
-    FrameHead head;      // of what was not a frame: nothing
-    OpenedFrame opened;  // its payload dies at the next call
-    size_t frame_bytes = 0;
+    FrameHead head;            // of what was not a frame: nothing
+    OpenedFrame opened;        // its payload dies at the next call
+    std::string_view bytes{};  // all of it; they die with the payload
   };
   // The next frame, opened or refused. After kDamaged there is no telling where the next one
   // begins: the stream is to be closed.

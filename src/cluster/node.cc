@@ -1,7 +1,6 @@
 #include "cluster/node.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "base/check.h"
 #include "cluster/gossip/gossip_codec.h"
@@ -39,14 +38,6 @@ LogIndex CheckpointOf(const NodeRecovered& recovered) {
   return found == recovered.groups.end() ? LogIndex(0) : found->second.checkpoint.index;
 }
 
-template <typename T>
-void MoveInto(std::vector<T>* from, std::vector<T>* to) {
-  if (to->empty()) return std::swap(*from, *to);
-  to->insert(to->end(), std::make_move_iterator(from->begin()),
-             std::make_move_iterator(from->end()));
-  from->clear();
-}
-
 }  // namespace
 
 Node::Node(NodeSettings settings, NodeRecovered recovered, GossipNow now)
@@ -80,14 +71,17 @@ Node::Node(NodeSettings settings, NodeRecovered recovered, GossipNow now)
 
 void Node::Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                    GossipNow now) {
-  // Frames of this size fill the socket buffers, and a probe's ack queues up after them.
-  constexpr size_t kBacklogFrameBytes = size_t{64} << 10;
   turn_.set_now(now);
   if (payload.size() >= kBacklogFrameBytes) Feed(GossipPeerBacklog{from});
   if (kind == FrameKind::kReplication) return OnPayload(from, source, payload);
   if (kind != FrameKind::kGossip) return;
   std::optional<GossipMessage> message = DecodeGossip(payload);
   if (message.has_value()) Feed(GossipReceive{from, source, std::move(*message)});
+}
+
+void Node::TellGossip(const GossipEvent& event, GossipNow now) {
+  turn_.set_now(now);
+  Feed(event);
 }
 
 void Node::Tick(GossipNow now) {
@@ -102,7 +96,7 @@ void Node::Tick(GossipNow now) {
   groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), heartbeat_at_) : kNever;
   // Once all groups are quiescent, free the buffers that the last burst has grown.
   if (groups_at_ != kNever || !groups_.output()->empty()) return;
-  *groups_.output() = {};
+  groups_.output()->ReleaseRoom();
   taken_ = {};
 }
 
@@ -166,11 +160,6 @@ void Node::Request(const TopologyCommand& proposal, GossipNow now) {
   proposer_.Request(proposal);
 }
 
-void Node::Meet(const NodeAddress& address, GossipNow now) {
-  turn_.set_now(now);
-  Feed(GossipMeet{address});
-}
-
 void Node::Leave(GossipNow now) {
   turn_.set_now(now);
   leaving_ = true;
@@ -229,7 +218,7 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
   if (payload.empty()) return;
   switch (static_cast<PayloadContent>(payload[0])) {
     case PayloadContent::kBatch:
-      if (const auto batch = DecodeBatch(from, id(), payload)) OnBatch(*batch, source);
+      if (const auto batch = DecodeBatch(from, id(), payload)) Receive(*batch, source, turn_.now());
       return;
     case PayloadContent::kBootstrap:
       if (const auto message = DecodeBootstrap(payload)) bootstrap_.Receive(*message);
@@ -277,15 +266,10 @@ void Node::OnPayload(NodeId from, const NodeAddress& source, std::string_view pa
   }
 }
 
-void Node::OnBatch(const MessageBatch& batch, const NodeAddress& source) {
+void Node::Receive(const MessageBatch& batch, const NodeAddress& source, GossipNow now) {
+  turn_.set_now(now);
   std::vector<GroupMember> strays;
-  size_t fetched = 0;
-  for (size_t i = 0; i < batch.messages.size(); ++i) {
-    if (i == fetched) {
-      fetched += groups_.Prefetch(std::span(batch.messages).subspan(i),
-                                  [](const RaftMessage& next) { return next.group; });
-    }
-    const RaftMessage& message = batch.messages[i];
+  for (const RaftMessage& message : batch.messages) {
     groups_.Receive(message, turn_.mono());
     // A member that was removed and does not know it keeps asking for pre-votes.
     if (message.kind != RaftMessage::Kind::kPreVoteRequest) continue;
@@ -299,30 +283,21 @@ void Node::OnBatch(const MessageBatch& batch, const NodeAddress& source) {
 // driver.
 void Node::DrainGroups() {
   while (!groups_.output()->empty()) {
-    std::swap(taken_, *groups_.output());
+    groups_.output()->MoveTo(&taken_);
     groups_at_ =
         std::min(groups_at_, std::max(groups_.due_at(), turn_.mono() + GroupTable::kTickUs));
     KeepOwnSteps();
-    NoticeCommits();
+    if (taken_.has_committed_change) NoticeCommits();
     for (const MessageBatch& batch : Bundle(&taken_.messages)) {
       std::string payload;
       EncodeBatch(batch, &payload);
       turn_.SendTo(batch.to, std::move(payload));
     }
-    Output& out = turn_.output().groups;
-    if (std::exchange(taken_.has_forgotten, false)) {
-      out.has_forgotten = true;
+    if (taken_.has_forgotten) {
       for (const auto& [group, replica] : groups_.replicas()) replica->NoteLostTail();
     }
-    MoveInto(&taken_.writes, &out.writes);
-    MoveInto(&taken_.store_steps, &out.store_steps);
-    MoveInto(&taken_.commits, &out.commits);
-    MoveInto(&taken_.outcomes, &out.outcomes);
-    MoveInto(&taken_.snapshot_sends, &out.snapshot_sends);
-    MoveInto(&taken_.lost, &out.lost);
-    MoveInto(&taken_.elected, &out.elected);
-    MoveInto(&taken_.yielded, &out.yielded);
-    MoveInto(&taken_.hand_overs, &out.hand_overs);
+    taken_.has_sent = taken_.has_committed_change = false;
+    taken_.MoveTo(&turn_.output().groups);
   }
 }
 
@@ -416,11 +391,6 @@ void Node::TakeOutput(GossipNow now, NodeOutput* output) {
   output->Clear();
   std::swap(*output, turn_.output());
   output->next_tick = std::min({gossip_at_, groups_at_, turn_.look_at(), health_at_});
-}
-
-bool Node::joining() const {
-  const TopologyNode* known = topology().Find(id());
-  return known == nullptr || known->status == NodeStatus::kJoining;
 }
 
 }  // namespace torc::cluster

@@ -9,9 +9,13 @@
 //   "that is on disk"     ──▶ │ Gossip   Bootstrap   topology   GroupTable │ ──▶ writes
 //   requests, by replica  ──▶ └────────────────────────────────────────────┘ ──▶ steps for stores
 //
-// It is pure: no socket, disk, clock or thread. All replicas of the node are in its GroupTable and
-// belong to the thread that drives it. Their data lives elsewhere, so the steps for their stores
-// are returned as output. Only the topology group's state machine lives here.
+// It is pure: no socket, disk, clock or thread. All replicas of the node are in its GroupTable. Their
+// data lives elsewhere, so the steps for their stores are returned as output. Only the topology
+// group's state machine lives here.
+//
+// Between the node's turns, other threads may call the replicas of data groups, with an Output of
+// their own. They must move to groups().output() any that is not routine, or comes while
+// groups_sleep().
 //
 // In each turn the driver reads its clocks, passes in all events, calls replicas for its clients'
 // requests, and ends with TakeOutput. Acting on the output may cause more calls (a read whose lease
@@ -55,6 +59,9 @@ namespace torc::cluster {
 
 class Node {
  public:
+  // Frames of this size fill the socket buffers, and a probe's ack queues up after them.
+  static constexpr size_t kBacklogFrameBytes = size_t{64} << 10;
+
   // The first output tells when the first tick is due.
   Node(NodeSettings settings, NodeRecovered recovered, GossipNow now);
   Node(const Node&) = delete;
@@ -64,6 +71,11 @@ class Node {
   // Handles a verified frame. `source`: the address to reply to.
   void Receive(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload,
                GossipNow now);
+  // Handles Raft messages, which may have come by another way.
+  void Receive(const MessageBatch& batch, const NodeAddress& source, GossipNow now);
+  // GossipMeet for CLUSTER MEET; GossipPeerBacklog if a frame of kBacklogFrameBytes has come by
+  // another way.
+  void TellGossip(const GossipEvent& event, GossipNow now);
   // Call it at NodeOutput::next_tick. Earlier and later calls do no harm.
   void Tick(GossipNow now);
   // A connection to the node was reset or refused.
@@ -76,8 +88,6 @@ class Node {
   void SetZone(const std::string& zone, GossipNow now);
   // From now on the node keeps its metadata and weight up to date in the topology.
   void Describe(const NodeMetadata& metadata, uint32_t weight, GossipNow now);
-  // CLUSTER MEET: asks the node at the address for its full gossip state.
-  void Meet(const NodeAddress& address, GossipNow now);
   // An operator's change to the topology: CLUSTER DRAIN, a new weight, FORGET. The node repeats the
   // proposal for some seconds, until the topology has it. The result shows only in topology().
   void Request(const TopologyCommand& proposal, GossipNow now);
@@ -108,8 +118,6 @@ class Node {
   NodeId id() const { return groups_.node(); }
   // Whether a cluster exists and this node knows its topology.
   bool founded() const { return topology().founded(); }
-  // Whether this node is not yet a member that may own partitions.
-  bool joining() const;
   const TopologyState& topology() const { return follower_.state(); }  // may be stale
   Epoch epoch() const { return topology().epoch(); }
   // Partitions led here whose copies are not yet where they should be.
@@ -119,11 +127,13 @@ class Node {
   const HealthWatch& health() const { return health_; }
   RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
   const RecoveryCounts& recovered() const { return recovered_; }
-  // Call after clients' requests arrive and before they reach the replicas: a process that was
+  // If so, the driver fences the groups before clients' requests reach them: a process that was
   // suspended must not serve partitions that have been recovered without it.
-  void CheckFence(MonoUs now) {
-    if (now >= healing_.fenced_from() && !groups_.is_fenced()) groups_.SetFenced(true, now);
+  bool IsFenceDue(MonoUs now) const {
+    return now >= healing_.fenced_from() && !groups_.is_fenced();
   }
+  // All groups were quiescent at the last tick, so no further tick is due for them.
+  bool groups_sleep() const { return groups_at_ == kNever; }
   // Returns topology(), or the state at the end of the local topology log if that is newer.
   TopologyState NewestTopology() const;
   // Null before there is one. Valid until the next event.
@@ -147,7 +157,6 @@ class Node {
   void Reroute(const std::vector<Announcement>& news);
   void OnMember(const MemberChange& change);
   void OnPayload(NodeId from, const NodeAddress& source, std::string_view payload);
-  void OnBatch(const MessageBatch& batch, const NodeAddress& source);
   void DrainGroups();
   void KeepOwnSteps();
   void NoticeCommits();

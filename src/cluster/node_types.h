@@ -59,7 +59,7 @@ struct NodeOutput {
   bool save_bootstrap = false;
   // The writes are those of all groups; kCheckpoint and kInstall writes for kTopologyGroup take
   // their bytes from Node::topology_checkpoint(). The other fields cover data groups only, and
-  // messages are already in `frames`. A group with a kRetire write and no replica has left this
+  // messages are already in `frames` or the sink. A group with a kRetire write and no replica has left this
   // node: its data may be deleted.
   Output groups{};
   // To be sent after the writes are submitted to the disk; they need not have completed.

@@ -202,7 +202,10 @@ void ShardLoop::BeginTurn() {
 }
 
 void ShardLoop::EndTurn() {
-  if (groups_ != nullptr) groups_->transactions().Work();
+  if (groups_ != nullptr) {
+    groups_->transactions().Work();
+    groups_->Drive();
+  }
   if (background_work_) background_work_ = shard_->Tick();
   const TurnSlices::Background background = slices_.EndTurn();
   if (groups_ != nullptr && background.moves) background_work_ |= groups_->WorkBetweenTurns();
@@ -240,7 +243,7 @@ EventLoop::Wait ShardLoop::NextWait() {
   bool busy = !ready_.empty() || background_work_ || background_steps_ ||
               limits_.anybody_waits_for_room() || log_.HasNews() ||
               idle_spin_.ShouldSpin(shard_->clock().MonoNs(), options_->busy_poll_us * kNsPerUs);
-  if (groups_ != nullptr) busy |= groups_->HasMessages();
+  if (groups_ != nullptr) busy |= groups_->HasMessages() || groups_->wants_drive();
   if (replication_.has_replicas() && !busy) [[unlikely]]
     busy = !replication_.BeginSleep();
   if (forwarder_ != nullptr && !busy) busy = forwarder_->has_news();

@@ -81,6 +81,12 @@ void EventLoop::RunOnce(Wait wait) {
   state_->reader.ReadSome();
 }
 
+bool EventLoop::HasDueWork() {
+  if (uv_backend_timeout(&state_->loop) < 0) return false;
+  uv_update_time(&state_->loop);
+  return uv_backend_timeout(&state_->loop) == 0;
+}
+
 void EventLoop::ReadJointly() {
   state_->reader.Open();
 }

@@ -31,6 +31,8 @@ class EventLoop {
   // Waits until something happens (or not), and runs the callbacks of all that has happened. Many streams
   // that share reads take several calls (joint_reader.h).
   void RunOnce(Wait wait);
+  // Whether RunOnce has work that no descriptor announces: a timer, or a change of what it watches.
+  bool HasDueWork();
   // From now on streams that share reads (Stream::ShareReads) do, in turns that this thread makes, if
   // io_uring can be had.
   void ReadJointly();

@@ -1,5 +1,6 @@
 #include "net/stream.h"
 
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -134,6 +135,27 @@ Stream Stream::Adopt(EventLoop* loop, int descriptor) {
     return {};
   }
   return stream;
+}
+
+void Stream::MoveTo(EventLoop* loop, std::function<void(Stream)> take) {
+  struct Moving {
+    ~Moving() {
+      if (descriptor >= 0) close(descriptor);
+    }
+    int descriptor = -1;
+    std::unique_ptr<TlsSession> tls;
+  };
+  const auto moving = std::make_shared<Moving>();
+  if (pending_bytes() == 0) moving->descriptor = fcntl(descriptor(), F_DUPFD_CLOEXEC, 0);
+  moving->tls = std::move(state_->tls);
+  Close();
+  if (moving->descriptor < 0) return;
+  loop->Post([loop, moving, take = std::move(take)] {
+    Stream moved = Adopt(loop, std::exchange(moving->descriptor, -1));
+    if (!moved.open()) return;
+    moved.state_->tls = std::move(moving->tls);
+    take(std::move(moved));
+  });
 }
 
 void Stream::Attach(StreamHandler* handler) {

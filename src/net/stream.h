@@ -8,6 +8,7 @@
 // itself, not a copy of its bytes, and says OnWritable when it is gone.
 
 #include <cstddef>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <span>
@@ -63,6 +64,10 @@ class Stream {
   // Takes over a connected, non-blocking TCP or Unix socket; `loop` must outlive the stream. On
   // failure the stream is closed, and so is the descriptor.
   static Stream Adopt(EventLoop* loop, int descriptor);
+
+  // Closes this stream, and gives its socket and TLS session to another loop, which calls `take` with
+  // them in a RunOnce. If that fails, the connection ends. Not within a callback of the stream.
+  void MoveTo(EventLoop* loop, std::function<void(Stream)> take);
 
   // Who is told; must outlive the stream or its Close(). To be called once, before StartReading.
   void Attach(StreamHandler* handler);

@@ -32,12 +32,12 @@ PlantedBugs PlantedInProtocol() {
 
 // Acts like a write buffer that is flushed on a timer, and by any write other than entries.
 const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId node,
-                                           std::optional<MonoUs> started_at, MonoUs now) {
+                                           MonoUs started_at, MonoUs now) {
   struct Buffer {
     std::vector<Write> held;
     MonoUs written_at;
   };
-  static std::map<std::pair<NodeId, std::optional<MonoUs>>, Buffer> buffers;
+  static std::map<std::pair<NodeId, MonoUs>, Buffer> buffers;
   static std::vector<Write> leaving;
   constexpr int64_t kHeldUs = 200'000;
   if (!IsPlanted(DriverBug::kLogHeldBack)) return writes;

@@ -7,7 +7,6 @@
 // not use this in headers: only this room is recompiled for that server.
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "cluster/planted_bug.h"
@@ -64,7 +63,7 @@ PlantedBugs PlantedInProtocol();
 // Returns what to write to the log now, instead of `writes`. `node` and `started_at` identify the
 // process.
 const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId node,
-                                           std::optional<MonoUs> started_at, MonoUs now);
+                                           MonoUs started_at, MonoUs now);
 #else
 constexpr bool IsPlanted(DriverBug /*bug*/) {
   return false;
@@ -73,8 +72,7 @@ constexpr PlantedBugs PlantedInProtocol() {
   return {};
 }
 inline const std::vector<Write>& WithPlantedDelay(const std::vector<Write>& writes, NodeId /*node*/,
-                                                  std::optional<MonoUs> /*started_at*/,
-                                                  MonoUs /*now*/) {
+                                                  MonoUs /*started_at*/, MonoUs /*now*/) {
   return writes;
 }
 #endif

@@ -1,8 +1,9 @@
 #pragma once
 
-// The messages between a shard's thread and the consensus thread. Replicas live on the consensus
-// thread, so that a command that runs for a second causes no failover; the data lives on shards.
-// Each direction is a mailbox: a turn's messages are put in together and taken out together.
+// The messages between a shard's data and its replicas. As a rule the shard's thread drives both, but
+// the node's thread steps in for the replicas (driver/shard_consensus.h), so that a command that runs
+// for a second causes no failover. So each direction is a mailbox: a turn's messages are put in
+// together and taken out together.
 //
 // The messages of one term:
 //
@@ -34,6 +35,10 @@
 #include "command/cluster/cluster_interface.h"
 #include "node/shard/unit_codec.h"
 #include "node/transfer/partition_state.h"
+
+namespace torc {
+class EventLoop;
+}
 
 namespace torc::cluster {
 
@@ -170,11 +175,24 @@ class Mailbox {
   std::vector<Message> messages_;
 };
 
-// The consensus thread's handle to a shard.
+class ShardDriver {
+ public:
+  // Makes a turn of the shard's replicas if they have work; on the shard's thread. `has_messages`: some
+  // were put into from_shard. Those for the shard are put into to_shard without a wake-up. Returns
+  // whether another turn is wanted at once.
+  virtual bool Drive(bool has_messages) = 0;
+
+ protected:
+  ~ShardDriver() = default;
+};
+
+// What a shard and Consensus have of each other.
 struct ShardPort {
   Mailbox<ToShard> to_shard;
   Mailbox<ToConsensus> from_shard;
-  std::function<void()> wake;  // thread-safe
+  EventLoop* loop = nullptr;      // the shard's
+  std::function<void()> wake;     // thread-safe
+  ShardDriver* driver = nullptr;  // set by Consensus::Start
 };
 
 }  // namespace torc::cluster

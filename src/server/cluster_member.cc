@@ -17,8 +17,7 @@ ClusterMember::ClusterMember(Parts parts)
   std::vector<cluster::ShardGroups*> all;
   for (size_t i = 0; i < ports_.size(); ++i) {
     cluster::ShardGroups::Parts groups = parts_.shards[i].groups;
-    groups.in = &ports_[i]->to_shard;
-    groups.out = &ports_[i]->from_shard;
+    groups.port = ports_[i].get();
     groups.wake_consensus = [this] { consensus_.Wake(); };
     groups.shared_state = &shared_state_;
     groups.link_proof = &link_proof_;
@@ -44,6 +43,7 @@ cluster::ConsensusParts ClusterMember::PartsOfConsensus() {
   parts.clock = parts_.clock;
   for (size_t i = 0; i < ports_.size(); ++i) {
     ports_[i] = std::make_unique<cluster::ShardPort>();
+    ports_[i]->loop = parts_.shards[i].loop;
     ports_[i]->wake = [loop = parts_.shards[i].loop] { loop->Wake(); };
     parts.shards.push_back(ports_[i].get());
   }

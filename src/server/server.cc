@@ -34,6 +34,8 @@ namespace {
 constexpr int64_t kReservedDescriptors = 32;
 // A shard's loop has six.
 constexpr int64_t kReservedPerShard = 8;
+// In a cluster it has a second loop, and streams to other nodes.
+constexpr int64_t kReservedPerClusterShard = 32;
 
 std::string ResolvedPath(const std::string& path) {
   char resolved[PATH_MAX];
@@ -177,8 +179,8 @@ Status Server::PrepareProcess() {
 }
 
 void Server::RaiseFileLimit() {
-  const int64_t reserved =
-      kReservedDescriptors + kReservedPerShard * static_cast<int64_t>(thread_count_);
+  const int64_t per_shard = cluster_options_.enabled ? kReservedPerClusterShard : kReservedPerShard;
+  const int64_t reserved = kReservedDescriptors + per_shard * static_cast<int64_t>(thread_count_);
   const auto wanted = static_cast<rlim_t>(options_.clients_max + reserved);
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;

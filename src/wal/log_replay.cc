@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cluster/wire/entry_codec.h"
 #include "wal/record.h"
 
 namespace torc::cluster {
@@ -96,14 +97,14 @@ Status LogReplay::TakeEntries(GroupId id, Group* group, ByteReader* reader) {
   for (uint64_t i = 0; i < count && reader->ok(); ++i) {
     const LogIndex index = first + i;
     if (group == nullptr || index <= group->state.checkpoint.index) {
-      ReadEntry(reader, &skipped_entry_);
+      ReadEntry(reader, SIZE_MAX);
       continue;
     }
     std::vector<LogEntry>& entries = group->state.entries;
     const uint64_t place = index - group->state.checkpoint.index - 1;
     if (place > group->live) return Contradiction(id, "an entry is missing");
     if (place == entries.size()) entries.emplace_back();
-    ReadEntry(reader, &entries[static_cast<size_t>(place)]);
+    entries[static_cast<size_t>(place)] = ReadEntry(reader, SIZE_MAX);
     group->live = static_cast<size_t>(place) + 1;
   }
   return Status::Ok();

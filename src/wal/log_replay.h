@@ -67,7 +67,6 @@ class LogReplay {
   ReceivedStates states_;
   std::optional<uint64_t> skipped_preamble_;  // of the segment that begins there
   bool has_preamble_ = false;
-  LogEntry skipped_entry_;
   // Where pieces were read last.
   FileWindow piece_file_;
   std::optional<size_t> piece_segment_;

@@ -2,46 +2,20 @@
 
 #include <algorithm>
 
+#include "base/byte_cursor.h"
 #include "base/check.h"
+#include "cluster/wire/entry_codec.h"
 
 namespace torc::cluster {
 namespace {
 
-constexpr size_t kVarintBytesMax = 10;
 constexpr size_t kMemberBytesMax = 16 + kVarintBytesMax;
-// An entry without its payload.
-constexpr size_t kEntryHeadBytesMax = 1 + 5 * kVarintBytesMax;
 constexpr size_t kRecordHeadBytesMax = 1 + 5;
 
-// Writes into room that was reserved: a turn has hundreds of entries, and a check for each of their
-// fields would cost more than the fields.
-class Cursor {
+class Cursor : public ByteCursor {
  public:
-  Cursor(Buffer* out, size_t bytes_max) : out_(out), begin_(out->Reserve(bytes_max)), at_(begin_) {}
-  ~Cursor() { out_->Commit(static_cast<size_t>(at_ - begin_)); }
-  Cursor(const Cursor&) = delete;
-  Cursor& operator=(const Cursor&) = delete;
+  using ByteCursor::ByteCursor;
 
-  void U8(uint8_t value) { *at_++ = static_cast<char>(value); }
-  void U64(uint64_t value) {
-    StoreLe(at_, value);
-    at_ += 8;
-  }
-  void Varint(uint64_t value) {
-    while (value >= 0x80) {
-      U8(static_cast<uint8_t>(value | 0x80));
-      value >>= 7;
-    }
-    U8(static_cast<uint8_t>(value));
-  }
-  void Bytes(std::string_view bytes) {
-    bytes.copy(at_, bytes.size());
-    at_ += bytes.size();
-  }
-  void Blob(std::string_view bytes) {
-    Varint(bytes.size());
-    Bytes(bytes);
-  }
   void Head(RecordKind kind, GroupId group) {
     U8(static_cast<uint8_t>(kind));
     Varint(group.value());
@@ -56,18 +30,6 @@ class Cursor {
     U8(vote.has_value() ? 1 : 0);
     if (vote.has_value()) OneMember(*vote);
   }
-  void OneEntry(const LogEntry& entry) {
-    U8(static_cast<uint8_t>(entry.kind));
-    Varint(entry.term.value());
-    Varint(entry.epoch.value());
-    Varint(0);  // unit origin
-    Blob(entry.payload);
-  }
-
- private:
-  Buffer* out_;
-  char* begin_;
-  char* at_;
 };
 
 void AppendCheckpoint(const Checkpoint& checkpoint, Buffer* out) {
@@ -115,17 +77,11 @@ void AppendRecord(const Write& write, Buffer* out) {
   if (has_checkpoint) AppendCheckpoint(write.checkpoint, out);
 }
 
-void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const LogEntry> entries,
-                         Buffer* out) {
-  {
-    Cursor to(out, kRecordHeadBytesMax + 2 * kVarintBytesMax);
-    to.Head(RecordKind::kEntries, group);
-    to.Varint(first.value());
-    to.Varint(entries.size());
-  }
-  for (const LogEntry& entry : entries) {
-    Cursor(out, kEntryHeadBytesMax + entry.payload.size()).OneEntry(entry);
-  }
+void AppendEntriesHead(GroupId group, LogIndex first, size_t count, Buffer* out) {
+  Cursor to(out, kRecordHeadBytesMax + 2 * kVarintBytesMax);
+  to.Head(RecordKind::kEntries, group);
+  to.Varint(first.value());
+  to.Varint(count);
 }
 
 size_t EntriesForOneRecord(std::span<const LogEntry> entries) {
@@ -201,18 +157,6 @@ Checkpoint ReadCheckpoint(ByteReader* reader) {
     checkpoint.membership = std::move(*membership);
   }
   return checkpoint;
-}
-
-void ReadEntry(ByteReader* reader, LogEntry* entry) {
-  const uint8_t kind = reader->U8();
-  if (kind > static_cast<uint8_t>(LogEntry::Kind::kMembership)) reader->Invalidate();
-  entry->kind = static_cast<LogEntry::Kind>(kind);
-  entry->term = Term(reader->Varint());
-  entry->epoch = Epoch(reader->Varint());
-  if (reader->Varint() != 0) reader->Varint();  // unit origin and sequence
-  entry->payload = reader->Blob(reader->remaining());
-  const bool is_membership = reader->ok() && entry->kind == LogEntry::Kind::kMembership;
-  if (is_membership && !DecodeMembership(entry->payload).has_value()) reader->Invalidate();
 }
 
 VoteRecord ReadVoteRecord(ByteReader* reader) {

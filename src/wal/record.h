@@ -35,9 +35,8 @@ enum class RecordKind : uint8_t {
 
 // All of it but the entries of kEntries.
 void AppendRecord(const Write& write, Buffer* out);
-// `first` is the index of entries[0]; `entries` has at least one.
-void AppendEntriesRecord(GroupId group, LogIndex first, std::span<const LogEntry> entries,
-                         Buffer* out);
+// The entries follow (cluster/wire/entry_codec.h): at least one, the first at that index.
+void AppendEntriesHead(GroupId group, LogIndex first, size_t count, Buffer* out);
 void AppendStateRecord(GroupId group, std::string_view bytes, Buffer* out);
 // A record that is nothing but its kind, or that and a group.
 void AppendMark(RecordKind kind, Buffer* out);
@@ -67,8 +66,6 @@ uint64_t ReadCount(ByteReader* reader);
 GroupId ReadGroup(ByteReader* reader);
 void ReadVote(ByteReader* reader, Term* term, std::optional<Member>* vote);
 Checkpoint ReadCheckpoint(ByteReader* reader);
-// Into an entry whose memory is used again.
-void ReadEntry(ByteReader* reader, LogEntry* entry);
 // A whole vote record of the votes file.
 VoteRecord ReadVoteRecord(ByteReader* reader);
 

@@ -1,5 +1,7 @@
 #include "wal/record_writer.h"
 
+#include "cluster/wire/entry_codec.h"
+
 namespace torc::cluster {
 
 void RecordWriter::EndRecord() {
@@ -18,7 +20,8 @@ void RecordWriter::Add(const Write& write) {
 void RecordWriter::AddEntries(GroupId group, LogIndex first, std::span<const LogEntry> entries) {
   while (!entries.empty()) {
     const size_t count = EntriesForOneRecord(entries);
-    AppendEntriesRecord(group, first, entries.first(count), out_);
+    AppendEntriesHead(group, first, count, out_);
+    for (const LogEntry& entry : entries.first(count)) AppendEntry(entry, out_);
     EndRecord();
     entries = entries.subspan(count);
     first += count;

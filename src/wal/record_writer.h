@@ -24,6 +24,8 @@ class RecordWriter {
 
   void Add(const Write& write);
   void AddEntries(GroupId group, LogIndex first, std::span<const LogEntry> entries);
+  // Whole records, at most kBatchBytesGoal of them.
+  void AddEncoded(std::string_view records) { out_->Append(records); }
   void AddState(GroupId group, std::string_view bytes);
   void AddGroup(GroupId group, const Recovered& state);
   void AddMark(RecordKind kind) { AppendMark(kind, out_); }

@@ -42,9 +42,28 @@ bool WriteAheadLog::Append(std::span<const Write> writes) {
   for (const Write& write : writes) writer.Add(write);
   EndData(writer.Finish());
   for (const Write& write : writes) Note(write, begin);
+  return Submit(writes);
+}
+
+bool WriteAheadLog::Append(const EntryBatch& batch) {
+  TORC_CHECK(file_ != nullptr, "Recover or StartOver comes first");
+  if (state_ == State::kFailed) return false;
+  if (options_.keeps_nothing) return state_ == State::kWriting;
+  RecordWriter writer = Writer();
+  writer.AddEncoded(batch.records());
+  EndData(writer.Finish());
+  if (options_.durability == Durability::kDisk) {
+    for (const EntryBatch::Written& write : batch.writes())
+      unsynced_.push_back({{write.group, write.seq}, false});
+  }
+  return Submit(batch.writes());
+}
+
+template <typename Writes>
+bool WriteAheadLog::Submit(const Writes& writes) {
   const bool is_written = state_ == State::kWriting && Flush();
   if (state_ == State::kFull) {
-    for (const Write& write : writes) unwritten_.push_back({write.group, write.seq});
+    for (const auto& write : writes) unwritten_.push_back({write.group, write.seq});
   }
   votes_->Start();
   if (options_.durability == Durability::kDisk) StartSync();

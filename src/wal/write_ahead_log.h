@@ -7,7 +7,7 @@
 //
 //   base (an RDB file, made by others)   log.<position> ─ log.<position> ─ …   votes   manifest
 //
-// Life of the object, all on one thread (the consensus thread):
+// Life of the object, on one thread at a time:
 //
 //   Open                   what is there; `base()` names the file to load first
 //   Recover(sink)          replays the log behind it; from here on there is a log to append to
@@ -36,6 +36,7 @@
 #include "torc/env.h"
 #include "torc/status.h"
 #include "wal/end_marks.h"
+#include "wal/entry_batch.h"
 #include "wal/log_folder.h"
 #include "wal/log_syncer.h"
 #include "wal/received_states.h"
@@ -46,13 +47,6 @@
 namespace torc::cluster {
 
 class LogReader;
-
-// A write that has reached a level, and with it all earlier ones of its group.
-struct KeptWrite {
-  GroupId group;
-  WriteSeq seq;
-  auto operator<=>(const KeptWrite&) const = default;
-};
 
 class WriteAheadLog {
  public:
@@ -111,6 +105,7 @@ class WriteAheadLog {
   // caller reports that itself. False: not yet (kFull; OnKept will tell) or never (kFailed).
   // Nothing is to be appended again in either case.
   bool Append(std::span<const Write> writes);
+  bool Append(const EntryBatch& batch);
   // The next bytes of a state that `group` receives. They count only with the kInstall that
   // follows; true and false as above. One state at a time for each group.
   bool AppendState(GroupId group, std::string_view bytes);
@@ -182,6 +177,9 @@ class WriteAheadLog {
   RecordWriter Writer() { return {manifest_.log_id, position_, syncer_.synced(), &out_}; }
   void EndData(uint64_t position);
   void Note(const Write& write, uint64_t begin);
+  // Writes what was just encoded; returns what Append does.
+  template <typename Writes>
+  bool Submit(const Writes& writes);
   bool Flush();
   void TryAgain();
   void Fail(const Status& why);

@@ -41,7 +41,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
     if (fits < piece.size()) stream.Add(piece.substr(fits));
     while (const auto frame = stream.Next()) {
       if (frame->opened.verdict == FrameVerdict::kDamaged) return 0;
-      if (frame->opened.verdict == FrameVerdict::kOpened) opened_bytes += frame->frame_bytes;
+      if (frame->opened.verdict == FrameVerdict::kOpened) opened_bytes += frame->bytes.size();
     }
     stream.Settle();
     TORC_CHECK(stream.allocated_bytes() <= 64 * (at + piece_bytes) + (64 << 10),

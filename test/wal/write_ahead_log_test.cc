@@ -65,6 +65,30 @@ TEST_CASE("A write of many megabytes is cut into batches and comes back whole") 
   CHECK(!found.is_new);
 }
 
+TEST_CASE("Entries that a shard has encoded come back like those of a Write") {
+  LogBench bench;
+  bench.Start();
+  const Write write = Effects(1, 1, LogIndex(1), "first");
+  REQUIRE(bench.log->Append({&write, 1}));
+  ReplicatedLog log(LogIndex(0), Term(0), {});
+  log.Append(write.entries[0]);
+  log.Append({Term(1), LogEntry::Kind::kEffects, Epoch(3), "second"});
+  log.Append({Term(2), LogEntry::Kind::kEffects, Epoch(3), std::string(300, 't')});
+  EntryBatch batch(EntryBatch::Encodes::kYes);
+  REQUIRE(batch.Add(GroupId(1), WriteSeq(2), log, LogIndex(2)));
+  // These are left to a Write.
+  log.Append({Term(2), LogEntry::Kind::kNoOp, {}, ""});
+  CHECK_FALSE(batch.Add(GroupId(1), WriteSeq(3), log, LogIndex(4)));
+  log.Append({Term(2), LogEntry::Kind::kEffects, {}, std::string(8 << 20, 'l')});
+  CHECK_FALSE(batch.Add(GroupId(1), WriteSeq(3), log, LogIndex(5)));
+  REQUIRE(bench.log->Append(batch));
+  bench.Kill();
+  const RecoveredLog found = bench.Start();
+  REQUIRE(found.groups.size() == 1);
+  CHECK(found.groups[0].state.entries ==
+        std::vector{log.At(LogIndex(1)), log.At(LogIndex(2)), log.At(LogIndex(3))});
+}
+
 TEST_CASE("A new segment that begins with megabytes of entries comes back whole") {
   LogBench bench;
   bench.Start();

@@ -36,7 +36,8 @@ NodeHealth HealthBy(Ailment ailment) {
 }
 
 bool HasKnownLoss(const Replica& replica) {
-  return replica.state().lost_tail.has_value() && replica.state().lost_tail->is_known_loss();
+  const ReplicaState& state = replica.state();
+  return !state.has_caught_up && state.lost_tail.has_value() && state.lost_tail->is_known_loss();
 }
 
 bool LeadsTopology(const NodeReport& report) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/key_slot.h"
+#include "base/prefetch.h"
 #include "cluster/raft/generation.h"
 
 namespace torc::cluster {
@@ -47,7 +48,8 @@ GroupTable::GroupTable(NodeId node, Incarnation incarnation, const ReplicaOption
     : node_(node), incarnation_(incarnation), options_(options), rng_(seed) {}
 
 Replica* GroupTable::Put(GroupId group, Recovered recovered, MonoUs now) {
-  auto replica = std::make_unique<Replica>(group, options_, std::move(recovered), rng_.Next(), now);
+  auto replica =
+      std::make_unique<Replica>(group, &options_, std::move(recovered), rng_.Next(), now);
   if (group.value() < kSlotCount) {
     by_number_.resize(std::max<size_t>(by_number_.size(), group.value() + 1));
     by_number_[group.value()] = replica.get();
@@ -140,8 +142,11 @@ void GroupTable::Tick(MonoUs now) {
   const auto tick = [&](Replica* replica) {
     due_at_ = std::min(due_at_, replica->Tick(now, heartbeat_due, &output_));
   };
-  for (Replica* replica : by_number_) {
-    if (replica != nullptr && !IsFenced(*replica)) tick(replica);
+  constexpr size_t kAhead = 4;
+  for (size_t i = 0; i < by_number_.size(); ++i) {
+    if (i + kAhead < by_number_.size() && by_number_[i + kAhead] != nullptr)
+      PrefetchBytes(by_number_[i + kAhead], 128);
+    if (by_number_[i] != nullptr && !IsFenced(*by_number_[i])) tick(by_number_[i]);
   }
   const auto others = replicas_.lower_bound(GroupId(kSlotCount));
   std::for_each(others, replicas_.end(), [&](const auto& other) { tick(other.second.get()); });

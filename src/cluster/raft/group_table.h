@@ -1,15 +1,12 @@
 #pragma once
 
-// All replicas of one node (or of one of its shards): routes events to them, lets all their
+// All replicas of one node: routes events to them, lets all their
 // heartbeats fall due together, and gathers what they answer in one Output per turn, so that a turn
 // costs one append to the disk and one frame per peer however many groups were touched.
 
-#include <algorithm>
-#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <span>
 #include <vector>
 
 #include "base/rng.h"
@@ -38,6 +35,8 @@ class GroupTable {
   static constexpr int64_t kTickUs = 10'000;
 
   GroupTable(NodeId node, Incarnation incarnation, const ReplicaOptions& options, uint64_t seed);
+  GroupTable(const GroupTable&) = delete;
+  GroupTable& operator=(const GroupTable&) = delete;
 
   // Adds a replica that was found on disk at the start, or remembers that it was retired.
   void Restore(GroupId group, Recovered recovered, MonoUs now);
@@ -67,21 +66,10 @@ class GroupTable {
   // Ends a turn in which Propose, Read, Change or Transfer were called on these replicas.
   void Flush(Replica* replica, MonoUs now) { replica->Flush(now, &output_); }
 
-  // Prefetches the replicas of the first items, by group_of(item): a thousand replicas do not fit
-  // in the CPU's cache. Returns how many items it has looked at.
-  template <typename Item, typename GroupOf>
-  size_t Prefetch(std::span<Item> items, const GroupOf& group_of) const {
-    constexpr size_t kTogether = 16;
-    std::array<const Replica*, kTogether> replicas{};
-    const size_t count = std::min(items.size(), kTogether);
-    for (size_t i = 0; i < count; ++i) replicas[i] = Find(group_of(items[i]));
-    for (int depth = 0; depth < kReplicaPrefetchDepths; ++depth) {
-      for (size_t i = 0; i < count; ++i) {
-        const bool is_new = replicas[i] != nullptr && (i == 0 || replicas[i] != replicas[i - 1]);
-        if (is_new) PrefetchReplica(*replicas[i], depth);
-      }
-    }
-    return count;
+  // A thousand replicas do not fit in the CPU's cache. `role`: the one that the replica is expected to
+  // have.
+  void Prefetch(GroupId group, Role role) const {
+    if (const Replica* const replica = Find(group)) replica->Prefetch(role);
   }
 
   // Null if there is none. Valid until the group is retired or born again.

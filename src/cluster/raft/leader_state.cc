@@ -28,6 +28,7 @@ T ReachedBy(OfVoters<T>* values, size_t needed) {
 void LeaderState::Begin(MonoUs now, Output* out) {
   transfer_ = {};
   round_wanted_ = false;
+  noticed_ = LogIndex(0);
   lease_.Begin();
   peers_.Clear();
   began_at_ = busy_at_ = now;
@@ -55,10 +56,11 @@ void LeaderState::End(Output* out) {
 void LeaderState::Flush(MonoUs now, Output* out) {
   SendAppends(now, out);
   AdvanceCommit(out);
+  if (noticed_ < state_->committed && out->message_sink != nullptr) SendCommitNotices(out);
   if (state_->IsWitness()) HandToData(now);
-  AdvanceTransfer(now, out);
-  StartRoundForReads(now, out);
-  ReleaseReads(now, out);
+  if (transfer_.to.has_value()) AdvanceTransfer(now, out);
+  if (round_wanted_) StartRoundForReads(now, out);
+  if (!reads_.empty()) ReleaseReads(now, out);
 }
 
 void LeaderState::CheckInvariants() const {
@@ -68,11 +70,7 @@ void LeaderState::CheckInvariants() const {
   }
 }
 
-void LeaderState::Prefetch(int depth) const {
-  if (depth > 0) {
-    for (const PeerProgress& peer : peers_) PrefetchBytes(&peer, sizeof(peer));
-    return;
-  }
+void LeaderState::Prefetch() const {
   PrefetchBytes(this, static_cast<size_t>(reinterpret_cast<const char*>(&lease_) -
                                           reinterpret_cast<const char*>(this)));
   PrefetchLine(&lease_);
@@ -129,10 +127,7 @@ void LeaderState::OnReply(const RaftMessage& message, MonoUs now) {
   peer->quiesced = message.quiesce;
   if (message.round > peer->round) {
     peer->round = message.round;
-    if (state_->Has(PlantedBug::kLeaseFromReplyTime) &&
-        state_->membership().IsVoter(peer->member)) {
-      lease_.Extend(now);
-    }
+    if (state_->Has(PlantedBug::kLeaseFromReplyTime) && peer->is_voter) lease_.Extend(now);
     ConfirmRounds();
   }
   const LogIndex reached = std::min(message.index, state_->log.last_index());
@@ -165,10 +160,10 @@ void LeaderState::OnReply(const RaftMessage& message, MonoUs now) {
 void LeaderState::ConfirmRounds() {
   OfVoters<Round> rounds;
   for (const PeerProgress& peer : peers_) {
-    if (state_->membership().IsVoter(peer.member)) rounds.push_back(peer.round);
+    if (peer.is_voter) rounds.push_back(peer.round);
   }
   if (state_->IsVoter()) rounds.push_back(lease_.round());
-  lease_.Confirm(ReachedBy(&rounds, MajorityOf(state_->membership().voters.size())));
+  lease_.Confirm(ReachedBy(&rounds, state_->log.majority()));
 }
 
 void LeaderState::OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs now) {
@@ -178,10 +173,10 @@ void LeaderState::OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs 
   answerer->coalesced_heartbeat_at = std::max(answerer->coalesced_heartbeat_at, sent_at);
   OfVoters<MonoUs> heard;
   for (const PeerProgress& peer : peers_) {
-    if (state_->membership().IsVoter(peer.member)) heard.push_back(peer.coalesced_heartbeat_at);
+    if (peer.is_voter) heard.push_back(peer.coalesced_heartbeat_at);
   }
   if (state_->IsVoter()) heard.push_back(now);
-  const size_t needed = MajorityOf(state_->membership().voters.size());
+  const size_t needed = state_->log.majority();
   if (heard.size() >= needed) lease_.Prove(ReachedBy(&heard, needed));
 }
 
@@ -189,16 +184,21 @@ void LeaderState::OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs 
 // entry may yet be replaced by another primary, however many copies it has.
 void LeaderState::AdvanceCommit(Output* out) {
   if (state_->committed == state_->log.last_index()) return;
-  OfVoters<LogIndex> matches;
-  for (const PeerProgress& peer : peers_) {
-    if (state_->membership().IsVoter(peer.member) || state_->Has(PlantedBug::kLearnerCounted)) {
-      matches.push_back(peer.match);
-    }
-  }
-  if (state_->IsVoter()) matches.push_back(OwnMatch());
-  size_t needed = MajorityOf(state_->membership().voters.size());
+  size_t needed = state_->log.majority();
   if (state_->Has(PlantedBug::kQuorumOfHalf)) needed = (state_->membership().voters.size() + 1) / 2;
-  const LogIndex reached = ReachedBy(&matches, needed);
+  const LogIndex own = state_->IsVoter() ? OwnMatch() : LogIndex(0);
+  LogIndex reached = state_->committed;
+  const auto reach_if_held = [&](LogIndex index) {
+    if (index <= reached) return;
+    size_t holders = own >= index ? 1 : 0;
+    for (const PeerProgress& peer : peers_) {
+      const bool counts = peer.is_voter || state_->Has(PlantedBug::kLearnerCounted);
+      holders += counts && peer.match >= index ? 1 : 0;
+    }
+    if (holders >= needed) reached = index;
+  };
+  reach_if_held(own);
+  for (const PeerProgress& peer : peers_) reach_if_held(peer.match);
   if (reached <= state_->committed) return;
   if (state_->log.TermAt(reached) != state_->term &&
       !state_->Has(PlantedBug::kCommitOldTermByCount))
@@ -206,8 +206,23 @@ void LeaderState::AdvanceCommit(Output* out) {
   state_->Commit(reached, out);
 }
 
-LogIndex LeaderState::HintFor(const Member& member, MonoUs now) const {
-  return state_->membership().IsWitness(member) ? NeededFrom(state_->committed, now) : KnownToAll();
+// Once all members have the whole log, the copies are told, so that they apply and drop it while it is
+// still in their CPU's cache. Until then the next append carries the commit index. A witness applies
+// nothing, and needs no notice.
+void LeaderState::SendCommitNotices(Output* out) {
+  const LogIndex last = state_->log.last_index();
+  if (KnownToAll() != last) return;
+  for (const PeerProgress& peer : peers_) {
+    if (peer.is_witness) continue;
+    RaftMessage notice = state_->NewMessage(RaftMessage::Kind::kCommit, peer.member);
+    notice.index = last;
+    if (!out->message_sink->Add(notice)) return;
+  }
+  noticed_ = last;
+}
+
+LogIndex LeaderState::HintFor(const PeerProgress& peer, MonoUs now) const {
+  return peer.is_witness ? NeededFrom(state_->committed, now) : KnownToAll();
 }
 
 void LeaderState::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* out) {
@@ -223,14 +238,18 @@ void LeaderState::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Ou
                                      {},
                                      EncodeMembership(state_->log.MembershipAt(index))});
   peer->BeginAnew(message.round, now);
-  out->messages.push_back(std::move(message));
+  out->Send(message);
 }
 
 void LeaderState::SendAppends(MonoUs now, Output* out) {
   for (PeerProgress& peer : peers_) {
+    const bool lacks_nothing = peer.next > state_->log.last_index() && !peer.wants_state;
+    if (lacks_nothing && peer.flow != PeerProgress::Flow::kSnapshot) continue;
     const bool needs_state = peer.wants_state || peer.next <= state_->log.base_index();
-    if (state_->membership().IsWitness(peer.member)) {
-      const LogIndex begin = state_->log.AdmissionOf(peer.member);
+    if (peer.is_witness) {
+      const bool is_admitted = peer.next > state_->log.membership_index();
+      const LogIndex begin =
+          is_admitted ? state_->log.base_index() : state_->log.AdmissionOf(peer.member);
       if (peer.next <= begin) {
         SendBeginTo(&peer, begin, now, out);
         continue;
@@ -266,16 +285,16 @@ void LeaderState::SendAppendTo(PeerProgress* peer, MonoUs now, Output* out) {
   message.index_term = state_->log.TermAt(message.index);
   message.commit = state_->committed;
   message.round = lease_.round();
-  message.hint = HintFor(peer->member, now);
+  message.hint = HintFor(*peer, now);
   size_t size_bytes = 0;
   LogIndex index = peer->next;
   const size_t count_max = peer->stride != 0 ? peer->stride : state_->options.append_entries_max;
-  while (index <= state_->log.last_index() && message.entries.size() < count_max &&
-         size_bytes < state_->options.append_bytes_max) {
-    message.entries.push_back(state_->log.At(index));
+  for (; index <= state_->log.last_index() && static_cast<size_t>(index - peer->next) < count_max &&
+         size_bytes < state_->options.append_bytes_max;
+       ++index) {
     size_bytes += state_->log.At(index).payload.size();
-    ++index;
   }
+  const auto count = static_cast<size_t>(index - peer->next);
   if (index > state_->log.last_index()) peer->stride = 0;
   if (peer->in_flight == 0) peer->moved_at = now;
   ++peer->in_flight;
@@ -284,6 +303,11 @@ void LeaderState::SendAppendTo(PeerProgress* peer, MonoUs now, Output* out) {
   // A probe is sent again from the same place until it is answered.
   if (peer->flow == PeerProgress::Flow::kStream) peer->next = index;
   peer->quiesced = false;
+  if (out->message_sink != nullptr && out->message_sink->AddAppend(message, state_->log, count)) {
+    out->has_sent = true;
+    return;
+  }
+  for (size_t i = 1; i <= count; ++i) message.entries.push_back(state_->log.At(message.index + i));
   out->messages.push_back(std::move(message));
 }
 
@@ -311,14 +335,14 @@ void LeaderState::Beat(MonoUs now, Output* out) {
     message.commit = state_->committed;
     message.round = lease_.round();
     message.quiesce = quiesce;
-    message.hint = HintFor(peer.member, now);
+    message.hint = HintFor(peer, now);
     peer.Tell(message.commit, now);
     // A member that restarted has to be told again how much of its log is good.
     if (peer.match >= state_->log.base_index()) {
       message.index = peer.match;
       message.index_term = state_->log.TermAt(peer.match);
     }
-    out->messages.push_back(std::move(message));
+    out->Send(message);
   }
   ConfirmRounds();
   if (quiesce && peers_.empty()) state_->quiescent = true;
@@ -345,12 +369,17 @@ bool LeaderState::HasNews(MonoUs now) const {
   // Commit indexes leave with every second heartbeat, the same for all groups, so that they share a
   // frame: its header is longer than two messages.
   const int64_t heartbeat_us = state_->options.heartbeat_us;
-  const MonoUs told_before = now - (now.value() % (2 * heartbeat_us) + heartbeat_us / 4);
+  MonoUs told_before = now - (now.value() % (2 * heartbeat_us) + heartbeat_us / 4);
+  // A commit notice is seldom lost.
+  if (noticed_ == state_->committed) told_before = told_before - state_->options.election_us;
   const bool has_waited = now >= beat_at_ + state_->options.election_us / 2;
   return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
     // A member that gets entries learns the commit index from these.
     const bool is_behind = peer.told < state_->committed && peer.told_at < told_before;
-    const bool lacks = peer.match < state_->log.last_index() || peer.round < lease_.round();
+    // Entries that have just been sent are on their way.
+    const bool is_late =
+        peer.match < state_->log.last_index() && now >= peer.moved_at + heartbeat_us;
+    const bool lacks = is_late || peer.round < lease_.round();
     return (is_behind || lacks) && (has_waited || Reachable(peer.member, now));
   });
 }
@@ -358,10 +387,10 @@ bool LeaderState::HasNews(MonoUs now) const {
 bool LeaderState::QuorumHeard(MonoUs now) const {
   size_t heard = state_->IsVoter() ? 1 : 0;
   for (const PeerProgress& peer : peers_) {
-    if (!state_->membership().IsVoter(peer.member)) continue;
+    if (!peer.is_voter) continue;
     heard += now < peer.heard_at + state_->options.election_us ? 1 : 0;
   }
-  return heard >= MajorityOf(state_->membership().voters.size());
+  return heard >= state_->log.majority();
 }
 
 bool LeaderState::MayQuiesce(MonoUs now) const {

@@ -66,8 +66,8 @@ class LeaderState {
   // Some member that can be reached has entries that are committed, and does not know it.
   bool HasUntoldCommit(MonoUs now) const;
   void CheckInvariants() const;
-  // See PrefetchReplica.
-  void Prefetch(int depth) const;
+  // See Replica::Prefetch.
+  void Prefetch() const;
 
  private:
   // A member that has replied within so many heartbeats is taken to be there.
@@ -88,12 +88,13 @@ class LeaderState {
   bool IsEstablished() const { return state_->committed >= start_; }
   void ConfirmRounds();
   void AdvanceCommit(Output* out);
+  void SendCommitNotices(Output* out);
   LogIndex OwnMatch() const;
   void SendAppends(MonoUs now, Output* out);
   void SendAppendTo(PeerProgress* peer, MonoUs now, Output* out);
   void SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* out);
   // Sent with each message: the index up to which no member needs this one's log.
-  LogIndex HintFor(const Member& member, MonoUs now) const;
+  LogIndex HintFor(const PeerProgress& peer, MonoUs now) const;
   void Beat(MonoUs now, Output* out);
   bool HasNews(MonoUs now) const;
   bool MayQuiesce(MonoUs now) const;
@@ -105,15 +106,16 @@ class LeaderState {
   void HandToData(MonoUs now);
 
   ReplicaState* state_;
-  PeerList peers_;  // empty unless this replica leads
   LogIndex start_;
-  MonoUs began_at_;
-  LeanDeque<WaitingRead> reads_;  // as they came
+  LogIndex noticed_;              // the index of the last commit notices
   bool round_wanted_ = false;     // by a read, or because a member does not follow
   MonoUs busy_at_;                // last request
-  MonoUs beat_at_;                // last round
+  LeanDeque<WaitingRead> reads_;  // as they came
   HandingOver transfer_;
-  Lease lease_;  // last: most of its bytes are seldom looked at
+  PeerList peers_;  // empty unless this replica leads
+  Lease lease_;     // a replicated write reads only its first bytes, and nothing after it
+  MonoUs began_at_;
+  MonoUs beat_at_;  // last round
 };
 
 }  // namespace torc::cluster

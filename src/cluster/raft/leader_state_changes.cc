@@ -129,7 +129,6 @@ void LeaderState::HandToData(MonoUs now) {
 }
 
 void LeaderState::AdvanceTransfer(MonoUs now, Output* out) {
-  if (!transfer_.to.has_value()) return;
   if (now >= transfer_.until) {
     // The invitation may still arrive, so the lease stays forfeited; reads go by rounds.
     transfer_.to.reset();
@@ -148,7 +147,7 @@ void LeaderState::AdvanceTransfer(MonoUs now, Output* out) {
   transfer_.is_invited = true;
   if (!state_->Has(PlantedBug::kStaleReadAfterTransfer)) lease_.Forfeit();
   out->yielded.push_back(state_->group);
-  out->messages.push_back(state_->NewMessage(RaftMessage::Kind::kTimeoutNow, *transfer_.to));
+  out->Send(state_->NewMessage(RaftMessage::Kind::kTimeoutNow, *transfer_.to));
 }
 
 }  // namespace torc::cluster

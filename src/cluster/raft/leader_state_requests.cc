@@ -18,7 +18,7 @@ void LeaderState::Propose(SharedBytes effects, MonoUs now, Output* out) {
   // Earlier entries are emitted for the store first. This one is not: the driver has executed it.
   state_->EmitApplies(out);
   state_->log.Append(
-      {state_->term, LogEntry::Kind::kEffects, state_->membership().epoch, std::move(effects)});
+      {state_->term, LogEntry::Kind::kEffects, state_->log.epoch(), std::move(effects)});
   state_->applied = state_->log.last_index();
 }
 
@@ -47,7 +47,6 @@ void LeaderState::StartRoundForReads(MonoUs now, Output* out) {
 }
 
 void LeaderState::ReleaseReads(MonoUs now, Output* out) {
-  if (reads_.empty()) return;
   size_t waiting_count = 0;
   for (size_t i = 0; i < reads_.size(); ++i) {
     WaitingRead read = reads_[i];

@@ -9,9 +9,10 @@
 // A node that returns is behind in hundreds of groups, and to send all of that at once keeps clients
 // waiting. So it gets one message at a time, of a few entries and each an eighth longer: its stride.
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <cstdint>
-#include <vector>
 
 #include "cluster/ids.h"
 #include "cluster/raft/membership.h"
@@ -20,33 +21,36 @@ namespace torc::cluster {
 
 struct PeerProgress {
   enum class Flow : uint8_t { kProbe, kStream, kSnapshot };
-  static constexpr size_t kFirstStride = 8;
+  static constexpr uint32_t kFirstStride = 8;
 
   Member member;
   // match < next <= the log's last + 1
   LogIndex match;  // Raft's matchIndex: durable there, and the same as here
   LogIndex next;   // Raft's nextIndex
   Flow flow = Flow::kProbe;
-  size_t in_flight = 0;      // messages with entries, not acknowledged; 0 while kSnapshot
-  size_t stride = 0;         // 0: it has not been away, or has caught up since
+  bool is_voter = false;  // in the latest membership
+  bool is_witness = false;
   bool quiesced = false;     // it knows that the group is silent; ends with the next entry
   bool wants_state = false;  // it has dropped its copy, so entries are of no use to it
+  uint8_t repeats = 0;       // entries were sent again so often since `match` grew
+  uint16_t in_flight = 0;    // messages with entries, not acknowledged; 0 while kSnapshot
+  uint32_t stride = 0;       // 0: it has not been away, or has caught up since
   Round round;               // the latest it answered
   MonoUs heard_at;           // for check-quorum; also set when a term begins or quiescence ends
   MonoUs answered_at{INT64_MIN / 2};  // in this term
   MonoUs replied_at{INT64_MIN / 2};   // the same, but for answers to coalesced heartbeats
-  MonoUs coalesced_heartbeat_at{INT64_MIN /
-                                2};  // when the latest coalesced heartbeat that it heard was sent
-  MonoUs moved_at;                   // match grew, or sending began
-  LogIndex state_sent;               // kSnapshot: where the state on its way stands
-  int64_t pause_us = 0;              // between two of its answers, the longest of late
-  int repeats = 0;                   // entries were sent again so often since `match` grew
-  Round sent_in;                     // when entries were last sent
-  LogIndex told;                     // the commit index that it was last sent, and when
+  MonoUs moved_at;                    // match grew, or sending began
+  int64_t pause_us = 0;               // between two of its answers, the longest of late
+  Round sent_in;                      // when entries were last sent
+  LogIndex told;                      // the commit index that it was last sent, and when
   MonoUs told_at;
+
+  // A replicated write reads none of these.
+  MonoUs coalesced_heartbeat_at{INT64_MIN / 2};  // when the latest that it heard was sent
+  LogIndex state_sent;                           // kSnapshot: where the state on its way stands
   struct Sent {
     LogIndex next;
-    size_t in_flight = 0;
+    uint16_t in_flight = 0;
     Round round;
   } sent_before;  // kProbe: what was under way when entries were last sent again
 
@@ -78,10 +82,8 @@ struct PeerProgress {
   // Unacknowledged entries may be lost, or only slow. Retransmissions would make a slow link
   // slower, so the timeout follows the pace of the member's replies.
   bool SeemsLost(MonoUs now, int64_t retransmit_us) const {
-    constexpr int kDoublingsMax = 5;
     constexpr int64_t kWaitMaxUs = 5'000'000;
-    const int64_t wait_us = std::max(retransmit_us, 2 * pause_us)
-                            << std::min(repeats, kDoublingsMax);
+    const int64_t wait_us = std::max(retransmit_us, 2 * pause_us) << repeats;
     return in_flight == 0 || now >= moved_at + std::min(wait_us, kWaitMaxUs);
   }
   // The member has replied to a heartbeat that was sent after the entries, so the link is free. If
@@ -94,7 +96,7 @@ struct PeerProgress {
   void SendAgain(LogIndex last) {
     const bool again = flow == Flow::kProbe && sent_before.next > next;
     const Sent before = again ? sent_before : Sent{next, in_flight, sent_in};
-    if (in_flight > 0) ++repeats;
+    if (in_flight > 0) CountRepeat();
     // A probe is repeated where it was: how much of the log agrees is only known by an answer.
     ProbeFrom(flow == Flow::kProbe ? std::min(next, last) : match + 1);
     sent_before = before;
@@ -116,7 +118,7 @@ struct PeerProgress {
     return flow == Flow::kSnapshot && now < moved_at + StateWait(snapshot_us);
   }
   void GiveUpState() {
-    ++repeats;
+    CountRepeat();
     flow = Flow::kProbe;
   }
   void AwaitStateUntil(MonoUs end, int64_t snapshot_us) { moved_at = end - StateWait(snapshot_us); }
@@ -137,7 +139,11 @@ struct PeerProgress {
   }
 
  private:
-  int64_t StateWait(int64_t snapshot_us) const { return snapshot_us << std::min(repeats, 3); }
+  void CountRepeat() {
+    constexpr uint8_t kDoublingsMax = 5;
+    if (repeats < kDoublingsMax) ++repeats;
+  }
+  int64_t StateWait(int64_t snapshot_us) const { return snapshot_us << std::min<int>(repeats, 3); }
   void ProbeFrom(LogIndex index) {
     next = index;
     flow = Flow::kProbe;
@@ -160,8 +166,10 @@ class PeerList {
   }
   // Adds and removes members. A new one is first sent the entries after `last`.
   void Follow(const Membership& membership, const Member& self, LogIndex last, MonoUs now) {
-    std::erase_if(peers_,
-                  [&](const PeerProgress& peer) { return !membership.Contains(peer.member); });
+    const auto is_gone = [&](const PeerProgress& peer) {
+      return !membership.Contains(peer.member);
+    };
+    peers_.erase(std::remove_if(peers_.begin(), peers_.end(), is_gone), peers_.end());
     const auto add = [&](const Member& member) {
       if (member == self || Find(member) != nullptr) return;
       PeerProgress& peer = peers_.emplace_back();
@@ -171,6 +179,10 @@ class PeerList {
     };
     for (const Member& member : membership.voters) add(member);
     for (const Member& member : membership.learners) add(member);
+    for (PeerProgress& peer : peers_) {
+      peer.is_voter = membership.IsVoter(peer.member);
+      peer.is_witness = membership.IsWitness(peer.member);
+    }
   }
   void Clear() { peers_.clear(); }
   bool empty() const { return peers_.empty(); }
@@ -180,7 +192,7 @@ class PeerList {
   auto end() const { return peers_.end(); }
 
  private:
-  std::vector<PeerProgress> peers_;
+  absl::InlinedVector<PeerProgress, 2> peers_;  // those of three copies need no block
 };
 
 }  // namespace torc::cluster

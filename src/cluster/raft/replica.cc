@@ -33,14 +33,14 @@ Checkpoint BeginningOf(const RaftMessage& message) {
 
 }  // namespace
 
-Replica::Replica(GroupId group, const ReplicaOptions& options, Recovered recovered, uint64_t seed,
+Replica::Replica(GroupId group, const ReplicaOptions* options, Recovered recovered, uint64_t seed,
                  MonoUs now)
-    : state_(group, options, std::move(recovered)),
+    : contact_at_(now),
+      state_(group, options, std::move(recovered)),
       rng_(seed),
-      contact_at_(now),
-      suspected_at_(now - options.election_us) {
-  election_at_ = now + options.election_us + Stagger(options.stagger_us);
-  if (state_.Has(PlantedBug::kPromiseForgottenAtRestart)) contact_at_ = now - options.promise_us;
+      suspected_at_(now - options->election_us) {
+  election_at_ = now + options->election_us + Stagger(options->stagger_us);
+  if (state_.Has(PlantedBug::kPromiseForgottenAtRestart)) contact_at_ = now - options->promise_us;
 }
 
 void Replica::RecordBirth(Output* out) {
@@ -105,6 +105,9 @@ void Replica::Receive(const RaftMessage& message, MonoUs now, Output* out) {
     case Kind::kHeartbeatReply:
       OnReply(message, now, out);
       break;
+    case Kind::kCommit:
+      state_.HearCommitNotice(message, out);
+      break;
     case Kind::kBegin:
       // A witness has no data, so this message is its whole snapshot.
       if (const auto begin = BeginningOf(message); begin.membership.IsWitness(state_.self)) {
@@ -122,6 +125,7 @@ MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
   if (state_.quiescent) return MonoUs(INT64_MAX);
   if (!IsPrimary() && now < election_at_) return election_at_;
   if (IsPrimary()) {
+    Prefetch(Role::kPrimary);
     if (!leader_state_.QuorumHeard(now)) {
       BecomeFollower(std::nullopt, now, out);
     } else if (heartbeat_due) {
@@ -135,13 +139,14 @@ MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
 }
 
 void Replica::Flush(MonoUs now, Output* out) {
-  state_.FlushVote(out);
+  if (state_.disk.vote_is_dirty()) state_.FlushVote(out);
   state_.FlushEntries(out);
   if (IsPrimary()) leader_state_.Flush(now, out);
-  if (vote_owed_to_.has_value() && state_.disk.VoteIsOnDisk()) {
-    out->messages.push_back(state_.NewMessage(RaftMessage::Kind::kVoteReply, *vote_owed_to_));
-    out->messages.back().yes = true;
-    vote_owed_to_.reset();
+  if (owes_vote_ && state_.disk.VoteIsOnDisk()) {
+    RaftMessage reply = state_.NewMessage(RaftMessage::Kind::kVoteReply, *state_.vote);
+    reply.yes = true;
+    out->Send(reply);
+    owes_vote_ = false;
   }
   state_.EmitApplies(out);
   if (state_.IsWitness()) state_.TrimWitness(out);
@@ -176,7 +181,7 @@ void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out)
   const LogIndex kept = state_.Kept();
   if (ack_owed_.has_value() && kept > ack_owed_->index) {
     ack_owed_->index = kept;
-    out->messages.push_back(*ack_owed_);
+    state_.SendAck(ack_owed_->round, kept, out);
     if (kept == state_.verified) ack_owed_.reset();
   }
   if (state_.role == Role::kCandidate) CountVotes(now, out);
@@ -185,7 +190,7 @@ void Replica::Persisted(WriteSeq seq, Durability level, MonoUs now, Output* out)
 
 void Replica::AdoptTerm(Term term) {
   state_.AdoptTerm(term);
-  vote_owed_to_.reset();
+  owes_vote_ = false;
   ack_owed_.reset();
 }
 
@@ -200,7 +205,9 @@ void Replica::BecomeFollower(std::optional<Member> primary, MonoUs now, Output* 
   }
   state_.role = Role::kFollower;
   state_.quiescent = false;
+  if (state_.primary != primary) ack_owed_.reset();
   state_.primary = primary;
+  stagger_for_ = kNoStagger;
   if (primary.has_value()) {
     primary_lost_ = false;
     candidacies_ = pre_votes_ = 0;
@@ -286,14 +293,13 @@ void Replica::CheckInvariants() const {
   leader_state_.CheckInvariants();
 }
 
-void PrefetchReplica(const Replica& replica, int depth) {
-  if (depth == 0) {
-    TouchLine(&replica);
-    PrefetchBytes(&replica, sizeof(Replica) - sizeof(LeaderState));
-    return;
-  }
-  if (depth == 1) replica.log().Prefetch();
-  if (replica.role() == Role::kPrimary) replica.leader_state().Prefetch(depth - 1);
+void Replica::Prefetch(Role role) const {
+  // The log's first entries are its last hot field; finding their address would wait for memory.
+  constexpr size_t kLogBytes = 96;
+  const auto* const log = reinterpret_cast<const char*>(&state_.log);
+  PrefetchBytes(this, static_cast<size_t>(log - reinterpret_cast<const char*>(this)) + kLogBytes);
+  PrefetchLine(&state_.checkpoint);
+  if (role == Role::kPrimary) leader_state_.Prefetch();
 }
 
 void Replica::SnapshotFailed(const Member& to, MonoUs now, Output* out) {

@@ -37,9 +37,16 @@
 
 namespace torc::cluster {
 
-class Replica {
+// An acknowledgement to the primary that waits for the disk.
+struct OwedAck {
+  Round round;
+  LogIndex index;  // acknowledged so far
+};
+
+class alignas(64) Replica {
  public:
-  Replica(GroupId group, const ReplicaOptions& options, Recovered recovered, uint64_t seed,
+  // `options` must outlive it.
+  Replica(GroupId group, const ReplicaOptions* options, Recovered recovered, uint64_t seed,
           MonoUs now);
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
@@ -133,6 +140,8 @@ class Replica {
   // Its store holds effects that were never committed; eventual reads must not be served from it.
   bool Dirty() const { return !IsPrimary() && state_.applied > state_.committed; }
   void CheckInvariants() const;
+  // Prefetches what a replicated write reads in that role, which is a small part of a replica.
+  void Prefetch(Role role) const;
 
  private:
   bool IsPrimary() const { return state_.role == Role::kPrimary; }
@@ -157,16 +166,22 @@ class Replica {
   bool AcceptPrimary(const RaftMessage& message, MonoUs now, Output* out);
   void HearPrimary(MonoUs now);
 
-  ReplicaState state_;
-  Rng rng_;
+  static constexpr LogIndex kNoStagger{UINT64_MAX};
 
-  bool primary_lost_ = false;            // the connection to the leader was reset, or it is dead
-  MonoUs contact_at_;                    // last heard from the primary, or started
-  MonoUs suspected_at_;                  // last told that the primary is lost
-  MonoUs election_at_;                   // when to stand, as long as no primary is heard
-  std::optional<Member> vote_owed_to_;   // the reply waits for the disk
-  std::optional<RaftMessage> ack_owed_;  // an acknowledgement that waits for the disk
-  std::vector<Member> votes_;            // of this candidacy, without the own one
+  // The fields that a replicated write reads come first, here and in state_.
+  MonoUs contact_at_;   // last heard from the primary, or started
+  MonoUs election_at_;  // when to stand, as long as no primary is heard
+  // The Stagger under the present primary, and the index of the membership that it was drawn for.
+  int64_t stagger_us_ = 0;
+  LogIndex stagger_for_ = kNoStagger;
+  std::optional<OwedAck> ack_owed_;
+  bool owes_vote_ = false;     // the reply to state_.vote waits for the disk
+  bool primary_lost_ = false;  // the connection to the leader was reset, or it is dead
+  ReplicaState state_;
+
+  Rng rng_;
+  MonoUs suspected_at_;        // last told that the primary is lost
+  std::vector<Member> votes_;  // of this candidacy, without the own one
   // Counted since a leader was last known.
   int candidacies_ = 0;
   int pre_votes_ = 0;
@@ -174,13 +189,9 @@ class Replica {
   LeaderState leader_state_{&state_};  // Role::kPrimary. Last: a follower looks at nothing in it
 };
 
-// Prefetches the replica (depth 0), what it points to (1), and what that points to (2).
-inline constexpr int kReplicaPrefetchDepths = 3;
-void PrefetchReplica(const Replica& replica, int depth);
-
 // A witness has no data: it emits no StoreStep but kClear, and takes its checkpoints by itself.
 inline bool IsWitness(const Replica& replica) {
-  return replica.log().IsWitness(replica.self());
+  return replica.state().IsWitness();
 }
 // A follower takes a snapshot as committed. So the leader may send its state at `index` only if
 // that is committed, or can no longer be overwritten once that member has it.

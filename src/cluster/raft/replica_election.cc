@@ -51,7 +51,7 @@ void AskForVotes(const ReplicaState& state, RaftMessage::Kind kind, Term term, b
     message.index_term = state.log.last_term();
     message.hint = LogIndex(state.membership().version);
     message.transfer = is_transfer;
-    out->messages.push_back(std::move(message));
+    out->Send(message);
   }
 }
 
@@ -111,13 +111,13 @@ void Replica::OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* o
     state_.quiescent = false;
     election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
   }
-  out->messages.push_back(std::move(reply));
+  out->Send(reply);
   if (is_needed) StandForPreVote(now, out);
 }
 
 void Replica::OnVoteRequest(const RaftMessage& message, MonoUs now, Output* out) {
   if (message.term < state_.term) {
-    out->messages.push_back(state_.Reply(message, RaftMessage::Kind::kVoteReply));
+    out->Send(state_.Reply(message, RaftMessage::Kind::kVoteReply));
     return;
   }
   if (message.term > state_.term) {
@@ -129,14 +129,14 @@ void Replica::OnVoteRequest(const RaftMessage& message, MonoUs now, Output* out)
                        state_.Has(PlantedBug::kVoteTwice);
   if (!is_free || state_.role != Role::kFollower || state_.primary.has_value() ||
       !LogIsCurrent(state_, message) || !Confirms(state_, message, now)) {
-    out->messages.push_back(state_.Reply(message, RaftMessage::Kind::kVoteReply));
+    out->Send(state_.Reply(message, RaftMessage::Kind::kVoteReply));
     return;
   }
   if (state_.vote != message.from) {
     state_.vote = message.from;
     state_.disk.VoteChanged();
   }
-  vote_owed_to_ = message.from;
+  owes_vote_ = true;
   election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
 }
 

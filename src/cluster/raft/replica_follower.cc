@@ -24,7 +24,7 @@ RaftMessage RefusalOf(const ReplicaState& state, const RaftMessage& message) {
 
 // A follower has caught up once its log has all that was committed before the message.
 void NoteCaughtUp(const RaftMessage& message, ReplicaState* state) {
-  if (state->has_caught_up && !state->lost_tail) return;
+  if (state->has_caught_up) return;
   if (state->verified < message.commit || !state->log.Matches(state->verified, state->term)) return;
   state->has_caught_up = true;
   state->lost_tail.reset();
@@ -44,16 +44,13 @@ void RestoreCopy(const Checkpoint& checkpoint, ReplicaState* state, Output* out)
 }
 
 // Entries are acknowledged when they are durable. A message that adds none is answered at once.
-void Acknowledge(const ReplicaState& state, const RaftMessage& message, bool needs_disk,
-                 std::optional<RaftMessage>* owed, Output* out) {
-  RaftMessage reply = state.Reply(message, RaftMessage::Kind::kAppendReply);
-  reply.yes = true;
-  reply.index = state.Kept();
-  if (state.Has(PlantedBug::kAckBeforeDurable)) reply.index = state.verified;
-  if (needs_disk && reply.index < state.verified) {
-    *owed = std::move(reply);
+void Acknowledge(const ReplicaState& state, Round round, bool needs_disk,
+                 std::optional<OwedAck>* owed, Output* out) {
+  const LogIndex kept = state.Has(PlantedBug::kAckBeforeDurable) ? state.verified : state.Kept();
+  if (needs_disk && kept < state.verified) {
+    *owed = {round, kept};
   } else {
-    out->messages.push_back(std::move(reply));
+    state.SendAck(round, kept, out);
   }
 }
 
@@ -66,7 +63,7 @@ bool Replica::AcceptPrimary(const RaftMessage& message, MonoUs now, Output* out)
     // anew, it must not take this for an answer to one of them.
     RaftMessage reply = state_.Reply(message, RaftMessage::Kind::kAppendReply);
     if (!state_.Has(PlantedBug::kRefusalEchoesRound)) reply.round = Round(0);
-    out->messages.push_back(std::move(reply));
+    out->Send(reply);
     return false;
   }
   TORC_CHECK(message.term > state_.term || !IsPrimary(), "one primary per term");
@@ -81,7 +78,11 @@ bool Replica::AcceptPrimary(const RaftMessage& message, MonoUs now, Output* out)
 void Replica::HearPrimary(MonoUs now) {
   primary_lost_ = false;
   contact_at_ = now;
-  election_at_ = now + state_.options.election_us + Stagger(state_.options.stagger_us);
+  if (stagger_for_ != state_.log.membership_index()) {
+    stagger_for_ = state_.log.membership_index();
+    stagger_us_ = Stagger(state_.options.stagger_us);
+  }
+  election_at_ = now + state_.options.election_us + stagger_us_;
 }
 
 bool Replica::HearCoalescedHeartbeat(NodeId node, Incarnation incarnation, Term term, MonoUs now) {
@@ -90,7 +91,7 @@ bool Replica::HearCoalescedHeartbeat(NodeId node, Incarnation incarnation, Term 
                        state_.primary->incarnation == incarnation;
   if (follows) HearPrimary(now);
   // Only a heartbeat tells whether all is here again.
-  return follows && !state_.lost_tail;
+  return follows && (state_.has_caught_up || !state_.lost_tail);
 }
 
 void Replica::HearCommit(LogIndex committed, MonoUs now, Output* out) {
@@ -107,7 +108,7 @@ void Replica::OnAppend(const RaftMessage& message, MonoUs now, Output* out) {
   if (state_.is_dropped ||
       (!precedes_base && !state_.log.Matches(message.index, message.index_term))) {
     NoteLack(message, &state_);
-    out->messages.push_back(RefusalOf(state_, message));
+    out->Send(RefusalOf(state_, message));
     return;
   }
   state_.patience = ReplicaState::kPatience;
@@ -116,7 +117,7 @@ void Replica::OnAppend(const RaftMessage& message, MonoUs now, Output* out) {
   NoteCaughtUp(message, &state_);
   state_.FlushVote(out);
   state_.FlushEntries(out);
-  Acknowledge(state_, message, !message.entries.empty(), &ack_owed_, out);
+  Acknowledge(state_, message.round, !message.entries.empty(), &ack_owed_, out);
 }
 
 bool Replica::DropStaleCopy(Output* out) {
@@ -138,7 +139,7 @@ void Replica::OnHeartbeat(const RaftMessage& message, MonoUs now, Output* out) {
   if (!matches && message.index > state_.log.base_index()) {
     // The leader's match index is beyond this log: entries that were acknowledged are lost.
     out->has_forgotten |= !state_.lost_tail;
-    return out->messages.push_back(RefusalOf(state_, message));
+    return out->Send(RefusalOf(state_, message));
   }
   NoteCaughtUp(message, &state_);
   // A follower becomes quiescent only if it has the leader's whole log, all of it committed. A
@@ -151,7 +152,7 @@ void Replica::OnHeartbeat(const RaftMessage& message, MonoUs now, Output* out) {
   reply.yes = true;
   reply.index = state_.Kept();
   reply.quiesce = state_.quiescent;
-  out->messages.push_back(std::move(reply));
+  out->Send(reply);
 }
 
 void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& checkpoint,
@@ -168,7 +169,7 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
       RestoreCopy(checkpoint, &state_, out);
     }
     state_.Verified(std::max(checkpoint.index, state_.committed), checkpoint.index, out);
-    Acknowledge(state_, arrival, state_.Kept() < checkpoint.index, &ack_owed_, out);
+    Acknowledge(state_, Round(0), state_.Kept() < checkpoint.index, &ack_owed_, out);
     Flush(now, out);
     return;
   }
@@ -185,9 +186,7 @@ void Replica::SnapshotArrived(const Member& from, Term term, const Checkpoint& c
   }
   if (checkpoint.term == state_.term) state_.lost_tail.reset();
   const bool is_kept = state_.Install(checkpoint, out);
-  RaftMessage reply = state_.Reply(arrival, RaftMessage::Kind::kAppendReply);
-  reply.yes = true;
-  ack_owed_ = std::move(reply);
+  ack_owed_.emplace();
   if (is_kept) Persisted(state_.disk.last_seq(), Durability::kMem, now, out);
   Flush(now, out);
 }

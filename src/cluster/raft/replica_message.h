@@ -31,21 +31,23 @@ struct RaftMessage {
     kBegin,           // to a witness: "your log begins after index, index_term", which
                       // is committed; entries[0]: the membership there; commit, round.
                       // Answered by kAppendReply
+    kCommit,          // a commit notice: all members have the log up to index. Not answered, and
+                      // only sent through a MessageSink
   };
   Kind kind{};
-  GroupId group;
-  Member from;
-  Member to;
-  Term term;  // the sender's, except in pre-votes
-  LogIndex index;
-  Term index_term;
-  LogIndex commit;
-  LogIndex hint;
-  Round round;
+  GroupId group{};
+  Member from{};
+  Member to{};
+  Term term{};  // the sender's, except in pre-votes
+  LogIndex index{};
+  Term index_term{};
+  LogIndex commit{};
+  LogIndex hint{};
+  Round round{};
   bool yes = false;
   bool transfer = false;
   bool quiesce = false;
-  std::vector<LogEntry> entries;
+  std::vector<LogEntry> entries{};
   bool operator==(const RaftMessage&) const = default;
 };
 

@@ -95,40 +95,72 @@ struct HandOver {
   bool stays = false;
 };
 
+// Encodes messages as they are sent, so that the Output need not hold them. Each Add returns false if
+// it does not take the message.
+class MessageSink {
+ public:
+  virtual bool Add(const RaftMessage& message) = 0;
+  // The entries are the `count` after append.index in `log`.
+  virtual bool AddAppend(const RaftMessage& append, const ReplicatedLog& log, size_t count) = 0;
+
+ protected:
+  ~MessageSink() = default;
+};
+
+// The same for writes of entries. The driver writes these before Output::writes.
+class EntrySink {
+ public:
+  // The entries are those from `first` to the end of `log`.
+  virtual bool Add(GroupId group, WriteSeq seq, const ReplicatedLog& log, LogIndex first) = 0;
+
+ protected:
+  ~EntrySink() = default;
+};
+
 struct Output {
-  std::vector<Write> writes;
-  std::vector<RaftMessage> messages;
-  std::vector<StoreStep> store_steps;
-  std::vector<CommitAdvance> commits;
-  std::vector<RequestOutcome> outcomes;
-  std::vector<SnapshotSend> snapshot_sends;
-  std::vector<LostEntry> lost;
-  std::vector<GroupId> elected;  // became primary in this turn
+  // Null: all goes into the vectors below. Both outlive the Output.
+  MessageSink* message_sink = nullptr;
+  EntrySink* entry_sink = nullptr;
+
+  std::vector<Write> writes{};
+  std::vector<RaftMessage> messages{};
+  std::vector<StoreStep> store_steps{};
+  std::vector<CommitAdvance> commits{};
+  std::vector<RequestOutcome> outcomes{};
+  std::vector<SnapshotSend> snapshot_sends{};
+  std::vector<LostEntry> lost{};
+  std::vector<GroupId> elected{};  // became primary in this turn
   // Was primary, or invited another to take over: reads by lease must stop before any message of
   // this turn leaves.
-  std::vector<GroupId> yielded;
-  std::vector<HandOver> hand_overs;
+  std::vector<GroupId> yielded{};
+  std::vector<HandOver> hand_overs{};
   // A primary counts on entries that a replica had acknowledged and does not have: the disk is an old one.
   bool has_forgotten = false;
+  // A leader has committed its first entry or a membership, which the node gossips.
+  bool has_committed_change = false;
+  bool has_sent = false;  // through message_sink
 
+  void Send(const RaftMessage& message) {
+    if (message_sink != nullptr && message_sink->Add(message)) {
+      has_sent = true;
+    } else {
+      messages.push_back(message);
+    }
+  }
   bool empty() const {
-    return writes.empty() && messages.empty() && store_steps.empty() && commits.empty() &&
-           outcomes.empty() && snapshot_sends.empty() && lost.empty() && elected.empty() &&
-           yielded.empty() && hand_overs.empty();
+    return !has_sent && writes.empty() && store_steps.empty() && commits.empty() &&
+           outcomes.empty() && IsRoutine();
   }
-  void Clear() {
-    writes.clear();
-    messages.clear();
-    store_steps.clear();
-    commits.clear();
-    outcomes.clear();
-    snapshot_sends.clear();
-    lost.clear();
-    elected.clear();
-    yielded.clear();
-    hand_overs.clear();
-    has_forgotten = false;
+  // Whether it has at most writes, steps for stores, commits and outcomes.
+  bool IsRoutine() const {
+    return messages.empty() && snapshot_sends.empty() && lost.empty() && elected.empty() &&
+           yielded.empty() && hand_overs.empty() && !has_forgotten && !has_committed_change;
   }
+  // These leave the sinks as they are.
+  void Clear();
+  void ReleaseRoom() { *this = {message_sink, entry_sink}; }
+  // Appends everything to `to`, and leaves this one empty.
+  void MoveTo(Output* to);
 };
 
 }  // namespace torc::cluster

@@ -10,7 +10,7 @@ namespace {
 
 ReplicatedLog LogOf(Recovered* recovered) {
   const Checkpoint& checkpoint = recovered->checkpoint;
-  ReplicatedLog log(checkpoint.index, checkpoint.term, checkpoint.membership);
+  ReplicatedLog log(checkpoint.index, checkpoint.term, checkpoint.membership, recovered->self);
   for (LogEntry& entry : recovered->entries) log.Append(std::move(entry));
   return log;
 }
@@ -22,20 +22,20 @@ size_t BytesOf(const LogEntry& entry) {
 
 }  // namespace
 
-ReplicaState::ReplicaState(GroupId group_id, const ReplicaOptions& settings, Recovered recovered)
-    : group(group_id),
-      options(settings),
+ReplicaState::ReplicaState(GroupId group_id, const ReplicaOptions* settings, Recovered recovered)
+    : options(*settings),
+      group(group_id),
       self(recovered.self),
-      lost_tail(recovered.lost_tail_until),
-      term(recovered.term),
-      vote(recovered.vote),
-      log(LogOf(&recovered)),
-      checkpoint(recovered.checkpoint),
-      recorded(recovered.checkpoint.index),
-      disk(settings.durability, recovered.last_seq, log.last_index()),
       committed(recovered.checkpoint.index),
       applied(recovered.checkpoint.index),
-      verified(recovered.checkpoint.index) {
+      verified(recovered.checkpoint.index),
+      term(recovered.term),
+      recorded(recovered.checkpoint.index),
+      disk(settings->durability, recovered.last_seq, recovered.last_index()),
+      log(LogOf(&recovered)),
+      checkpoint(recovered.checkpoint),
+      vote(recovered.vote),
+      lost_tail(recovered.lost_tail_until) {
   // A log may have outlived the record of its term (a torn tail of votes): it proves the term
   // anyway.
   if (log.last_term() > term) AdoptTerm(log.last_term());
@@ -49,6 +49,8 @@ void ReplicaState::CheckInvariants() const {
   TORC_CHECK(disk.written() <= log.last_index(), "written <= last");
   TORC_CHECK(disk.durable() <= disk.written(), "durable <= written");
   TORC_CHECK(disk.kept_seq() <= disk.last_seq(), "only writes of this replica are kept");
+  TORC_CHECK(!has_caught_up || !lost_tail.has_value(),
+             "a replica that has caught up lacks nothing");
 }
 
 void ReplicaState::AdoptTerm(Term next) {
@@ -58,27 +60,26 @@ void ReplicaState::AdoptTerm(Term next) {
   verified = committed;
 }
 
-// An acknowledgement also promises never to follow an earlier leader again, so it waits until the
-// term is durable. Else, after a restart here, an earlier leader could overwrite what was
-// acknowledged.
-LogIndex ReplicaState::Kept() const {
-  return disk.TermIsKept() ? std::min(verified, disk.durable()) : LogIndex(0);
-}
-
-RaftMessage ReplicaState::NewMessage(RaftMessage::Kind kind, const Member& to) const {
-  RaftMessage message;
-  message.kind = kind;
-  message.group = group;
-  message.from = self;
-  message.to = to;
-  message.term = term;
-  return message;
-}
-
 RaftMessage ReplicaState::Reply(const RaftMessage& to, RaftMessage::Kind kind) const {
   RaftMessage reply = NewMessage(kind, to.from);
   reply.round = to.round;
   return reply;
+}
+
+void ReplicaState::SendAck(Round round, LogIndex index, Output* out) const {
+  RaftMessage reply = NewMessage(RaftMessage::Kind::kAppendReply, primary.value());
+  reply.yes = true;
+  reply.round = round;
+  reply.index = index;
+  out->Send(reply);
+}
+
+void ReplicaState::HearCommitNotice(const RaftMessage& message, Output* out) {
+  if (message.term != term || role != Role::kFollower || primary != message.from) {
+    return;
+  }
+  needed = message.index;
+  Verified(verified, message.index, out);
 }
 
 Write& ReplicaState::AddWrite(Write::Kind kind, Output* out) {
@@ -102,8 +103,14 @@ void ReplicaState::FlushVote(Output* out) {
 void ReplicaState::FlushEntries(Output* out) {
   const LogIndex last = log.last_index();
   if (disk.written() >= last) return;
+  const LogIndex first = disk.written() + 1;
+  // The sink's writes are done first, so it takes none that must follow one of `writes`.
+  if (out->entry_sink != nullptr && out->writes.empty() &&
+      out->entry_sink->Add(group, disk.last_seq() + 1, log, first)) {
+    return disk.EntriesWritten(disk.NextSeq(), last);
+  }
   Write& write = AddWrite(Write::Kind::kEntries, out);
-  write.first = disk.written() + 1;
+  write.first = first;
   for (LogIndex i = write.first; i <= last; ++i) write.entries.push_back(log.At(i));
   disk.EntriesWritten(write.seq, last);
 }
@@ -121,13 +128,18 @@ void ReplicaState::EmitApplies(Output* out) {
 
 void ReplicaState::Commit(LogIndex index, Output* out) {
   if (index <= committed) return;
+  if (role == Role::kPrimary)
+    out->has_committed_change |=
+        log.TermAt(committed) != term || log.membership_index() > committed;
   committed = index;
   out->commits.push_back({group, index});
 }
 
 void ReplicaState::MoveCheckpoint(LogIndex index) {
+  const bool has_latest = checkpoint.index >= log.membership_index();
   checkpoint.index = index;
   checkpoint.term = log.TermAt(index);
+  if (has_latest) return;
   const Membership& then = log.MembershipAt(index);
   if (then.version != checkpoint.membership.version) checkpoint.membership = then;
 }
@@ -160,7 +172,7 @@ void ReplicaState::TrimWitness(Output* out) {
   // Each compaction costs a write, so the log may grow to twice this size first.
   const size_t kept = options.witness_bytes_kept;
   // A witness that leads needs its whole log, to pass it on.
-  if (role == Role::kPrimary || bytes < 2 * kept || !membership().Contains(self)) return;
+  if (bytes < 2 * kept || role == Role::kPrimary || !membership().Contains(self)) return;
   LogIndex cut = log.base_index();
   while (cut < committed) {
     const size_t left = bytes - BytesOf(log.At(cut + 1));

@@ -3,6 +3,7 @@
 // ReplicaState: what a replica is in every role: its log, its term and vote, and how far each thing
 // has come. The follower's side, elections and the leader's state (leader_state.h) work on it.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -47,30 +48,24 @@ struct ReplicaOptions {
 
 enum class Role : uint8_t { kFollower, kPreCandidate, kCandidate, kPrimary };
 
+// The fields that a replicated write reads come first (Replica::Prefetch).
 struct ReplicaState {
-  ReplicaState(GroupId group_id, const ReplicaOptions& settings, Recovered recovered);
+  // `settings` must outlive it.
+  ReplicaState(GroupId group_id, const ReplicaOptions* settings, Recovered recovered);
 
+  const ReplicaOptions& options;
   const GroupId group;
-  const ReplicaOptions options;
-  const Member self;
   Role role = Role::kFollower;
-  std::optional<Member> primary;
   bool quiescent = false;
-  bool has_caught_up = false;  // with a primary, at some moment since it started
+  // With a primary, at some moment since it started. Then there is no lost_tail.
+  bool has_caught_up = false;
   // A copy is stale after so many messages whose commit index is beyond this log, with none between
   // that appends to it. After a start the first one is enough.
   static constexpr uint8_t kPatience = 20;
   uint8_t patience = 1;
   bool is_dropped = false;  // the store has dropped the copy: it needs a snapshot
-  std::optional<LostTail> lost_tail;
-
-  // Durable, once `disk` says so.
-  Term term;
-  std::optional<Member> vote;
-  ReplicatedLog log;
-  Checkpoint checkpoint;
-  LogIndex recorded;  // the last checkpoint that was written: the disk has all behind it
-  DiskProgress disk;
+  const Member self;
+  std::optional<Member> primary;
 
   // log.base <= checkpoint <= committed <= log.last, and
   // committed <= applied (a primary) or applied <= committed (others, unless they hold effects of a
@@ -82,23 +77,43 @@ struct ReplicaState {
                       // all that can be reached
   void CheckInvariants() const;
 
+  // These are durable, once `disk` says so.
+  Term term;
+  LogIndex recorded;  // the last checkpoint that was written: the disk has all behind it
+  DiskProgress disk;
+  ReplicatedLog log;
+  Checkpoint checkpoint;
+  std::optional<Member> vote;
+
+  std::optional<LostTail> lost_tail;
+
   const Membership& membership() const { return log.membership(); }
-  bool IsVoter() const { return membership().IsVoter(self); }
+  bool IsVoter() const { return log.owner_votes(); }
   bool IsStale() const { return patience == 0; }
-  bool IsWitness() const { return log.IsWitness(self); }
+  bool IsWitness() const { return log.owner_is_witness(); }
   bool Has(PlantedBug bug) const { return options.planted.Has(bug); }
   // A new term begins without a vote, and only the committed entries are known to match its
   // leader's.
   void AdoptTerm(Term next);
   // The index that this replica may acknowledge: the log matches the leader's and is durable up to
   // it.
-  LogIndex Kept() const;
+  // An acknowledgement also promises never to follow an earlier leader again, so it waits until the
+  // term is durable. Else, after a restart here, an earlier leader could overwrite what was
+  // acknowledged.
+  LogIndex Kept() const {
+    return disk.TermIsKept() ? std::min(verified, disk.durable()) : LogIndex(0);
+  }
   // A message from this replica, in its term.
-  RaftMessage NewMessage(RaftMessage::Kind kind, const Member& to) const;
+  RaftMessage NewMessage(RaftMessage::Kind kind, const Member& to) const {
+    return {.kind = kind, .group = group, .from = self, .to = to, .term = term};
+  }
   // A reply that repeats the message's heartbeat round.
   RaftMessage Reply(const RaftMessage& to, RaftMessage::Kind kind) const;
 
   // --- What is asked of the driver
+  void SendAck(Round round, LogIndex index, Output* out) const;
+  // Not a heartbeat: it is not answered, so it promises nothing.
+  void HearCommitNotice(const RaftMessage& message, Output* out);
   // The returned write is valid until the next call.
   Write& AddWrite(Write::Kind kind, Output* out);
   void FlushVote(Output* out);

@@ -3,25 +3,22 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/check.h"
-#include "base/prefetch.h"
-
 namespace torc::cluster {
 
-ReplicatedLog::ReplicatedLog(LogIndex base, Term base_term, Membership membership)
-    : base_(base), base_term_(base_term) {
+ReplicatedLog::ReplicatedLog(LogIndex base, Term base_term, Membership membership,
+                             const Member& owner)
+    : base_(base), base_term_(base_term), owner_(owner) {
   memberships_.push_back({base, std::move(membership)});
+  NoteMemberships();
 }
 
-Term ReplicatedLog::TermAt(LogIndex index) const {
-  if (index == base_) return base_term_;
-  TORC_CHECK(Has(index), "an index within the log");
-  return At(index).term;
-}
-
-bool ReplicatedLog::Matches(LogIndex index, Term term) const {
-  if (index == base_) return term == base_term_;
-  return Has(index) && At(index).term == term;
+void ReplicatedLog::NoteMemberships() {
+  membership_index_ = memberships_.back().index;
+  epoch_ = membership().epoch;
+  majority_ = static_cast<uint8_t>(MajorityOf(membership().voters.size()));
+  owner_votes_ = membership().IsVoter(owner_);
+  owner_is_witness_ = memberships_.front().membership.IsWitness(owner_);
+  has_one_membership_ = memberships_.size() == 1;
 }
 
 void ReplicatedLog::Append(LogEntry entry) {
@@ -30,6 +27,7 @@ void ReplicatedLog::Append(LogEntry entry) {
     std::optional<Membership> membership = DecodeMembership(entry.payload);
     TORC_CHECK(membership.has_value(), "a membership entry that was checked before it was sent");
     memberships_.push_back({index, std::move(*membership)});
+    NoteMemberships();
   }
   size_bytes_ += entry.payload.size();
   entries_.push_back(std::move(entry));
@@ -42,6 +40,7 @@ void ReplicatedLog::TruncateFrom(LogIndex first) {
     entries_.pop_back();
   }
   while (memberships_.size() > 1 && memberships_.back().index >= first) memberships_.pop_back();
+  NoteMemberships();
 }
 
 void ReplicatedLog::TrimTo(LogIndex index) {
@@ -53,14 +52,15 @@ void ReplicatedLog::TrimTo(LogIndex index) {
     entries_.pop_front();
     ++base_;
   }
-  while (memberships_.size() > 1 && memberships_[1].index <= base_) {
+  while (!has_one_membership_ && memberships_[1].index <= base_) {
     memberships_.erase(memberships_.begin());
     memberships_.shrink_to_fit();
+    NoteMemberships();
   }
 }
 
 void ReplicatedLog::Reset(LogIndex base, Term base_term, Membership membership) {
-  *this = ReplicatedLog(base, base_term, std::move(membership));
+  *this = ReplicatedLog(base, base_term, std::move(membership), owner_);
 }
 
 const Membership& ReplicatedLog::MembershipAt(LogIndex index) const {
@@ -74,12 +74,6 @@ LogIndex ReplicatedLog::AdmissionOf(const Member& member) const {
     if (placed.membership.version == member.birth) return std::max(placed.index, base_);
   }
   return base_;
-}
-
-void ReplicatedLog::Prefetch() const {
-  const std::vector<Member>& voters = membership().voters;
-  PrefetchBytes(voters.data(), voters.size() * sizeof(Member));
-  if (!entries_.empty()) entries_.back().payload.Prefetch();
 }
 
 }  // namespace torc::cluster

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
+#include "cluster/wire/entry_codec.h"
 
 namespace torc::cluster {
 namespace {
@@ -17,28 +17,6 @@ constexpr uint8_t kKnownFlags = 15;
 // Bytes reserved for the fields of each message or entry; they hardly ever take more.
 constexpr size_t kHeadBytesMost = 64;
 constexpr size_t kHeadBytesLeast = 30;  // of a message
-
-void WriteEntry(const LogEntry& entry, ByteWriter* writer) {
-  writer->U8(static_cast<uint8_t>(entry.kind));
-  writer->Varint(entry.term.value());
-  writer->Varint(entry.epoch.value());
-  writer->Varint(0);  // unit origin
-  writer->Blob(entry.payload);
-}
-
-LogEntry ReadEntry(ByteReader* reader) {
-  LogEntry entry;
-  const uint8_t kind = reader->U8();
-  if (kind > static_cast<uint8_t>(LogEntry::Kind::kMembership)) reader->Invalidate();
-  entry.kind = static_cast<LogEntry::Kind>(kind);
-  entry.term = Term(reader->Varint());
-  entry.epoch = Epoch(reader->Varint());
-  if (reader->Varint() != 0) reader->Varint();  // unit origin and sequence
-  entry.payload = reader->Blob(kEntryBytesMax);
-  const bool is_membership = reader->ok() && entry.kind == LogEntry::Kind::kMembership;
-  if (is_membership && !DecodeMembership(entry.payload).has_value()) reader->Invalidate();
-  return entry;
-}
 
 void WriteMessage(const RaftMessage& message, ByteWriter* writer) {
   uint8_t flags = 0;
@@ -64,15 +42,6 @@ void WriteMessage(const RaftMessage& message, ByteWriter* writer) {
   for (const LogEntry& entry : message.entries) WriteEntry(entry, writer);
 }
 
-// Larger numbers are rejected, so that incrementing one cannot overflow.
-constexpr uint64_t kNumberMax = uint64_t{1} << 62;
-
-uint64_t ReadNumber(ByteReader* reader) {
-  const uint64_t number = reader->Varint();
-  if (number > kNumberMax) reader->Invalidate();
-  return number;
-}
-
 RaftMessage ReadMessage(NodeId from, NodeId to, ByteReader* reader) {
   RaftMessage message;
   const uint8_t kind = reader->U8();
@@ -88,35 +57,37 @@ RaftMessage ReadMessage(NodeId from, NodeId to, ByteReader* reader) {
   message.group = GroupId(reader->U32());
   message.from.node = from;
   message.from.incarnation = Incarnation(reader->U64());
-  message.from.birth = ReadNumber(reader);
+  message.from.birth = ReadRaftNumber(reader);
   message.to.node = to;
   message.to.incarnation = Incarnation(reader->U64());
-  message.to.birth = ReadNumber(reader);
-  message.term = Term(ReadNumber(reader));
-  message.index = LogIndex(ReadNumber(reader));
-  message.index_term = Term(ReadNumber(reader));
-  message.commit = LogIndex(ReadNumber(reader));
-  message.hint = LogIndex(ReadNumber(reader));
-  message.round = Round(ReadNumber(reader));
-  // Only appends carry entries, and kBegin a membership.
-  const bool begins = message.kind == RaftMessage::Kind::kBegin;
-  if ((flags & kHasEntries) == 0) {
-    if (begins) reader->Invalidate();
-    return message;
+  message.to.birth = ReadRaftNumber(reader);
+  message.term = Term(ReadRaftNumber(reader));
+  message.index = LogIndex(ReadRaftNumber(reader));
+  message.index_term = Term(ReadRaftNumber(reader));
+  message.commit = LogIndex(ReadRaftNumber(reader));
+  message.hint = LogIndex(ReadRaftNumber(reader));
+  message.round = Round(ReadRaftNumber(reader));
+  if ((flags & kHasEntries) != 0) {
+    ReadEntriesOf(&message, reader->Varint(), reader);
+  } else if (message.kind == RaftMessage::Kind::kBegin) {
+    reader->Invalidate();
   }
-  const uint64_t count = reader->Varint();
-  const bool fits = count > 0 && count <= (begins ? 1 : kMessageEntriesMax);
-  if (!fits || (message.kind != RaftMessage::Kind::kAppend && !begins)) reader->Invalidate();
-  for (uint64_t i = 0; i < count && reader->ok(); ++i) {
-    message.entries.push_back(ReadEntry(reader));
-  }
-  const bool has_membership =
-      !message.entries.empty() && message.entries[0].kind == LogEntry::Kind::kMembership;
-  if (begins && !has_membership) reader->Invalidate();
   return message;
 }
 
 }  // namespace
+
+void ReadEntriesOf(RaftMessage* message, uint64_t count, ByteReader* reader) {
+  // Only appends carry entries, and kBegin a membership.
+  const bool begins = message->kind == RaftMessage::Kind::kBegin;
+  const bool fits = count > 0 && count <= (begins ? 1 : kMessageEntriesMax);
+  if (!fits || (message->kind != RaftMessage::Kind::kAppend && !begins)) reader->Invalidate();
+  for (uint64_t i = 0; i < count && reader->ok(); ++i) {
+    message->entries.push_back(ReadEntry(reader, kEntryBytesMax));
+  }
+  if (begins && reader->ok() && message->entries[0].kind != LogEntry::Kind::kMembership)
+    reader->Invalidate();
+}
 
 void EncodeBatch(const MessageBatch& batch, std::string* out) {
   size_t bytes = kHeadBytesMost;

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "cluster/raft/group_table.h"
 
 namespace torc::cluster {
@@ -38,5 +39,15 @@ void EncodeBatch(const MessageBatch& batch, std::string* out);
 // Returns nothing if the bytes are not exactly one batch within the limits. Membership entries are
 // decoded too, so that no malformed one enters a log.
 std::optional<MessageBatch> DecodeBatch(NodeId from, NodeId to, std::string_view bytes);
+
+// These two invalidate the reader at what is malformed.
+// Reads an index, a term or a count. Large ones are rejected, so that incrementing one cannot overflow.
+inline uint64_t ReadRaftNumber(ByteReader* reader) {
+  const uint64_t number = reader->Varint();
+  if (number > uint64_t{1} << 62) reader->Invalidate();
+  return number;
+}
+// Adds `count` entries to a message that has none.
+void ReadEntriesOf(RaftMessage* message, uint64_t count, ByteReader* reader);
 
 }  // namespace torc::cluster

@@ -142,7 +142,8 @@ void FrameSession::MakeHello(std::string* out) {
   writer.U8(identity_.versions.min);
   writer.U8(identity_.versions.max);
   writer.U64(opened_session_.value());
-  if (sends_cluster_id_) writer.U64(identity_.cluster_id);
+  if (sends_cluster_id()) writer.U64(identity_.cluster_id);
+  if (hello_version_ >= kVersionWithShards) writer.U16(identity_.shard_count);
   const SessionId echo = greeted_session_ != SessionId() ? greeted_session_ : peer_session_;
   Append(FrameKind::kHello, echo, payload, out);
 }
@@ -180,11 +181,11 @@ OpenedFrame FrameSession::TakeHello(const FrameHeader& head, std::string_view pa
   const FrameVersions theirs{in.U8(), in.U8()};
   const SessionId seen(in.U64());
   const uint8_t highest = std::min(theirs.max, identity_.versions.max);
-  const bool may_have_id = highest >= kVersionWithClusterId;
   std::optional<uint64_t> cluster_id;
-  if (may_have_id && !in.done()) cluster_id = in.U64();
+  if (highest >= kVersionWithClusterId && !in.done()) cluster_id = in.U64();
+  const uint16_t shard_count = highest >= kVersionWithShards && cluster_id ? in.U16() : 0;
   if (!in.done()) return {FrameVerdict::kDamaged};
-  sends_cluster_id_ = may_have_id;
+  hello_version_ = highest;
   if (head.echo != identity_.session) {
     // The hello does not echo our session, so it may be a replay. Reply with our current session.
     greeted_session_ = head.session;
@@ -197,6 +198,7 @@ OpenedFrame FrameSession::TakeHello(const FrameHeader& head, std::string_view pa
   peer_ = head.sender;
   peer_session_ = head.session;
   version_ = highest;
+  peer_shard_count_ = shard_count;
   // A node keeps the first id that it gets, so a repeated hello changes nothing.
   if (peer_cluster_id_.value_or(0) == 0) peer_cluster_id_ = cluster_id;
   return {FrameVerdict::kHello};

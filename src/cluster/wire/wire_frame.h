@@ -15,7 +15,8 @@
 //   that it is a reply to this process.
 //
 //   Versions. A hello says which versions of the payloads a node speaks; both use the highest they
-//   share. From version 2 on a hello also carries the cluster id of its sender.
+//   share. From version 2 on a hello also carries the cluster id of its sender, and from version 3
+//   on its number of shards.
 //
 // Pure: sessions know no socket and no clock. The socket's owner resends frames that were refused
 // before the hello, or leaves that to the protocol's own retries.
@@ -62,6 +63,7 @@ using ClusterTag = StrongId<struct ClusterTagTag, uint64_t>;
 using SessionId = StrongId<struct SessionIdTag, uint64_t>;
 
 inline constexpr uint8_t kVersionWithClusterId = 2;
+inline constexpr uint8_t kVersionWithShards = 3;
 
 struct FrameVersions {
   uint8_t min = 1;
@@ -75,7 +77,8 @@ struct FrameIdentity {
   SessionId session;
   FrameVersions versions{};
   const FrameAuthenticator* authenticator = nullptr;
-  uint64_t cluster_id = 0;  // chosen at bootstrap; 0: this node belongs to no cluster yet
+  uint64_t cluster_id = 0;   // chosen at bootstrap; 0: this node belongs to no cluster yet
+  uint16_t shard_count = 0;  // of shards that have streams of their own
 };
 
 enum class FrameVerdict : uint8_t {
@@ -134,9 +137,11 @@ class FrameSession {
   // The highest version that both speak; before a hello, our own highest.
   uint8_t version() const { return version_ != 0 ? version_ : identity_.versions.max; }
   // Whether hellos to this peer carry the cluster id; false until the peer has sent a hello.
-  bool sends_cluster_id() const { return sends_cluster_id_; }
+  bool sends_cluster_id() const { return hello_version_ >= kVersionWithClusterId; }
   // The cluster id from the peer's hellos; nothing if its version sends none.
   std::optional<uint64_t> peer_cluster_id() const { return peer_cluster_id_; }
+  // 0 if the peer's version sends none.
+  uint16_t peer_shard_count() const { return peer_shard_count_; }
 
  private:
   void Write(FrameKind kind, SessionId echo, std::span<char> frame);
@@ -152,7 +157,8 @@ class FrameSession {
   SessionId peer_session_;     // from the peer's hello; echoed in our frames
   SessionId greeted_session_;  // of the last frame that needed a hello
   uint8_t version_ = 0;        // agreed; 0: not yet
-  bool sends_cluster_id_ = false;
+  uint8_t hello_version_ = 0;  // of our hellos: the highest that the peer's last one shares
+  uint16_t peer_shard_count_ = 0;
   std::optional<uint64_t> peer_cluster_id_;
   uint64_t next_sequence_ = 1;
 

@@ -31,8 +31,8 @@ void AvailableDriver::Turn() {
   });
   context_->TickBy(available.next_tick());
   if (!has_grown) return;
-  for (std::vector<ToShard>& messages : context_->messages)
-    messages.push_back({ToShard::Kind::kKeysKept});
+  for (size_t shard = 0; shard < context_->shards.size(); ++shard)
+    context_->Note(shard, {ToShard::Kind::kKeysKept});
 }
 
 void AvailableDriver::AdoptPolicy() {

@@ -7,18 +7,15 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/prefetch.h"
 #include "cluster/topology/topology_codec.h"
 #include "net/clock.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver/messages.h"
-#include "node/driver_bug.h"
 #include "node/shared_seed.h"
 
 namespace torc::cluster {
 namespace {
 
-constexpr int64_t kMessagesWaitUs = 3'000;
 constexpr int64_t kRedrawUs = 100'000;
 constexpr int64_t kLogTickUs = 100'000;
 // How often extended leases are published to the shards; a shortened one is published at once.
@@ -31,11 +28,37 @@ constexpr int64_t kStayUs = 200'000;
 
 }  // namespace
 
-Consensus::Consensus(ConsensusParts parts) : context_(std::move(parts)) {}
+Consensus::Consensus(ConsensusParts parts) : context_(std::move(parts)) {
+  context_.hold_shards = [this] { drivers_.HoldAll(); };
+}
 
 MonoUs Consensus::Turn() {
+  const auto take = [this](ToConsensus& note, size_t shard) { TakeForNode(note, shard); };
+  drivers_.TakeNotes(take);
+  const MonoUs now = context_.Mono();
+  // A shard's turn must not overtake the node's output.
+  if (context_.holds_shards) Drain();
+  if (drivers_.StandIn(now) || IsDue(now) || context_.holds_shards) RunNode();
+  available_.Turn();
+  txn_post_.Flush(now);
+  drivers_.Release();
+  PostNotes();
+  context_.bus->Flush();
+  return std::min(context_.tick_at, drivers_.look_at());
+}
+
+bool Consensus::IsDue(MonoUs now) {
+  return context_.wants_turn || drivers_.has_stale_peers() ||
+         now >= std::min({context_.tick_at, log_tick_at_, leases_at_});
+}
+
+void Consensus::RunNode() {
+  context_.wants_turn = false;
+  drivers_.HoldAll();
   LookAtGate();
-  const bool has_all_units = TakeMessages();
+  if (drivers_.has_stale_peers()) drivers_.UpdatePeers();
+  const bool follows = context_.follows_groups || checks_->busy();
+  const bool has_all_units = DriveShards(follows ? Shards::kAll : Shards::kWaiting);
   const GossipNow now = context_.Now();
   if (now.mono >= context_.tick_at) {
     context_.tick_at = MonoUs(INT64_MAX);
@@ -46,8 +69,7 @@ MonoUs Consensus::Turn() {
     context_.log->Tick(now.mono);
     marks_->Note(PresentEnd());
     CheckLostTails();
-    const auto has_long_unit = [](const GroupDriver& it) { return it.incoming().has_long_unit(); };
-    compactor_.Look(std::ranges::any_of(group_drivers_, has_long_unit), now.mono);
+    compactor_.Look(drivers_.HasLongUnit(), now.mono);
     context_.settings = context_.shared_state->settings.Get();
     context_.shared_state->writes_given_up += lost_->Flush();
   }
@@ -61,50 +83,36 @@ MonoUs Consensus::Turn() {
   while (has_all_units && checks_->busy() && checks_->Look(context_.Mono())) Drain();
   context_.TickBy(flushes_->Look(now.mono));
   LookAtClocks(now);
-  for (GroupDriver& driver : group_drivers_) driver.LookAtCopies(now.mono);
+  for (GroupDriver& groups : drivers_.groups()) groups.LookAtCopies();
   PublishRoutes(now.mono);
-  available_.Turn();
   if (now.mono >= leases_at_) PublishLeases(now.mono);
   mover_->Pump(now.mono);
-  txn_post_.Flush(now.mono);
-  PostMessages(now.mono);
-  // After the messages: by the time other nodes send clients to a new leader here, its shard knows.
-  context_.bus->Flush();
+  // Shards make their turns only when the node has no output left.
+  if (!context_.node->groups().output()->empty()) Drain();
+  context_.follows_groups = checks_->busy() || flushes_->busy() || mover_->sender().busy();
   if (now.mono >= release_room_at_) ReleaseSpareRoom(now.mono);
-  return context_.tick_at;
 }
 
 void Consensus::ReleaseSpareRoom(MonoUs now) {
   release_room_at_ = now + kReleaseRoomUs;
-  for (GroupDriver& driver : group_drivers_) driver.ReleaseSpareRoom();
-  ReleaseRoom(&touched_);
+  drivers_.ReleaseSpareRoom();
+  for (std::vector<ToShard>& notes : context_.notes) ReleaseRoom(&notes);
   output_ = {};
   context_.bus->ReleaseRoom();
   ReleaseThreadCache();
 }
 
-// Nobody waits for a follower to apply a unit, and waking a shard costs as much as applying ten. So
-// applies are held until a message comes that somebody does wait for.
-void Consensus::PostMessages(MonoUs now) {
-  bool any_waits = false;
-  // The first shard comes last: when it reads a checkpoint request, the others already have theirs.
-  for (size_t shard = group_drivers_.size(); shard-- > 0;) {
-    GroupDriver& driver = group_drivers_[shard];
-    if (!driver.has_messages()) continue;
-    if (now < post_at_ && driver.MayHoldMessages()) {
-      any_waits = true;
-    } else {
-      driver.PostMessages();
-    }
+void Consensus::PostNotes() {
+  for (size_t shard = 0; shard < context_.shards.size(); ++shard) {
+    ShardPort& port = *context_.shards[shard];
+    if (!context_.notes[shard].empty() && port.to_shard.Put(&context_.notes[shard])) port.wake();
   }
-  post_at_ = any_waits ? std::min(post_at_, now + kMessagesWaitUs) : MonoUs(INT64_MAX);
-  context_.TickBy(post_at_);
 }
 
 void Consensus::Leave(std::function<void()> left) {
   left_ = std::move(left);
   leave_asked_ = true;
-  context_.host->Wake();
+  context_.AskForTurn();
 }
 
 void Consensus::GoOnLeaving(GossipNow now) {
@@ -132,43 +140,32 @@ void Consensus::GoOnLeaving(GossipNow now) {
 
 // --- What shards say
 
-bool Consensus::TakeMessages() {
-  const MonoUs began = context_.Mono();
+bool Consensus::DriveShards(Shards which) {
   bool has_all = true;
-  for (size_t shard = 0; shard < context_.shards.size(); ++shard) {
-    GroupDriver& driver = group_drivers_[shard];
-    const std::span<ToConsensus> messages = driver.TakeMessages();
-    if (!messages.empty()) context_.node->CheckFence(context_.Mono());
-    for (size_t taken = 0, fetched = 0; taken < messages.size();) {
-      if (taken == fetched) {
-        fetched += context_.node->groups().Prefetch(
-            messages.subspan(fetched), [this](const ToConsensus& next) {
-              PrefetchBytes(&context_.trackers[next.partition.value()], sizeof(ProposalTracker));
-              next.unit.Prefetch();
-              return GroupId(next.partition.value());
-            });
-      }
-      ToConsensus& message = messages[taken++];
-      if (!GroupDriver::IsForGroup(message)) {
-        TakeForNode(message, shard);
-      } else if (Replica* const replica = driver.Handle(message, began)) {
-        touched_.push_back(replica);
-      }
-    }
-    has_all &= !driver.incoming().has_more();
+  for (size_t index = 0; index < drivers_.shards().size(); ++index) {
+    const ShardConsensus& shard = *drivers_.shards()[index];
+    if (which == Shards::kAll || shard.needs_turn()) DriveShard(index);
+    has_all &= !shard.incoming().has_more();
   }
-  if (!has_all) context_.host->Wake();
-  std::ranges::sort(touched_, {}, &Replica::group);  // not by address: a simulation must repeat
-  touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
-  const MonoUs now = context_.Mono();
-  for (Replica* replica : touched_) context_.node->groups().Flush(replica, now);
-  touched_.clear();
   return has_all;
+}
+
+// Goes on until the messages that are in the shard's mailbox now have been taken and handled.
+void Consensus::DriveShard(size_t index) {
+  ShardConsensus& shard = *drivers_.shards()[index];
+  for (bool has_taken = false; !has_taken || shard.has_pending();) {
+    has_taken |= !shard.has_pending();
+    if (!context_.node->groups().output()->empty()) Drain();
+    shard.Turn();
+    if (shard.HandOver()) Drain();
+    while (ToConsensus* const message = shard.TakeForNode()) TakeForNode(*message, index);
+  }
 }
 
 void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kPublish) return ForwardPublished(message.payload);
   if (message.kind == ToConsensus::Kind::kTxn) return txn_post_.Take(&message);
+  drivers_.HoldAll();
   if (message.kind == ToConsensus::Kind::kSaveBegan || message.kind == ToConsensus::Kind::kSaved) {
     mover_->sender().Take(message, context_.Mono());
   }
@@ -224,7 +221,8 @@ void Consensus::DoOutput() {
     (void)context_.damage->Write(
         "it lacks writes that this node has acknowledged, so it is an old one");
   }
-  TellGroupDrivers(groups);
+  GroupDriver::Tell(drivers_.groups(), groups, context_.node->groups().output());
+  compactor_.CompactAllLogs(mover_->sender(), context_.Mono());
   DoWrites(&groups.writes);
   for (const NodeFrame& frame : output_.frames) {
     // A probe behind megabytes of entries would make its node seem dead.
@@ -245,34 +243,11 @@ void Consensus::DoOutput() {
   }
 }
 
-void Consensus::TellGroupDrivers(const Output& output) {
-  for (const LostEntry& lost : output.lost) DriverOf(lost.group).OnLost(lost);
-  for (const LostEntry& lost : output.lost) DriverOf(lost.group).GiveUp(lost.group, lost.index);
-  // An entry without effects is not among the lost ones, but one with effects may take its place.
-  for (const StoreStep& step : output.store_steps) {
-    if (step.kind == StoreStep::Kind::kReload) DriverOf(step.group).GiveUp(step.group, step.first);
-  }
-  // Commits go out before any replica steps down, so that clients of committed units get their
-  // replies.
-  for (const CommitAdvance& advance : output.commits) DriverOf(advance.group).OnCommitted(advance);
-  for (const StoreStep& step : output.store_steps) DriverOf(step.group).OnStoreStep(step);
-  for (const CommitAdvance& advance : output.commits)
-    DriverOf(advance.group).CatchUp(advance.group);
-  for (const HandOver& hand_over : output.hand_overs)
-    DriverOf(hand_over.group).OnHandOver(hand_over);
-  for (const GroupId group : output.yielded) DriverOf(group).OnYielded(group);
-  for (const GroupId group : output.elected) DriverOf(group).OnElected(group);
-  const MonoUs now = context_.Mono();
-  for (const CommitAdvance& advance : output.commits)
-    DriverOf(advance.group).Settle(advance.group, now);
-  compactor_.CompactAllLogs(mover_->sender(), now);
-}
-
 void Consensus::LookAtClocks(GossipNow now) {
   const bool was_set = clocks_.is_set();
   clocks_.Look(now);
   if (was_set || !clocks_.is_set()) return;
-  for (GroupDriver& driver : group_drivers_) driver.BeginLeaderships();
+  for (GroupDriver& groups : drivers_.groups()) groups.BeginLeaderships();
 }
 
 void Consensus::DoWrites(std::vector<Write>* writes) {
@@ -282,17 +257,13 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
     const auto is_no_op = [](const LogEntry& entry) { return entry.kind == LogEntry::Kind::kNoOp; };
     if (std::ranges::any_of(write.entries, is_no_op)) rerouted_.push_back(write.group);
     if (write.group != kTopologyGroup) {
-      DriverOf(write.group).OnWrite(write);
+      drivers_.GroupsOf(write.group).OnWrite(write);
     } else if (write.kind == Write::Kind::kInstall) {
       context_.log->AppendState(write.group, context_.node->topology_checkpoint());
     }
   }
-  const MonoUs began = context_.Mono();
-  const uint64_t position = context_.log->position();
-  if (!context_.log->Append(WithPlantedDelay(*writes, context_.node->id(), started_at_, began)))
-    return;
+  if (!context_.Append(*writes)) return;
   const GossipNow now = context_.Now();
-  disk_watch_.NoteAppend(context_.log->position() - position, began, now.mono);
   for (const Write& write : *writes) {
     context_.node->Persisted(write.group, write.seq, context_.log->appended_level(), now);
   }
@@ -300,20 +271,21 @@ void Consensus::DoWrites(std::vector<Write>* writes) {
 
 void Consensus::DoOutcomes(const std::vector<RequestOutcome>& outcomes) {
   for (const RequestOutcome& outcome : outcomes) {
-    if ((outcome.token.value() & CopyChecks::kTokenBit) != 0) {
+    if (CopyChecks::IsOwn(outcome)) {
       checks_->OnRead(outcome);
     } else {
-      DriverOf(outcome.group).OnRead(outcome);
+      drivers_.GroupsOf(outcome.group).OnRead(outcome, context_.node->groups().output());
     }
   }
 }
 
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
-  for (GroupDriver& driver : group_drivers_) driver.PublishLeases();
-  context_.shared_state->link_overflows = context_.bus->counters().overflows + messages_dropped_;
-  context_.shared_state->frames_sent = context_.bus->counters().frames_out;
-  context_.shared_state->frames_received = context_.bus->counters().frames_in;
+  for (GroupDriver& groups : drivers_.groups()) groups.PublishLeases();
+  const BusCounters counters = drivers_.Counters();
+  context_.shared_state->link_overflows = counters.overflows + messages_dropped_;
+  context_.shared_state->frames_sent = counters.frames_out;
+  context_.shared_state->frames_received = counters.frames_in;
 }
 
 void Consensus::PublishRoutes(MonoUs now) {
@@ -372,16 +344,24 @@ void Consensus::Publish(ClusterMap cluster_map) {
 void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind,
                            std::string_view payload) {
   mover_->memory().NoteHeard(from);
+  const bool is_small = payload.size() < Node::kBacklogFrameBytes;
+  if (kind == FrameKind::kForward && is_small && PassToShards(from, payload)) return;
+  drivers_.HoldAll();
   context_.node->Receive(from, source, kind, payload, context_.Now());
   if (kind == FrameKind::kTransfer) mover_->OnTransfer(payload);
   if (kind == FrameKind::kForward) OnForwarded(from, payload);
 }
 
 void Consensus::OnSelf(const NodeAddress& address) {
+  drivers_.HoldAll();
   addresses_.OnSelf(address);
 }
 
 void Consensus::OnPeerReset(NodeId peer) {
+  drivers_.HoldAll();
+  // The peer's last entries are taken, and its streams closed: a later frame would make it seem alive.
+  DriveShards(Shards::kAll);
+  drivers_.UpdatePeers();
   mover_->sender().PeerReset(peer);
   mover_->memory().NoteGone(peer);
   txn_post_.PeerReset(peer);

@@ -1,16 +1,13 @@
 #pragma once
 
 // Consensus: the driver that makes this process a node of a cluster. It runs the node's own machine
-// (gossip, topology, clock, operators' requests), and owns the transport to the other nodes and the
-// write-ahead log. The Raft groups of each shard have a GroupDriver; their data belongs to the shard,
-// which is spoken to by messages (shard_link.h). A turn of all shards costs one append to the log and
-// one frame for each peer. Clocks, sockets and threads are its host's (driver_host.h).
+// (gossip, topology, leases, elections, moves, operators' requests) on the consensus thread, and owns the
+// bus and the write-ahead log. Each shard replicates its own writes, with its ShardConsensus. Clocks,
+// sockets and threads are the host's (driver_host.h).
 //
-//   shards ──kPropose──▶ replicas ──entries──▶ log, peers
-//   shards ◀─kCommitted─ replicas ◀──acks───── peers
-//
-// A turn: the host brings frames, messages and time; the node answers with writes, frames and steps
-// for stores; writes are done first, then frames leave.
+// A turn: the host brings frames and time; the node answers with writes, frames and steps for stores;
+// writes are done first, then frames leave. During it all shards' replicas are held (node/replicas/),
+// unless it only carries messages of transactions, pub/sub or available keys.
 
 #include <atomic>
 #include <functional>
@@ -25,9 +22,7 @@
 #include "node/driver/clock_keeper.h"
 #include "node/driver/cluster_gate.h"
 #include "node/driver/copy_checks.h"
-#include "node/driver/disk_watch.h"
 #include "node/driver/driver_context.h"
-#include "node/driver/group_driver.h"
 #include "node/driver/log_compactor.h"
 #include "node/driver/log_restorer.h"
 #include "node/driver/lost_and_found.h"
@@ -36,12 +31,15 @@
 #include "node/driver/partition_mover.h"
 #include "node/driver/remote_flushes.h"
 #include "node/driver/txn_post.h"
+#include "node/replicas/shard_drivers.h"
 
 namespace torc::cluster {
 
 class Consensus final : private BusHandler {
  public:
   explicit Consensus(ConsensusParts parts);
+  // No shard makes a turn any more.
+  ~Consensus() { context_.holds_shards = true; }
   Consensus(const Consensus&) = delete;
   Consensus& operator=(const Consensus&) = delete;
 
@@ -58,6 +56,8 @@ class Consensus final : private BusHandler {
   void Leave(std::function<void()> left);
   // After the last turn: the log gets the mark of a clean end.
   void Stop();
+  // Between turns: keeps the shards from their replicas until the next turn has ended.
+  void HoldShards() { drivers_.HoldAll(); }
   // Valid after Start; only between turns.
   const Node& node() const { return *context_.node; }
 
@@ -68,25 +68,28 @@ class Consensus final : private BusHandler {
   void OnPeerReset(NodeId peer) override;
   void OnSelf(const NodeAddress& address) override;
 
-  void PostMessages(MonoUs now);
+  bool IsDue(MonoUs now);
+  // The part of a turn for which all shards are held.
+  void RunNode();
+  void PostNotes();
   void ReleaseSpareRoom(MonoUs now);
   void GoOnLeaving(GossipNow now);
-  // Handles the shards' messages. False if some are left for the next turn.
-  bool TakeMessages();
+  // Makes the turns of the shards that need one, or of all. False if messages are left for the next.
+  enum class Shards : bool { kWaiting, kAll };
+  bool DriveShards(Shards which);
+  void DriveShard(size_t index);
   void TakeForNode(ToConsensus& message, size_t shard);
   void OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kind, std::string_view payload);
   void ForwardPublished(std::string_view payload);
   // Sends a forward frame to a node, which may be this one.
   void ForwardTo(NodeId to, std::string_view payload);
   void OnForwarded(NodeId from, std::string_view payload);
+  // False if the forward frame is for the node, and not for its shards or available keys.
+  bool PassToShards(NodeId from, std::string_view payload);
   // Carries out the node's output (writes, frames, applies) until there is none left.
   void Drain();
   void DoOutput();
   void DoWrites(std::vector<Write>* writes);
-  GroupDriver& DriverOf(GroupId group) {
-    return group_drivers_[ShardOf(PartitionOfGroup(group), group_drivers_.size())];
-  }
-  void TellGroupDrivers(const Output& output);
   void LookAtClocks(GossipNow now);
   void DoOutcomes(const std::vector<RequestOutcome>& outcomes);
   void PublishLeases(MonoUs now);
@@ -125,7 +128,7 @@ class Consensus final : private BusHandler {
   // --- consensus_start.cc
   NodeSettings Settings() const;
   // The members that work on the replicas, once these exist.
-  void MakeGroupParts();
+  Status MakeGroupParts();
 
   DriverContext context_;
   LogCompactor compactor_{&context_};
@@ -140,7 +143,7 @@ class Consensus final : private BusHandler {
   std::unique_ptr<EndMarks> marks_;
   std::unique_ptr<LostAndFound> lost_;
   std::unique_ptr<PartitionMover> mover_;
-  std::vector<GroupDriver> group_drivers_;  // by shard
+  ShardDrivers drivers_{&context_};
   std::unique_ptr<CopyChecks> checks_;
   std::unique_ptr<RemoteFlushes> flushes_;
 
@@ -148,10 +151,8 @@ class Consensus final : private BusHandler {
   MonoUs log_tick_at_{INT64_MIN};
   MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};
-  MonoUs post_at_{INT64_MAX};      // when batched applies are sent to the shards
   MonoUs redraw_at_{INT64_MAX};    // when the cluster map is rebuilt in full
   std::vector<GroupId> rerouted_;  // groups with a new leader since the last map
-  std::vector<Replica*> touched_;
   NodeOutput output_;
   uint64_t messages_dropped_ = 0;  // other nodes' pub/sub messages
   bool has_told_seed_ = false;     // the shards have been sent the hash seed
@@ -161,7 +162,6 @@ class Consensus final : private BusHandler {
   bool in_doubt_ = false;  // some replica may lack what it has acknowledged
   // The size that the log of available keys is known to have reached.
   uint64_t available_bytes_min_ = 0;
-  DiskWatch disk_watch_;
   // Since when this node cannot reach a node that others reach.
   std::optional<MonoUs> cut_since_;
   HealthLog health_log_;

@@ -12,7 +12,7 @@ namespace torc::cluster {
 
 void Consensus::ForwardPublished(std::string_view payload) {
   if (context_.shared_state->messages_out.Remove(payload.size())) {
-    context_.messages[0].push_back({ToShard::Kind::kMayPublish});
+    context_.Note(0, {ToShard::Kind::kMayPublish});
   }
   if (payload.size() > kFramePayloadMax) {
     Log(LogLevel::kWarning,
@@ -30,7 +30,7 @@ void Consensus::ForwardTo(NodeId to, std::string_view payload) {
 }
 
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
-  if (txn_post_.Receive(from, payload)) return;
+  if (PassToShards(from, payload)) return;
   if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
   if (const auto word = DecodeTime(payload)) return clocks_.OnTime(from, *word);
   if (const auto flush = DecodeFlushWord(payload)) return flushes_->Receive(from, *flush);
@@ -39,21 +39,26 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   }
   if (const auto bytes = DecodeRoom(payload)) return mover_->memory().OnRoom(from, *bytes);
   if (const auto holds = DecodeHold(payload))
-    return mover_->memory().OnHold(from, *holds, context_.Mono());
+    mover_->memory().OnHold(from, *holds, context_.Mono());
+}
+
+bool Consensus::PassToShards(NodeId from, std::string_view payload) {
+  if (txn_post_.Receive(from, payload)) return true;
   if (const auto keys = DecodeAvailable(payload)) {
-    if (context_.available->policy() == nullptr) return;
-    return context_.available->Receive(from, *keys);
+    if (context_.available->policy() != nullptr) context_.available->Receive(from, *keys);
+    return true;
   }
   const auto published = DecodeMessage(payload);
-  if (!published.has_value()) return;
+  if (!published.has_value()) return false;
   if (context_.shared_state->messages_in.is_full()) {
     ++messages_dropped_;
-    return;
+    return true;
   }
   context_.shared_state->messages_in.Add(published->first.size() + published->second.size());
   ToShard message{.kind = ToShard::Kind::kMessage};
   message.payloads = {std::string(published->first), std::string(published->second)};
-  context_.messages[0].push_back(std::move(message));
+  context_.Note(0, std::move(message));
+  return true;
 }
 
 }  // namespace torc::cluster

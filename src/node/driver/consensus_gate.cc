@@ -14,8 +14,9 @@ ClusterGate::Own Consensus::OwnCluster() const {
 void Consensus::OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
                         std::string_view payload) {
   if (gate_.Admits(from, context_.bus->PeerClusterId(from), source, kind, payload, OwnCluster())) {
-    OnAdmitted(from, source, kind, payload);
+    return OnAdmitted(from, source, kind, payload);
   }
+  drivers_.HoldAll();  // so that the next turn looks at the gate
 }
 
 void Consensus::LookAtGate() {

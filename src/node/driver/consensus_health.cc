@@ -22,7 +22,7 @@ Ailment Consensus::OwnAilment(MonoUs now) const {
   if (context_.log->state() == WriteAheadLog::State::kFull || context_.available->is_broken()) {
     return Ailment::kFullDisk;
   }
-  if (disk_watch_.IsSlow(now)) return Ailment::kSlowDisk;
+  if (context_.disk_watch.IsSlow(now)) return Ailment::kSlowDisk;
   const bool is_cut = cut_since_.has_value() && now >= *cut_since_ + kCutLinkUs;
   return is_cut ? Ailment::kCutLink : Ailment::kNone;
 }

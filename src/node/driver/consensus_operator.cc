@@ -45,12 +45,14 @@ bool Consensus::LookAtOperators(GossipNow now) {
   DescribeSelf(now);
   if (!context_.node->founded() && now.mono >= join_at_) {
     join_at_ = now.mono + 10 * kLookUs;
-    for (const NodeAddress& address : addresses_.joined()) context_.node->Meet(address, now);
+    for (const NodeAddress& address : addresses_.joined())
+      context_.node->TellGossip(GossipMeet{address}, now);
   }
   if (advice_.IsDue(now.mono)) Advise(now.mono);
   metadata_.LookAtUserEdits(now.mono);
   PublishLinks();
   PublishClusterId();
+  drivers_.UpdatePeers();
   mover_->PublishProgress(now.mono);
   KeepChanges();
   // Its available keys go to their new owners by themselves.
@@ -104,8 +106,8 @@ void Consensus::Do(const AdminRequest& request) {
     case AdminRequest::Kind::kMeet:
       has_met_ = true;
       gate_.AddSeed({.host = request.host, .bus_port = request.bus_port, .port = request.port});
-      return context_.node->Meet(
-          {.host = request.host, .bus_port = request.bus_port, .port = request.port},
+      return context_.node->TellGossip(
+          GossipMeet{{.host = request.host, .bus_port = request.bus_port, .port = request.port}},
           context_.Now());
     case AdminRequest::Kind::kDrain:
       return SetStatus(node, NodeStatus::kDraining);
@@ -163,8 +165,10 @@ void Consensus::DescribeSelf(GossipNow now) {
   }
   node_metadata.rests = rests_ || leave_asked_ || OwnAilment(now.mono) != Ailment::kNone;
   // One that does not vote on the topology has none at first, but is no newcomer.
-  const bool is_new = context_.node->founded() ? context_.node->joining()
-                                               : context_.node->groups().replicas().empty();
+  const TopologyNode* const listed = context_.node->topology().Find(context_.node->id());
+  const bool is_new = context_.node->founded()
+                          ? listed == nullptr || listed->status == NodeStatus::kJoining
+                          : context_.node->groups().replicas().empty();
   if (!started_at_.has_value() || is_new || node_metadata.rests) {
     context_.node->Describe(node_metadata, static_cast<uint32_t>(context_.settings.cluster.weight),
                             now);

@@ -19,9 +19,8 @@ constexpr int64_t kJoinFirstUs = 3'000'000;
 }  // namespace
 
 Status Consensus::Recover(const LogRestorer::LoadBase& load, const LogRestorer::Restore& restore) {
-  context_.log_queue =
-      context_.host->NewQueue(DurabilityOf(*context_.options) == Durability::kDisk);
-  context_.vote_queue = context_.host->NewQueue(true);
+  context_.log_queue = context_.NewQueue(DurabilityOf(*context_.options) == Durability::kDisk);
+  context_.vote_queue = context_.NewQueue(true);
   const std::string folder = context_.directory + "/" + kDataFolder;
   auto opened = context_.host->OpenFolder(context_.plain_disk, folder);
   if (const StatusCode code = opened.status().code();
@@ -102,7 +101,8 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   identity_.cluster = ClusterTag(HashBytes(context_.options->name, 0x746f7263));
   for (const NodeAddress& seed : addresses_.seeds()) gate_.AddSeed(seed);
   identity_.self = recovered.id;
-  identity_.versions = {.min = 1, .max = kVersionWithClusterId};
+  identity_.versions = {.min = 1, .max = kVersionWithShards};
+  identity_.shard_count = static_cast<uint16_t>(context_.shards.size());
   identity_.cluster_id = recovered.bootstrap.cluster_id;
   context_.authenticator = context_.link_proof->NewAuthenticator();
   identity_.authenticator = context_.authenticator.get();
@@ -136,20 +136,16 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
       available_.Recover(own.epoch() > heard->epoch() ? own : *heard, available_bytes_min_));
   addresses_.DialListed();
   for (const SharedChange& text : metadata_.Begin(*heard)) follow(text);
-  started_at_ = context_.Mono();
+  started_at_ = context_.started_at = context_.Mono();
   context_.node->SetCondition(PresentCondition(*started_at_));
-  MakeGroupParts();
+  TORC_RETURN_IF_ERROR(MakeGroupParts());
   PublishClusterMap();  // of a node alone, as far as it knows
   return Status::Ok();
 }
 
-void Consensus::MakeGroupParts() {
+Status Consensus::MakeGroupParts() {
   const auto forward = [this](NodeId to, std::string_view payload) { ForwardTo(to, payload); };
   mover_ = std::make_unique<PartitionMover>(&context_, &compactor_, forward);
-  const GroupDriver::Parts parts{
-      .clocks = &clocks_, .compactor = &compactor_, .mover = mover_.get(), .lost = lost_.get()};
-  for (size_t shard = 0; shard < context_.shards.size(); ++shard)
-    group_drivers_.emplace_back(&context_, parts, shard);
   flushes_ = std::make_unique<RemoteFlushes>(
       RemoteFlushes::Parts{.node = context_.node.get(),
                            .trackers = context_.trackers,
@@ -164,9 +160,13 @@ void Consensus::MakeGroupParts() {
                               context_.trackers[of.value()].Current(as_of, context_.Messages(of));
                             },
                         .send = forward});
+  return drivers_.Start(
+      {.clocks = &clocks_, .compactor = &compactor_, .mover = mover_.get(), .lost = lost_.get()},
+      identity_);
 }
 
 void Consensus::Stop() {
+  drivers_.HoldAll();
   context_.available->Close(UnixMs(context_.clock->WallMs()));
   const Status closed = context_.log->Close();
   marks_->NoteLast(PresentEnd());

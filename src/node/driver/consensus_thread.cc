@@ -122,6 +122,11 @@ StatusOr<std::unique_ptr<Transport>> ConsensusThread::Listen(const BusOptions& o
   return std::unique_ptr<Transport>(std::move(bus));
 }
 
+StatusOr<std::unique_ptr<ShardStreams>> ConsensusThread::OpenStreams(
+    const ShardStreamsParts& parts) {
+  return OpenShardStreams(parts, bus_, loop_.get());
+}
+
 void ConsensusThread::Fail() {
   fail_();
   loop_->RequestStop();

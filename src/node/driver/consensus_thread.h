@@ -30,7 +30,7 @@ class ConsensusThread final : private DriverHost {
   void Stop();
   // The certificate was changed: the bus's new connections use another context. Thread-safe.
   void SetTls(const TlsContext* tls);
-  // A shard has messages. Thread-safe.
+  // Thread-safe.
   void Wake() override { loop_->Wake(); }
 
  private:
@@ -44,6 +44,7 @@ class ConsensusThread final : private DriverHost {
   StatusOr<std::unique_ptr<Transport>> Listen(const BusOptions& options,
                                               const FrameIdentity& identity,
                                               BusHandler* handler) override;
+  StatusOr<std::unique_ptr<ShardStreams>> OpenStreams(const ShardStreamsParts& parts) override;
   void Fail() override;
 
   void Main();

@@ -49,6 +49,10 @@ class CopyChecks {
   void Count(const std::shared_ptr<CopyCount>& count, MonoUs now);
   void set_read_by(ReadBy by) { read_by_ = by; }
   void Receive(NodeId from, std::span<const CopyWord> words);
+  // Whether the read is one of CopyChecks, and not of a shard.
+  static bool IsOwn(const RequestOutcome& outcome) {
+    return (outcome.token.value() & kTokenBit) != 0;
+  }
   void OnRead(const RequestOutcome& outcome);
 
   // Call it when the shards' proposals are in the logs and the node's output is carried out. True

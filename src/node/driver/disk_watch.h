@@ -1,7 +1,7 @@
 #pragma once
 
-// DiskWatch: finds a slow disk by the time that appends to the log take. They run on the thread that has
-// all replicas, so a node whose disk is slow stalls every partition that it leads. One long append, such as
+// DiskWatch: finds a slow disk by the time that appends to the log take. They run on the threads that have
+// the replicas, so a node whose disk is slow stalls every partition that it leads. One long append, such as
 // that of a suspended process, proves nothing.
 
 #include <cstdint>

@@ -2,13 +2,63 @@
 
 #include <utility>
 
+#include "node/driver_bug.h"
+
 namespace torc::cluster {
+namespace {
+
+class HoldingQueue final : public WorkQueue {
+ public:
+  HoldingQueue(DriverContext* context, std::unique_ptr<WorkQueue> queue)
+      : context_(context), queue_(std::move(queue)) {}
+
+  void Run(std::function<void()> work, std::function<void()> then) override {
+    queue_->Run(std::move(work), [context = context_, then = std::move(then)] {
+      if (!context->holds_shards) context->hold_shards();
+      then();
+    });
+  }
+  void Wait() override { queue_->Wait(); }
+
+ private:
+  DriverContext* context_;
+  std::unique_ptr<WorkQueue> queue_;
+};
+
+template <typename Writes>
+bool TimeAppend(DriverContext* context, const Writes& writes) {
+  const std::lock_guard lock(context->log_mutex);
+  const MonoUs began = context->Mono();
+  const uint64_t position = context->log->position();
+  if (!context->log->Append(writes)) return false;
+  context->disk_watch.NoteAppend(context->log->position() - position, began, context->Mono());
+  return true;
+}
+
+}  // namespace
 
 DriverContext::DriverContext(ConsensusParts parts)
-    : ConsensusParts(std::move(parts)), messages(shards.size()) {
+    : ConsensusParts(std::move(parts)), messages(shards.size()), notes(shards.size()) {
   for (int64_t i = 0; i < options->partitions; ++i) {
     trackers.emplace_back(PartitionId(static_cast<uint16_t>(i)));
   }
+}
+
+void DriverContext::AskForTurn() {
+  wants_turn = true;
+  host->Wake();
+}
+
+std::unique_ptr<WorkQueue> DriverContext::NewQueue(bool is_awaited) {
+  return std::make_unique<HoldingQueue>(this, host->NewQueue(is_awaited));
+}
+
+bool DriverContext::Append(const EntryBatch& entries) {
+  return TimeAppend(this, entries);
+}
+
+bool DriverContext::Append(const std::vector<Write>& writes) {
+  return TimeAppend(this, std::span(WithPlantedDelay(writes, node->id(), started_at, Mono())));
 }
 
 void DriverContext::Forward(std::string_view payload, Lane lane) const {

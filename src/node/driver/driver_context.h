@@ -1,10 +1,14 @@
 #pragma once
 
-// DriverContext: what Consensus and its parts have in common. Only the consensus thread uses it.
+// DriverContext: what Consensus and its parts have in common. The consensus thread changes it
+// only while it holds all shards (shard_drivers.h). In its own turns a shard reads it, changes what
+// belongs to its partitions, and appends to the log.
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -14,6 +18,7 @@
 #include "node/admin/user_edits.h"
 #include "node/available/available_node.h"
 #include "node/driver/cluster_clock.h"
+#include "node/driver/disk_watch.h"
 #include "node/driver/driver_host.h"
 #include "node/driver/log_damage.h"
 #include "node/driver/proposal_tracker.h"
@@ -56,6 +61,15 @@ struct DriverContext : ConsensusParts {
     return &messages[ShardOf(partition, messages.size())];
   }
   void Tell(ToShard message) { Messages(message.partition)->push_back(std::move(message)); }
+  // For a message that needs no order with those of replicas. The shard need not be held.
+  void Note(size_t shard, ToShard message) { notes[shard].push_back(std::move(message)); }
+  // Asks for a turn in which all shards are held. Thread-safe.
+  void AskForTurn();
+  // As the host's, but all shards are held while a `then` runs.
+  std::unique_ptr<WorkQueue> NewQueue(bool is_awaited);
+  // As WriteAheadLog::Append. Shards may call them at the same time.
+  bool Append(const EntryBatch& entries);
+  bool Append(const std::vector<Write>& writes);
   // The next turn comes at that time at the latest.
   void TickBy(MonoUs at) { tick_at = std::min(tick_at, at); }
   // A frame outside of any group (messages.h) to every other node that is up, or to one of them.
@@ -65,9 +79,18 @@ struct DriverContext : ConsensusParts {
   LiveSettings settings;                       // as of the last look at the shared state
   std::vector<ProposalTracker> trackers;       // by partition
   std::vector<std::vector<ToShard>> messages;  // by shard
+  std::vector<std::vector<ToShard>> notes;     // likewise
   ClusterMap cluster_map;                      // the last that shards were given
   bool routes_changed = false;                 // since `cluster_map` was built
   MonoUs tick_at{INT64_MAX};
+  std::atomic<bool> wants_turn = false;
+  bool holds_shards = true;
+  std::function<void()> hold_shards;
+  // The node waits for something that a shard's turn may bring about, and wants a turn after each.
+  bool follows_groups = false;
+  MonoUs started_at;
+  std::mutex log_mutex;  // between shards: guards the log's end and disk_watch
+  DiskWatch disk_watch;
   std::string boot_id;  // of this run of the machine
   uint64_t boot = 0;    // its hash; 0: not known
 

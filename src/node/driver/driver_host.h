@@ -7,6 +7,7 @@
 #include <string>
 
 #include "bus/bus.h"
+#include "bus/shard_streams.h"
 #include "node/driver/pre_join_check.h"
 #include "persist/work_queue.h"
 #include "wal/node_folder.h"
@@ -15,7 +16,7 @@ namespace torc::cluster {
 
 class DriverHost {
  public:
-  // The clock of leases and elections (boot_clock.h), and the time of day.
+  // The clock of leases and elections (boot_clock.h), and the time of day. Thread-safe.
   virtual MonoUs Mono() = 0;
   virtual UnixMs Wall() = 0;
   // Tells one run of the machine from the next; empty if that is not known.
@@ -29,6 +30,8 @@ class DriverHost {
   virtual StatusOr<std::unique_ptr<Transport>> Listen(const BusOptions& options,
                                                       const FrameIdentity& identity,
                                                       BusHandler* handler) = 0;
+  // For each shard in order, after Listen.
+  virtual StatusOr<std::unique_ptr<ShardStreams>> OpenStreams(const ShardStreamsParts& parts) = 0;
 
   // Another turn is wanted at once. Thread-safe.
   virtual void Wake() = 0;

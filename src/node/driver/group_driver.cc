@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/memory.h"
+#include "base/prefetch.h"
 #include "node/driver_bug.h"
 
 namespace torc::cluster {
@@ -13,12 +13,22 @@ GroupDriver::GroupDriver(DriverContext* context, const Parts& parts, size_t shar
       parts_(parts),
       shard_(shard),
       port_(context->shards[shard]),
-      out_(&context->messages[shard]) {
+      out_(&context->messages[shard]),
+      is_own_(context->trackers.size()),
+      timer_(&parts.mover->pace().timer(shard)) {
   for (ProposalTracker& tracker : context->trackers) {
     if (ShardOf(tracker.partition(), context->shards.size()) != shard) continue;
     trackers_.push_back(&tracker);
+    is_own_[tracker.partition().value()] = 1;
     if (const Replica* const replica = ReplicaOf(tracker)) tracker.NoteMembers(*replica, out_);
   }
+}
+
+void GroupDriver::Prefetch(GroupId group, Role role) const {
+  const Replica* const replica = FindOwn(group);
+  if (replica == nullptr) return;
+  replica->Prefetch(role);
+  context_->Tracker(group).Prefetch();
 }
 
 // --- From the shard
@@ -28,7 +38,7 @@ bool GroupDriver::IsForGroup(const ToConsensus& message) {
   return message.kind <= kStopped && message.kind != kPublish && message.kind != kTxn;
 }
 
-Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now) {
+Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now, Output* out) {
   const GroupId group(message.partition.value());
   ProposalTracker& tracker = context_->Tracker(group);
   if (message.kind == ToConsensus::Kind::kStopped) {
@@ -41,19 +51,19 @@ Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now) {
   if (message.kind == ToConsensus::Kind::kPaused) {
     replica->leader_state().PausedForHandOver();
   } else if (message.kind == ToConsensus::Kind::kPropose) {
-    Propose(message, replica, now);
+    Propose(message, replica, now, out);
   } else if (message.kind == ToConsensus::Kind::kAwaitAll) {
     if (!tracker.awaits_all()) awaiting_all_.push_back(group);
     tracker.AwaitAll(message.number, replica->committed());
     return nullptr;
   } else {
     const ReadBy by = context_->shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
-    replica->Read(Token(message.number), by, context_->Mono(), context_->node->groups().output());
+    replica->Read(Token(message.number), by, context_->Mono(), out);
   }
   return replica;
 }
 
-void GroupDriver::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
+void GroupDriver::Propose(ToConsensus& message, Replica* replica, MonoUs now, Output* out) {
   ProposalTracker& tracker = context_->Tracker(replica->group());
   if (replica->CanPropose() != Result::kOk) {
     // The replica is about to step down. The shard is told so, and undoes the unit.
@@ -61,13 +71,37 @@ void GroupDriver::Propose(ToConsensus& message, Replica* replica, MonoUs now) {
     tracker.Yield(out_);
     return;
   }
-  replica->Propose(std::move(message.unit), now, context_->node->groups().output());
-  if (!parts_.mover->pace().is_timing())
-    parts_.mover->pace().Time(replica->group(), replica->log().last_index(), now);
+  replica->Propose(std::move(message.unit), now, out);
+  if (!timer_->is_timing()) timer_->Time(replica->group(), replica->log().last_index(), now);
   tracker.Appended(message.number, replica->log().last_index());
 }
 
 // --- From the replicas
+
+void GroupDriver::Tell(std::span<GroupDriver> drivers, const Output& output, Output* out) {
+  const auto of = [drivers](GroupId group) -> GroupDriver& {
+    return drivers[drivers.size() == 1 ? 0 : ShardOf(PartitionOfGroup(group), drivers.size())];
+  };
+  for (const LostEntry& lost : output.lost) of(lost.group).OnLost(lost);
+  for (const LostEntry& lost : output.lost) of(lost.group).GiveUp(lost.group, lost.index);
+  // An entry without effects is not among the lost ones, but one with effects may take its place.
+  for (const StoreStep& step : output.store_steps) {
+    if (step.kind == StoreStep::Kind::kReload) of(step.group).GiveUp(step.group, step.first);
+  }
+  // Commits go out before any replica steps down, so that clients of committed units get their
+  // replies.
+  for (const CommitAdvance& advance : output.commits) of(advance.group).OnCommitted(advance);
+  for (const StoreStep& step : output.store_steps) of(step.group).OnStoreStep(step);
+  for (const CommitAdvance& advance : output.commits) of(advance.group).CatchUp(advance.group);
+  for (const HandOver& hand_over : output.hand_overs)
+    of(hand_over.group).OnHandOver(hand_over, out);
+  for (const GroupId group : output.yielded) of(group).OnYielded(group);
+  for (const GroupId group : output.elected) of(group).OnElected(group);
+  if (output.commits.empty()) return;
+  const MonoUs now = drivers.front().context_->Mono();
+  for (const CommitAdvance& advance : output.commits)
+    of(advance.group).Settle(advance.group, now, out);
+}
 
 void GroupDriver::OnLost(const LostEntry& lost) {
   // Entries that a snapshot replaces at a follower are usually in that snapshot, so they are not lost.
@@ -82,8 +116,7 @@ void GroupDriver::GiveUp(GroupId group, LogIndex first) {
 
 void GroupDriver::OnCommitted(const CommitAdvance& advance) {
   context_->Tracker(advance.group).Committed(advance.committed, out_);
-  if (parts_.mover->pace().Ends(advance.group, advance.committed))
-    parts_.mover->pace().End(context_->Mono());
+  if (timer_->Ends(advance.group, advance.committed)) timer_->End(context_->Mono());
   if (context_->shared_state->changes.is_on())
     context_->shared_state->changes.Follow(PartitionOfGroup(advance.group), Find(advance.group));
 }
@@ -106,7 +139,7 @@ void GroupDriver::CatchUp(GroupId group) {
   if (const Replica* const replica = Find(group)) tracker.ApplyCommitted(*replica, out_);
 }
 
-void GroupDriver::OnHandOver(const HandOver& hand_over) {
+void GroupDriver::OnHandOver(const HandOver& hand_over, Output* out) {
   ProposalTracker& tracker = context_->Tracker(hand_over.group);
   Replica* const replica = Find(hand_over.group);
   if (replica == nullptr) return;
@@ -117,7 +150,7 @@ void GroupDriver::OnHandOver(const HandOver& hand_over) {
     BeginLeadership(*replica);
   } else {
     replica->leader_state().PausedForHandOver();
-    context_->node->groups().Flush(replica, context_->Mono());
+    replica->Flush(context_->Mono(), out);
   }
 }
 
@@ -137,12 +170,12 @@ void GroupDriver::OnElected(GroupId group) {
     context_->Tracker(group).Lead(Find(group)->term(), out_);
 }
 
-void GroupDriver::Settle(GroupId group, MonoUs now) {
+void GroupDriver::Settle(GroupId group, MonoUs now, Output* out) {
   Replica* const replica = Find(group);
   if (replica == nullptr) return;
   context_->Tracker(group).NoteMembers(*replica, out_);
   BeginLeadership(*replica);
-  parts_.compactor->CompactLog(replica, parts_.mover->sender(), now);
+  parts_.compactor->CompactLog(replica, parts_.mover->sender(), now, out);
 }
 
 // The shard begins to lead only when all its earlier units are settled, and not during a leadership
@@ -150,7 +183,7 @@ void GroupDriver::Settle(GroupId group, MonoUs now) {
 // known, or a live key could be taken for expired.
 void GroupDriver::BeginLeadership(const Replica& replica) {
   ProposalTracker& tracker = context_->Tracker(replica.group());
-  if (!parts_.clocks->is_set() || tracker.is_behind()) return;
+  if (tracker.leading() || !parts_.clocks->is_set() || tracker.is_behind()) return;
   if (replica.CanPropose() != Result::kOk || !replica.Established() || !tracker.settled()) return;
   tracker.Lead(replica.term(), out_);
 }
@@ -160,21 +193,24 @@ void GroupDriver::OnWrite(const Write& write) {
   if (write.kind == Write::Kind::kEntries) {
     size_t bytes = 0;
     for (const LogEntry& entry : write.entries) bytes += sizeof(LogEntry) + entry.payload.size();
-    tracker.NoteWritten(bytes);
-    parts_.mover->memory().NoteAppended(bytes);
+    NoteWritten(write.group, bytes);
   } else if (write.kind == Write::Kind::kRetire && Find(write.group) == nullptr) {
     // The copy has moved to another node.
     tracker.StoreStep({StoreStep::Kind::kClear, write.group, {}, {}, {}}, nullptr, nullptr, out_);
   }
 }
 
-void GroupDriver::OnRead(const RequestOutcome& outcome) {
+void GroupDriver::NoteWritten(GroupId group, size_t bytes) {
+  context_->Tracker(group).NoteWritten(bytes);
+  appended_bytes_ += bytes;
+}
+
+void GroupDriver::OnRead(const RequestOutcome& outcome, Output* out) {
   Replica* const replica = Find(outcome.group);
   if (replica == nullptr || outcome.result != Result::kOk) return;
   if (outcome.by_lease && !replica->LeaseStillHolds(outcome.term, context_->Mono())) {
-    replica->Read(outcome.token, ReadBy::kRound, context_->Mono(),
-                  context_->node->groups().output());
-    context_->node->groups().Flush(replica, context_->Mono());
+    replica->Read(outcome.token, ReadBy::kRound, context_->Mono(), out);
+    replica->Flush(context_->Mono(), out);
     return;
   }
   PublishLease(context_->Tracker(outcome.group));
@@ -191,7 +227,9 @@ void GroupDriver::BeginLeaderships() {
   }
 }
 
-void GroupDriver::LookAtCopies(MonoUs now) {
+void GroupDriver::LookAtCopies() {
+  if (awaiting_all_.empty()) return;
+  const MonoUs now = context_->Mono();
   std::erase_if(awaiting_all_, [&](GroupId group) {
     ProposalTracker& tracker = context_->Tracker(group);
     const Replica* const replica = Find(group);
@@ -219,22 +257,14 @@ void GroupDriver::PublishLeases() {
   for (const ProposalTracker* tracker : trackers_) PublishLease(*tracker);
 }
 
-bool GroupDriver::MayHoldMessages() const {
-  constexpr size_t kHeldMessagesMax = 128;
-  constexpr size_t kHeldUnitBytesMax = 2048;
-  return out_->size() < kHeldMessagesMax && std::ranges::all_of(*out_, [](const ToShard& message) {
-           return message.kind == ToShard::Kind::kApply && message.unit.size() < kHeldUnitBytesMax;
-         });
-}
-
-void GroupDriver::PostMessages() {
+bool GroupDriver::PostMessages() {
+  if (out_->empty()) return false;
   parts_.mover->memory().NotePosted(shard_, *out_);
-  if (port_->to_shard.Put(out_)) port_->wake();
+  return port_->to_shard.Put(out_);
 }
 
 void GroupDriver::ReleaseSpareRoom() {
   ReleaseRoom(out_);
-  incoming_.ReleaseRoom();
 }
 
 }  // namespace torc::cluster

@@ -1,24 +1,23 @@
 #pragma once
 
-// GroupDriver: drives the Raft groups of one shard's partitions. It gives the shard's proposals and reads
-// to their replicas, and tells the shard what the replicas answer: commits, entries to apply, and the
-// beginning and end of a leadership. It also publishes the leases of these groups. What concerns the node
-// as a whole (gossip, topology, clock, log, bus, operators) is Consensus', which has one of these for
-// each shard and hands it the outputs of its groups.
+// GroupDriver: translates between one shard and the replicas of its partitions. It gives the shard's
+// proposals and reads to the replicas, and tells the shard what they answer: commits, entries to apply,
+// and the beginning and end of a leadership. It also publishes the leases of these groups. Whoever holds
+// the shard's DriverLock may call it; what is not routine (Output::IsRoutine) needs all of them.
 
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "node/driver/clock_keeper.h"
 #include "node/driver/driver_context.h"
-#include "node/driver/incoming_messages.h"
 #include "node/driver/log_compactor.h"
 #include "node/driver/lost_and_found.h"
 #include "node/driver/partition_mover.h"
 
 namespace torc::cluster {
 
-class GroupDriver {
+class alignas(64) GroupDriver {
  public:
   // The node's; all outlive it.
   struct Parts {
@@ -31,41 +30,38 @@ class GroupDriver {
   GroupDriver(DriverContext* context, const Parts& parts, size_t shard);
   GroupDriver(GroupDriver&&) = default;
 
+  // Null unless there is a replica, and it is one of this shard.
+  Replica* FindOwn(GroupId group) const {
+    return group.value() < is_own_.size() && is_own_[group.value()] != 0 ? Find(group) : nullptr;
+  }
+  // `role`: the one that the group's replica is expected to have.
+  void Prefetch(GroupId group, Role role) const;
+
   // --- From the shard
-  // The messages for this turn; valid until the next call.
-  std::span<ToConsensus> TakeMessages() { return incoming_.Take(&port_->from_shard); }
-  const IncomingMessages& incoming() const { return incoming_; }
   // Whether the message is for a replica, and not for the node.
   static bool IsForGroup(const ToConsensus& message);
   // Returns the replica that has to be flushed, if any.
-  Replica* Handle(ToConsensus& message, MonoUs now);
+  Replica* Handle(ToConsensus& message, MonoUs now, Output* out);
 
-  // --- From the replicas: the items of an Output, kind by kind in this order
-  void OnLost(const LostEntry& lost);
-  // The group's entries from `first` on are overwritten.
-  void GiveUp(GroupId group, LogIndex first);
-  void OnCommitted(const CommitAdvance& advance);
-  void OnStoreStep(const StoreStep& step);
-  // Gives the shard the committed entries that it still lacks.
-  void CatchUp(GroupId group);
-  void OnHandOver(const HandOver& hand_over);
-  void OnYielded(GroupId group);
-  void OnElected(GroupId group);
-  // The group's commit index has advanced: the shard may begin to lead, and the log may shrink.
-  void Settle(GroupId group, MonoUs now);
+  // --- From the replicas. What they answer in turn goes to `out`.
+  // Handles all of an output but its writes, messages, outcomes and snapshots. `drivers`: those of all
+  // shards, or the only one that the output concerns.
+  static void Tell(std::span<GroupDriver> drivers, const Output& output, Output* out);
   void OnWrite(const Write& write);
-  void OnRead(const RequestOutcome& outcome);
+  // Counts the memory of entries that went to the log.
+  void NoteWritten(GroupId group, size_t bytes);
+  size_t appended_bytes() const { return appended_bytes_; }
+  size_t TakeAppendedBytes() { return std::exchange(appended_bytes_, 0); }
+  void OnRead(const RequestOutcome& outcome, Output* out);
 
   // --- Between outputs
   // For leaders that have waited for the cluster's clock.
   void BeginLeaderships();
   // Tells the shard which units have reached all copies, for `write-copies all`.
-  void LookAtCopies(MonoUs now);
+  void LookAtCopies();
   void PublishLeases();
-  // Whether the messages for the shard are only a few applies, which nobody waits for.
-  bool MayHoldMessages() const;
-  bool has_messages() const { return !out_->empty(); }
-  void PostMessages();
+  // Puts the messages for the shard into its mailbox. Returns whether the shard needs a wake-up.
+  bool PostMessages();
   void ReleaseSpareRoom();
 
  private:
@@ -73,7 +69,22 @@ class GroupDriver {
   Replica* ReplicaOf(const ProposalTracker& tracker) const {
     return Find(GroupId(tracker.partition().value()));
   }
-  void Propose(ToConsensus& message, Replica* replica, MonoUs now);
+  void Propose(ToConsensus& message, Replica* replica, MonoUs now, Output* out);
+
+  // The items of an Output, kind by kind in this order.
+  void OnLost(const LostEntry& lost);
+  // The group's entries from `first` on are overwritten.
+  void GiveUp(GroupId group, LogIndex first);
+  void OnCommitted(const CommitAdvance& advance);
+  void OnStoreStep(const StoreStep& step);
+  // Gives the shard the committed entries that it still lacks.
+  void CatchUp(GroupId group);
+  void OnHandOver(const HandOver& hand_over, Output* out);
+  void OnYielded(GroupId group);
+  void OnElected(GroupId group);
+  // The group's commit index has advanced: the shard may begin to lead, and the log may shrink.
+  void Settle(GroupId group, MonoUs now, Output* out);
+
   void BeginLeadership(const Replica& replica);
   void PublishLease(const ProposalTracker& tracker);
 
@@ -83,7 +94,9 @@ class GroupDriver {
   ShardPort* port_;
   std::vector<ToShard>* out_;               // the shard gets them at the end of the turn
   std::vector<ProposalTracker*> trackers_;  // of the shard's partitions
-  IncomingMessages incoming_;
+  std::vector<uint8_t> is_own_;             // by partition
+  WriteTimer* timer_;
+  size_t appended_bytes_ = 0;
   std::vector<GroupId> awaiting_all_;  // the shard waits for all their copies
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// IncomingMessages: the messages from a shard to the consensus thread, handed out turn by turn.
+// IncomingMessages: the messages from a shard to its ShardConsensus, handed out turn by turn.
 // Heartbeats wait for the end of a turn, so each turn takes a limited number of bytes. The parts of
 // a long unit take many turns, and other partitions' messages overtake them. The messages of one
 // partition keep their order, and a message that refers to all earlier ones overtakes none.

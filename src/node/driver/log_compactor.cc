@@ -32,7 +32,8 @@ bool GoesOn(const ProposalTracker& tracker, Term term) {
 
 }  // namespace
 
-void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, MonoUs now) {
+void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, MonoUs now,
+                              Output* out) {
   if (!may_compact()) return;
   ProposalTracker& tracker = context_->Tracker(replica->group());
   replica->ForgetShared(tracker.whole_index());
@@ -43,7 +44,7 @@ void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, Mo
     // The log on disk still has all of these entries.
     const bool takes_all = PlantedInProtocol().Has(PlantedBug::kCheckpointOfUncommitted);
     replica->CheckpointTaken(takes_all ? replica->log().last_index() : replica->committed(), now,
-                             context_->node->groups().output());
+                             out);
   }
 }
 

@@ -43,7 +43,7 @@ class LogCompactor {
   bool may_compact() const { return checkpoint_.phase != Checkpointing::Phase::kAsked; }
   // Both drop committed entries from memory when that is due, unless a snapshot transfer needs
   // them.
-  void CompactLog(Replica* replica, const SnapshotSender& sender, MonoUs now);
+  void CompactLog(Replica* replica, const SnapshotSender& sender, MonoUs now, Output* out);
   void CompactAllLogs(const SnapshotSender& sender, MonoUs now);
 
  private:

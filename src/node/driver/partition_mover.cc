@@ -49,7 +49,7 @@ ClusterMoveView::Counts SourcesOf(Node& node, const ClusterMap& cluster_map) {
 
 PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
                                std::function<void(NodeId to, std::string_view payload)> forward)
-    : context_(context), compactor_(compactor) {
+    : context_(context), compactor_(compactor), pace_(context->shards.size()) {
   sender_ = std::make_unique<SnapshotSender>(SnapshotSender::Parts{
       .groups = &context_->node->groups(),
       .trackers = context_->trackers,
@@ -61,7 +61,7 @@ PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
             context_->bus->Send(to, context_->node->AddressOf(to).value_or(NodeAddress()),
                                 FrameKind::kTransfer, payload);
           }});
-  load_queue_ = context_->host->NewQueue(false);
+  load_queue_ = context_->NewQueue(false);
   memory_ =
       std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{.groups = &context_->node->groups(),
                                                          .trackers = context_->trackers,
@@ -115,7 +115,7 @@ void PartitionMover::Pump(MonoUs now) {
                      .bytes_per_s = MoveRate(context_->settings, pace_)},
                     now);
   if (next != MonoUs(INT64_MAX)) memory_->NoteMove(now);
-  if (next <= now) return context_->host->Wake();
+  if (next <= now) return context_->AskForTurn();
   context_->TickBy(next);
 }
 

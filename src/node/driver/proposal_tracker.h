@@ -1,26 +1,27 @@
 #pragma once
 
 // ProposalTracker: between a replica and the shard that has its partition's data. A replica counts in log
-// indexes and assumes that its store does at once what it is told; the shard is another thread,
-// which executes first and numbers its units by itself. The tracker translates, and keeps the order
+// indexes and assumes that its store does at once what it is told; the shard reads its messages
+// later, executes first and numbers its units by itself. The tracker translates, and keeps the order
 // right where both disagree for a moment: proposals of a term that is over are not appended, and
 // what the next primary sends waits until the shard has said that no more of them will come.
 //
 // The shard can take back only its own units. So the entries that a new primary has from an earlier
 // one go to the shard when they are committed, not when the replica wants them applied.
 //
-// Pure: messages in, messages out. One for each data group, on the consensus thread.
+// Pure: messages in, messages out. One for each data group.
 
 #include <memory>
 #include <vector>
 
 #include "base/lean_deque.h"
+#include "base/prefetch.h"
 #include "cluster/raft/replica.h"
 #include "node/shard_link.h"
 
 namespace torc::cluster {
 
-class ProposalTracker {
+class alignas(64) ProposalTracker {
  public:
   explicit ProposalTracker(PartitionId partition) : partition_(partition) {}
   ProposalTracker(ProposalTracker&&) = default;
@@ -66,6 +67,8 @@ class ProposalTracker {
   // All copies have the entries up to this index.
   void KeptByAll(LogIndex index, std::vector<ToShard>* out);
 
+  // Prefetches what a replicated write reads.
+  void Prefetch() const { PrefetchBytes(this, 128); }
   PartitionId partition() const { return partition_; }
   bool leading() const { return leading_; }
   // See Replica::DropStaleCopy.
@@ -95,16 +98,16 @@ class ProposalTracker {
   bool leading_ = false;
   bool is_whole_ = false;
   bool is_dropped_ = false;
-  bool stopping_ = false;  // the shard has not said yet that it has stopped
+  bool stopping_ = false;   // the shard has not said yet that it has stopped
+  bool has_parts_ = false;  // the last applied entry is a part, and more follow
   Term term_;
-  LeanDeque<Unit, 2> units_;  // appended by us, not known to be committed
-  LeanDeque<Unit> awaited_by_all_;
   UnitNumber appended_ = 0;
   size_t unrecorded_bytes_ = 0;
   LogIndex store_index_;
-  LogIndex due_index_;      // the replica wants entries applied up to here
-  LogIndex whole_index_;    // while has_parts_: the last entry before the unit's first part
-  bool has_parts_ = false;  // the last applied entry is a part, and more follow
+  LogIndex due_index_;        // the replica wants entries applied up to here
+  LeanDeque<Unit, 4> units_;  // appended by us, not known to be committed
+  LogIndex whole_index_;      // while has_parts_: the last entry before the unit's first part
+  LeanDeque<Unit> awaited_by_all_;
   std::vector<ToShard> waiting_;
 };
 

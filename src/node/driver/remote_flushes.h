@@ -40,6 +40,8 @@ class RemoteFlushes {
   // Call it after the node's output is carried out. Returns when it must be called again at the
   // latest.
   MonoUs Look(MonoUs now);
+  // Whether a flush waits for its commit.
+  bool busy() const { return !doing_.empty(); }
 
  private:
   // A flush that a client of this node has asked for.

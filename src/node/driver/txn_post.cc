@@ -20,7 +20,7 @@ constexpr int64_t kTxnFlushAgainUs = 1'000;
 void TxnPost::Deliver(NodeId from, uint64_t shard, std::string bytes) {
   ToShard message{.kind = ToShard::Kind::kTxn, .number = from.value()};
   message.payloads.push_back(std::move(bytes));
-  context_->messages[shard % context_->messages.size()].push_back(std::move(message));
+  context_->Note(shard % context_->shards.size(), std::move(message));
 }
 
 void TxnPost::Take(ToConsensus* message) {

@@ -41,6 +41,12 @@ class MemoryKeeper {
   explicit MemoryKeeper(Parts parts) : parts_(std::move(parts)), shards_(parts_.shards.size()) {}
 
   void NoteAppended(size_t bytes) { appended_bytes_ += static_cast<int64_t>(bytes); }
+  // Whether a shard that has appended so much must wait for the next Look.
+  bool IsStep(size_t shard_bytes) const {
+    const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
+    return limit != 0 &&
+           static_cast<int64_t>(shard_bytes * shards_.size()) >= MemoryAccount::StepBytes(limit);
+  }
   // Records messages that are about to be sent to the shard.
   void NotePosted(size_t shard, std::span<const ToShard> messages);
   void NoteHeard(NodeId node);

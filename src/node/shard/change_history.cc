@@ -85,7 +85,7 @@ void ChangeHistory::Follow(PartitionId id, const Replica* replica) {
   Partition& partition = partitions_[id.value()];
   const bool has_copy = replica != nullptr && !IsWitness(*replica);
   Hold(id, has_copy && replica->membership().IsVoter(replica->self()));
-  if (!has_copy || (partition.from && replica->committed() <= partition.seen)) return;
+  if (!has_copy) return;
   const std::lock_guard lock(mutex_);
   const ReplicatedLog& log = replica->log();
   if (!partition.from || log.base_index() > partition.seen) {

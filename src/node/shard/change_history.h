@@ -9,7 +9,7 @@
 // Their own units report nothing, and wait until the place has passed the decision. So each slot's
 // changes stay in order. These waits follow real time, so they are deadlock-free.
 //
-// The consensus thread adds units, and any shard reads them. The oldest unit is dropped first,
+// Whoever drives a group adds its units, and any shard reads them. The oldest unit is dropped first,
 // whatever its partition.
 
 #include <atomic>
@@ -32,7 +32,7 @@ class ChangeHistory {
  public:
   explicit ChangeHistory(size_t partition_count) : partition_count_(partition_count) {}
 
-  // --- Consensus thread only
+  // --- The thread that drives the partition's group; for Configure, all groups
   // With `bytes_max` 0 nothing is kept, and the other calls cost nothing.
   void Configure(uint64_t cluster_id, size_t bytes_max);
   // Takes what the replica has committed since the last call; null: this node has no copy.
@@ -90,7 +90,7 @@ class ChangeHistory {
 
   const size_t partition_count_;
   mutable std::mutex mutex_;
-  // Guarded by the lock. The consensus thread, their only writer, reads them without it.
+  // Guarded by the lock. A partition's driver reads is_held without it, as its only writer.
   uint64_t cluster_id_ = 0;
   std::atomic<size_t> bytes_max_ = 0;
   size_t size_bytes_ = 0;

@@ -21,8 +21,8 @@ void ShardGroups::ReleaseSpareRoom() {
   ReleaseRoom(&messages_);
   ReleaseRoom(&state_.outgoing);
   if (!state_.saver.busy()) state_.saver.ReleaseRoom();
-  state_.parts.in->ReleaseRoom();
-  state_.parts.out->ReleaseRoom();
+  state_.parts.port->to_shard.ReleaseRoom();
+  state_.parts.port->from_shard.ReleaseRoom();
   for (LocalGroup& group : state_.groups) group.tail.ReleaseRoom();
   applier_.ReleaseSpareRoom();
   ReleaseThreadCache();

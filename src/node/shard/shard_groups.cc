@@ -90,11 +90,17 @@ bool ShardGroups::BeginTurn() {
   return TakeRelease();
 }
 
+void ShardGroups::Drive() {
+  state_.HandOver();
+  wants_drive_ = state_.parts.port->driver->Drive(std::exchange(state_.has_handed_over, false));
+  RefillMessages();
+}
+
 void ShardGroups::RefillMessages() {
   if (handled_ < messages_.size()) return;
   messages_.clear();
   handled_ = 0;
-  state_.parts.in->Take(&messages_);
+  state_.parts.port->to_shard.Take(&messages_);
 }
 
 // Clients are served between slices. If they take long, the next slice is longer too, so that the
@@ -134,7 +140,7 @@ void ShardGroups::HandleMessages() {
     if ((!is_quick || handled_ % kMessagesPerLook == 0) && state_.parts.now() > end) break;
   }
   applier_.Replay();
-  state_.parts.in->taken_bytes += taken_bytes;
+  state_.parts.port->to_shard.taken_bytes += taken_bytes;
   if (messages_.size() > handled_ + kBacklogMessages)
     state_.parts.shared_state->behind_at_us = began.value();
   const bool is_behind = handled_ < messages_.size() && messages_.size() > kBacklogMessages;

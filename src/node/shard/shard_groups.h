@@ -5,7 +5,7 @@
 // partitions that other nodes lead are in a second engine shard on the same thread, which has no
 // clients and never expires anything. A change of role moves a partition from one to the other.
 //
-// The changes that commands make go to the consensus thread as units of effects, and the replies
+// The changes that commands make go to the replicas as units of effects, and the replies
 // wait until the group has committed them. The reply to a read waits until the writes it may have
 // seen are committed and, unless a lease holds, until the group confirms that this node still
 // leads.
@@ -48,7 +48,7 @@ class ShardGroups final : public BackgroundWork {
   void Join(std::vector<ShardGroups*> shards);
 
   // --- Called by the loop
-  // Handles the consensus thread's messages. Returns true if held replies may be released.
+  // Handles the replicas' messages. Returns true if held replies may be released.
   bool BeginTurn();
   // Whether held replies may be released. Resets the flag.
   bool TakeRelease() { return std::exchange(state_.release, false); }
@@ -65,8 +65,11 @@ class ShardGroups final : public BackgroundWork {
   // call wait for; 0 if none. `is_told`: the client also gets pushed messages, which may reveal any
   // change so far.
   uint64_t EndRun(bool is_told);
-  // Sends the turn's units and other messages to the consensus thread.
+  // Makes the units and other messages so far available to the replicas.
   void HandOver() { state_.HandOver(); }
+  // Hands them over, and makes a turn of the replicas: they write, send and commit.
+  void Drive();
+  bool wants_drive() const { return wants_drive_ || state_.has_handed_over; }
   // Call it before borrowed shards are given back.
   void EndBorrow();
   // Whether messages, or work that they asked for, are ready to be handled.
@@ -167,6 +170,7 @@ class ShardGroups final : public BackgroundWork {
   MonoUs capacity_at_{INT64_MIN};
   uint64_t role_changes_ = 0;
   bool may_publish_ = false;
+  bool wants_drive_ = false;
 };
 
 }  // namespace torc::cluster

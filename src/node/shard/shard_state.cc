@@ -54,7 +54,8 @@ void ShardState::AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWai
 void ShardState::HandOver() {
   if (outgoing.empty()) return;
   window.Share();
-  if (parts.out->Put(&outgoing)) parts.wake_consensus();
+  parts.port->from_shard.Put(&outgoing);
+  has_handed_over = true;
 }
 
 PartitionId ShardState::PartitionOfSlot(int of_slot) const {

@@ -51,8 +51,7 @@ struct ShardGroupsParts {
   bool crosses_slots = false;                            // cluster-cross-slot
   uint16_t standalone_port = 0;
   Clock* clock = nullptr;
-  Mailbox<ToShard>* in = nullptr;
-  Mailbox<ToConsensus>* out = nullptr;
+  ShardPort* port = nullptr;
   std::function<void()> wake_consensus = {};
   SharedNodeState* shared_state = nullptr;
   const LinkProof* link_proof = nullptr;
@@ -109,7 +108,7 @@ struct ShardState {
   // Ends a wait of any shard's client: it is satisfied (Met), or can never be (Failed).
   void Met(GroupWait wait);
   void Failed(GroupWait wait);
-  // Sends `outgoing` to the consensus thread.
+  // Puts `outgoing` into the mailbox, for the next turn of the replicas.
   void HandOver();
 
   ShardGroupsParts parts;
@@ -117,6 +116,7 @@ struct ShardState {
   std::unique_ptr<Shard> copy_shard;
   std::vector<LocalGroup> groups;  // by partition
   std::vector<ToConsensus> outgoing;
+  bool has_handed_over = false;  // since that turn
   UnitNumber last_number = 0;
   PartitionSaver saver{&parts.shard->keyspace(), &copies(), &outgoing};
   WriteWindow window{&parts.shared_state->window};

@@ -27,7 +27,7 @@ constexpr uint64_t kLaterGrowth = 32;
 
 }  // namespace
 
-void MovePace::End(MonoUs now) {
+void WriteTimer::End(MonoUs now) {
   const auto wait_us = static_cast<double>(now - timed_->since);
   waits_us_ += wait_us;
   squared_waits_ += wait_us * wait_us;
@@ -35,9 +35,13 @@ void MovePace::End(MonoUs now) {
 }
 
 std::optional<double> MovePace::TakeWaitUs(MonoUs now) {
-  if (timed_.has_value() && now - timed_->since >= kTimedUsMax) End(now);
-  const double waits_us = std::exchange(waits_us_, 0);
-  const double squared_waits = std::exchange(squared_waits_, 0);
+  double waits_us = 0;
+  double squared_waits = 0;
+  for (WriteTimer& timer : timers_) {
+    if (timer.is_timing() && now - timer.timed_->since >= kTimedUsMax) timer.End(now);
+    waits_us += std::exchange(timer.waits_us_, 0);
+    squared_waits += std::exchange(timer.squared_waits_, 0);
+  }
   if (waits_us < kTimedUsMin) return std::nullopt;
   return squared_waits / waits_us;
 }

@@ -57,6 +57,7 @@ class SnapshotSender {
 
   // Whether a receiver will need the group's log entries after its snapshot.
   bool Pins(GroupId group) const;
+  bool busy() const { return !jobs_.empty(); }
   uint64_t bytes_sent() const { return bytes_sent_; }
 
  private:

@@ -191,10 +191,27 @@ PULSES = {
 }
 
 
+def shard_message(first: int, *numbers: int) -> bytes:
+    """Of group 700 in term 5; `numbers` are those after the term."""
+    return bytes([first]) + b"".join(varint(n) for n in (700, 3, 0, 5, *numbers))
+
+
+def entry(kind: int, payload: bytes) -> bytes:
+    return bytes([kind, 5, 2, 0]) + blob(payload)
+
+
+INCARNATIONS = u(8, 11) + u(8, 22)
+SHARD_BATCHES = {
+    "append": INCARNATIONS + shard_message(0x84, 1000, 0, 5, 999, 990, 2) + entry(0, b"ab") + entry(2, MEMBERSHIP),
+    "ack_and_notice": INCARNATIONS + shard_message(0x15, 1002, 4) + shard_message(10, 1002, 0),
+    "begin": INCARNATIONS + shard_message(0x89, 1000, 1, 5, 1000, 0, 1) + entry(2, MEMBERSHIP),
+}
+
+
 def main():
     for folder, files in (("gossip_codec_fuzz", MESSAGES), ("wire_frame_fuzz", FRAMES),
                           ("gossip_step_fuzz", STEPS), ("topology_codec_fuzz", TOPOLOGY),
-                          ("coalesced_heartbeat_codec_fuzz", PULSES),
+                          ("coalesced_heartbeat_codec_fuzz", PULSES), ("shard_batch_codec_fuzz", SHARD_BATCHES),
                           ("../../bus/corpus/frame_stream_fuzz", STREAMS)):
         os.makedirs(os.path.join(HERE, folder), exist_ok=True)
         for name, data in files.items():

@@ -100,7 +100,8 @@ TEST_CASE("an acknowledgement waits until the term it is given in is kept") {
   recovered.checkpoint.membership.voters = {{NodeId(1), Incarnation(1), 0}, recovered.self};
   recovered.entries.push_back({Term(1), LogEntry::Kind::kEffects, {}, "x"});
   MonoUs now(10'000'000);
-  Replica replica(GroupId(1), {.durability = Durability::kDisk}, recovered, 1, now);
+  const ReplicaOptions options{.durability = Durability::kDisk};
+  Replica replica(GroupId(1), &options, recovered, 1, now);
   Output out;
   RaftMessage heartbeat = FromPrimary(RaftMessage::Kind::kHeartbeat, 0);
   heartbeat.term = Term(3);

@@ -52,7 +52,8 @@ TEST_CASE("entries of an old term are not committed by counting copies") {
   recovered.entries.push_back({Term(2), LogEntry::Kind::kEffects, {}, "old"});
   Output out;
   MonoUs now(10'000'000);
-  Replica replica(GroupId(1), {}, recovered, 1, now);
+  const ReplicaOptions options;
+  Replica replica(GroupId(1), &options, recovered, 1, now);
   now += 3'000'000;
   replica.Tick(now, true, &out);
   const auto reply = [&](RaftMessage::Kind kind, uint64_t from) {

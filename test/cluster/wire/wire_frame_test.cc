@@ -235,6 +235,19 @@ TEST_CASE("both sides use the highest version they share, or none") {
   CHECK_FALSE(apart.a.ready());
 }
 
+TEST_CASE("hellos tell the number of shards only if both sides speak version 3") {
+  for (const uint8_t version : {uint8_t{1}, kVersionWithClusterId, kVersionWithShards}) {
+    Pair pair;
+    pair.a_identity.shard_count = 4;
+    pair.b_identity.shard_count = 300;
+    pair.b_identity.versions.max = version;
+    pair.Greet();
+    CHECK(pair.a.Open(Hello(&pair.b)).verdict == FrameVerdict::kHello);
+    CHECK(pair.a.peer_shard_count() == (version == kVersionWithShards ? 300 : 0));
+    CHECK(pair.b.peer_shard_count() == (version == kVersionWithShards ? 4 : 0));
+  }
+}
+
 TEST_CASE("a session for a bare address learns who is there") {
   const FrameIdentity a_identity = Identity(1, 100);
   const FrameIdentity b_identity = Identity(2, 200);

@@ -41,8 +41,7 @@ class MemberShard {
     parts.config = &test_.config();
     parts.live = &live_;
     parts.clock = clock;
-    parts.in = &in_;
-    parts.out = &out_;
+    parts.port = &port_;
     parts.wake_consensus = [] {};
     parts.shared_state = &shared_state_;
     parts.snapshots = &snapshots_;
@@ -72,13 +71,13 @@ class MemberShard {
     TellAll(std::move(messages));
   }
   void TellAll(std::vector<ToShard> messages) {
-    in_.Put(&messages);
+    port_.to_shard.Put(&messages);
     groups_->BeginTurn();
   }
   std::vector<ToConsensus> Messages() {
     groups_->HandOver();
     std::vector<ToConsensus> messages;
-    out_.Take(&messages);
+    port_.from_shard.Take(&messages);
     return messages;
   }
   Session& session() { return session_; }
@@ -98,8 +97,7 @@ class MemberShard {
   SnapshotSettings snapshot_settings_;
   InlineWorkQueue queue_;
   Snapshots snapshots_;
-  Mailbox<ToShard> in_;
-  Mailbox<ToConsensus> out_;
+  ShardPort port_;
   std::unique_ptr<ShardGroups> groups_;
   Session session_;
   uint64_t condition_ = 0;

@@ -20,10 +20,10 @@ class PacedNode {
       const uint64_t rate = moves ? sent_per_s() : 0;
       const MonoUs end = now_ + kLookUs;
       for (const int64_t each_us = wait_us(rate); each_us > 0 && now_ + each_us <= end;) {
-        pace_.Time(GroupId(1), LogIndex(7), now_);
+        pace_.timer(0).Time(GroupId(1), LogIndex(7), now_);
         now_ = now_ + each_us;
-        REQUIRE(pace_.Ends(GroupId(1), LogIndex(7)));
-        pace_.End(now_);
+        REQUIRE(pace_.timer(0).Ends(GroupId(1), LogIndex(7)));
+        pace_.timer(0).End(now_);
       }
       now_ = end;
       bytes_sent_ += rate / 10;
@@ -37,7 +37,7 @@ class PacedNode {
   const MovePace& pace() const { return pace_; }
 
  private:
-  MovePace pace_;
+  MovePace pace_{1};
   MonoUs now_;
   uint64_t bytes_sent_ = 0;
 };
@@ -89,12 +89,12 @@ TEST_CASE("the pace of a move") {
 }
 
 TEST_CASE("a write that is never committed does not end the timing") {
-  MovePace pace;
-  pace.Time(GroupId(1), LogIndex(7), MonoUs(0));
-  CHECK_FALSE(pace.Ends(GroupId(1), LogIndex(6)));
-  CHECK_FALSE(pace.Ends(GroupId(2), LogIndex(7)));
+  MovePace pace(1);
+  pace.timer(0).Time(GroupId(1), LogIndex(7), MonoUs(0));
+  CHECK_FALSE(pace.timer(0).Ends(GroupId(1), LogIndex(6)));
+  CHECK_FALSE(pace.timer(0).Ends(GroupId(2), LogIndex(7)));
   pace.Look({}, MonoUs(2 * kLookUs));
-  CHECK_FALSE(pace.is_timing());
+  CHECK_FALSE(pace.timer(0).is_timing());
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "sim/driver/driver_process.h"
 
 namespace torc::cluster::sim {
@@ -54,7 +55,48 @@ std::string UnsettledGroup(const DriverWorld& world, GroupId group, const Nodes&
   return std::ranges::all_of(members, knows_leader) ? "" : "has a leader that some do not know";
 }
 
+std::string NameOf(const Member& member) {
+  return absl::StrCat(absl::Hex(member.node.value() >> 32, absl::kZeroPad8), "/", member.birth);
+}
+
+Nodes RunningNodes(const DriverWorld& world) {
+  Nodes nodes;
+  for (size_t machine = 0; machine < world.machines.size(); ++machine) {
+    if (NodeAt(world, machine) != nullptr) nodes.push_back(NodeAt(world, machine));
+  }
+  return nodes;
+}
+
 }  // namespace
+
+std::string Describe(const Replica& replica) {
+  const ReplicaState& state = replica.state();
+  std::string voters;
+  for (const Member& voter : state.membership().voters)
+    absl::StrAppend(&voters, " ", NameOf(voter));
+  return absl::StrCat(IsWitness(replica) ? "witness " : "copy ", NameOf(state.self), ", role ",
+                      static_cast<int>(state.role), ", term ", state.term.value(), ", log ",
+                      state.log.base_index().value(), " to ", state.log.last_index().value(),
+                      ", committed ", state.committed.value(), ", voters", voters,
+                      state.is_dropped ? ", dropped" : "",
+                      state.lost_tail.has_value() ? ", lost its tail" : "");
+}
+
+std::string DescribeUnsettled(const DriverWorld& world) {
+  const Nodes nodes = RunningNodes(world);
+  if (nodes.empty() || nodes[0]->placement() == nullptr) return "";
+  std::string text;
+  for (uint16_t partition = 0; partition < world.options.partitions; ++partition) {
+    const std::string what = UnsettledGroup(world, GroupId(partition), nodes);
+    if (what.empty()) continue;
+    absl::StrAppend(&text, "partition ", partition, " ", what, "\n");
+    for (size_t machine = 0; machine < world.machines.size(); ++machine) {
+      if (const Replica* const replica = ReplicaAt(world, machine, GroupId(partition)))
+        absl::StrAppend(&text, "  ", HostOf(machine), ": ", Describe(*replica), "\n");
+    }
+  }
+  return text;
+}
 
 const Node* NodeAt(const DriverWorld& world, size_t machine) {
   const DriverProcess* const process = world.machines[machine].process;
@@ -93,11 +135,20 @@ bool AreLeadersKnown(const DriverWorld& world) {
   return true;
 }
 
-std::string Unsettled(const DriverWorld& world) {
-  Nodes members;
-  for (size_t machine = 0; machine < world.machines.size(); ++machine) {
-    if (NodeAt(world, machine) != nullptr) members.push_back(NodeAt(world, machine));
+bool DoWitnessesVote(const DriverWorld& world) {
+  for (uint16_t partition = 0; partition < world.options.partitions; ++partition) {
+    const std::optional<size_t> leader = LeaderOf(world, GroupId(partition));
+    if (!leader.has_value()) return false;
+    const Membership& members = ReplicaAt(world, *leader, GroupId(partition))->membership();
+    if (std::ranges::none_of(members.voters,
+                             [&](const Member& it) { return members.IsWitness(it); }))
+      return false;
   }
+  return true;
+}
+
+std::string Unsettled(const DriverWorld& world) {
+  const Nodes members = RunningNodes(world);
   const TopologyState& topology = members.at(0)->topology();
   for (size_t machine = 0; machine < world.machines.size(); ++machine) {
     if (NodeAt(world, machine) == nullptr) continue;

@@ -17,10 +17,15 @@ const Replica* ReplicaAt(const DriverWorld& world, size_t machine, GroupId group
 std::optional<size_t> LeaderOf(const DriverWorld& world, GroupId group);
 // Whether every partition has such a leader, and every node knows which.
 bool AreLeadersKnown(const DriverWorld& world);
+// Whether every partition has such a leader, and a witness among its voters.
+bool DoWitnessesVote(const DriverWorld& world);
 
 // What is not yet as the topology wants it; empty if all is. Its live nodes are the machines that run.
 // They agree on it and know that the others are alive. Each group has the members and the leader
 // that are wanted, and has left no replica behind.
 std::string Unsettled(const DriverWorld& world);
+std::string Describe(const Replica& replica);
+// A line for each replica of each partition that is not as the topology wants it.
+std::string DescribeUnsettled(const DriverWorld& world);
 
 }  // namespace torc::cluster::sim

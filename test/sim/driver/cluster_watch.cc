@@ -87,7 +87,8 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
     // A group is recovered beside a leader that can commit nothing, and so answers nobody.
     const Replica& older = rival->term() < replica.term() ? *rival : replica;
     if (GenerationOf(rival->term()) == GenerationOf(replica.term()) || older.Established())
-      world_->Violate("leases overlap" + Where(replica));
+      world_->Violate("leases overlap" + Where(replica) + ": " + Describe(replica) + "; " +
+                      Describe(*rival));
   }
 }
 
@@ -160,14 +161,20 @@ void ClusterWatch::CheckCommitted(const Node& node, const Replica& replica) {
   }
   group.commit_max = std::max(group.commit_max, replica.committed());
   LogIndex& compared = group.compared[{node.id(), replica.self().birth}];
+  // Entries that are committed and dropped in one turn are never seen. By Raft's log matching property,
+  // the term of the last one stands for them all.
+  const LogIndex base = replica.log().base_index();
+  const auto at_base = group.committed.find(base);
+  if (at_base != group.committed.end() && at_base->second.term != replica.log().TermAt(base))
+    world_->Violate("two committed entries at " + std::to_string(base.value()) + Where(replica));
   // A restart may have taken the commit index back.
-  compared = std::max(std::min(compared, replica.committed()), replica.log().base_index());
+  compared = std::max(std::min(compared, replica.committed()), base);
   while (compared < replica.committed()) {
     const LogEntry& entry = replica.log().At(++compared);
     const uint64_t hash =
         HashBytes(entry.payload, entry.term.value() * 4 + static_cast<uint64_t>(entry.kind));
     const auto [first, is_new] = group.committed.try_emplace(compared);
-    if (is_new) first->second = {hash, replica.term(), AppendsOf(entry)};
+    if (is_new) first->second = {hash, entry.term, replica.term(), AppendsOf(entry)};
     if (first->second.hash != hash)
       world_->Violate("two committed entries at " + std::to_string(compared.value()) +
                       Where(replica));

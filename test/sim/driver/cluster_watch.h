@@ -31,6 +31,7 @@ class ClusterWatch {
  private:
   struct CommittedEntry {
     uint64_t hash = 0;
+    Term term;
     Term committed_by;                                   // in this term, or an earlier one
     std::vector<std::pair<uint32_t, uint32_t>> appends;  // key and value
   };

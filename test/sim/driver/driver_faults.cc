@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "node/txn/txn_times.h"
+#include "sim/driver/cluster_truth.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -224,6 +225,10 @@ void DriverFaults::StrikeWinner(size_t machine) {
 bool DriverFaults::MayForget() {
   if (workload_ != Workload::kHealing && !ChangesMembers())
     return world_->options.copies == 3 && !std::exchange(has_forgotten_, true);
+  // Two copies are founded without witnesses, and get them once all nodes have said that they can.
+  has_had_witnesses_ |= DoWitnessesVote(*world_);
+  if (world_->options.copies == 2 && world_->options.nodes.size() > 2 && !has_had_witnesses_)
+    return false;
   const bool is_calm = world_->now() > std::max(calm_from_, over_at_) && world_->cuts.empty() &&
                        world_->now() > world_->storm_until && cluster_->IsSafe(cluster_->size());
   if (is_calm) calm_from_ = world_->now() + kNoticedUs;

@@ -83,15 +83,16 @@ void DriverFaults::PlanErrands(int64_t span_us) {
 void DriverFaults::Drain(size_t machine) {
   const Node* const node = NodeAt(*world_, machine);
   const TopologyNode* const known = node == nullptr ? nullptr : node->topology().Find(node->id());
-  has_drained_ |= known != nullptr && known->status == NodeStatus::kDraining;
   if (node != nullptr && known == nullptr && has_drained_ && node->founded() &&
       node->groups().replicas().empty()) {
     cluster_->Tell(machine, "has been drained, and is turned off");
     --errands_left_;
     return cluster_->Kill(machine, DriverCluster::kForGood);
   }
-  if (known != nullptr && known->status == NodeStatus::kActive)
+  if (known != nullptr && known->status == NodeStatus::kActive) {
     Call(world_, machine, {{{"CLUSTER", "DRAIN"}}});
+    has_drained_ = true;
+  }
   world_->After(kErrandRetryUs, [this, machine] { Drain(machine); });
 }
 

@@ -78,6 +78,7 @@ void DriverProcess::MakeShards() {
 void DriverProcess::MakeGroups() {
   std::vector<ShardGroups*> all;
   for (ShardSide& side : sides_) {
+    side.port.loop = side.events.get();
     side.port.wake = [&side] { side.events->Wake(); };
     side.groups = std::make_unique<ShardGroups>(
         ShardGroups::Parts{.shard = side.shard,
@@ -90,8 +91,7 @@ void DriverProcess::MakeGroups() {
                            .forwards = world_->options.forwards,
                            .standalone_port = world_->options.standalone_port,
                            .clock = &clock_,
-                           .in = &side.port.to_shard,
-                           .out = &side.port.from_shard,
+                           .port = &side.port,
                            .wake_consensus = [this] { host_.Wake(); },
                            .shared_state = &shared_state_,
                            .link_proof = &link_proof_,
@@ -189,15 +189,21 @@ void DriverProcess::ConsensusTurn() {
   if (world_->drops_stale_copies) DropStaleCopies();
   const uint64_t elections_won = shared_state_.elections_won;
   const MonoUs next = consensus_->Turn();
-  world_->on_turn(machine_);
-  if (world_->after_turn != nullptr) world_->after_turn(machine_);
+  host_.TakeShardTurn();
+  ShowTurn();
   if (shared_state_.elections_won > elections_won && world_->on_elected != nullptr)
     world_->on_elected(machine_);
   if (next != MonoUs(INT64_MAX)) TurnAt(sides_.size(), TimerFor(next));
 }
 
+void DriverProcess::ShowTurn() {
+  world_->on_turn(machine_);
+  if (world_->after_turn != nullptr) world_->after_turn(machine_);
+}
+
 // As MemoryKeeper does. The turn that follows carries it out.
 void DriverProcess::DropStaleCopies() {
+  consensus_->HoldShards();
   GroupTable& groups = const_cast<Node&>(node()).groups();
   for (const auto& [group, replica] : groups.replicas()) {
     if (group != kTopologyGroup && replica->DropStaleCopy(groups.output())) ++world_->dropped_count;
@@ -222,6 +228,7 @@ void DriverProcess::ShardTurn(size_t index) {
   const uint64_t lent_count = pool_ == nullptr ? 0 : pool_->world.lent_count();
   side.events->RunOnce(EventLoop::Wait::kDontWait);
   side.loop->Turn();
+  if (host_.TakeShardTurn()) ShowTurn();
   if (side.loop->NextWait() == EventLoop::Wait::kDontWait) Wake(index);
   if (pool_ == nullptr || pool_->world.lent_count() == lent_count) return;
   // A shard that was lent has a turn afterwards.

@@ -69,6 +69,7 @@ class DriverProcess {
   void TurnAt(size_t thread, SimTime at);
   SimTime TimerFor(MonoUs due);
   void ConsensusTurn();
+  void ShowTurn();
   void DropStaleCopies();
   void ShardTurn(size_t index);
 

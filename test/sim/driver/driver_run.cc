@@ -67,7 +67,8 @@ void Choose(Workload workload, DriverWorld* world) {
   for (DriverMachine& machine : world->machines) {
     machine.clock = NodeClock{rng.Between(0, 1'000'000'000), rng.Between(-drift_ppm, drift_ppm),
                               rng.Between(-200, 200)};
-    machine.shard_count = rng.Chance(0.25) ? 1 : 2;
+    machine.shard_count = rng.Chance(0.25) ? 1 : rng.Chance(0.2) ? 3 : 2;
+    machine.has_shard_streams = !rng.Chance(0.1);
     machine.disk_us = rng.Chance(0.2) ? 5'000 : 200;
   }
 }

@@ -41,6 +41,7 @@ struct DriverMachine {
   uint32_t boot = 0;  // counts losses of power
   uint32_t life = 0;  // counts processes that have ended
   size_t shard_count = 2;
+  bool has_shard_streams = true;     // false: as with a release that has none
   int64_t disk_us = 200;             // about what a piece of work takes
   bool is_absent = false;            // it is not expected to run
   bool has_lost_writes = false;      // of its log, at some time
@@ -122,7 +123,7 @@ class DriverWorld {
   // Until then some frames of the groups are lost, late or doubled.
   SimTime storm_until{0};
   double storm_loss = 0;
-  // Hear of each turn of a machine's consensus thread: the one checks, the other may strike.
+  // Hear of each turn that may have changed a machine's replicas: the one checks, the other may strike.
   std::function<void(size_t machine)> on_turn;
   std::function<void(size_t machine)> after_turn;
   // Hears that a machine has won an election, before anybody else does.

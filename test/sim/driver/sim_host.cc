@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "net/event_loop.h"
 #include "node/driver/messages.h"
 #include "sim/driver/driver_process.h"
 
@@ -74,21 +75,35 @@ class SimTransport final : public Transport {
       if (to == NodeId()) host_->Post([this, address] { handler_->OnSelf(address); });
       return;
     }
+    const int way = kind == FrameKind::kTransfer ? -1 : static_cast<int>(lane);
+    Carry(target, to, way, kind, payload,
+          [from, kind, sender = self_, id = cluster_id_](SimTransport* peer, std::string bytes) {
+            peer->host_->Post([=, bytes = std::move(bytes)] {
+              peer->Receive(sender, {from, id, true}, kind, bytes);
+            });
+          });
+  }
+  // Frames on the same `way` to a machine keep their order.
+  using Arrive = std::function<void(SimTransport* at, std::string bytes)>;
+  void Carry(size_t target, NodeId to, int way, FrameKind kind, std::string_view payload,
+             const Arrive& arrive) {
     ++counters_.frames_out;
     world_->Trace(payload);
     if (kind != FrameKind::kGossip) ++world_->frame_count;
-    if (world_->IsCut(from, target)) return;
+    if (world_->IsCut(host_->machine_, target)) return;
     if (world_->frame_loss > 0 && world_->rng.Chance(world_->frame_loss)) return;
-    SimTime& last =
-        last_arrival_[{target, kind == FrameKind::kTransfer ? -1 : static_cast<int>(lane)}];
+    SimTime& last = last_arrival_[{target, way}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
     last = std::max(last, world_->now() + stall_us + world_->Delay(world_->network_us));
     Rng& rng = world_->rng;
     const bool storms = kind == FrameKind::kReplication && world_->now() < world_->storm_until;
     if (storms && rng.Chance(0.15))
-      Deliver(target, to, kind, payload, world_->now() + rng.Between(0, kLateUsMax));
-    if (!storms || !rng.Chance(world_->storm_loss)) Deliver(target, to, kind, payload, last);
+      Deliver(target, to, payload, world_->now() + rng.Between(0, kLateUsMax), arrive);
+    if (!storms || !rng.Chance(world_->storm_loss)) Deliver(target, to, payload, last, arrive);
   }
+  size_t MachineOf(NodeId peer) const { return peers_.at(peer).machine; }
+  NodeId self() const { return self_; }
+  SimHost* host() const { return host_; }
   void ResetPeers() {
     for (size_t target = 0; target < world_->machines.size(); ++target) {
       if (target == host_->machine_ || world_->IsCut(host_->machine_, target)) continue;
@@ -110,6 +125,18 @@ class SimTransport final : public Transport {
   bool Connected(NodeId peer) const override {
     return peers_.contains(peer) && peers_.at(peer).is_connected;
   }
+  std::vector<ConnectedPeer> ConnectedPeers() const override {
+    std::vector<ConnectedPeer> connected;
+    for (const auto& [id, peer] : peers_) {
+      const DriverMachine& machine = world_->machines[peer.machine];
+      const bool has_streams =
+          machine.has_shard_streams && world_->machines[host_->machine_].has_shard_streams;
+      const auto shard_count = static_cast<uint16_t>(has_streams ? machine.shard_count : 0);
+      if (peer.is_connected) connected.push_back({id, peer.link, peer.cluster_id, shard_count});
+    }
+    return connected;
+  }
+  uint64_t link_changes() const override { return link_changes_; }
   bool FailsToReach(NodeId /*peer*/) const override { return false; }
   std::optional<NodeId> NodeAt(const NodeAddress& address) const override {
     const SimTransport* const peer = At(*world_, MachineAt(address.host));
@@ -129,21 +156,21 @@ class SimTransport final : public Transport {
     size_t machine = 0;
     uint64_t cluster_id = 0;
     bool is_connected = false;
+    uint64_t link = 0;
   };
 
   static SimTransport* At(const DriverWorld& world, size_t machine) {
     DriverProcess* const process = world.machines[machine].process;
     return process == nullptr ? nullptr : process->host().transport_;
   }
-  void Deliver(size_t target, NodeId to, FrameKind kind, std::string_view payload, SimTime at) {
+  void Deliver(size_t target, NodeId to, std::string_view payload, SimTime at,
+               const Arrive& arrive) {
     world_->AfterInLife(
         target, at - world_->now(),
-        [world = world_, from = host_->machine_, target, to, kind, sender = self_, id = cluster_id_,
-         bytes = std::string(payload)] {
+        [world = world_, from = host_->machine_, target, to, arrive, bytes = std::string(payload)] {
           SimTransport* const peer = At(*world, target);
           if (peer == nullptr || (to != NodeId() && to != peer->self_)) return;
-          if (world->severed.contains({from, target})) return;
-          peer->host_->Post([=] { peer->Receive(sender, {from, id, true}, kind, bytes); });
+          if (!world->severed.contains({from, target})) arrive(peer, bytes);
         });
   }
   // The frame is one of txn_post.h, if it is any.
@@ -159,13 +186,18 @@ class SimTransport final : public Transport {
     return stall_us;
   }
   void Receive(NodeId from, const Peer& peer, FrameKind kind, std::string_view payload) {
-    peers_[from] = peer;
+    Peer& known = peers_[from];
+    if (!known.is_connected || known.cluster_id != peer.cluster_id) ++link_changes_;
+    const uint64_t link = known.is_connected ? known.link : link_changes_;
+    known = peer;
+    known.link = link;
     ++counters_.frames_in;
     handler_->OnFrame(from, {.host = HostOf(peer.machine), .bus_port = port_}, kind, payload);
   }
   void Reset(NodeId peer) {
     if (!Connected(peer)) return;
     peers_[peer].is_connected = false;
+    ++link_changes_;
     handler_->OnPeerReset(peer);
   }
 
@@ -176,8 +208,77 @@ class SimTransport final : public Transport {
   uint64_t cluster_id_;
   BusHandler* handler_;
   std::map<NodeId, Peer> peers_;
-  std::map<std::pair<size_t, int>, SimTime> last_arrival_;  // by machine and lane
+  std::map<std::pair<size_t, int>, SimTime> last_arrival_;  // by machine and way
+  uint64_t link_changes_ = 0;
   BusCounters counters_;
+};
+
+// Keeps the promises of shard_streams.h. A stream is there a round trip after it was first asked for.
+class SimStreams final : public ShardStreams {
+ public:
+  SimStreams(SimHost* host, const ShardStreamsParts& parts) : host_(host), parts_(parts) {}
+
+  void SetPeers(uint64_t /*cluster_id*/, std::span<const StreamPeer> peers) override {
+    const auto former = std::exchange(links_, {});
+    for (const StreamPeer& peer : peers) links_[peer.node] = peer.link;
+    const auto is_gone = [&](NodeId node) {
+      return !links_.contains(node) || links_.at(node) != former.at(node);
+    };
+    std::erase_if(open_from_, [&](const auto& stream) { return is_gone(stream.first.first); });
+    std::erase_if(inbox_, [&](const auto& frame) {
+      return former.contains(frame.first) && is_gone(frame.first);
+    });
+  }
+  bool Reach(NodeId node, size_t shard) override {
+    DriverWorld& world = *host_->world_;
+    return open_from_.try_emplace({node, shard}, world.now() + 2 * world.network_us)
+               .first->second <= world.now();
+  }
+  void Send(NodeId node, size_t shard, std::string_view payload) override {
+    constexpr size_t kWaysOfShard = 16;
+    SimTransport& bus = *host_->transport_;
+    bus.Carry(bus.MachineOf(node), node,
+              static_cast<int>((parts_.shard + 1) * kWaysOfShard + shard), FrameKind::kReplication,
+              payload, [from = bus.self(), shard](SimTransport* at, std::string bytes) {
+                at->host()->streams_[shard]->Arrive(from, std::move(bytes));
+              });
+  }
+  bool Flush() override {
+    host_->has_streamed_ = true;
+    return false;
+  }
+  void Poll() override {
+    for (const auto& [from, payload] : std::exchange(inbox_, {})) {
+      if (links_.contains(from)) parts_.handler->OnBatch(from, payload);
+    }
+  }
+  void ReleaseRoom() override {}
+  const BusCounters& counters() const override { return counters_; }
+  void WakeShardOnInput(bool wakes) override {
+    if (std::exchange(wakes_shard_, wakes) != wakes) Announce();
+  }
+  bool TakeInputNotice() override { return wakes_shard_ && !inbox_.empty(); }
+  void WakeNodeOnInput(bool wakes) override { wakes_node_ = wakes; }
+
+ private:
+  void Arrive(NodeId from, std::string payload) {
+    inbox_.emplace_back(from, std::move(payload));
+    Announce();
+  }
+  void Announce() {
+    if (inbox_.empty()) return;
+    if (wakes_shard_) parts_.shard_loop->Wake();
+    if (wakes_node_) host_->Wake();
+  }
+
+  SimHost* host_;
+  ShardStreamsParts parts_;
+  std::map<NodeId, uint64_t> links_;
+  std::map<std::pair<NodeId, size_t>, SimTime> open_from_;
+  std::vector<std::pair<NodeId, std::string>> inbox_;
+  bool wakes_shard_ = true;
+  bool wakes_node_ = false;
+  BusCounters counters_;  // the node's bus counts for it
 };
 
 void SimHost::Deliver() {
@@ -202,6 +303,12 @@ StatusOr<std::unique_ptr<Transport>> SimHost::Listen(const BusOptions& options,
   auto transport = std::make_unique<SimTransport>(this, options.port, identity, handler);
   transport_ = transport.get();
   return std::unique_ptr<Transport>(std::move(transport));
+}
+
+StatusOr<std::unique_ptr<ShardStreams>> SimHost::OpenStreams(const ShardStreamsParts& parts) {
+  auto streams = std::make_unique<SimStreams>(this, parts);
+  streams_.push_back(streams.get());
+  return std::unique_ptr<ShardStreams>(std::move(streams));
 }
 
 }  // namespace torc::cluster::sim

@@ -7,12 +7,15 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "node/driver/driver_host.h"
 #include "sim/driver/driver_world.h"
 
 namespace torc::cluster::sim {
 
+class SimStreams;
 class SimTransport;
 
 class SimHost final : public DriverHost, public Clock, public Entropy {
@@ -29,6 +32,8 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   void Deliver();
   // The process has ended, and its peers' connections are reset.
   void ResetPeers();
+  // Whether a shard's replicas have had a turn since the last call.
+  bool TakeShardTurn() { return std::exchange(has_streamed_, false); }
 
   // --- DriverHost
   MonoUs Mono() override { return world_->machines[machine_].clock.Mono(world_->now()); }
@@ -43,6 +48,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   StatusOr<std::unique_ptr<Transport>> Listen(const BusOptions& options,
                                               const FrameIdentity& identity,
                                               BusHandler* handler) override;
+  StatusOr<std::unique_ptr<ShardStreams>> OpenStreams(const ShardStreamsParts& parts) override;
   void Wake() override { wake_(); }
   void Fail() override { world_->Violate(HostOf(machine_) + " ends by itself"); }
 
@@ -54,6 +60,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
 
  private:
   friend class SimQueue;
+  friend class SimStreams;
   friend class SimTransport;
 
   DriverWorld* world_;
@@ -61,6 +68,8 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   std::function<void()> wake_;
   std::deque<std::function<void()>> inbox_;
   SimTransport* transport_ = nullptr;  // Consensus owns it
+  std::vector<SimStreams*> streams_;   // likewise; by shard
+  bool has_streamed_ = false;
 };
 
 }  // namespace torc::cluster::sim

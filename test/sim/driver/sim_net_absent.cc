@@ -1,14 +1,17 @@
-// What sockets have in a server and lack in simulation: options, descriptors, TLS and listeners.
+// What sockets have in a server and lack in simulation: options, descriptors, TLS, listeners, and the
+// nested loops of the real bus.
 
 #include "base/check.h"
+#include "net/event_loop.h"
 #include "net/listener.h"
+#include "net/loop_watch.h"
 #include "net/stream.h"
 
 namespace torc {
 namespace {
 
 [[noreturn]] void NotSimulated() {
-  TORC_CHECK(false, "TLS and listeners are not simulated");
+  TORC_CHECK(false, "TLS, listeners and nested loops are not simulated");
   __builtin_unreachable();
 }
 
@@ -54,6 +57,25 @@ std::string_view Stream::sealed() const {
   return {};
 }
 void Stream::SealedSent(size_t /*sent_bytes*/) {
+  NotSimulated();
+}
+
+void Stream::MoveTo(EventLoop* /*loop*/, std::function<void(Stream)> /*take*/) {
+  NotSimulated();
+}
+bool EventLoop::HasDueWork() {
+  NotSimulated();
+}
+LoopWatch::LoopWatch(EventLoop* /*outer*/, EventLoop* /*inner*/) {
+  NotSimulated();
+}
+void LoopWatch::Switch(bool /*is_on*/) {
+  NotSimulated();
+}
+bool LoopWatch::TakeEvents() {
+  NotSimulated();
+}
+void LoopWatch::Closer::operator()(State* /*state*/) const {
   NotSimulated();
 }
 

@@ -83,6 +83,7 @@ DriverResult Simulation::Finish(Losses losses) {
   world.Await("a lock or a record of a transaction stays",
               [this] { return !cluster.HasTransactions(); });
   DriverResult result{.breaks = CheckHistory(losses)};
+  const std::string unsettled = world.violation().empty() ? "" : DescribeUnsettled(world);
   for (size_t i = 0; i < cluster.size(); ++i) {
     if (cluster.process(i) == nullptr) continue;
     for (const auto& finding : cluster.process(i)->health()->findings)
@@ -93,7 +94,7 @@ DriverResult Simulation::Finish(Losses losses) {
   result.trace = world.trace();
   result.forwarded = world.forwarded_count;
   result.copies_dropped = world.dropped_count;
-  result.story = DescribeSettings(world) + cluster.story();
+  result.story = DescribeSettings(world) + cluster.story() + unsettled;
   for (const Operation& operation : clients.history()) {
     const bool is_watched = clients.IsWatched(operation);
     if (!is_watched) ++result.operations;

@@ -1,0 +1,46 @@
+#pragma once
+
+// ByteCursor: appends to a Buffer through room that is reserved once. A turn encodes hundreds of log
+// entries and messages, and a check for each of their fields would cost more than the fields.
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "base/buffer.h"
+#include "base/bytes.h"
+
+namespace torc {
+
+inline constexpr size_t kVarintBytesMax = 10;
+
+class ByteCursor {
+ public:
+  // At most `bytes_max` may be written. They join `out` when the cursor is destroyed.
+  ByteCursor(Buffer* out, size_t bytes_max)
+      : out_(out), begin_(out->Reserve(bytes_max)), at_(begin_) {}
+  ~ByteCursor() { out_->Commit(static_cast<size_t>(at_ - begin_)); }
+  ByteCursor(const ByteCursor&) = delete;
+  ByteCursor& operator=(const ByteCursor&) = delete;
+
+  void U8(uint8_t value) { *at_++ = static_cast<char>(value); }
+  void U64(uint64_t value) {
+    StoreLe(at_, value);
+    at_ += sizeof(value);
+  }
+  void Varint(uint64_t value) {
+    for (; value >= 0x80; value >>= 7) U8(static_cast<uint8_t>(value | 0x80));
+    U8(static_cast<uint8_t>(value));
+  }
+  void Blob(std::string_view bytes) {
+    Varint(bytes.size());
+    at_ += bytes.copy(at_, bytes.size());
+  }
+
+ private:
+  Buffer* out_;
+  char* begin_;
+  char* at_;
+};
+
+}  // namespace torc

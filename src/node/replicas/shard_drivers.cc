@@ -1,0 +1,127 @@
+#include "node/replicas/shard_drivers.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace torc::cluster {
+namespace {
+
+// A shard that makes no turn between two looks is served by the node's thread. The looks are closer
+// while groups have work, and for a while after.
+constexpr int64_t kActiveStallLookUs = 10'000;
+constexpr int64_t kIdleStallLookUs = 100'000;
+constexpr int64_t kStaysActiveUs = 200'000;
+
+}  // namespace
+
+Status ShardDrivers::Start(const GroupDriver::Parts& parts, const FrameIdentity& identity) {
+  const size_t count = context_->shards.size();
+  for (size_t shard = 0; shard < count; ++shard) groups_.emplace_back(context_, parts, shard);
+  for (size_t shard = 0; shard < count; ++shard) {
+    shards_.push_back(
+        std::make_unique<ShardConsensus>(context_, &groups_[shard], &parts.mover->memory(), shard));
+    TORC_RETURN_IF_ERROR(shards_.back()->OpenStreams(identity));
+    shards_.back()->Hold();
+  }
+  context_->holds_shards = true;
+  context_->node->groups().output()->message_sink = this;
+  return Status::Ok();
+}
+
+void ShardDrivers::HoldAll() {
+  if (!std::exchange(context_->holds_shards, true)) {
+    for (const auto& shard : shards_) shard->Claim();
+    for (const auto& shard : shards_) shard->Hold();
+  }
+  for (const auto& shard : shards_) shard->HandOver();
+}
+
+bool ShardDrivers::StandIn(MonoUs now) {
+  const bool looks = now >= look_at_;
+  bool awaits_node = false;
+  for (const auto& shard : shards_) {
+    const bool is_silent = looks && shard->TakeSilence();
+    if (is_silent || shard->is_stalled()) {
+      shard->Hold();
+      if (!shard->awaits_node()) shard->Turn(is_silent);
+      awaits_node |= shard->awaits_node() || context_->follows_groups;
+    }
+    if (looks && shard->TakeActivity()) active_until_ = now + kStaysActiveUs;
+  }
+  if (looks) look_at_ = now + (now < active_until_ ? kActiveStallLookUs : kIdleStallLookUs);
+  return awaits_node;
+}
+
+void ShardDrivers::Release() {
+  // The first shard comes last: when it reads a checkpoint request, the others already have theirs.
+  for (size_t index = shards_.size(); index-- > 0;) {
+    if (shards_[index]->is_held()) shards_[index]->PostMessages();
+  }
+  // After the messages: by the time other nodes send clients to a new leader here, its shard knows.
+  for (const auto& shard : shards_) shard->Release();
+  context_->holds_shards = false;
+}
+
+void ShardDrivers::TakeNotes(const std::function<void(ToConsensus&, size_t shard)>& take) {
+  for (size_t index = 0; index < shards_.size(); ++index) {
+    shards_[index]->notes().Take(&notes_);
+    for (ToConsensus& note : notes_) take(note, index);
+    notes_.clear();
+  }
+}
+
+void ShardDrivers::UpdatePeers() {
+  link_changes_ = context_->bus->link_changes();
+  const uint64_t cluster_id = context_->node->bootstrap().cluster_id;
+  std::vector<StreamPeer> peers;
+  for (const ConnectedPeer& peer : context_->bus->ConnectedPeers()) {
+    if (peer.shard_count == 0 || cluster_id == 0 || peer.cluster_id != cluster_id) continue;
+    peers.push_back({peer.node, peer.link, peer.shard_count,
+                     context_->node->AddressOf(peer.node).value_or(NodeAddress())});
+  }
+  std::ranges::sort(peers, {}, &StreamPeer::node);
+  if (peers == peers_) return;
+  peers_ = std::move(peers);
+  for (const auto& shard : shards_) {
+    shard->streams().SetPeers(cluster_id, peers_);
+    shard->outbox().SetPeers(peers_);
+  }
+}
+
+bool ShardDrivers::HasLongUnit() const {
+  return std::ranges::any_of(shards_,
+                             [](const auto& shard) { return shard->incoming().has_long_unit(); });
+}
+
+BusCounters ShardDrivers::Counters() const {
+  BusCounters sum = context_->bus->counters();
+  for (const auto& shard : shards_) {
+    const BusCounters& counters = shard->streams().counters();
+    sum.frames_in += counters.frames_in;
+    sum.frames_out += counters.frames_out;
+    sum.overflows += counters.overflows;
+  }
+  return sum;
+}
+
+void ShardDrivers::ReleaseSpareRoom() {
+  for (const auto& shard : shards_) shard->ReleaseSpareRoom();
+  ReleaseRoom(&notes_);
+}
+
+ShardOutbox* ShardDrivers::OutboxOf(GroupId group) {
+  if (group.value() >= context_->trackers.size()) return nullptr;
+  return &shards_[ShardOf(PartitionOfGroup(group), shards_.size())]->outbox();
+}
+
+bool ShardDrivers::Add(const RaftMessage& message) {
+  ShardOutbox* const outbox = OutboxOf(message.group);
+  return outbox != nullptr && outbox->Add(message);
+}
+
+bool ShardDrivers::AddAppend(const RaftMessage& append, const ReplicatedLog& log, size_t count) {
+  ShardOutbox* const outbox = OutboxOf(append.group);
+  return outbox != nullptr && outbox->AddAppend(append, log, count);
+}
+
+}  // namespace torc::cluster
