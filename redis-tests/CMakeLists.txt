@@ -182,7 +182,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     set_tests_properties(redis_differential_pauses_${threads} redis_long_commands_${threads}
       PROPERTIES TIMEOUT 300)
   endforeach()
-  foreach(check busy memory order own_input)
+  foreach(check busy memory order own_input unborrowed)
     add_test(NAME redis_${check}_threads COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/threads/${check}.py
       --server $<TARGET_FILE:torc-server> --server-arg=--threads --server-arg=4)
     set_tests_properties(redis_${check}_threads PROPERTIES TIMEOUT 300)

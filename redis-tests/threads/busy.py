@@ -75,15 +75,15 @@ def stopped_shards(client, calls, *words):
 
 
 def check_borrowing(clients):
-    """A script over its keys stops at most their shard."""
-    script = "#!lua%s\nreturn redis.call('GET', KEYS[1])"
-    clients[0].ask("SCRIPT", "LOAD", script % " flags=only-declared-keys")
+    """A function over its keys stops at most their shard."""
+    register = "redis.register_function{function_name='%s', callback=function(keys) return redis.call('GET', keys[1]) end, flags={%s}}\n"
+    clients[0].ask("FUNCTION", "LOAD", "#!lua name=busy\n" + register % ("any", "") + register % ("one", "'only-declared-keys'"))
     for client in clients:
-        for_all = stopped_shards(client, 200, "EVAL", script % "", "1", "k")
-        for_one = stopped_shards(client, 200, "EVAL", script % " flags=only-declared-keys", "1", "k")
+        for_all = stopped_shards(client, 200, "FCALL", "any", "1", "k")
+        for_one = stopped_shards(client, 200, "FCALL", "one", "1", "k")
         # Work of the process borrows all shards ten times a second.
         if for_all < 600 or for_one > 400:
-            raise AssertionError("%d shards stood still for scripts, %d for those over their keys" % (for_all, for_one))
+            raise AssertionError("%d shards stood still for functions, %d for those over their keys" % (for_all, for_one))
 
 
 def main():

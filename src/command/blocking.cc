@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "command/session.h"
+#include "command/services.h"
 
 namespace torc {
 namespace {
@@ -14,12 +14,38 @@ BlockingTable::Place PlaceOf(const BlockedCommand& blocked) {
 
 }  // namespace
 
-BlockingTable::~BlockingTable() {
-  if (session_count_ == 0) return;
-  for (EffectFeed* feed : feeds_) feed->Remove(this);
+void BlockingTable::RemoveShard(const Services* shard) {
+  const auto ear = std::ranges::find(ears_, shard, &Ear::shard);
+  shard->feed->Remove(&*ear);
+  ears_.erase(ear);
+}
+
+void BlockingTable::Rest() {
+  if (session_count() > 0 || !std::exchange(is_listening_, false)) return;
+  for (Ear& ear : ears_) ear.shard->feed->Remove(&ear);
+}
+
+void BlockingTable::NoteReady() {
+  const bool is_any = !ready_.empty() || !changed_databases_.empty();
+  if (is_any != any_ready()) any_ready_.store(is_any, std::memory_order_relaxed);
+}
+
+// The first shard watches the deadlines of all, so it is woken for an earlier one.
+void BlockingTable::NoteDue() {
+  const int64_t before_ns = next_deadline_ns();
+  const int64_t due_ns = due_.empty() ? kNoDeadline : due_.begin()->first;
+  next_deadline_ns_.store(due_ns, std::memory_order_relaxed);
+  const bool is_earlier = due_ns != kNoDeadline && (before_ns == kNoDeadline || due_ns < before_ns);
+  if (is_earlier && !process_->exclusive && process_->in_turn != process_->shards[0]->router)
+    process_->in_turn->Notify(0, [] {});
 }
 
 void BlockingTable::Add(Session& session, std::unique_ptr<BlockedCommand> blocked) {
+  if (!std::exchange(is_listening_, true)) {
+    process_->BorrowAll();
+    for (Ear& ear : ears_) ear.shard->feed->Add(&ear);
+  }
+  const ObserversLock::Writing writing(&process_->observers_lock);
   blocked->arrival = ++arrivals_;
   const Place place = PlaceOf(*blocked);
   for (const std::string& key : blocked->keys) {
@@ -29,13 +55,14 @@ void BlockingTable::Add(Session& session, std::unique_ptr<BlockedCommand> blocke
   }
   if (blocked->due_ns() != kNoDeadline) due_.emplace(blocked->due_ns(), &session);
   session.blocked = std::move(blocked);
-  if (session_count_++ > 0) return;
-  for (EffectFeed* feed : feeds_) feed->Add(this);
+  ++session_count_;
+  NoteDue();
 }
 
 std::unique_ptr<BlockedCommand> BlockingTable::Remove(Session& session) {
   if (session.blocked == nullptr) return nullptr;
   std::unique_ptr<BlockedCommand> blocked = std::move(session.blocked);
+  const ObserversLock::Writing writing(&process_->observers_lock);
   const Place place = PlaceOf(*blocked);
   for (const std::string& key : blocked->keys) {
     const auto it = waiting_.find(KeyView(blocked->db, key));
@@ -46,10 +73,12 @@ std::unique_ptr<BlockedCommand> BlockingTable::Remove(Session& session) {
   }
   due_.erase({blocked->due_ns(), &session});
   if (blocked->look_again_ns != 0) PassOn(*blocked);
+  NoteDue();
   if (--session_count_ == 0) {
-    for (EffectFeed* feed : feeds_) feed->Remove(this);
+    if (ears_.size() == 1) Rest();
     ready_.clear();
     changed_databases_.clear();
+    NoteReady();
   }
   return blocked;
 }
@@ -71,6 +100,7 @@ void BlockingTable::LookAgainAt(Session& session, int64_t time_ns) {
   due_.erase({blocked.due_ns(), &session});
   blocked.look_again_ns = time_ns;
   if (blocked.due_ns() != kNoDeadline) due_.emplace(blocked.due_ns(), &session);
+  NoteDue();
 }
 
 Session* BlockingTable::Next(const Key& key, Place* place) const {
@@ -86,6 +116,7 @@ std::optional<BlockingTable::Key> BlockingTable::TakeReady() {
   if (ready_.empty()) return std::nullopt;
   Key key = std::move(ready_.front());
   ready_.pop_front();
+  NoteReady();
   const auto waited = waiting_.find(key);
   if (waited != waiting_.end()) waited->second.ready = false;
   return key;
@@ -96,8 +127,13 @@ void BlockingTable::MakeReady(DbIndex db, std::string_view key) {
   if (waited != waiting_.end()) MakeReady(*waited);
 }
 
+void BlockingTable::MakeReady(const Services& shard, DbIndex db, std::string_view key) {
+  shard.ReachesObservers() ? MakeReady(db, key) : NoteGone(shard, db, key);
+}
+
 void BlockingTable::MakeReady(std::pair<const Key, Waited>& waited) {
   if (!std::exchange(waited.second.ready, true)) ready_.push_back(waited.first);
+  NoteReady();
 }
 
 void BlockingTable::MakeNeededReady(std::optional<DbIndex> db) {
@@ -111,6 +147,7 @@ void BlockingTable::MakeAllReady(std::optional<DbIndex> db) {
   if (session_count_ == 0) return;
   const auto& known = changed_databases_;
   if (std::find(known.begin(), known.end(), db) == known.end()) changed_databases_.push_back(db);
+  NoteReady();
 }
 
 void BlockingTable::FindReady(const std::function<bool(DbIndex, std::string_view)>& is_there) {
@@ -121,20 +158,16 @@ void BlockingTable::FindReady(const std::function<bool(DbIndex, std::string_view
       if (waited->second.needing_count > 0 || is_there(key_db, key)) MakeReady(*waited);
     }
   }
+  NoteReady();
 }
 
-// What expires or is evicted serves nobody, but may end waits.
-void BlockingTable::NoteGone(const Effect& effect) {
-  for (const KeyEvent& event : effect.events) {
-    if (!Waits(event.db, event.key)) continue;
-    if (feeds_.size() == 1) {
-      MakeReady(event.db, event.key);
-      continue;
-    }
-    const std::lock_guard lock(gone_mutex_);
-    gone_.emplace_back(event.db, event.key);
-    any_gone_.store(true, std::memory_order_relaxed);
-  }
+void BlockingTable::NoteGone(const Services& shard, DbIndex db, std::string_view key) {
+  if (ears_.size() == 1) return MakeReady(db, key);
+  const auto reading = process_->observers_lock.Read(shard.keyspace->shard_index());
+  if (!Waits(db, key)) return;
+  const std::lock_guard lock(gone_mutex_);
+  gone_.emplace_back(db, key);
+  any_gone_.store(true, std::memory_order_relaxed);
 }
 
 void BlockingTable::TakeGone() {
@@ -143,12 +176,15 @@ void BlockingTable::TakeGone() {
   any_gone_.store(false, std::memory_order_relaxed);
 }
 
-void BlockingTable::OnEffect(const Effect& effect) {
-  if (effect.cause != Cause::kCommand) return NoteGone(effect);
+void BlockingTable::OnEffect(const Services& shard, const Effect& effect) {
+  if (session_count() == 0) return;
+  // What expires or is evicted serves nobody, but may end waits.
+  const bool serves = effect.cause == Cause::kCommand && shard.ReachesObservers();
   for (const KeyEvent& event : effect.events) {
-    if (event.event_class != EventClass::kKeyMiss) MakeReady(event.db, event.key);
+    if (event.event_class == EventClass::kKeyMiss) continue;
+    serves ? MakeReady(event.db, event.key) : NoteGone(shard, event.db, event.key);
   }
-  if (effect.args.empty()) return;
+  if (!serves || effect.args.empty()) return;
   const std::string_view name = effect.args[0];
   if (EqualsIgnoreCase(name, "FLUSHALL")) {
     MakeNeededReady(std::nullopt);

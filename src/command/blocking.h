@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -35,7 +36,10 @@
 
 namespace torc {
 
-class BlockingTable final : public EffectSink {
+struct ProcessServices;
+struct Services;
+
+class BlockingTable final {
  public:
   static constexpr int64_t kNoDeadline = 0;
   using Key = std::pair<DbIndex, std::string>;
@@ -51,18 +55,21 @@ class BlockingTable final : public EffectSink {
     void LeaveQueue() { arrival = UINT64_MAX; }
   };
 
-  // The feed must outlive the table.
-  explicit BlockingTable(EffectFeed* feed) : feeds_({feed}) {}
-  ~BlockingTable();
+  // Must outlive the table.
+  explicit BlockingTable(ProcessServices* process) : process_(process) {}
   BlockingTable(const BlockingTable&) = delete;
   BlockingTable& operator=(const BlockingTable&) = delete;
 
-  // With several shards one table serves all: it listens to the feed of each. Only while nobody
-  // waits. The table changes only while all shards are borrowed; meanwhile any may look.
-  void AddFeed(EffectFeed* feed) { feeds_.push_back(feed); }
-  void RemoveFeed(EffectFeed* feed) { std::erase(feeds_, feed); }
+  // With several shards one table serves all: it listens to the feed of each. It is changed only by the
+  // shard in turn; the others may call Waits, the counts, and what takes their Services.
+  // AddShard is called before anybody waits.
+  void AddShard(const Services* shard) { ears_.emplace_back(this, shard); }
+  void RemoveShard(const Services* shard);
+  // Stops listening if nobody waits. With all shards, so with several it is done only now and then.
+  void Rest();
+  // The caller is in turn, or reads under ProcessServices::observers_lock.
   bool Waits(DbIndex db, std::string_view key) const {
-    return session_count_ > 0 && waiting_.contains(KeyView(db, key));
+    return session_count() > 0 && waiting_.contains(KeyView(db, key));
   }
 
   // The session waits from now on. O(keys × log(waited-for keys)).
@@ -73,12 +80,12 @@ class BlockingTable final : public EffectSink {
   // only when a key is ready. If it goes before that, the next of its queue looks instead.
   void LookAgainAt(Session& session, int64_t time_ns);
 
-  size_t session_count() const { return session_count_; }
+  size_t session_count() const { return session_count_.load(std::memory_order_relaxed); }
   size_t key_count() const { return waiting_.size(); }
   // Of them, those whose going ends a wait (BlockedCommand::needs_key).
   size_t needed_key_count() const { return needed_.size(); }
   // The earliest deadline, or time to look again, on the monotonic clock, or kNoDeadline.
-  int64_t next_deadline_ns() const { return due_.empty() ? kNoDeadline : due_.begin()->first; }
+  int64_t next_deadline_ns() const { return next_deadline_ns_.load(std::memory_order_relaxed); }
   // A session whose deadline, or time to look again, has come, or null.
   Session* Due(int64_t now_ns) const {
     return !due_.empty() && due_.begin()->first <= now_ns ? due_.begin()->second : nullptr;
@@ -89,11 +96,13 @@ class BlockingTable final : public EffectSink {
   bool any_gone() const { return any_gone_.load(std::memory_order_relaxed); }
   void TakeGone();
 
-  bool any_ready() const { return !ready_.empty() || !changed_databases_.empty(); }
+  bool any_ready() const { return any_ready_.load(std::memory_order_relaxed); }
   // The key that has been ready for longest, which is ready no more; nothing if there is none.
   std::optional<Key> TakeReady();
   // Who waits for the key, if anybody does, is to be served.
   void MakeReady(DbIndex db, std::string_view key);
+  // The same for a command of that shard, which need not be in turn.
+  void MakeReady(const Services& shard, DbIndex db, std::string_view key);
   // Any key that is waited for in the database, or in any, may have come or gone.
   void MakeAllReady(std::optional<DbIndex> db);
   // After that: makes those keys ready that are there, and those whose going ends a wait.
@@ -103,10 +112,18 @@ class BlockingTable final : public EffectSink {
   // Who waits for any of the keys that are meant. O(waited-for keys).
   std::vector<Session*> WaitingForAny(const std::function<bool(std::string_view)>& is_meant) const;
 
-  void OnEffect(const Effect& effect) override;
-  void OnUnitEnd(uint64_t unit) override { (void)unit; }
-
  private:
+  class Ear final : public EffectSink {
+   public:
+    Ear(BlockingTable* table, const Services* services) : shard(services), table_(table) {}
+    void OnEffect(const Effect& effect) override { table_->OnEffect(*shard, effect); }
+    void OnUnitEnd(uint64_t /*unit*/) override {}
+
+    const Services* shard;
+
+   private:
+    BlockingTable* table_;
+  };
   using KeyView = std::pair<DbIndex, std::string_view>;
   struct KeyLess {
     using is_transparent = void;
@@ -123,19 +140,28 @@ class BlockingTable final : public EffectSink {
     bool ready = false;        // it is among ready_
   };
 
-  void NoteGone(const Effect& effect);
+  void OnEffect(const Services& shard, const Effect& effect);
+  // Keeps the key for TakeGone, if it is waited for.
+  void NoteGone(const Services& shard, DbIndex db, std::string_view key);
+  void NoteReady();
+  void NoteDue();
   // The database, or all, are empty now: those whose wait ends with their key are to be served.
   void MakeNeededReady(std::optional<DbIndex> db);
   void MakeReady(std::pair<const Key, Waited>& waited);
   void PassOn(const BlockedCommand& gone);
 
-  std::vector<EffectFeed*> feeds_;
+  ProcessServices* process_;
+  std::list<Ear> ears_;
+  bool is_listening_ = false;
   std::map<Key, Waited, KeyLess> waiting_;      // only keys that somebody waits for
   std::set<KeyView> needed_;                    // those of waiting_ with a needing_count
   std::set<std::pair<int64_t, Session*>> due_;  // by BlockedCommand::due_ns
   std::deque<Key> ready_;
   std::vector<std::optional<DbIndex>> changed_databases_;  // nothing: all of them
-  size_t session_count_ = 0;
+  // Any shard reads these.
+  std::atomic<size_t> session_count_ = 0;
+  std::atomic<int64_t> next_deadline_ns_ = kNoDeadline;
+  std::atomic<bool> any_ready_ = false;
   std::atomic<bool> any_gone_ = false;
   std::mutex gone_mutex_;
   std::vector<Key> gone_;

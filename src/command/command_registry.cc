@@ -189,6 +189,9 @@ void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall 
   command.acl_categories = AclCategories(spec);
   command.reach = ReachOf(spec);
   command.is_plain = command.reach == Reach::kKeys && handler != nullptr && spec.parent.empty();
+  CommandSpec without_wait = spec;
+  without_wait.flags &= ~uint32_t{kBlocking};
+  command.waits_for_keys = command.Has(kBlocking) && ReachOf(without_wait) == Reach::kKeys;
   command.has_one_key = HasOneKey(spec);
   command.reads_one_key = command.has_one_key && command.Has(kReadonly);
   command.reads_collection = command.has_one_key && IsOfCollections(spec.group);

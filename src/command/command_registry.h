@@ -50,6 +50,7 @@ struct Command {
   bool reads_collection = false;  // that key's value is one, if it has the type it should have
   bool reads_one_key = false;     // and changes nothing
   bool is_plain = false;          // it touches its keys and nothing else, and never waits
+  bool waits_for_keys = false;    // it would be plain, but may block
   const Command* container = nullptr;
   std::vector<const Command*> subcommands;
 

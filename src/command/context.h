@@ -75,6 +75,8 @@ class CommandContext {
   ReplyWriter& reply;
   const UnixMs now;
   const Services& services;
+  // Of a script (Dispatcher::TryScript). Its handler clears it if the trial fails.
+  bool is_trial = false;
 
   // The same caller running another command, inside this one: its changes join this one's.
   CommandContext For(const Command& other, Argv other_argv, ReplyWriter& other_reply) const {

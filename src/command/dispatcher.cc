@@ -82,6 +82,36 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
   return kNoSlot;
 }
 
+bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, UnixMs now) {
+  const ProcessServices& process = *services_->process;
+  if (process.gate.closed() || process.gate.has_ended || process.monitors->any() ||
+      services_->keyspace->locks().keys_are_locked()) {
+    return false;
+  }
+  const size_t reply_from = session.replies.bytes().size();
+  ReplyWriter reply(&session.replies.bytes(), session.protocol);
+  if (session.visiting) {
+    // Another node may lead the keys by now, and it is this shard that makes room.
+    ClusterInterface* const cluster = services_->cluster;
+    if (cluster != nullptr && !cluster->RouteOf(session, command, argv, {}).is_local())
+      return false;
+    if (services_->eviction->limited() && !RoomFor(session, command, argv, reply)) {
+      Finish(session, reply_from, nullptr, ReplyMode::kOn);
+      return true;
+    }
+  }
+  CommandContext context(command, argv, session, reply, now, *services_, &changes_);
+  const int64_t begin_ns = last_ns_;
+  context.is_trial = true;
+  command.handler(context, ArgCursor(argv, 1));
+  services_->eviction->EndCommand();
+  last_ns_ = process.clock->MonoNs();
+  if (!context.is_trial) return false;
+  Account(context, last_ns_ - begin_ns, session.replies.bytes().size() - reply_from);
+  Finish(session, reply_from, &command, ReplyMode::kOn);
+  return true;
+}
+
 bool Dispatcher::RefuseForMemory(Session& session, std::string_view name) {
   const Command* const command = FindCalled(*services_, session, name);
   if (command == nullptr || !command->Has(kDenyOom)) return false;
@@ -91,14 +121,6 @@ bool Dispatcher::RefuseForMemory(Session& session, std::string_view name) {
   Refuse(session, command, reply, errors::kOom);
   Finish(session, reply_from, nullptr, mode);
   return true;
-}
-
-// What CLIENT CACHING said holds for one command that is not CLIENT's, or one transaction.
-void Dispatcher::EndCaching(Session& session, const Command& command) {
-  const bool client = command.container != nullptr && command.container->spec.name == "client";
-  if (!client && session.transaction == nullptr) {
-    session.tracking->caching = TrackingMode::Caching::kUnsaid;
-  }
 }
 
 void Dispatcher::RunInside(CommandContext& outer, const Command& command, Argv argv,

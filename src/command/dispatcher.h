@@ -62,6 +62,9 @@ class Dispatcher final : public NewKeyListener {
   // The same for a command of a script, whose calls are judged by itself: in the script's own
   // session, where the reply is then all there is.
   void RunForScript(CommandContext& outer, Session& session, const Command& command, Argv argv);
+  // Runs an admitted EVAL or EVALSHA on this shard alone, as a trial (loop/THREADS.md). False if the
+  // script needs more: then it has changed and replied nothing, and must be run with all shards.
+  bool TryScript(Session& session, const Command& command, Argv argv, UnixMs now);
   // Tells monitors of a call of a script, whether it can run or not, before they hear of its
   // commands.
   void AnnounceScript(const CommandContext& context);
@@ -141,7 +144,6 @@ class Dispatcher final : public NewKeyListener {
   void RunAs(CommandContext& context, const KeyRef& hint, size_t reply_from);
   static ReplyMode BeginReply(Session& session);
   void EmitEffects(const Session& session, const Command& command, Argv argv);
-  static void EndCaching(Session& session, const Command& command);
   // Runs the commands again that wait for keys which have become ready.
   void ServeReady();
   void ServeWaiting(const std::pair<DbIndex, std::string>& key, UnixMs now);

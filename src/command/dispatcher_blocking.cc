@@ -7,12 +7,25 @@
 #include "command/blocking.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
+#include "command/routing.h"
 
 namespace torc {
+namespace {
+
+// Borrows the shards of a blocked session and of its command.
+void BorrowForWaiting(const Services& services, const Session& waiting) {
+  if (services.process->exclusive) return;
+  const BlockedCommand& blocked = *waiting.blocked;
+  const std::vector<std::string_view> argv(blocked.args.begin(), blocked.args.end());
+  services.process->Borrow(Outbox::HomeOf(waiting) |
+                           ShardsOf(services, waiting, *blocked.command, argv, {}));
+}
+
+}  // namespace
 
 void Dispatcher::ServeReady() {
   // What is there for a moment while a log is read was taken long ago. The keys stay noted.
-  if (services_->process->gate.loading) return;
+  if (services_->process->gate.loading || !services_->ReachesObservers()) return;
   BlockingTable& blocking = *services_->process->blocking;
   // Not the time of the command that made the keys ready: a transaction may have taken long, and
   // what it left may have expired.
@@ -36,6 +49,7 @@ void Dispatcher::ServeGone() {
 void Dispatcher::ServeWaiting(const std::pair<DbIndex, std::string>& key, UnixMs now) {
   const KeyRef ref = services_->process->dataset->shards()[0]->Ref(key.second);
   const Keyspace& owner = services_->process->dataset->Owner(ref.partition);
+  services_->process->Borrow(ShardSet::One(owner.shard_index()));
   BlockingTable::Place place;
   bool stands_back = false;
   while (Session* const session = services_->process->blocking->Next(key, &place)) {
@@ -46,6 +60,7 @@ void Dispatcher::ServeWaiting(const std::pair<DbIndex, std::string>& key, UnixMs
       place.LeaveQueue();
       continue;
     }
+    BorrowForWaiting(*services_, *session);
     if (session->close_after_reply) continue;  // killed: it takes nothing any more
     if ((owner.locks().locks_keys() || services_->cluster != nullptr) && !MayServe(*session)) {
       stands_back = true;

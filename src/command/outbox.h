@@ -13,11 +13,18 @@
 
 #include "base/buffer.h"
 #include "command/session.h"
+#include "command/shard_set.h"
 
 namespace torc {
 
 class Outbox {
  public:
+  void set_shard(size_t shard) { shard_ = shard; }
+  // The shard that the session lives on.
+  static ShardSet HomeOf(const Session& session) {
+    return session.outbox == nullptr ? ShardSet() : ShardSet::One(session.outbox->shard_);
+  }
+
   // A session of another shard goes by that shard's outbox: whoever sends to it has borrowed that.
   void Send(Session& to, std::string_view bytes) {
     to.tells_data = true;
@@ -85,6 +92,7 @@ class Outbox {
   }
 
  private:
+  size_t shard_ = 0;
   Session* executing_ = nullptr;
   Buffer own_;  // for the executing session
   Session* suspended_ = nullptr;

@@ -71,7 +71,8 @@ ShardSet ShardsOf(const Services& services, const Session& session, const Comman
       return out;
     }
     case Reach::kProcess:
-      if (TouchesOnlyItsKeys(services, command, argv)) return OwnersOfKeys(dataset, command, argv);
+      if (command.waits_for_keys || TouchesOnlyItsKeys(services, command, argv))
+        return OwnersOfKeys(dataset, command, argv);
       break;
   }
   return ShardSet::First(dataset.shards().size());
@@ -89,6 +90,7 @@ bool IsObserved(const Services& services, const Session& session, const Command&
   if (!command.Has(kWrite) && !script) return false;
   const auto keys = KeysOf(command, argv);
   if (!keys) return false;
+  const auto reading = services.process->observers_lock.Read(services.keyspace->shard_index());
   return std::any_of(keys->begin(), keys->end(), [&](const KeyArgument& key) {
     const std::string_view text = argv[key.position];
     return blocking.Waits(session.db, text) || tracking.Observes(text);

@@ -12,14 +12,17 @@
 #include <string_view>
 #include <vector>
 
+#include "base/check.h"
 #include "base/config.h"
 #include "base/ids.h"
 #include "command/command_registry.h"
+#include "command/observers_lock.h"
 #include "command/outbox.h"
 #include "command/peer_talk.h"
 #include "command/persistence.h"
 #include "command/route.h"
 #include "command/session.h"
+#include "command/shard_set.h"
 #include "command/stats/command_log.h"
 #include "command/stats/command_stats.h"
 #include "command/stats/info.h"
@@ -54,6 +57,8 @@ class ClientDirectory {
   virtual Transport TransportOf(const Session& session) = 0;
   // Null if there is no such client.
   virtual Session* SessionOf(ClientId id) = 0;
+  // The same among the clients of one shard, which is all that must be borrowed.
+  virtual Session* SessionAt(size_t /*shard*/, ClientId id) { return SessionOf(id); }
 };
 
 enum class PauseMode : uint8_t { kNone, kWrites, kAll };
@@ -174,6 +179,8 @@ class Router {
                               const KeyRef& hint) = 0;
   // Runs `notice` on another shard's thread, soon and between commands.
   virtual void Notify(size_t shard, std::function<void()> notice) = 0;
+  // In turn: borrows these shards too, in the middle of a command.
+  virtual void Borrow(ShardSet shards) = 0;
 };
 
 class BlockingTable;
@@ -191,10 +198,21 @@ class Forwarder;
 struct Services;
 
 // What exists once in a process, whatever its shards. It is changed only by who has all of them to
-// itself (`exclusive`), so any shard may read it at any time.
+// itself (`exclusive`), so any shard may read it at any time. The exception is which keys are waited for
+// and tracked: the shard in turn changes that, under `observers_lock`.
 struct ProcessServices {
+  // For the shard in turn: makes sure that it has these.
+  void Borrow(ShardSet wanted) const {
+    if (exclusive) return;
+    TORC_CHECK(in_turn != nullptr, "sessions of other shards are reached only in turn");
+    in_turn->Borrow(wanted);
+  }
+  void BorrowAll() const { Borrow(ShardSet::First(shards.size())); }
+
   // Always so with one shard.
   bool exclusive = true;
+  Router* in_turn = nullptr;  // of the shard in turn, which alone reads this
+  ObserversLock observers_lock;
   std::vector<Services*> shards;  // by index
   PauseState pause;
   CommandGate gate;
@@ -221,7 +239,11 @@ struct ProcessServices {
 
 // A shard's own.
 struct Services {
+  // Whether this shard may serve blocked clients, and send invalidations.
+  bool ReachesObservers() const { return has_turn || process->exclusive; }
+
   ProcessServices* process = nullptr;
+  bool has_turn = false;  // to borrow shards (engine/world.h)
   Keyspace* keyspace = nullptr;
   std::vector<Keyspace*> borrowed_keyspaces;  // other shards', as long as it has them
   Eviction* eviction = nullptr;

@@ -30,10 +30,20 @@ TrackingTable::~TrackingTable() {
   for (TrackingFeed* feed : feeds_) feed->Leave();
 }
 
+void EndCaching(Session& session, const Command& command) {
+  const bool client = command.container != nullptr && command.container->spec.name == "client";
+  if (!client && session.transaction == nullptr) {
+    session.tracking->caching = TrackingMode::Caching::kUnsaid;
+  }
+}
+
 void TrackingFeed::OnEffect(const Effect& effect) {
   if (effect.db == kSystemDb) return;
   if (hears_copies_ && table_->client_count() == table_->standalone_count()) return;
-  if (*exclusive_) return table_->OnEffect(effect);
+  ProcessServices& process = *shard_->process;
+  if (hears_copies_ ? process.exclusive : shard_->ReachesObservers())
+    return table_->OnEffect(effect);
+  const auto reading = process.observers_lock.Read(shard_->keyspace->shard_index());
   for (const KeyEvent& event : effect.events) {
     if (!ChangesKey(event, effect) || !table_->Observes(event.key)) continue;
     kept_.emplace_back(event.db, event.key);
@@ -71,6 +81,10 @@ void TrackingTable::Enable(Session& session, TrackingMode mode) {
     prefixes.push_back(std::move(prefix));
   }
   mode.prefixes = std::move(prefixes);
+  if (mode.redirect != ClientId{} && services_->clients != nullptr) {
+    const Session* const target = services_->clients->SessionOf(mode.redirect);
+    if (target != nullptr) mode.redirect_home = Outbox::HomeOf(*target);
+  }
   *session.tracking = std::move(mode);
 }
 
@@ -100,6 +114,7 @@ void TrackingTable::RememberKeys(Session& session, const Command& command, Argv 
   const uint64_t id = session.id.value();
   for (const KeyArgument& key : *keys) {
     if ((key.use & kKeyNotKey) != 0) continue;
+    const ObserversLock::Writing writing(&services_->process->observers_lock);
     std::vector<uint64_t>& ids = readers_[std::string(argv[key.position])];
     const auto at = std::lower_bound(ids.begin(), ids.end(), id);
     if (at != ids.end() && *at == id) continue;
@@ -129,8 +144,19 @@ void TrackingTable::ForgetKey(std::string_view key, ClientId changed_by) {
   const auto it = readers_.find(std::string(key));
   if (it == readers_.end()) return;
   const std::vector<uint64_t> ids = std::move(it->second);
-  readers_.erase(it);
+  {
+    const ObserversLock::Writing writing(&services_->process->observers_lock);
+    readers_.erase(it);
+  }
   item_count_ -= ids.size();
+  if (!services_->process->exclusive) {
+    ShardSet shards;
+    for (const uint64_t id : ids) {
+      if (const auto session = sessions_.find(id); session != sessions_.end())
+        shards = shards | ShardsFor(*session->second);
+    }
+    services_->process->Borrow(shards);
+  }
   const std::string encoded = EncodedKeys({key});
   for (const uint64_t id : ids) {
     const auto session = sessions_.find(id);
@@ -151,8 +177,10 @@ void TrackingTable::InvalidateAll() {
 Session* TrackingTable::Target(Session& session) {
   TrackingMode& mode = *session.tracking;
   if (mode.redirect == ClientId{}) return &session;
-  Session* target =
-      services_->clients == nullptr ? nullptr : services_->clients->SessionOf(mode.redirect);
+  Session* const target =
+      mode.redirect_home.empty()
+          ? nullptr
+          : services_->clients->SessionAt(mode.redirect_home.front(), mode.redirect);
   if (target != nullptr) return target;
   mode.redirect_broken = true;
   if (session.protocol == 2) return nullptr;
@@ -165,7 +193,14 @@ Session* TrackingTable::Target(Session& session) {
   return nullptr;
 }
 
+ShardSet TrackingTable::ShardsFor(const Session& session) const {
+  if (IsClientOfAnotherNode(session.id, session.tracking->redirect))
+    return ShardSet::First(services_->process->shards.size());
+  return Outbox::HomeOf(session) | session.tracking->redirect_home;
+}
+
 void TrackingTable::SendMessage(Session& session, std::string_view keys) {
+  services_->process->Borrow(ShardsFor(session));
   ++session.tracking->sent_count;
   const ClientId redirect = session.tracking->redirect;
   if (IsClientOfAnotherNode(session.id, redirect) && services_->cluster != nullptr) {

@@ -28,14 +28,13 @@ struct Services;
 
 class TrackingTable;
 
-// A shard's ear for the table: what happens while the shards run by themselves and concerns keys
-// that are tracked is only an expiry (commands on such keys run over all shards, borrowed); it is
-// kept until the table may be changed.
+// A shard's ear for the table. Commands on tracked keys run in turn. What else concerns such keys, an
+// expiry or an eviction, is kept until all shards are borrowed.
 class TrackingFeed final : public EffectSink {
  public:
-  // All must outlive it. `exclusive`: whether whoever emits has the whole process to itself.
-  TrackingFeed(TrackingTable* table, EffectFeed* feed, const bool* exclusive)
-      : table_(table), feed_(feed), exclusive_(exclusive) {}
+  // All must outlive it. `shard`: the one whose thread emits.
+  TrackingFeed(TrackingTable* table, EffectFeed* feed, const Services* shard)
+      : table_(table), feed_(feed), shard_(shard) {}
   // Its feed is that of a cluster node's copies, which no client of standalone-port reads.
   void HearsCopies() { hears_copies_ = true; }
   void Follow() { feed_->Add(this); }
@@ -50,12 +49,13 @@ class TrackingFeed final : public EffectSink {
  private:
   TrackingTable* table_;
   EffectFeed* feed_;
-  const bool* exclusive_;
+  const Services* shard_;
   bool hears_copies_ = false;
   std::vector<std::pair<DbIndex, std::string>> kept_;
 };
 
-// One per process.
+// One per process. Who tracks changes only while all shards are borrowed; which keys, in turn. It borrows
+// the shards of the clients that it sends to.
 class TrackingTable final {
  public:
   // All must outlive the table.
@@ -63,7 +63,8 @@ class TrackingTable final {
   // One of each shard, before anybody tracks.
   void AddFeed(TrackingFeed* feed) { feeds_.push_back(feed); }
   void RemoveFeed(TrackingFeed* feed) { std::erase(feeds_, feed); }
-  // Whether a change of the key concerns somebody.
+  // Whether a change of the key concerns somebody. The caller is in turn, or reads under
+  // ProcessServices::observers_lock.
   bool Observes(std::string_view key) const;
   ~TrackingTable();
   TrackingTable(const TrackingTable&) = delete;
@@ -106,6 +107,8 @@ class TrackingTable final {
 
   void ForgetKey(std::string_view key, ClientId changed_by);
   void SendGathered();
+  // The shards that SendMessage needs.
+  ShardSet ShardsFor(const Session& session) const;
   // `keys`: the encoded list of keys.
   void SendMessage(Session& session, std::string_view keys);
   void SendTo(Session& target, bool is_redirected, std::string_view keys);
@@ -121,5 +124,8 @@ class TrackingTable final {
   std::map<std::string, Prefix> prefixes_;  // of clients in broadcast mode
   bool broadcasts_pending_ = false;
 };
+
+// What CLIENT CACHING said holds for one command that is not CLIENT's, or one transaction.
+void EndCaching(Session& session, const Command& command);
 
 }  // namespace torc

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "command/shard_set.h"
 
 namespace torc {
 
@@ -22,6 +23,7 @@ struct TrackingMode {
   Caching caching = Caching::kUnsaid;
   uint64_t sent_count = 0;            // invalidations so far
   ClientId redirect{};                // 0: messages go to the client itself
+  ShardSet redirect_home;             // the shard of that client; empty if it is not here
   std::vector<std::string> prefixes;  // with broadcast; one empty prefix means every key
 };
 

@@ -63,9 +63,10 @@ class RemoteBatch {
     uint32_t visit_round = 0;
     int16_t moved_slot = kNoSlot;  // set by who serves it, if the reply is a redirect
     bool wants_reply = true;
-    bool late = false;        // it is answered later, by a batch of its own
-    bool whole = false;       // its arguments lie in the batch's request_block
-    bool is_stamped = false;  // its last bytes are a Stamp
+    bool late = false;          // it is answered later, by a batch of its own
+    bool whole = false;         // its arguments lie in the batch's request_block
+    bool is_stamped = false;    // its last bytes are a Stamp
+    bool is_sent_back = false;  // a script whose trial has failed: nothing was done
     // The sender's: where the reply goes.
     uint32_t slot = 0;
     void* origin = nullptr;

@@ -40,12 +40,11 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
       slowlog_(&options->slowlog),
       large_requests_(&options->large_requests),
       large_replies_(&options->large_replies),
-      process_(first != nullptr
-                   ? nullptr
-                   : std::make_unique<Process>(*options, &services_, &feed_, &outbox_)),
+      process_(first != nullptr ? nullptr
+                                : std::make_unique<Process>(*options, &services_, &outbox_)),
       notifier_(&options->notifications, &services_, &feed_),
       tracking_feed_(&(first == nullptr ? *process_ : *first->process_).tracking, &feed_,
-                     &(first == nullptr ? *process_ : *first->process_).services.exclusive),
+                     &services_),
       dispatcher_(&services_) {
   options->keyspace.limits.hash_seed = options->keyspace.hash_seed;
   stats_.by_command.resize(commands->size());
@@ -68,9 +67,10 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
   process.services.shards.push_back(&services_);
   process.dataset.AddShard(&keyspace_);
   process.tracking.AddFeed(&tracking_feed_);
-  if (first != nullptr) {
-    process.blocking.AddFeed(&feed_);
-  } else {
+  process.blocking.AddShard(&services_);
+  process.services.observers_lock.AddShard();
+  outbox_.set_shard(index());
+  if (first == nullptr) {
     process.services.commands = commands;
     process.services.types = types;
     process.services.config = config;
@@ -92,7 +92,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
 
 Shard::~Shard() {
   services_.process->tracking->RemoveFeed(&tracking_feed_);
-  if (process_ == nullptr) services_.process->blocking->RemoveFeed(&feed_);
+  services_.process->blocking->RemoveShard(&services_);
   std::erase(services_.process->shards, &services_);
 }
 
@@ -233,6 +233,7 @@ void Shard::NoteLatency(const char* event, int64_t duration_ns) {
 
 void Shard::TickProcess() {
   budget_.Recount();
+  services_.process->blocking->Rest();
   for (BackgroundWork* work : background_) work->EveryTick();
   PauseState& pause = services_.process->pause;
   if (pause.ActiveAt(now_) || pause.mode == PauseMode::kNone) return;

@@ -140,6 +140,11 @@ class Shard {
   // Whether the calling thread has all shards to itself.
   bool exclusive() const { return services_.process->exclusive; }
   void SetExclusive(bool exclusive) { services_.process->exclusive = exclusive; }
+  // Whether it is this shard's turn to borrow others.
+  void SetTurn(bool has_turn) {
+    services_.has_turn = has_turn;
+    services_.process->in_turn = has_turn ? services_.router : nullptr;
+  }
   // The other shard's data is this one's to work on, until GiveBack.
   void Adopt(Shard& other);
   void GiveBack(std::span<Shard* const> others);
@@ -198,10 +203,10 @@ class Shard {
 
   // What the first shard has for all of the process.
   struct Process {
-    Process(const EngineOptions& options, Services* first, EffectFeed* feed, Outbox* outbox)
+    Process(const EngineOptions& options, Services* first, Outbox* outbox)
         : dataset(options.keyspace.partition_count),
           monitors(outbox),
-          blocking(feed),
+          blocking(&services),
           tracking(first) {}
     ProcessServices services;
     Dataset dataset;

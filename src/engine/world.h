@@ -24,7 +24,7 @@
 #include <memory>
 #include <vector>
 
-#include "command/routing.h"
+#include "command/shard_set.h"
 
 namespace torc {
 

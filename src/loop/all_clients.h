@@ -23,6 +23,7 @@ class AllClients final : public ClientDirectory {
   void Disconnect(ClientId id, bool after_reply) override;
   Transport TransportOf(const Session& session) override;
   Session* SessionOf(ClientId id) override;
+  Session* SessionAt(size_t shard, ClientId id) override { return tables_[shard]->SessionOf(id); }
 
  private:
   std::vector<ClientTable*> tables_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <span>
+#include <string>
+#include <utility>
 
 #include "engine/shard.h"
 #include "node/available/shard_available.h"
@@ -32,8 +34,10 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, siz
                                shard.services().process->options->proto_max_bulk_bytes),
                            .authenticated = session.authenticated};
   if (!session.authenticated) commands_max = 1;
-  if (session.cluster != nullptr && !session.cluster->again.empty()) [[unlikely]]
-    connection->RepeatCommand();
+  if (session.cluster != nullptr && !session.cluster->again.empty()) [[unlikely]] {
+    const std::vector<std::string> args = std::exchange(session.cluster->again, {});
+    connection->RepeatCommand(std::vector<std::string_view>(args.begin(), args.end()));
+  }
   if (connection->parser().discarding()) [[unlikely]] {
     connection->Discard();
     if (connection->parser().discarding()) return work;

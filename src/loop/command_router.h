@@ -27,10 +27,13 @@ class CommandRouter final : public Router {
   void Notify(size_t shard, std::function<void()> notice) override {
     remote_->exchange()->Notify(shard, std::move(notice));
   }
+  void Borrow(ShardSet shards) override { borrower_->BorrowMore(shards); }
 
  private:
   Route::Kind RouteAny(Connection& connection, const Command& command, Argv argv,
                        const KeyRef& hint);
+  // Runs the script here, or sends it to the shard of its keys. False if it needs borrowed shards.
+  bool TryScript(Connection& connection, const Command& command, Argv argv);
   Route::Kind Send(Connection& connection, size_t shard, const Command& command, Argv argv,
                    const KeyRef& hint);
   Route::Kind AwaitShards(Connection& connection, ShardSet shards);

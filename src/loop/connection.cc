@@ -64,10 +64,9 @@ RequestParser::Result Connection::ParseBehindAside(std::string_view bytes, size_
   return result;
 }
 
-void Connection::RepeatCommand() {
-  const std::vector<std::string> args = std::exchange(session_.cluster->again, {});
+void Connection::RepeatCommand(Argv argv) {
   Buffer requests;
-  AppendRequest(&requests, std::vector<std::string_view>(args.begin(), args.end()));
+  AppendRequest(&requests, argv);
   requests.Append(input_.bytes());
   input_.Consume(input_.bytes().size());
   input_.Add(requests.view());

@@ -87,8 +87,8 @@ class Connection final : public StreamHandler, public ClientSocket {
       return ParseBehindAside(bytes, commands_max, limits, batch, consumed);
     return parser_.Take(bytes, commands_max, limits, batch, consumed);
   }
-  // Puts ClusterSession::again before the input. Nothing of the input is parsed yet.
-  [[gnu::cold]] void RepeatCommand();
+  // Puts a command before the input. Nothing of the input is parsed yet.
+  [[gnu::cold]] void RepeatCommand(Argv argv);
   // Whole arguments of a large request that is not complete go into blocks of their own.
   void PutAside();
   // The unfinished array request: its size with the rest of the value being read, and its command.
@@ -159,11 +159,12 @@ class Connection final : public StreamHandler, public ClientSocket {
   bool killed() const { return killed_; }
 
   // For the owner's lists.
-  bool queued = false;     // in the list of the ready
-  bool deferred = false;   // a command waits for the end of a pause
-  bool held = false;       // replies wait for the disk
-  bool throttled = false;  // deferred, and not read from until then
-  bool backlog = false;    // more commands have arrived than a turn takes
+  bool queued = false;       // in the list of the ready
+  bool deferred = false;     // a command waits for the end of a pause
+  bool held = false;         // replies wait for the disk
+  bool throttled = false;    // deferred, and not read from until then
+  bool backlog = false;      // more commands have arrived than a turn takes
+  bool skips_trial = false;  // its next command is a script that another shard has sent back
   Waiting waiting = Waiting::kNothing;
   size_t counted_bytes = 0;  // in the sum of all clients' memory
   bool closing = false;      // its end waits until it may concern other shards

@@ -140,11 +140,12 @@ bool RemoteRequests::Serve(RemoteBatch& batch) {
       prefetched = std::min(batch.size(), batch.served + kPrefetchedMax);
       if (prefetched > batch.served + 1) Prefetch(next, prefetched - batch.served);
     }
-    if (observed && IsObservedHere(*next)) [[unlikely]] {
+    if (next->command->reach == Reach::kProcess) [[unlikely]] {
+      ServeScript(batch, *next);
+    } else if (observed && IsObservedHere(*next)) [[unlikely]] {
       borrower_->WantAll();
       break;
-    }
-    if (!MustBeLate(*next)) [[likely]] {
+    } else if (!MustBeLate(*next)) [[likely]] {
       ServeOne(visitor_, batch, *next);
     } else if (!MakeLate(batch, *next)) {
       break;
@@ -155,6 +156,19 @@ bool RemoteRequests::Serve(RemoteBatch& batch) {
   visitor_.replies.bytes().Swap(batch.replies);
   HoldServed(batch);
   return batch.served == batch.size();
+}
+
+void RemoteRequests::ServeScript(RemoteBatch& batch, RemoteBatch::Request& request) {
+  // While the client waits, its user changes only with all shards borrowed.
+  const Session& client = static_cast<Connection*>(request.origin)->session();
+  const bool must_wait = groups_ != nullptr && (groups_->pausing() || groups_->has_locks());
+  Visit(visitor_, request);
+  const AclUser* const own_user = std::exchange(visitor_.user, client.user);
+  request.is_sent_back =
+      must_wait || !client.authenticated ||
+      !shard_->dispatcher().TryScript(visitor_, *request.command, request.args, shard_->now());
+  visitor_.user = own_user;
+  if (!visitor_.noted.empty()) TakeNoted(visitor_, &batch, request);
 }
 
 void RemoteRequests::HoldServed(RemoteBatch& batch) {
@@ -185,6 +199,11 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
     if (request.moved_slot != kNoSlot) [[unlikely]] {
       ++connection.session().visit_round;
       if (forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
+    }
+    if (request.is_sent_back) [[unlikely]] {
+      --connection.session().commands;
+      connection.skips_trial = true;
+      connection.RepeatCommand(request.args);
     }
     Answer(connection, request.slot, reply);
   }

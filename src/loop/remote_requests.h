@@ -42,7 +42,8 @@ class RemoteRequests final : private Exchange::Handler {
 
   // --- Commands of this shard's clients
   // Sends the connection's next command to the other shard; `block`: what it fills by itself, or
-  // null. False if there is no room.
+  // null. False if there is no room. A script is tried there, and comes back into the connection's input
+  // if that fails; so no other command of the connection may be parsed or under way.
   bool Send(Connection& connection, size_t shard, const Command& command, Argv argv,
             const KeyRef& hint, Buffer* block);
   // The connection is not read from until that shard takes more.
@@ -74,8 +75,8 @@ class RemoteRequests final : private Exchange::Handler {
  private:
   bool Serve(RemoteBatch& batch) override;
   void Deliver(RemoteBatch& batch) override;
-  // Runs one request of a batch as `visitor`; its reply goes behind those before it.
-  void ServeOne(Session& visitor, RemoteBatch& batch, RemoteBatch::Request& request) {
+  // Makes `visitor` stand in for the request's client.
+  static void Visit(Session& visitor, const RemoteBatch::Request& request) {
     visitor.db = request.db;
     visitor.id = request.client;
     visitor.protocol = request.protocol;
@@ -87,6 +88,10 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.forward_round = request.forward_round;
     visitor.visit_round = request.visit_round;
     visitor.stamp = request.is_stamped ? RemoteBatch::StampOf(request) : nullptr;
+  }
+  // Runs one request of a batch as `visitor`; its reply goes behind those before it.
+  void ServeOne(Session& visitor, RemoteBatch& batch, RemoteBatch::Request& request) {
+    Visit(visitor, request);
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(batch.request_block());
     const int moved_slot = shard_->Serve(visitor, *request.command, request.args, request.key);
@@ -97,6 +102,7 @@ class RemoteRequests final : private Exchange::Handler {
     if (!visitor.noted.empty()) [[unlikely]]
       TakeNoted(visitor, &batch, request);
   }
+  void ServeScript(RemoteBatch& batch, RemoteBatch::Request& request);
   static void TakeNoted(Session& visitor, RemoteBatch* batch, const RemoteBatch::Request& request);
   void Prefetch(RemoteBatch::Iterator first, size_t count) const;
   // Somebody here must hear of what it does.

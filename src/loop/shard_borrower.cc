@@ -32,15 +32,16 @@ void ShardBorrower::Borrow(ShardSet shards) {
   log_->HandOver();
   world_->Borrow(shard_->index(), shards);
   log_->SeeOthers();
-  in_turn_ = true;
+  shard_->SetTurn(true);
   shard_->BeginTurn();
   Adopt(shards);
 }
 
-void ShardBorrower::StopOthers() {
-  world_->Borrow(shard_->index(), world_->all());
+void ShardBorrower::BorrowMore(ShardSet shards) {
+  if (Has(shards)) return;
+  world_->Borrow(shard_->index(), shards);
   log_->SeeOthers();
-  Adopt(world_->all());
+  Adopt(shards_ | shards);
 }
 
 void ShardBorrower::Adopt(ShardSet shards) {
@@ -53,15 +54,15 @@ void ShardBorrower::Adopt(ShardSet shards) {
 }
 
 void ShardBorrower::Return() {
+  shard_->SendBroadcasts();
   const bool exclusive = shards_ == world_->all();
-  if (exclusive) shard_->SendBroadcasts();
   log_->HandOver();
   if (groups_ != nullptr) groups_->EndBorrow();
   if (exclusive) shard_->SetExclusive(false);
   shard_->GiveBack(borrowed_);
   borrowed_.clear();
   shards_ = own_;
-  in_turn_ = false;
+  shard_->SetTurn(false);
   world_->Return(shard_->index());
 }
 

@@ -4,8 +4,7 @@
 // gathers here until the shard's turn comes; then one borrow serves all of it. A borrowed shard
 // stands still, and its data is this thread's to work on.
 //
-// Invariants: shards() always has the own one; it has others only while in_turn(), or within a
-// command that has stopped all others.
+// Invariants: shards() always has the own one; it has others only while in_turn().
 
 #include <cstddef>
 #include <functional>
@@ -58,15 +57,14 @@ class ShardBorrower {
   bool TakesTurn() { return world_->TakesTurn(shard_->index()); }
   // All shards of the set are ours until Return. Only in turn.
   void Borrow(ShardSet shards);
-  // The same within a command, with all: its time goes on.
-  void StopOthers();
+  // The same within a command, in addition to those it has: its time goes on.
+  void BorrowMore(ShardSet shards);
   void Return();
   // What this thread may work on now.
   ShardSet shards() const { return shards_; }
   bool Has(ShardSet shards) const { return shards_.Contains(shards); }
-  bool has_others() const { return !(shards_ == own_); }
   // Only one shard of the process is.
-  bool in_turn() const { return in_turn_; }
+  bool in_turn() const { return shard_->services().has_turn; }
 
   // --- Lending
   bool IsAsked() const { return world_->IsAsked(shard_->index()); }
@@ -90,7 +88,6 @@ class ShardBorrower {
   const std::vector<Shard*>* all_ = nullptr;
   const ShardSet own_;
   ShardSet shards_;
-  bool in_turn_ = false;
   std::vector<Shard*> borrowed_;
   std::vector<Connection*> waiting_;
   std::vector<std::function<void()>> alone_;

@@ -205,6 +205,11 @@ void ShardLoop::EndTurn() {
   if (groups_ != nullptr) {
     groups_->transactions().Work();
     groups_->Drive();
+    // What that commits is applied and answered at once: another turn would cost a system call.
+    if (ready_.empty() && groups_->HasMessages() && groups_->BeginTurn()) {
+      ReleaseHeld();
+      ExecuteReady();
+    }
   }
   if (background_work_) background_work_ = shard_->Tick();
   const TurnSlices::Background background = slices_.EndTurn();

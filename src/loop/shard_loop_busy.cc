@@ -33,7 +33,7 @@ void ShardLoop::EndBusy() {
 }
 
 void ShardLoop::StopOthers() {
-  if (pool_ != nullptr && !shard_->exclusive()) borrower_.StopOthers();
+  if (pool_ != nullptr && !shard_->exclusive()) borrower_.BorrowMore(borrower_.all());
 }
 
 void ShardLoop::ServeOthers() {

@@ -25,7 +25,7 @@ void ShardLoop::Yield() {
   // What its client was told before waits like every reply.
   if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->DropTouches();
   const ShardSet shards = borrower_.shards();
-  const bool borrowed = borrower_.has_others();
+  const bool borrowed = borrower_.in_turn();
   long_command_.NoteYield();
   if (borrowed) {
     borrower_.Return();

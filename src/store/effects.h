@@ -126,7 +126,11 @@ class EffectFeed {
   void DropUnit() {
     for (EffectSink* sink : sinks_) sink->OnUnitDropped(unit_);
   }
+  // Until it is called with null, effects go to `held` alone. Those that count are emitted again.
+  void Divert(EffectSink* held) { diverted_to_ = held; }
   void Emit(Effect effect) {
+    if (diverted_to_ != nullptr) [[unlikely]]
+      return diverted_to_->OnEffect(effect);
     effect.unit = unit_;
     emitted_ = true;
     for (EffectSink* sink : sinks_) sink->OnEffect(effect);
@@ -167,6 +171,7 @@ class EffectFeed {
 
   std::vector<EffectSink*> sinks_;
   std::vector<EffectFeed*> guests_;
+  EffectSink* diverted_to_ = nullptr;
   EffectFeed* host_ = nullptr;  // while this one is a guest
   bool active_ = false;
   bool wants_events_ = false;

@@ -13,6 +13,10 @@ void KeyspaceUndo::SetUndo(UndoLog* undo) {
   keyspace_->NoteWhoIsShownWrites();
 }
 
+UndoLog* KeyspaceUndo::log() const {
+  return keyspace_->undo_log_;
+}
+
 void KeyspaceUndo::ImageOf(DbIndex db, PartitionId partition, const Entry& entry) {
   // A value whose last part has just expired counts as absent: its key is about to be removed.
   if (entry.has_parts_deadline() && keyspace_->ops(entry).length(entry) == 0) {

@@ -17,6 +17,7 @@ class KeyspaceUndo {
 
   // Sets the log that receives an image of every change from now on; null turns this off.
   void SetUndo(UndoLog* undo);
+  UndoLog* log() const;
   // Undo rolls the changes back, newest first, and emits no effects. Forget frees the images and
   // keeps the changes.
   void Undo(std::vector<UndoImage> images);

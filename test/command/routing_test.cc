@@ -64,6 +64,7 @@ TEST_CASE("a command touches the shards of its keys") {
   CHECK(all.Of({"rename", two, two}) == ShardSet::One(2));
   CHECK(all.Of({"sinterstore", zero, two, two}) == (ShardSet::One(0) | ShardSet::One(2)));
   CHECK(all.Of({"zunionstore", two, "1", zero}) == (ShardSet::One(0) | ShardSet::One(2)));
+  CHECK(all.Of({"blpop", zero, two, "0"}) == (ShardSet::One(0) | ShardSet::One(2)));
   CHECK(all.Of({"watch", zero, two}) == (ShardSet::One(0) | ShardSet::One(2)));
 }
 
@@ -76,7 +77,7 @@ TEST_CASE("whole databases and what all clients share need every shard") {
   Shards all(4);
   const ShardSet every = ShardSet::First(4);
   for (const char* name : {"dbsize", "flushall", "randomkey", "keys", "scan", "subscribe", "info",
-                           "monitor", "blpop", "client"}) {
+                           "monitor", "client"}) {
     CAPTURE(name);
     CHECK(all.Of({name, "x", "0"}) == every);
   }

@@ -21,7 +21,7 @@ void RunCached(CommandContext& context, Scripting::Call& call, const CachedScrip
   call.by_read_only_command = access == ScriptAccess::kReadOnly;
   call.identity.read_only = call.by_read_only_command || (script.flags & kScriptNoWrites) != 0;
   call.has_flags = script.has_shebang;
-  call.function = script.function;
+  call.script = &script;
   context.services.process->scripting->Run(context, call);
 }
 
@@ -30,7 +30,27 @@ bool TakeKeys(CommandContext& context, ArgCursor& args, Scripting::Call* call) {
   return Scripting::TakeKeys(context, args, errors::kNotInteger, &call->keys, &call->args);
 }
 
+// Other shards run meanwhile, so the cache stays as it is.
+void TryCached(CommandContext& context, ArgCursor args, ScriptAccess access) {
+  const CachedScript* const script =
+      context.services.process->scripting->ScriptToTry(context.command, context.argv);
+  context.is_trial = script != nullptr;
+  if (script == nullptr) return;
+  args.Next();
+  Scripting::Call call;
+  if (!TakeKeys(context, args, &call)) return;
+  if (!script->is_used.load(std::memory_order_relaxed)) script->is_used = true;
+  RunCached(context, call, *script, access);
+}
+
+void RunWithoutTrial(CommandContext& context, Scripting::Call& call, const CachedScript& script,
+                     ScriptAccess access) {
+  if (script.runs_alone.load(std::memory_order_relaxed) > 0) --script.runs_alone;
+  RunCached(context, call, script, access);
+}
+
 void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
+  if (context.is_trial) return TryCached(context, args, access);
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view body = args.Next();
   Scripting::Call call;
@@ -42,10 +62,11 @@ void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
   std::string error;
   const CachedScript* script = scripts.Get(body, ScriptCache::Source::kEval, &error);
   if (script == nullptr) return context.reply.Error(error);
-  RunCached(context, call, *script, access);
+  RunWithoutTrial(context, call, *script, access);
 }
 
 void EvalShaWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
+  if (context.is_trial) return TryCached(context, args, access);
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view sha = args.Next();
   if (sha.size() != kShaBytes) return context.reply.Error(errors::kNoScript);
@@ -53,7 +74,7 @@ void EvalShaWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
   if (!TakeKeys(context, args, &call)) return;
   const CachedScript* script = context.services.process->scripting->scripts().Find(sha);
   if (script == nullptr) return context.reply.Error(errors::kNoScript);
-  RunCached(context, call, *script, access);
+  RunWithoutTrial(context, call, *script, access);
 }
 
 void Eval(CommandContext& context, ArgCursor args) {

@@ -300,7 +300,7 @@ void Stats(CommandContext& context, ArgCursor /*args*/) {
   if (run == nullptr) {
     context.reply.Null();
   } else {
-    ReplyRunning(context, *run, scripting.running_command());
+    ReplyRunning(context, *run, run->context().argv);
   }
   context.reply.Bulk("engines");
   context.reply.Map(1);

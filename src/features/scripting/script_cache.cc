@@ -2,16 +2,19 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/digest.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "features/scripting/lua_entry.h"
+#include "features/scripting/sandbox.h"
 #include "features/scripting/script_flags.h"
 
 namespace torc {
 
-ScriptCache::ScriptCache(const int64_t* scripts_max, const int64_t* memory_bytes_max)
-    : scripts_max_(scripts_max), memory_bytes_max_(memory_bytes_max) {}
+ScriptCache::ScriptCache(const int64_t* scripts_max, const int64_t* memory_bytes_max,
+                         const ProcessServices* process)
+    : scripts_max_(scripts_max), memory_bytes_max_(memory_bytes_max), process_(process) {}
 
 ScriptCache::~ScriptCache() = default;
 
@@ -19,9 +22,32 @@ size_t ScriptCache::Hash::operator()(std::string_view text) const {
   return HashBytes(text, 0);
 }
 
-LuaVm& ScriptCache::vm() {
-  if (vm_ == nullptr) vm_ = std::make_unique<LuaVm>(LuaVm::Kind::kScripts, memory_bytes_max_);
-  return *vm_;
+LuaVm& ScriptCache::vm(size_t shard) {
+  std::unique_ptr<LuaVm>& made = vms_[shard];
+  if (made != nullptr) return *made;
+  made = std::make_unique<LuaVm>(LuaVm::Kind::kScripts, memory_bytes_max_);
+  // Or scripts on different shards would draw the same numbers.
+  const LuaVm::Grace grace(*made);
+  if (shard > 0) SeedMathRandom(made->lua(), static_cast<uint32_t>(shard) * 0x9e3779b9);
+  return *made;
+}
+
+int ScriptCache::CompileAt(std::string_view body, size_t shard) {
+  const std::string_view code = body.substr(ParseScriptHeader(body).code_begin);
+  return vm(shard).Compile(code.data(), code.size(), "@user_script");
+}
+
+int ScriptCache::FunctionOf(const CachedScript& script, size_t shard) {
+  int& function = script.functions[shard];
+  if (function == LuaVm::kNoRef) function = CompileAt(script.body, shard);
+  TORC_CHECK(function != LuaVm::kNoRef, "what one interpreter has compiled, all do");
+  return function;
+}
+
+size_t ScriptCache::vm_bytes() const {
+  size_t bytes = 0;
+  for (const auto& made : vms_) bytes += made == nullptr ? 0 : made->allocated_bytes();
+  return bytes;
 }
 
 size_t ScriptCache::BytesOf(const CachedScript& script) {
@@ -58,10 +84,9 @@ CachedScript* ScriptCache::Compile(std::string_view body, std::string* error) {
     *error = std::move(header.error);
     return nullptr;
   }
-  const std::string_view code = body.substr(header.code_begin);
-  const int function = vm().Compile(code.data(), code.size(), "@user_script");
+  const int function = CompileAt(body, 0);
   if (function == LuaVm::kNoRef) {
-    lua_State* const lua = vm().lua();
+    lua_State* const lua = vm(0).lua();
     *error = "ERR Error compiling script (new function): " + std::string(TextAt(lua, -1));
     lua_pop(lua, 1);
     return nullptr;
@@ -72,7 +97,8 @@ CachedScript* ScriptCache::Compile(std::string_view body, std::string* error) {
   script->body = std::string(body);
   script->flags = header.flags;
   script->has_shebang = header.has_shebang;
-  script->function = function;
+  script->functions.assign(process_->shards.size(), LuaVm::kNoRef);
+  script->functions[0] = function;
   script->recent = recent_.insert(recent_.end(), script.get());
   allocated_bytes_ += BytesOf(*script);
   CachedScript* const kept = script.get();
@@ -91,13 +117,20 @@ void ScriptCache::Touch(CachedScript& script, Source source) {
 void ScriptCache::Trim() {
   const auto kept_max = static_cast<size_t>(*scripts_max_);
   while (kept_max != 0 && recent_.size() > kept_max) {
-    Remove(*recent_.front());
-    ++evicted_;
+    CachedScript& oldest = *recent_.front();
+    if (oldest.is_used.exchange(false)) {
+      Touch(oldest, Source::kEval);
+    } else {
+      Remove(oldest);
+      ++evicted_;
+    }
   }
 }
 
 void ScriptCache::Remove(CachedScript& script) {
-  vm_->Release(script.function);
+  for (size_t shard = 0; shard < script.functions.size(); ++shard) {
+    if (script.functions[shard] != LuaVm::kNoRef) vms_[shard]->Release(script.functions[shard]);
+  }
   recent_.erase(script.recent);
   allocated_bytes_ -= BytesOf(script);
   by_body_.erase(script.body);
@@ -118,7 +151,7 @@ void ScriptCache::Flush() {
   by_body_.clear();
   by_sha_.clear();
   allocated_bytes_ = 0;
-  vm_.reset();
+  vms_ = {};
 }
 
 }  // namespace torc

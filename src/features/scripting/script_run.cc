@@ -8,6 +8,7 @@
 #include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 #include "command/key_extraction.h"
+#include "command/routing.h"
 #include "features/scripting/function_library.h"
 #include "features/scripting/lua_entry.h"
 #include "features/scripting/scripting.h"
@@ -18,6 +19,9 @@ namespace {
 
 constexpr const char* kKilledText = "ERR Script killed by user with SCRIPT KILL...";
 constexpr const char* kStoppedText = "ERR Script stopped: the server shuts down";
+constexpr const char* kTrialFailedText = "ERR The script needs all shards";
+// A script that takes longer is run again with all shards, so that it can be killed and others hear BUSY.
+constexpr int64_t kTrialNsMax = 5 * kNsPerMs;
 constexpr std::string_view kBusyFunction =
     "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
 
@@ -54,6 +58,7 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
       identity_(identity),
       keys_(keys),
       began_ns_(context->services.dispatcher->command_began_ns()),
+      is_trial_(context->is_trial),
       memory_full_(memory_full) {
   Session& caller = context->session;
   session_->id = caller.id;
@@ -90,6 +95,30 @@ bool ScriptRun::KeysAreDeclared(const Command& command) const {
   return std::all_of(keys->begin(), keys->end(), [this](const KeyArgument& key) {
     return std::find(keys_.begin(), keys_.end(), argv_[key.position]) != keys_.end();
   });
+}
+
+// Whether the call concerns nothing but keys of this shard that nobody waits for or tracks. A call that
+// the ACL refuses does not: the log of refusals names the client, which may live elsewhere.
+bool ScriptRun::StaysOnShard(const Command& command) const {
+  if (!MayDoEverything(*session_) && !CheckAccess(*session_, command, argv_).allowed())
+    return false;
+  if (command.reach != Reach::kKeys) {
+    const std::string_view name = command.full_name;
+    return name == "time" || name == "select" || name == "ping" || name == "echo";
+  }
+  const Services& services = context_->services;
+  if (IsObserved(services, *session_, command, argv_)) return false;
+  // The first declared key has brought the script here.
+  const uint32_t position = command.has_one_key ? FirstKeyPosition(command, argv_.size()) : 0;
+  if (position != 0 && !keys_.empty() && argv_[position] == keys_.front()) return true;
+  return ShardSet::One(services.keyspace->shard_index())
+      .Contains(ShardsOf(services, *session_, command, argv_, {}));
+}
+
+void ScriptRun::UncountCalls() {
+  CommandStats& stats = *context_->services.stats;
+  for (const Command* command : tried_) --stats.by_command[command->index].calls;
+  stats.total_calls -= tried_.size();
 }
 
 std::string_view ScriptRun::RefusalOf(const Command& command) {
@@ -139,6 +168,10 @@ std::string_view ScriptRun::Execute() {
     refusal = "ERR Unknown Redis command called from script";
   } else if (!command->ArityFits(argv_.size()) || command->handler == nullptr) {
     refusal = "ERR Wrong number of args calling Redis command from script";
+  } else if (is_trial_ && (killed_ || !StaysOnShard(*command))) {
+    killed_ = true;
+    argv_.resize(0);
+    return kTrialFailedText;
   } else {
     refusal = RefusalOf(*command);
   }
@@ -148,6 +181,7 @@ std::string_view ScriptRun::Execute() {
     wrote_ |= command->Has(kWrite);
   } else if (command != nullptr && refusal.empty()) {
     wrote_ |= command->Has(kWrite);
+    if (is_trial_) tried_.push_back(command);
     context_->services.dispatcher->RunForScript(*context_, *session_, *command, argv_);
   } else if (command != nullptr && context_->services.stats != nullptr) {
     ++context_->services.stats->by_command[command->index].rejected_calls;
@@ -186,6 +220,10 @@ const char* ScriptRun::Look() {
   if (killed_) return kKilledText;
   if (remote_ != nullptr) return remote_->MustStop() ? kKilledText : nullptr;
   const Services& services = context_->services;
+  if (is_trial_) {
+    killed_ = services.process->clock->MonoNs() - began_ns_ > kTrialNsMax;
+    return killed_ ? kTrialFailedText : nullptr;
+  }
   const int64_t limit_ms = scripting_->options().busy_reply_threshold_ms;
   if (!slow_) {
     const int64_t now_ns = services.process->clock->MonoNs();

@@ -58,10 +58,16 @@ class ScriptRun {
   std::string_view Execute();
 
   Session& session() { return *session_; }
-  CommandContext& context() { return *context_; }
+  CommandContext& context() const { return *context_; }
   const ScriptIdentity& identity() const { return identity_; }
   // Null unless its calls go to the nodes of a cluster.
   ScriptCalls* remote() const { return remote_; }
+  // --- A run on one shard alone (Dispatcher::TryScript)
+  bool is_trial() const { return is_trial_; }
+  // It has reached beyond the shard or taken long, and was stopped.
+  bool has_failed_trial() const { return is_trial_ && killed_; }
+  // Takes its calls out of the command statistics: they will be made again.
+  void UncountCalls();
   // --- Stopping it
   bool is_killed() const { return killed_; }
   enum class KillAnswer : uint8_t { kKilled, kHasWritten };
@@ -76,6 +82,7 @@ class ScriptRun {
   std::string_view RefusalOf(const Command& command);
   bool may_grow() const;
   bool KeysAreDeclared(const Command& command) const;
+  bool StaysOnShard(const Command& command) const;
   void BecomeSlow(int64_t now_ns);
 
   Scripting* scripting_;
@@ -86,7 +93,9 @@ class ScriptRun {
   Argv keys_;
   Arguments argv_;
   std::forward_list<std::string> kept_;
+  absl::InlinedVector<const Command*, 16> tried_;  // the calls of a trial
   int64_t began_ns_;
+  bool is_trial_;
   bool memory_full_;
   bool wrote_ = false;
   bool slow_ = false;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "command/blocking.h"
+#include "command/dispatcher.h"
 #include "features/scripting/lua_entry.h"
 #include "features/scripting/reply_conversion.h"
 #include "features/scripting/sandbox.h"
@@ -14,6 +15,9 @@ namespace {
 
 constexpr std::string_view kOomAtRun =
     "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'";
+
+// After a failed trial so many runs of the script go without one.
+constexpr int kRunsAloneAfterFailure = 256;
 
 // A table of texts on the stack's top.
 void PushTexts(lua_State* lua, Argv texts) {
@@ -65,10 +69,26 @@ void DeclareScriptingOptions(ConfigRegistry& config, ScriptingOptions* options) 
 
 Scripting::Scripting(ScriptingOptions* options, const Services* services)
     : options_(options),
-      scripts_(&options->cached_scripts_max, &options->memory_bytes_max),
+      scripts_(&options->cached_scripts_max, &options->memory_bytes_max, services->process),
       functions_(&options->memory_bytes_max, services->process->clock, &services->process->gate) {}
 
 Scripting::~Scripting() = default;
+
+ScriptRun* Scripting::running() {
+  for (const auto& runner : runners_) {
+    if (runner != nullptr && runner->running != nullptr) return runner->running;
+  }
+  return nullptr;
+}
+
+const CachedScript* Scripting::ScriptToTry(const Command& command, Argv argv) const {
+  const std::string_view name = command.spec.name;
+  if (!name.starts_with("eval")) return nullptr;
+  const CachedScript* const script =
+      name.starts_with("evalsha") ? scripts_.Peek(argv[1]) : scripts_.PeekText(argv[1]);
+  return script != nullptr && script->runs_alone.load(std::memory_order_relaxed) == 0 ? script
+                                                                                      : nullptr;
+}
 
 bool Scripting::TakeKeys(CommandContext& context, ArgCursor& args, std::string_view bad_number,
                          Argv* keys, Argv* rest) {
@@ -121,34 +141,53 @@ void Scripting::PushArguments(LuaVm& vm, const Call& call) {
   if (call.identity.kind == ScriptIdentity::Kind::kEval) vm.SetKeysAndArgs();
 }
 
+bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Runner* runner) {
+  const Services& services = context.services;
+  ScriptRun& run = *runner->running;
+  const int function = call.script == nullptr
+                           ? call.function
+                           : scripts_.FunctionOf(*call.script, services.keyspace->shard_index());
+  services.feed->BeginUnit();
+  if (run.is_trial()) runner->trial.Begin(services.keyspace, services.feed);
+  {
+    const LuaVm::Grace grace(vm);
+    if (run.remote() != nullptr) SeedMathRandom(vm.lua(), run.remote()->seed());
+    lua_rawgeti(vm.lua(), LUA_REGISTRYINDEX, function);
+    PushArguments(vm, call);
+  }
+  const bool ok = vm.Call(call.script != nullptr ? 0 : 2);
+  if (run.has_failed_trial()) {
+    runner->trial.TakeBack();
+    run.UncountCalls();
+    call.script->runs_alone = kRunsAloneAfterFailure;
+    run.context().is_trial = false;
+  } else if (run.is_trial()) {
+    runner->trial.Keep();
+  }
+  services.feed->EndUnit();
+  return ok;
+}
+
 void Scripting::Run(CommandContext& context, const Call& call) {
   const bool memory_full = MemoryIsFull(context);
   if (!MayRun(context, call, memory_full)) return;
-  const bool eval = call.identity.kind == ScriptIdentity::Kind::kEval;
-  LuaVm& vm = eval ? scripts_.vm() : functions_.vm();
+  const size_t shard = context.services.keyspace->shard_index();
+  if (runners_[shard] == nullptr) runners_[shard] = std::make_unique<Runner>();
+  Runner& runner = *runners_[shard];
+  LuaVm& vm = call.script != nullptr ? scripts_.vm(shard) : functions_.vm();
   lua_State* const lua = vm.lua();
-  ScriptRun run(this, &context, &session_, call.identity, call.keys, memory_full);
-  vm.run = running_ = &run;
-  running_command_ = context.argv;
-  context.services.feed->BeginUnit();
-  {
-    const LuaVm::Grace grace(vm);
-    if (run.remote() != nullptr) SeedMathRandom(lua, run.remote()->seed());
-    lua_rawgeti(lua, LUA_REGISTRYINDEX, call.function);
-    PushArguments(vm, call);
-  }
-  const bool ok = vm.Call(eval ? 0 : 2);
+  ScriptRun run(this, &context, &runner.session, call.identity, call.keys, memory_full);
+  vm.run = runner.running = &run;
+  const bool ok = Execute(context, call, vm, &runner);
   const LuaVm::Grace grace(vm);
-  context.services.feed->EndUnit();
-  if (ok) {
+  if (ok && !run.has_failed_trial()) {
     context.session.error_counted = IsCountedError(lua);
-    ReplyWithValue(lua, context.reply, session_.protocol);
-  } else {
+    ReplyWithValue(lua, context.reply, runner.session.protocol);
+  } else if (!run.has_failed_trial()) {
     ReplyError(context, vm, run);
   }
   lua_settop(lua, 1);
-  vm.run = running_ = nullptr;
-  running_command_ = {};
+  vm.run = runner.running = nullptr;
 }
 
 void Scripting::ReplyError(CommandContext& context, LuaVm& vm, const ScriptRun& run) {

@@ -1,10 +1,11 @@
 #pragma once
 
-// Scripting: a shard's scripts and functions, and how they are run. EVAL's scripts and functions
-// have an interpreter each, made when the first of them is needed.
+// Scripting: the scripts and functions of a process, and how they are run. EVAL's scripts have an
+// interpreter on each shard. Functions share one, since a library keeps state between calls.
 //
 // A script runs as one unit of effects: what it wrote is logged and told, not the script.
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,6 +20,7 @@
 #include "features/scripting/lua_vm.h"
 #include "features/scripting/script_cache.h"
 #include "features/scripting/script_run.h"
+#include "store/trial.h"
 #include "torc/status.h"
 
 namespace torc {
@@ -41,15 +43,18 @@ class Scripting {
   ScriptingOptions& options() { return *options_; }
   ScriptCache& scripts() { return scripts_; }
   FunctionLibraries& functions() { return functions_; }
-  // What runs at this moment, or null.
-  ScriptRun* running() { return running_; }
-  Argv running_command() const { return running_command_; }
+  // What runs at this moment, or null. With all shards.
+  ScriptRun* running();
+  // The cached script of an EVAL or EVALSHA, if that is worth a trial (Dispatcher::TryScript); else
+  // null, as for all other commands. Any shard may ask.
+  const CachedScript* ScriptToTry(const Command& command, Argv argv) const;
 
   // --- Running
   struct Call {
     ScriptIdentity identity;
-    int function = LuaVm::kNoRef;  // in the interpreter of that kind
-    bool has_flags = false;        // it says what it does; else it is judged call by call
+    const CachedScript* script = nullptr;  // kEval
+    int function = LuaVm::kNoRef;          // kFunction
+    bool has_flags = false;                // it says what it does; else it is judged call by call
     bool by_read_only_command = false;
     Argv keys;
     Argv args;
@@ -65,6 +70,14 @@ class Scripting {
   void WriteStatsInfo(InfoWriter& out) const;
 
  private:
+  // What a shard needs to run scripts.
+  struct Runner {
+    Session session;  // what the running script's commands run in
+    ScriptRun* running = nullptr;
+    Trial trial;
+  };
+  // Returns whether the script has ended without an error; its result is on the interpreter's stack.
+  bool Execute(CommandContext& context, const Call& call, LuaVm& vm, Runner* runner);
   bool MayRun(CommandContext& context, const Call& call, bool memory_full);
   void PushArguments(LuaVm& vm, const Call& call);
   void ReplyError(CommandContext& context, LuaVm& vm, const ScriptRun& run);
@@ -72,9 +85,7 @@ class Scripting {
   ScriptingOptions* options_;
   ScriptCache scripts_;
   FunctionLibraries functions_;
-  Session session_;  // what the running script's commands run in
-  ScriptRun* running_ = nullptr;
-  Argv running_command_;
+  std::array<std::unique_ptr<Runner>, ShardSet::kShardsMax> runners_;  // each made by its shard
 };
 
 // For loaders of snapshots: adds a library. `services` must outlive it.

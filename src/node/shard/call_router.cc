@@ -310,7 +310,11 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
     }
   }
   if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
-  return session.reads_copy && !state_->Holds(partition) ? Route() : Elsewhere(partition);
+  // A read of a tracking client writes to the table of tracked keys, which only a turn may do.
+  const bool is_routed_again =
+      !state_->Holds(partition) ||
+      (session.tracking != nullptr && !state_->parts.shard->services().ReachesObservers());
+  return session.reads_copy && is_routed_again ? Route() : Elsewhere(partition);
 }
 
 std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
@@ -364,7 +368,7 @@ std::string_view CallRouter::Redirection(const Session& session, const Route& ro
 }
 
 void CallRouter::HoldServed(Session& session) {
-  // All shards are borrowed, if there are several. The client's own shard sends the reply.
+  // The client's own shard, which is borrowed, sends the reply.
   const auto is_home = [&](const ShardState* shard) {
     return shard->parts.shard->services().outbox == session.outbox;
   };

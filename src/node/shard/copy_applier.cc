@@ -138,7 +138,7 @@ void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
 }
 
 void CopyApplier::InvalidateCopy(PartitionId partition) {
-  if (state_->parts.shard->services().process->tracking->key_count() == 0) return;
+  if (state_->parts.shard->services().process->tracking->client_count() == 0) return;
   state_->parts.run_alone([this, partition] {
     state_->parts.shard->services().process->tracking->InvalidateIf([&](std::string_view key) {
       return state_->parts.shard->keyspace().Ref(key).partition == partition;

@@ -28,7 +28,7 @@ constexpr size_t kBacklogMessages = 5'000;
 ShardGroups::ShardGroups(Parts parts)
     : state_(std::move(parts)),
       copies_ear_(state_.parts.shard->services().process->tracking, &state_.copy_shard->feed(),
-                  &state_.parts.shard->services().process->exclusive),
+                  &state_.parts.shard->services()),
       checkpoint_({.snapshots = state_.parts.snapshots,
                    .disk = state_.parts.disk,
                    .queue = state_.parts.queue}) {

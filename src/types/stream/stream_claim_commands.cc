@@ -176,7 +176,7 @@ void Xclaim(CommandContext& context, ArgCursor args) {
   ClaimAll(context, *found.stream, group, consumers_claim, claim);
   if (advanced) ReplayGroupId(context, key.text, *group);
   // Who waits to claim may find something earlier than it thought.
-  context.services.process->blocking->MakeReady(context.session.db, key.text);
+  context.services.process->blocking->MakeReady(context.services, context.session.db, key.text);
 }
 
 constexpr CommandSpec kXclaim = {

@@ -115,7 +115,8 @@ void Xnack(CommandContext& context, ArgCursor args) {
     if (Return(context, key, *found.stream, group, id, given)) ++count;
   }
   context.reply.Integer(count);
-  if (count > 0) context.services.process->blocking->MakeReady(context.session.db, key.text);
+  if (count > 0)
+    context.services.process->blocking->MakeReady(context.services, context.session.db, key.text);
 }
 
 constexpr CommandSpec kXnack = {

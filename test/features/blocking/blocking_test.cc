@@ -267,18 +267,24 @@ TEST_CASE("emptying the data set looks only at keys whose going ends a wait") {
   EngineHarness engine;
   BlockingTable& blocking = *engine.shard().services().process->blocking;
   const std::string_view words[] = {"FLUSHALL"};
-  Effect flush;
-  flush.args = words;
+  const auto tell_of_flush = [&words, &feed = *engine.shard().services().feed] {
+    Effect flush;
+    flush.args = words;
+    feed.BeginUnit();
+    feed.Emit(flush);
+    feed.EndUnit();
+  };
   engine.NewClient().Run("BLPOP l 0");
-  blocking.OnEffect(flush);
+  tell_of_flush();
   CHECK(!blocking.any_ready());
   engine.Run("XGROUP CREATE s g $ MKSTREAM");
   engine.NewClient().Run("XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
-  blocking.OnEffect(flush);
+  tell_of_flush();
   const auto ready = blocking.TakeReady();
   REQUIRE(ready.has_value());
   CHECK(ready->second == "s");
   CHECK(!blocking.any_ready());
+  engine.Run("FLUSHALL");  // as the harness's copy has been told
 }
 
 TEST_CASE("emptying the data set beside many keys that are waited for is no quadratic job") {
