@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """Whether the main commands take more instructions than they did: user space, pipeline 16, counted by callgrind.
 
-utils/bench/instructions_guard.py SERVER [--update | --cluster | --beside FORMER]
+utils/bench/instructions_guard.py SERVER [--update | --cluster | --replicated | --scripts | --beside FORMER]
 
 Compares with instructions.json beside it, and fails if a command takes 2 % more in the best of three tries.
+A SET over all slots of a cluster of three is counted at its leader and at a follower. It may take 5 % more, since it depends on
+how the threads of three processes meet.
 --update writes the new figures there.
 --cluster compares a GET with that of a cluster's only node instead, which has one partition like the single server.
+--replicated compares only that SET.
+--scripts compares a one-key EVAL with 1, 2 and 4 threads instead, with and without a pipeline. It counts all threads.
 --beside compares with another build instead, as a single server and as such a node, and fails at 1 % more.
 """
 import argparse
@@ -14,19 +18,21 @@ import json
 import os
 import random
 import signal
+import struct
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
-from cluster_under_test import Client, encoded, node_port  # noqa: E402
+from cluster_under_test import Client, Cluster, Node, encoded, node_port  # noqa: E402
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 RECORDED = os.path.join(HERE, "instructions.json")
 TOLERANCE = 1.02
 TOLERANCE_BESIDE = 1.01
+TOLERANCE_REPLICATED = 1.05
 REQUESTS = 20_000
 CLIENTS = 50
 PIPELINE = 16
@@ -61,13 +67,14 @@ COMMANDS: dict[str, list[str]] = {
 }
 
 
-def load(server: subprocess.Popen[bytes], clients: list[Client], command: list[str], chance: random.Random) -> None:
+def load(server: subprocess.Popen[bytes], clients: list[Client], command: list[str], chance: random.Random,
+         pipeline: int = PIPELINE) -> None:
     """Not redis-benchmark, whose seed is the time XOR its pid: two runs in a row often get the same, and the second adds no member."""
     def request() -> list[str]:
         return [word.replace(NUMBER, f"{chance.randrange(KEYS):012}") if NUMBER in word else word for word in command]
 
-    for _ in range(REQUESTS // (CLIENTS * PIPELINE)):
-        batches = [encoded(*(request() for _ in range(PIPELINE))) for _ in clients]
+    for _ in range(REQUESTS // (CLIENTS * pipeline)):
+        batches = [encoded(*(request() for _ in range(pipeline))) for _ in clients]
         # The server finds all of them ready together, however fast or busy the machine is.
         server.send_signal(signal.SIGSTOP)
         try:
@@ -77,7 +84,7 @@ def load(server: subprocess.Popen[bytes], clients: list[Client], command: list[s
         finally:
             server.send_signal(signal.SIGCONT)
         for client in clients:
-            for _ in range(PIPELINE):
+            for _ in range(pipeline):
                 client.read()
 
 
@@ -104,13 +111,17 @@ def with_slow_clock(folder: str) -> dict[str, str]:
     return {**os.environ, "LD_PRELOAD": library}
 
 
-def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[str] = (), rest_s: int = 0) -> dict[str, int]:
+def callgrind(folder: str) -> list[str]:
+    return ["valgrind", "--tool=callgrind", "--quiet", f"--callgrind-out-file={folder}/out", f"--dump-before={MARK_FUNCTION}"]
+
+
+def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[str] = (), rest_s: int = 0,
+            pipeline: int = PIPELINE) -> dict[str, int]:
     """`more`: arguments of the server, in which {port} stands for its port. `rest_s`: the pause before each counted load."""
     port = node_port()
     with tempfile.TemporaryDirectory(prefix="instructions-") as folder:
         process = subprocess.Popen(
-            ["valgrind", "--tool=callgrind", "--quiet", f"--callgrind-out-file={folder}/out",
-             f"--dump-before={MARK_FUNCTION}", server, "--port", str(port), "--dir", folder, "--save", "", "--hz", "1",
+            [*callgrind(folder), server, "--port", str(port), "--dir", folder, "--save", "", "--hz", "1",
              *(word.format(port=port) for word in more)],
             stdout=subprocess.DEVNULL, env=with_slow_clock(folder))
         try:
@@ -124,16 +135,63 @@ def measure(server: str, names: Sequence[str] = tuple(COMMANDS), more: Sequence[
             for command in (COMMANDS[name] for name in names):
                 if more and command[0] == "MSET":
                     command = [word.replace("key:", "{one}:") for word in command]
-                load(process, clients, command, chance)  # then nearly all keys are there
+                load(process, clients, command, chance, pipeline)  # then nearly all keys are there
                 time.sleep(rest_s)
                 mark(port)
-                load(process, clients, command, chance)
+                load(process, clients, command, chance, pipeline)
                 mark(port)
         finally:
             process.terminate()
             process.wait()
         totals = counted(folder)
     return {name: round(totals[2 * i + 1] / REQUESTS) for i, name in enumerate(names)}
+
+
+def leads_all(node: Node) -> bool:
+    runs = node.call("CLUSTER", "SLOTS")
+    return sum(last - first + 1 for first, last, leader, *_ in runs if leader[1] == node.port) == 16384
+
+
+def slow_down(path: str, in_ns: int) -> None:
+    """In place: the processes have the file mapped."""
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT), "wb") as file:
+        clocks = (time.CLOCK_MONOTONIC, time.CLOCK_BOOTTIME)
+        file.write(struct.pack("qq", *(time.clock_gettime_ns(clock) + in_ns for clock in clocks)))
+
+
+def measure_replicated(server: str) -> dict[str, int]:
+    """One node leads all partitions, and the third is not counted. The cluster forms before clocks are slowed."""
+    cluster = Cluster(server, lines=("hz 1",), threads=(1,))
+    leader, follower, third = cluster.nodes
+    try:
+        times = os.path.join(cluster.folder, "slow-from")
+        slow_down(times, 1 << 60)
+        environment = {**with_slow_clock(cluster.folder), "TORC_SLOW_FROM": times}
+        for node in cluster.nodes:
+            node.environment = environment
+            node.enter = () if node is third else (*callgrind(node.folder), "--instr-atstart=no")
+            node.start()
+        cluster.wait_ok()
+        for node in (follower, third):
+            node.call("CLUSTER", "DRAIN", "FOR", "restart")
+        end = time.monotonic() + 120
+        while not leads_all(leader):
+            if time.monotonic() > end:
+                raise SystemExit("error: the leads do not come to one node")
+            time.sleep(0.2)  # one step of a bounded poll
+        slow_down(times, 10_000_000)
+        for node in (leader, follower):
+            subprocess.run(["callgrind_control", "--instr=on", str(node.process.pid)], check=True, capture_output=True)
+        clients = [Client(leader.port, timeout_s=60) for _ in range(CLIENTS)]
+        chance = random.Random(1)
+        for _ in range(2):  # after the first nearly all keys are there
+            load(leader.process, clients, COMMANDS["SET"], chance)
+            for node in (leader, follower):
+                mark(node.port)
+        return {f"SET at a {role}": round(counted(node.folder)[1] / REQUESTS)
+                for role, node in (("leader", leader), ("follower", follower))}
+    finally:
+        cluster.stop()
 
 
 def grown(now: dict[str, int], before: dict[str, int], tolerance: float = TOLERANCE) -> list[str]:
@@ -149,7 +207,7 @@ def report(now: dict[str, int], before: dict[str, int], tolerance: float) -> boo
     worse = grown(now, before, tolerance)
     for name, count in now.items():
         ratio = f"{count / before[name]:7.3f}" if name in before else ""
-        print(f"{name:14} {before.get(name, 0):7} {count:7}{ratio}{'  more than before' if name in worse else ''}", flush=True)
+        print(f"{name:18} {before.get(name, 0):7} {count:7}{ratio}{'  more than before' if name in worse else ''}", flush=True)
     return not worse
 
 
@@ -163,12 +221,23 @@ def compare(server: str, former: str, more: Sequence[str]) -> bool:
     return report(now, before, TOLERANCE_BESIDE)
 
 
+def compare_threads(server: str) -> None:
+    name = "EVAL of a GET"
+    for pipeline in (1, PIPELINE):
+        counts = {threads: measure(server, (name,), ("--threads", str(threads), "--busy-poll-us", "0"), pipeline=pipeline)[name]
+                  for threads in (1, 2, 4)}
+        for threads, count in counts.items():
+            print(f"pipeline {pipeline:2}, threads {threads}{count:7}{count / counts[1]:7.2f}", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     instead = parser.add_mutually_exclusive_group()
     instead.add_argument("--update", action="store_true")
     instead.add_argument("--cluster", action="store_true")
+    instead.add_argument("--replicated", action="store_true")
+    instead.add_argument("--scripts", action="store_true")
     instead.add_argument("--beside", metavar="FORMER")
     options = parser.parse_args()
     server = os.path.abspath(options.server)
@@ -177,6 +246,8 @@ def main() -> None:
             counts = [measure(server, ("SET", "GET"), more, rest_s)["GET"] for _ in range(TRIES)]
             print(f"{name:16}{min(counts):7}, at most {max(counts)}", flush=True)
         return
+    if options.scripts:
+        return compare_threads(server)
     if options.beside:
         verdicts = [compare(server, os.path.abspath(options.beside), more) for more in ((), NODE)]
         if not all(verdicts):
@@ -186,15 +257,22 @@ def main() -> None:
     if not options.update:
         with open(RECORDED, encoding="ascii") as file:
             before = json.load(file)
-    now = measure(server)
-    for _ in range(1, TRIES):
-        if grown(now, before):
-            now = least(now, measure(server))
+    parts: list[tuple[Callable[[str], dict[str, int]], float]] = [(measure, TOLERANCE),
+                                                                  (measure_replicated, TOLERANCE_REPLICATED)]
+    figures: dict[str, int] = {}
+    verdicts = []
+    for count, tolerance in parts[1:] if options.replicated else parts:
+        now = count(server)
+        for _ in range(1, TRIES):
+            if grown(now, before, tolerance):
+                now = least(now, count(server))
+        figures |= now
+        verdicts.append(report(now, before, tolerance))
     if options.update:
         with open(RECORDED, "w", encoding="ascii") as file:
-            json.dump(now, file, indent=2)
+            json.dump(figures, file, indent=2)
             file.write("\n")
-    elif not report(now, before, TOLERANCE):
+    elif not all(verdicts):
         raise SystemExit("error: these take more instructions. If that is worth it: --update, and say why in the commit")
 
 
