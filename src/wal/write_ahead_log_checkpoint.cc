@@ -134,6 +134,7 @@ void WriteAheadLog::DropBase() {
       written_, [this, path = NextBasePath()] { (void)folder_.disk()->Remove(path); },
       [this](const Status& status) {
         if (!status.ok()) Fail(status);
+        if (options_.durability == Durability::kDisk) StartSync();
       });
   next_first_.reset();
 }
@@ -149,6 +150,7 @@ void WriteAheadLog::EndLostTail() {
       },
       [this](const Status& status) {
         if (!status.ok()) Fail(status);
+        if (options_.durability == Durability::kDisk) StartSync();
       });
 }
 

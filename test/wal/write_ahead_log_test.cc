@@ -170,6 +170,15 @@ TEST_CASE("A vote does not wait for the log's sync, but for earlier writes of it
   CHECK(std::ranges::count(rest, std::pair(Kept(1, 2), Durability::kDisk)) == 1);
 }
 
+TEST_CASE("A write that comes during a sync for another purpose is told without a further write") {
+  SlowBench bench(Durability::kDisk);
+  bench.log->EndLostTail();
+  REQUIRE(bench.Append(Effects(1, 1, LogIndex(1), "a")));
+  bench.log_queue.Wait();
+  bench.log_queue.Wait();
+  CHECK(bench.TakeKept() == SlowBench::Told{{Kept(1, 1), Durability::kDisk}});
+}
+
 TEST_CASE("With durability os only votes are told, and the log is synced once a second") {
   SlowBench bench(Durability::kOs);
   REQUIRE(bench.Append(Effects(1, 1, LogIndex(1), "a")));
