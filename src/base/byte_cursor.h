@@ -23,6 +23,7 @@ class ByteCursor {
   ByteCursor(const ByteCursor&) = delete;
   ByteCursor& operator=(const ByteCursor&) = delete;
 
+  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a buffer with room has a block
   void U8(uint8_t value) { *at_++ = static_cast<char>(value); }
   void U64(uint64_t value) {
     StoreLe(at_, value);
