@@ -38,7 +38,7 @@ namespace torc::cluster {
 class Consensus final : private BusHandler {
  public:
   explicit Consensus(ConsensusParts parts);
-  // No shard makes a turn any more.
+  // The shards have stopped.
   ~Consensus() { context_.holds_shards = true; }
   Consensus(const Consensus&) = delete;
   Consensus& operator=(const Consensus&) = delete;
