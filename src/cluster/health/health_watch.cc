@@ -141,7 +141,7 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   KeepInTouch(report, now);
   is_steady_ = now >= changed_at_ + kSteadyUs;
   for (size_t i = 0; i < watched_.size(); ++i) {
-    if (UnservedUs(GroupAt(i), now) < kDownUs) continue;
+    if (UnservedUs(GroupAt(i), now) < kDownUs || IsLedUnseen(GroupAt(i))) continue;
     report.unserved.push_back(ReportUnserved(GroupAt(i), known));
   }
   if (unready_ != Unready::kNone || report.is_damaged) unready_ = JudgeReadiness(known, now);
@@ -213,6 +213,13 @@ void HealthWatch::ReportLed(const Replica& primary, MonoUs now, NodeReport* repo
     const bool is_last_copy = copies == 1 && !members.IsWitness(voter);
     if (in_sync.size() <= quorum || is_last_copy) report->needed.push_back(voter.node);
   }
+}
+
+// After a cut, voters may elect a leader long before gossip finds them alive. It reports no group then,
+// but it commits, so no recovery may begin beside it.
+bool HealthWatch::IsLedUnseen(GroupId group) const {
+  const Replica* const replica = groups_->Find(group);
+  return group == kTopologyGroup && replica != nullptr && replica->Established();
 }
 
 UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) const {

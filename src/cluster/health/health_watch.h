@@ -112,6 +112,7 @@ class HealthWatch {
   GroupId GroupAt(size_t place) const;
   bool IsInSync(const Replica& primary, const Member& voter, MonoUs now) const;
   void ReportLed(const Replica& primary, MonoUs now, NodeReport* report) const;
+  bool IsLedUnseen(GroupId group) const;
   UnservedGroup ReportUnserved(GroupId group, const Known& known) const;
   void JudgeGroups(const NodeReport& own, MonoUs now);
   // When the topology's leader was last heard; on that leader, when a majority of its voters was.

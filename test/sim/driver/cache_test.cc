@@ -77,6 +77,30 @@ TEST_CASE_FIXTURE(Quiet, "a node that wakes while it is cut off stays fenced") {
   it.CheckHealedAfter(12'000'000);
 }
 
+TEST_CASE_FIXTURE(Quiet, "a topology that has a leader is not offered for recovery") {
+  Simulation it(1, [](DriverWorld* chosen) {
+    Shape{.partitions = 4, .copies = 1}(chosen);
+    chosen->options.durability = DurabilitySetting::kNone;
+    chosen->options.live.on_quorum_loss = OnQuorumLoss::kBestCopy;
+  });
+  it.Found();
+  // When the cut heals, the first and the last node elect a leader while each thinks the other gone.
+  it.cluster.Isolate(0, 14'000'000);
+  it.world.without_gossip = 0;
+  it.world.RunFor(1'500'000);
+  it.cluster.Lose(DriverCluster::Loss::kDisk, 1, 13'500'000);
+  REQUIRE(it.world.RunUntil([&] { return !it.world.IsCut(0, 2); }));
+  REQUIRE(it.world.RunUntil([&] { return LeaderOf(it.world, kTopologyGroup).has_value(); }));
+  it.world.RunFor(2 * HealthWatch::kLookUs);
+  const Node& leader = *NodeAt(it.world, LeaderOf(it.world, kTopologyGroup).value());
+  CHECK(leader.health().Of(kTopologyGroup) == GroupHealth::kDown);
+  CHECK(FindUnserved(*leader.health().ReportOf(leader.id()), kTopologyGroup) == nullptr);
+  it.world.without_gossip.reset();
+  const DriverResult result = it.Finish(Simulation::Losses::kByRecovery);
+  INFO(result.story);
+  CHECK(result.violation == "");
+}
+
 TEST_CASE_FIXTURE(Quiet,
                   "after a cold start a partition is healed in a generation that it has not had") {
   Cache it(OnQuorumLoss::kEmpty);

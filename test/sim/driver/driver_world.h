@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -118,6 +119,7 @@ class DriverWorld {
   std::multiset<std::pair<size_t, size_t>> cuts;  // from, to
   // Those of `cuts` that also lose the frames which are on their way.
   std::multiset<std::pair<size_t, size_t>> severed;
+  std::optional<size_t> without_gossip;  // a machine whose gossip is lost, in both directions
   // Hears of each message of a transaction that leaves a machine, and returns how long its link stalls.
   std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
   // Until then some frames of the groups are lost, late or doubled.

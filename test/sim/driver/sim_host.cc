@@ -91,6 +91,9 @@ class SimTransport final : public Transport {
     world_->Trace(payload);
     if (kind != FrameKind::kGossip) ++world_->frame_count;
     if (world_->IsCut(host_->machine_, target)) return;
+    if (kind == FrameKind::kGossip &&
+        (world_->without_gossip == target || world_->without_gossip == host_->machine_))
+      return;
     if (world_->frame_loss > 0 && world_->rng.Chance(world_->frame_loss)) return;
     SimTime& last = last_arrival_[{target, way}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
