@@ -188,17 +188,27 @@ void WriteAheadLog::StartSync() {
   const bool is_needed = syncer_.synced() < data_position_ || !unsynced_.empty();
   if (!is_needed || syncer_.running() > 0 || state_ != State::kWriting) return;
   syncing_.swap(unsynced_);
-  syncer_.Sync(position_, nullptr, [this](const Status& status) { Synced(status); });
+  Sync(position_, nullptr, [this](const Status& status) {
+    if (status.ok()) ReportSynced();
+  });
 }
 
-void WriteAheadLog::Synced(const Status& status) {
-  if (!status.ok()) return Fail(status);
+// No sync for writes starts while another runs, so each one looks for such writes when it ends.
+void WriteAheadLog::Sync(uint64_t written, std::function<void()> work,
+                         std::function<void(const Status&)> then) {
+  syncer_.Sync(written, std::move(work), [this, then = std::move(then)](const Status& status) {
+    if (!status.ok()) Fail(status);
+    if (then) then(status);
+    if (options_.durability == Durability::kDisk) StartSync();
+  });
+}
+
+void WriteAheadLog::ReportSynced() {
   std::vector<KeptWrite> writes;
   for (const Unsynced& unsynced : syncing_) writes.push_back(unsynced.write);
   syncing_.clear();
   Report(std::move(writes), Durability::kDisk);
   ReportVotes();
-  if (options_.durability == Durability::kDisk) StartSync();
 }
 
 void WriteAheadLog::VotesSaved(const Status& status, std::vector<VoteSaver::Vote> votes) {

@@ -184,7 +184,10 @@ class WriteAheadLog {
   void TryAgain();
   void Fail(const Status& why);
   void StartSync();
-  void Synced(const Status& status);
+  // As LogSyncer::Sync. A failure fails the log; `then` may be null.
+  void Sync(uint64_t written, std::function<void()> work,
+            std::function<void(const Status&)> then = nullptr);
+  void ReportSynced();
   void VotesSaved(const Status& status, std::vector<VoteSaver::Vote> votes);
   void ReportVotes();
   void Report(std::vector<KeptWrite> writes, Durability level);

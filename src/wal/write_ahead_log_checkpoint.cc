@@ -88,7 +88,7 @@ void WriteAheadLog::AdoptBase(uint64_t size_bytes, uint64_t checksum,
   adoption->next.states_from = *kept;
   adoption->next.synced = written_;
   adoption->status = Status::IoError("the log could not be synced");
-  syncer_.Sync(
+  Sync(
       written_,
       [this, adoption, manifest = written_manifest_] {
         LogManifest& next = adoption->next;
@@ -110,10 +110,9 @@ void WriteAheadLog::AdoptBase(uint64_t size_bytes, uint64_t checksum,
               swept.message().c_str());
         }
       },
-      [this, adoption, done = std::move(done)](const Status& status) {
+      [this, adoption, done = std::move(done)](const Status& /*synced*/) {
         next_first_.reset();
         adopting_ = false;
-        if (!status.ok()) Fail(status);
         if (adoption->status.ok()) {
           manifest_.base = adoption->next.base;
           manifest_.first = adoption->next.first;
@@ -122,7 +121,6 @@ void WriteAheadLog::AdoptBase(uint64_t size_bytes, uint64_t checksum,
           std::erase_if(segments_, [&](uint64_t at) { return at < manifest_.states_from; });
         }
         if (!ending_) done(adoption->status);
-        if (options_.durability == Durability::kDisk) StartSync();
       });
 }
 
@@ -130,28 +128,17 @@ void WriteAheadLog::DropBase() {
   if (!next_first_.has_value()) return;
   TORC_CHECK(!adopting_, "AdoptBase has not been called");
   // Deleting a large file takes its time, and there may be none yet.
-  syncer_.Sync(
-      written_, [this, path = NextBasePath()] { (void)folder_.disk()->Remove(path); },
-      [this](const Status& status) {
-        if (!status.ok()) Fail(status);
-        if (options_.durability == Durability::kDisk) StartSync();
-      });
+  Sync(written_, [this, path = NextBasePath()] { (void)folder_.disk()->Remove(path); });
   next_first_.reset();
 }
 
 void WriteAheadLog::EndLostTail() {
-  syncer_.Sync(
-      written_,
-      [this, manifest = written_manifest_] {
-        LogManifest written = *manifest;
-        written.is_whole = true;
-        const Status status = folder_.WriteManifest(written);
-        if (status.ok()) *manifest = written;
-      },
-      [this](const Status& status) {
-        if (!status.ok()) Fail(status);
-        if (options_.durability == Durability::kDisk) StartSync();
-      });
+  Sync(written_, [this, manifest = written_manifest_] {
+    LogManifest written = *manifest;
+    written.is_whole = true;
+    const Status status = folder_.WriteManifest(written);
+    if (status.ok()) *manifest = written;
+  });
 }
 
 }  // namespace torc::cluster
