@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "command/blocking.h"
-#include "command/dispatcher.h"
 #include "features/scripting/lua_entry.h"
 #include "features/scripting/reply_conversion.h"
 #include "features/scripting/sandbox.h"

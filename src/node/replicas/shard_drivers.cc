@@ -99,6 +99,10 @@ BusCounters ShardDrivers::Counters() const {
     const BusCounters& counters = shard->streams().counters();
     sum.frames_in += counters.frames_in;
     sum.frames_out += counters.frames_out;
+    sum.bytes_in += counters.bytes_in;
+    sum.bytes_out += counters.bytes_out;
+    sum.frames_dropped += counters.frames_dropped;
+    for (size_t why = 0; why < kBusRefusals; ++why) sum.refused[why] += counters.refused[why];
     sum.overflows += counters.overflows;
   }
   return sum;
