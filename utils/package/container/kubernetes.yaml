@@ -1,84 +1,171 @@
----
 # A cluster of three nodes with three copies of each key: one of them may be gone at any time, and nothing is lost.
+# utils/package/helm/manifest makes this file from the Helm chart. conf/manual/KUBERNETES.md explains both.
 #
 #   kubectl create secret generic torc --from-literal=secret.conf="cluster-secret $(openssl rand -hex 32)
 #   requirepass $(openssl rand -hex 32)"
 #   kubectl apply -f kubernetes.yaml
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: torc
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app: torc
+---
+# A pod that is stopped reads how many pods there are to be, to tell a scale-down from a restart.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: torc
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: torc
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
 data:
   torc.conf: |
     include /etc/torc/secret/secret.conf
     cluster-enabled yes
     cluster-nodes torc-0.torc-nodes:6379 torc-1.torc-nodes:6379 torc-2.torc-nodes:6379
+    cluster-join torc-3.torc-nodes:6379 torc-4.torc-nodes:6379 torc-5.torc-nodes:6379
     cluster-copies 3
-    port 6379
+    cluster-durability os
     standalone-port 6380
+    port 6379
     http-port 8080
     bind *
     dir /var/lib/torc
     maxmemory 60%
     maxmemory-policy allkeys-lru
 ---
-# The nodes' own names. They have to find one another before they are ready.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: torc
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets/scale]
+    resourceNames: [torc]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: torc
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: torc}
+subjects:
+  - {kind: ServiceAccount, name: torc}
+---
+# The pods' own names. Nodes have to find one another before they are ready, and while they drain.
 apiVersion: v1
 kind: Service
 metadata:
   name: torc-nodes
-  labels: {app: torc}
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app: torc}
+  selector:
+    app: torc
   ports:
     - {name: redis, port: 6379}
     - {name: bus, port: 16379}
+    - {name: http, port: 8080}
 ---
-# Where clients connect: to 6380 as to a single Redis. A library for Redis Cluster learns the nodes from 6379.
+# A library for Redis Cluster learns the nodes from port 6379.
 apiVersion: v1
 kind: Service
 metadata:
   name: torc
-  labels: {app: torc}
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
 spec:
-  selector: {app: torc}
+  selector:
+    app: torc
   ports:
     - {name: redis, port: 6379}
     - {name: standalone, port: 6380}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+# For clients that know no cluster: one Redis with all the data.
+apiVersion: v1
+kind: Service
 metadata:
-  name: torc
+  name: torc-standalone
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
 spec:
-  maxUnavailable: 1
+  type: ClusterIP
   selector:
-    matchLabels: {app: torc}
+    app: torc
+  ports:
+    - {name: redis, port: 6379, targetPort: 6380}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: torc
-  labels: {app: torc}
+  labels:
+    app: torc
+    app.kubernetes.io/name: torc
+    app.kubernetes.io/instance: "torc"
+  annotations:
+    torc/mode: cluster
+    torc/copies: "3"
+    torc/tls.enabled: "false"
 spec:
   serviceName: torc-nodes
   replicas: 3
+  # The nodes of a new cluster are ready only together.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app: torc}
+    matchLabels:
+      app: torc
   template:
     metadata:
-      labels: {app: torc}
-      # /metrics takes the password as basic_auth.
+      labels:
+        app: torc
+        app.kubernetes.io/name: torc
+        app.kubernetes.io/instance: "torc"
       annotations:
-        prometheus.io/scrape: "true"
+        checksum/config: 32105b71c89005c11d155cd4a42b0bddd59551fb672c138d893ac50c9a305005
         prometheus.io/port: "8080"
+        prometheus.io/scrape: "true"
     spec:
-      # Handing over what the node leads takes a moment, a large log longer.
-      terminationGracePeriodSeconds: 120
-      automountServiceAccountToken: false
+      # The longest drain, and time to stop. A restart takes seconds.
+      terminationGracePeriodSeconds: 3840
+      serviceAccountName: torc
+      automountServiceAccountToken: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 637
@@ -89,16 +176,21 @@ spec:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
           labelSelector:
-            matchLabels: {app: torc}
+            matchLabels:
+              app: torc
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
           labelSelector:
-            matchLabels: {app: torc}
+            matchLabels:
+              app: torc
       containers:
         - name: torc
           image: torc:0.1.0
+          imagePullPolicy: IfNotPresent
           command: [torc-server, /etc/torc/torc.conf]
           # Clients are redirected to the name that a node announces: this one resolves in every namespace, and outlasts the pod.
           args: [--cluster-zone, $(ZONE), --cluster-announce-ip, $(POD).torc-nodes.$(NAMESPACE).svc]
@@ -117,6 +209,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
+          lifecycle:
+            # Drains the node in a scale-down, and only then.
+            preStop:
+              exec:
+                command: [torc-pod, stop, torc, "3600"]
           ports:
             - {name: redis, containerPort: 6379}
             - {name: standalone, containerPort: 6380}
@@ -125,19 +222,25 @@ spec:
           startupProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 2
+            timeoutSeconds: 6
             failureThreshold: 900
+            terminationGracePeriodSeconds: 120
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
             timeoutSeconds: 6
             failureThreshold: 6
+            terminationGracePeriodSeconds: 120
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5
             timeoutSeconds: 6
           resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 2Gi}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -151,7 +254,7 @@ spec:
         - name: config
           configMap: {name: torc}
         - name: secret
-          secret: {secretName: torc}
+          secret: {secretName: "torc"}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,0 +1,1 @@
+../../../../monitoring/torc.rules.yml

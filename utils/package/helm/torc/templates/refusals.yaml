@@ -1,0 +1,116 @@
+{{- /* Renders nothing. Fails on values that contradict one another, and names them all; the schema checks each by itself. */}}
+{{- $s := include "torc.settings" . | fromYaml }}
+{{- $v := .Values }}
+{{- $causes := list }}
+
+{{- /* Kubernetes appends 11 characters to make a label of at most 63. */}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" $s.name) }}
+  {{- $causes = append $causes (printf "the name %s must begin with a letter, and have no dot and at most 52 characters: choose another release name" $s.name) }}
+{{- end }}
+
+{{- if $s.clustered }}
+  {{- if lt (int $s.replicas) (int $s.copies) }}
+    {{- $causes = append $causes (printf "replicas is %v, but copies is %v: each copy needs a pod of its own" $s.replicas $s.copies) }}
+  {{- else if lt (int $s.replicas) 3 }}
+    {{- $causes = append $causes (printf "replicas is %v, but mode %s needs 3 or more to outlast the loss of one: for one pod, set mode to single" $s.replicas $v.mode) }}
+  {{- end }}
+  {{- if and (eq $v.mode "cluster") (not $s.volume) }}
+    {{- $causes = append $causes "volume.enabled is false, but mode cluster keeps its data on volumes: for none, set mode to cache" }}
+  {{- end }}
+  {{- if and (eq $v.mode "cache") $s.volume }}
+    {{- $causes = append $causes "volume.enabled is true, but mode cache writes nothing to disk: set mode to cluster, with a maxmemoryPolicy that evicts" }}
+  {{- end }}
+{{- else }}
+  {{- if gt (int $s.replicas) 1 }}
+    {{- $causes = append $causes (printf "replicas is %v, but mode single is one server: the pods would have different data" $s.replicas) }}
+  {{- end }}
+  {{- if gt (int $v.copies) 1 }}
+    {{- $causes = append $causes (printf "copies is %v, but mode single has one copy" $v.copies) }}
+  {{- end }}
+  {{- if $v.autoscaling.enabled }}
+    {{- $causes = append $causes "autoscaling.enabled is true, but mode single is one server" }}
+  {{- end }}
+  {{- if $s.budget }}
+    {{- $causes = append $causes "disruptionBudget is true, but mode single has no second pod to keep running" }}
+  {{- end }}
+{{- end }}
+
+{{- if not $s.volume }}
+  {{- if $v.durability }}
+    {{- $causes = append $causes (printf "durability is %s, but there is no volume to write to (mode, volume.enabled)" $v.durability) }}
+  {{- end }}
+  {{- if $v.volume.storageClass }}
+    {{- $causes = append $causes "volume.storageClass is set, but there is no volume (mode, volume.enabled)" }}
+  {{- end }}
+{{- end }}
+
+{{- $limit := dig "limits" "memory" "" $v.resources }}
+{{- $amount := regexFind "^[0-9]+" $v.maxmemory | float64 }}
+{{- if hasSuffix "%" $v.maxmemory }}
+  {{- if not $limit }}
+    {{- $causes = append $causes (printf "maxmemory is %s, but resources.limits.memory is not set: each pod would take that share of its machine" $v.maxmemory) }}
+  {{- else if gt $amount 75.0 }}
+    {{- $causes = append $causes (printf "maxmemory is %s of resources.limits.memory, but the server needs a third more than maxmemory: at most 75%%" $v.maxmemory) }}
+  {{- end }}
+{{- else if $limit }}
+  {{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "mb" 1048576 "gb" 1073741824 }}
+  {{- $needed := mulf $amount (regexFind "[a-z]+$" $v.maxmemory | get $units) 1.33 | addf 2e7 }}
+  {{- if gt $needed (mulf (regexFind "^[0-9.]+" $limit) (regexFind "[A-Za-z]+$" $limit | get $units)) }}
+    {{- $causes = append $causes (printf "maxmemory is %s, but resources.limits.memory is %s: it takes %vMi" $v.maxmemory $limit (divf $needed 1048576 | ceil | int64)) }}
+  {{- end }}
+{{- end }}
+
+{{- if and $v.tls.enabled (not $v.tls.existingSecret) }}
+  {{- $causes = append $causes "tls.enabled is true, but tls.existingSecret names no Secret with the certificates" }}
+{{- end }}
+{{- if and (not $v.tls.enabled) (or $v.tls.existingSecret $v.tls.authClients) }}
+  {{- $causes = append $causes "tls.existingSecret or tls.authClients is set, but tls.enabled is false: nothing would be encrypted" }}
+{{- end }}
+
+{{- if and $v.autoscaling.enabled $s.clustered }}
+  {{- if le (int $v.autoscaling.maxReplicas) (int $s.replicas) }}
+    {{- $causes = append $causes (printf "autoscaling.maxReplicas is %v, but replicas is %v: there is no room to grow" $v.autoscaling.maxReplicas $s.replicas) }}
+  {{- end }}
+  {{- if not (or (dig "requests" "cpu" "" $v.resources) (dig "limits" "cpu" "" $v.resources)) }}
+    {{- $causes = append $causes "autoscaling.cpuPercent is a share of resources.requests.cpu, which is not set" }}
+  {{- end }}
+{{- end }}
+
+{{- if and $v.serviceMonitor.enabled (not $v.serviceMonitor.basicAuthSecret) }}
+  {{- $causes = append $causes "serviceMonitor.enabled is true, but serviceMonitor.basicAuthSecret is not set: /metrics needs a password" }}
+{{- end }}
+{{- if and $v.prometheusRule.enabled (not $v.serviceMonitor.enabled) }}
+  {{- $causes = append $causes "prometheusRule.enabled is true, but serviceMonitor.enabled is false: the alerts would have no metrics" }}
+{{- end }}
+
+{{- range $label, $_ := $v.podLabels }}
+  {{- if hasKey (include "torc.labels" $ | fromYaml) $label }}
+    {{- $causes = append $causes (printf "podLabels.%s is set by the chart" $label) }}
+  {{- end }}
+{{- end }}
+
+{{- $own := list "cluster-enabled" "cluster-port" "cluster-zone" "availability-zone" "cluster-announce-ip" "tls-port" "tls-cluster" "tls-http" "daemonize" }}
+{{- range include "torc.directives" . | splitList "\n" }}
+  {{- $own = append $own (splitList " " . | first) }}
+{{- end }}
+{{- range $directive, $_ := $v.config }}
+  {{- if has $directive (list "requirepass" "cluster-secret") }}
+    {{- $causes = append $causes (printf "config.%s would be stored in a ConfigMap: put it into the Secret (existingSecret)" $directive) }}
+  {{- else if has $directive $own }}
+    {{- $causes = append $causes (printf "config.%s is set by the chart, from its other values" $directive) }}
+  {{- else if and (hasPrefix "cluster-" $directive) (not $s.clustered) }}
+    {{- $causes = append $causes (printf "config.%s is set, but mode single is no cluster" $directive) }}
+  {{- end }}
+{{- end }}
+
+{{- /* `lookup` finds nothing in `helm template`. */}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $s.name | dig "metadata" "annotations" dict }}
+{{- range $key, $value := include "torc.fixed" . | fromYaml }}
+  {{- if and (hasKey $installed $key) (ne (get $installed $key) $value) }}
+    {{- $causes = append $causes (printf "%s is %s, but was installed as %s and cannot be changed pod by pod: install a second release, and import the data" (trimPrefix "torc/" $key) $value (get $installed $key)) }}
+  {{- end }}
+{{- end }}
+
+{{- if $causes }}
+  {{- fail (printf "\n- %s" (join "\n- " $causes)) }}
+{{- end }}
