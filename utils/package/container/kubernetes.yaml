@@ -52,6 +52,7 @@ data:
     dir /var/lib/torc
     maxmemory 60%
     maxmemory-policy allkeys-lru
+    cluster-replace-after 120
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -158,7 +159,8 @@ spec:
         app.kubernetes.io/name: torc
         app.kubernetes.io/instance: "torc"
       annotations:
-        checksum/config: 32105b71c89005c11d155cd4a42b0bddd59551fb672c138d893ac50c9a305005
+        checksum/config: 58f268ba60937b2745cdff8af0ad102925abd761c72169d366dfd1aa6f2c75de
+        kubectl.kubernetes.io/default-container: torc
         prometheus.io/port: "8080"
         prometheus.io/scrape: "true"
     spec:
@@ -187,10 +189,61 @@ spec:
           labelSelector:
             matchLabels:
               app: torc
+      initContainers:
+        # A node leads slots as soon as it has caught up, and is then reached by its name. DNS may have the name's old address
+        # cached for 30 seconds. Several answers in a row have to be right, since each may come from another DNS server.
+        - name: wait-for-dns
+          image: torc:0.1.0
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          command:
+            - bash
+            - -c
+            - |
+              for ((right = 0; right < 10 && SECONDS < 45; )); do
+                if getent ahosts "$NAME" | grep -qwF "$POD_IP"; then right=$((right + 1)); else right=0; sleep 1; fi
+              done
+              ((right == 10)) || echo "$NAME does not resolve to $POD_IP; the node starts all the same"
+          env:
+            - name: POD
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            - name: NAME
+              value: $(POD).torc-nodes.$(NAMESPACE).svc
       containers:
         - name: torc
           image: torc:0.1.0
           imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           command: [torc-server, /etc/torc/torc.conf]
           # Clients are redirected to the name that a node announces: this one resolves in every namespace, and outlasts the pod.
           args: [--cluster-zone, $(ZONE), --cluster-announce-ip, $(POD).torc-nodes.$(NAMESPACE).svc]
@@ -235,17 +288,6 @@ spec:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5
             timeoutSeconds: 6
-          resources:
-            limits:
-              memory: 2Gi
-            requests:
-              cpu: "1"
-              memory: 2Gi
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /var/lib/torc}
             - {name: config, mountPath: /etc/torc/torc.conf, subPath: torc.conf}

@@ -24,7 +24,7 @@ existingSecret: ""
 maxmemory: 60%
 # null: allkeys-lru in a cache, else noeviction.
 maxmemoryPolicy: null
-# Further directives, for example {cluster-replace-after: 120, user: ["a on >x ~* +@all", "b on >y ~* +@read"]}.
+# Further directives, for example {cluster-replace-after: 300, user: ["a on >x ~* +@all", "b on >y ~* +@read"]}.
 # They are stored in a ConfigMap: put passwords into the Secret.
 config: {}
 

@@ -44,8 +44,11 @@ maxmemory-policy {{ $s.policy }}
 {{- define "torc.config" -}}
 {{ include "torc.directives" . }}
 {{- $config := dict }}
+{{- /* A pod that restarts must not be replaced while it waits for DNS, or for its volume. */}}
 {{- if eq .Values.mode "cache" }}
-{{- $config = dict "cluster-on-quorum-loss" "best-copy" "cluster-replace-after" 10 }}
+{{- $config = dict "cluster-on-quorum-loss" "best-copy" "cluster-replace-after" 60 }}
+{{- else if eq .Values.mode "cluster" }}
+{{- $config = dict "cluster-replace-after" 120 }}
 {{- end }}
 {{- range $directive, $value := .Values.config }}
 {{- $_ := set $config $directive $value }}

@@ -32,15 +32,6 @@ app.kubernetes.io/name: torc
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
-{{/* Takes the values of tls, and a path. A kubelet has no client certificate to show. */}}
-{{- define "torc.probe" -}}
-{{- if (first .).authClients -}}
-exec: {command: [torc-pod, probe, {{ last . }}]}
-{{- else -}}
-httpGet: {path: {{ last . }}, port: http{{ if (first .).enabled }}, scheme: HTTPS{{ end }}}
-{{- end }}
-{{- end }}
-
 {{/* What an upgrade may not change, as YAML. The StatefulSet has each as an annotation. */}}
 {{- define "torc.fixed" -}}
 {{- $s := include "torc.settings" . | fromYaml -}}

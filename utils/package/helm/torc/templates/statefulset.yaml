@@ -30,7 +30,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        {{- $annotations := dict "checksum/config" (include "torc.config" . | sha256sum) }}
+        {{- $annotations := dict "checksum/config" (include "torc.config" . | sha256sum) "kubectl.kubernetes.io/default-container" "torc" }}
         {{- if not .Values.serviceMonitor.enabled }}
         {{- $_ := merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080") }}
         {{- if .Values.tls.enabled }}
@@ -79,23 +79,38 @@ spec:
         - name: {{ quote . }}
         {{- end }}
       {{- end }}
+      {{- if $s.clustered }}
+      initContainers:
+        # A node leads slots as soon as it has caught up, and is then reached by its name. DNS may have the name's old address
+        # cached for 30 seconds. Several answers in a row have to be right, since each may come from another DNS server.
+        - name: wait-for-dns
+          {{- include "torc.container" . | nindent 10 }}
+          command:
+            - bash
+            - -c
+            - |
+              for ((right = 0; right < 10 && SECONDS < 45; )); do
+                if getent ahosts "$NAME" | grep -qwF "$POD_IP"; then right=$((right + 1)); else right=0; sleep 1; fi
+              done
+              ((right == 10)) || echo "$NAME does not resolve to $POD_IP; the node starts all the same"
+          env:
+            {{- include "torc.podEnv" . | nindent 12 }}
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            - name: NAME
+              value: $(POD).{{ $s.name }}-nodes.$(NAMESPACE).svc
+      {{- end }}
       containers:
         - name: torc
-          image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "torc.container" . | nindent 10 }}
           command: [torc-server, /etc/torc/torc.conf]
           {{- if $s.clustered }}
           # Clients are redirected to the name that a node announces: this one resolves in every namespace, and outlasts the pod.
           args: [--cluster-zone, $(ZONE), --cluster-announce-ip, $(POD).{{ $s.name }}-nodes.$(NAMESPACE).svc]
           env:
-            - name: POD
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: NAMESPACE
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.namespace
+            {{- include "torc.podEnv" . | nindent 12 }}
             # Kubernetes 1.35 gives pods the zone of their machine as a label; before, it is empty here, and copies are
             # spread over nodes alone.
             - name: ZONE
@@ -131,13 +146,6 @@ spec:
             {{ include "torc.probe" (list .Values.tls "/readyz") }}
             periodSeconds: 5
             timeoutSeconds: 6
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /var/lib/torc}
             - {name: config, mountPath: /etc/torc/torc.conf, subPath: torc.conf}
