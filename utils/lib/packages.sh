@@ -21,6 +21,10 @@ check_packages=(
 # To look at the server's page in a browser, which takes half a gigabyte: utils/check full.
 browser_packages=(chromium chromium-driver python3-selenium)
 
+# To run the Helm chart's pods: utils/check full. Helm and Kubernetes are not in Debian 12, and come from conda-forge.
+kubernetes_packages=(containerd runc containernetworking-plugins iptables)
+kubernetes_programs=("kubernetes-helm=4.2" kubernetes-{client,server,node}"=1.34" "etcd=3.4" "coredns=1.8" "docker-compose=5")
+
 # To try client libraries of other languages, beside the few above that are small: utils/check full. Debian's npm is
 # some 350 packages, so a Node.js that came from elsewhere is left as it is.
 ecosystem_packages=(python3-celery ruby ruby-redis ruby-sidekiq ruby-webrick golang-go golang-github-gomodule-redigo-dev
@@ -83,6 +87,12 @@ install_peer() {
   [[ -z ${!1:-} ]] && command -v micromamba >/dev/null || return 0
   [[ -x $folder/bin/$2 ]] || micromamba create -y -q -p "$folder" --override-channels -c conda-forge "$2=$3" || return
   export "$1=$folder/bin/$2"
+}
+
+# install_kubernetes_programs: into build/peers/kubernetes, with micromamba.
+install_kubernetes_programs() {
+  local folder=$PWD/build/peers/kubernetes
+  [[ -x $folder/bin/helm ]] || micromamba create -y -q -p "$folder" --override-channels -c conda-forge "${kubernetes_programs[@]}"
 }
 
 is_root() { ((EUID == 0)); }

@@ -32,6 +32,23 @@ step() {
   fi
 }
 
+# step_or_skip NAME COMMAND...: a step that skips itself as tests do, by printing the reason and exiting with 77.
+step_or_skip() {
+  local name=$1 log=$root/build/step.log
+  shift
+  heading "$name"
+  "$@" 2>&1 | tee "$log"
+  case ${PIPESTATUS[0]} in
+    0) passed=$((passed + 1)) ;;
+    77) skip "$name" "$(tail -n 1 "$log")" ;;
+    *)
+      failed=$((failed + 1))
+      failures+=("$name")
+      return 1
+      ;;
+  esac
+}
+
 finish() {
   local name
   echo
