@@ -61,6 +61,18 @@ class ReplicationTest(NodesTest):
     def test_it_follows_its_like(self):
         self.copies(self.node(), self.node())
 
+    def test_a_read_that_yields_on_a_replica_sees_one_value(self):
+        primary, replica = self.node(), self.node(None, "--long-command-slice-us", "1")
+        replica.follow(primary)
+        replica.await_link()
+        counts = set()
+        for i in range(60):
+            for words in (("MULTI",), ("DEL", "list"), ("RPUSH", "list", *[i % 2] * 900), ("EXEC",)):
+                primary.link.send(*words)
+            counts.add(len(replica.ask("LPOS", "list", 1, "COUNT", 0)))
+            self.assertEqual([primary.link.read() for _ in range(4)][3][1], 900)
+        self.assertEqual(counts, {0, 900})
+
     def test_it_follows_a_redis(self):
         self.copies(self.node(replicas.PEER), self.node())
 

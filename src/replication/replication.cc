@@ -359,7 +359,9 @@ bool Replication::HasStep() const {
 bool Replication::Step() {
   left_.clear();
   bool more = false;
-  if (link_ != nullptr && link_->HasStep()) {
+  if (link_ != nullptr && link_->HasStep() && parts_.shard->keyspace().locks().keys_are_locked()) {
+    more = true;  // a read has yielded in the middle of a value, and the primary's changes wait
+  } else if (link_ != nullptr && link_->HasStep()) {
     const bool followed = link_->follows();
     more = link_->Step();
     if (link_->follows() != followed) UpdateGate();
