@@ -136,6 +136,9 @@ class Available(ClusterTest):
     def test_a_write_waits_for_a_second_copy_until_the_others_count_as_away(self):
         self.cluster.wait_placed()
         first, *others = self.cluster.nodes
+        self.links[0].call("CONFIG", "SET", "long-command-slice-us", 1)
+        self.links[0].send(*(("RPUSH", key, *range(2000)) for key in range(30)))
+        led_here = [self.links[0].read_item() for _ in range(30)].index(2000)
         for node in others:
             node.process.send_signal(signal.SIGSTOP)
         try:
@@ -143,7 +146,8 @@ class Available(ClusterTest):
                 os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)  # on a busy machine its threads answer for a while yet
             self.assertEqual(self.links[0].call("QUORUM", "cart:1", "W", 1, "SET", "cart:1", "at once"), "OK")
             self.assertEqual(first.figures("INFO")["available_quorums_missed"], "0")
-            self.assertEqual(self.links[0].call("SET", "cart:1", "alone"), "OK")
+            self.links[0].send(("SET", "cart:1", "alone"), ("LPOS", led_here, "none"))  # also if the next command yields
+            self.assertEqual(self.links[0].read(), "OK")
             self.assertEqual(first.figures("INFO")["available_quorums_missed"], "1")
         finally:
             for node in others:

@@ -12,7 +12,9 @@ ShardGroups::PutAside::PutAside(ShardGroups* groups) : groups_(groups) {
   slot_ = groups->state_.slot;
   write_copies_ = groups->state_.write_copies;
   last_changed_ = groups->state_.last_changed;
+  // It stays in place as well: the client's earlier replies are about to be held for it.
   awaited_ = groups->state_.available.Exchange({});
+  groups->state_.available.Exchange(awaited_);
   groups->state_.ForEachHeld([this](ShardState& shard) {
     if (!shard.undo.empty()) images_.emplace_back(&shard, std::exchange(shard.undo, {}));
   });
