@@ -49,11 +49,17 @@ target_link_libraries(torc_types_zset PUBLIC torc_types_set)
 target_link_libraries(torc_types_geo PUBLIC torc_types_zset)
 target_link_libraries(torc_types_sort PUBLIC torc_types_hash torc_types_list torc_types_set torc_types_string
   torc_types_zset)
-# All nodes must compute the same sketch, whether or not their processors have a fused multiply-add.
+target_link_libraries(torc_types_search PUBLIC torc_types_hash torc_types_json)
+# All nodes must compute the same sketch or document, whether or not their processors have a fused multiply-add.
 target_compile_options(torc_types_sketch PRIVATE -ffp-contract=off)
+target_compile_options(torc_types_json PRIVATE -ffp-contract=off)
+# RE2 without its compiler flags, which the precompiled headers do not have.
+target_link_libraries(torc_types_json PRIVATE PkgConfig::SIMDJSON ${RE2_LINK_LIBRARIES})
 # Lua 5.1 with Redis's cjson, both without their shared libraries: a script's calls cost less.
 target_include_directories(torc_features_scripting SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
 target_link_libraries(torc_features_scripting PRIVATE ${LUA_CJSON_LIBRARY} ${LUA_LIBRARY} m)
+# Case folding and stemming for full-text search.
+target_link_libraries(torc_types_search PRIVATE PkgConfig::UTF8PROC ${STEMMER_LIBRARY})
 # Floor 5
 torc_room(engine DEPS ${floor4} torc_command torc_persist torc_store torc_resp torc_base)
 # So far the rooms are those of libtorc.a (utils/package/engine.cmake).

@@ -36,6 +36,8 @@ enum class Group : uint8_t {
   kCountMin,
   kTopK,
   kTDigest,
+  kJson,
+  kSearch,
 };
 
 // Flags, with Redis's meaning. Those up to kNoMulti are shown by COMMAND.
@@ -115,6 +117,8 @@ enum AclCategory : uint32_t {
   kAclCountMin = 1U << 24,
   kAclTopK = 1U << 25,
   kAclTDigest = 1U << 26,
+  kAclJson = 1U << 27,
+  kAclSearch = 1U << 28,
 };
 
 // What a command does with a key it names.

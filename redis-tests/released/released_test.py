@@ -95,6 +95,18 @@ TOPK.RESERVE top 2 2 2 0.9
 TOPK.INCRBY top a 5 b 9 c 12 d 1
 TDIGEST.CREATE digest COMPRESSION 2
 TDIGEST.ADD digest {" ".join(str(i * i) for i in range(30))}
+JSON.SET document $ {{"n":1,"list":[1.5,null,"é"],"on":true,"gone":{{}}}}
+JSON.MSET document $.text ["a"] scalar $ 18446744073709551615
+JSON.MERGE document $ {{"gone":null,"more":{{"n":2}}}}
+JSON.NUMINCRBY document $..n 0.25
+JSON.ARRINSERT document $.list -1 1e20 -7
+JSON.DEL document $.list[?@==null]
+JSON.TOGGLE document .on
+JSON.SET document $.halves [0.1,2] FPHA FP16
+JSON.SET document $.floats [0.123456789] FPHA FP32
+FT.CREATE index PREFIX 1 hash SCHEMA field TEXT
+FT.ALTER index SCHEMA ADD number NUMERIC
+FT.ALIASADD alias index
 MULTI
 SET transaction 1
 INCR transaction
@@ -198,6 +210,8 @@ OF_SKETCHES = {
 def value_of(link, key, kind):
     if kind in OF_SKETCHES:
         return [link.ask(name, key, *arguments) for name, *arguments in map(str.split, OF_SKETCHES[kind])]
+    if kind == b"ReJSON-RL":
+        return link.ask("JSON.GET", key)
     if kind == b"string":
         return link.ask("GET", key)
     if kind == b"list":
@@ -225,6 +239,8 @@ def data_of(link):
             data[f"{database} {key.decode()}"] = readable(held)
     link.ask("SELECT", 0)
     data["functions"] = readable(link.ask("FUNCTION", "LIST", "WITHCODE"))
+    if link.ask("FT._LIST"):
+        data["indexes"] = readable([link.ask("FT._DUMP"), link.ask("FT.SEARCH", "alias", "value @number:[20 20]", "NOCONTENT")])
     return data
 
 

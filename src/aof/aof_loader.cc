@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/user_data.h"
+#include "command/index_control.h"
 #include "features/scripting/scripting.h"
 #include "persist/rdb_format.h"
 
@@ -111,7 +112,8 @@ Status AofLoader::OpenSnapshot(uint64_t size_bytes) {
       RdbLoader::Options{.keep_expired = true,
                          .databases = services.process->options->databases,
                          .now = UnixMs(shard_->clock().WallMs()),
-                         .add_function = FunctionAdder(services)});
+                         .add_function = FunctionAdder(services),
+                         .add_index = IndexAdder(services.process->indexes)});
   return Status::Ok();
 }
 

@@ -65,6 +65,8 @@ constexpr FlagName kCategoryNames[] = {
     {kAclCountMin, "@cms"},
     {kAclTopK, "@topk"},
     {kAclTDigest, "@tdigest"},
+    {kAclJson, "@json"},
+    {kAclSearch, "@search"},
 };
 
 template <size_t kCount>
@@ -117,7 +119,7 @@ std::string_view GroupName(Group group) {
       "generic", "string",       "list",       "set",     "sorted-set", "hash",
       "pubsub",  "transactions", "connection", "server",  "scripting",  "hyperloglog",
       "cluster", "geo",          "stream",     "bitmap",  "array",      "bf",
-      "cf",      "cms",          "topk",       "tdigest",
+      "cf",      "cms",          "topk",       "tdigest", "json",       "search",
   };
   return kNames[static_cast<size_t>(group)];
 }

@@ -116,8 +116,7 @@ class CommandRegistry {
 
  private:
   static constexpr size_t kFoldedBytesMax = 16;
-  static constexpr size_t kIndexSize =
-      1024;  // a power of two, some four times the commands there are
+  static constexpr size_t kIndexSize = 2048;  // a power of two, some four times the commands
 
   // A name of 1 to 16 bytes in two words with the case bit set in every byte. Letters fold to
   // themselves, so that names of letters alone are equal if and only if their words are.

@@ -10,6 +10,7 @@
 #include "command/cluster/cluster_interface.h"
 #include "command/cluster/forwarder.h"
 #include "command/dispatcher.h"
+#include "command/index_control.h"
 #include "command/stats/process_totals.h"
 #include "resp/errors.h"
 
@@ -250,6 +251,10 @@ void Dispatcher::ReplyNotRun(Session& session, const Command& command, const Rou
 // Whether a pause, or a slow disk, holds the command back.
 bool Dispatcher::MustWait(const Session& session, const Command& command, Argv argv,
                           UnixMs now) const {
+  if (command.spec.group == Group::kSearch && !session.internal &&
+      services_->process->indexes->MustWait(session, command, argv)) [[unlikely]] {
+    return true;
+  }
   const PauseState& pause = services_->process->pause;
   const bool paused = pause.mode != PauseMode::kNone && pause.ActiveAt(now);
   if (session.internal || (!paused && !services_->process->gate.writes_wait)) return false;

@@ -185,6 +185,7 @@ class Router {
 
 class BlockingTable;
 class Dispatcher;
+class IndexControl;
 class ReplicationControl;
 class LatencyMonitor;
 class Monitors;
@@ -231,6 +232,7 @@ struct ProcessServices {
   BlockingTable* blocking = nullptr;
   TrackingTable* tracking = nullptr;
   Scripting* scripting = nullptr;             // features/scripting
+  IndexControl* indexes = nullptr;            // types/search
   ServerControl* server = nullptr;            // null: embedded
   AofControl* aof = nullptr;                  // null: there is none
   SnapshotControl* snapshots = nullptr;       // null: nothing is kept on disk
@@ -260,9 +262,8 @@ struct Services {
   ClientDirectory* clients = nullptr;   // all of the process; null: no clients but the caller
   ClusterInterface* cluster = nullptr;  // null: this is no cluster's node
   Forwarder* forwarder = nullptr;       // null: other nodes' calls are not forwarded
-  // Whether a member of the cluster runs a release that could not apply a sketch's changes. Null:
-  // this is no cluster's node.
-  const bool* peers_lack_sketches = nullptr;
+  // The ReleaseFeature bits that some member of the cluster lacks. Null: this is no cluster's node.
+  const uint8_t* lacking_features = nullptr;
 };
 
 }  // namespace torc

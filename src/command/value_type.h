@@ -2,6 +2,7 @@
 
 // The check that every look-up of a typed value begins with.
 
+#include "base/release_feature.h"
 #include "command/context.h"
 #include "resp/errors.h"
 
@@ -14,14 +15,15 @@ inline bool RefuseOtherType(CommandContext& context, const Entry* entry, ValueTy
   return true;
 }
 
-// Whether no filter or sketch may be made just now: then an error has been replied.
-inline bool RefuseNewSketch(CommandContext& context) {
-  const bool* const peers_lack_sketches = context.services.peers_lack_sketches;
-  if (peers_lack_sketches == nullptr || !*peers_lack_sketches || context.session.internal)
-    return false;
+// Whether a member of the cluster lacks the feature: then an error has been replied.
+inline bool RefuseUntilUpgraded(CommandContext& context, ReleaseFeature feature) {
+  const uint8_t* const lacking = context.services.lacking_features;
+  if (lacking == nullptr || (*lacking & feature) == 0 || context.session.internal) return false;
+  const char* const name = feature == kFeatureSketches ? "filters and sketches"
+                           : feature == kFeatureJson   ? "JSON"
+                                                       : "indexes";
   context.reply.Error(
-      "ERR A node of the cluster runs a release without filters and sketches: upgrade all nodes "
-      "first");
+      Format("ERR A node of the cluster runs a release without %s: upgrade all nodes first", name));
   return true;
 }
 

@@ -22,8 +22,11 @@
 #include "types/hash/hash.h"
 #include "types/hash/hash_commands.h"
 #include "types/hll/hll_commands.h"
+#include "types/json/json_commands.h"
+#include "types/json/json_type.h"
 #include "types/list/list.h"
 #include "types/list/list_commands.h"
+#include "types/search/search_commands.h"
 #include "types/set/set.h"
 #include "types/set/set_commands.h"
 #include "types/sketch/sketch_commands.h"
@@ -50,7 +53,9 @@ void RegisterAllCommands(CommandRegistry& registry) {
   RegisterStreamCommands(registry);
   RegisterArrayCommands(registry);
   RegisterSketchCommands(registry);
+  RegisterJsonCommands(registry);
   RegisterSortCommands(registry);
+  RegisterSearchCommands(registry);
   RegisterKeyCommands(registry);
   RegisterConnectionCommands(registry);
   RegisterAdminCommands(registry);
@@ -78,6 +83,7 @@ TypeTable AllTypes() {
   types[static_cast<size_t>(ValueType::kStream)] = &kStreamType;
   types[static_cast<size_t>(ValueType::kArray)] = &kArrayType;
   types[static_cast<size_t>(ValueType::kModule)] = &kSketchType;
+  types[static_cast<size_t>(ValueType::kJson)] = &kJsonType;
   return types;
 }
 

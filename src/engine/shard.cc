@@ -5,8 +5,10 @@
 #include "base/ids.h"
 #include "base/memory.h"
 #include "command/cluster/cluster_interface.h"
+#include "command/index_control.h"
 #include "command/stats/process_totals.h"
 #include "engine/all_rooms.h"
+#include "types/search/search_commands.h"
 
 namespace torc {
 namespace {
@@ -84,6 +86,8 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
     process.services.tracking = &process.tracking;
     scripting_ = std::make_unique<Scripting>(&options->scripting, &services_);
     process.services.scripting = scripting_.get();
+    indexes_ = MakeIndexes(&process.services, options->keyspace.hash_seed);
+    process.services.indexes = indexes_.get();
     DealPartitions();
     RegisterAllInfo(process.services.info, &services_);
   }
@@ -199,6 +203,7 @@ bool Shard::Tick() {
     more |= WorkForAWhile(
         *clock_, [&](size_t items_max) { return keyspace_.graveyard().Reclaim(items_max); });
     defrag_.EveryTick();
+    more |= services_.process->indexes->Work(services_);
   }
   keyspace_.expiry().SuspendExpiry(paused);
   if (services_.router == nullptr) {
@@ -211,7 +216,8 @@ bool Shard::Tick() {
 int64_t Shard::MsUntilTick() const {
   constexpr int64_t kRestMs = 1000;
   const bool works = keyspace_.graveyard().has_garbage() || options_->defrag.enabled ||
-                     services_.process->pause.mode != PauseMode::kNone || budget_.ExcessBytes() > 0;
+                     services_.process->pause.mode != PauseMode::kNone ||
+                     budget_.ExcessBytes() > 0 || services_.process->indexes->has_waiting();
   if (works) return 0;
   // The first key expires in that time.
   const int64_t lag_then_ms = keyspace_.expiry().SweepLagMs(UnixMs(now_.value() + kRestMs));
@@ -220,6 +226,7 @@ int64_t Shard::MsUntilTick() const {
 
 bool Shard::ProcessWaitsForTime() const {
   return services_.process->pause.mode != PauseMode::kNone ||
+         services_.process->indexes->has_waiting() ||
          std::any_of(background_.begin(), background_.end(),
                      [](const BackgroundWork* work) { return work->WaitsForTime(); });
 }
@@ -235,6 +242,7 @@ void Shard::TickProcess() {
   budget_.Recount();
   services_.process->blocking->Rest();
   for (BackgroundWork* work : background_) work->EveryTick();
+  if (services_.process->indexes->TakeWaiting()) services_.process->server->PauseChanged();
   PauseState& pause = services_.process->pause;
   if (pause.ActiveAt(now_) || pause.mode == PauseMode::kNone) return;
   pause = {};

@@ -235,7 +235,8 @@ class Shard {
   TrackingFeed tracking_feed_;
   Services services_;
   Dispatcher dispatcher_;
-  std::unique_ptr<Scripting> scripting_;  // null but in the first
+  std::unique_ptr<Scripting> scripting_;   // null but in the first
+  std::unique_ptr<IndexControl> indexes_;  // likewise
   UnixMs now_;
 };
 

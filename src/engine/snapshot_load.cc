@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "command/blocking.h"
+#include "command/index_control.h"
 #include "command/tracking.h"
 #include "engine/snapshots.h"
 #include "features/scripting/scripting.h"
@@ -78,7 +79,8 @@ Status Snapshots::BeginLoadOf(const std::string& path, bool replace, bool keep_e
           .databases = services.process->options->databases,
           .now = UnixMs(NowMs()),
           .add_function = FunctionAdder(services, replace ? FunctionLibraries::Existing::kReplace
-                                                          : FunctionLibraries::Existing::kRefuse)});
+                                                          : FunctionLibraries::Existing::kRefuse),
+          .add_index = IndexAdder(services.process->indexes)});
   services.process->gate.loading = true;
   return Status::Ok();
 }
@@ -138,6 +140,7 @@ void Snapshots::WriteLoadInfo(InfoWriter& out) const {
 void Snapshots::EmptyDataSet() {
   Services& services = *parts_.services;
   services.process->scripting->functions().Flush();
+  if (services.cluster == nullptr) services.process->indexes->Flush(services, std::nullopt);
   for (Keyspace* shard : services.process->dataset->shards()) {
     for (const DbIndex db : shard->NonEmptyDatabases()) {
       shard->Flush(db, Keyspace::FlushMode::kNow);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "command/index_control.h"
 #include "command/replication.h"
 #include "engine/background_work.h"
 #include "engine/snapshot_load.h"
@@ -58,6 +59,7 @@ SnapshotJob::Options Snapshots::JobOptions(std::string temp_name, std::string na
                      .used_memory_bytes = AllocatedBytes(),
                      .aof_base = aof_base,
                      .functions = parts_.services->process->scripting->functions().Sources(),
+                     .indexes = parts_.services->process->indexes->Save(),
                      .stream_id = place.id,
                      .stream_position = place.position,
                      .stream_db = place.db},

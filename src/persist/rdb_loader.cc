@@ -32,11 +32,22 @@ std::string RdbTypeName(uint8_t rdb_type) {
 std::array<const TypeOps*, kRdbTypeMax + 1> OpsByRdbType(const TypeTable& types) {
   std::array<const TypeOps*, kRdbTypeMax + 1> by_rdb_type{};
   for (const TypeOps* ops : types) {
-    for (size_t i = 0; ops != nullptr && i <= kRdbTypeMax; ++i) {
+    if (ops == nullptr || ops->reads_module != nullptr) continue;
+    for (size_t i = 0; i <= kRdbTypeMax; ++i) {
       if ((ops->rdb_types >> i & 1) != 0) by_rdb_type[i] = ops;
     }
   }
   return by_rdb_type;
+}
+
+const TypeOps* OpsOfModuleValue(const TypeTable& types, uint8_t rdb_type, RdbReader& reader) {
+  constexpr size_t kIdBytes = 9;  // a length of 64 bits
+  if (rdb_type != static_cast<uint8_t>(RdbType::kModule)) return nullptr;
+  const uint64_t id = RdbReader(reader.Peek(kIdBytes)).Length();
+  for (const TypeOps* ops : types) {
+    if (ops != nullptr && ops->reads_module != nullptr && ops->reads_module(id)) return ops;
+  }
+  return nullptr;
 }
 
 Entry* MakeLoadedEntry(std::string_view key, const LoadedValue& value, int64_t expiry_ms,
@@ -70,6 +81,7 @@ void FreeLoadedValue(const TypeOps& ops, const LoadedValue& value) {
 RdbLoader::RdbLoader(RdbReader* reader, const TypeTable* types, Keyspace* first_shard,
                      OwnerOf owner_of, const Options& options)
     : reader_(reader),
+      types_(types),
       first_shard_(first_shard),
       owner_of_(std::move(owner_of)),
       options_(options),
@@ -208,6 +220,9 @@ void RdbLoader::ReadField() {
   if (name == "repl-id") stats_.stream_id = value;
   if (name == "repl-offset") stats_.stream_position = ParseInt64(value).value_or(-1);
   if (name == "repl-stream-db") stats_.stream_db = ParseInt64(value).value_or(-1);
+  if (name == "torc-index" && options_.add_index && reader_->ok()) {
+    if (const Status added = options_.add_index(value); !added.ok()) reader_->Fail(added.message());
+  }
   if (name == kPartDeadlinesField) return ReadDeadlines(value);
   if (name.starts_with("torc-")) ReadBeside(name, value);
 }
@@ -270,6 +285,7 @@ void RdbLoader::ReadEnd() {
 
 const TypeOps* RdbLoader::OpsFor(uint8_t byte) {
   const uint8_t rdb_type = RdbTypeIn(stats_.version, byte);
+  if (const TypeOps* ops = OpsOfModuleValue(*types_, rdb_type, *reader_)) return ops;
   if (rdb_type <= kRdbTypeMax && ops_by_rdb_type_[rdb_type] != nullptr) {
     return ops_by_rdb_type_[rdb_type];
   }

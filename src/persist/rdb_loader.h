@@ -52,6 +52,8 @@ class RdbLoader {
     UnixMs now;
     // Gets the source of each library of functions; without, they are passed over.
     std::function<Status(std::string_view)> add_function = {};
+    // Likewise the definition of each index.
+    std::function<Status(std::string_view)> add_index = {};
   };
   // Where keys go: the shard that owns a partition.
   using OwnerOf = std::function<Keyspace&(PartitionId)>;
@@ -98,6 +100,7 @@ class RdbLoader {
   void InsertPending(size_t count);
 
   RdbReader* reader_;
+  const TypeTable* types_;
   Keyspace* first_shard_;
   OwnerOf owner_of_;
   Options options_;
@@ -123,6 +126,9 @@ Entry* MakeLoadedEntry(std::string_view key, const LoadedValue& value, int64_t e
 void FreeLoadedValue(const TypeOps& ops, const LoadedValue& value);
 // For each RDB type the data type that reads it; null where there is none.
 std::array<const TypeOps*, kRdbTypeMax + 1> OpsByRdbType(const TypeTable& types);
+// If the reader is at a module's value that a type claims by reads_module, that type; else null, and
+// OpsByRdbType applies. Consumes nothing.
+const TypeOps* OpsOfModuleValue(const TypeTable& types, uint8_t rdb_type, RdbReader& reader);
 // "a stream (RDB type 19)": for errors about a type this build does not have.
 std::string RdbTypeName(uint8_t rdb_type);
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // Data of Redis's modules in an RDB file. Torc has no modules, and reads only the values of its
-// filters and sketches (types/sketch). What a module keeps beside the keys is left out, keys that
+// filters, sketches and JSON documents. What a module keeps beside the keys is left out, keys that
 // hold other values of modules are refused, and the operator is told whose they are.
 
 #include <cstdint>
@@ -28,7 +28,7 @@ class ModuleData {
   void SkipBesideKeys(RdbReader& reader);
   // Counts a key whose value was passed over.
   void NoteKey(uint64_t id) { ++keys_[ModuleTypeName(id)]; }
-  // "12 keys hold values of modules, which Torc does not have: ReJSON-RL (10), TSDB-TYPE (2)"; empty
+  // "12 keys hold values of modules, which Torc does not have: graphdata (10), TSDB-TYPE (2)"; empty
   // if none does.
   std::string Refusal() const;
 

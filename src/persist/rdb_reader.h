@@ -60,6 +60,10 @@ class RdbReader {
   double TextDouble();
   int64_t MsTime() { return static_cast<int64_t>(U64()); }
   std::string_view Bytes(size_t size_bytes);
+  // The same without passing them; empty, and no failure, if fewer are left.
+  std::string_view Peek(size_t size_bytes) {
+    return remaining() >= size_bytes && Have(size_bytes) ? std::string_view(at_, size_bytes) : "";
+  }
   void Skip(uint64_t size_bytes);
   // Passes a string without looking into it.
   void SkipString();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -41,6 +42,17 @@ class Keyspace;
 // its partition, but is never flushed, evicted, counted among the keys or put into a user's snapshot.
 inline constexpr DbIndex kSystemDb(INT32_MAX);
 
+// Is told of every change to the boxed values of one table, whatever its cause: a command, expiry,
+// eviction, undo or loading. It must not call back into the keyspace.
+class TableObserver {
+ public:
+  virtual ~TableObserver() = default;
+  // The entry is new, or its value or deadline may have changed. Told when the command has ended.
+  virtual void OnWritten(const Entry& entry) = 0;
+  // Only the entry's key may be read.
+  virtual void OnRemoved(const Entry& entry) = 0;
+};
+
 // One partition of one database: its entries, what is counted of them, and where it stands in a
 // snapshot. All of it moves to another keyspace without a look at any entry.
 struct PartitionTable : EntryTable {
@@ -53,7 +65,8 @@ struct PartitionTable : EntryTable {
   Keyspace* owed_to = nullptr;  // null: no snapshot lacks any entry
   DbIndex snapshot_db;          // its database when that snapshot began: SWAPDB may change it
   size_t expiry_count = 0;
-  size_t parts_deadline_count = 0;  // of entries whose parts may have deadlines
+  size_t parts_deadline_count = 0;          // of entries whose parts may have deadlines
+  std::shared_ptr<TableObserver> observer;  // null: none. It moves with the table
   FiguresByType by_type;
 };
 

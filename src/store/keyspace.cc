@@ -156,6 +156,8 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
   if (undo_log_ != nullptr) [[unlikely]]
     undo_log_->AddAbsent(db, key.partition, key.text, entry);
   NoteDeadlines(db, key, *entry);
+  if (table.observer != nullptr && entry->boxed()) [[unlikely]]
+    table.observer->OnWritten(*entry);
 }
 
 void Keyspace::Remove(DbIndex db, const KeyRef& key, Found found) {

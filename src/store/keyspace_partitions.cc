@@ -14,6 +14,10 @@ void KeyspacePartitions::SetTwin(Keyspace* twin) {
   if (keyspace_->twin_ != nullptr) keyspace_->twin_->twin_ = keyspace_;
 }
 
+Keyspace* KeyspacePartitions::twin() const {
+  return keyspace_->twin_;
+}
+
 PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
   TORC_CHECK(!keyspace_->usage_.is_writing(), "between commands");
   PartitionData data;

@@ -16,6 +16,7 @@ class KeyspacePartitions {
   // Sets the twin: the other keyspace on this thread, which partitions move to and from. May be
   // null.
   void SetTwin(Keyspace* twin);
+  Keyspace* twin() const;
   PartitionData TakePartition(PartitionId partition);  // O(databases), as are the next two
   void PutPartition(PartitionId partition, PartitionData data);
   void DropPartition(PartitionData data);         // Reclaim frees its memory in slices

@@ -50,6 +50,8 @@ void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const En
   figures.entry_bytes -= bytes;
   data_bytes_ -= bytes;
   if (!entry.boxed()) return;
+  if (table.observer != nullptr) [[unlikely]]
+    table.observer->OnRemoved(entry);
   const auto writing = FindWriting(writing_, entry);
   if (writing == writing_.end()) {
     AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
@@ -76,6 +78,8 @@ void KeyspaceUsage::CountWritten() {
   for (const Writing& writing : writing_) {
     AddValueBytes(*writing.table, *writing.entry,
                   keyspace_->ops(*writing.entry).outside_bytes(*writing.entry));
+    if (writing.table->observer != nullptr) [[unlikely]]
+      writing.table->observer->OnWritten(*writing.entry);
   }
   writing_.clear();
 }

@@ -32,9 +32,10 @@ enum class ValueType : uint8_t {
   kHash,
   kModule,  // filters and sketches, which Redis has in a module
   kStream,
-  kArray
+  kArray,
+  kJson
 };
-inline constexpr size_t kValueTypeCount = 8;
+inline constexpr size_t kValueTypeCount = 9;
 
 // A value read from an RDB, not yet in a keyspace. Whoever gets it puts it into an entry of this
 // shape, which from then on owns the box.
@@ -130,6 +131,8 @@ struct TypeOps {
 
   // The RDB types (bits 1 << number, see persist/rdb_format.h) that `load` reads.
   uint32_t rdb_types;
+  // Of a type that is saved as a module's value: whether `load` reads the values with this id.
+  bool (*reads_module)(uint64_t id) = nullptr;
   // The RDB type of what `save` writes for this value: one that version 10 knows (at most 19),
   // if it knows the data type at all.
   uint8_t (*rdb_type)(const Entry& entry);

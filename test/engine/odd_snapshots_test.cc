@@ -84,10 +84,10 @@ TEST_CASE("keys that hold modules' values are refused together, by module") {
     return "\x07\x01"s + name + ModuleId(module) + "\x05\x03" + "abc" + "\x02\x07" + "\x00"s;
   };
   const std::string records =
-      key('a', "ReJSON-RL") + "\x00\x01k\x01v"s + key('b', "TSDB-TYPE") + key('c', "ReJSON-RL");
+      key('a', "graphdata") + "\x00\x01k\x01v"s + key('b', "TSDB-TYPE") + key('c', "graphdata");
   const Status loaded = f.Load("REDIS0009\xfe\x00"s + records + "\xff" + std::string(8, '\0'));
-  CHECK(loaded.message().find("3 keys hold values of modules, which Torc does not have: ReJSON-RL "
-                              "(2), TSDB-TYPE (1)") != std::string::npos);
+  CHECK(loaded.message().find("3 keys hold values of modules, which Torc does not have: TSDB-TYPE "
+                              "(1), graphdata (2)") != std::string::npos);
 }
 
 TEST_CASE("bytes behind the end are nothing to the loader") {

@@ -1,13 +1,15 @@
 # The target torc (torc::torc): all rooms up to the engine in one static library, with the system's clock, for programs
 # that embed it. A program gets it by find_package(torc), by pkg-config torc or by FetchContent; the libraries that it
 # needs are listed here once for all three.
-set(TORC_NEEDS_MODULES absl_flat_hash_map absl_strings libcrypto libxxhash liblz4 libzstd liblzf)
+set(TORC_NEEDS_MODULES absl_flat_hash_map absl_strings libcrypto libxxhash liblz4 libzstd liblzf simdjson re2)
 if(NOT TORC_SANITIZE)
   list(APPEND TORC_NEEDS_MODULES jemalloc)
 endif()
+list(APPEND TORC_NEEDS_MODULES libutf8proc)
 pkg_check_modules(TORC_NEEDS REQUIRED ${TORC_NEEDS_MODULES})
 # Lua by file name: its shared library would be another copy, slower to call.
 set(TORC_NEEDS_FLAGS -l:liblua5.1-cjson.a -l:liblua5.1.a -lm -ldl -pthread)
+list(APPEND TORC_NEEDS_FLAGS -lstemmer)  # it has no pkg-config file
 if(TORC_SANITIZE)
   list(APPEND TORC_NEEDS_FLAGS -fsanitize=${TORC_SANITIZE})
 endif()

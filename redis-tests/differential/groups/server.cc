@@ -26,7 +26,6 @@ Group ServerGroup() {
       Unspoiled(1, "SLOWLOG (GET -2|FOO|RESET)"),
       Unspoiled(1, "LATENCY (LATEST|HISTORY word|RESET word)"),
       {2, "ROLE"},
-      {1, "MODULE LIST"},
       Unspoiled(1, "INFO NONSENSE"),
       Unspoiled(2, "INFO [SERVER|CLIENTS|MEMORY|STATS|KEYSPACE]", Check::kShape),
       Unspoiled(1, "LOLWUT", Check::kShape),

@@ -1,13 +1,13 @@
 #include "cluster/topology/node_metadata.h"
 
 #include "base/bytes.h"
+#include "base/release_feature.h"
 
 namespace torc::cluster {
 namespace {
 
 constexpr uint8_t kRests = 1;
 constexpr uint8_t kKnowsTransactions = 2;
-constexpr uint8_t kKnowsSketches = 4;
 
 std::string NodeMetadataName(NodeId id) {
   return std::string(NodeMetadata::kPrefix) + std::to_string(id.value());
@@ -19,9 +19,9 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   TopologyCommand command{.kind = TopologyCommand::Kind::kSetPolicy, .name = NodeMetadataName(id)};
   ByteWriter writer(&command.bytes);
   writer.U32(node_metadata.memory_mb);
-  writer.U8((node_metadata.rests ? kRests : 0) |
-            (node_metadata.lacks_transactions ? 0 : kKnowsTransactions) |
-            (node_metadata.lacks_sketches ? 0 : kKnowsSketches));
+  writer.U8(static_cast<uint8_t>((node_metadata.rests ? kRests : 0) |
+                                 (node_metadata.lacks_transactions ? 0 : kKnowsTransactions) |
+                                 (kAllReleaseFeatures ^ node_metadata.lacking_features)));
   writer.Blob(node_metadata.hostname);
   writer.Blob(node_metadata.client_ipv4);
   writer.Blob(node_metadata.client_ipv6);
@@ -46,7 +46,7 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   const uint8_t flags = reader.U8();
   node_metadata.rests = (flags & kRests) != 0;
   node_metadata.lacks_transactions = (flags & kKnowsTransactions) == 0;
-  node_metadata.lacks_sketches = (flags & kKnowsSketches) == 0;
+  node_metadata.lacking_features = static_cast<uint8_t>(kAllReleaseFeatures & ~flags);
   node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);

@@ -30,7 +30,7 @@ struct NodeMetadata {
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
   bool lacks_transactions = false;  // written by a release without standalone-port
-  bool lacks_sketches = false;      // written by a release without filters and sketches
+  uint8_t lacking_features = 0;     // ReleaseFeature bits
   bool operator==(const NodeMetadata&) const = default;
 };
 

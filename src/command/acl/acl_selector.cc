@@ -16,7 +16,7 @@ bool HasBlank(std::string_view text) {
 }
 
 uint32_t CategoryBit(std::string_view name) {
-  for (uint32_t bit = kAclKeyspace; bit <= kAclTDigest; bit <<= 1) {
+  for (uint32_t bit = kAclKeyspace; bit <= kAclSearch; bit <<= 1) {
     const auto names = AclCategoryNames(bit);
     if (!names.empty() && EqualsIgnoreCase(names[0].substr(1), name)) return bit;
   }
@@ -65,6 +65,12 @@ std::vector<uint32_t> NamedDatabases(std::string_view command, Argv argv) {
 void Join(std::string* text, std::string_view word) {
   if (!text->empty()) *text += ' ';
   text->append(word);
+}
+
+bool PatternAllows(const AclSelector::KeyPattern& pattern, std::string_view key, uint16_t use) {
+  uint8_t needed = (use & kKeyAccess) != 0 ? AclSelector::kReads : 0;
+  if ((use & (kKeyInsert | kKeyDelete | kKeyUpdate)) != 0) needed |= AclSelector::kWrites;
+  return (pattern.access & needed) == needed && GlobMatch(pattern.glob, key);
 }
 
 }  // namespace
@@ -291,12 +297,19 @@ bool AclSelector::AllowsCommand(const Command& command, Argv argv) const {
 }
 
 bool AclSelector::AllowsKey(std::string_view key, uint16_t use) const {
-  if (all_keys_) return true;
-  uint8_t needed = (use & kKeyAccess) != 0 ? kReads : 0;
-  if ((use & (kKeyInsert | kKeyDelete | kKeyUpdate)) != 0) needed |= kWrites;
-  return std::any_of(keys_.begin(), keys_.end(), [&](const KeyPattern& pattern) {
-    return (pattern.access & needed) == needed && GlobMatch(pattern.glob, key);
-  });
+  return all_keys_ || std::any_of(keys_.begin(), keys_.end(), [&](const KeyPattern& pattern) {
+           return PatternAllows(pattern, key, use);
+         });
+}
+
+// A pattern that matches the prefix and ends in a star matches whatever follows. A star after a
+// backslash or within brackets is none.
+bool AclSelector::AllowsPrefix(std::string_view prefix, uint16_t use) const {
+  return all_keys_ || std::any_of(keys_.begin(), keys_.end(), [&](const KeyPattern& pattern) {
+           return pattern.glob.ends_with('*') &&
+                  pattern.glob.find_first_of("\\[") == std::string::npos &&
+                  PatternAllows(pattern, prefix, use);
+         });
 }
 
 bool AclSelector::ReadsAllKeys() const {

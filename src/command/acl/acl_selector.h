@@ -91,6 +91,8 @@ class AclSelector {
   bool AllowsCommand(const Command& command, Argv argv) const;
   // Whether the key may be used in the ways that the bits of `use` (KeyUse) say.
   bool AllowsKey(std::string_view key, uint16_t use) const;
+  // The same for every key that begins so.
+  bool AllowsPrefix(std::string_view prefix, uint16_t use) const;
   // Whether every possible key can be read.
   bool ReadsAllKeys() const;
   // `as_pattern`: `channel` is a pattern to subscribe to, and must equal one of the selector's.

@@ -93,7 +93,7 @@ struct ClusterMap {
   std::vector<ClusterNodeView> nodes;
   uint64_t own_id = 0;
   bool lacks_transactions = false;  // some member does
-  bool lacks_sketches = false;      // some member runs a release without them
+  uint8_t lacking_features = 0;     // ReleaseFeature bits that some member lacks
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
   // By partition, places in `nodes`: who leads it, and who else should have a copy.
@@ -193,7 +193,7 @@ using ChangeVisitor = std::function<bool(DbIndex db, Argv words)>;
 enum class ChangesRead : uint8_t { kOk, kNotKept, kNoCluster, kNoPlace, kGap };
 
 // What all nodes of a cluster have in common beside their keys.
-enum class ClusterText : uint8_t { kUser, kLibrary, kSetting };
+enum class ClusterText : uint8_t { kUser, kLibrary, kSetting, kIndex };
 
 class ClusterInterface {
  public:

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "command/context.h"
+#include "command/index_control.h"
 #include "command/persistence.h"
 #include "command/tracking.h"
 #include "features/admin/admin_commands.h"
@@ -54,6 +55,7 @@ void Flushdb(CommandContext& context, ArgCursor args) {
     count += keyspace->KeyCount(context.session.db);
     keyspace->Flush(context.session.db, *mode);
   }
+  context.services.process->indexes->Flush(context.services, context.session.db);
   // Also where nothing was: a replica may have keys of its own.
   context.ChangedSilently(std::max<size_t>(count, 1));
   context.Replay({"FLUSHDB"});
@@ -82,6 +84,7 @@ void Flushall(CommandContext& context, ArgCursor args) {
       keyspace->Flush(db, *mode);
     }
   }
+  context.services.process->indexes->Flush(context.services, std::nullopt);
   count = std::max<size_t>(count, 1);
   context.ChangedSilently(count);
   context.Replay({"FLUSHALL"});

@@ -134,19 +134,32 @@ constexpr CommandSpec kModule = {.name = "module",
                                  .complexity = "Depends on the subcommand.",
                                  .summary = "Returns what modules there are."};
 
+// Libraries look here before they use these commands.
 void ModuleList(CommandContext& context, ArgCursor /*args*/) {
-  context.reply.Array(0);
+  constexpr std::string_view kNames[] = {"search", "ReJSON", "bf"};
+  constexpr int64_t kVersion = 80400;
+  ReplyWriter& reply = context.reply;
+  reply.Array(std::size(kNames));
+  for (const std::string_view name : kNames) {
+    reply.Map(4);
+    for (const std::string_view word : {std::string_view("name"), name}) reply.Bulk(word);
+    reply.Bulk("ver");
+    reply.Integer(kVersion);
+    for (const std::string_view word : {"path", "", "args"}) reply.Bulk(word);
+    reply.Array(0);
+  }
 }
 
-constexpr CommandSpec kModuleList = {.name = "list",
-                                     .parent = "module",
-                                     .arity = Exactly(2),
-                                     .group = Group::kServer,
-                                     .since = "4.0.0",
-                                     .flags = kAdmin | kNoScript,
-                                     .complexity = "O(N) with N the number of modules",
-                                     .summary = "Lists the loaded modules: none.",
-                                     .tips = "NONDETERMINISTIC_OUTPUT_ORDER"};
+constexpr CommandSpec kModuleList = {
+    .name = "list",
+    .parent = "module",
+    .arity = Exactly(2),
+    .group = Group::kServer,
+    .since = "4.0.0",
+    .flags = kAdmin | kNoScript,
+    .complexity = "O(N) with N the number of modules",
+    .summary = "Lists Redis's modules whose commands are built in.",
+    .tips = "NONDETERMINISTIC_OUTPUT_ORDER"};
 
 }  // namespace
 

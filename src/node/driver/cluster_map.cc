@@ -137,7 +137,7 @@ ClusterMap BuildClusterMap(const Node& node) {
                                  .lacks_transactions = node_metadata.lacks_transactions});
     if (cluster_map.nodes.back().status == "dead") continue;
     cluster_map.lacks_transactions |= node_metadata.lacks_transactions;
-    cluster_map.lacks_sketches |= node_metadata.lacks_sketches;
+    cluster_map.lacking_features |= node_metadata.lacking_features;
   }
   const PlacementTable* const placement = node.placement();
   if (placement == nullptr) return cluster_map;

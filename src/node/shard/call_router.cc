@@ -253,6 +253,9 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
 
 Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                                    std::optional<int64_t> came_us) {
+  if (command.spec.group == torc::Group::kSearch && session.transaction == nullptr) {
+    if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+  }
   const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
   if (publishes && state_->parts.shared_state->messages_out.is_full()) return kRetryRoute;
   if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/progress.h"
+#include "command/index_control.h"
 #include "command/services.h"
 #include "features/scripting/scripting.h"
 #include "node/driver/boot_clock.h"
@@ -71,7 +72,8 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
                     .databases = DatabasesOfNode(*services.process->options),
                     .with_system = true,
                     .now = UnixMs(services.process->clock->WallMs()),
-                    .add_function = FunctionAdder(services)});
+                    .add_function = FunctionAdder(services),
+                    .add_index = IndexAdder(services.process->indexes)});
   const MonoUs began_at = BootNow();
   ProgressLog log;
   while (loader.Step(kKeysAtATime)) {

@@ -54,7 +54,7 @@ ShardGroups::~ShardGroups() {
   state_.parts.shard->RemoveBackground(this);
   state_.parts.shard->eviction().set_spared(nullptr);
   state_.parts.shard->services().cluster = nullptr;
-  state_.parts.shard->services().peers_lack_sketches = nullptr;
+  state_.parts.shard->services().lacking_features = nullptr;
   state_.parts.shard->feed().Remove(&proposer_);
   Keyspace& keyspace = state_.parts.shard->keyspace();
   keyspace.undo().Forget(state_.undo.TakeAll());

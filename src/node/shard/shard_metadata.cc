@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/topology/metadata_record.h"
+#include "command/index_control.h"
 
 namespace torc::cluster {
 namespace {
@@ -12,12 +13,14 @@ namespace {
 constexpr std::string_view kUserPrefix = "user/";
 constexpr std::string_view kLibraryPrefix = "library/";
 constexpr std::string_view kSettingPrefix = "setting/";
+constexpr std::string_view kIndexPrefix = "index/";
 constexpr size_t kNameBytesMax = 400;
 // How far back HasJustFollowed looks.
 constexpr int64_t kJustUs = 10'000'000;
 
 std::string_view PrefixOf(ClusterText kind) {
   if (kind == ClusterText::kSetting) return kSettingPrefix;
+  if (kind == ClusterText::kIndex) return kIndexPrefix;
   return kind == ClusterText::kUser ? kUserPrefix : kLibraryPrefix;
 }
 
@@ -39,17 +42,26 @@ std::vector<std::string_view> CommandFor(const SharedChange& change) {
   return words;
 }
 
+void FollowIndex(IndexControl& indexes, const SharedChange& change) {
+  if (!change.text.has_value()) return indexes.Unload(change.name.substr(kIndexPrefix.size()));
+  const Status loaded = indexes.Load(*change.text);
+  if (loaded.ok()) return;
+  Log(LogLevel::kWarning,
+      "Cluster: cannot follow another node: %s. Give this node the same release",
+      loaded.message().c_str());
+}
+
 }  // namespace
 
 std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t bytes) const {
   if (follows_text_) return {};
   if (name.size() > kNameBytesMax) return "ERR In a cluster a name has at most 400 bytes";
   if (bytes > MetadataRecord::kBytesMax) {
-    return "ERR In a cluster a user or a library of functions takes at most 1 MB";
+    return "ERR In a cluster a user, an index or a library of functions takes at most 1 MB";
   }
   const SharedNodeState& node = *state_->parts.shared_state;
   if (node.text_bytes + node.pending_text_bytes + bytes > MetadataRecord::kAllBytesMax) {
-    return "ERR In a cluster all users and libraries of functions take at most 4 MB";
+    return "ERR In a cluster all users, indexes and libraries of functions take at most 4 MB";
   }
   return {};
 }
@@ -70,6 +82,8 @@ void ShardMetadata::Share(ClusterText kind, std::string_view name,
 }
 
 void ShardMetadata::FollowText(const SharedChange& change, When when) {
+  if (StartsWith(change.name, kIndexPrefix))
+    return FollowIndex(*state_->parts.shard->services().process->indexes, change);
   if (StartsWith(change.name, kSettingPrefix)) {
     const std::string setting = change.name.substr(kSettingPrefix.size());
     if (when != When::kAtStart || !change.text || state_->parts.config->WasGiven(setting)) return;

@@ -12,7 +12,7 @@ ShardState::ShardState(ShardGroupsParts given)
       copy_shard(std::make_unique<Shard>(parts.options, parts.commands, parts.types, parts.config,
                                          parts.clock)),
       groups(static_cast<size_t>(parts.options->keyspace.partition_count)) {
-  parts.shard->services().peers_lack_sketches = &cluster_map.lacks_sketches;
+  parts.shard->services().lacking_features = &cluster_map.lacking_features;
 }
 
 bool ShardState::Holds(PartitionId partition) const {

@@ -33,14 +33,17 @@ int64_t LeavingBytes(const Keyspace& keyspace, size_t unit_bytes,
 
 }  // namespace
 
-// Returns nothing for an effect on functions, which the topology replicates to all nodes.
+// Returns nothing for an effect on functions or indexes, which the topology replicates to all nodes.
 std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect) const {
   const Keyspace& keyspace = state_->parts.shard->keyspace();
   if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
     return keyspace.Ref(effect.events.front().key).partition;
   }
   const Command* command = state_->parts.commands->FindOwn(effect.args[0]);
-  if (command != nullptr && command->spec.group == torc::Group::kScripting) return std::nullopt;
+  if (command != nullptr && (command->spec.group == torc::Group::kScripting ||
+                             command->spec.group == torc::Group::kSearch)) {
+    return std::nullopt;
+  }
   if (command != nullptr && !command->subcommands.empty() && effect.args.size() > 1) {
     command = CommandRegistry::FindSub(*command, effect.args[1]);
   }

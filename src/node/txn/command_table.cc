@@ -2,7 +2,9 @@
 
 #include "base/text.h"
 #include "node/txn/blocking_call.h"
+#include "node/txn/search_plans.h"
 #include "resp/errors.h"
+#include "types/search/search_rounds.h"
 
 namespace torc::cluster {
 namespace {
@@ -49,6 +51,7 @@ CommandTable::CommandTable(const CommandRegistry& commands) : rows_(commands.siz
 CommandTable::Row CommandTable::Of(const Command& command, Argv argv) const {
   Row row = rows_[command.index];
   if (command.has_one_key) return row;
+  if (RunsInRounds(command, argv)) return {Way::kDatabase, PlanSearch};
   if (row.way == Way::kKeys && ReadsByPattern(command, argv)) row.way = Way::kPlanned;
   if (command.Has(kBlocking) && row.way == Way::kPlanned && !BlockingCallOf(command, argv)) {
     row.way = Way::kKeys;

@@ -40,9 +40,15 @@ void EndsWith(Stage& stage, std::string kept) {
   stage.IsLast();
 }
 
+// JSON.MGET's last argument is a path, which goes with each key.
 void AskForEachKey(Stage& stage) {
   const Words& args = stage.call().args;
-  for (size_t i = 1; i < args.size(); ++i) stage.AskForClient({args[0], args[i]});
+  const bool has_path = stage.name() == "json.mget";
+  for (size_t i = 1; i < args.size() - (has_path ? 1 : 0); ++i) {
+    Words one = {args[0], args[i]};
+    if (has_path) one.push_back(args.back());
+    stage.AskForClient(std::move(one));
+  }
   EndsWith(stage, {});
 }
 
@@ -236,7 +242,7 @@ void PlanOverCopies(Stage& stage) {
 Plan KeyPlanOf(const Command& command) {
   const std::string& name = command.full_name;
   if (const Plan plan = PopPlanOf(command)) return plan;
-  if (name == "mget") return PlanGetMany;
+  if (name == "mget" || name == "json.mget") return PlanGetMany;
   if (name == "mset" || name == "msetnx") return PlanSetMany;
   if (name == "del" || name == "unlink" || name == "exists" || name == "touch") return PlanSum;
   return name == "smove" ? PlanMove : PlanOverCopies;

@@ -5,9 +5,11 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "command/index_control.h"
 #include "command/stats/process_totals.h"
 #include "node/txn/plan.h"
 #include "node/txn/remote_listeners.h"
+#include "node/txn/search_plans.h"
 
 namespace torc::cluster {
 namespace {
@@ -30,6 +32,12 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
   proxy.db = step.db;
   proxy.authenticated = true;
   proxy.standalone = true;
+  // But which keys an index covers is known only to the handler, which runs on the client's node.
+  if (command->spec.group == torc::Group::kSearch && services.clients != nullptr) {
+    const Session* const client = services.clients->SessionOf(proxy.id);
+    if (client == nullptr) return "-ERR the client has gone\r\n";
+    proxy.user = client->user;
+  }
   state.parts.shard->BeginBatch();
   RunHandler(services, proxy, *command, argv, state.parts.shard->now());
   if (proxy.close_after_reply && services.clients != nullptr) {
@@ -80,13 +88,27 @@ NodeFigures FiguresOf(const ShardState& state) {
   return figures;
 }
 
-std::string AnswerToNodeStep(const ShardState& state, const Step& step) {
+std::string DigestOf(const ShardState& state, const Step& step) {
+  if (!step.args.empty()) return std::to_string(HashBytes(RunNodeCommand(state, step), 0));
+  uint64_t digest = 0;
+  for (const std::string& index : state.parts.shard->services().process->indexes->Save())
+    digest = HashBytes(index, digest);
+  return std::to_string(digest);
+}
+
+std::string AnswerToNodeStep(ShardState& state, const Step& step) {
   const Services& services = state.parts.shard->services();
   switch (step.op) {
     case Step::Op::kNodeCommand:
       return RunNodeCommand(state, step);
     case Step::Op::kDigest:
-      return std::to_string(HashBytes(RunNodeCommand(state, step), 0));
+      return DigestOf(state, step);
+    case Step::Op::kSearch:
+      return AnswerSearchOfNode(&state, step);
+    case Step::Op::kDropIndexes:
+      services.process->indexes->Flush(
+          services, step.args == Words{"FLUSHDB"} ? std::optional(step.db) : std::nullopt);
+      return {};
     case Step::Op::kPublish:
     case Step::Op::kCountReceivers:
       return std::to_string(PublishOrCount(services, step));
@@ -122,10 +144,13 @@ void ServeNodeCall(TxnLink* link, const TxnMessage& message) {
   std::string answer = AnswerToNodeStep(link->state(), message.steps[0]);
   if (message.serial == 0) return;
   if (answer.size() > kTxnBytesMax) answer = "-ERR the reply of another node is too large\r\n";
-  link->SendWhenKept(message.from, {.kind = TxnMessage::Kind::kNodeAnswer,
-                                    .id = message.id,
-                                    .serial = message.serial,
-                                    .answers = {std::move(answer)}});
+  link->SendWhenKept(message.from,
+                     {.kind = TxnMessage::Kind::kNodeAnswer,
+                      .id = message.id,
+                      .serial = message.serial,
+                      .answers = {std::move(answer)}},
+                     message.steps[0].op == Step::Op::kSearch ? TxnLink::IfLost::kEmptied
+                                                              : TxnLink::IfLost::kDropped);
 }
 
 }  // namespace torc::cluster

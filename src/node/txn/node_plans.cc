@@ -105,27 +105,6 @@ void PlanClientList(Stage& stage) {
   stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", lines); });
 }
 
-// Users and libraries reach other nodes with the topology, a heartbeat after its commit. The reply
-// waits for that, since the client's next connection may be to any node. `reply`: at the first stage.
-void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
-  constexpr int64_t kPatienceMs = 1000;
-  Call& call = stage.call();
-  std::vector<std::string>& answers = stage.answers();
-  const int64_t now_ms = stage.state().parts.shard->now().value();
-  if (reply.has_value()) {
-    call.memory = {*std::move(reply), std::to_string(now_ms + kPatienceMs)};
-  } else {
-    std::erase(answers, "");
-    const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
-    if (is_same || now_ms >= ParseInt64(call.memory[1]))
-      return stage.Reply(std::move(call.memory[0]));
-  }
-  const std::string& user = stage.name() == "acl|setuser" ? call.args[2] : call.args.back();
-  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest,
-                call.command->own_name() == "acl" ? Words{"ACL", "GETUSER", user}
-                                                  : Words{"FUNCTION", "DUMP"});
-}
-
 void PlanSharedText(Stage& stage) {
   if (stage.number() == 0)
     return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
@@ -283,6 +262,28 @@ void PlanFetchScript(Stage& stage) {
                 {"SCRIPT", "LOAD", std::string(TextOf(*text))});
 }
 
+// Users, libraries and indexes reach other nodes with the topology, a heartbeat after its commit. The reply
+// waits for that, since the client's next connection may be to any node.
+void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
+  constexpr int64_t kPatienceMs = 1000;
+  Call& call = stage.call();
+  std::vector<std::string>& answers = stage.answers();
+  const int64_t now_ms = stage.state().parts.shard->now().value();
+  if (reply.has_value()) {
+    call.memory = {*std::move(reply), std::to_string(now_ms + kPatienceMs)};
+  } else {
+    std::erase(answers, "");
+    const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
+    if (is_same || now_ms >= ParseInt64(call.memory[1]))
+      return stage.Reply(std::move(call.memory[0]));
+  }
+  const std::string& user = stage.name() == "acl|setuser" ? call.args[2] : call.args.back();
+  Words digested;
+  if (call.command->own_name() == "acl") digested = {"ACL", "GETUSER", user};
+  if (call.command->own_name() == "function") digested = {"FUNCTION", "DUMP"};
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, std::move(digested));
+}
+
 void PlanAwaitSharedText(Stage& stage) {
   AwaitSharedText(stage, stage.number() == 0 ? std::optional<std::string>("") : std::nullopt);
 }
@@ -290,7 +291,8 @@ void PlanAwaitSharedText(Stage& stage) {
 bool ChangesSharedText(const Command& command) {
   constexpr std::string_view kNames[] = {"acl|setuser",     "acl|deluser",    "function|load",
                                          "function|delete", "function|flush", "function|restore"};
-  return std::ranges::count(kNames, command.full_name) > 0;
+  return std::ranges::count(kNames, command.full_name) > 0 ||
+         (command.spec.group == torc::Group::kSearch && command.Has(kWrite));
 }
 
 Plan NodePlanOf(const Command& command) {

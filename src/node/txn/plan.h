@@ -63,6 +63,7 @@ class Stage {
   // To the steps of the stage before, in their order. Of nodes, only those that have come.
   std::vector<std::string>& answers() { return answers_; }
   ShardState& state() const { return *parts_.state; }
+  const Session& client() const { return *parts_.client; }
   Rng& rng() const { return *parts_.rng; }
   PartitionId PartitionOf(std::string_view key) const;
   size_t partition_count() const { return parts_.state->groups.size(); }
@@ -156,10 +157,12 @@ void PlanInfo(Stage& stage);
 inline bool ListensToNodes(const Command& command) {
   return command.full_name == "monitor" || command.full_name == "client|tracking";
 }
-// Of users or libraries. Inside MULTI it runs after the commit, since it must not run twice.
+// Of users, libraries or indexes. Inside MULTI it runs after the commit, since it must not run twice.
 bool ChangesSharedText(const Command& command);
 // For such a command that has run: waits until the other nodes have its change.
 void PlanAwaitSharedText(Stage& stage);
+// The same as the last stages of another plan, which gives the reply in the first of them.
+void AwaitSharedText(Stage& stage, std::optional<std::string> reply);
 // In a transaction it runs behind the commit, which it would hold up.
 inline bool Pauses(const Command& command) {
   return command.full_name == "client|pause";

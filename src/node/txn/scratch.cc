@@ -50,7 +50,7 @@ Scratch::Scratch(const ShardGroupsParts& parts)
   shard_.services().slowlog = shard_.services().large_requests = shard_.services().large_replies =
       &no_log_;
   shard_.keyspace().s3_fifo().SetActive(false);
-  shard_.services().peers_lack_sketches = parts.shard->services().peers_lack_sketches;
+  shard_.services().lacking_features = parts.shard->services().lacking_features;
   shard_.feed().Add(this);
   session_.standalone = true;
   session_.transaction = std::make_unique<Transaction>();  // nothing waits

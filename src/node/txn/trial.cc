@@ -5,6 +5,7 @@
 
 #include "base/glob.h"
 #include "base/text.h"
+#include "node/txn/search_plans.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 #include "store/undo_copies.h"
@@ -114,6 +115,8 @@ std::string Trial::Run(const Step& step) {
   }
   if (step.op == Step::Op::kCopy && IsTooLargeToCopy(step)) return std::string(kCopiesTooLarge);
   if (step.op == Step::Op::kCommand || step.op == Step::Op::kCopy) return RunCommand(step);
+  if (step.op == Step::Op::kSearch)
+    return AnswerSearchOfPartition(*parts_.state, parts_.partition, step);
   if (step.op == Step::Op::kCount) return std::to_string(Count(step.db));
   if (step.op == Step::Op::kList && step.args.size() >= 3) return EncodeKeyList(List(step));
   const bool is_flush = step.args.size() == 1 && IsFlush(step.args[0]);

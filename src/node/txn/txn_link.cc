@@ -50,10 +50,10 @@ void TxnLink::SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to,
   SendWhenKept(to, std::move(message));
 }
 
-void TxnLink::SendWhenKept(ShardAddress to, TxnMessage&& message) {
+void TxnLink::SendWhenKept(ShardAddress to, TxnMessage&& message, IfLost if_lost) {
   const uint64_t ticket = end_run_() & ~CommitWaits::kTicketBit;
   if (ticket == 0) return SendKept(to, std::move(message));
-  held_.push_back({ticket, to, std::move(message)});
+  held_.push_back({ticket, to, std::move(message), if_lost});
 }
 
 void TxnLink::SendKept(ShardAddress to, TxnMessage&& message) {
@@ -76,7 +76,8 @@ void TxnLink::Release() {
     held.message.verdict = TxnMessage::Verdict::kNotLeader;
     held.message.answers.clear();
     held.message.parts.clear();
-    if (held.message.kind == TxnMessage::Kind::kAnswer) Send(held.to, std::move(held.message));
+    if (held.message.kind == TxnMessage::Kind::kAnswer || held.if_lost == IfLost::kEmptied)
+      Send(held.to, std::move(held.message));
     return true;
   });
 }

@@ -32,7 +32,9 @@ class TxnLink {
   // The message's part gets the place that the log has reached then.
   void SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to, TxnMessage&& message);
   // The same for what commands have just done, such as a change of a user.
-  void SendWhenKept(ShardAddress to, TxnMessage&& message);
+  // kEmptied: any message is treated as an answer is.
+  enum class IfLost : uint8_t { kDropped, kEmptied };
+  void SendWhenKept(ShardAddress to, TxnMessage&& message, IfLost if_lost = IfLost::kDropped);
   // Sends what has become safe.
   void Release();
   // What the reply to a client's commands since the last call has to wait for.
@@ -47,6 +49,7 @@ class TxnLink {
     uint64_t ticket;
     ShardAddress to;
     TxnMessage message;
+    IfLost if_lost;
   };
 
   void SendKept(ShardAddress to, TxnMessage&& message);

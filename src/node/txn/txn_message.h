@@ -93,7 +93,7 @@ struct Step {
     kAwait,       // args: a key, and "1" for a waiter that takes what it finds
     // --- For a node
     kNodeCommand,     // args: a command that touches no key
-    kDigest,          // the same; the answer is a hash of the reply
+    kDigest,          // the same; the answer is a hash of the reply. No args: of the indexes
     kPublish,         // args: PUBLISH or SPUBLISH, a channel and a message. Receivers, in decimal
     kCountReceivers,  // the same without sending it
     kPatterns,        // the patterns that are subscribed to, as a RESP array
@@ -101,6 +101,10 @@ struct Step {
     kFigures,         // NodeFigures
     // --- For a partition again
     kCopy,  // like kCommand, for a DUMP. A collection far above the limit gets kCopiesTooLarge
+    // --- For a node or a partition
+    kSearch,  // args: a set of partitions, a request and its command (search_plans.cc)
+    // --- For a node
+    kDropIndexes,  // args: FLUSHDB or FLUSHALL
   };
   bool is_of_interest() const { return op >= Op::kWatch && op <= Op::kAwait; }
   Op op = Op::kCommand;

@@ -65,7 +65,7 @@ bool SketchKey::Store(std::optional<PagedBytes> bytes) {
     context.reply.Error("OOM the filter or sketch would be larger than 'maxmemory'");
     return false;
   }
-  if (RefuseNewSketch(context)) return false;
+  if (RefuseUntilUpgraded(context, kFeatureSketches)) return false;
   Keyspace& owner = context.Owner(key_);
   if (exists()) {
     TakeImage();

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/key_walk.h"
 #include "command/yielder.h"
 #include "resp/errors.h"
+#include "types/string/key_walk.h"
 #include "types/string/lcs.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"

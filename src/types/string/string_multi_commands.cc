@@ -5,8 +5,8 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
-#include "command/key_walk.h"
 #include "resp/errors.h"
+#include "types/string/key_walk.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"
 

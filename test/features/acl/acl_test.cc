@@ -262,7 +262,7 @@ TEST_CASE("GETUSER shows a user and its selectors") {
 
 TEST_CASE("categories are listed, and what is in them") {
   EngineHarness engine;
-  CHECK(engine.Ask("ACL CAT").elements.size() == 27);
+  CHECK(engine.Ask("ACL CAT").elements.size() == 29);
   const std::string scripting = engine.Run("ACL CAT Connection");
   CHECK(scripting.find("\"auth\"") != std::string::npos);
   CHECK(scripting.find("\"client|kill\"") != std::string::npos);

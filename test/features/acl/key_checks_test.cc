@@ -67,7 +67,9 @@ TEST_CASE("commands without keys are known by name") {
     const bool waits_for_all = command.spec.name == "wait" || command.spec.name == "waitaof";
     // Lists of fields that HIMPORT SET, which has a key, is to use.
     const bool prepares = command.container != nullptr && command.container->spec.name == "himport";
-    CHECK_MESSAGE((named || help || waits_for_all || tests_itself || prepares ||
+    // These check the prefixes of their index (types/search/index_commands_test.cc).
+    const bool searches = command.spec.group == Group::kSearch;
+    CHECK_MESSAGE((named || help || waits_for_all || tests_itself || prepares || searches ||
                    harmless.contains(command.spec.group)),
                   command.full_name << " has neither keys nor a reason");
   }

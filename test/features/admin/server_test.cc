@@ -112,7 +112,10 @@ TEST_CASE("TIME, ROLE, LOLWUT and MODULE LIST") {
   CHECK(engine.Run("LOLWUT").find("Torc ver. ") != std::string::npos);
   CHECK(engine.Run("LOLWUT VERSION 5 1 2").find("\"Redis ver. 7.") == 0);
   CHECK(engine.Run("LOLWUT VERSION x") == "(error) ERR value is not an integer or out of range");
-  CHECK(engine.Run("MODULE LIST") == "[]");
+  CHECK(
+      engine.Run("MODULE LIST")
+          .starts_with(
+              R"([["name", "search", "ver", 80400, "path", "", "args", []], ["name", "ReJSON", )"));
 }
 
 TEST_CASE("SHUTDOWN asks the server, and its words must go together") {

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/release_feature.h"
 #include "support/engine_harness.h"
 
 namespace torc {
@@ -211,14 +212,14 @@ TEST_CASE("no sketch is made while a member of the cluster could not apply it") 
   EngineHarness engine;
   engine.Run("BF.ADD b a");
   const std::string payload = engine.Ask("DUMP b").text;
-  const bool peers_lack_sketches = true;
-  engine.shard().services().peers_lack_sketches = &peers_lack_sketches;
+  const uint8_t lacking_features = kFeatureSketches;
+  engine.shard().services().lacking_features = &lacking_features;
   for (const std::string& reply : {engine.Run("CF.ADD k a"), engine.Run("TOPK.RESERVE k 3"),
                                    engine.RunArgs({"RESTORE", "k", "0", payload})}) {
     CHECK(reply.ends_with("upgrade all nodes first"));
   }
   CHECK(engine.Run("EXISTS k") == "0");
-  engine.shard().services().peers_lack_sketches = nullptr;
+  engine.shard().services().lacking_features = nullptr;
 }
 
 }  // namespace

@@ -30,3 +30,9 @@ add_dependencies(micro_benchmarks micro_bus)
 add_executable(micro_wal wal.cc ${PROJECT_SOURCE_DIR}/src/host/system_disk.cc)
 target_link_libraries(micro_wal PRIVATE torc_wal)
 add_dependencies(micro_benchmarks micro_wal)
+
+# hnswlib, which it is compared with where that is installed, throws exceptions.
+add_executable(micro_vectors vectors.cc)
+target_compile_options(micro_vectors PRIVATE -fexceptions)
+target_link_libraries(micro_vectors PRIVATE torc_types_search)
+add_dependencies(micro_benchmarks micro_vectors)

@@ -7,7 +7,7 @@ from typing import Callable
 
 from backup import available_keys
 from copying.follower import Follower
-from copying.link import Address, Link, Login
+from copying.link import Address, Link, Login, ReplyError
 from copying.migration import copy_functions, count_all, count_keys
 from copying.primaries import Place, find_primaries
 from copying.target import Refusal, Target
@@ -32,12 +32,27 @@ def make_room(target: Place, replace: bool) -> None:
                 link.ask("FLUSHALL")
 
 
+def copy_indexes(source: Link, target: Place) -> None:
+    """Their definitions; a cluster's nodes share them. An index of the same name stays."""
+    try:
+        commands = source.ask("FT._DUMP")
+    except ReplyError:  # a server without indexes
+        return
+    for db, *words in commands:
+        with closing(Link(target.find().addresses[0], target.login)) as link:
+            if db:
+                link.ask("SELECT", db)
+            if words[0] != b"FT.CREATE" or words[1] not in link.ask("FT._LIST"):
+                link.ask(*words)
+
+
 def copy_into(source: Address, target: Place, say: Callable[[str], None]) -> int:
     """How many keys were copied; every one is compared. `say` is told from time to time how far it is."""
     rules = available_keys.rules_of(target)
     moved = available_keys.move_into(source, target, rules) if rules else 0
     follower = Follower(source, Login(), find_primaries([source], Login()), Target(target.known, target.login))
     copy_functions(follower, target)
+    copy_indexes(follower.link, target)
     total = sum(keys for keys, _ in count_keys(follower.link).values())
     next_word = time.monotonic() + WORDS_APART_S
 

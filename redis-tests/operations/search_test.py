@@ -1,0 +1,188 @@
+#!/usr/bin/env python3
+"""Indexes with threads, logs and replicas, and in a cluster whose nodes are killed and drained.
+
+search_test.py --server PATH [unittest's arguments]
+"""
+import os
+import random
+import re
+import struct
+import subprocess
+import sys
+import textwrap
+import threading
+import time
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from cluster_under_test import Client, ReplyError  # noqa: E402
+from server_under_test import Server, take_flags  # noqa: E402
+from standalone_cluster import StandaloneCluster  # noqa: E402
+
+SERVER = "torc-server"
+MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conf", "manual", "SEARCH.md")
+CREATE = ("FT.CREATE i PREFIX 1 d: SCHEMA text TEXT tag TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 "
+          "DISTANCE_METRIC L2").split()
+COUNT = 300
+QUERIES = (
+    ("FT.SEARCH", "i", "w1|w2 w3", "WITHSCORES", "LIMIT", 3, 20),
+    ("FT.SEARCH", "i", "@tag:{t1}", "SORTBY", "n", "DESC", "RETURN", 1, "n"),
+    ("FT.SEARCH", "i", "@n:[50 250]=>[KNN 7 @v $q AS d]", "PARAMS", 2, "q", struct.pack("2f", 3, 3), "SORTBY", "n", "DIALECT", 2),
+    ("FT.AGGREGATE", "i", "*", "GROUPBY", 1, "@tag", "REDUCE", "SUM", 1, "@n", "AS", "sum", "SORTBY", 2, "@tag", "ASC"),
+    ("FT.TAGVALS", "i", "tag"))
+
+
+def fill(link, count=COUNT):
+    rng = random.Random(1)
+    for start in range(0, count, 100):
+        link.send(*(("HSET", f"d:{i}", "text", " ".join(f"w{rng.randrange(9)}" for _ in range(1 + i % 6)), "tag", f"t{i % 4}",
+                     "n", i, "v", struct.pack("2f", rng.random() * 9, rng.random() * 9)) for i in range(start, start + 100)))
+        for _ in range(100):
+            link.read()
+
+
+def results(link):
+    return [link.call(*query) for query in QUERIES]
+
+
+class Case(unittest.TestCase):
+    def link(self, port):
+        link = Client(port, 60)
+        self.addCleanup(link.close)
+        return link
+
+    def server(self, *arguments):
+        server = Server(SERVER, *arguments)
+        self.addCleanup(server.stop)
+        return server
+
+    def until(self, condition):
+        end = time.monotonic() + 30
+        while not condition():
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.01)  # one step of a bounded poll
+
+    def expected(self):
+        link = self.link(self.server("--threads", "1").port)
+        link.call(*CREATE)
+        fill(link)
+        return results(link)
+
+
+class OneServer(Case):
+    def test_the_examples_of_the_manual(self):
+        port = self.server().port
+        with open(MANUAL, encoding="utf-8") as page:
+            examples = re.findall(r"^    > (.*)\n((?:    [^>].*\n)+)", page.read(), re.M)
+        self.assertGreater(len(examples), 8)
+        for line, shown in examples:
+            printed = subprocess.run(["redis-cli", "--no-raw", "-p", str(port)], input=line, text=True, capture_output=True)
+            self.assertEqual(printed.stdout, textwrap.dedent(shown), line)
+
+    def test_results_are_the_same_with_threads_on_a_replica_and_after_a_restart(self):
+        expected = self.expected()
+        server = self.server("--threads", "3", "--appendonly", "yes", "--long-command-slice-us", "1")
+        link = self.link(server.port)
+        fill(link)
+        link.call(*CREATE)
+        self.assertEqual(results(link), expected)
+        replica = self.link(self.server("--threads", "2", "--replicaof", "127.0.0.1", str(server.port)).port)
+        self.until(lambda: b"master_link_status:up" in replica.call("INFO", "replication"))
+        link.call("FT.ALIASADD", "other", "i")
+        self.assertEqual(link.call("WAIT", 1, 0), 1)
+        self.assertEqual(results(replica), expected)
+        self.assertEqual(replica.call("FT.SEARCH", "other", "*", "LIMIT", 0, 0), [COUNT])
+        link.call("SAVE")
+        server.process.kill()
+        server.process.wait()
+        for from_log in ("yes", "no"):
+            again = self.server("--dir", server.directory, "--appendonly", from_log)
+            self.assertEqual(results(self.link(again.port)), expected)
+            again.stop()
+
+    def test_long_queries_see_one_instant_while_others_write(self):
+        server = self.server("--threads", "2", "--long-command-slice-us", "1")
+        link, writer = self.link(server.port), self.link(server.port)
+        link.call(*CREATE)
+        fill(link)
+
+        def rename():
+            for i in range(COUNT):
+                writer.call("RENAME", f"d:{i}", f"d:moved{i}")
+
+        thread = threading.Thread(target=rename)
+        thread.start()
+        while thread.is_alive():
+            hits = link.call("FT.SEARCH", "i", "*", "RETURN", 1, "n", "LIMIT", 0, 2 * COUNT)
+            self.assertEqual(sorted(int(fields[1]) for fields in hits[2::2]), list(range(COUNT)))
+
+
+class InCluster(Case):
+    def setUp(self):
+        self.cluster = StandaloneCluster(SERVER, count=4, threads=(1, 2, 3, 1))
+        self.addCleanup(self.cluster.stop)
+        self.nodes = self.cluster.nodes
+        self.cluster.start_placed()
+
+    def test_every_port_returns_what_one_server_does_and_definitions_last(self):
+        expected = self.expected()
+        link = self.link(self.nodes[0].standalone_port)
+        fill(link)
+        self.link(self.nodes[1].port).call(*CREATE)
+        for node in self.nodes:
+            for port in (node.port, node.standalone_port):
+                self.assertEqual(results(self.link(port)), expected)
+        for port in (self.nodes[0].port, self.nodes[0].standalone_port):
+            queued = self.link(port)
+            queued.send(("MULTI",), QUERIES[0], ("EXEC",))
+            self.assertIn("inside a transaction", str([queued.read_item() for _ in range(3)][2]))
+        link.call("ACL", "SETUSER", "other", "on", "nopass", "+@all", "~other:*")
+        for port in (self.nodes[1].port, self.nodes[1].standalone_port):
+            stranger = self.link(port)
+            stranger.call("AUTH", "other", "any")
+            for words in (QUERIES[0], ("FT.DROPINDEX", "i"), ("FT.DROPINDEX", "i", "DD")):
+                self.assertRaisesRegex(ReplyError, "NOPERM", stranger.call, *words)
+        for node in self.nodes:
+            node.kill()
+        self.cluster.start_placed()
+        first, second = (self.link(node.standalone_port) for node in self.nodes[2:])
+        self.assertEqual(results(first), expected)
+        self.assertEqual(self.link(self.nodes[0].port).call("FT.DROPINDEX", "i", "DD"), "OK")
+        self.assertEqual([second.call("FT._LIST"), second.call("DBSIZE")], [[], 0])
+        first.call(*CREATE)
+        first.call("FLUSHALL")
+        self.assertEqual(second.call(*CREATE), "OK")
+
+    def test_no_hit_is_stale_missing_or_double_while_nodes_are_killed_and_drained(self):
+        writer, reader = (self.link(node.standalone_port) for node in self.nodes[:2])
+        writer.call(*CREATE)
+        fill(writer)
+        numbers = {f"d:{i}".encode(): i for i in range(COUNT)}
+        rng = random.Random(2)
+
+        def write_and_query():
+            keys = rng.sample(sorted(numbers), 2)
+            try:
+                writer.send(("MULTI",), *(("HINCRBY", key, "n", COUNT) for key in keys), ("EXEC",))
+                numbers.update(zip(keys, [writer.read() for _ in range(4)][3]))
+            except ReplyError as error:
+                self.fail(f"{error}\n{self.cluster.logs()}")
+            hits = reader.call("FT.SEARCH", "i", "@n:[0 +inf]", "RETURN", 1, "n", "LIMIT", 0, 2 * COUNT)
+            self.assertEqual(sorted(zip(hits[1::2], (int(fields[1]) for fields in hits[2::2]))), sorted(numbers.items()))
+            written = numbers[keys[1]]
+            self.assertEqual(reader.call("FT.SEARCH", "i", f"@n:[{written} {written}]", "NOCONTENT"), [1, keys[1]])
+
+        self.nodes[2].kill()
+        for _ in range(10):
+            write_and_query()
+        self.nodes[2].wipe()
+        self.nodes[2].start()
+        self.until(lambda: write_and_query() or self.cluster.is_placed())
+        self.nodes[3].call("CLUSTER", "DRAIN")
+        self.until(lambda: write_and_query() or self.nodes[3].process.poll() is not None or self.nodes[3].call("DBSIZE") == 0)
+        write_and_query()
+
+
+if __name__ == "__main__":
+    SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [SERVER])[0])
+    unittest.main(verbosity=2)

@@ -1,0 +1,13 @@
+#pragma once
+
+// What a release knows that an earlier one would stumble over. A cluster does not use it until all
+// members have it. The values are bits in a node's metadata (cluster/FORMAT.md).
+
+#include <cstdint>
+
+namespace torc {
+
+enum ReleaseFeature : uint8_t { kFeatureSketches = 4, kFeatureJson = 8, kFeatureIndexes = 16 };
+inline constexpr uint8_t kAllReleaseFeatures = kFeatureSketches | kFeatureJson | kFeatureIndexes;
+
+}  // namespace torc

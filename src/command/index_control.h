@@ -1,0 +1,52 @@
+#pragma once
+
+// IndexControl: what the rest of the process asks of the secondary indexes (types/search).
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "torc/status.h"
+
+namespace torc {
+
+struct Command;
+struct Services;
+struct Session;
+
+class IndexControl {
+ public:
+  virtual ~IndexControl() = default;
+
+  // --- With all shards borrowed
+  // The definitions, for a snapshot; and one of them coming back, in place of any of its name.
+  virtual std::vector<std::string> Save() const = 0;
+  virtual Status Load(std::string_view saved) = 0;
+  // Another node has dropped the one that the cluster knows by this name.
+  virtual void Unload(std::string_view shared_name) = 0;
+  // Drops the indexes of a database, or all. `services`: of the shard that runs the flush.
+  virtual void Flush(const Services& services, std::optional<DbIndex> db) = 0;
+
+  // --- On a shard's thread
+  // A slice of its background work; true if there is more to do at once.
+  virtual bool Work(const Services& services) = 0;
+  // Whether the call queries an index that is being built: it is deferred, and not answered in part.
+  virtual bool MustWait(const Session& session, const Command& command,
+                        std::span<const std::string_view> argv) = 0;
+  // Whether one has been deferred since TakeWaiting was last called.
+  virtual bool has_waiting() const = 0;
+  virtual bool TakeWaiting() = 0;
+  // Changes only while all shards are borrowed.
+  virtual bool empty() const = 0;
+};
+
+// For RdbLoader::Options.
+inline std::function<Status(std::string_view)> IndexAdder(IndexControl* indexes) {
+  return [indexes](std::string_view saved) { return indexes->Load(saved); };
+}
+
+}  // namespace torc

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+
+#include "node/txn/plan.h"
+
+namespace torc::cluster {
+
+// For the commands of RunsInRounds (types/search/search_rounds.h).
+void PlanSearch(Stage& stage);
+// The answers to Step::Op::kSearch: with all shards, and within a partition's lock.
+std::string AnswerSearchOfNode(ShardState* state, const Step& step);
+std::string AnswerSearchOfPartition(const ShardState& state, PartitionId partition,
+                                    const Step& step);
+
+}  // namespace torc::cluster

@@ -1,0 +1,141 @@
+#include "types/search/aggregate/cursor_table.h"
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/rng.h"
+#include "base/text.h"
+#include "types/search/aggregate/result_rows.h"
+
+namespace torc {
+namespace {
+
+void WriteCursorBatch(ResultRows batch, uint64_t id, ReplyWriter& reply) {
+  SteadyPace pace;
+  reply.Array(2);
+  batch.WriteAggregate(reply, pace);
+  reply.Integer(static_cast<int64_t>(id));
+}
+
+}  // namespace
+
+// Replies are written, and the rows of dropped cursors freed, outside the lock.
+struct CursorTable::State {
+  struct Cursor {
+    std::string owner;
+    ResultRows rows;
+    CursorOptions options;
+    int64_t deadline_ms;
+  };
+  using Cursors = std::map<uint64_t, Cursor>;
+
+  State(uint64_t seed, Limits given) : limits(given), rng(seed) {}
+
+  Cursors::iterator Find(std::string_view owner, uint64_t id) {
+    const auto found = cursors.find(id);
+    return found != cursors.end() && found->second.owner == owner ? found : cursors.end();
+  }
+  Cursors::node_type Extract(Cursors::iterator cursor) {
+    bytes -= cursor->second.rows.bytes();
+    return cursors.extract(cursor);
+  }
+  void Touch(Cursor& cursor, int64_t now_ms) {
+    cursor.deadline_ms = now_ms + std::min(cursor.options.idle_ms, CursorOptions::kIdleMsMax);
+    if (cursor.deadline_ms < due_ms) due_ms = cursor.deadline_ms;
+  }
+
+  const Limits limits;
+  std::mutex mutex;  // guards the rest, and writes to due_ms
+  Rng rng;
+  Cursors cursors;
+  size_t bytes = 0;
+  std::atomic<int64_t> due_ms = INT64_MAX;  // no deadline is earlier
+};
+
+CursorTable::CursorTable(uint64_t seed) : CursorTable(seed, Limits{}) {}
+
+CursorTable::CursorTable(uint64_t seed, Limits limits)
+    : state_(std::make_unique<State>(seed, limits)) {}
+
+CursorTable::~CursorTable() = default;
+
+void CursorTable::Open(std::string_view owner, ResultRows rows, CursorOptions options,
+                       int64_t now_ms, ReplyWriter& reply) {
+  ResultRows batch = rows.TakeFirst(options.count, kBatchBytes);
+  if (rows.size() == 0) return WriteCursorBatch(std::move(batch), 0, reply);
+  DropIdle(now_ms);
+  std::unique_lock lock(state_->mutex);
+  const Limits limits = state_->limits;
+  if (state_->cursors.size() >= limits.cursors || state_->bytes + rows.bytes() > limits.bytes) {
+    lock.unlock();
+    return reply.Error(
+        Format("Too many cursors allocated: the limits are %zu cursors and %zu bytes",
+               limits.cursors, limits.bytes));
+  }
+  // Some clients read an id into a 32-bit integer.
+  uint64_t id = 0;
+  while (id == 0 || state_->cursors.contains(id)) id = state_->rng.Below(INT32_MAX);
+  state_->bytes += rows.bytes();
+  State::Cursor cursor{std::string(owner), std::move(rows), options, 0};
+  state_->Touch(cursor, now_ms);
+  state_->cursors.emplace(id, std::move(cursor));
+  lock.unlock();
+  WriteCursorBatch(std::move(batch), id, reply);
+}
+
+void CursorTable::Read(std::string_view owner, uint64_t id, uint64_t count, int64_t now_ms,
+                       ReplyWriter& reply) {
+  DropIdle(now_ms);
+  std::unique_lock lock(state_->mutex);
+  const auto found = state_->Find(owner, id);
+  if (found == state_->cursors.end()) {
+    lock.unlock();
+    return reply.Error("Cursor not found, id: " + std::to_string(id));
+  }
+  State::Cursor& cursor = found->second;
+  ResultRows batch = cursor.rows.TakeFirst(count == 0 ? cursor.options.count : count, kBatchBytes);
+  state_->bytes -= batch.bytes();
+  state_->Touch(cursor, now_ms);
+  const bool is_exhausted = cursor.rows.size() == 0;
+  if (is_exhausted) state_->cursors.erase(found);
+  lock.unlock();
+  WriteCursorBatch(std::move(batch), is_exhausted ? 0 : id, reply);
+}
+
+void CursorTable::Delete(std::string_view owner, uint64_t id, ReplyWriter& reply) {
+  State::Cursors::node_type dropped;
+  {
+    const std::lock_guard lock(state_->mutex);
+    const auto found = state_->Find(owner, id);
+    if (found != state_->cursors.end()) dropped = state_->Extract(found);
+  }
+  dropped ? reply.Ok() : reply.Error("Cursor does not exist");
+}
+
+void CursorTable::DropIdle(int64_t now_ms) {
+  if (now_ms <= state_->due_ms.load(std::memory_order_relaxed)) return;
+  std::vector<State::Cursors::node_type> dropped;
+  const std::lock_guard lock(state_->mutex);
+  int64_t due_ms = INT64_MAX;
+  for (auto cursor = state_->cursors.begin(); cursor != state_->cursors.end();) {
+    if (cursor->second.deadline_ms < now_ms) {
+      dropped.push_back(state_->Extract(cursor++));
+    } else {
+      due_ms = std::min(due_ms, (cursor++)->second.deadline_ms);
+    }
+  }
+  state_->due_ms = due_ms;
+}
+
+size_t CursorTable::size() const {
+  const std::lock_guard lock(state_->mutex);
+  return state_->cursors.size();
+}
+
+}  // namespace torc

@@ -1,0 +1,51 @@
+#pragma once
+
+// Scores of matching documents: Okapi BM25 and TF-IDF (Robertson and Zaragoza 2009). They rest on
+// statistics of the whole data set, so a document has the same score on any number of shards and nodes.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "types/search/index/matcher.h"
+#include "types/search/search_call.h"
+
+namespace torc {
+
+struct TermStats {
+  void Add(const TermStats& other);
+
+  uint64_t document_count = 0;
+  double length = 0;
+  std::map<std::string, uint64_t, std::less<>> documents_by_term{};  // the query's, by their keys
+};
+
+// Whether the scores of a selection depend on the statistics.
+bool NeedsTermStats(const Selection& selection);
+TermStats TermStatsOf(const ShardIndex& index, const Matcher& matcher, const PartitionMask& mask,
+                      Pace& pace);
+
+class Scoring {
+ public:
+  // The index and the matcher must outlive it.
+  Scoring(const ShardIndex* index, const Matcher* matcher, Scorer scorer, const TermStats& stats);
+
+  // For kBm25StdNorm it has yet to be divided by the highest of all.
+  double ScoreOf(DocumentId id) const;
+
+ private:
+  double ScoreOf(const BoundNode& node, DocumentId id) const;
+  double ScoreOfTerm(TermId term, double frequency, const Document& document) const;
+  // How far apart the words of an intersection stand; at least 1.
+  double SpreadOf(DocumentId id) const;
+
+  const ShardIndex* index_;
+  const Matcher* matcher_;
+  Scorer scorer_;
+  double average_length_;
+  std::unordered_map<TermId, double> rarities_;  // inverse document frequencies
+};
+
+}  // namespace torc

@@ -1,0 +1,167 @@
+#include "types/search/index/shard_indexes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+
+namespace torc {
+
+// The table owns it too, and may keep it long after it has ended: then it does nothing.
+class ShardIndexes::Watch final : public TableObserver {
+ public:
+  Watch(const Keyspace* keyspace, Database* database, PartitionId partition, uint32_t serial)
+      : keyspace_(keyspace), database_(database), partition_(partition), serial_(serial) {}
+
+  uint32_t serial() const { return serial_; }
+  void End() { database_ = nullptr; }
+
+  void OnWritten(const Entry& entry) override {
+    ForEachCovering(entry,
+                    [&](ShardIndex& index) { index.Update(partition_, entry, keyspace_->now()); });
+  }
+  void OnRemoved(const Entry& entry) override {
+    ForEachCovering(entry, [&](ShardIndex& index) { index.Remove(entry.key()); });
+  }
+
+ private:
+  template <typename Visit>
+  void ForEachCovering(const Entry& entry, const Visit& visit) {
+    if (database_ == nullptr) return;
+    for (const auto& index : database_->indexes) {
+      if (index->spec().Covers(entry)) visit(*index);
+    }
+  }
+
+  const Keyspace* keyspace_;
+  Database* database_;
+  PartitionId partition_;
+  uint32_t serial_;
+};
+
+ShardIndexes::ShardIndexes(Keyspace* keyspace, std::vector<PartitionId> partitions)
+    : keyspace_(keyspace), partitions_(std::move(partitions)) {}
+
+ShardIndexes::~ShardIndexes() {
+  for (auto& [db, database] : databases_) {
+    for (const PartitionId partition : partitions_) Attach(database, partition, nullptr);
+  }
+}
+
+void ShardIndexes::Add(const std::shared_ptr<const IndexSpec>& spec, Existing existing) {
+  const KeyspaceOptions& options = keyspace_->options();
+  Database& database = databases_[spec->db];
+  database.places.resize(static_cast<size_t>(options.partition_count));
+  FindTables(spec->db);
+  auto index = std::make_unique<ShardIndex>(spec, database.places.size(), options.hash_seed);
+  for (const PartitionId partition : partitions_) {
+    if (const Watch* const watch = database.places[partition.value()].watch.get())
+      index->Follow(partition, watch->serial(), existing == Existing::kLeftOut);
+  }
+  database.indexes.push_back(std::move(index));
+}
+
+void ShardIndexes::Drop(const IndexSpec& spec) {
+  Database& database = databases_.at(spec.db);
+  for (auto& index : database.indexes) {
+    if (&index->spec() == &spec) dropped_.push_back(std::move(index));
+  }
+  std::erase(database.indexes, nullptr);
+  if (!database.indexes.empty()) return;
+  for (const PartitionId partition : partitions_) Attach(database, partition, nullptr);
+  databases_.erase(spec.db);
+}
+
+ShardIndex& ShardIndexes::Of(const IndexSpec& spec) {
+  auto& indexes = databases_.at(spec.db).indexes;
+  const auto found =
+      std::ranges::find_if(indexes, [&](auto& one) { return &one->spec() == &spec; });
+  TORC_CHECK(found != indexes.end(), "each shard has every index");
+  return **found;
+}
+
+void ShardIndexes::Attach(Database& database, PartitionId partition, PartitionTable* table) {
+  std::shared_ptr<Watch>& watch = database.places[partition.value()].watch;
+  if (watch != nullptr) std::exchange(watch, nullptr)->End();
+  if (table != nullptr) {
+    if (++last_serial_ == 0) ++last_serial_;
+    table->observer = watch =
+        std::make_shared<Watch>(keyspace_, &database, partition, last_serial_);
+  }
+  for (const auto& index : database.indexes)
+    index->Follow(partition, watch ? watch->serial() : 0, table == nullptr || table->empty());
+}
+
+// A partition's keys are in the keyspace that clients see or in its twin, never in both.
+void ShardIndexes::FindTables(DbIndex db) {
+  Database& database = databases_.at(db);
+  Keyspace* const twin = keyspace_->partitions().twin();
+  for (const PartitionId partition : partitions_) {
+    Place& place = database.places[partition.value()];
+    place.keyspace = keyspace_;
+    PartitionTable* table = keyspace_->TableOf(db, partition);
+    if (twin != nullptr && (table == nullptr || table->empty())) {
+      if (PartitionTable* const copy = twin->TableOf(db, partition); copy && !copy->empty()) {
+        place.keyspace = twin;
+        table = copy;
+      }
+    }
+    const bool is_same = table == nullptr
+                             ? place.watch == nullptr
+                             : place.watch != nullptr && table->observer == place.watch;
+    if (!is_same) Attach(database, partition, table);
+  }
+}
+
+bool ShardIndexes::IsScanned(ShardIndex& index, PartitionId partition, UnixMs now) {
+  if (index.part(partition).is_scanned) return true;
+  const DbIndex db = index.spec().db;
+  const Keyspace& holder = *databases_.at(db).places[partition.value()].keyspace;
+  index.ScanSome(partition, *holder.TableOf(db, partition), now);
+  return false;
+}
+
+const Entry* ShardIndexes::EntryOf(DbIndex db, PartitionId partition, std::string_view key) const {
+  const Keyspace& holder = *databases_.at(db).places[partition.value()].keyspace;
+  return holder.Peek(db, {key, holder.HashOf(key), partition}).entry;
+}
+
+bool ShardIndexes::IsRefreshed(ShardIndex& index, UnixMs now) {
+  const std::optional<std::string> due = index.DueKey(now);
+  if (!due) return true;
+  const PartitionId partition = keyspace_->Ref(*due).partition;
+  const Entry* const entry = EntryOf(index.spec().db, partition, *due);
+  const bool is_covered = entry != nullptr && index.spec().Covers(*entry);
+  is_covered ? index.Update(partition, *entry, now) : index.Remove(*due);
+  return false;
+}
+
+bool ShardIndexes::WorkOn(ShardIndex& index, const std::function<bool()>& is_over, bool is_full) {
+  if (index.reader_count > 0) return false;
+  for (const PartitionId partition : partitions_) {
+    while (!is_full && !IsScanned(index, partition, keyspace_->now())) {
+      if (is_over()) return true;
+    }
+  }
+  index.NoteBuilt();
+  while (index.TidySome()) {
+    if (is_over()) return true;
+  }
+  return false;
+}
+
+bool ShardIndexes::Work(const std::function<bool()>& is_over, bool is_full) {
+  while (!dropped_.empty() && dropped_.back()->reader_count == 0) {
+    if (!dropped_.back()->FreeSome()) dropped_.pop_back();
+    if (is_over()) return true;
+  }
+  // Each index gets a step at least, so that a large one does not starve those after it.
+  bool has_more = false;
+  for (auto& [db, database] : databases_) {
+    FindTables(db);
+    for (const auto& index : database.indexes) has_more |= WorkOn(*index, is_over, is_full);
+  }
+  return has_more;
+}
+
+}  // namespace torc

@@ -1,0 +1,78 @@
+#pragma once
+
+// TermDictionary: the words, stems and tags of one index in one shard, each with the documents that
+// have it. A term goes with its last document, so nothing waits for a collector.
+//
+// A term's key is one byte for its class, for tags and missing values two for the field, and its text.
+// Everything is in B-trees, which never pause to grow.
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "types/search/definition.h"
+
+namespace torc {
+
+using DocumentId = uint32_t;
+using TermId = uint32_t;
+
+inline std::string WordKey(std::string_view word) {
+  return std::string("w").append(word);
+}
+inline std::string StemKey(std::string_view stem) {
+  return std::string("s").append(stem);
+}
+inline std::string TagKey(FieldIndex field, std::string_view tag) {
+  return std::string{'t', static_cast<char>(field >> 8), static_cast<char>(field)}.append(tag);
+}
+inline std::string MissingKey(FieldIndex field) {
+  return {'m', static_cast<char>(field >> 8), static_cast<char>(field)};
+}
+
+class TermDictionary {
+ public:
+  struct Term {
+    std::string key;
+    absl::btree_set<DocumentId> documents;
+  };
+
+  std::optional<TermId> Find(std::string_view key) const;
+  // visit(TermId) for the terms whose keys begin so, in order.
+  template <typename Visit>
+  void ForEachWithPrefix(std::string_view prefix, const Visit& visit) const {
+    for (auto at = ids_.lower_bound(prefix); at != ids_.end() && at->first.starts_with(prefix);
+         ++at)
+      visit(at->second);
+  }
+  const Term& operator[](TermId id) const { return terms_[id]; }
+
+  TermId Add(std::string key, DocumentId document);
+  void Remove(TermId id, DocumentId document);
+  // Frees the room of about so many terms, all without documents; true if more is left.
+  bool FreeSome(size_t terms_max);
+
+  size_t size() const { return ids_.size(); }
+  uint64_t posting_count() const { return posting_count_; }
+  // An estimate, from counts.
+  size_t size_bytes() const;
+
+ private:
+  // Abseil would compare views by way of its own string_view.
+  struct Less {
+    bool operator()(std::string_view a, std::string_view b) const { return a < b; }
+  };
+
+  std::deque<Term> terms_;  // by id; they never move
+  std::vector<TermId> unused_;
+  absl::btree_map<std::string_view, TermId, Less> ids_;  // the views are of Term::key
+  uint64_t posting_count_ = 0;
+};
+
+}  // namespace torc

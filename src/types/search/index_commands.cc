@@ -1,0 +1,250 @@
+// The commands that change the catalog of indexes: FT.CREATE, FT.ALTER, FT.DROPINDEX and the aliases.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "command/cluster/cluster_interface.h"
+#include "command/value_type.h"
+#include "types/search/indexes.h"
+#include "types/search/search_commands.h"
+#include "types/search/search_rounds.h"
+
+namespace torc {
+namespace {
+
+using IndexRecord = Indexes::Record;
+
+const IndexRecord* OpenOrReply(CommandContext& context, std::string_view name,
+                               uint16_t use = kKeyAccess) {
+  const auto record =
+      Indexes::Of(context.services).Open(context.session, context.command, context.argv, name, use);
+  if (!record.ok()) context.reply.Error(record.status().message());
+  return record.ok() ? *record : nullptr;
+}
+
+// Why the cluster cannot have such an index; empty if it can, or there is none.
+std::string_view RefusalByCluster(const CommandContext& context, const IndexRecord& record) {
+  const ClusterInterface* const cluster = context.services.cluster;
+  if (cluster == nullptr) return {};
+  if (!cluster->cluster_map().founded) return errors::kClusterDown;
+  if (record.spec->definition.skips_initial_scan)
+    return "ERR SKIPINITIALSCAN is not supported in a cluster";
+  const std::string_view refusal = RefusalOfAvailableKeys(context.services, *record.spec);
+  return refusal.empty() ? cluster->RefusalOfText({}, SavedRecord(record).size()) : refusal;
+}
+
+// Replies either way.
+bool PutRecord(CommandContext& context, IndexRecord record,
+               ShardIndexes::Existing existing = ShardIndexes::Existing::kScanned) {
+  if (RefuseUntilUpgraded(context, kFeatureIndexes)) return false;
+  if (const std::string_view refusal = RefusalByCluster(context, record); !refusal.empty()) {
+    context.reply.Error(refusal);
+    return false;
+  }
+  Indexes::Of(context.services).Put(context.services, std::move(record), existing);
+  context.ChangedSilently();
+  context.reply.Ok();
+  return true;
+}
+
+bool RefuseLongName(CommandContext& context, std::string_view name) {
+  if (name.size() <= Indexes::kNameBytesMax) return false;
+  context.reply.Error("ERR The name of an index or an alias has at most 256 bytes");
+  return true;
+}
+
+void CreateIndex(CommandContext& context, ArgCursor args) {
+  const Indexes& indexes = Indexes::Of(context.services);
+  const std::string_view name = args.Next();
+  const Argv words = args.Rest();
+  if (RefuseLongName(context, name)) return;
+  if (indexes.Find(context.session.db, name) != nullptr)
+    return context.reply.Error("Index already exists");
+  if (indexes.records().size() >= Indexes::kIndexesMax)
+    return context.reply.Error("ERR There can be 1024 indexes at most");
+  const auto spec =
+      IndexSpec::Make(context.session.db, std::string(name), {words.begin(), words.end()});
+  if (!spec.ok()) return context.reply.Error(spec.status().message());
+  const IndexDefinition& definition = (*spec)->definition;
+  if (!MayUseDocuments(context.session, context.command, context.argv, definition, kKeyAccess))
+    return context.reply.Error(kNoRightsToIndex);
+  using Existing = ShardIndexes::Existing;
+  PutRecord(context, {*spec},
+            definition.skips_initial_scan ? Existing::kLeftOut : Existing::kScanned);
+}
+
+void AlterIndex(CommandContext& context, ArgCursor args) {
+  const IndexRecord* const record = OpenOrReply(context, args.Next());
+  if (record == nullptr) return;
+  if (args.Take("SKIPINITIALSCAN"))
+    return context.reply.Error("ERR FT.ALTER does not support SKIPINITIALSCAN");
+  if (!args.Take("SCHEMA") || !args.Take("ADD") || args.AtEnd())
+    return context.reply.Error("ERR FT.ALTER needs SCHEMA ADD and at least one field");
+  // By themselves first: among the former words they might pass for options of the last field.
+  const Argv added = args.Rest();
+  IndexDefinition expected = record->spec->definition;
+  if (const Status parsed = ParseFields(added, &expected); !parsed.ok())
+    return context.reply.Error(parsed.message());
+  std::vector<std::string> words = record->spec->words;
+  words.insert(words.end(), added.begin(), added.end());
+  const auto spec = IndexSpec::Make(context.session.db, record->spec->name, std::move(words));
+  if (!spec.ok()) return context.reply.Error(spec.status().message());
+  if ((*spec)->definition.fields.size() != expected.fields.size())
+    return context.reply.Error("ERR The name of the first new field is that of an option");
+  PutRecord(context, {*spec, record->aliases});
+}
+
+// In a cluster the documents are on several nodes, and a transaction deletes them beforehand.
+bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
+  if (context.services.cluster != nullptr) {
+    context.reply.Error("ERR In a cluster FT.DROPINDEX DD cannot be part of a transaction");
+    return false;
+  }
+  const PartitionMask all(static_cast<size_t>(context.services.process->dataset->partition_count()),
+                          true);
+  const auto shards =
+      Indexes::Of(context.services).CatchUp(context.services, spec, all, [] { return true; });
+  if (!shards.ok()) {
+    context.reply.Error(shards.status().message());
+    return false;
+  }
+  const std::vector<std::string> keys = DocumentKeys(spec, *shards, all);
+  context.Replay({"FT.DROPINDEX", spec.name});
+  // First, so that the index does not follow each deletion.
+  Indexes::Of(context.services).Drop(context.services, spec);
+  for (const std::string& text : keys) {
+    const KeyRef key = context.Key(text);
+    const Keyspace::Found found = context.Find(key);
+    if (!found) continue;
+    context.Owner(key).Remove(context.session.db, key, found);
+    context.Changed(EventClass::kGeneric, "del", text);
+    context.Replay({"DEL", text});
+  }
+  return true;
+}
+
+void DropIndex(CommandContext& context, ArgCursor args) {
+  const std::string_view name = args.Next();
+  const bool deletes = args.Take("DD");
+  if (!args.Done(context.reply)) return;
+  const IndexRecord* const record =
+      OpenOrReply(context, name, deletes ? kKeyAccess | kKeyDelete : kKeyAccess);
+  if (record == nullptr) return;
+  if (!deletes) {
+    Indexes::Of(context.services).Drop(context.services, *record->spec);
+  } else if (!DeleteDocuments(context, *record->spec)) {
+    return;
+  }
+  context.ChangedSilently();
+  context.reply.Ok();
+}
+
+IndexRecord WithoutAlias(IndexRecord record, std::string_view alias) {
+  std::erase(record.aliases, alias);
+  return record;
+}
+
+// FT.ALIASADD and FT.ALIASUPDATE.
+void SetAlias(CommandContext& context, ArgCursor args) {
+  constexpr size_t kAliasesMax = 1024;
+  Indexes& indexes = Indexes::Of(context.services);
+  const std::string_view alias = args.Next();
+  const std::string_view name = args.Next();
+  const IndexRecord* const record = OpenOrReply(context, name);
+  if (record == nullptr || RefuseLongName(context, alias)) return;
+  if (record->spec->name != name) return context.reply.Error("Unknown Index name: it is an alias");
+  const IndexRecord* const holder = indexes.Find(context.session.db, alias);
+  if (holder != nullptr &&
+      (holder->spec->name == alias || context.command.spec.name == "ft.aliasadd"))
+    return context.reply.Error("Alias already exists");
+  if (holder != nullptr && OpenOrReply(context, alias) == nullptr) return;
+  if (record->aliases.size() >= kAliasesMax)
+    return context.reply.Error("ERR An index can have 1024 aliases at most");
+  IndexRecord changed = WithoutAlias(*record, alias);
+  changed.aliases.emplace_back(alias);
+  if (PutRecord(context, std::move(changed)) && holder != nullptr && holder != record)
+    indexes.Put(context.services, WithoutAlias(*holder, alias));
+}
+
+void DeleteAlias(CommandContext& context, ArgCursor args) {
+  const std::string_view alias = args.Next();
+  const IndexRecord* const holder = Indexes::Of(context.services).Find(context.session.db, alias);
+  if (holder == nullptr || holder->spec->name == alias)
+    return context.reply.Error("Alias does not exist");
+  if (OpenOrReply(context, alias) != nullptr) PutRecord(context, WithoutAlias(*holder, alias));
+}
+
+void ListAliases(CommandContext& context, ArgCursor args) {
+  const IndexRecord* const record = OpenOrReply(context, args.Next());
+  if (record == nullptr) return;
+  context.TellsData();
+  context.reply.Set(record->aliases.size());
+  for (const std::string& alias : record->aliases) context.reply.Bulk(alias);
+}
+
+void ListIndexes(CommandContext& context, ArgCursor /*args*/) {
+  context.TellsData();
+  const size_t mark = context.reply.SetLater();
+  size_t count = 0;
+  for (const auto& [key, record] : Indexes::Of(context.services).records()) {
+    if (key.first != context.session.db) continue;
+    context.reply.Bulk(key.second);
+    ++count;
+  }
+  context.reply.CloseSet(mark, count);
+}
+
+// For utils/backup: the database and the words of each command that makes the indexes again.
+void DumpDefinitions(CommandContext& context, ArgCursor /*args*/) {
+  context.TellsData();
+  ReplyWriter& reply = context.reply;
+  const size_t mark = reply.ArrayLater();
+  size_t count = 0;
+  const auto write = [&](DbIndex db, std::string_view command, const std::string& name,
+                         std::span<const std::string> words) {
+    ++count;
+    reply.Array(3 + words.size());
+    reply.Integer(db.value());
+    reply.Bulk(command);
+    reply.Bulk(name);
+    for (const std::string& word : words) reply.Bulk(word);
+  };
+  for (const auto& [key, record] : Indexes::Of(context.services).records()) {
+    write(key.first, "FT.CREATE", key.second, record.spec->words);
+    for (const std::string& alias : record.aliases)
+      write(key.first, "FT.ALIASUPDATE", alias, {&key.second, 1});
+  }
+  reply.CloseArray(mark, count);
+}
+
+}  // namespace
+
+void RegisterIndexCommands(CommandRegistry& registry) {
+  const auto add = [&](std::string_view name, Arity arity, uint32_t flags, Handler handler,
+                       std::string_view syntax, std::string_view summary) {
+    CommandSpec spec = SearchSpec(name, arity, flags, syntax, summary);
+    spec.complexity = "O(1); keys are indexed and freed in the background";
+    if (handler == DropIndex) spec.acl |= kAclDangerous;
+    registry.Add(spec, handler);
+  };
+  constexpr uint32_t kChanges = kWrite | kNoScript;
+  add("ft.create", AtLeast(2), kChanges | kDenyOom, CreateIndex,
+      "index [option [option ...]] SCHEMA field [field ...]",
+      "Creates an index over hashes or JSON.");
+  add("ft.alter", AtLeast(5), kChanges | kDenyOom, AlterIndex, "index SCHEMA ADD field [field ...]",
+      "Adds fields to an index, and builds it again.");
+  add("ft.dropindex", AtLeast(2), kChanges, DropIndex, "index [DD]",
+      "Deletes an index, and with DD its documents.");
+  add("ft.aliasadd", Exactly(3), kChanges, SetAlias, "alias index", "Gives an index another name.");
+  add("ft.aliasupdate", Exactly(3), kChanges, SetAlias, "alias index",
+      "Gives an index another name, which another index may have had.");
+  add("ft.aliasdel", Exactly(2), kChanges, DeleteAlias, "alias", "Deletes an alias.");
+  add("ft.aliaslist", Exactly(2), kReadonly, ListAliases, "index",
+      "Lists the aliases of an index.");
+  add("ft._dump", Exactly(1), kAdmin, DumpDefinitions, "",
+      "Returns the commands that make the indexes of all databases.");
+  add("ft._list", Exactly(1), kReadonly, ListIndexes, "", "Lists the indexes of the database.");
+}
+
+}  // namespace torc

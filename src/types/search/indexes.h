@@ -1,0 +1,94 @@
+#pragma once
+
+// Indexes: the catalog of the process, and each shard's part of every index (README.md).
+//
+// The catalog changes only while all shards are borrowed, so any shard may read it.
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "command/context.h"
+#include "command/index_control.h"
+#include "types/search/aggregate/cursor_table.h"
+#include "types/search/index/matcher.h"
+#include "types/search/index/shard_indexes.h"
+
+namespace torc {
+
+inline constexpr std::string_view kUnknownIndex = "Unknown Index name";
+
+class Indexes final : public IndexControl {
+ public:
+  static constexpr size_t kIndexesMax = 1024;
+  static constexpr size_t kNameBytesMax = 256;
+  struct Record {
+    std::shared_ptr<const IndexSpec> spec;
+    std::vector<std::string> aliases{};
+  };
+  using Records = std::map<std::pair<DbIndex, std::string>, Record>;
+
+  // The process must outlive it.
+  Indexes(const ProcessServices* process, uint64_t seed) : process_(process), cursors_(seed) {}
+  static Indexes& Of(const Services& services) {
+    return *static_cast<Indexes*>(services.process->indexes);
+  }
+
+  const Records& records() const { return records_; }
+  // By its name, else by an alias; null if there is none.
+  const Record* Find(DbIndex db, std::string_view name) const;
+  // The index of a call, if its user may use all keys that this can have as `use` says (KeyUse).
+  StatusOr<const Record*> Open(const Session& session, const Command& command, Argv argv,
+                               std::string_view name, uint16_t use = kKeyAccess) const;
+  CursorTable& cursors() { return cursors_; }
+
+  // --- With all shards borrowed. In a cluster these tell the other nodes.
+  // Adds an index, or takes the place of the one of its name.
+  void Put(const Services& services, Record record,
+           ShardIndexes::Existing existing = ShardIndexes::Existing::kScanned);
+  void Drop(const Services& services, const IndexSpec& spec);
+
+  // --- With the shards of the mask borrowed
+  // Brings the index up to date for the mask, and returns the shards that have a part of it.
+  // kUnavailable: `may_go_on`, which is asked between steps, said no. Other messages are for the client.
+  StatusOr<std::vector<ShardIndexes*>> CatchUp(const Services& services, const IndexSpec& spec,
+                                               const PartitionMask& mask,
+                                               const std::function<bool()>& may_go_on);
+  std::vector<ShardIndexes*> ShardsOf(const PartitionMask& mask) const;
+
+  std::vector<std::string> Save() const override;
+  Status Load(std::string_view saved) override;
+  void Unload(std::string_view shared_name) override;
+  void Flush(const Services& services, std::optional<DbIndex> db) override;
+  bool Work(const Services& services) override;
+  bool MustWait(const Session& session, const Command& command, Argv argv) override;
+  bool TakeWaiting() override { return has_waiting_.exchange(false); }
+  bool empty() const override { return records_.empty(); }
+  bool has_waiting() const override { return has_waiting_; }
+
+ private:
+  void Install(Record record, ShardIndexes::Existing existing);
+  void Erase(Records::iterator record);
+
+  const ProcessServices* process_;
+  Records records_;
+  std::vector<std::unique_ptr<ShardIndexes>> shards_;  // none until there is an index
+  CursorTable cursors_;
+  std::atomic<bool> has_waiting_ = false;
+};
+
+// Whether the session's user may use every key with one of the definition's prefixes so.
+bool MayUseDocuments(const Session& session, const Command& command, Argv argv,
+                     const IndexDefinition& definition, uint16_t use);
+inline constexpr std::string_view kNoRightsToIndex =
+    "NOPERM User does not have the required permissions to use all keys of the index";
+
+// A record as snapshots and the cluster's topology keep it (FORMAT.md).
+std::string SavedRecord(const Indexes::Record& record);
+
+}  // namespace torc

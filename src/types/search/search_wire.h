@@ -1,0 +1,44 @@
+#pragma once
+
+// The requests and answers of search_rounds.h as bytes (FORMAT.md).
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "types/search/index/selection_run.h"
+#include "types/search/index_info.h"
+
+namespace torc {
+
+struct RoundRequest {
+  enum class Kind : uint8_t { kStats, kHits, kTags, kFigures, kKeys };
+  Kind kind = Kind::kHits;
+  std::string command{};  // its own name
+  std::string index{};    // never an alias
+  uint64_t fingerprint = 0;
+  std::vector<TermStats> stats{};  // kHits: by selection, or none
+};
+
+struct SelectionAnswer {
+  SelectionTotals totals{};
+  std::vector<RankedHit> hits{};
+};
+
+// Only what the request's kind asks for is filled in.
+struct SearchAnswer {
+  std::string error{};
+  std::vector<TermStats> stats{};
+  std::vector<SelectionAnswer> selections{};
+  std::vector<std::string> texts{};  // tags or keys
+  IndexFigures figures{};
+};
+
+std::string EncodeRoundRequest(const RoundRequest& request);
+std::string EncodeSearchAnswer(const SearchAnswer& answer);
+// Nothing if the bytes are not exactly one.
+std::optional<RoundRequest> DecodeRoundRequest(std::string_view bytes);
+std::optional<SearchAnswer> DecodeSearchAnswer(std::string_view bytes);
+
+}  // namespace torc
