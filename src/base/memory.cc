@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -249,21 +250,28 @@ void AdvanceEpoch() {
   mallctl("epoch", &epoch, &size_bytes, &epoch, size_bytes);
 }
 
+// Writes to small values ask for their size several times each, and nallocx takes 70 instructions.
+constexpr size_t kSizeStepBytes = 8;
+constexpr size_t kKnownSizeBytesMax = 8192;
+constinit std::atomic<uint16_t> known_sizes[kKnownSizeBytesMax / kSizeStepBytes] =
+    {};  // 0: not yet
+
+[[gnu::noinline]] size_t AskForSize(size_t size_bytes) {
+  const size_t size = nallocx(size_bytes, 0);
+  if (size_bytes - 1 < kKnownSizeBytesMax) {
+    known_sizes[(size_bytes - 1) / kSizeStepBytes].store(static_cast<uint16_t>(size),
+                                                         std::memory_order_relaxed);
+  }
+  return size;
+}
+
 }  // namespace
 
 [[gnu::noinline]] size_t AllocationSize(size_t size_bytes) {
-  // Writes to small values ask several times each, and nallocx takes 70 instructions.
-  constexpr size_t kStepBytes = 8;
-  constexpr size_t kSmallBytesMax = 8192;
-  static const auto kSmall = [] {
-    std::array<uint16_t, kSmallBytesMax / kStepBytes> sizes{};
-    for (size_t i = 0; i < sizes.size(); ++i) {
-      sizes[i] = static_cast<uint16_t>(nallocx((i + 1) * kStepBytes, 0));
-    }
-    return sizes;
-  }();
-  return size_bytes - 1 < kSmallBytesMax ? kSmall[(size_bytes - 1) / kStepBytes]
-                                         : nallocx(size_bytes, 0);
+  if (size_bytes - 1 >= kKnownSizeBytesMax) return AskForSize(size_bytes);
+  const size_t size =
+      known_sizes[(size_bytes - 1) / kSizeStepBytes].load(std::memory_order_relaxed);
+  return size != 0 ? size : AskForSize(size_bytes);
 }
 
 AllocatorStats ReadAllocatorStats() {

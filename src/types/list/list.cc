@@ -42,9 +42,8 @@ uint64_t ListView::size() const {
 }
 
 size_t ListView::outside_bytes() const {
-  static const size_t kBoxBytes = AllocationSize(sizeof(LargeList));
   if (small()) return BlockBytes(*block());
-  return kBoxBytes + tree().size_bytes() + large().block_bytes;
+  return AllocationSize(sizeof(LargeList)) + tree().size_bytes() + large().block_bytes;
 }
 
 void ListView::CheckInvariants() const {
