@@ -84,14 +84,18 @@ def report_instructions(server: str, folder: str) -> None:
         "HGET": ["HGET", "hash", "name"],
         "JSON.GET $.name": ["JSON.GET", "one", "$.name"],
         "JSON.GET $.address.city": ["JSON.GET", "one", "$.address.city"],
+        "JSON.GET, 1 of 6,000 members": ["JSON.GET", "wide", f"$.{NUMBER}"],
         "JSON.SET of a field, 150 bytes": ["JSON.SET", "one", "$.name", f'"{NUMBER}"'],
         "JSON.SET of a field, 4 KB": ["JSON.SET", "few", "$[15].name", f'"{NUMBER}"'],
+        "JSON.SET of a field, 100 KB": ["JSON.SET", "some", "$[350].name", f'"{NUMBER}"'],
         "JSON.SET of a field, 10 MB": ["JSON.SET", "many", "$[35000].name", f'"{NUMBER}"'],
     }
     with running([*callgrind(folder), server], folder, with_slow_clock(folder)) as (process, port):
         clients = [Client(port, timeout_s=60) for _ in range(CLIENTS)]
         clients[0].call("HSET", "hash", *(word for name, value in record(1).items() for word in (name, str(value))))
-        for key, value in (("one", record(1)), ("few", SHAPES["records"](28)), ("many", SHAPES["records"](70_000))):
+        documents = {"one": record(1), "few": SHAPES["records"](28), "some": SHAPES["records"](700),
+                     "many": SHAPES["records"](70_000), "wide": {f"{i:012}": i for i in range(6_000)}}
+        for key, value in documents.items():
             clients[0].call("JSON.SET", key, "$", text_of(value))
         for command in commands.values():
             clients[0].call(*(word.replace(NUMBER, "0" * 12) for word in command))

@@ -76,7 +76,10 @@ uint64_t WorkOfJsonPath(Argv argv, uint64_t element_count) {
   uint64_t bytes = 0;
   for (const std::string_view argument : argv) bytes += argument.size();
   JsonPlainPath path;
-  const bool is_quick = argv.size() > 2 && path.Read(argv[2]) && !path.steps().empty();
+  bool is_quick = argv.size() > 2 && path.Read(argv[2]) && !path.steps().empty();
+  // Its options look like paths, and more paths may follow.
+  if (is_quick && EqualsIgnoreCase(argv[0], "json.get"))
+    is_quick = argv.size() == 3 && !EqualsIgnoreCase(argv[2], "NOESCAPE");
   return bytes / 16 + (is_quick ? 0 : element_count);
 }
 

@@ -112,14 +112,14 @@ JsonBuilder::Mark JsonBuilder::Begin() {
   return {bytes_.size() - kShortHeadBytes, node_count_};
 }
 
-void JsonBuilder::End(Mark mark, JsonKind kind, uint32_t count) {
+void JsonBuilder::End(Mark mark, JsonKind kind, uint32_t count, Pace& pace) {
   const std::string_view body = std::string_view(bytes_).substr(mark.offset + kShortHeadBytes);
   const bool has_nodes = node_count_ > mark.node_count;
   if (!has_nodes && body.size() + 5 <= kJsonPackedBytesMax) {
     bytes_.replace(mark.offset, kShortHeadBytes, JsonContainerHead(kind, body.size(), count));
     return;
   }
-  JsonNode* const node = JsonNode::NewContainer(kind, {body, count, has_nodes});
+  JsonNode* const node = JsonNode::NewContainer(kind, {body, count, has_nodes}, pace);
   if (has_nodes) ReleaseJsonNodes(body);
   bytes_.resize(mark.offset);
   node_count_ = mark.node_count;

@@ -46,7 +46,7 @@ class JsonBuilder {
   };
   // Every container that is begun must be ended, innermost first.
   Mark Begin();
-  void End(Mark mark, JsonKind kind, uint32_t count);
+  void End(Mark mark, JsonKind kind, uint32_t count, Pace& pace);
 
   // What was built, as `count` elements or members. Valid until the builder changes.
   JsonItems items(uint32_t count) const { return {bytes_, count, node_count_ > 0}; }

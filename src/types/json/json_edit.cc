@@ -27,12 +27,6 @@ JsonEdit::JsonEdit(CommandContext& context, std::string_view key, Pace& pace)
   Fail(errors::kWrongType);
 }
 
-JsonView JsonEdit::At(JsonLocation location) const {
-  JsonView value = root();
-  for (const uint32_t position : location) value = value.At(position);
-  return value;
-}
-
 std::vector<size_t> JsonEdit::Select(const JsonPathArgument& path, Nested nested,
                                      JsonMatches* matches) {
   matches->wants_locations = true;
@@ -98,10 +92,8 @@ void JsonEdit::SetRoot(JsonValue value) {
   has_changed_ = true;
 }
 
-void JsonEdit::Replace(JsonLocation location, JsonView value) {
-  // In a packed document the size of the old value decides nothing.
-  const uint64_t dropped_bytes = root().is_node() ? At(location).packed_bytes() : 0;
-  Apply(value.packed_bytes(), dropped_bytes,
+void JsonEdit::Replace(JsonLocation location, JsonView old, JsonView value) {
+  Apply(value.packed_bytes(), old.packed_bytes(),
         [&](JsonValue& document) { document.Replace(location, value); });
 }
 
@@ -120,7 +112,7 @@ void JsonEdit::Erase(JsonLocation container, uint32_t position, uint32_t count) 
   constexpr uint32_t kSliceCount = 512;
   if (count > 1) WorkOnCopy();
   const uint64_t dropped_bytes =
-      count == 1 && root().is_node() ? At(container).At(position).packed_bytes() : 0;
+      count == 1 && root().is_node() ? root().At(container).At(position).packed_bytes() : 0;
   while (count > 0) {
     const uint32_t slice = std::min(count, kSliceCount);
     count -= slice;
@@ -142,17 +134,13 @@ bool JsonEdit::Refuse() const {
 
 void JsonEdit::Commit() {
   if (!has_changed_) return;
-  Keyspace& owner = context_->Owner(key_);
-  if (entry_ == nullptr) {
-    entry_ = owner.Put(context_->session.db, key_, {},
-                       {.type = ValueType::kJson,
-                        .boxed = true,
-                        .inline_bytes = Entry::kBoxBytes,
-                        .clock = owner.access_clock().Fresh()});
-    entry_->set_value_box(copy_.Release());
-  } else if (copy_) {
-    PrivateValue(&owner, ValueType::kJson, 0, copy_.Release())
-        .SwapWith(context_->session.db, key_, context_->Find(key_));
+  if (copy_) {
+    PrivateValue value(&context_->Owner(key_), ValueType::kJson, 0, copy_.Release());
+    if (entry_ == nullptr) {
+      entry_ = value.PutAt(context_->session.db, key_, {});
+    } else {
+      value.SwapWith(context_->session.db, key_, context_->Find(key_));
+    }
   }
   context_->Changed(EventClass::kModule, context_->command.spec.name, key_.text);
 }

@@ -33,11 +33,14 @@ class JsonEdit {
   bool has_document() const { return entry_ != nullptr || copy_; }
   // Views are valid until the next change.
   JsonView root() const { return copy_ ? copy_.view() : JsonOf(*entry_); }
-  JsonView At(JsonLocation location) const;
+  // The present value of one of Select's matches.
+  JsonView ValueOf(const JsonMatches& matches, size_t match) const {
+    return has_changed_ ? root().At(matches.location(match)) : matches.values[match];
+  }
 
   // Finds the path's matches with their locations. Returns their indexes in the order in which to
   // change them, which leaves the remaining locations valid: descending, each location once.
-  // The views of several matches show the document as it was, and stay valid until Commit.
+  // The views of several matches in the stored document stay valid until Commit.
   enum class Nested : uint8_t { kKeep, kDrop };  // matches within other matches
   std::vector<size_t> Select(const JsonPathArgument& path, Nested nested, JsonMatches* matches);
 
@@ -46,9 +49,9 @@ class JsonEdit {
   // Must precede changes that put a value of this depth into so many containers.
   void CheckDepth(size_t container_count, size_t value_depth);
 
-  // As JsonValue's.
+  // As JsonValue's. `old` is the value that is at the location.
   void SetRoot(JsonValue value);
-  void Replace(JsonLocation location, JsonView value);
+  void Replace(JsonLocation location, JsonView old, JsonView value);
   void InsertElements(JsonLocation array, uint32_t position, const JsonItems& elements,
                       uint64_t packed_bytes);
   void AddMember(JsonLocation object, std::string_view name, JsonView value);

@@ -40,9 +40,8 @@ class MatchEdit {
       const JsonView old = matches.values[order[i]];
       if (kind_ == JsonKind::kNumber ? !old.is_number() : old.kind() != kind_) continue;
       // An earlier change may have been within an array.
-      const JsonLocation location = matches.location(order[i]);
-      const bool may_be_stale = edit.has_changed() && old.is_container();
-      results_[order[i]] = change(edit, location, may_be_stale ? edit.At(location) : old);
+      const JsonView value = old.is_container() ? edit.ValueOf(matches, order[i]) : old;
+      results_[order[i]] = change(edit, matches.location(order[i]), value);
     }
     if (is_legacy()) {
       std::erase_if(results_, [](const JsonValue& result) { return !result; });
@@ -113,7 +112,7 @@ void JsonCalculate(CommandContext& context, ArgCursor args) {
   const JsonValue operand = ParseOperand(context, args.Next(), JsonKind::kNumber, numbers.pace());
   const auto calculate = [&](JsonEdit& edit, JsonLocation location, JsonView old) {
     JsonValue result = JsonArithmetic(kOp, old, operand.view());
-    result ? edit.Replace(location, result.view()) : edit.Fail("ERR numeric overflow");
+    result ? edit.Replace(location, old, result.view()) : edit.Fail("ERR numeric overflow");
     return result;
   };
   if (!operand || !numbers.Run(calculate)) return;
@@ -136,7 +135,7 @@ void JsonToggle(CommandContext& context, ArgCursor args) {
   MatchEdit booleans(context, TakeJsonPathOrRoot(args), JsonKind::kBoolean);
   const auto toggle = [](JsonEdit& edit, JsonLocation location, JsonView old) {
     JsonValue result = JsonValue::Boolean(!old.boolean());
-    edit.Replace(location, result.view());
+    edit.Replace(location, old, result.view());
     return result;
   };
   if (!args.Done(context.reply) || !booleans.Run(toggle)) return;

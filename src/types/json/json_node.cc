@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <cstring>
 
-#include "base/hash.h"
-
 namespace torc {
 namespace {
 
 constexpr size_t kChunkItemBytesMax = 4096 - sizeof(JsonChunk);
 // These bound the linear search within a chunk.
 constexpr uint32_t kChunkElementsMax = 256;
-constexpr uint32_t kChunkMembersMax = 32;
+constexpr uint32_t kGroupMembersMax = 64;
 constexpr uint32_t kUnindexedMembersMax = 128;
 
 std::string_view ItemsOf(const JsonChunk& chunk) {
@@ -31,10 +29,8 @@ void ForEachNodeIn(std::string_view items, Visit&& visit) {
   }
 }
 
-template <class Visit>
-void ForEachNameIn(std::string_view members, Visit&& visit) {
-  const char* const end = members.data() + members.size();
-  for (const char* at = members.data(); at < end; at = SkipJsonItems(at, 2)) visit(at);
+uint32_t FirstIdOfNextGroup(uint32_t id) {
+  return (id / kGroupMembersMax + 1) * kGroupMembersMax;
 }
 
 void SetChunkBytes(JsonChunk* chunk, size_t size_bytes) {
@@ -100,9 +96,16 @@ JsonNode::~JsonNode() {
   if (text_ != nullptr) ReleaseJsonChunk(text_);
 }
 
-JsonNode* JsonNode::NewContainer(JsonKind kind, const JsonItems& items) {
+template <class Visit>
+void JsonNode::ForEachNameEntry(std::string_view members, uint32_t id, Visit&& visit) const {
+  const char* const end = members.data() + members.size();
+  for (const char* at = members.data(); at < end; at = SkipJsonItems(at, 2))
+    visit(names_.EntryOf(JsonView(at).string(), id / kGroupMembersMax));
+}
+
+JsonNode* JsonNode::NewContainer(JsonKind kind, const JsonItems& items, Pace& pace) {
   auto* const node = new JsonNode(kind);
-  node->Insert(0, items);
+  node->Insert(0, items, pace);
   return node;
 }
 
@@ -124,7 +127,6 @@ JsonNode* JsonNode::Own() {
   copy->count = count;
   copy->packed_bytes = packed_bytes;
   copy->allocated_bytes = allocated_bytes;
-  copy->seed_ = seed_;
   copy->pieces_ = pieces_.Clone();
   copy->names_ = names_.Clone();
   copy->tree_bytes_ = tree_bytes_;
@@ -152,12 +154,12 @@ std::optional<JsonMember> JsonNode::Find(std::string_view name) const {
     for (Pieces::Cursor at = pieces_.Begin(); !at.at_end() && !is_in(at);) pieces_.Next(at);
     return member;
   }
-  const uint64_t hash = HashBytes(name, seed_) >> 32;
-  auto entry = names_.LowerBound([&](uint64_t other) { return other >> 32 < hash; });
-  for (; !entry.at_end() && entry.item() >> 32 == hash; names_.Next(entry)) {
-    const auto id = static_cast<uint32_t>(entry.item());
-    if (is_in(pieces_.LowerBound([&](const JsonPiece& piece) { return piece.id < id; }))) break;
-  }
+  names_.Search(name, [&](uint32_t group) {
+    const uint32_t id = group * kGroupMembersMax;
+    Pieces::Cursor at = pieces_.LowerBound([&](const JsonPiece& piece) { return piece.id < id; });
+    while (!at.at_end() && at.item().id - id < kGroupMembersMax && !is_in(at)) pieces_.Next(at);
+    return member.has_value();
+  });
   return member;
 }
 
@@ -206,8 +208,6 @@ void JsonNode::Split(Pieces::Cursor& at) {
       ItemRange(left.chunk->data(), left.count * stride(), moved_count * stride());
   const JsonPiece right = {NewJsonChunk({.bytes = moved}), moved_count, left.id + left.count};
   right.chunk->may_have_nodes = left.chunk->may_have_nodes;  // the references move with the items
-  UnindexNames(moved, left.id);
-  IndexNames(moved, right.id);
   SpliceJsonChunk(&left.chunk, left.chunk->size_bytes - moved.size(), moved.size(), {});
   Close(at, left);
   at = pieces_.At(first + left.count);
@@ -215,21 +215,34 @@ void JsonNode::Split(Pieces::Cursor& at) {
   Close(at, Open(at));
 }
 
-// How many of the first elements or members the piece has room for, and their bytes.
+// How many of the first elements or members go into the piece, and their bytes. A new chunk that
+// cannot take all ends where the least of its allocation is wasted.
 size_t JsonNode::FittingCount(const JsonPiece& piece, const JsonItems& items, size_t* bytes) const {
-  const uint32_t count_max = kind == JsonKind::kObject ? kChunkMembersMax : kChunkElementsMax;
+  const uint32_t count_max = kind == JsonKind::kObject
+                                 ? kGroupMembersMax - piece.id % kGroupMembersMax
+                                 : kChunkElementsMax;
   const size_t used_bytes = piece.count == 0 ? 0 : piece.chunk->size_bytes;
+  struct {
+    size_t count = 0;
+    size_t bytes = 0;
+    size_t cost_bytes = 1;
+  } best;
   size_t fitting = 0;
   for (*bytes = 0; fitting < items.count && piece.count + fitting < count_max; ++fitting) {
     const size_t more = ItemRange(items.bytes.data() + *bytes, 0, stride()).size();
     if (used_bytes + *bytes + more > kChunkItemBytesMax && piece.count + fitting > 0) break;
     *bytes += more;
+    const size_t cost_bytes = AllocationSize(sizeof(JsonChunk) + *bytes) + sizeof(JsonPiece);
+    if (*bytes * best.cost_bytes >= best.bytes * cost_bytes)
+      best = {fitting + 1, *bytes, cost_bytes};
   }
-  return fitting;
+  if (piece.count > 0 || fitting == items.count) return fitting;
+  *bytes = best.bytes;
+  return best.count;
 }
 
 // Fills the last chunk, then new ones.
-void JsonNode::Append(const JsonItems& items) {
+void JsonNode::Append(const JsonItems& items, Pace& pace) {
   JsonItems rest = items;
   const auto take = [&](JsonPiece& piece) {
     size_t bytes = 0;
@@ -238,7 +251,8 @@ void JsonNode::Append(const JsonItems& items) {
     rest.bytes.remove_prefix(bytes);
     rest.count -= taken_count;
     piece.count += taken_count;
-    IndexNames(taken, piece.id);
+    if (!names_.empty())
+      ForEachNameEntry(taken, piece.id, [&](uint64_t entry) { names_.Insert(entry); });
     return taken;
   };
   uint32_t next_id = 0;
@@ -249,25 +263,26 @@ void JsonNode::Append(const JsonItems& items) {
     SpliceJsonChunk(&last.chunk, last.chunk->size_bytes, 0, taken);
     if (items.may_have_nodes) last.chunk->may_have_nodes = true;
     Close(at, last);
-    next_id = last.id + kChunkMembersMax;
+    next_id = FirstIdOfNextGroup(last.id);
   }
-  for (; rest.count > 0; next_id += kChunkMembersMax) {
+  for (; rest.count > 0; next_id += kGroupMembersMax) {
     JsonPiece piece = {nullptr, 0, next_id};
     piece.chunk = NewJsonChunk({.bytes = take(piece)});
     piece.chunk->may_have_nodes = items.may_have_nodes;
     Pieces::Cursor end = pieces_.End();
     Put(end, piece);
+    pace.Step(20 + piece.count);
   }
 }
 
-void JsonNode::Insert(uint32_t position, const JsonItems& items) {
+void JsonNode::Insert(uint32_t position, const JsonItems& items, Pace& pace) {
   if (items.may_have_nodes) RetainJsonNodes(items.bytes);
-  CountIn(items.bytes);
+  CountIn(items);
   if (position == count) {
     const bool is_out_of_ids = kind == JsonKind::kObject && count > 0 &&
                                pieces_.At(count - 1).item().id > UINT32_MAX / 4 * 3;
     if (is_out_of_ids) Renumber();
-    Append(items);
+    Append(items, pace);
   } else {
     Pieces::Cursor at = pieces_.At(position);
     const uint64_t before = position - pieces_.PositionOf(at);
@@ -278,13 +293,13 @@ void JsonNode::Insert(uint32_t position, const JsonItems& items) {
     Close(at, piece);
   }
   count += items.count;
-  if (kind == JsonKind::kObject && count > kUnindexedMembersMax && names_.empty()) BuildIndex();
+  if (kind == JsonKind::kObject && count > kUnindexedMembersMax && names_.empty()) BuildIndex(pace);
   CountTrees();
 }
 
 void JsonNode::Erase(uint32_t position, uint32_t erased_count) {
   count -= erased_count;
-  if (count < kUnindexedMembersMax / 2) names_ = {};
+  if (count < kUnindexedMembersMax / 2) names_ = JsonNameIndex();
   while (erased_count > 0) {
     Pieces::Cursor at = pieces_.At(position);
     JsonPiece piece = at.item();
@@ -296,7 +311,8 @@ void JsonNode::Erase(uint32_t position, uint32_t erased_count) {
     const std::string_view gone =
         ItemRange(piece.chunk->data(), before * stride(), here * stride());
     CountOut(gone);
-    UnindexNames(gone, piece.id);
+    if (!names_.empty())
+      ForEachNameEntry(gone, piece.id, [&](uint64_t entry) { names_.Erase(entry); });
     if (is_whole) {
       allocated_bytes -= AllocatedBytesOf(*piece.chunk);
       ReleaseJsonChunk(pieces_.Erase(at).chunk);
@@ -311,9 +327,10 @@ void JsonNode::Erase(uint32_t position, uint32_t erased_count) {
   CountTrees();
 }
 
-void JsonNode::CountIn(std::string_view items) {
-  packed_bytes += items.size();
-  ForEachNodeIn(items, [&](const JsonNode* node) {
+void JsonNode::CountIn(const JsonItems& items) {
+  packed_bytes += items.bytes.size();
+  if (!items.may_have_nodes) return;
+  ForEachNodeIn(items.bytes, [&](const JsonNode* node) {
     packed_bytes += node->packed_bytes;
     allocated_bytes += node->allocated_bytes;
   });
@@ -333,50 +350,25 @@ void JsonNode::CountTrees() {
   allocated_bytes += tree_bytes_;
 }
 
-uint64_t JsonNode::NameEntry(const char* name_item, uint32_t id) const {
-  return HashBytes(JsonView(name_item).string(), seed_) >> 32 << 32 | id;
-}
-
-void JsonNode::IndexNames(std::string_view items, uint32_t id) {
-  if (names_.empty()) return;
-  ForEachNameIn(items, [&](const char* name) {
-    const uint64_t entry = NameEntry(name, id);
-    auto at = names_.LowerBound([&](uint64_t other) { return other < entry; });
-    names_.Insert(at, entry);
-  });
-}
-
-void JsonNode::UnindexNames(std::string_view items, uint32_t id) {
-  if (names_.empty()) return;
-  ForEachNameIn(items, [&](const char* name) {
-    const uint64_t entry = NameEntry(name, id);
-    auto at = names_.LowerBound([&](uint64_t other) { return other < entry; });
-    TORC_CHECK(!at.at_end() && at.item() == entry, "every member is indexed");
-    names_.Erase(at);
-  });
-}
-
-void JsonNode::BuildIndex() {
-  // Clients do not know the address, so they cannot choose names that collide.
-  seed_ = static_cast<uint32_t>(reinterpret_cast<uintptr_t>(this) >> 4);
+void JsonNode::BuildIndex(Pace& pace) {
+  // Clients do not know the address.
+  names_ = JsonNameIndex(static_cast<uint32_t>(reinterpret_cast<uintptr_t>(this) >> 4));
   std::vector<uint64_t> entries;
   entries.reserve(count);
   pieces_.ForEach([&](const JsonPiece& piece) {
-    ForEachNameIn(ItemsOf(*piece.chunk),
-                  [&](const char* name) { entries.push_back(NameEntry(name, piece.id)); });
+    ForEachNameEntry(ItemsOf(*piece.chunk), piece.id,
+                     [&](uint64_t entry) { entries.push_back(entry); });
+    pace.Step(2 * piece.count);
   });
-  std::ranges::sort(entries);
-  for (const uint64_t entry : entries) {
-    auto end = names_.End();
-    names_.Insert(end, entry);
-  }
+  names_.Fill(std::move(entries), pace);
 }
 
-// An object that is used as a queue runs through its ids in a hundred million chunks.
+// An object that is used as a queue runs through its ids in fifty million chunks.
 void JsonNode::Renumber() {
-  names_ = {};
+  names_ = JsonNameIndex();
   uint32_t id = 0;
   for (Pieces::Cursor at = pieces_.Begin(); !at.at_end(); pieces_.Next(at)) {
+    if (id % kGroupMembersMax + at.item().count > kGroupMembersMax) id = FirstIdOfNextGroup(id);
     const JsonPiece piece = {at.item().chunk, at.item().count, id};
     pieces_.Replace(at, piece);
     id += piece.count;
@@ -386,7 +378,7 @@ void JsonNode::Renumber() {
 bool JsonNode::FreeStep(uint64_t* place, std::vector<JsonNode*>* below) {
   constexpr size_t kItems = 32;
   if (*place >= count || kind == JsonKind::kString)
-    return pieces_.FreeSome(kItems) || names_.FreeSome(kItems * kChunkMembersMax);
+    return pieces_.FreeSome(kItems) || names_.FreeSome(kItems);
   // Nothing moves: this is how a tree tells which of its parts are unshared.
   bool is_own = false;
   const uint64_t end = pieces_.RelocateNodes(

@@ -6,9 +6,10 @@
 //   array, object   a CowTree of chunks of about 4 KB, weighted by their elements or members
 //   string          one chunk of plain bytes
 //
-// An object keeps its members in the order of insertion. One with many also has a second tree of
-// (hash of a name, id of its chunk). Ids ascend along the chunks, and after each id as many are
-// left free as the chunk has members, so a chunk can always be split.
+// An object keeps its members in the order of insertion. Its chunks have ascending ids, and after
+// each id as many are left free as the chunk has members, so a chunk can always be split. The chunks
+// whose ids share all but the lowest six bits are a *group*, which a split does not leave. An object
+// with many members has an index from names to groups (json_name_index.h).
 //
 // Chunks are not merged: the worst case, one element in each, costs 32 bytes an element.
 
@@ -19,7 +20,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/pace.h"
 #include "ds/cow_tree.h"
+#include "types/json/json_name_index.h"
 #include "types/json/json_view.h"
 
 namespace torc {
@@ -58,19 +61,11 @@ struct JsonPiece {
   static void Release(const JsonPiece& piece) { ReleaseJsonChunk(piece.chunk); }
 };
 
-// The hash of a member's name in the upper half, the id of its chunk in the lower.
-struct JsonNameEntry {
-  using Item = uint64_t;
-  static uint64_t Weight(uint64_t /*entry*/) { return 1; }
-  static void Retain(uint64_t /*entry*/) {}
-  static void Release(uint64_t /*entry*/) {}
-};
-
 class JsonNode : public JsonNodeHead {
  public:
   using Pieces = CowTree<JsonPiece>;
 
-  static JsonNode* NewContainer(JsonKind kind, const JsonItems& items);
+  static JsonNode* NewContainer(JsonKind kind, const JsonItems& items, Pace& pace);
   static JsonNode* NewString(std::string_view text);
   static JsonNode* Of(JsonView value) { return static_cast<JsonNode*>(value.node()); }
   void Release();
@@ -87,7 +82,7 @@ class JsonNode : public JsonNodeHead {
   // --- These require an unshared node.
   void AppendText(std::string_view more);
   // An object takes members only at its end, and only with names that it lacks.
-  void Insert(uint32_t position, const JsonItems& items);
+  void Insert(uint32_t position, const JsonItems& items, Pace& pace);
   void Erase(uint32_t position, uint32_t erased_count);
   // Calls edit(JsonChunk**, offset) with the value at a position, in an unshared chunk. It must
   // leave one item in the value's place.
@@ -109,22 +104,21 @@ class JsonNode : public JsonNodeHead {
   void Close(Pieces::Cursor& at, JsonPiece piece);
   void Put(Pieces::Cursor& at, const JsonPiece& piece);
   void Split(Pieces::Cursor& at);
-  void Append(const JsonItems& items);
+  void Append(const JsonItems& items, Pace& pace);
   size_t FittingCount(const JsonPiece& piece, const JsonItems& items, size_t* bytes) const;
-  void CountIn(std::string_view items);
+  void CountIn(const JsonItems& items);
   void CountOut(std::string_view items);
   void CountTrees();
 
-  uint64_t NameEntry(const char* name_item, uint32_t id) const;
-  void IndexNames(std::string_view items, uint32_t id);
-  void UnindexNames(std::string_view items, uint32_t id);
-  void BuildIndex();
+  // Calls visit(uint64_t) with the index's entry for each member of a chunk with this id.
+  template <class Visit>
+  void ForEachNameEntry(std::string_view members, uint32_t id, Visit&& visit) const;
+  void BuildIndex(Pace& pace);
   void Renumber();
 
-  uint32_t seed_ = 0;  // of the names' hashes
   Pieces pieces_;
-  CowTree<JsonNameEntry> names_;  // empty unless it is an object with many members
-  size_t tree_bytes_ = 0;         // the two trees' part of allocated_bytes
+  JsonNameIndex names_;    // empty unless it is an object with many members
+  size_t tree_bytes_ = 0;  // the part of allocated_bytes that these two take
   JsonChunk* text_ = nullptr;
 };
 
@@ -137,7 +131,7 @@ void JsonNode::EditValue(uint32_t position, Edit&& edit) {
   const auto offset = static_cast<size_t>(value - piece.chunk->data());
   CountOut(JsonView(value).item());
   edit(&piece.chunk, offset);
-  CountIn(JsonView(piece.chunk->data() + offset).item());
+  CountIn({JsonView(piece.chunk->data() + offset).item(), 1, true});
   Close(at, piece);
   CountTrees();
 }
@@ -145,13 +139,13 @@ void JsonNode::EditValue(uint32_t position, Edit&& edit) {
 // Looks for a name among `count` contiguous members.
 inline std::optional<JsonMember> FindJsonMember(const char* at, uint32_t count,
                                                 std::string_view name) {
+  // Names mostly differ in their last byte, which spares the call of memcmp. That of an empty name
+  // is its tag.
+  const char last = name.empty() ? '\0' : name.back();
   for (uint32_t i = 0; i < count; ++i) {
     const std::string_view own = JsonView(at).string();
     at = own.data() + own.size();
-    // Names of one length mostly differ at an end, which spares the call of memcmp.
-    const bool may_match = own.size() == name.size() &&
-                           (own.empty() || (own.back() == name.back() && own[0] == name[0]));
-    if (may_match && (own.size() <= 2 || own == name)) return JsonMember{JsonView(at), i};
+    if (at[-1] == last && own == name) return JsonMember{JsonView(at), i};
     at += JsonItemBytes(at);
   }
   return std::nullopt;

@@ -87,7 +87,7 @@ class DomPacker {
       is_rounded ? AddRounded(element.get_double().value_unsafe()) : Add(element, depth);
       ++count;
     }
-    builder_.End(mark, JsonKind::kArray, count);
+    builder_.End(mark, JsonKind::kArray, count, *pace_);
   }
 
   void AddRounded(double value) {
@@ -107,7 +107,7 @@ class DomPacker {
       builder_.Name(Bounded(members_[i].key));
       Add(members_[i].value, depth);
     }
-    builder_.End(mark, JsonKind::kObject, static_cast<uint32_t>(members_.size() - first));
+    builder_.End(mark, JsonKind::kObject, static_cast<uint32_t>(members_.size() - first), *pace_);
     members_.erase(members_.begin() + static_cast<ptrdiff_t>(first), members_.end());
   }
 

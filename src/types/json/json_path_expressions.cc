@@ -231,7 +231,7 @@ JsonValue JsonWalk::Gathered(Nodes nodes) {
     if (!Charge(1 + stack_[i].item().size() / 8)) return {};
     builder.Value(stack_[i]);
   }
-  builder.End(mark, JsonKind::kArray, static_cast<uint32_t>(nodes.size()));
+  builder.End(mark, JsonKind::kArray, static_cast<uint32_t>(nodes.size()), *pace_);
   return builder.Finish();
 }
 

@@ -149,6 +149,11 @@ class PathParser {
     if (!expression.is_query() && !expression.is_condition()) Fail("a comparison");
     return expression;
   }
+  JsonExpression Compared(JsonExpression expression) {
+    if (expression.is_condition() && expression.op != JsonOp::kMiscalled)
+      Fail("a value to compare, not a condition");
+    return expression;
+  }
 
   JsonExpression Or() { return Junction("||", JsonOp::kOr, &PathParser::And); }
   JsonExpression And() { return Junction("&&", JsonOp::kAnd, &PathParser::Not); }
@@ -177,8 +182,8 @@ class PathParser {
       }
       op = found->op;
     }
-    JsonExpression comparison = Applied(*op, std::move(left));
-    AddOperand(&comparison, Sum());
+    JsonExpression comparison = Applied(*op, Compared(std::move(left)));
+    AddOperand(&comparison, Compared(Sum()));
     CompilePattern(&comparison);
     return comparison;
   }
@@ -240,6 +245,8 @@ class PathParser {
     }
     const size_t count = call.operands.size();
     if (count < function->arguments_min || count > function->arguments_max) return {};
+    if (call.op == JsonOp::kCount && call.operands[0].op == JsonOp::kLiteral)
+      Fail("a query to count");
     CompilePattern(&call);
     return call;
   }
@@ -286,6 +293,7 @@ class PathParser {
       if (byte == quote) return json->push_back('"');
       const bool is_escaped = byte == '\\' && at_ < text_.size();
       if (is_escaped) byte = text_[at_++];
+      if (is_escaped && byte == (quote == '"' ? '\'' : '"')) return Fail("a valid escape");
       if (byte == '"' || (is_escaped && byte != '\'')) json->push_back('\\');
       json->push_back(byte);
     }
@@ -377,7 +385,7 @@ class PathParser {
 bool BeginsAsExpression(std::string_view text) {
   if (text.starts_with('$')) return text.size() == 1 || !IsJsonNameByte(text[1]);
   if (text.starts_with("-$") || text.starts_with("+$")) return true;
-  if (text.starts_with('.') || text.starts_with('[')) return false;
+  if (text.starts_with('.') || text.starts_with('[') || text.starts_with(' ')) return false;
   const auto end =
       std::ranges::find_if_not(text, [](char c) { return c == '.' || IsJsonNameByte(c); });
   return end != text.end() && (*end == '(' || *end == ' ') &&

@@ -153,12 +153,14 @@ void JsonMget(CommandContext& context, ArgCursor args) {
     const Entry* const entry = context.Read(context.Key(key));
     text.Clear();
     JsonPrinter printer(&text, {}, JsonReplyBytesMax(context), &yielder);
-    const bool has_text =
-        entry != nullptr && entry->type() == ValueType::kJson &&
-        PrintMatches(context, path, JsonOf(*entry), !path.is_legacy(), printer, yielder).empty();
+    const bool is_json = entry != nullptr && entry->type() == ValueType::kJson;
+    const std::string error =
+        is_json ? PrintMatches(context, path, JsonOf(*entry), !path.is_legacy(), printer, yielder)
+                : "";
+    if (error == kJsonTooMuchWork) return context.reply.Error(error);
     if (out.size() + text.size() > JsonReplyBytesMax(context))
       return context.reply.Error(kJsonReplyTooLong);
-    has_text ? aside.Bulk(text.view()) : aside.Null();
+    is_json&& error.empty() ? aside.Bulk(text.view()) : aside.Null();
   }
   context.reply.Raw(out.view());
 }

@@ -55,7 +55,7 @@ bool SetAtPath(JsonEdit& edit, const JsonPathArgument& path, ParsedJson parsed,
   if (condition == JsonCondition::kIfAbsent) return false;
   for (size_t i = 0; i < order.size() && edit.ok(); ++i) {
     edit.CheckDepth(matches.location(order[i]).size(), parsed.depth);
-    edit.Replace(matches.location(order[i]), parsed.value.view());
+    edit.Replace(matches.location(order[i]), edit.ValueOf(matches, order[i]), parsed.value.view());
   }
   return true;
 }
@@ -145,7 +145,7 @@ void AddWithoutNulls(JsonView patch, JsonBuilder* builder, Pace& pace) {
     AddWithoutNulls(at.value(), builder, pace);
     ++count;
   }
-  builder->End(mark, JsonKind::kObject, count);
+  builder->End(mark, JsonKind::kObject, count, pace);
 }
 
 JsonValue WithoutNulls(JsonView patch, Pace& pace) {
@@ -155,11 +155,12 @@ JsonValue WithoutNulls(JsonView patch, Pace& pace) {
 }
 
 void MergeAt(JsonEdit& edit, std::vector<uint32_t>* location, JsonView patch) {
-  if (patch.kind() != JsonKind::kObject || edit.At(*location).kind() != JsonKind::kObject)
-    return edit.Replace(*location, WithoutNulls(patch, edit.pace()).view());
+  const JsonView old = edit.root().At(*location);
+  if (patch.kind() != JsonKind::kObject || old.kind() != JsonKind::kObject)
+    return edit.Replace(*location, old, WithoutNulls(patch, edit.pace()).view());
   for (JsonCursor at(patch); !at.done() && edit.ok(); at.Next()) {
     edit.pace().Step(20);
-    const std::optional<JsonMember> member = edit.At(*location).Find(at.name());
+    const std::optional<JsonMember> member = edit.root().At(*location).Find(at.name());
     if (at.value().kind() == JsonKind::kNull) {
       if (member) edit.Erase(*location, member->position, 1);
     } else if (!member) {
@@ -256,7 +257,7 @@ void JsonClear(CommandContext& context, ArgCursor args) {
     if (value.is_number() ? value.number() == 0 : value.size() == 0) continue;
     const JsonValue cleared =
         value.is_number() ? JsonValue::Integer(0) : JsonValue::Empty(value.kind());
-    edit.Replace(matches.location(match), cleared.view());
+    edit.Replace(matches.location(match), value, cleared.view());
     ++cleared_count;
   }
   if (edit.Refuse()) return;

@@ -99,7 +99,8 @@ bool ChangePacked(ItemPlace top, JsonLocation location, const JsonChange& change
 JsonNode* Unpacked(JsonView value) {
   if (value.kind() == JsonKind::kString) return JsonNode::NewString(value.string());
   const std::string_view body = value.item().substr(JsonHeadBytes(value.item().data()));
-  return JsonNode::NewContainer(value.kind(), {body, value.size()});
+  SteadyPace steady;
+  return JsonNode::NewContainer(value.kind(), {body, value.size()}, steady);
 }
 
 void PackAgain(ItemPlace place, JsonNode* node) {
@@ -128,7 +129,8 @@ void ChangeItem(ItemPlace place, JsonLocation location, const JsonChange& change
       ChangeItem({chunk, offset}, location.subspan(1), change);
     });
   } else if (change.kind == kInsert) {
-    node->Insert(change.position, change.items);
+    SteadyPace steady;
+    node->Insert(change.position, change.items, steady);
   } else if (change.kind == kErase) {
     node->Erase(change.position, change.erased_count);
   } else {
@@ -172,12 +174,6 @@ JsonValue JsonValue::Empty(JsonKind container_kind) {
   return JsonValue(NewJsonChunk({.bytes = JsonContainerHead(container_kind, 0, 0)}));
 }
 
-JsonView JsonValue::At(JsonLocation location) const {
-  JsonView value = view();
-  for (const uint32_t position : location) value = value.At(position);
-  return value;
-}
-
 void JsonValue::Replace(JsonLocation location, JsonView value) {
   ChangeRoot(&root_, location,
              {.kind = JsonChange::Kind::kReplace, .items = {value.item(), 1, value.is_node()}});
@@ -192,7 +188,7 @@ void JsonValue::AddMember(JsonLocation object, std::string_view name, JsonView v
   JsonBuilder member;
   member.Name(name);
   member.Value(value);
-  InsertElements(object, At(object).size(), member.items(1));
+  InsertElements(object, view().At(object).size(), member.items(1));
 }
 
 void JsonValue::Erase(JsonLocation container, uint32_t position, uint32_t count) {

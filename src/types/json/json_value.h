@@ -6,16 +6,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string_view>
 #include <utility>
 
 #include "types/json/json_node.h"
 
 namespace torc {
-
-// The positions of the elements or members that lead from the root to a value.
-using JsonLocation = std::span<const uint32_t>;
 
 class JsonValue {
  public:
@@ -50,7 +46,6 @@ class JsonValue {
 
   explicit operator bool() const { return root_ != nullptr; }
   JsonView view() const { return JsonView(root_->data()); }
-  JsonView At(JsonLocation location) const;
 
   // Each location must exist and hold a value of the right kind. The other arguments must not view
   // this value's own bytes. Limits of size and depth are the caller's to check.

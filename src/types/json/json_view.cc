@@ -63,6 +63,12 @@ JsonView JsonView::At(uint32_t position) const {
   return JsonCursor(*this, position).value();
 }
 
+JsonView JsonView::At(JsonLocation location) const {
+  JsonView value = *this;
+  for (const uint32_t position : location) value = value.At(position);
+  return value;
+}
+
 std::optional<JsonMember> JsonView::Find(std::string_view name) const {
   if (kind() != JsonKind::kObject) return std::nullopt;
   if (is_node()) return JsonNode::Of(*this)->Find(name);

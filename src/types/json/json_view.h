@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstring>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "types/json/json_bytes.h"
@@ -13,6 +14,9 @@
 namespace torc {
 
 struct JsonMember;
+
+// The positions of the elements or members that lead from one value to another within it.
+using JsonLocation = std::span<const uint32_t>;
 
 class JsonView {
  public:
@@ -38,13 +42,11 @@ class JsonView {
     if (is_node()) return node()->kind == JsonKind::kString ? 0 : node()->count;
     return tag() < JsonTag::kArray16 ? LoadLe<uint8_t>(item_ + 2) : LoadLe<uint16_t>(item_ + 3);
   }
-  // The element, or the member's value, at a position below size(). To visit many, use ForEach.
+  // The element, or the member's value, at a position below size(). To visit many, use a JsonCursor.
   JsonView At(uint32_t position) const;
+  JsonView At(JsonLocation location) const;
   // Nothing unless this is an object with such a member.
   std::optional<JsonMember> Find(std::string_view name) const;
-  // Calls visit(JsonView) for each element, or each member's value, in order.
-  template <class Visit>
-  void ForEach(Visit&& visit) const;
 
   // The size that it would have as one packed item, give or take the heads of nodes.
   uint64_t packed_bytes() const { return is_node() ? node()->packed_bytes : JsonItemBytes(item_); }
@@ -103,11 +105,6 @@ class JsonCursor {
   uint32_t count_;
   bool is_object_;
 };
-
-template <class Visit>
-void JsonView::ForEach(Visit&& visit) const {
-  for (JsonCursor at(*this); !at.done(); at.Next()) visit(at.value());
-}
 
 // Orders two numbers exactly, whatever their forms: negative, zero or positive.
 int CompareJsonNumbers(JsonView a, JsonView b);

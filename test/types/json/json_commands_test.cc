@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "support/engine_harness.h"
 #include "support/reply_text.h"
+#include "types/json/json_access.h"
 
 namespace torc {
 namespace {
@@ -196,6 +197,7 @@ TEST_CASE_FIXTURE(EngineHarness,
                       "JSON.MERGE k $[0] " + nested(128) + " -> !128 levels\n" +
                       "JSON.GET k $..*..*..*..*..*..x -> !too many steps\n" + "JSON.GET k -> " +
                       nested(128));
+  PlayJson(*this, "JSON.MGET k $..*..*..*..*..*..x -> !too many steps");
   // All elements share the one string.
   const std::string megabyte = '"' + std::string(1'000'000 - 20, 'x') + '"';
   RunArgs({"JSON.SET", "k", "$", RepeatedJson("0", 513)});
@@ -210,6 +212,16 @@ TEST_CASE_FIXTURE(EngineHarness,
     JSON.SET k $ [] -> OK)");
   RunArgs({"JSON.ARRAPPEND", "k", "$", RepeatedJson(megabyte, 2)});
   PlayJson(*this, "JSON.ARRPOP k -> !proto-max-bulk-len\nJSON.ARRLEN k -> 1");
+}
+
+TEST_CASE("only a command with one plain path counts as quick in a large JSON document") {
+  const auto is_quick = [](std::string_view line) {
+    return WorkOfJsonPath(Split(line, ' '), 1000) < 1000;
+  };
+  for (const char* line : {"JSON.GET k $.a", "JSON.SET k a[1] 2"}) CHECK(is_quick(line));
+  for (const char* line : {"JSON.GET k", "JSON.SET k $..a 1", "json.get k a $..b",
+                           "JSON.GET k INDENT _", "JSON.GET k noescape"})
+    CHECK(!is_quick(line));
 }
 
 class JsonOnlooker final : public BusyHost {

@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   for (size_t i = 0; i < matches.values.size(); ++i) {
     std::string printed;
     AppendJsonText(matches.values[i], &printed);
-    TORC_CHECK(path->is_projection() || document.At(matches.location(i)).item().data() ==
+    TORC_CHECK(path->is_projection() || document.view().At(matches.location(i)).item().data() ==
                                             matches.values[i].item().data(),
                "a location leads to its match");
   }

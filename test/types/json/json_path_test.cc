@@ -42,6 +42,9 @@ TEST_CASE("paths select, filter and compute") {
       {"o.x", "1"},
       {"['a'][0]", "3"},
       {"$k", "7"},
+      {R"($['\'', "\"", '"', "'", '$k'])", "7"},
+      {"$.1", ""},
+      {"$.r[?match(@.t) == 1]", ""},
       {"$.a[?@ > 2 && @ != 3 || @ == 1]", "1 4.5"},
       {"$.r[?(@.n==2)].n", "2.0"},
       {"$.r[?!@.n].l", "[]"},
@@ -90,9 +93,27 @@ TEST_CASE("paths select, filter and compute") {
     CAPTURE(std::string(path));
     CHECK(MatchesOf(path) == expected);
   }
-  for (const char* path :
-       {"", "$.", "$..", "$[", "$[]", "$[01]", "$['a]", "$.a b", "$[?1]", "$[?@ ==]", "$.o~.x",
-        "$.o~~", "$.a.nothing()", "(@.a + $.b)", "$[9007199254740992]"}) {
+  for (const char* path : {"",
+                           "$.",
+                           "$..",
+                           "$[",
+                           "$[]",
+                           "$[01]",
+                           "$['a]",
+                           "$.a b",
+                           "$[?1]",
+                           "$[?@ ==]",
+                           "$.o~.x",
+                           "$.o~~",
+                           "$.a.nothing()",
+                           "(@.a + $.b)",
+                           "$[9007199254740992]",
+                           " $",
+                           R"($["\'"])",
+                           R"($['\"'])",
+                           "$[?count(1) > 2]",
+                           "$[?match(@.a, 'a') == true]",
+                           "$[?true == (@ > 1)]"}) {
     CAPTURE(std::string(path));
     CHECK(MatchesOf(path) == "invalid");
   }

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 #include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -108,7 +109,8 @@ class JsonModelRun {
           Below(Below(2) == 0 ? std::min<size_t>(at->children.size(), 3) : at->children.size()));
       JsonModel* const child = &at->children[location.back()];
       if (at->kind == JsonKind::kObject)
-        REQUIRE(value.At(JsonLocation(location).first(location.size() - 1))
+        REQUIRE(value.view()
+                    .At(JsonLocation(location).first(location.size() - 1))
                     .Find(child->name)
                     ->position == location.back());
       at = child;
@@ -211,6 +213,81 @@ TEST_CASE("random changes give what a model gives, and leave copies as they were
     CHECK(static_cast<double>(before_bytes - meter.thread_bytes()) ==
           doctest::Approx(counted_bytes).epsilon(0.01));
   }
+}
+
+TEST_CASE("the index of names finds what a model finds, with few groups and with far ones") {
+  std::mt19937 random(1);
+  JsonNameIndex index(7);
+  std::multiset<std::pair<std::string, uint32_t>> model = {{"first", 0}};
+  SteadyPace steady;
+  index.Fill({index.EntryOf("first", 0)}, steady);
+  const JsonNameIndex copy = index.Clone();
+  const auto groups_of = [](const JsonNameIndex& in, const std::string& name) {
+    std::vector<uint32_t> groups;
+    in.Search(name, [&](uint32_t group) {
+      groups.push_back(group);
+      return false;
+    });
+    return groups;
+  };
+  for (int step = 0; step < 4000; ++step) {
+    // The one name that is frequent fills several pages.
+    const std::string name = step % 3 == 0 ? "same" : std::to_string(random() % 400);
+    const auto group = static_cast<uint32_t>(random() % (step % 50 == 0 ? 1 << 26 : 4 + step / 20));
+    const auto known = model.lower_bound({name, group});
+    if (known != model.end() && known->first == name && random() % 4 < (step < 2500 ? 1 : 4)) {
+      index.Erase(index.EntryOf(name, known->second));
+      model.erase(known);
+    } else {
+      index.Insert(index.EntryOf(name, group));
+      model.emplace(name, group);
+    }
+    if (step % 7 != 0) continue;
+    std::vector<uint32_t> expected;
+    for (auto at = model.lower_bound({name, 0}); at != model.end() && at->first == name; ++at)
+      expected.push_back(at->second);
+    REQUIRE((groups_of(index, name) == expected));
+  }
+  CHECK(groups_of(copy, "first").size() == 1);
+  CHECK(groups_of(copy, "same").empty());
+}
+
+// Notes the most memory that was allocated between two steps.
+class AllocationPace final : public Pace {
+ public:
+  AllocationPace() {
+    meter_.CountThisThread();
+    last_bytes_ = meter_.thread_bytes();
+  }
+  int64_t Rest() override {
+    const size_t bytes = meter_.thread_bytes();
+    growth_bytes_max = std::max(growth_bytes_max,
+                                static_cast<ptrdiff_t>(bytes - std::exchange(last_bytes_, bytes)));
+    return 100;
+  }
+
+  ptrdiff_t growth_bytes_max = 0;
+
+ private:
+  MemoryMeter meter_;
+  size_t last_bytes_;
+};
+
+TEST_CASE("a wide object is made in steps, and takes less memory than its text") {
+  constexpr uint32_t kCount = 10'000;
+  JsonBuilder builder;
+  const JsonBuilder::Mark mark = builder.Begin();
+  for (uint32_t i = 0; i < kCount; ++i) {
+    builder.Name("name:" + std::to_string(i));
+    builder.Integer(i);
+  }
+  AllocationPace pace;
+  builder.End(mark, JsonKind::kObject, kCount, pace);
+  pace.Rest();
+  CHECK(pace.growth_bytes_max < kCount * 9);  // the entries are sorted in one array
+  const JsonValue value = builder.Finish();
+  CHECK(value.view().node()->allocated_bytes < TextOfJson(value).size());
+  CheckJsonNodes(value.view());
 }
 
 TEST_CASE("a node that shrinks is packed again") {
