@@ -101,7 +101,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_differential_newer_log COMMAND differential
     --ours $<TARGET_FILE:torc-server> --ours-arg --threads --ours-arg 2
     --ours-arg --long-command-slice-us --ours-arg 1 --peer $<TARGET_FILE:torc-server>
-    --commands 12000 --epoch 3000 --log --reloads 1 --groups ${torc_redis_8_groups},valkey-9)
+    --commands 12000 --epoch 3000 --log --reloads 1 --groups ${torc_redis_8_groups},valkey-9,vector-set)
   set_tests_properties(redis_differential_newer_log PROPERTIES TIMEOUT 300)
   # The variables name a redis-server 8.8 and a valkey-server 9.1.
   if(DEFINED ENV{TORC_REDIS_8_8})
@@ -111,13 +111,15 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --commands 100000 --epoch 10000 --groups ${torc_redis_8_groups},server-8)
     add_test(NAME redis_differential_redis_8_events COMMAND differential ${torc_against_redis_8}
       --commands 30000 --epoch 10000 --groups ${torc_redis_8_groups},events-8)
+    add_test(NAME redis_differential_redis_8_vectors COMMAND differential ${torc_against_redis_8}
+      --commands 20000 --epoch 2000 --groups vector-set)
     add_test(NAME redis_versions_redis_8 COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/persistence/versions_test.py --server $<TARGET_FILE:torc-server>
       --peer $ENV{TORC_REDIS_8_8})
     set_tests_properties(redis_differential_redis_8 redis_differential_redis_8_events redis_versions_redis_8
-      PROPERTIES TIMEOUT 300)
+      redis_differential_redis_8_vectors PROPERTIES TIMEOUT 300)
   else()
-    torc_skipped_tests("TORC_REDIS_8_8 names no redis-server 8.8" redis_differential_redis_8
+    torc_skipped_tests("TORC_REDIS_8_8 names no redis-server 8.8" redis_differential_redis_8 redis_differential_redis_8_vectors
       redis_differential_redis_8_events redis_versions_redis_8 redis_cluster_peer_redis_8 redis_import_from_redis_8)
   endif()
   if(DEFINED ENV{TORC_VALKEY_9_1})

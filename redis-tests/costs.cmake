@@ -6,6 +6,8 @@ torc_full_only(redis_clients_threads redis_ecosystem_threads redis_differential_
   redis_atomicity redis_atomicity_threads_2 redis_held_replies_1 redis_replication_threads)
 # Repeats with another fsync policy.
 torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_answered_writes_everysec)
+# The default check takes vector sets through reloads and the log in redis_differential_newer_log.
+torc_full_only(redis_operations_vector_set)
 # redis_cluster_operators restarts nodes one after the other too.
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.

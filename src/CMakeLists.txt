@@ -50,9 +50,12 @@ target_link_libraries(torc_types_geo PUBLIC torc_types_zset)
 target_link_libraries(torc_types_sort PUBLIC torc_types_hash torc_types_list torc_types_set torc_types_string
   torc_types_zset)
 target_link_libraries(torc_types_search PUBLIC torc_types_hash torc_types_json)
-# All nodes must compute the same sketch or document, whether or not their processors have a fused multiply-add.
+target_link_libraries(torc_types_suggestions PUBLIC torc_types_search)
+target_link_libraries(torc_types_vector_set PUBLIC torc_types_json torc_types_search)
+# All nodes must compute the same sketch, document or vector, whether or not their processors have a fused multiply-add.
 target_compile_options(torc_types_sketch PRIVATE -ffp-contract=off)
 target_compile_options(torc_types_json PRIVATE -ffp-contract=off)
+target_compile_options(torc_types_vector_set PRIVATE -ffp-contract=off)
 # RE2 without its compiler flags, which the precompiled headers do not have.
 target_link_libraries(torc_types_json PRIVATE PkgConfig::SIMDJSON ${RE2_LINK_LIBRARIES})
 # Lua 5.1 with Redis's cjson, both without their shared libraries: a script's calls cost less.

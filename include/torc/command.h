@@ -38,6 +38,8 @@ enum class Group : uint8_t {
   kTDigest,
   kJson,
   kSearch,
+  kVectorSet,
+  kSuggestion,
 };
 
 // Flags, with Redis's meaning. Those up to kNoMulti are shown by COMMAND.

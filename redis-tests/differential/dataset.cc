@@ -31,6 +31,7 @@ std::vector<Command> Readers(const std::string& type, const std::string& key) {
   if (type == "array") {
     return {Compared({"ARSCAN", key, "0", "18446744073709551614"}), Compared({"ARNEXT", key})};
   }
+  if (type == "vectorset") return {Compared({"VRANGE", key, "-", "+"})};
   if (type == "stream")
     return {Compared({"XRANGE", key, "-", "+"}), Compared({"XINFO", "STREAM", key}),
             Compared({"XINFO", "STREAM", key, "FULL", "COUNT", "0"}, Check::kStream)};

@@ -129,6 +129,11 @@ JSON.SET @a $ [1] | JSON.ARRAPPEND @a $ 2
 JSON.SET @a $ [1] | JSON.ARRINSERT @a $ 0 2
 JSON.SET @a $ [1] | JSON.ARRPOP @a
 JSON.SET @a $ [1] | JSON.ARRTRIM @a $ 1 1
+| VADD @a VALUES 1 1 x
+VADD @a VALUES 1 1 x | VSETATTR @a x {}
+VADD @a VALUES 1 1 x | VREM @a x
+| FT.SUGADD @a x 1
+FT.SUGADD @a x 1 | FT.SUGDEL @a x
 | CL.THROTTLE @a 1 1 1000
 | SADD @a x
 SADD @a x | SREM @a x
@@ -214,6 +219,10 @@ FT.CREATE @a PREFIX 1 none SCHEMA t TAG | FT.DROPINDEX @a
 FT.CREATE @a PREFIX 1 none SCHEMA t TAG | FT.ALIASADD @b @a
 FT.CREATE @a PREFIX 1 none SCHEMA t TAG | FT.ALIASUPDATE @b @a
 FT.CREATE @a PREFIX 1 none SCHEMA t TAG & FT.ALIASADD @b @a | FT.ALIASDEL @b
+FT.CREATE @a PREFIX 1 none SCHEMA t TEXT | FT.SYNUPDATE @a group x y
+FT.CREATE @a PREFIX 1 @b SCHEMA t TAG & HSET @b t x | FT.DEL @a @b
+| FT.DICTADD @a x
+FT.DICTADD @a x | FT.DICTDEL @a x
 """
 # These change what all have, so each has the server for itself.
 SWEEPING = """

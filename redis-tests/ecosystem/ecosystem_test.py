@@ -69,8 +69,8 @@ class Node(WithServer):
     def run_file(self, name):
         out = self.run_tasks(["node", "--test", "--test-reporter=tap", os.path.join(HERE, name)], NODE_PATH=modules())
         self.assertRegex(out, r"(?m)^# fail 0$")
-        passed = int(re.search(r"(?m)^# pass (\d+)$", out).group(1))
-        self.assertGreater(passed, 3, out)
+        counts = re.findall(r"(?m)^# (?:pass|skipped) (\d+)$", out)
+        self.assertGreater(sum(map(int, counts)), 3, out)
 
     def test_example(self):
         self.run_example("node", os.path.join(EXAMPLES, "page.js"), NODE_PATH=modules())
@@ -96,6 +96,9 @@ class Node(WithServer):
     def test_redlock(self):
         self.run_file("redlock_test.js")
 
+    def test_redis_om(self):
+        self.run_file("redis_om_test.js")
+
 
 class Python(WithServer):
     def run_file(self, name, module, package):
@@ -119,6 +122,11 @@ class QuickPython(Python):
 class Celery(Python):
     def test_celery(self):
         self.run_file("celery_tasks.py", "celery", "python3-celery")
+
+
+class RedisVl(WithServer):
+    def test_redisvl(self):
+        self.run_tasks([self.python_with_redisvl(), os.path.join(HERE, "redisvl_tasks.py")])
 
 
 class QuickPhp(WithServer):

@@ -67,6 +67,10 @@ class LibraryTest(unittest.TestCase):
                 return python
         return self.skipTest(f"the Python module {module} is not installed (Debian package: {package})")
 
+    def python_with_redisvl(self):
+        return os.environ.get("TORC_REDISVL_PYTHON") or self.skipTest(
+            "TORC_REDISVL_PYTHON names no Python that has RedisVL (utils/check full installs one if there is micromamba)")
+
     def php_with(self, part, needed, packages):
         php = self.need("php", "php-cli")
         probe = subprocess.run([php, "-r", needed], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)

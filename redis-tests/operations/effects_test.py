@@ -25,7 +25,8 @@ COMMANDS = 4000
 BETWEEN_COMPARISONS = 250
 CALL = "return redis.pcall(unpack(ARGV))"
 READS = {"string": [("GET",)], "list": [("LRANGE", 0, -1)], "set": [("SMEMBERS",)], "hash": [("HGETALL",)],
-         "zset": [("ZRANGE", 0, -1, "WITHSCORES")], "array": [("ARSCAN", 0, 2**64 - 2), ("ARNEXT",)]}
+         "zset": [("ZRANGE", 0, -1, "WITHSCORES")], "array": [("ARSCAN", 0, 2**64 - 2), ("ARNEXT",)],
+         "vectorset": [("VRANGE", "-", "+")]}
 # When a consumer was last seen is each copy's own, as on a replica of Redis; so is how a value is laid out.
 OWN_FIELDS = (b"seen-time", b"active-time", b"radix-tree-keys", b"radix-tree-nodes", b"iids-duplicates")
 
@@ -93,6 +94,8 @@ class Effects(MovingLeads):
         if kind == "stream":
             return without_own_fields(link.call("XINFO", "STREAM", key, "FULL", "COUNT", 0))
         value = self.replies(link, *[(name, key, *words) for name, *words in READS[kind]])
+        if kind == "vectorset" and isinstance(value[0], list):
+            return value + self.replies(link, *[(read, key, name) for name in value[0] for read in ("VEMB", "VGETATTR")])
         if kind == "hash" and isinstance(value[0], list):
             fields = value[0][::2]
             return sorted(zip(fields, value[0][1::2], link.call("HPEXPIRETIME", key, "FIELDS", len(fields), *fields)))

@@ -6,11 +6,11 @@ json_test.py --server PATH [unittest's arguments]
 import json
 import os
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Client, ReplyError  # noqa: E402
+from linked_case import LinkedCase  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
@@ -18,17 +18,12 @@ SERVER = "torc-server"
 KEYS = ("large", "small", "other", "copy")
 
 
-class Documents(unittest.TestCase):
+class Documents(LinkedCase):
     def setUp(self):
         self.cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 8",), threads=(1, 2, 2))
         self.addCleanup(self.cluster.stop)
         self.nodes = self.cluster.nodes
         self.large = {"rows": [{"n": i, "text": "x" * 40} for i in range(3000)], "names": {}}
-
-    def link(self, port):
-        link = Client(port, 30)
-        self.addCleanup(link.close)
-        return link
 
     def change(self, link, number):
         names = {f"name {number} {i}": i / 4 for i in range(400)}
@@ -71,10 +66,7 @@ class Documents(unittest.TestCase):
             node.kill()
         self.cluster.start_placed()
         expected = [self.large, {"list": [1, 2, 3], "n": 3}, {"n": -3}, self.large]
-        end = time.monotonic() + 30
-        while not all(self.copies_of(node) == expected for node in self.nodes):
-            self.assertLess(time.monotonic(), end, self.cluster.logs())
-            time.sleep(0.05)  # one step of a bounded poll
+        self.until(lambda: all(self.copies_of(node) == expected for node in self.nodes))
         link = self.link(self.nodes[2].standalone_port)
         self.assertEqual(link.call("JSON.MGET", "small", "missing", "other", "large", "$.n"), [b"[3]", None, b"[-3]", b"[]"])
 

@@ -6,16 +6,17 @@ search_test.py --server PATH [unittest's arguments]
 import os
 import random
 import re
+import select
 import struct
 import subprocess
 import sys
 import textwrap
 import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import Client, ReplyError  # noqa: E402
+from cluster_under_test import ReplyError  # noqa: E402
+from linked_case import LinkedCase  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
@@ -29,7 +30,12 @@ QUERIES = (
     ("FT.SEARCH", "i", "@tag:{t1}", "SORTBY", "n", "DESC", "RETURN", 1, "n"),
     ("FT.SEARCH", "i", "@n:[50 250]=>[KNN 7 @v $q AS d]", "PARAMS", 2, "q", struct.pack("2f", 3, 3), "SORTBY", "n", "DIALECT", 2),
     ("FT.AGGREGATE", "i", "*", "GROUPBY", 1, "@tag", "REDUCE", "SUM", 1, "@n", "AS", "sum", "SORTBY", 2, "@tag", "ASC"),
+    ("FT.SEARCH", "i", "four", "LIMIT", 0, 0),
+    ("FT.SPELLCHECK", "i", "ww1 w2x", "TERMS", "INCLUDE", "words"),
+    ("FT.MGET", "i", "d:7", "none", "d:8"),
     ("FT.TAGVALS", "i", "tag"))
+
+SLOW = ("FT.AGGREGATE", "i", "*", "LOAD", 3, "@__key", "@text", "@n", "SORTBY", 2, "@n", "ASC", "LIMIT", 0, 100 * COUNT)
 
 
 def fill(link, count=COUNT):
@@ -41,35 +47,66 @@ def fill(link, count=COUNT):
             link.read()
 
 
+def add_words(link):
+    link.call("FT.SYNUPDATE", "i", "group", "four", "w4")
+    link.call("FT.DICTADD", "words", "ww2", "gone")
+    link.call("FT.DICTDEL", "words", "gone")
+
+
+def info_number(link, name):
+    return int(re.search(name.encode() + rb":(\d+)", link.call("INFO"))[1])
+
+
 def results(link):
     return [link.call(*query) for query in QUERIES]
 
 
-class Case(unittest.TestCase):
-    def link(self, port):
-        link = Client(port, 60)
-        self.addCleanup(link.close)
-        return link
-
+class Case(LinkedCase):
     def server(self, *arguments):
         server = Server(SERVER, *arguments)
         self.addCleanup(server.stop)
         return server
 
-    def until(self, condition):
-        end = time.monotonic() + 30
-        while not condition():
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.01)  # one step of a bounded poll
-
     def expected(self):
         link = self.link(self.server("--threads", "1").port)
         link.call(*CREATE)
+        add_words(link)
         fill(link)
         return results(link)
 
+    def check_that_a_long_query_holds_nobody(self, port, other_port):
+        link, other = self.link(port), self.link(other_port)
+        link.call(*CREATE)
+        fill(link, 5 * COUNT)
+        before = link.call(*SLOW)
+        self.assertEqual(len(before), 1 + 5 * COUNT)
+        other.call("CONFIG", "SET", "long-command-slice-us", 1)
+        link.send(SLOW)
+        other.call("HSET", "d:new", "tag", "new", "n", -1, "text", "new")
+        self.assertEqual(other.call("FT.SEARCH", "i", "@tag:{new}", "NOCONTENT"), [1, b"d:new"])
+        self.assertEqual(select.select([link.socket], [], [], 0)[0], [])
+        self.assertEqual(link.read()[-5 * COUNT:], before[1:])
+        self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.call, *SLOW, "TIMEOUT", 1)
+        # Its index goes, its client goes, and the server ends in the middle of one.
+        link.send(SLOW)
+        other.call("FT.DROPINDEX", "i")
+        self.assertRaisesRegex(ReplyError, "Unknown Index name", link.read)
+        other.call(*CREATE)
+        link.send(SLOW)
+        other.call("PING")
+        link.close()
+        self.assertEqual(other.call("FT.SEARCH", "i", "@tag:{new}", "NOCONTENT"), [1, b"d:new"])
+        other.send(SLOW)
+
 
 class OneServer(Case):
+    def test_a_long_query_holds_nobody(self):
+        for threads in ("1", "2"):
+            server = self.server("--threads", threads)
+            self.check_that_a_long_query_holds_nobody(server.port, server.port)
+            server.process.terminate()
+            self.assertEqual(server.process.wait(), 0)
+
     def test_the_examples_of_the_manual(self):
         port = self.server().port
         with open(MANUAL, encoding="utf-8") as page:
@@ -85,6 +122,7 @@ class OneServer(Case):
         link = self.link(server.port)
         fill(link)
         link.call(*CREATE)
+        add_words(link)
         self.assertEqual(results(link), expected)
         replica = self.link(self.server("--threads", "2", "--replicaof", "127.0.0.1", str(server.port)).port)
         self.until(lambda: b"master_link_status:up" in replica.call("INFO", "replication"))
@@ -99,6 +137,40 @@ class OneServer(Case):
             again = self.server("--dir", server.directory, "--appendonly", from_log)
             self.assertEqual(results(self.link(again.port)), expected)
             again.stop()
+
+    def test_an_index_returns_what_a_scan_does_after_evictions_and_restarts(self):
+        rng = random.Random(3)
+        arguments = ("--threads", "2", "--appendonly", "yes", "--maxmemory-policy", "allkeys-random")
+        first = server = self.server(*arguments)
+        link = self.link(server.port)
+        link.call(*CREATE)
+        for _ in range(3):
+            link.call("CONFIG", "SET", "maxmemory", info_number(link, "used_memory") + 1_000_000)
+            while info_number(link, "evicted_keys") < 20:
+                for _ in range(20):
+                    link.call("HSET", f"d:{rng.randrange(500)}", "n", rng.randrange(100), "pad", "x" * 20_000)
+            link.call("CONFIG", "SET", "maxmemory", 0)
+            for restarts in (True, False):
+                scanned = {key for key in link.call("KEYS", "*") if int(link.call("HGET", key, "n")) <= 70}
+                hits = link.call("FT.SEARCH", "i", "@n:[0 70]", "NOCONTENT", "LIMIT", 0, 500)
+                self.assertEqual((hits[0], set(hits[1:])), (len(scanned), scanned))
+                self.assertGreater(hits[0], 0)
+                if restarts:
+                    server.process.kill()
+                    server.process.wait()
+                    server = self.server(*arguments, "--dir", first.directory)
+                    link = self.link(server.port)
+                    self.until(lambda: info_number(link, "loading") == 0)
+
+    def test_an_index_that_passes_maxmemory_answers_oom_until_there_is_room(self):
+        link = self.link(self.server("--threads", "1").port)
+        for number in range(COUNT):
+            link.call("HSET", f"d:{number}", "text", " ".join(f"w{number}x{i}" for i in range(200)))
+        link.call("CONFIG", "SET", "maxmemory", info_number(link, "used_memory") + 200_000)
+        link.call(*CREATE)
+        self.assertRaisesRegex(ReplyError, "OOM", link.call, "FT.SEARCH", "i", "*", "LIMIT", 0, 0)
+        link.call("CONFIG", "SET", "maxmemory", 0)
+        self.assertEqual(link.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [COUNT])
 
     def test_long_queries_see_one_instant_while_others_write(self):
         server = self.server("--threads", "2", "--long-command-slice-us", "1")
@@ -129,6 +201,7 @@ class InCluster(Case):
         link = self.link(self.nodes[0].standalone_port)
         fill(link)
         self.link(self.nodes[1].port).call(*CREATE)
+        add_words(self.link(self.nodes[2].port))
         for node in self.nodes:
             for port in (node.port, node.standalone_port):
                 self.assertEqual(results(self.link(port)), expected)
@@ -152,6 +225,17 @@ class InCluster(Case):
         first.call(*CREATE)
         first.call("FLUSHALL")
         self.assertEqual(second.call(*CREATE), "OK")
+        self.assertEqual(second.call("FT.DICTDUMP", "words"), [])
+        # All nodes parse a query in the dialect of the client's node.
+        second.call("FT.CONFIG", "SET", "DEFAULT_DIALECT", 2)
+        fill(second, 100)
+        found, profile = second.call("FT.PROFILE", "i", "SEARCH", "QUERY", "@n>=90", "LIMIT", 0, 0)
+        self.assertEqual(found, [10])
+        self.assertEqual([second.call("FT.DEL", "i", f"d:{i}") for i in (1, 2, 3, 1)], [1, 1, 1, 0])
+        self.assertTrue(0 < float(profile[1][0][1]) < 60000, profile)
+
+    def test_a_long_query_holds_nobody(self):
+        self.check_that_a_long_query_holds_nobody(self.nodes[1].standalone_port, self.nodes[1].standalone_port)
 
     def test_no_hit_is_stale_missing_or_double_while_nodes_are_killed_and_drained(self):
         writer, reader = (self.link(node.standalone_port) for node in self.nodes[:2])
@@ -159,6 +243,8 @@ class InCluster(Case):
         fill(writer)
         numbers = {f"d:{i}".encode(): i for i in range(COUNT)}
         rng = random.Random(2)
+        for node in self.nodes[::3]:
+            node.call("CONFIG", "SET", "long-command-slice-us", 20)
 
         def write_and_query():
             keys = rng.sample(sorted(numbers), 2)

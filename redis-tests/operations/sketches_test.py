@@ -6,11 +6,11 @@ sketches_test.py --server PATH [unittest's arguments]
 import os
 import signal
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
+from linked_case import LinkedCase  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
@@ -18,22 +18,11 @@ SERVER = "torc-server"
 KEYS = ("bloom", "cuckoo", "counts", "more counts", "top", "digest", "merged digest")
 
 
-class Sketches(unittest.TestCase):
+class Sketches(LinkedCase):
     def setUp(self):
         self.cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 8",))
         self.addCleanup(self.cluster.stop)
         self.nodes = self.cluster.nodes
-
-    def link(self, port):
-        link = Client(port, 30)
-        self.addCleanup(link.close)
-        return link
-
-    def until(self, condition):
-        end = time.monotonic() + 30
-        while not condition():
-            self.assertLess(time.monotonic(), end, self.cluster.logs())
-            time.sleep(0.01)  # one step of a bounded poll
 
     def add(self, link, items):
         link.call("BF.MADD", "bloom", *items)
@@ -91,19 +80,26 @@ class Sketches(unittest.TestCase):
         self.cluster.start_placed()
         client = ClusterClient([node.port for node in self.nodes])
         self.addCleanup(client.close)
-        key = next(key for key in map(str, range(100)) if client.call("EXISTS", key) == 0 and client.where[key] != former.port)
+        keys = (key for key in map(str, range(100)) if client.call("EXISTS", key) == 0 and client.where[key] != former.port)
+        newer = self.link(self.nodes[1].port)
+        # The same holds for all other types that came later.
+        makers = [(client, "BF.ADD", next(keys), "item"), (client, "JSON.SET", next(keys), "$", "{}"),
+                  (client, "VADD", next(keys), "VALUES", 1, 1, "item"), (client, "FT.SUGADD", next(keys), "item", 1),
+                  (newer, "FT.CREATE", "i", "SCHEMA", "t", "TEXT")]
 
-        def refusal():
+        def refusal(link, *words):
             try:
-                return str(client.call("BF.ADD", key, "item"))
+                return str(link.call(*words))
             except ReplyError as error:
                 return str(error)
 
-        self.assertIn("upgrade all nodes first", refusal())
+        for maker in makers:
+            self.assertIn("upgrade all nodes first", refusal(*maker))
         former.kill(signal.SIGTERM)
         former.binary, former.options = SERVER, options
         former.start()
-        self.until(lambda: refusal() == "1")
+        for maker in makers:
+            self.until(lambda: refusal(*maker) in ("1", "OK"))
         self.assertEqual(self.cluster.running(), self.nodes)
 
 

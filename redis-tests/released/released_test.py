@@ -107,6 +107,13 @@ JSON.SET document $.floats [0.123456789] FPHA FP32
 FT.CREATE index PREFIX 1 hash SCHEMA field TEXT
 FT.ALTER index SCHEMA ADD number NUMERIC
 FT.ALIASADD alias index
+FT.SYNUPDATE index group value worth
+FT.DICTADD dictionary word
+FT.SUGADD suggestions Torque 2 PAYLOAD more
+FT.SUGADD suggestions torc 1.5
+VADD vectors VALUES 3 1 2 3 first SETATTR {{"n":1}}
+VADD vectors VALUES 3 -1 0.5 0 second
+VADD signs REDUCE 2 VALUES 3 1 -2 3 first BIN M 8
 MULTI
 SET transaction 1
 INCR transaction
@@ -212,6 +219,10 @@ def value_of(link, key, kind):
         return [link.ask(name, key, *arguments) for name, *arguments in map(str.split, OF_SKETCHES[kind])]
     if kind == b"ReJSON-RL":
         return link.ask("JSON.GET", key)
+    if kind == b"trietype0":
+        return link.ask("FT.SUGGET", key, "tor", "WITHSCORES", "WITHPAYLOADS")
+    if kind == b"vectorset":
+        return [[name, link.ask("VEMB", key, name), link.ask("VGETATTR", key, name)] for name in link.ask("VRANGE", key, "-", "+")]
     if kind == b"string":
         return link.ask("GET", key)
     if kind == b"list":

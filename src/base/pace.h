@@ -24,6 +24,8 @@ class Pace {
     if (left_ < 0) [[unlikely]]
       left_ = Rest();
   }
+  // Nobody wants the result any more: a loop may end early.
+  bool is_stopped() const { return is_stopped_; }
 
  protected:
   Pace() = default;
@@ -32,6 +34,7 @@ class Pace {
   virtual int64_t Rest() = 0;
 
   int64_t left_ = 0;
+  bool is_stopped_ = false;
 };
 
 // Gives back the pages of a large block that is about to be freed, bit by bit from its end: freeing

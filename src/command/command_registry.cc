@@ -116,10 +116,10 @@ std::vector<std::string_view> AclCategoryNames(uint32_t categories) {
 
 std::string_view GroupName(Group group) {
   static constexpr std::string_view kNames[] = {
-      "generic", "string",       "list",       "set",     "sorted-set", "hash",
-      "pubsub",  "transactions", "connection", "server",  "scripting",  "hyperloglog",
-      "cluster", "geo",          "stream",     "bitmap",  "array",      "bf",
-      "cf",      "cms",          "topk",       "tdigest", "json",       "search",
+      "generic",      "string",     "list",   "set",        "sorted-set",  "hash",    "pubsub",
+      "transactions", "connection", "server", "scripting",  "hyperloglog", "cluster", "geo",
+      "stream",       "bitmap",     "array",  "bf",         "cf",          "cms",     "topk",
+      "tdigest",      "json",       "search", "vector_set", "suggestion",
   };
   return kNames[static_cast<size_t>(group)];
 }

@@ -21,6 +21,7 @@ enum class Outcome : uint8_t {
   kAway,        // sent to another shard, or node; its reply comes later
   kBlocked,     // waits for keys or other nodes: the session's further commands wait with it
   kDeferred,    // must wait (CLIENT PAUSE, a long command): nothing happened, try it again later
+  kUnfinished,  // a slice of it is done, and nothing is replied: again in the next turn
   kMustBorrow,  // nothing happened: again when the router has what it takes
 };
 

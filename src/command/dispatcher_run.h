@@ -10,6 +10,7 @@
 #include "command/blocking.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
+#include "command/index_control.h"
 #include "command/stats/monitors.h"
 #include "command/tracking.h"
 
@@ -173,11 +174,8 @@ template <bool kCalm>
   }
   if (services_->router != nullptr && !session.internal) [[unlikely]] {
     const Route::Kind route = services_->router->RouteOf(session, *command, argv, prepared.key);
-    if (route == Route::Kind::kWait) {
-      session.last_command = command_before;  // nobody may take it for done
-      return Outcome::kMustBorrow;
-    }
-    if (route == Route::Kind::kSent) return Outcome::kAway;
+    if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
+    if (route != Route::Kind::kLocal) return OutcomeOf(route);
   }
   // Its keys are this thread's now. In the middle of a long command some of them may be held.
   if (services_->keyspace->locks().keys_are_locked() && MustStandBack(session, *command, argv))
@@ -185,6 +183,9 @@ template <bool kCalm>
     session.last_command = command_before;  // nobody may take it for done
     return Outcome::kDeferred;
   }
+  if (!kCalm && command->spec.group == Group::kSearch &&
+      !services_->process->indexes->Advance(*services_, session, *command, argv)) [[unlikely]]
+    return Outcome::kUnfinished;
   Session* const before = services_->outbox->BeginExecuting(&session);
   CommandContext context(*command, argv, session, reply, now, *services_, &changes_);
   RunAs<kCalm>(context, prepared.key, reply_from);

@@ -44,8 +44,6 @@ bool Dispatcher::MustStandBack(const Session& session, const Command& command, A
     return false;
   }
   if (TouchesAnything(command)) return true;
-  // Nobody can tell how long a query takes.
-  if (command.spec.group == Group::kSearch) return command.Has(kMayYield);
   if (command.spec.keys[0].begin == KeySpec::Begin::kNone) return false;
   const auto keys = KeysOf(command, argv);
   if (!keys) return false;  // it will answer an error

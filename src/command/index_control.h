@@ -30,6 +30,13 @@ class IndexControl {
   virtual void Unload(std::string_view shared_name) = 0;
   // Drops the indexes of a database, or all. `services`: of the shard that runs the flush.
   virtual void Flush(const Services& services, std::optional<DbIndex> db) = 0;
+  // Works on a client's query for a slice. True if its handler may run: it has the reply then.
+  virtual bool Advance(const Services& services, const Session& session, const Command& command,
+                       std::span<const std::string_view> argv) = 0;
+  // Winds up the queries that nobody asks for any more. True if deferred calls are to be tried again.
+  virtual bool Tick() = 0;
+  // Before a shard goes.
+  virtual void EndQueries() = 0;
 
   // --- On a shard's thread
   // A slice of its background work; true if there is more to do at once.
@@ -37,9 +44,9 @@ class IndexControl {
   // Whether the call queries an index that is being built: it is deferred, and not answered in part.
   virtual bool MustWait(const Session& session, const Command& command,
                         std::span<const std::string_view> argv) = 0;
-  // Whether one has been deferred since TakeWaiting was last called.
-  virtual bool has_waiting() const = 0;
-  virtual bool TakeWaiting() = 0;
+  // The client has gone, or its query is refused halfway.
+  virtual void Forget(const Services& services, const Session& session) = 0;
+  virtual bool needs_tick() const = 0;
   // Changes only while all shards are borrowed.
   virtual bool empty() const = 0;
 };

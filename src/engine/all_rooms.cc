@@ -27,6 +27,7 @@
 #include "types/list/list.h"
 #include "types/list/list_commands.h"
 #include "types/search/search_commands.h"
+#include "types/search/search_settings.h"
 #include "types/set/set.h"
 #include "types/set/set_commands.h"
 #include "types/sketch/sketch_commands.h"
@@ -36,6 +37,10 @@
 #include "types/stream/stream_type.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"
+#include "types/suggestions/suggestions_commands.h"
+#include "types/suggestions/suggestions_type.h"
+#include "types/vector_set/vector_set_commands.h"
+#include "types/vector_set/vector_set_type.h"
 #include "types/zset/zset.h"
 #include "types/zset/zset_commands.h"
 
@@ -54,8 +59,10 @@ void RegisterAllCommands(CommandRegistry& registry) {
   RegisterArrayCommands(registry);
   RegisterSketchCommands(registry);
   RegisterJsonCommands(registry);
+  RegisterVectorSetCommands(registry);
   RegisterSortCommands(registry);
   RegisterSearchCommands(registry);
+  RegisterSuggestionCommands(registry);
   RegisterKeyCommands(registry);
   RegisterConnectionCommands(registry);
   RegisterAdminCommands(registry);
@@ -84,12 +91,15 @@ TypeTable AllTypes() {
   types[static_cast<size_t>(ValueType::kArray)] = &kArrayType;
   types[static_cast<size_t>(ValueType::kModule)] = &kSketchType;
   types[static_cast<size_t>(ValueType::kJson)] = &kJsonType;
+  types[static_cast<size_t>(ValueType::kSuggestions)] = &kSuggestionsType;
+  types[static_cast<size_t>(ValueType::kVectorSet)] = &kVectorSetType;
   return types;
 }
 
 void RegisterAllInfo(InfoSections& info, const Services* services) {
   RegisterAdminInfo(info, services);
   RegisterScriptingInfo(info, services);
+  RegisterSearchInfo(info, services);
 }
 
 }  // namespace torc

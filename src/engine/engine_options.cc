@@ -8,6 +8,7 @@
 #include "command/told_version.h"
 #include "engine/shard.h"
 #include "resp/double_text.h"
+#include "types/search/search_settings.h"
 
 namespace torc {
 namespace {
@@ -124,6 +125,7 @@ void DeclareEngineOptions(ConfigRegistry& config, EngineOptions* options) {
                            : Status::InvalidArgument("argument must be a version such as 8.8.0");
               });
   DeclareAccess(config, options);
+  DeclareSearchSettings(config);
   config.Memory({.name = "proto-max-bulk-len", .min = 1 << 20, .max = kInt64Max},
                 &command.proto_max_bulk_bytes);
   config.Integer({.name = "tracking-table-max-keys", .min = 0, .max = kInt64Max},

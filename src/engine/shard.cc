@@ -86,7 +86,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
     process.services.tracking = &process.tracking;
     scripting_ = std::make_unique<Scripting>(&options->scripting, &services_);
     process.services.scripting = scripting_.get();
-    indexes_ = MakeIndexes(&process.services, options->keyspace.hash_seed);
+    indexes_ = MakeIndexes(&process.services);
     process.services.indexes = indexes_.get();
     DealPartitions();
     RegisterAllInfo(process.services.info, &services_);
@@ -95,6 +95,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
 }
 
 Shard::~Shard() {
+  services_.process->indexes->EndQueries();
   services_.process->tracking->RemoveFeed(&tracking_feed_);
   services_.process->blocking->RemoveShard(&services_);
   std::erase(services_.process->shards, &services_);
@@ -152,6 +153,7 @@ void Shard::Farewell(Session& session) {
   services_.process->blocking->Remove(session);
   services_.process->tracking->Disable(session);
   services_.process->monitors->Remove(session);
+  services_.process->indexes->Forget(services_, session);
   outbox_.Forget(session);
 }
 
@@ -217,7 +219,7 @@ int64_t Shard::MsUntilTick() const {
   constexpr int64_t kRestMs = 1000;
   const bool works = keyspace_.graveyard().has_garbage() || options_->defrag.enabled ||
                      services_.process->pause.mode != PauseMode::kNone ||
-                     budget_.ExcessBytes() > 0 || services_.process->indexes->has_waiting();
+                     budget_.ExcessBytes() > 0 || services_.process->indexes->needs_tick();
   if (works) return 0;
   // The first key expires in that time.
   const int64_t lag_then_ms = keyspace_.expiry().SweepLagMs(UnixMs(now_.value() + kRestMs));
@@ -226,7 +228,7 @@ int64_t Shard::MsUntilTick() const {
 
 bool Shard::ProcessWaitsForTime() const {
   return services_.process->pause.mode != PauseMode::kNone ||
-         services_.process->indexes->has_waiting() ||
+         services_.process->indexes->needs_tick() ||
          std::any_of(background_.begin(), background_.end(),
                      [](const BackgroundWork* work) { return work->WaitsForTime(); });
 }
@@ -242,7 +244,7 @@ void Shard::TickProcess() {
   budget_.Recount();
   services_.process->blocking->Rest();
   for (BackgroundWork* work : background_) work->EveryTick();
-  if (services_.process->indexes->TakeWaiting()) services_.process->server->PauseChanged();
+  if (services_.process->indexes->Tick()) services_.process->server->PauseChanged();
   PauseState& pause = services_.process->pause;
   if (pause.ActiveAt(now_) || pause.mode == PauseMode::kNone) return;
   pause = {};

@@ -343,8 +343,8 @@ size_t ShardLoop::RunCommands(const Work& work) {
         work.connection->deferred = true;
         deferred_.push_back(work.connection);
       }
-      if (outcome == Outcome::kDeferred || outcome == Outcome::kMustBorrow) return run_count() - 1;
-      if (outcome == Outcome::kBlocked) return run_count();
+      if (outcome == Outcome::kUnfinished) batch_.current().has_more = true;
+      return outcome == Outcome::kBlocked ? run_count() : run_count() - 1;
     }
     if (session.close_after_reply) return run_count();
     const bool is_enough = session.replies.bytes().size() > replies_bytes_max ||
@@ -507,12 +507,14 @@ int64_t ShardLoop::IdleWaitMs() const {
 }
 
 // All shards stand still for it, those that sleep are woken, and all wait for one that is busy with
-// a hot key: not for nothing, and once a second but to end a pause.
+// a hot key: not for nothing, and once a second but for a pause or a query.
 void ShardLoop::TickProcess(bool second_over) {
   const bool active = std::any_of(pool_->loops.begin(), pool_->loops.end(),
                                   [](const ShardLoop* loop) { return loop->tick_.active(); });
   if (active) tick_.NoteActivity();
-  if (!second_over && shard_->services().process->pause.mode == PauseMode::kNone) return;
+  const ProcessServices& process = *shard_->services().process;
+  if (!second_over && process.pause.mode == PauseMode::kNone && !process.indexes->needs_tick())
+    return;
   if (!active && !shard_->ProcessWaitsForTime()) return;
   for (ShardLoop* loop : pool_->loops) loop->tick_.ClearActive();
   RunAlone([this] { shard_->TickProcess(); });

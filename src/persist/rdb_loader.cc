@@ -29,23 +29,18 @@ std::string RdbTypeName(uint8_t rdb_type) {
   return Format("%s (RDB type %d)", std::string(name).c_str(), rdb_type);
 }
 
-std::array<const TypeOps*, kRdbTypeMax + 1> OpsByRdbType(const TypeTable& types) {
-  std::array<const TypeOps*, kRdbTypeMax + 1> by_rdb_type{};
-  for (const TypeOps* ops : types) {
-    if (ops == nullptr || ops->reads_module != nullptr) continue;
-    for (size_t i = 0; i <= kRdbTypeMax; ++i) {
-      if ((ops->rdb_types >> i & 1) != 0) by_rdb_type[i] = ops;
+const TypeOps* OpsOfRdbValue(const TypeTable& types, uint8_t rdb_type, RdbReader& reader) {
+  constexpr size_t kIdBytes = 9;  // a length of 64 bits
+  if (rdb_type > kRdbTypeMax) return nullptr;
+  if (rdb_type == static_cast<uint8_t>(RdbType::kModule)) {
+    const uint64_t id = RdbReader(reader.Peek(kIdBytes)).Length();
+    for (const TypeOps* ops : types) {
+      if (ops != nullptr && ops->reads_module != nullptr && ops->reads_module(id)) return ops;
     }
   }
-  return by_rdb_type;
-}
-
-const TypeOps* OpsOfModuleValue(const TypeTable& types, uint8_t rdb_type, RdbReader& reader) {
-  constexpr size_t kIdBytes = 9;  // a length of 64 bits
-  if (rdb_type != static_cast<uint8_t>(RdbType::kModule)) return nullptr;
-  const uint64_t id = RdbReader(reader.Peek(kIdBytes)).Length();
   for (const TypeOps* ops : types) {
-    if (ops != nullptr && ops->reads_module != nullptr && ops->reads_module(id)) return ops;
+    if (ops != nullptr && ops->reads_module == nullptr && (ops->rdb_types >> rdb_type & 1) != 0)
+      return ops;
   }
   return nullptr;
 }
@@ -84,8 +79,7 @@ RdbLoader::RdbLoader(RdbReader* reader, const TypeTable* types, Keyspace* first_
       types_(types),
       first_shard_(first_shard),
       owner_of_(std::move(owner_of)),
-      options_(options),
-      ops_by_rdb_type_(OpsByRdbType(*types)) {
+      options_(options) {
   pending_.reserve(kPendingKeys);
 }
 
@@ -285,10 +279,7 @@ void RdbLoader::ReadEnd() {
 
 const TypeOps* RdbLoader::OpsFor(uint8_t byte) {
   const uint8_t rdb_type = RdbTypeIn(stats_.version, byte);
-  if (const TypeOps* ops = OpsOfModuleValue(*types_, rdb_type, *reader_)) return ops;
-  if (rdb_type <= kRdbTypeMax && ops_by_rdb_type_[rdb_type] != nullptr) {
-    return ops_by_rdb_type_[rdb_type];
-  }
+  if (const TypeOps* ops = OpsOfRdbValue(*types_, rdb_type, *reader_)) return ops;
   const std::string shown = ShownData(key_);
   reader_->Fail(Format("key '%s' holds a %s, which this version of Torc cannot load", shown.c_str(),
                        RdbTypeName(byte).c_str()));

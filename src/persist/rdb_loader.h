@@ -116,7 +116,6 @@ class RdbLoader {
   std::string key_;
   std::vector<Pending> pending_;  // the last record is the last of them, unless it was passed over
   bool last_passed_over_ = false;
-  std::array<const TypeOps*, kRdbTypeMax + 1> ops_by_rdb_type_{};
 };
 
 // Makes an entry of a loaded value, which it takes over.
@@ -124,11 +123,8 @@ Entry* MakeLoadedEntry(std::string_view key, const LoadedValue& value, int64_t e
                        uint32_t clock);
 // Lets go of a value that nobody wants.
 void FreeLoadedValue(const TypeOps& ops, const LoadedValue& value);
-// For each RDB type the data type that reads it; null where there is none.
-std::array<const TypeOps*, kRdbTypeMax + 1> OpsByRdbType(const TypeTable& types);
-// If the reader is at a module's value that a type claims by reads_module, that type; else null, and
-// OpsByRdbType applies. Consumes nothing.
-const TypeOps* OpsOfModuleValue(const TypeTable& types, uint8_t rdb_type, RdbReader& reader);
+// The data type that reads the value at which the reader stands; null if none does. Consumes nothing.
+const TypeOps* OpsOfRdbValue(const TypeTable& types, uint8_t rdb_type, RdbReader& reader);
 // "a stream (RDB type 19)": for errors about a type this build does not have.
 std::string RdbTypeName(uint8_t rdb_type);
 

@@ -26,6 +26,40 @@ uint64_t ModuleTypeId(std::string_view name, uint64_t version) {
   return id << 10 | version;
 }
 
+void WriteModuleOpcode(RdbWriter& writer, ModuleOpcode opcode) {
+  writer.Length(static_cast<uint64_t>(opcode));
+}
+
+void WriteModuleUnsigned(RdbWriter& writer, uint64_t value) {
+  WriteModuleOpcode(writer, ModuleOpcode::kUnsigned);
+  writer.Length(value);
+}
+
+void WriteModuleDouble(RdbWriter& writer, double value) {
+  WriteModuleOpcode(writer, ModuleOpcode::kDouble);
+  writer.BinaryDouble(value);
+}
+
+void ExpectModuleOpcode(RdbReader& reader, ModuleOpcode opcode) {
+  if (static_cast<ModuleOpcode>(reader.Length()) != opcode)
+    reader.Fail("a module's value has a field of another type than expected");
+}
+
+uint64_t ReadModuleUnsigned(RdbReader& reader) {
+  ExpectModuleOpcode(reader, ModuleOpcode::kUnsigned);
+  return reader.Length();
+}
+
+double ReadModuleDouble(RdbReader& reader) {
+  ExpectModuleOpcode(reader, ModuleOpcode::kDouble);
+  return reader.BinaryDouble();
+}
+
+std::string_view ReadModuleString(RdbReader& reader) {
+  ExpectModuleOpcode(reader, ModuleOpcode::kString);
+  return reader.String();
+}
+
 void SkipModuleValue(RdbReader& reader) {
   while (reader.ok()) {
     switch (static_cast<ModuleOpcode>(reader.Length())) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "persist/rdb_reader.h"
+#include "persist/rdb_writer.h"
 
 namespace torc {
 
@@ -19,6 +20,15 @@ enum class ModuleOpcode : uint64_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, 
 std::string ModuleTypeName(uint64_t id);
 // The id of a type of this name, which has nine of the characters A-Z, a-z, 0-9, - and _.
 uint64_t ModuleTypeId(std::string_view name, uint64_t version);
+
+// The fields of a value. The reader fails at a field of another type.
+void WriteModuleOpcode(RdbWriter& writer, ModuleOpcode opcode);
+void WriteModuleUnsigned(RdbWriter& writer, uint64_t value);
+void WriteModuleDouble(RdbWriter& writer, double value);
+void ExpectModuleOpcode(RdbReader& reader, ModuleOpcode opcode);
+uint64_t ReadModuleUnsigned(RdbReader& reader);
+double ReadModuleDouble(RdbReader& reader);
+std::string_view ReadModuleString(RdbReader& reader);
 // Passes a module's value: opcodes with their numbers and strings up to the end mark.
 void SkipModuleValue(RdbReader& reader);
 

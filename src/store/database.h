@@ -47,9 +47,11 @@ inline constexpr DbIndex kSystemDb(INT32_MAX);
 class TableObserver {
  public:
   virtual ~TableObserver() = default;
+  // The value is about to change, and is still whole.
+  virtual void OnWriting(const Entry& entry) = 0;
   // The entry is new, or its value or deadline may have changed. Told when the command has ended.
   virtual void OnWritten(const Entry& entry) = 0;
-  // Only the entry's key may be read.
+  // The value is whole, unless the same command has made it or OnWriting has told of it.
   virtual void OnRemoved(const Entry& entry) = 0;
 };
 

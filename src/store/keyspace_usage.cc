@@ -72,6 +72,8 @@ void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, siz
   PartitionTable& table = keyspace_->Get(db)->tables[partition.value()];
   AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
   writing_.push_back({&table, &entry});
+  if (table.observer != nullptr) [[unlikely]]
+    table.observer->OnWriting(entry);
 }
 
 void KeyspaceUsage::CountWritten() {

@@ -33,9 +33,11 @@ enum class ValueType : uint8_t {
   kModule,  // filters and sketches, which Redis has in a module
   kStream,
   kArray,
-  kJson
+  kJson,
+  kVectorSet,
+  kSuggestions
 };
-inline constexpr size_t kValueTypeCount = 9;
+inline constexpr size_t kValueTypeCount = 11;
 
 // A value read from an RDB, not yet in a keyspace. Whoever gets it puts it into an entry of this
 // shape, which from then on owns the box.
@@ -76,6 +78,8 @@ using CommandSink = std::function<void(std::span<const std::string_view> argv)>;
 
 struct TypeOps {
   std::string_view name;  // what INFO counts its keys under, and as a rule what TYPE returns
+  // The ReleaseFeature that all members of a cluster need for such a value; 0: none.
+  uint8_t release_feature = 0;
   // What TYPE returns where several kinds of value share the type; else null.
   std::string_view (*kind_name)(const Entry& entry) = nullptr;
   // What OBJECT ENCODING returns.

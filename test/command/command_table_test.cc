@@ -229,17 +229,21 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
             "topk.info", "topk.list", "topk.query", "topk.reserve", "cl.throttle",
             // Indexes of Redis 8; ft._dump is Torc's
             "ft._dump", "ft._list", "ft.aggregate", "ft.aliasadd", "ft.aliasdel", "ft.aliaslist",
-            "ft.aliasupdate", "ft.alter", "ft.config", "ft.create", "ft.cursor", "ft.cursor|del",
-            "ft.cursor|help", "ft.cursor|read", "ft.dictadd", "ft.dictdel", "ft.dictdump",
-            "ft.dropindex", "ft.explain", "ft.explaincli", "ft.hybrid", "ft.info", "ft.profile",
-            "ft.search", "ft.spellcheck", "ft.sugadd", "ft.sugdel", "ft.sugget", "ft.suglen",
-            "ft.syndump", "ft.synupdate", "ft.tagvals",
+            "ft.aliasupdate", "ft.alter", "ft.config", "ft.config|get", "ft.config|help",
+            "ft.config|set", "ft.create", "ft.cursor", "ft.cursor|del", "ft.cursor|help",
+            "ft.cursor|read", "ft.del", "ft.dictadd", "ft.dictdel", "ft.dictdump", "ft.dropindex",
+            "ft.explain", "ft.explaincli", "ft.get", "ft.hybrid", "ft.info", "ft.mget",
+            "ft.profile", "ft.search", "ft.spellcheck", "ft.sugadd", "ft.sugdel", "ft.sugget",
+            "ft.suglen", "ft.syndump", "ft.synupdate", "ft.tagvals",
             // JSON of Redis 8
             "json.arrappend", "json.arrindex", "json.arrinsert", "json.arrlen", "json.arrpop",
             "json.arrtrim", "json.clear", "json.debug", "json.debug|help", "json.debug|memory",
             "json.del", "json.forget", "json.get", "json.merge", "json.mget", "json.mset",
             "json.numincrby", "json.nummultby", "json.objkeys", "json.objlen", "json.resp",
             "json.set", "json.strappend", "json.strlen", "json.toggle", "json.type",
+            // Vector sets of Redis 8
+            "vadd", "vcard", "vdim", "vemb", "vgetattr", "vinfo", "vismember", "vlinks",
+            "vrandmember", "vrange", "vrem", "vsetattr", "vsim",
             // Redis 8.2 and Valkey 9.1, in a cluster
             "cluster|forward", "cluster|slot-stats", "clusterscan",
             // Of Redis only as a Sentinel

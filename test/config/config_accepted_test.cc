@@ -374,6 +374,8 @@ TEST_CASE("every name is one of Redis's, or one of the few of our own") {
                                           "redis-version",
                                           "script-cache-size",
                                           "script-memory-limit",
+                                          "search-default-dialect",
+                                          "search-timeout",
                                           "stream-idmp-duration",
                                           "stream-idmp-maxsize",
                                           "threads",

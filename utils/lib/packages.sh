@@ -90,6 +90,15 @@ install_peer() {
   export "$1=$folder/bin/$2"
 }
 
+# install_redisvl: likewise a Python that has RedisVL. The cluster client of redis-py 7.1 cannot send its FT._LIST to any server.
+install_redisvl() {
+  local folder=$PWD/build/peers/redisvl-0.16
+  [[ -z ${TORC_REDISVL_PYTHON:-} ]] && command -v micromamba >/dev/null || return 0
+  [[ -x $folder/bin/python ]] ||
+    micromamba create -y -q -p "$folder" --override-channels -c conda-forge python=3.11 redisvl=0.16 redis-py=6.4 || return
+  export TORC_REDISVL_PYTHON=$folder/bin/python
+}
+
 # install_kubernetes_programs: into build/peers/kubernetes, with micromamba.
 install_kubernetes_programs() {
   local folder=$PWD/build/peers/kubernetes

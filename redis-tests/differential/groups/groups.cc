@@ -15,7 +15,7 @@ std::vector<Group> AllGroups() {
           StreamGroup(),      SortGroup(),         ScriptGroup(),   PubsubGroup(),
           OwnMessagesGroup(), HashDeadlineGroup(), String8Group(),  Hash8Group(),
           Zset8Group(),       Stream8Group(),      Events8Group(),  Server8Group(),
-          Valkey9Group(),     ArrayGroup()};
+          Valkey9Group(),     ArrayGroup(),        VectorSetGroup()};
 }
 
 std::vector<Group> GroupsNamed(std::string_view names) {

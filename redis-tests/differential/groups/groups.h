@@ -36,6 +36,7 @@ Group Hash8Group();
 Group Zset8Group();
 Group Stream8Group();
 Group ArrayGroup();
+Group VectorSetGroup();
 Group Events8Group();
 Group Server8Group();
 Group Valkey9Group();

@@ -168,6 +168,23 @@ class Node(WithCluster):
         self.run_file("socket_io.js")
 
 
+class Indexes(WithCluster):
+    """The tasks that ecosystem_test.py gives these libraries, over a cluster client. No node is killed."""
+
+    def run_tasks(self, *command, **environment):
+        environment = dict(os.environ, TORC_TEST_PORT=str(self.ports[0]), TORC_TEST_CLUSTER="1", **environment)
+        done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              timeout=TIMEOUT_S, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_redis_om(self):
+        need_modules()
+        self.run_tasks("node", "--test", os.path.join(HERE, "..", "redis_om_test.js"), NODE_PATH=modules())
+
+    def test_redisvl(self):
+        self.run_tasks(self.python_with_redisvl(), os.path.join(HERE, "..", "redisvl_tasks.py"))
+
+
 class Quick(WithCluster):
     def test_redis_py(self):
         python = self.python_with("redis.cluster", "python3-redis")

@@ -3,11 +3,18 @@
 // Commands for whoever runs a server and for tools: settings, what commands there are, figures,
 // whole databases, and DEBUG.
 
+#include <cstdint>
+#include <string_view>
+
 namespace torc {
 
 class CommandRegistry;
 class InfoSections;
 struct Services;
+
+// Redis's modules whose commands are built in. Libraries look for them in MODULE LIST and INFO.
+inline constexpr std::string_view kBuiltInModules[] = {"search", "ReJSON", "bf"};
+inline constexpr int64_t kBuiltInModuleVersion = 80400;
 
 void RegisterConfigCommands(CommandRegistry& registry);       // CONFIG
 void RegisterCommandInfoCommands(CommandRegistry& registry);  // COMMAND, COUNT, LIST, INFO

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/pubsub.h"
 #include "command/replication.h"
 #include "command/services.h"
@@ -275,6 +276,14 @@ void KeyspaceSection(InfoWriter& out, const Services& services) {
   }
 }
 
+void ModulesSection(InfoWriter& out) {
+  for (const std::string_view name : kBuiltInModules) {
+    out.Field("module", "name=" + std::string(name) +
+                            ",ver=" + std::to_string(kBuiltInModuleVersion) +
+                            ",api=1,filters=0,usedby=[],using=[],options=[]");
+  }
+}
+
 }  // namespace
 
 void RegisterAdminInfo(InfoSections& info, const Services* services) {
@@ -293,7 +302,7 @@ void RegisterAdminInfo(InfoSections& info, const Services* services) {
   add("stats", Shown::kByDefault, StatsSection);
   add("replication", Shown::kByDefault, ReplicationSection);
   add_plain("cpu", CpuSection);
-  add_plain("modules", [](InfoWriter&) {});
+  add_plain("modules", ModulesSection);
   add("commandstats", Shown::kOnlyInAll, WriteCommandStats);
   add("errorstats", Shown::kByDefault, WriteErrorStats);
   add("latencystats", Shown::kOnlyInAll, WriteLatencyStats);

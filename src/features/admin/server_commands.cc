@@ -134,17 +134,14 @@ constexpr CommandSpec kModule = {.name = "module",
                                  .complexity = "Depends on the subcommand.",
                                  .summary = "Returns what modules there are."};
 
-// Libraries look here before they use these commands.
 void ModuleList(CommandContext& context, ArgCursor /*args*/) {
-  constexpr std::string_view kNames[] = {"search", "ReJSON", "bf"};
-  constexpr int64_t kVersion = 80400;
   ReplyWriter& reply = context.reply;
-  reply.Array(std::size(kNames));
-  for (const std::string_view name : kNames) {
+  reply.Array(std::size(kBuiltInModules));
+  for (const std::string_view name : kBuiltInModules) {
     reply.Map(4);
     for (const std::string_view word : {std::string_view("name"), name}) reply.Bulk(word);
     reply.Bulk("ver");
-    reply.Integer(kVersion);
+    reply.Integer(kBuiltInModuleVersion);
     for (const std::string_view word : {"path", "", "args"}) reply.Bulk(word);
     reply.Array(0);
   }

@@ -84,8 +84,7 @@ Entry* LoadPayload(const Keyspace& owner, const TypeTable& types, std::string_vi
                    std::string_view payload, int64_t expiry_ms, uint32_t clock) {
   RdbReader reader(payload.substr(0, payload.size() - kPayloadFooterBytes));
   const uint8_t rdb_type = RdbTypeIn(PayloadVersion(payload), reader.U8());
-  const TypeOps* ops = OpsOfModuleValue(types, rdb_type, reader);
-  if (ops == nullptr && rdb_type <= kRdbTypeMax) ops = OpsByRdbType(types)[rdb_type];
+  const TypeOps* const ops = OpsOfRdbValue(types, rdb_type, reader);
   if (ops == nullptr) return nullptr;
   const LoadedValue value = ops->load(rdb_type, reader, owner.options().limits);
   if (!reader.ok() || value.empty) return nullptr;
@@ -133,10 +132,8 @@ void Restore(CommandContext& context, ArgCursor args) {
   Entry* entry = LoadPayload(owner, *context.services.process->types, key.text, payload, expiry_ms,
                              ClockFor(owner.access_clock(), options));
   if (entry == nullptr) return context.reply.Error(kBadFormat);
-  if ((entry->type() == ValueType::kModule && RefuseUntilUpgraded(context, kFeatureSketches)) ||
-      (entry->type() == ValueType::kJson && RefuseUntilUpgraded(context, kFeatureJson))) {
+  if (RefuseUntilUpgraded(context, ReleaseFeature{owner.ops(*entry).release_feature}))
     return FreeEntry(owner, entry);
-  }
   const std::optional<ValueType> old_type = TypeFound(old);
   if (old) owner.Remove(context.session.db, key, old);
   if (expiry_ms != Entry::kNoExpiry && expiry_ms <= context.now.value()) {

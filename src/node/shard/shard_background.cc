@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "command/index_control.h"
 #include "features/cluster/cluster_capacity.h"
 #include "node/memory/memory_account.h"
 #include "node/shard/shard_groups.h"
@@ -47,7 +48,10 @@ bool ShardGroups::WorkBetweenTurns() {
     ReleaseSpareRoom();
   }
   const Eviction& eviction = state_.parts.shard->eviction();
-  const bool owes = shared_eviction_.Step(now);
+  bool owes = shared_eviction_.Step(now);
+  // Copies keep up the graphs of their vector sets, so that a failover need not build them.
+  const Services& of_copies = state_.copy_shard->services();
+  owes |= of_copies.process->indexes->Work(of_copies);
   if (eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
   if (state_.available.survey() && Survey()) return true;
   const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();

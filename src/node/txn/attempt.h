@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/txn/txn_link.h"
@@ -65,6 +66,9 @@ class Attempt {
   void AddForNode(NodeId node, Step step, bool may_be_silent, std::string* answer);
   // The step's effects do not count.
   void Void(PartitionId partition, uint64_t number);
+  // It is long but not stuck, so the client's patience begins anew.
+  void NoteProgress() { has_progressed_ = true; }
+  bool TakeProgress() { return std::exchange(has_progressed_, false); }
   // Sends what was added. `is_last`: no step is added or voided after these.
   void Send(bool is_last);
   void Commit();
@@ -125,6 +129,7 @@ class Attempt {
   size_t awaited_count_ = 0;                 // of parties
   uint64_t last_serial_ = 0;
   size_t bytes_ = 0;
+  bool has_progressed_ = false;
   MonoUs keep_at_;
   int64_t extended_us_ = 0;
   // kLocking: the partitions that are left, the lowest last; how many are asked for at once; and the

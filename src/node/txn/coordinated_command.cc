@@ -161,6 +161,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceAttempt(MonoU
     return std::nullopt;
   }
   if (state > State::kUnknown) return Failed(now);
+  if (attempt_->TakeProgress()) began_at_ = now;
   if (state != State::kDeciding && now >= began_at_ + kTxnPatienceUs) {
     GiveUp(kTxnTooSlow, false);
     return std::nullopt;

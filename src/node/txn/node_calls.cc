@@ -126,6 +126,7 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
 bool NodeCallNeedsAll(const TxnMessage& message) {
   return message.kind > TxnMessage::Kind::kEvents ||
          std::ranges::any_of(message.steps, [](const Step& step) {
+           if (step.op == Step::Op::kSearch) return !step.args.empty();
            return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
          });
 }

@@ -80,6 +80,7 @@ class Stage {
   void OnNodes(Nodes nodes, Step::Op op, Words args);
   // No step follows those of this stage.
   void IsLast() { call_->is_last_stage = true; }
+  void NoteProgress() { parts_.attempt->NoteProgress(); }
   // The steps so far have no effect after all.
   void VoidSteps();
 

@@ -4,13 +4,15 @@
 // leads, says which they are, and sends that only when they are committed and its lead is confirmed, as
 // for any read. An answer that names a partition which another has covered is dropped. What is left
 // open has moved or is locked, and is asked for again: a few partitions each by itself, which waits
-// for the locks.
+// for the locks. A node whose answer takes more than a slice says that it is busy, or sends a piece, and
+// is asked again.
 
 #include "node/txn/search_plans.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "node/txn/txn_times.h"
 #include "types/search/search_rounds.h"
 
@@ -18,13 +20,17 @@ namespace torc::cluster {
 namespace {
 
 constexpr size_t kAskedSinglyMax = 32;
-constexpr std::string_view kSearchUnanswered =
-    "TRYAGAIN A node is still building the index, or does not answer";
+constexpr size_t kSearchBytesMax = size_t{512} << 20;
+constexpr std::string_view kSearchUnanswered = "TRYAGAIN A node does not answer for its partitions";
+constexpr std::string_view kSearchTooLarge =
+    "ERR In a cluster a query can fetch at most 512 MB from the nodes";
 
-// The words of a call's memory, and after them the answers of the round so far.
+// The words of a call's memory, and after them the pieces of the round so far.
 enum SearchWord : uint8_t { kPhaseWord, kRequestWord, kOpenWord, kDeadlineWord, kSearchWordCount };
 // The phases. While the other nodes are awaited, the memory is AwaitSharedText's.
 constexpr std::string_view kGathers = "gathers";
+constexpr std::string_view kGathersSingly = "gathers singly";
+constexpr std::string_view kConcludes = "concludes";
 constexpr std::string_view kAwaitsLeader = "awaits leader";
 constexpr std::string_view kDeletes = "deletes";
 constexpr std::string_view kDrops = "drops";
@@ -42,7 +48,7 @@ bool HasPartitionBit(std::string_view bits, size_t i) {
 
 SearchClient SearchClientOf(Stage& stage) {
   return {&stage.state().parts.shard->services(), &stage.client(), stage.call().command,
-          stage.argv()};
+          stage.argv(), stage.rng().Next()};
 }
 
 Words SearchStepArgs(Stage& stage, std::string partitions) {
@@ -51,10 +57,21 @@ Words SearchStepArgs(Stage& stage, std::string partitions) {
   return args;
 }
 
+// The attempt knows how to wait for a leader: it begins again, as a rule many times.
+void AwaitLeaderOf(Stage& stage, size_t partition) {
+  stage.call().memory[kPhaseWord] = kAwaitsLeader;
+  stage.OnPartition(Step::Op::kCount, partition, {});
+}
+
 void AskNodesForOpen(Stage& stage) {
   stage.call().memory[kPhaseWord] = kGathers;
   stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kSearch,
                 SearchStepArgs(stage, stage.call().memory[kOpenWord]));
+}
+
+void RenewSearchDeadline(Stage& stage) {
+  stage.call().memory[kDeadlineWord] =
+      std::to_string(stage.state().parts.now().value() + kTxnDownUs);
 }
 
 void GoOnWithRound(Stage& stage, SearchRound round) {
@@ -66,60 +83,155 @@ void GoOnWithRound(Stage& stage, SearchRound round) {
     if (round.keys->empty()) stage.OnPartition(Step::Op::kCount, 0, {});
     return;
   }
-  const int64_t deadline_us = stage.state().parts.now().value() + kTxnDownUs;
-  memory = {{},
-            std::move(round.request),
-            PartitionBits(std::vector<bool>(stage.partition_count(), true)),
-            std::to_string(deadline_us)};
+  memory.resize(kSearchWordCount);
+  if (round.request.empty()) {
+    // A step that does nothing, so that others are served before the next slice.
+    memory[kPhaseWord] = kConcludes;
+    stage.NoteProgress();
+    return stage.OnNodes(Stage::Nodes::kThis, Step::Op::kSearch, {});
+  }
+  memory[kRequestWord] = std::move(round.request);
+  memory[kOpenWord] = PartitionBits(std::vector<bool>(stage.partition_count(), true));
+  RenewSearchDeadline(stage);
+  // The other nodes would work for nothing.
+  for (size_t i = 0; i < stage.partition_count(); ++i) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    if (!stage.state().GroupOf(partition).leading && !stage.state().PrimaryElsewhere(partition))
+      return AwaitLeaderOf(stage, i);
+  }
   AskNodesForOpen(stage);
 }
 
-// An answer is the set of its partitions and then its bytes; anything shorter says nothing.
-void TakeSearchAnswers(Stage& stage) {
-  Words& memory = stage.call().memory;
-  for (const std::string& answer : stage.answers()) {
-    std::string& open = memory[kOpenWord];
-    if (answer.size() <= open.size() + 1 || answer[0] != '+') continue;
-    const std::string_view covered = std::string_view(answer).substr(1, open.size());
-    const auto is_open = [](char bits, char open_bits) { return (bits & ~open_bits) == 0; };
-    if (!std::ranges::equal(covered, open, is_open)) continue;
-    std::ranges::transform(open, covered, open.begin(), std::bit_xor<char>());
-    memory.push_back(answer.substr(1 + covered.size()));
+// A piece as it travels, and is kept (types/search/FORMAT.md).
+struct SentPiece {
+  static constexpr size_t kTailBytes = 13;
+
+  static std::string Encode(AnswerPiece piece) {
+    if (piece.kind == AnswerPiece::Kind::kNone) return {};
+    std::string sent = std::move(piece.bytes) + PartitionBits(piece.partitions);
+    ByteWriter writer(&sent);
+    writer.U64(piece.run);
+    writer.U32(piece.number);
+    writer.U8(static_cast<uint8_t>(piece.kind));
+    return sent;
   }
+
+  SentPiece(std::string_view sent, size_t set_bytes) {
+    if (sent.size() < kTailBytes) return;
+    ByteReader tail(sent.substr(sent.size() - kTailBytes));
+    run = tail.U64();
+    number = tail.U32();
+    kind = static_cast<AnswerPiece::Kind>(tail.U8());
+    if (kind == AnswerPiece::Kind::kBusy) return;
+    if (sent.size() <= kTailBytes + set_bytes) {
+      kind = AnswerPiece::Kind::kNone;
+      return;
+    }
+    size_bytes = sent.size() - set_bytes - kTailBytes;
+    partitions = sent.substr(size_bytes, set_bytes);
+  }
+  bool IsOfSameAnswer(const SentPiece& other) const {
+    return run == other.run && partitions == other.partitions;
+  }
+
+  AnswerPiece::Kind kind = AnswerPiece::Kind::kNone;
+  uint64_t run = 0;
+  uint32_t number = 0;
+  std::string_view partitions;
+  size_t size_bytes = 0;
+};
+
+// A last piece counts if all before it have come, and no other has covered one of its partitions.
+// Returns whether a node has more to send.
+bool TakeSearchAnswers(Stage& stage) {
+  Words& memory = stage.call().memory;
+  bool is_busy = false;
+  for (std::string& answer : stage.answers()) {
+    std::string& open = memory[kOpenWord];
+    const SentPiece piece(answer, open.size());
+    const bool is_last = piece.kind == AnswerPiece::Kind::kLast;
+    is_busy |= piece.kind == AnswerPiece::Kind::kBusy || piece.kind == AnswerPiece::Kind::kMore;
+    if (is_last) {
+      const auto is_open = [](char bits, char open_bits) { return (bits & ~open_bits) == 0; };
+      const auto is_before = [&](const std::string& kept) {
+        return SentPiece(kept, open.size()).IsOfSameAnswer(piece);
+      };
+      if (!std::ranges::equal(piece.partitions, open, is_open) ||
+          std::count_if(memory.begin() + kSearchWordCount, memory.end(), is_before) != piece.number)
+        continue;
+      std::ranges::transform(open, piece.partitions, open.begin(), std::bit_xor<char>());
+    }
+    if (is_last || piece.kind == AnswerPiece::Kind::kMore) memory.push_back(std::move(answer));
+  }
+  return is_busy;
+}
+
+// Of the answers that have come whole.
+Words TakeWholeAnswers(Words* memory) {
+  const size_t set_bytes = (*memory)[kOpenWord].size();
+  const std::span<std::string> kept = std::span(*memory).subspan(kSearchWordCount);
+  std::vector<SentPiece> lasts;
+  for (const std::string& sent : kept) {
+    const SentPiece piece(sent, set_bytes);
+    if (piece.kind == AnswerPiece::Kind::kLast) lasts.push_back(piece);
+  }
+  std::vector<std::pair<std::string*, size_t>> counting;
+  for (std::string& sent : kept) {
+    const SentPiece piece(sent, set_bytes);
+    if (std::ranges::any_of(lasts, [&](const auto& last) { return last.IsOfSameAnswer(piece); }))
+      counting.emplace_back(&sent, piece.size_bytes);
+  }
+  Words pieces;
+  for (const auto& [sent, size_bytes] : counting) {
+    sent->resize(size_bytes);
+    pieces.push_back(std::move(*sent));
+  }
+  return pieces;
 }
 
 void GatherSearch(Stage& stage) {
   if (stage.PassesOnError()) return;
-  TakeSearchAnswers(stage);
+  const bool is_busy = TakeSearchAnswers(stage);
   Words& memory = stage.call().memory;
+  const SearchClient client = SearchClientOf(stage);
+  if (IsSearchOutdated(client, memory[kRequestWord]))
+    return GoOnWithRound(stage, FirstSearchRound(client));
   std::vector<size_t> open;
   for (size_t i = 0; i < stage.partition_count(); ++i) {
     if (HasPartitionBit(memory[kOpenWord], i)) open.push_back(i);
   }
-  const SearchClient client = SearchClientOf(stage);
-  if (open.empty() || IsSearchOutdated(client, memory[kRequestWord])) {
-    return GoOnWithRound(stage, NextSearchRound(client, memory[kRequestWord],
-                                                std::span(memory).subspan(kSearchWordCount)));
+  if (open.empty()) {
+    Words pieces = TakeWholeAnswers(&memory);
+    return GoOnWithRound(stage, ConcludeSearchRound(client, memory[kRequestWord], &pieces));
   }
+  if (is_busy) {
+    RenewSearchDeadline(stage);
+    stage.NoteProgress();
+  }
+  size_t bytes = 0;
+  for (const std::string& word : memory) bytes += word.size();
+  if (bytes > kSearchBytesMax) return stage.Reply(EncodedError(kSearchTooLarge));
   if (stage.state().parts.now().value() >= ParseInt64(memory[kDeadlineWord]))
-    return stage.ReplyBy([](ReplyWriter& reply) { reply.Error(kSearchUnanswered); });
+    return stage.Reply(EncodedError(kSearchUnanswered));
+  if (is_busy && memory[kPhaseWord] == kGathers) return AskNodesForOpen(stage);
   if (open.size() <= kAskedSinglyMax) {
+    memory[kPhaseWord] = kGathersSingly;
     for (const size_t partition : open)
       stage.OnPartition(Step::Op::kSearch, partition, SearchStepArgs(stage, {}));
     return;
   }
-  // The attempt knows how to wait for a leader.
-  memory[kPhaseWord] = kAwaitsLeader;
-  stage.OnPartition(Step::Op::kCount, open[0], {});
+  AwaitLeaderOf(stage, open[0]);
 }
 
-std::string AnswerForPartitions(const ShardState& state, const Step& step,
-                                const std::vector<bool>& set) {
-  if (step.args.size() < 4 || std::ranges::count(set, true) == 0) return {};
+AnswerPiece AnswerForPartitions(const ShardState& state, const Step& step, AskedPartitions asked) {
+  if (step.args.size() < 4) return {};
   const std::vector<std::string_view> words = ViewsOf(step.args);
-  const auto answer = AnswerSearchRound(state.parts.shard->services(), step.db,
-                                        std::span(words).subspan(2), words[1], set);
-  return answer ? "+" + PartitionBits(set) + *answer : "";
+  return AnswerSearchRound(state.parts.shard->services(), step.db, std::span(words).subspan(2),
+                           words[1], std::move(asked));
+}
+
+AskedPartitions NoPartitionsOf(const ShardState& state) {
+  return {std::vector<uint64_t>(state.groups.size()), std::vector<bool>(state.groups.size())};
 }
 
 }  // namespace
@@ -129,9 +241,12 @@ void PlanSearch(Stage& stage) {
   if (stage.call().is_inside) {
     return stage.ReplyBy([](ReplyWriter& reply) { reply.Error(kSearchInsideTransaction); });
   }
-  if (stage.number() == 0)
-    return GoOnWithRound(stage, NextSearchRound(SearchClientOf(stage), {}, {}));
-  if (memory[kPhaseWord] == kGathers) return GatherSearch(stage);
+  if (stage.number() == 0) return GoOnWithRound(stage, FirstSearchRound(SearchClientOf(stage)));
+  if (memory[kPhaseWord] == kGathers || memory[kPhaseWord] == kGathersSingly)
+    return GatherSearch(stage);
+  if (memory[kPhaseWord] == kConcludes)
+    return GoOnWithRound(stage,
+                         ConcludeSearchRound(SearchClientOf(stage), memory[kRequestWord], nullptr));
   if (memory[kPhaseWord] == kAwaitsLeader) return AskNodesForOpen(stage);
   if (memory[kPhaseWord] == kDeletes) {
     memory = {std::string(kDrops)};
@@ -146,23 +261,30 @@ std::string AnswerSearchOfNode(ShardState* state, const Step& step) {
   if (step.args.empty()) return {};
   LockSet whole;
   whole.AddWhole(LockMode::kShared);
-  std::vector<bool> served(state->groups.size());
-  for (size_t i = 0; i < served.size(); ++i) {
+  AskedPartitions asked = NoPartitionsOf(*state);
+  for (size_t i = 0; i < asked.terms.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
     ShardState& owner = state->Of(partition);
-    served[i] = HasPartitionBit(step.args[0], i) && owner.groups[i].leading &&
-                !owner.paused.Has(partition) &&
-                !(owner.locks.Has(partition) && owner.locks.BlockedSince(partition, whole));
-    if (served[i]) state->touched.Add(partition);
+    if (!HasPartitionBit(step.args[0], i) || !owner.groups[i].leading ||
+        owner.paused.Has(partition))
+      continue;
+    asked.terms[i] = owner.groups[i].term.value();
+    asked.readable[i] = !(owner.locks.Has(partition) && owner.locks.BlockedSince(partition, whole));
   }
-  return AnswerForPartitions(*state, step, served);
+  AnswerPiece piece = AnswerForPartitions(*state, step, std::move(asked));
+  for (size_t i = 0; piece.kind == AnswerPiece::Kind::kLast && i < piece.partitions.size(); ++i) {
+    if (piece.partitions[i]) state->touched.Add(PartitionId(static_cast<uint16_t>(i)));
+  }
+  return SentPiece::Encode(std::move(piece));
 }
 
 std::string AnswerSearchOfPartition(const ShardState& state, PartitionId partition,
                                     const Step& step) {
-  std::vector<bool> one(state.groups.size());
-  one[partition.value()] = true;
-  return AnswerForPartitions(state, step, one);
+  AskedPartitions asked = NoPartitionsOf(state);
+  asked.terms[partition.value()] = state.GroupOf(partition).term.value();
+  asked.readable[partition.value()] = true;
+  asked.only = partition;
+  return SentPiece::Encode(AnswerForPartitions(state, step, std::move(asked)));
 }
 
 }  // namespace torc::cluster

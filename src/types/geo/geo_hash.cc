@@ -6,10 +6,6 @@
 namespace torc {
 namespace {
 
-double Radians(double degrees) {
-  return degrees * kRadiansPerDegree;
-}
-
 // Puts a zero bit before each of the 32.
 uint64_t Spread(uint32_t value) {
   uint64_t x = value;
@@ -98,20 +94,6 @@ std::string GeohashText(const GeoPoint& point) {
   for (int i = 1; i < kCharacters; ++i) text += kAlphabet[bits >> (2 * kGeoSteps - 5 * i) & 31];
   // 52 bits make ten characters; the last one says nothing.
   return text + kAlphabet[0];
-}
-
-double LatitudeDistance(double a, double b) {
-  return kEarthRadiusMetres * std::fabs(Radians(b) - Radians(a));
-}
-
-double GeoDistance(const GeoPoint& a, const GeoPoint& b) {
-  const double v = std::sin((Radians(b.longitude) - Radians(a.longitude)) / 2);
-  if (v == 0) return LatitudeDistance(a.latitude, b.latitude);
-  const double latitude_a = Radians(a.latitude);
-  const double latitude_b = Radians(b.latitude);
-  const double u = std::sin((latitude_b - latitude_a) / 2);
-  const double h = u * u + std::cos(latitude_a) * std::cos(latitude_b) * v * v;
-  return 2.0 * kEarthRadiusMetres * std::asin(std::sqrt(h));
 }
 
 }  // namespace torc

@@ -11,18 +11,11 @@
 #include <optional>
 #include <string>
 
+#include "base/earth.h"
+
 namespace torc {
 
-struct GeoPoint {
-  double longitude = 0;
-  double latitude = 0;
-};
-
-inline constexpr double kLongitudeMax = 180;
-inline constexpr double kLatitudeMax = 85.05112878;  // of the Mercator projection
 inline constexpr int kGeoSteps = 26;
-inline constexpr double kEarthRadiusMetres = 6372797.560856;
-inline constexpr double kRadiansPerDegree = M_PI / 180.0;
 
 bool IsGeoPoint(const GeoPoint& point);
 
@@ -53,9 +46,5 @@ GeoArea AreaOf(const GeoCell& cell);
 GeoPoint PointOfScore(double score);
 // Eleven characters of the usual base 32; its latitudes go up to the poles.
 std::string GeohashText(const GeoPoint& point);
-
-// In metres, on a sphere.
-double GeoDistance(const GeoPoint& a, const GeoPoint& b);
-double LatitudeDistance(double a, double b);
 
 }  // namespace torc

@@ -1,9 +1,10 @@
 #pragma once
 
 // JSON documents as other rooms read them: values (JsonView), paths (JsonPath) and text
-// (AppendJsonText).
+// (ParseJson, AppendJsonText).
 
 #include "store/entry.h"
+#include "types/json/json_parser.h"
 #include "types/json/json_path.h"
 #include "types/json/json_text.h"
 #include "types/json/json_view.h"

@@ -27,11 +27,11 @@ uint64_t JsonModuleId(uint64_t version) {
 
 void SaveJsonHead(RdbWriter& writer) {
   writer.Length(JsonModuleId(kJsonTextVersion));
-  writer.Length(static_cast<uint64_t>(ModuleOpcode::kString));
+  WriteModuleOpcode(writer, ModuleOpcode::kString);
 }
 
 void SaveJsonEnd(RdbWriter& writer) {
-  writer.Length(static_cast<uint64_t>(ModuleOpcode::kEnd));
+  WriteModuleOpcode(writer, ModuleOpcode::kEnd);
 }
 
 // A value's compact text, piece by piece.
@@ -162,26 +162,16 @@ class ClonedJson final : public ClonedValue {
   std::vector<JsonNode*> to_free_;
 };
 
-void ExpectJsonField(RdbReader& reader, ModuleOpcode opcode) {
-  if (static_cast<ModuleOpcode>(reader.Length()) != opcode)
-    reader.Fail("a JSON document has a field of another type than expected");
-}
-
 uint64_t LoadJsonInteger(RdbReader& reader) {
   const auto opcode = static_cast<ModuleOpcode>(reader.Length());
   if (opcode != ModuleOpcode::kSigned && opcode != ModuleOpcode::kUnsigned)
-    reader.Fail("a JSON document has a field of another type than expected");
+    reader.Fail("a module's value has a field of another type than expected");
   return reader.Length();
-}
-
-std::string_view LoadJsonString(RdbReader& reader) {
-  ExpectJsonField(reader, ModuleOpcode::kString);
-  return reader.String();
 }
 
 void CopyJsonString(RdbReader& reader, Buffer* text) {
   text->Append("\"");
-  AppendJsonEscaped(LoadJsonString(reader), text);
+  AppendJsonEscaped(ReadModuleString(reader), text);
   text->Append("\"");
 }
 
@@ -200,11 +190,11 @@ void CopyCodedJson(RdbReader& reader, size_t depth, Buffer* text) {
   const uint64_t code = LoadJsonInteger(reader);
   if (code == kNull) return text->Append("null");
   if (code == kString) return CopyJsonString(reader, text);
-  if (code == kBoolean) return text->Append(LoadJsonString(reader) == "1" ? "true" : "false");
+  if (code == kBoolean) return text->Append(ReadModuleString(reader) == "1" ? "true" : "false");
   if (code == kInteger)
     return text->Append(DecimalText(static_cast<int64_t>(LoadJsonInteger(reader))).view());
   if (code == kDouble) {
-    ExpectJsonField(reader, ModuleOpcode::kDouble);
+    ExpectModuleOpcode(reader, ModuleOpcode::kDouble);
     const double number = reader.BinaryDouble();
     if (std::isfinite(number)) return AppendJsonText(JsonValue::Number(number).view(), text);
   }
@@ -246,7 +236,7 @@ LoadedValue LoadJson(uint8_t /*rdb_type*/, RdbReader& reader, const ValueLimits&
   Buffer converted;
   std::string_view text;
   if (id == JsonModuleId(kJsonTextVersion)) {
-    text = LoadJsonString(reader);
+    text = ReadModuleString(reader);
   } else if (id == JsonModuleId(0)) {
     CopyCodedJson(reader, 0, &converted);
     text = converted.view();
@@ -258,7 +248,7 @@ LoadedValue LoadJson(uint8_t /*rdb_type*/, RdbReader& reader, const ValueLimits&
   }
   ParsedJson parsed = ParseJson(text);
   if (!parsed.value) reader.Fail("a JSON document cannot be read: " + parsed.error);
-  ExpectJsonField(reader, ModuleOpcode::kEnd);
+  ExpectModuleOpcode(reader, ModuleOpcode::kEnd);
   if (!reader.ok()) return {.type = ValueType::kJson, .empty = true};
   return {.type = ValueType::kJson, .boxed = true, .box = parsed.value.Release()};
 }

@@ -19,16 +19,15 @@ constexpr uint32_t kSchemaEfRuntimeMax = 1'000'000;
 
 // The place of `word` among `names`, which are in the order of an enum's values.
 template <class Enum>
-std::optional<Enum> FindSchemaName(std::string_view word,
-                                   std::initializer_list<std::string_view> names) {
-  for (size_t i = 0; i < names.size(); ++i) {
-    if (EqualsIgnoreCase(word, names.begin()[i])) return static_cast<Enum>(i);
+std::optional<Enum> FindSchemaName(std::string_view word, const auto& names) {
+  for (size_t i = 0; i < std::size(names); ++i) {
+    if (EqualsIgnoreCase(word, std::begin(names)[i])) return static_cast<Enum>(i);
   }
   return std::nullopt;
 }
 
 std::optional<IndexField::Kind> FindFieldKind(std::string_view word) {
-  return FindSchemaName<IndexField::Kind>(word, {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"});
+  return FindSchemaName<IndexField::Kind>(word, IndexField::kKindNames);
 }
 
 std::string_view TakeSchemaValue(ArgCursor& args, std::string_view option) {
@@ -85,7 +84,42 @@ bool TakeGraphAttribute(ArgCursor& args, VectorOptions* vector) {
   return true;
 }
 
-void ReadVectorAttributes(ArgCursor& args, VectorOptions* vector) {
+// Vectors are never compressed, so these are only checked.
+struct VamanaCompression {
+  bool is_given = false;
+  bool is_tuned = false;
+};
+
+bool TakeVamanaAttribute(ArgCursor& args, VectorOptions* vector, VamanaCompression* compression) {
+  if (args.Take("GRAPH_MAX_DEGREE")) {
+    vector->links = (TakeSchemaCount(args, "GRAPH_MAX_DEGREE", 3, 2 * kSchemaLinksMax) + 1) / 2;
+  } else if (args.Take("CONSTRUCTION_WINDOW_SIZE")) {
+    vector->ef_construction =
+        TakeSchemaCount(args, "CONSTRUCTION_WINDOW_SIZE", 1, kSchemaEfConstructionMax);
+  } else if (args.Take("SEARCH_WINDOW_SIZE")) {
+    vector->ef_runtime = TakeSchemaCount(args, "SEARCH_WINDOW_SIZE", 1, kSchemaEfRuntimeMax);
+  } else if (args.Take("EPSILON")) {
+    vector->epsilon = TakeSchemaFactor(args, "EPSILON");
+  } else if (args.Take("COMPRESSION")) {
+    TakeSchemaChoice<int>(args, "COMPRESSION",
+                          {"LVQ8", "LVQ4", "LVQ4x4", "LVQ4x8", "LeanVec4x8", "LeanVec8x8"});
+    compression->is_given = true;
+  } else if (args.Take("TRAINING_THRESHOLD") || args.Take("REDUCE")) {
+    TakeSchemaCount(args, "TRAINING_THRESHOLD or REDUCE", 1, UINT32_MAX);
+    compression->is_tuned = true;
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void ReadVectorAttributes(ArgCursor& args, IndexField* field) {
+  VectorOptions* const vector = &field->vector;
+  VamanaCompression compression;
+  const auto take_own_attribute = [&] {
+    if (field->is_vamana) return TakeVamanaAttribute(args, vector, &compression);
+    return vector->algorithm == VectorOptions::Algorithm::kHnsw && TakeGraphAttribute(args, vector);
+  };
   bool has_type = false;
   bool has_metric = false;
   while (args.ok() && !args.AtEnd()) {
@@ -103,8 +137,7 @@ void ReadVectorAttributes(ArgCursor& args, VectorOptions* vector) {
       TakeSchemaCount(args, "INITIAL_CAP", 0, UINT32_MAX);
     } else if (args.Take("BLOCK_SIZE")) {
       TakeSchemaCount(args, "BLOCK_SIZE", 0, UINT32_MAX);
-    } else if (vector->algorithm != VectorOptions::Algorithm::kHnsw ||
-               !TakeGraphAttribute(args, vector)) {
+    } else if (!take_own_attribute()) {
       args.Fail("Bad arguments for VECTOR: this algorithm has no attribute " +
                 QuotedWord(args.Peek()));
     }
@@ -112,14 +145,19 @@ void ReadVectorAttributes(ArgCursor& args, VectorOptions* vector) {
   if (!has_type || !has_metric || vector->dimensions == 0) {
     args.Fail("Missing mandatory parameter: a vector needs TYPE, DIM and DISTANCE_METRIC");
   }
+  if (compression.is_tuned && !compression.is_given)
+    args.Fail("TRAINING_THRESHOLD and REDUCE need COMPRESSION");
 }
 
-void TakeVectorOptions(ArgCursor& args, VectorOptions* vector) {
+void TakeVectorOptions(ArgCursor& args, IndexField* field) {
   constexpr size_t kWordsMax = 64;
-  if (args.Take("SVS-VAMANA")) return args.Fail("SVS-VAMANA is not supported: use HNSW or FLAT");
-  vector->algorithm = TakeSchemaChoice<VectorOptions::Algorithm>(args, "VECTOR", {"FLAT", "HNSW"});
+  using Algorithm = VectorOptions::Algorithm;
+  field->is_vamana = args.Take("SVS-VAMANA");
+  field->vector.algorithm = field->is_vamana
+                                ? Algorithm::kHnsw
+                                : TakeSchemaChoice<Algorithm>(args, "VECTOR", {"FLAT", "HNSW"});
   ArgCursor attributes(TakeSchemaList(args, "VECTOR", kWordsMax), 0);
-  ReadVectorAttributes(attributes, vector);
+  ReadVectorAttributes(attributes, field);
   if (!attributes.ok()) args.Fail(attributes.error());
 }
 
@@ -134,7 +172,8 @@ bool TakeValuedFieldOption(ArgCursor& args, IndexField* field) {
   if (field->kind == IndexField::Kind::kText && args.Take("WEIGHT")) {
     field->weight = TakeSchemaFactor(args, "WEIGHT");
   } else if (field->kind == IndexField::Kind::kText && args.Take("PHONETIC")) {
-    args.Fail("PHONETIC is not supported");
+    TakeSchemaChoice<int>(args, "PHONETIC", {"dm:en", "dm:fr", "dm:pt", "dm:es"});
+    field->phonetic = true;
   } else if (field->kind == IndexField::Kind::kTag && args.Take("SEPARATOR")) {
     const std::string_view separator = TakeSchemaValue(args, "SEPARATOR");
     if (separator.size() != 1) args.Fail("Tag separator must be a single character");
@@ -158,7 +197,7 @@ bool TakeFieldFlag(ArgCursor& args, IndexField* field) {
                {"WITHSUFFIXTRIE", text || tag, &field->with_suffix_trie},
                {"INDEXEMPTY", text || tag, &field->index_empty},
                {"INDEXMISSING", true, &field->index_missing},
-               {"SORTABLE", !vector, &field->sortable},
+               {"SORTABLE", !vector && field->kind != IndexField::Kind::kShape, &field->sortable},
                {"UNF", field->sortable, &field->unnormalized},
                {"NOINDEX", !vector, &field->no_index}};
   for (const auto& [name, applies, flag] : flags) {
@@ -174,7 +213,6 @@ IndexField TakeIndexField(ArgCursor& args, const IndexDefinition& definition) {
   field.identifier = args.Next();
   field.name = args.Take("AS") ? TakeSchemaValue(args, "AS") : field.identifier;
   if (field.identifier.empty() || field.name.empty()) args.Fail("A field's name cannot be empty");
-  if (args.Take("GEOSHAPE")) args.Fail("GEOSHAPE fields are not supported");
   const auto kind = FindFieldKind(args.Peek());
   if (!kind) {
     args.Fail("Invalid field type for field " + QuotedWord(field.name));
@@ -183,7 +221,9 @@ IndexField TakeIndexField(ArgCursor& args, const IndexDefinition& definition) {
   args.Next();
   field.kind = *kind;
   if (definition.on_json) field.separator = 0;
-  if (field.kind == IndexField::Kind::kVector) TakeVectorOptions(args, &field.vector);
+  if (field.kind == IndexField::Kind::kVector) TakeVectorOptions(args, &field);
+  if (field.kind == IndexField::Kind::kShape && !args.Take("SPHERICAL") && args.Take("FLAT"))
+    field.surface = ShapeSurface::kFlat;
   while (args.ok() && (TakeFieldFlag(args, &field) || TakeValuedFieldOption(args, &field))) {
   }
   if (definition.on_json && field.sortable) field.unnormalized = true;

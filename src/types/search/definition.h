@@ -3,6 +3,7 @@
 // IndexDefinition: what FT.CREATE and FT.ALTER have said of an index.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -10,14 +11,19 @@
 #include <vector>
 
 #include "torc/status.h"
+#include "types/search/query/shape.h"
 #include "types/search/vectors/vector_options.h"
 
 namespace torc {
 
+class Synonyms;  // text/synonyms.h
+
 using FieldIndex = uint16_t;  // a place in IndexDefinition::fields
 
 struct IndexField {
-  enum class Kind : uint8_t { kText, kTag, kNumeric, kGeo, kVector };
+  enum class Kind : uint8_t { kText, kTag, kNumeric, kGeo, kVector, kShape };
+  static constexpr const char* kKindNames[] = {"TEXT", "TAG",    "NUMERIC",
+                                               "GEO",  "VECTOR", "GEOSHAPE"};
   Kind kind = Kind::kText;
   std::string identifier{};  // a hash's field, or a JSON path
   std::string name{};        // in queries: what follows AS, else the identifier
@@ -31,6 +37,9 @@ struct IndexField {
   bool index_empty = false;
   bool index_missing = false;
   bool with_suffix_trie = false;
+  bool phonetic = false;
+  bool is_vamana = false;  // SVS-VAMANA, which is served by an HNSW graph
+  ShapeSurface surface = ShapeSurface::kSpherical;
   VectorOptions vector{};
 };
 
@@ -52,6 +61,9 @@ struct IndexDefinition {
   bool skips_initial_scan = false;
   std::vector<std::string> hints{};  // NOFREQS and its kin, which only save memory elsewhere
   std::vector<IndexField> fields{};
+  // Null: none. Only the query parser reads them, so the catalog replaces them in an index that
+  // exists, with all shards borrowed.
+  mutable std::shared_ptr<const Synonyms> synonyms{};
 };
 
 // `words`: what follows the index's name in FT.CREATE. An error's message is the client's reply.

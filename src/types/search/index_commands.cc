@@ -1,4 +1,5 @@
-// The commands that change the catalog of indexes: FT.CREATE, FT.ALTER, FT.DROPINDEX and the aliases.
+// The commands that change the catalog of indexes: FT.CREATE, FT.ALTER, FT.DROPINDEX, and those of
+// aliases, synonyms and dictionaries.
 
 #include <algorithm>
 #include <string>
@@ -9,6 +10,8 @@
 #include "types/search/indexes.h"
 #include "types/search/search_commands.h"
 #include "types/search/search_rounds.h"
+#include "types/search/text/analyzer.h"
+#include "types/search/text/synonyms.h"
 
 namespace torc {
 namespace {
@@ -92,8 +95,41 @@ void AlterIndex(CommandContext& context, ArgCursor args) {
   if (!spec.ok()) return context.reply.Error(spec.status().message());
   if ((*spec)->definition.fields.size() != expected.fields.size())
     return context.reply.Error("ERR The name of the first new field is that of an option");
-  PutRecord(context, {*spec, record->aliases});
+  PutRecord(context, {*spec, record->aliases, record->synonyms});
 }
+
+void DeleteFoundKey(CommandContext& context, const KeyRef& key, const Keyspace::Found& found) {
+  context.Owner(key).Remove(context.session.db, key, found);
+  context.Changed(EventClass::kGeneric, "del", key.text);
+  context.Replay({"DEL", std::string(key.text)});
+}
+
+// An index follows its keys, so the key goes with or without DD, as in Redis.
+void DeleteDocument(CommandContext& context, ArgCursor args) {
+  const std::string_view name = args.Next();
+  const KeyRef key = context.Key(args.Key());
+  args.Take("DD");
+  if (!args.Done(context.reply)) return;
+  const IndexRecord* const record = OpenOrReply(context, name);
+  if (record == nullptr) return;
+  const Keyspace::Found found = context.Find(key);
+  const bool is_covered = found && record->spec->Covers(*found.entry);
+  if (is_covered) DeleteFoundKey(context, key, found);
+  context.reply.Integer(is_covered ? 1 : 0);
+}
+
+// It is routed by its key, so it is not of the group of the other commands.
+constexpr CommandSpec kDeleteDocument = {
+    .name = "ft.del",
+    .arity = AtLeast(3),
+    .group = Group::kGeneric,
+    .since = "8.0.0",
+    .flags = kWrite,
+    .acl = kAclSearch,
+    .keys = {OneKey(2, kKeyRemove | kKeyDelete)},
+    .syntax = "index key [DD]",
+    .complexity = "O(N) with N the size of the document",
+    .summary = "Deletes a key that has a prefix and the type of an index."};
 
 // In a cluster the documents are on several nodes, and a transaction deletes them beforehand.
 bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
@@ -109,17 +145,20 @@ bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
     context.reply.Error(shards.status().message());
     return false;
   }
-  const std::vector<std::string> keys = DocumentKeys(spec, *shards, all);
+  std::vector<std::string> keys;
+  for (ShardIndexes* shard : *shards) {
+    const ShardIndex& index = shard->Of(spec);
+    for (const Document& document : index.documents()) {
+      if (index.IsCurrent(document)) keys.push_back(document.key);
+    }
+  }
   context.Replay({"FT.DROPINDEX", spec.name});
   // First, so that the index does not follow each deletion.
   Indexes::Of(context.services).Drop(context.services, spec);
   for (const std::string& text : keys) {
     const KeyRef key = context.Key(text);
     const Keyspace::Found found = context.Find(key);
-    if (!found) continue;
-    context.Owner(key).Remove(context.session.db, key, found);
-    context.Changed(EventClass::kGeneric, "del", text);
-    context.Replay({"DEL", text});
+    if (found) DeleteFoundKey(context, key, found);
   }
   return true;
 }
@@ -183,6 +222,77 @@ void ListAliases(CommandContext& context, ArgCursor args) {
   for (const std::string& alias : record->aliases) context.reply.Bulk(alias);
 }
 
+// Replies an error if one of the words is empty or too long.
+bool RefuseBadWords(CommandContext& context, Argv words, size_t bytes_max) {
+  const auto fits = [&](std::string_view word) {
+    return !word.empty() && word.size() <= bytes_max;
+  };
+  if (std::ranges::all_of(words, fits)) return false;
+  context.reply.Error(Format("ERR A name or a term has from 1 to %zu bytes", bytes_max));
+  return true;
+}
+
+void UpdateSynonyms(CommandContext& context, ArgCursor args) {
+  const IndexRecord* const record = OpenOrReply(context, args.Next());
+  if (record == nullptr ||
+      RefuseBadWords(context, context.argv.subspan(2), Synonyms::kWordBytesMax))
+    return;
+  const std::string_view group = args.Next();
+  args.TakeWith("SKIPINITIALSCAN", 1);  // nothing is scanned: they hold for all documents at once
+  std::shared_ptr<Synonyms> synonyms = record->synonyms;
+  // A cluster may yet refuse the change, so there it is made in a copy.
+  if (synonyms == nullptr || context.services.cluster != nullptr)
+    synonyms = std::make_shared<Synonyms>(synonyms ? *synonyms : Synonyms());
+  Synonyms::Names words;
+  for (const std::string_view word : args.Rest()) words.insert(FoldCase(word));
+  if (!synonyms->AddAll(group, words))
+    return context.reply.Error(
+        Format("ERR An index has at most %zu synonyms", Synonyms::kPairsMax));
+  PutRecord(context, {record->spec, record->aliases, std::move(synonyms)});
+}
+
+void DumpSynonyms(CommandContext& context, ArgCursor args) {
+  const IndexRecord* const record = OpenOrReply(context, args.Next());
+  if (record == nullptr) return;
+  context.TellsData();
+  if (record->synonyms == nullptr) return context.reply.Map(0);
+  context.reply.Map(record->synonyms->groups_by_word().size());
+  for (const auto& [word, groups] : record->synonyms->groups_by_word()) {
+    context.reply.Bulk(word);
+    context.reply.Array(groups.size());
+    for (const std::string& group : groups) context.reply.Bulk(group);
+  }
+}
+
+// FT.DICTADD and FT.DICTDEL.
+void ChangeDictionary(CommandContext& context, ArgCursor args) {
+  const ClusterInterface* const cluster = context.services.cluster;
+  if (cluster != nullptr && !cluster->cluster_map().founded)
+    return context.reply.Error(errors::kClusterDown);
+  if (RefuseUntilUpgraded(context, kFeatureIndexes) ||
+      RefuseBadWords(context, context.argv.subspan(1), Dictionaries::kWordBytesMax))
+    return;
+  Dictionaries& dictionaries = Indexes::Of(context.services).dictionaries();
+  const Dictionaries::Name name(context.session.db, args.Next());
+  Dictionaries::Words words;
+  for (const std::string_view word : args.Rest()) words.emplace(word);
+  const StatusOr<size_t> count = context.command.spec.name == "ft.dictadd"
+                                     ? dictionaries.Add(context.services, name, std::move(words))
+                                     : dictionaries.Remove(context.services, name, words);
+  if (!count.ok()) return context.reply.Error(count.status().message());
+  *count > 0 ? context.ChangedSilently() : context.TellsData();
+  context.reply.Integer(static_cast<int64_t>(*count));
+}
+
+void DumpDictionary(CommandContext& context, ArgCursor args) {
+  context.TellsData();
+  const auto words =
+      Indexes::Of(context.services).dictionaries().Find(context.session.db, args.Next());
+  if (words == nullptr) return context.reply.Set(0);
+  context.reply.Set(words->size());
+  for (const std::string& word : *words) context.reply.Bulk(word);
+}
+
 void ListIndexes(CommandContext& context, ArgCursor /*args*/) {
   context.TellsData();
   const size_t mark = context.reply.SetLater();
@@ -214,7 +324,15 @@ void DumpDefinitions(CommandContext& context, ArgCursor /*args*/) {
     write(key.first, "FT.CREATE", key.second, record.spec->words);
     for (const std::string& alias : record.aliases)
       write(key.first, "FT.ALIASUPDATE", alias, {&key.second, 1});
+    if (record.synonyms == nullptr) continue;
+    for (const auto& [group, words] : record.synonyms->words_by_group()) {
+      std::vector<std::string> rest = {group, "SKIPINITIALSCAN"};
+      rest.insert(rest.end(), words.begin(), words.end());
+      write(key.first, "FT.SYNUPDATE", key.second, rest);
+    }
   }
+  for (const auto& [key, words] : Indexes::Of(context.services).dictionaries().all())
+    write(key.first, "FT.DICTADD", key.second, std::vector(words->begin(), words->end()));
   reply.CloseArray(mark, count);
 }
 
@@ -236,12 +354,23 @@ void RegisterIndexCommands(CommandRegistry& registry) {
       "Adds fields to an index, and builds it again.");
   add("ft.dropindex", AtLeast(2), kChanges, DropIndex, "index [DD]",
       "Deletes an index, and with DD its documents.");
+  registry.Add(kDeleteDocument, DeleteDocument);
   add("ft.aliasadd", Exactly(3), kChanges, SetAlias, "alias index", "Gives an index another name.");
   add("ft.aliasupdate", Exactly(3), kChanges, SetAlias, "alias index",
       "Gives an index another name, which another index may have had.");
   add("ft.aliasdel", Exactly(2), kChanges, DeleteAlias, "alias", "Deletes an alias.");
   add("ft.aliaslist", Exactly(2), kReadonly, ListAliases, "index",
       "Lists the aliases of an index.");
+  add("ft.synupdate", AtLeast(4), kChanges | kDenyOom, UpdateSynonyms,
+      "index group [SKIPINITIALSCAN] term [term ...]", "Adds terms to a group of synonyms.");
+  add("ft.syndump", Exactly(2), kReadonly, DumpSynonyms, "index",
+      "Lists the synonyms of an index, each with its groups.");
+  add("ft.dictadd", AtLeast(3), kChanges | kDenyOom, ChangeDictionary, "dictionary term [term ...]",
+      "Adds terms to a dictionary for FT.SPELLCHECK.");
+  add("ft.dictdel", AtLeast(3), kChanges, ChangeDictionary, "dictionary term [term ...]",
+      "Removes terms from a dictionary.");
+  add("ft.dictdump", Exactly(2), kReadonly, DumpDictionary, "dictionary",
+      "Lists the terms of a dictionary.");
   add("ft._dump", Exactly(1), kAdmin, DumpDefinitions, "",
       "Returns the commands that make the indexes of all databases.");
   add("ft._list", Exactly(1), kReadonly, ListIndexes, "", "Lists the indexes of the database.");

@@ -6,38 +6,12 @@
 
 #include "command/scan_args.h"
 #include "types/search/aggregate/cursor_table.h"
+#include "types/search/counted_map.h"
 
 namespace torc {
 namespace {
 
-// A map whose size is known when it ends.
-class InfoMap {
- public:
-  explicit InfoMap(ReplyWriter* reply) : reply_(reply), mark_(reply->MapLater()) {}
-  ~InfoMap() { reply_->CloseMap(mark_, count_); }
-  InfoMap(const InfoMap&) = delete;
-  InfoMap& operator=(const InfoMap&) = delete;
-
-  ReplyWriter& Key(std::string_view name) {
-    ++count_;
-    reply_->SimpleString(name);
-    return *reply_;
-  }
-  void Count(std::string_view name, uint64_t count) {
-    Key(name).Integer(static_cast<int64_t>(count));
-  }
-  void Texts(std::string_view name, const std::vector<std::string>& texts) {
-    Key(name).Array(texts.size());
-    for (const std::string& text : texts) reply_->Bulk(text);
-  }
-
- private:
-  ReplyWriter* reply_;
-  size_t mark_;
-  size_t count_ = 0;
-};
-
-std::vector<std::string> FlagsOfField(const IndexField& field) {
+std::vector<std::string_view> FlagsOfField(const IndexField& field) {
   const std::pair<bool, const char*> flags[] = {{field.case_sensitive, "CASESENSITIVE"},
                                                 {field.sortable, "SORTABLE"},
                                                 {field.unnormalized, "UNF"},
@@ -46,59 +20,49 @@ std::vector<std::string> FlagsOfField(const IndexField& field) {
                                                 {field.with_suffix_trie, "WITHSUFFIXTRIE"},
                                                 {field.index_empty, "INDEXEMPTY"},
                                                 {field.index_missing, "INDEXMISSING"}};
-  std::vector<std::string> names;
+  std::vector<std::string_view> names;
   for (const auto& [is_set, name] : flags) {
     if (is_set) names.emplace_back(name);
   }
   return names;
 }
 
-// Returns how many pairs it has written.
-size_t WriteVectorOptions(const VectorOptions& vector, ReplyWriter& reply) {
+void WriteVectorOptions(const IndexField& field, CountedMap& map) {
   constexpr std::string_view kElements[] = {"FLOAT32",  "FLOAT64", "FLOAT16",
                                             "BFLOAT16", "INT8",    "UINT8"};
   constexpr std::string_view kMetrics[] = {"L2", "IP", "COSINE"};
+  const VectorOptions& vector = field.vector;
   const bool is_graph = vector.algorithm == VectorOptions::Algorithm::kHnsw;
-  const auto key = [&](std::string_view name) -> ReplyWriter& {
-    reply.SimpleString(name);
-    return reply;
-  };
-  key("algorithm").SimpleString(is_graph ? "HNSW" : "FLAT");
-  key("data_type").SimpleString(kElements[static_cast<size_t>(vector.element)]);
-  key("dim").Integer(vector.dimensions);
-  key("distance_metric").SimpleString(kMetrics[static_cast<size_t>(vector.metric)]);
-  if (!is_graph) return 4;
-  key("M").Integer(vector.links);
-  key("ef_construction").Integer(vector.ef_construction);
-  return 6;
+  map.Key("algorithm").SimpleString(field.is_vamana ? "SVS-VAMANA" : is_graph ? "HNSW" : "FLAT");
+  map.Key("data_type").SimpleString(kElements[static_cast<size_t>(vector.element)]);
+  map.Count("dim", vector.dimensions);
+  map.Key("distance_metric").SimpleString(kMetrics[static_cast<size_t>(vector.metric)]);
+  if (field.is_vamana) {
+    map.Count("graph_max_degree", uint64_t{2} * vector.links);
+    map.Count("construction_window_size", vector.ef_construction);
+  } else if (is_graph) {
+    map.Count("M", vector.links);
+    map.Count("ef_construction", vector.ef_construction);
+  }
 }
 
-// RESP2 has the flags as single words after the pairs.
 void WriteAttribute(const IndexField& field, ReplyWriter& reply) {
-  constexpr std::string_view kKinds[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
-  const size_t mark = reply.MapLater();
-  size_t pairs = 0;
-  const auto key = [&](std::string_view name) -> ReplyWriter& {
-    ++pairs;
-    reply.SimpleString(name);
-    return reply;
-  };
-  key("identifier").Bulk(field.identifier);
-  key("attribute").Bulk(field.name);
-  key("type").SimpleString(kKinds[static_cast<size_t>(field.kind)]);
-  if (field.kind == IndexField::Kind::kText) key("WEIGHT").Double(field.weight);
+  CountedMap map(&reply);
+  map.Key("identifier").Bulk(field.identifier);
+  map.Key("attribute").Bulk(field.name);
+  map.Key("type").SimpleString(IndexField::kKindNames[static_cast<size_t>(field.kind)]);
+  if (field.kind == IndexField::Kind::kText) map.Key("WEIGHT").Double(field.weight);
   if (field.kind == IndexField::Kind::kTag)
-    key("SEPARATOR").Bulk({&field.separator, field.separator == 0 ? 0U : 1U});
-  if (field.kind == IndexField::Kind::kVector) pairs += WriteVectorOptions(field.vector, reply);
-  const std::vector<std::string> flags = FlagsOfField(field);
-  if (reply.protocol() == 3) key("flags").Array(flags.size());
-  for (const std::string& flag : flags) reply.SimpleString(flag);
-  reply.protocol() == 3 ? reply.CloseMap(mark, pairs)
-                        : reply.CloseArray(mark, 2 * pairs + flags.size());
+    map.Key("SEPARATOR").Bulk({&field.separator, field.separator == 0 ? 0U : 1U});
+  if (field.kind == IndexField::Kind::kVector) WriteVectorOptions(field, map);
+  if (field.kind == IndexField::Kind::kShape)
+    map.Key("coord_system")
+        .SimpleString(field.surface == ShapeSurface::kFlat ? "FLAT" : "SPHERICAL");
+  map.Flags(FlagsOfField(field));
 }
 
 void WriteIndexDefinition(const IndexDefinition& definition, ReplyWriter& reply) {
-  InfoMap map(&reply);
+  CountedMap map(&reply);
   map.Key("key_type").SimpleString(definition.on_json ? "JSON" : "HASH");
   map.Texts("prefixes",
             definition.prefixes.empty() ? std::vector<std::string>{""} : definition.prefixes);
@@ -113,7 +77,7 @@ void WriteIndexDefinition(const IndexDefinition& definition, ReplyWriter& reply)
   if_given("payload_field", definition.payload_field);
 }
 
-void WriteIndexSizes(const IndexFigures& figures, InfoMap& map) {
+void WriteIndexSizes(const IndexFigures& figures, CountedMap& map) {
   using enum IndexFigures::Count;
   const auto of = [&](IndexFigures::Count count) {
     return static_cast<double>(figures.counts[count]);
@@ -134,6 +98,24 @@ void WriteIndexSizes(const IndexFigures& figures, InfoMap& map) {
   const bool is_scanning = figures.counts[kPartitionsUnscanned] > 0;
   map.Count("indexing", is_scanning ? 1 : 0);
   map.Key("percent_indexed").Double(is_scanning ? of(kKeysScanned) / (of(kKeys) + 1) : 1);
+}
+
+// Clients expect all of Redis's figures. That of a structure which Torc does not have is 0, and one
+// which it does not measure is NaN.
+void WriteAbsentFigures(CountedMap& map) {
+  for (const char* name : {"total_inverted_index_blocks", "cleaning"}) map.Count(name, 0);
+  // Positions and keys are part of the document table, and shapes are terms.
+  for (const char* name : {"offset_vectors_sz_mb", "key_table_size_mb", "sortable_values_size_mb",
+                           "geoshapes_sz_mb", "tag_overhead_sz_mb", "text_overhead_sz_mb"})
+    map.Key(name).Double(0);
+  for (const char* name :
+       {"offsets_per_term_avg", "offset_bits_per_record_avg", "total_indexing_time"})
+    map.Key(name).Double(std::nan(""));
+  CountedMap collector(&map.Key("gc_stats"));
+  for (const char* name :
+       {"bytes_collected", "total_ms_run", "total_cycles", "average_cycle_time_ms",
+        "last_run_time_ms", "gc_numeric_trees_missed", "gc_blocks_denied"})
+    collector.Key(name).Double(0);
 }
 
 }  // namespace
@@ -173,25 +155,28 @@ IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const
   return figures;
 }
 
-void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, size_t cursor_count,
+void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, const CursorTable& cursors,
                     ReplyWriter& reply) {
   const IndexDefinition& definition = spec.definition;
-  InfoMap map(&reply);
+  CountedMap map(&reply);
   map.Key("index_name").Bulk(spec.name);
   map.Texts("index_options", definition.hints);
   WriteIndexDefinition(definition, map.Key("index_definition"));
   map.Key("attributes").Array(definition.fields.size());
   for (const IndexField& field : definition.fields) WriteAttribute(field, reply);
   WriteIndexSizes(figures, map);
+  WriteAbsentFigures(map);
   map.Count("number_of_uses", spec.use_count);
   if (definition.stop_words) map.Texts("stopwords_list", *definition.stop_words);
   {
-    InfoMap cursors(&map.Key("cursor_stats"));
-    cursors.Count("global_total", cursor_count);
-    cursors.Count("index_capacity", CursorTable::Limits().cursors);
+    CountedMap stats(&map.Key("cursor_stats"));
+    stats.Count("global_idle", cursors.size());  // a cursor is read in one step
+    stats.Count("global_total", cursors.size());
+    stats.Count("index_capacity", CursorTable::Limits().cursors);
+    stats.Count("index_total", cursors.size(CursorOwnerPrefixOf(spec)));
   }
   const bool has_failed = figures.counts[IndexFigures::kFailures] > 0;
-  InfoMap failures(&map.Key("Index Errors"));
+  CountedMap failures(&map.Key("Index Errors"));
   failures.Count("indexing failures", figures.counts[IndexFigures::kFailures]);
   failures.Key("last indexing error").Bulk(has_failed ? figures.last_error : "N/A");
   failures.Key("last indexing error key").Bulk(has_failed ? figures.last_error_key : "N/A");

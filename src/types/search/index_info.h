@@ -8,6 +8,7 @@
 #include <string>
 
 #include "resp/reply_writer.h"
+#include "types/search/aggregate/cursor_table.h"
 #include "types/search/index/matcher.h"
 #include "types/search/index/shard_indexes.h"
 
@@ -34,9 +35,14 @@ struct IndexFigures {
   std::string last_error_key{};
 };
 
+// A cursor is its user's on one index. Its owner is this, followed by the user's name.
+inline std::string CursorOwnerPrefixOf(const IndexSpec& spec) {
+  return std::to_string(spec.db.value()) + "/" + std::to_string(spec.name.size()) + "/" + spec.name;
+}
+
 IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const> shards,
                             const PartitionMask& mask);
-void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, size_t cursor_count,
+void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, const CursorTable& cursors,
                     ReplyWriter& reply);
 
 }  // namespace torc

@@ -6,16 +6,28 @@
 #include "base/key_slot.h"
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
+#include "types/search/text/synonyms.h"
 
 namespace torc {
 namespace {
 
-constexpr uint8_t kSavedIndexVersion = 1;
+// The first byte of a saved record; Dictionaries has another.
+constexpr uint8_t kSavedIndexKind = 1;
+constexpr uint8_t kSavedIndexWithSynonymsKind = 3;
 // Of scanning and tidying in one turn of a shard.
 constexpr int64_t kIndexSliceNs = 300'000;
 
 std::string SharedNameOf(const IndexSpec& spec) {
   return std::to_string(spec.db.value()) + "/" + spec.name;
+}
+
+std::shared_ptr<Synonyms> ReadSynonyms(ByteReader& reader) {
+  auto synonyms = std::make_shared<Synonyms>();
+  for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left) {
+    const std::string_view group = reader.Blob(Synonyms::kWordBytesMax);
+    synonyms->Add(group, reader.Blob(reader.remaining()));
+  }
+  return synonyms;
 }
 
 // Eviction keeps a server near its limit, so only one that is well beyond it has no room for an index.
@@ -41,12 +53,20 @@ bool MayUseDocuments(const Session& session, const Command& command, Argv argv,
 std::string SavedRecord(const Indexes::Record& record) {
   std::string saved;
   ByteWriter writer(&saved);
-  writer.U8(kSavedIndexVersion);
+  writer.U8(record.synonyms == nullptr ? kSavedIndexKind : kSavedIndexWithSynonymsKind);
   writer.U32(record.spec->db.value());
   writer.Blob(record.spec->name);
   for (const std::vector<std::string>* list : {&record.spec->words, &record.aliases}) {
     writer.Varint(list->size());
     for (const std::string& text : *list) writer.Blob(text);
+  }
+  if (record.synonyms == nullptr) return saved;
+  writer.Varint(record.synonyms->pair_count());
+  for (const auto& [group, words] : record.synonyms->words_by_group()) {
+    for (const std::string& word : words) {
+      writer.Blob(group);
+      writer.Blob(word);
+    }
   }
   return saved;
 }
@@ -79,7 +99,9 @@ void Indexes::Install(Record record, ShardIndexes::Existing existing) {
       if (&dataset.Owner(partition) == keyspace) partitions.push_back(partition);
     }
     shards_.push_back(std::make_unique<ShardIndexes>(keyspace, std::move(partitions)));
+    jobs_.emplace_back(&job_count_);
   }
+  if (!cursors_) cursors_.emplace(process_->entropy == nullptr ? 0 : process_->entropy->Seed());
   Record& place = records_[{record.spec->db, record.spec->name}];
   if (place.spec != record.spec) {
     for (const auto& shard : shards_) {
@@ -87,6 +109,7 @@ void Indexes::Install(Record record, ShardIndexes::Existing existing) {
       if (place.spec != nullptr) shard->Drop(*place.spec);
     }
   }
+  record.spec->definition.synonyms = record.synonyms;
   place = std::move(record);
 }
 
@@ -114,17 +137,22 @@ void Indexes::Flush(const Services& services, std::optional<DbIndex> db) {
     const IndexSpec& spec = *(at++)->second.spec;
     if (!db || spec.db == *db) Drop(services, spec);
   }
+  dictionaries_.Flush(services, db);
 }
 
 std::vector<std::string> Indexes::Save() const {
   std::vector<std::string> all;
   for (const auto& [key, record] : records_) all.push_back(SavedRecord(record));
+  dictionaries_.Save(&all);
   return all;
 }
 
 Status Indexes::Load(std::string_view saved) {
+  if (saved.starts_with(Dictionaries::kSavedKind))
+    return dictionaries_.Load(saved, static_cast<uint32_t>(DatabasesOfNode(*process_->options)));
   ByteReader reader(saved);
-  if (reader.U8() != kSavedIndexVersion)
+  const uint8_t kind = reader.U8();
+  if (kind != kSavedIndexKind && kind != kSavedIndexWithSynonymsKind)
     return Status::Corruption("the definition of an index is of a later release");
   const DbIndex db(reader.U32());
   const std::string name(reader.Blob(kNameBytesMax));
@@ -134,6 +162,7 @@ Status Indexes::Load(std::string_view saved) {
     for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left)
       list->emplace_back(reader.Blob(saved.size()));
   }
+  if (kind == kSavedIndexWithSynonymsKind) record.synonyms = ReadSynonyms(reader);
   const auto known = records_.find({db, name});
   if (!reader.done() || db.value() >= DatabasesOfNode(*process_->options))
     return Status::Corruption("the definition of an index is malformed, or beyond 'databases'");
@@ -152,16 +181,20 @@ void Indexes::Unload(std::string_view shared_name) {
   const auto found = std::ranges::find_if(
       records_, [&](const auto& named) { return SharedNameOf(*named.second.spec) == shared_name; });
   if (found != records_.end()) Erase(found);
+  dictionaries_.Unload(shared_name);
 }
 
 bool Indexes::Work(const Services& services) {
   const size_t shard = services.keyspace->shard_index();
-  if (shard >= shards_.size() || process_->gate.loading) return false;
+  if (process_->gate.loading) return false;
+  const bool has_backlog = backlogs_[shard].Work(*services.keyspace);
+  if (shard >= shards_.size()) return has_backlog;
   Clock& clock = *process_->clock;
-  if (shard == 0) cursors_.DropIdle(clock.MonoNs() / kNsPerMs);
+  if (shard == 0) cursors_->DropIdle(clock.MonoNs() / kNsPerMs);
   const int64_t end_ns = clock.MonoNs() + kIndexSliceNs;
   return shards_[shard]->Work([&] { return clock.MonoNs() >= end_ns; },
-                              HasNoRoomForIndex(services));
+                              HasNoRoomForIndex(services)) ||
+         has_backlog;
 }
 
 bool Indexes::MustWait(const Session& session, const Command& command, Argv argv) {
@@ -171,6 +204,41 @@ bool Indexes::MustWait(const Session& session, const Command& command, Argv argv
   if (record == nullptr || record->spec->unbuilt_shard_count == 0) return false;
   has_waiting_ = true;
   return true;
+}
+
+bool Indexes::Tick() {
+  // Who waits for a job asks for it in every turn, or after a round trip.
+  constexpr int64_t kJobIdleNs = 3000 * kNsPerMs;
+  for (QueryJobs& of_shard : jobs_) {
+    of_shard.RemoveIdle(process_->clock->MonoNs() - kJobIdleNs);
+    of_shard.WindUp(kIndexSliceNs / kNsPerUs);
+  }
+  return has_waiting_.exchange(false);
+}
+
+void Indexes::EndQueries() {
+  for (QueryJobs& of_shard : jobs_) {
+    of_shard.RemoveIdle(INT64_MAX);
+    while (of_shard.WindUp(0)) {
+    }
+  }
+}
+
+StatusOr<std::unique_ptr<QueryJob>> Indexes::NewJob(const Services& services,
+                                                    const std::shared_ptr<const IndexSpec>& spec,
+                                                    Argv argv, PartitionMask mask,
+                                                    int64_t slice_us) {
+  if (slice_us > 0 && jobs(services).is_full()) return std::unique_ptr<QueryJob>();
+  Clock& clock = *process_->clock;
+  std::optional<int64_t> end_ns;
+  const auto shards = CatchUp(services, *spec, mask, [&] {
+    if (!end_ns) end_ns = clock.MonoNs() + kIndexSliceNs;
+    return slice_us == 0 || clock.MonoNs() < *end_ns;
+  });
+  if (shards.status().code() == StatusCode::kUnavailable) return std::unique_ptr<QueryJob>();
+  if (!shards.ok()) return shards.status();
+  return std::make_unique<QueryJob>(&clock, spec, argv, *shards, std::move(mask),
+                                    services.keyspace->now());
 }
 
 std::vector<ShardIndexes*> Indexes::ShardsOf(const PartitionMask& mask) const {
@@ -183,7 +251,6 @@ std::vector<ShardIndexes*> Indexes::ShardsOf(const PartitionMask& mask) const {
   return shards;
 }
 
-// Others may run in `may_go_on`, so it ends only after a pass in which nothing was left to do.
 StatusOr<std::vector<ShardIndexes*>> Indexes::CatchUp(const Services& services,
                                                       const IndexSpec& spec,
                                                       const PartitionMask& mask,

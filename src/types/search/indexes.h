@@ -4,7 +4,9 @@
 //
 // The catalog changes only while all shards are borrowed, so any shard may read it.
 
+#include <array>
 #include <atomic>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,8 +18,11 @@
 #include "command/context.h"
 #include "command/index_control.h"
 #include "types/search/aggregate/cursor_table.h"
+#include "types/search/dictionaries.h"
 #include "types/search/index/matcher.h"
 #include "types/search/index/shard_indexes.h"
+#include "types/search/run/query_jobs.h"
+#include "types/search/vectors/graph_backlog.h"
 
 namespace torc {
 
@@ -30,11 +35,12 @@ class Indexes final : public IndexControl {
   struct Record {
     std::shared_ptr<const IndexSpec> spec;
     std::vector<std::string> aliases{};
+    std::shared_ptr<Synonyms> synonyms{};  // null: none
   };
   using Records = std::map<std::pair<DbIndex, std::string>, Record>;
 
   // The process must outlive it.
-  Indexes(const ProcessServices* process, uint64_t seed) : process_(process), cursors_(seed) {}
+  explicit Indexes(const ProcessServices* process) : process_(process) {}
   static Indexes& Of(const Services& services) {
     return *static_cast<Indexes*>(services.process->indexes);
   }
@@ -45,7 +51,12 @@ class Indexes final : public IndexControl {
   // The index of a call, if its user may use all keys that this can have as `use` says (KeyUse).
   StatusOr<const Record*> Open(const Session& session, const Command& command, Argv argv,
                                std::string_view name, uint16_t use = kKeyAccess) const;
-  CursorTable& cursors() { return cursors_; }
+  Dictionaries& dictionaries() { return dictionaries_; }
+  size_t cursor_count() const { return cursors_ ? cursors_->size() : 0; }
+  GraphBacklog& backlog(size_t shard) { return backlogs_[shard]; }
+  // These two once there has been an index.
+  CursorTable& cursors() { return *cursors_; }
+  QueryJobs& jobs(const Services& services) { return jobs_[services.keyspace->shard_index()]; }
 
   // --- With all shards borrowed. In a cluster these tell the other nodes.
   // Adds an index, or takes the place of the one of its name.
@@ -59,6 +70,11 @@ class Indexes final : public IndexControl {
   StatusOr<std::vector<ShardIndexes*>> CatchUp(const Services& services, const IndexSpec& spec,
                                                const PartitionMask& mask,
                                                const std::function<bool()>& may_go_on);
+  // A job with views of the index. Null if it has to be asked for again: the index is not up to date
+  // after a slice of work on that, or the shard has too many jobs. Never so with a slice of 0.
+  StatusOr<std::unique_ptr<QueryJob>> NewJob(const Services& services,
+                                             const std::shared_ptr<const IndexSpec>& spec,
+                                             Argv argv, PartitionMask mask, int64_t slice_us);
   std::vector<ShardIndexes*> ShardsOf(const PartitionMask& mask) const;
 
   std::vector<std::string> Save() const override;
@@ -67,9 +83,13 @@ class Indexes final : public IndexControl {
   void Flush(const Services& services, std::optional<DbIndex> db) override;
   bool Work(const Services& services) override;
   bool MustWait(const Session& session, const Command& command, Argv argv) override;
-  bool TakeWaiting() override { return has_waiting_.exchange(false); }
-  bool empty() const override { return records_.empty(); }
-  bool has_waiting() const override { return has_waiting_; }
+  bool Advance(const Services& services, const Session& session, const Command& command,
+               Argv argv) override;
+  void Forget(const Services& services, const Session& session) override;
+  bool Tick() override;
+  void EndQueries() override;
+  bool empty() const override { return records_.empty() && dictionaries_.all().empty(); }
+  bool needs_tick() const override { return has_waiting_ || job_count_ > 0; }
 
  private:
   void Install(Record record, ShardIndexes::Existing existing);
@@ -77,8 +97,12 @@ class Indexes final : public IndexControl {
 
   const ProcessServices* process_;
   Records records_;
+  Dictionaries dictionaries_;
   std::vector<std::unique_ptr<ShardIndexes>> shards_;  // none until there is an index
-  CursorTable cursors_;
+  std::optional<CursorTable> cursors_;
+  std::deque<QueryJobs> jobs_;  // by shard
+  std::atomic<size_t> job_count_ = 0;
+  std::array<GraphBacklog, ShardSet::kShardsMax> backlogs_;
   std::atomic<bool> has_waiting_ = false;
 };
 

@@ -7,40 +7,25 @@
 #include <utility>
 
 #include "command/acl/acl_user.h"
-#include "command/yielder.h"
+#include "types/search/index_info.h"
+#include "types/search/round_answers.h"
 #include "types/search/search_commands.h"
 #include "types/search/search_rounds.h"
 
 namespace torc {
 namespace {
 
-constexpr int kDefaultDialect = 1;
-
-std::string CursorOwnerOf(const Session& session) {
+std::string UserNameOf(const Session& session) {
   return session.user == nullptr ? "" : session.user->name();
 }
 
-// Keeps background work off the indexes while a query yields.
-class IndexPins {
- public:
-  IndexPins(const IndexSpec& spec, std::span<ShardIndexes* const> shards) {
-    for (ShardIndexes* shard : shards) ++indexes_.emplace_back(&shard->Of(spec))->reader_count;
-  }
-  ~IndexPins() {
-    for (ShardIndex* index : indexes_) --index->reader_count;
-  }
-  IndexPins(const IndexPins&) = delete;
-  IndexPins& operator=(const IndexPins&) = delete;
-
- private:
-  std::vector<ShardIndex*> indexes_;
-};
-
-PartitionMask AllPartitionsOf(const CommandContext& context) {
-  context.TellsData();
-  PartitionMask all(static_cast<size_t>(context.services.process->dataset->partition_count()),
-                    true);
+PartitionMask AllPartitionsOf(const Services& services) {
+  PartitionMask all(static_cast<size_t>(services.process->dataset->partition_count()), true);
   return all;
+}
+
+QueryJobs::Key JobKeyOf(const Session& session) {
+  return {QueryJobs::Key::Kind::kClient, session.id.value(), session.commands};
 }
 
 // Null, having replied an error, if the call cannot run here.
@@ -57,71 +42,109 @@ std::shared_ptr<const IndexSpec> SpecToQuery(CommandContext& context) {
   return nullptr;
 }
 
-// Writers go on meanwhile.
-StatusOr<std::vector<ShardIndexes*>> CatchUpYielding(CommandContext& context, const IndexSpec& spec,
-                                                     const PartitionMask& all) {
-  constexpr uint64_t kUnitsOfPass = 10'000;
-  Yielder yielder(context);
-  return Indexes::Of(context.services).CatchUp(context.services, spec, all, [&] {
-    yielder.Step(kUnitsOfPass);
-    return true;
-  });
-}
-
-void RunQuery(CommandContext& context, ArgCursor /*args*/) {
-  const std::shared_ptr<const IndexSpec> spec = SpecToQuery(context);
-  if (spec == nullptr) return;
-  const ParsedCall parsed =
-      ParseQueryCall(context.argv, context.command.spec.name, spec->definition);
-  if (!parsed.ok()) return context.reply.Error(parsed.status().message());
+void FindAndReply(QueryJob& job, std::string_view name, const QueryReplyTo& client) {
+  ReplyWriter reply(&job.output(), client.protocol);
+  const ParsedCall parsed = ParseQueryCall(job, name);
+  if (!parsed.ok()) return reply.Error(parsed.status().message());
   SearchCall& call = **parsed;
-  ++spec->use_count;
-  const PartitionMask all = AllPartitionsOf(context);
-  const auto shards = CatchUpYielding(context, *spec, all);
-  if (!shards.ok()) return context.reply.Error(shards.status().message());
-  const IndexPins pins(*spec, *shards);
-  Yielder yielder(context);
-  yielder.LockEverything();
+  ++job.spec().use_count;
   uint64_t total = 0;
+  TermStats first_stats;
   Status status;
   for (size_t i = 0; i < call.selections().size() && status.ok(); ++i) {
     const Selection& selection = call.selections()[i];
-    SelectionRun run(*spec, &selection, *shards, &all, context.services.keyspace->now(), &yielder);
-    const SelectionTotals totals = run.Rank(run.Stats());
-    if (i == 0) total = totals.count;
+    SelectionRun run(job.spec(), &selection, job.views(), &job);
+    TermStats stats = run.Stats();
+    const SelectionTotals totals = run.Rank(stats);
+    if (i == 0) {
+      total = totals.count;
+      first_stats = std::move(stats);
+    }
     uint64_t left = selection.limit;
     run.Load([&](RankedHit one) {
       return GiveHit(call, i, totals, std::move(one.hit), &left, &status);
     });
   }
-  if (!status.ok()) return context.reply.Error(status.message());
-  ReplyToQuery(call, context.services, context.session, total, context.reply, yielder);
+  job.CloseViews();
+  status.ok() ? ReplyToQuery(call, client, total, first_stats, job) : reply.Error(status.message());
 }
 
-// FT.INFO and FT.TAGVALS: one round, which this process answers.
-void RunOneRound(CommandContext& context, ArgCursor /*args*/) {
+// What is no selection of documents is one round, which this process answers.
+QueryJob::Body BodyOf(const SearchClient& client) {
+  const std::string_view name = client.command->spec.name;
+  QueryReplyTo to = QueryReplyTo::Of(*client.services, *client.session);
+  if (name != "ft.tagvals")
+    return [name, to = std::move(to)](QueryJob& job) { FindAndReply(job, name, to); };
+  return [first = FirstSearchRound(client), to = std::move(to)](QueryJob& job) {
+    const std::optional<RoundRequest> request = DecodeRoundRequest(first.request);
+    if (!request) return job.output().Append(first.reply);
+    std::vector<std::string> pieces;
+    AnswerRound(job, *request, [&](const SearchAnswer& part, bool /*is_last*/) {
+      pieces.push_back(EncodeSearchAnswer(part));
+    });
+    job.CloseViews();
+    ConcludeRound(job, to, *request, std::move(pieces));
+  };
+}
+
+// Works on the client's query for a slice. Returns its job once that is done, and null until then.
+StatusOr<QueryJob*> WorkOnQuery(const SearchClient& client,
+                                const std::shared_ptr<const IndexSpec>& spec, int64_t slice_us) {
+  const Services& services = *client.services;
+  Indexes& indexes = Indexes::Of(services);
+  QueryJobs& jobs = indexes.jobs(services);
+  const QueryJobs::Key key = JobKeyOf(*client.session);
+  QueryJob* job = jobs.Find(key);
+  if (job == nullptr || job->state() == QueryJob::State::kLost) {
+    jobs.Remove(key);
+    auto made = indexes.NewJob(services, spec, client.argv, AllPartitionsOf(services), slice_us);
+    if (!made.ok()) return made.status();
+    if (*made == nullptr) return static_cast<QueryJob*>(nullptr);
+    (*made)->scope = CallScope::Of(services, spec->db);
+    job = &jobs.Add(key, std::move(*made), BodyOf(client));
+  }
+  if (job->state() == QueryJob::State::kRunning) job->RunSlice(slice_us);
+  if (job->state() == QueryJob::State::kTimedOut)
+    return Status::Unavailable(std::string(kQueryTimedOut));
+  return job->state() == QueryJob::State::kDone ? job : nullptr;
+}
+
+// Indexes::Advance has done the work, but in a transaction or a script, which nothing interrupts.
+void RunQuery(CommandContext& context, ArgCursor /*args*/) {
+  Session& session = context.session;
+  if (const std::shared_ptr<const IndexSpec> spec = SpecToQuery(context)) {
+    context.TellsData();
+    const StatusOr<QueryJob*> job =
+        WorkOnQuery({&context.services, &session, &context.command, context.argv}, spec, 0);
+    if (job.ok()) {
+      Buffer& output = (*job)->output();
+      context.NoteYielded(-(*job)->earlier_ns());
+      const bool is_moved =
+          output.size() > ReplyQueue::kLargeBytes && context.may_block() && session.replies.empty();
+      is_moved ? session.replies.bytes().Swap(output) : context.reply.Raw(output.view());
+    } else {
+      context.reply.Error(job.status().message());
+    }
+  }
+  Indexes::Of(context.services).Forget(context.services, session);
+}
+
+void Info(CommandContext& context, ArgCursor /*args*/) {
   const std::shared_ptr<const IndexSpec> spec = SpecToQuery(context);
   if (spec == nullptr) return;
-  const PartitionMask all = AllPartitionsOf(context);
-  if (context.command.Has(kMayYield)) {
-    const auto shards = CatchUpYielding(context, *spec, all);
-    if (!shards.ok()) return context.reply.Error(shards.status().message());
-  }
-  const SearchClient client{&context.services, &context.session, &context.command, context.argv};
-  SearchRound round = NextSearchRound(client, {}, {});
-  while (!round.request.empty()) {
-    const auto answer =
-        AnswerSearchRound(context.services, spec->db, context.argv, round.request, all);
-    if (answer) round = NextSearchRound(client, round.request, {&*answer, 1});
-  }
-  context.reply.Raw(round.reply);
+  context.TellsData();
+  Indexes& indexes = Indexes::Of(context.services);
+  const PartitionMask all = AllPartitionsOf(context.services);
+  ReplyIndexInfo(*spec, FiguresOfIndex(*spec, indexes.ShardsOf(all), all), indexes.cursors(),
+                 context.reply);
 }
 
 // FT.EXPLAIN and FT.EXPLAINCLI.
 void Explain(CommandContext& context, ArgCursor /*args*/) {
   const std::shared_ptr<const IndexSpec> spec = SpecToQuery(context);
   if (spec == nullptr) return;
-  const ParsedCall parsed = ParseSearchCall(context.argv, spec->definition, kDefaultDialect);
+  const ParsedCall parsed =
+      ParseSearchCall(context.argv, spec->definition, SearchSettings::Of(context.services).dialect);
   if (!parsed.ok()) return context.reply.Error(parsed.status().message());
   const std::string text = ExplainQuery((*parsed)->selections()[0].query, spec->definition);
   if (context.command.spec.name == "ft.explain") return context.reply.Bulk(text);
@@ -141,24 +164,37 @@ void UseCursor(CommandContext& context, ArgCursor args) {
   Indexes& indexes = Indexes::Of(context.services);
   const auto record = indexes.Open(context.session, context.command, context.argv, name);
   if (!record.ok()) return context.reply.Error(record.status().message());
-  const std::string owner = CursorOwnerOf(context.session);
+  const std::string owner = CursorOwnerPrefixOf(*(*record)->spec) + UserNameOf(context.session);
   if (!reads) return indexes.cursors().Delete(owner, id, context.reply);
   indexes.cursors().Read(owner, id, static_cast<uint64_t>(count),
                          context.services.process->clock->MonoNs() / kNsPerMs, context.reply);
 }
 
-void RefuseLeftOut(CommandContext& context, ArgCursor /*args*/) {
-  context.reply.Error("ERR " + Uppercase(context.command.spec.name) + " is not supported by Torc");
-}
-
 }  // namespace
 
-ParsedCall ParseQueryCall(Argv argv, std::string_view name, const IndexDefinition& definition) {
-  if (EqualsIgnoreCase(name, "ft.search"))
-    return ParseSearchCall(argv, definition, kDefaultDialect);
-  if (EqualsIgnoreCase(name, "ft.hybrid"))
-    return ParseHybridCall(argv, definition, kDefaultDialect);
-  return ParseAggregateCall(argv, definition, kDefaultDialect);
+CallScope CallScope::Of(const Services& services, DbIndex db) {
+  Clock* const clock = services.process->clock;
+  return {SearchSettings::Of(services), &Indexes::Of(services).dictionaries(), db, clock,
+          clock->MonoNs()};
+}
+
+ParsedCall ParseQueryCall(Argv argv, std::string_view name, const IndexDefinition& definition,
+                          const CallScope& scope) {
+  const int dialect = scope.settings.dialect;
+  if (name == "ft.search") return ParseSearchCall(argv, definition, dialect);
+  if (name == "ft.hybrid") return ParseHybridCall(argv, definition, dialect);
+  if (name == "ft.profile") return ParseProfileCall(argv, definition, scope);
+  if (name == "ft.spellcheck") return ParseSpellcheckCall(argv, definition, scope);
+  if (name == "ft.get" || name == "ft.mget") return ParseGetCall(argv, name);
+  return ParseAggregateCall(argv, definition, dialect);
+}
+
+ParsedCall ParseQueryCall(QueryJob& job, std::string_view name) {
+  ParsedCall parsed = ParseQueryCall(job.argv(), name, job.spec().definition, job.scope);
+  if (parsed.ok())
+    job.SetTimeout(
+        (*parsed)->selections()[0].query.timeout_ms.value_or(job.scope.settings.timeout_ms));
+  return parsed;
 }
 
 bool GiveHit(SearchCall& call, size_t selection, const SelectionTotals& totals, Hit hit,
@@ -171,18 +207,46 @@ bool GiveHit(SearchCall& call, size_t selection, const SelectionTotals& totals, 
   return status->ok();
 }
 
-void ReplyToQuery(SearchCall& call, const Services& services, const Session& session,
-                  uint64_t total, ReplyWriter& reply, Pace& pace) {
-  call.Reply({.reply = &reply,
-              .pace = &pace,
-              .total = total,
-              .cursors = &Indexes::Of(services).cursors(),
-              .cursor_owner = CursorOwnerOf(session),
-              .now_ms = services.process->clock->MonoNs() / kNsPerMs});
+QueryReplyTo QueryReplyTo::Of(const Services& services, const Session& session) {
+  return {session.protocol, &Indexes::Of(services).cursors(), UserNameOf(session),
+          services.process->clock};
 }
 
-std::unique_ptr<IndexControl> MakeIndexes(const ProcessServices* process, uint64_t seed) {
-  return std::make_unique<Indexes>(process, seed);
+void ReplyToQuery(SearchCall& call, const QueryReplyTo& client, uint64_t total,
+                  const TermStats& stats, QueryJob& job) {
+  if (job.is_stopped()) return;
+  ReplyWriter reply(&job.output(), client.protocol);
+  call.Reply({.reply = &reply,
+              .pace = &job,
+              .total = total,
+              .cursors = client.cursors,
+              .cursor_owner = CursorOwnerPrefixOf(job.spec()) + client.user,
+              .now_ms = client.clock->MonoNs() / kNsPerMs,
+              .stats = &stats,
+              .clock = client.clock,
+              .began_ns = job.scope.began_ns});
+}
+
+bool Indexes::Advance(const Services& services, const Session& session, const Command& command,
+                      Argv argv) {
+  if (!command.Has(kMayYield) || session.internal || session.transaction != nullptr ||
+      process_->server == nullptr || services.cluster != nullptr) {
+    return true;
+  }
+  const auto record = Open(session, command, argv, argv[1]);
+  if (!record.ok()) return true;
+  const StatusOr<QueryJob*> job =
+      WorkOnQuery({&services, &session, &command, argv}, (*record)->spec,
+                  process_->options->long_command_slice_us);
+  return !job.ok() || *job != nullptr;
+}
+
+void Indexes::Forget(const Services& services, const Session& session) {
+  if (job_count_ > 0) jobs(services).Remove(JobKeyOf(session));
+}
+
+std::unique_ptr<IndexControl> MakeIndexes(const ProcessServices* process) {
+  return std::make_unique<Indexes>(process);
 }
 
 void RegisterQueryCommands(CommandRegistry& registry) {
@@ -198,10 +262,16 @@ void RegisterQueryCommands(CommandRegistry& registry) {
   add("ft.hybrid", AtLeast(3), kMayYield, RunQuery,
       "index SEARCH query VSIM field vector [option [option ...]]",
       "Combines the results of a text query and a vector query.");
-  add("ft.tagvals", Exactly(3), kMayYield, RunOneRound, "index field",
-      "Lists the tags of a field.");
-  add("ft.info", Exactly(2), 0, RunOneRound, "index",
-      "Returns the definition and figures of an index.");
+  add("ft.profile", AtLeast(5), kMayYield, RunQuery,
+      "index kind [LIMITED] QUERY query [option [option ...]]",
+      "Runs a query, and tells how it was understood and how long it took.");
+  add("ft.spellcheck", AtLeast(3), kMayYield, RunQuery, kQuerySyntax,
+      "Suggests terms for the words of a query that no document has.");
+  add("ft.get", Exactly(3), kMayYield, RunQuery, "index document", "Returns a document's fields.");
+  add("ft.mget", AtLeast(3), kMayYield, RunQuery, "index document [document ...]",
+      "Returns the fields of several documents.");
+  add("ft.tagvals", Exactly(3), kMayYield, RunQuery, "index field", "Lists the tags of a field.");
+  add("ft.info", Exactly(2), 0, Info, "index", "Returns the definition and figures of an index.");
   add("ft.explain", AtLeast(3), 0, Explain, kQuerySyntax, "Shows how a query is understood.");
   add("ft.explaincli", AtLeast(3), 0, Explain, kQuerySyntax,
       "Shows how a query is understood, by lines.");
@@ -213,11 +283,6 @@ void RegisterQueryCommands(CommandRegistry& registry) {
         SearchSpec("del", Exactly(4), kReadonly, "index cursor", "Deletes a cursor.")}) {
     spec.parent = "ft.cursor";
     registry.Add(spec, UseCursor);
-  }
-  for (const std::string_view name :
-       {"ft.config", "ft.dictadd", "ft.dictdel", "ft.dictdump", "ft.profile", "ft.spellcheck",
-        "ft.sugadd", "ft.sugdel", "ft.sugget", "ft.suglen", "ft.syndump", "ft.synupdate"}) {
-    add(name, AtLeast(1), 0, RefuseLeftOut, "", "Not supported.");
   }
 }
 

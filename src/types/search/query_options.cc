@@ -77,11 +77,12 @@ Scorer TakeScorer(ArgCursor& args) {
       {"TFIDF", Scorer::kTfIdf},
       {"TFIDF.DOCNORM", Scorer::kTfIdfDocNorm},
       {"DISMAX", Scorer::kDisMax},
-      {"DOCSCORE", Scorer::kDocScore}};
+      {"DOCSCORE", Scorer::kDocScore},
+      // It compares with the query's PAYLOAD, which is refused. Without one all scores are 0.
+      {"HAMMING", Scorer::kNone}};
   for (const auto& [name, scorer] : kScorers) {
     if (args.Take(name)) return scorer;
   }
-  if (args.Take("HAMMING")) args.Fail("SCORER HAMMING is not supported");
   args.Fail("No such scorer " + QuotedWord(args.Peek()));
   return Scorer::kNone;
 }

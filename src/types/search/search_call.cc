@@ -4,6 +4,7 @@
 #include "types/search/search_call.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "types/search/search_request.h"
@@ -150,7 +151,7 @@ class PlainSearchCall final : public SearchCall {
   const IndexDefinition& definition_;
   std::optional<Highlighter> highlighter_;
   uint64_t taken_ = 0;
-  std::vector<Hit> hits_;
+  std::deque<Hit> hits_;
 };
 
 }  // namespace

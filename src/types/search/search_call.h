@@ -13,12 +13,14 @@
 
 #include "base/pace.h"
 #include "command/arg_cursor.h"
+#include "torc/env.h"
 #include "torc/status.h"
 #include "types/search/query/query.h"
 
 namespace torc {
 
 class CursorTable;  // aggregate/cursor_table.h
+struct TermStats;   // index/scoring.h
 
 enum class Scorer : uint8_t {
   kNone,
@@ -73,6 +75,13 @@ class SearchCall {
     CursorTable* cursors = nullptr;
     std::string cursor_owner{};  // a cursor is read only by who gives the same
     int64_t now_ms = 0;
+    const TermStats* stats = nullptr;  // of the first selection
+    Clock* clock = nullptr;
+    int64_t began_ns = 0;  // when the client's node began the command
+
+    double ElapsedMs() const {
+      return clock == nullptr ? 0 : static_cast<double>(clock->MonoNs() - began_ns) / 1e6;
+    }
   };
   virtual void Reply(const Replying& replying) = 0;
 };

@@ -12,14 +12,16 @@ class CommandRegistry;
 struct ProcessServices;
 
 // The process must outlive them.
-std::unique_ptr<IndexControl> MakeIndexes(const ProcessServices* process, uint64_t seed);
+std::unique_ptr<IndexControl> MakeIndexes(const ProcessServices* process);
 
-void RegisterIndexCommands(CommandRegistry& registry);  // FT.CREATE and its kin
-void RegisterQueryCommands(CommandRegistry& registry);  // FT.SEARCH and its kin
+void RegisterIndexCommands(CommandRegistry& registry);         // FT.CREATE and its kin
+void RegisterQueryCommands(CommandRegistry& registry);         // FT.SEARCH and its kin
+void RegisterSearchConfigCommands(CommandRegistry& registry);  // FT.CONFIG
 
 inline void RegisterSearchCommands(CommandRegistry& registry) {
   RegisterIndexCommands(registry);
   RegisterQueryCommands(registry);
+  RegisterSearchConfigCommands(registry);
 }
 
 constexpr CommandSpec SearchSpec(std::string_view name, Arity arity, uint32_t flags,

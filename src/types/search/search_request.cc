@@ -222,7 +222,11 @@ class SearchRequestParser {
     if (name.size() > 1 && name[0] == '@' && !definition_.Find(name)) name.erase(0, 1);
     if (name.empty() || name == "__key") return;
     if (const auto field = definition_.Find(name)) {
-      shape_.sorts_numbers = definition_.fields[*field].kind == IndexField::Kind::kNumeric;
+      // Redis marks a number as text if it takes it from a hash that it returns whole.
+      const IndexField& known = definition_.fields[*field];
+      const bool is_whole_hash = !definition_.on_json && shape_.with_content && !has_return_;
+      shape_.sorts_numbers =
+          known.kind == IndexField::Kind::kNumeric && (known.sortable || !is_whole_hash);
     } else if (std::find(distances.begin(), distances.end(), name) != distances.end()) {
       shape_.sorts_numbers = true;
     } else {

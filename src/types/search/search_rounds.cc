@@ -1,117 +1,165 @@
 #include "types/search/search_rounds.h"
 
+#include <absl/container/btree_set.h>
+
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "command/cluster/cluster_interface.h"
 #include "resp/resp_text.h"
-#include "types/search/query_commands.h"
-#include "types/search/search_wire.h"
+#include "types/search/round_answers.h"
 
 namespace torc {
 namespace {
 
 using RoundKind = RoundRequest::Kind;
 
-// Of indexing, by a node that cannot answer yet.
-constexpr int64_t kRoundSliceNs = 500'000;
-// Of the texts that one node sends; the cluster's own limit for a message is twice that.
-constexpr size_t kRoundBytesMax = size_t{64} << 20;
 constexpr std::string_view kMalformedRound = "ERR Another node has sent a malformed answer";
 
 SearchRound RoundWithError(std::string_view error) {
   return {.reply = EncodedError(error)};
 }
 
-template <typename Write>
-SearchRound RoundWithReply(const SearchClient& client, const Write& write) {
-  Buffer bytes;
-  ReplyWriter reply(&bytes, client.session->protocol);
-  write(reply);
-  return {.reply = std::string(bytes.view())};
+// Decodes and frees the pieces one by one, until `take` returns an error.
+Status ForEachAnswer(std::vector<std::string>& pieces, Pace& pace,
+                     const std::function<Status(SearchAnswer& answer)>& take) {
+  for (size_t i = 0; i < pieces.size() && !pace.is_stopped(); ++i) {
+    const std::string bytes = std::move(pieces[i]);
+    std::optional<SearchAnswer> answer = DecodeSearchAnswer(bytes);
+    if (!answer || !answer->error.empty())
+      return Status::InvalidArgument(answer ? answer->error : std::string(kMalformedRound));
+    pace.Step(bytes.size() / 2);
+    TORC_RETURN_IF_ERROR(take(*answer));
+  }
+  return Status::Ok();
 }
 
-const IndexSpec* SpecOfRequest(const Services& services, DbIndex db, const RoundRequest& request) {
-  const Indexes::Record* const record = Indexes::Of(services).Find(db, request.index);
-  const bool is_same = record != nullptr && record->spec->fingerprint == request.fingerprint;
-  return is_same ? record->spec.get() : nullptr;
-}
+// The hits of all nodes for one selection.
+struct GatheredHits {
+  // Gives them to the call in their order, and keeps none.
+  Status GiveTo(SearchCall& call, size_t place, Pace& pace) {
+    const Selection& selection = call.selections()[place];
+    SortHits(selection, &hits, pace);
+    if (selection.query.nearest) totals.count = hits.size();
+    Status status;
+    bool takes_more = true;
+    for (uint64_t left = selection.limit; !hits.empty(); hits.pop_front()) {
+      Hit& hit = hits.front().hit;
+      if (hit.values.size() != selection.loads.size() || hit.all.size() % 2 != 0)
+        return Status::InvalidArgument(std::string(kMalformedRound));
+      pace.Step(30 * (1 + hit.values.size() + hit.all.size()));
+      takes_more = takes_more && !pace.is_stopped() &&
+                   GiveHit(call, place, totals, std::move(hit), &left, &status);
+    }
+    return status;
+  }
 
-std::optional<FieldIndex> TagFieldOf(const IndexSpec& spec, std::string_view name) {
-  const std::optional<FieldIndex> field = spec.definition.Find(name);
-  return field && spec.definition.fields[*field].kind == IndexField::Kind::kTag ? field
-                                                                                : std::nullopt;
-}
-
-// --- A node answers
-
-struct RoundAtNode {
-  const IndexSpec& spec;
-  std::span<ShardIndexes* const> shards;
-  const PartitionMask& mask;
-  UnixMs now;
+  SelectionTotals totals;
+  std::deque<RankedHit> hits;
 };
 
-std::vector<std::string> TagsOfField(const RoundAtNode& round, FieldIndex field) {
-  std::vector<std::string> tags;
-  const std::string prefix = TagKey(field, "");
-  const QueryNode nothing;
-  SteadyPace pace;
-  for (ShardIndexes* shard : round.shards) {
-    const ShardIndex& index = shard->Of(round.spec);
-    const Matcher matcher(&index, nothing, &round.mask, round.now, &pace);
-    index.terms().ForEachWithPrefix(prefix, [&](TermId id) {
-      const TermDictionary::Term& term = index.terms()[id];
-      if (std::ranges::any_of(term.documents,
-                              [&](DocumentId one) { return matcher.IsVisible(one); }))
-        tags.push_back(term.key.substr(prefix.size()));
-    });
-  }
-  return tags;
-}
-
-size_t BytesOfHit(const Hit& hit) {
-  size_t bytes = sizeof(hit) + hit.key.size();
-  for (const auto& value : hit.values) bytes += sizeof(value) + (value ? value->size() : 0);
-  for (const std::string& text : hit.all) bytes += sizeof(std::string) + text.size();
-  return bytes;
-}
-
-SearchAnswer AnswerToQuery(const RoundAtNode& round, const RoundRequest& request, Argv argv) {
-  const ParsedCall parsed = ParseQueryCall(argv, request.command, round.spec.definition);
-  if (!parsed.ok()) return {.error = parsed.status().message()};
-  SearchAnswer answer;
-  SteadyPace pace;
-  size_t bytes = 0;
-  for (const Selection& selection : (*parsed)->selections()) {
-    SelectionRun run(round.spec, &selection, round.shards, &round.mask, round.now, &pace);
-    if (request.kind == RoundKind::kStats) {
-      answer.stats.push_back(run.Stats());
-      continue;
+Status ConcludeHits(QueryJob& job, const QueryReplyTo& client, const RoundRequest& request,
+                    std::vector<std::string>& pieces) {
+  const ParsedCall parsed = ParseQueryCall(job, request.command);
+  if (!parsed.ok()) return parsed.status();
+  SearchCall& call = **parsed;
+  const Selection& first = call.selections()[0];
+  const bool needs_all_at_once = call.selections().size() > 1 || first.query.nearest ||
+                                 first.limit != Selection::kNoLimit ||
+                                 first.scorer == Scorer::kBm25StdNorm;
+  std::vector<GatheredHits> all(call.selections().size());
+  TORC_RETURN_IF_ERROR(ForEachAnswer(pieces, job, [&](SearchAnswer& answer) {
+    for (size_t i = 0; i < std::min(all.size(), answer.selections.size()); ++i) {
+      SelectionAnswer& part = answer.selections[i];
+      all[i].totals.count += part.totals.count;
+      all[i].totals.score_max = std::max(all[i].totals.score_max, part.totals.score_max);
+      std::ranges::move(part.hits, std::back_inserter(all[i].hits));
     }
-    const size_t place = answer.selections.size();
-    SelectionAnswer& found = answer.selections.emplace_back();
-    found.totals = run.Rank(place < request.stats.size() ? request.stats[place] : TermStats());
-    run.Load([&](RankedHit one) {
-      bytes += BytesOfHit(found.hits.emplace_back(std::move(one)).hit);
-      return bytes <= kRoundBytesMax;
-    });
-  }
-  if (bytes <= kRoundBytesMax) return answer;
-  return {.error = "ERR In a cluster a query can fetch at most 64 MB from each node"};
+    return needs_all_at_once ? Status::Ok() : all[0].GiveTo(call, 0, job);
+  }));
+  for (size_t i = 0; i < all.size(); ++i) TORC_RETURN_IF_ERROR(all[i].GiveTo(call, i, job));
+  ReplyToQuery(call, client, all[0].totals.count,
+               request.stats.empty() ? TermStats() : request.stats[0], job);
+  return Status::Ok();
 }
 
-// --- The client's node goes on
+Status ConcludeTags(QueryJob& job, std::vector<std::string>& pieces, ReplyWriter& reply) {
+  constexpr uint64_t kUnitsOfTag = 30;
+  absl::btree_set<std::string, TextLess> tags;
+  TORC_RETURN_IF_ERROR(ForEachAnswer(pieces, job, [&](SearchAnswer& answer) {
+    for (std::string& tag : answer.texts) {
+      tags.insert(std::move(tag));
+      job.Step(kUnitsOfTag);
+    }
+    return Status::Ok();
+  }));
+  reply.Set(tags.size());
+  for (; !tags.empty(); tags.erase(tags.begin()), job.Step(kUnitsOfTag)) reply.Bulk(*tags.begin());
+  return Status::Ok();
+}
 
-SearchRound FirstRound(const SearchClient& client) {
+StatusOr<SearchAnswer> SumOfAnswers(std::vector<std::string>& pieces, Pace& pace) {
+  SearchAnswer sum;
+  TORC_RETURN_IF_ERROR(ForEachAnswer(pieces, pace, [&](SearchAnswer& answer) {
+    sum.stats.resize(std::max(sum.stats.size(), answer.stats.size()));
+    for (size_t i = 0; i < answer.stats.size(); ++i)
+      sum.stats[i].Add(std::move(answer.stats[i]), pace);
+    std::ranges::move(answer.texts, std::back_inserter(sum.texts));
+    for (size_t i = 0; i < sum.figures.counts.size(); ++i)
+      sum.figures.counts[i] += answer.figures.counts[i];
+    if (!answer.figures.last_error.empty()) {
+      sum.figures.last_error = std::move(answer.figures.last_error);
+      sum.figures.last_error_key = std::move(answer.figures.last_error_key);
+    }
+    return Status::Ok();
+  }));
+  return sum;
+}
+
+Status ConcludeSum(QueryJob& job, const QueryReplyTo& client, RoundRequest request,
+                   std::vector<std::string>& pieces, ReplyWriter& reply) {
+  StatusOr<SearchAnswer> sum = SumOfAnswers(pieces, job);
+  if (!sum.ok()) return sum.status();
+  if (request.kind == RoundKind::kFigures) {
+    ReplyIndexInfo(job.spec(), sum->figures, *client.cursors, reply);
+    return Status::Ok();
+  }
+  request.kind = RoundKind::kHits;
+  ++request.random;
+  request.stats = std::move(sum->stats);
+  job.output().Append(EncodeRoundRequest(request));
+  return Status::Ok();
+}
+
+}  // namespace
+
+void ConcludeRound(QueryJob& job, const QueryReplyTo& client, RoundRequest request,
+                   std::vector<std::string> pieces) {
+  ReplyWriter reply(&job.output(), client.protocol);
+  const RoundKind kind = request.kind;
+  const Status status = kind == RoundKind::kHits ? ConcludeHits(job, client, request, pieces)
+                        : kind == RoundKind::kTags
+                            ? ConcludeTags(job, pieces, reply)
+                            : ConcludeSum(job, client, std::move(request), pieces, reply);
+  if (!status.ok()) reply.Error(status.message());
+}
+
+bool RunsInRounds(const Command& command, Argv argv) {
+  if (command.spec.group != Group::kSearch) return false;
+  if (command.spec.name == "ft.dropindex")
+    return argv.size() == 3 && EqualsIgnoreCase(argv[2], "DD");
+  return command.Has(kMayYield) || command.spec.name == "ft.info";
+}
+
+SearchRound FirstSearchRound(const SearchClient& client) {
   const std::string_view name = client.command->spec.name;
   const uint16_t use = name == "ft.dropindex" ? kKeyAccess | kKeyDelete : kKeyAccess;
   const auto record = Indexes::Of(*client.services)
                           .Open(*client.session, *client.command, client.argv, client.argv[1], use);
   if (!record.ok()) return RoundWithError(record.status().message());
   const IndexSpec& spec = *(*record)->spec;
-  RoundRequest request{RoundKind::kHits, std::string(name), spec.name, spec.fingerprint};
+  RoundRequest request{RoundKind::kHits, std::string(name), spec.name, spec.fingerprint,
+                       client.random};
   const std::string_view refusal = RefusalOfAvailableKeys(*client.services, spec);
   if (name == "ft.info") {
     request.kind = RoundKind::kFigures;
@@ -125,8 +173,12 @@ SearchRound FirstRound(const SearchClient& client) {
                                                                  : "No such field");
     request.kind = RoundKind::kTags;
   } else {
-    const ParsedCall parsed = ParseQueryCall(client.argv, name, spec.definition);
+    const CallScope scope = CallScope::Of(*client.services, spec.db);
+    const ParsedCall parsed = ParseQueryCall(client.argv, name, spec.definition, scope);
     if (!parsed.ok()) return RoundWithError(parsed.status().message());
+    request.dialect = static_cast<uint64_t>(scope.settings.dialect);
+    request.timeout_ms = static_cast<uint64_t>(scope.settings.timeout_ms);
+    request.began_ns = static_cast<uint64_t>(scope.began_ns);
     ++spec.use_count;
     if (std::ranges::any_of((*parsed)->selections(), NeedsTermStats))
       request.kind = RoundKind::kStats;
@@ -134,136 +186,45 @@ SearchRound FirstRound(const SearchClient& client) {
   return {.request = EncodeRoundRequest(request)};
 }
 
-SearchRound ReplyOfHits(const SearchClient& client, const IndexSpec& spec,
-                        std::vector<SearchAnswer> answers) {
-  const ParsedCall parsed = ParseQueryCall(client.argv, client.command->spec.name, spec.definition);
-  if (!parsed.ok()) return RoundWithError(parsed.status().message());
-  SearchCall& call = **parsed;
-  SteadyPace pace;
-  uint64_t total = 0;
-  Status status;
-  for (size_t i = 0; i < call.selections().size() && status.ok(); ++i) {
-    const Selection& selection = call.selections()[i];
-    SelectionAnswer all;
-    for (SearchAnswer& answer : answers) {
-      if (i >= answer.selections.size()) return RoundWithError(kMalformedRound);
-      all.totals.count += answer.selections[i].totals.count;
-      all.totals.score_max = std::max(all.totals.score_max, answer.selections[i].totals.score_max);
-      std::ranges::move(answer.selections[i].hits, std::back_inserter(all.hits));
-    }
-    SortHits(selection, &all.hits, pace);
-    if (i == 0) total = selection.query.nearest ? all.hits.size() : all.totals.count;
-    uint64_t left = selection.limit;
-    for (RankedHit& one : all.hits) {
-      if (one.hit.values.size() != selection.loads.size() || one.hit.all.size() % 2 != 0)
-        return RoundWithError(kMalformedRound);
-      if (!GiveHit(call, i, all.totals, std::move(one.hit), &left, &status)) break;
-    }
-  }
-  if (!status.ok()) return RoundWithError(status.message());
-  return RoundWithReply(client, [&](ReplyWriter& reply) {
-    ReplyToQuery(call, *client.services, *client.session, total, reply, pace);
-  });
-}
-
-SearchAnswer SumOfAnswers(std::vector<SearchAnswer> answers) {
-  SearchAnswer sum;
-  for (SearchAnswer& answer : answers) {
-    sum.stats.resize(std::max(sum.stats.size(), answer.stats.size()));
-    for (size_t i = 0; i < answer.stats.size(); ++i) sum.stats[i].Add(answer.stats[i]);
-    std::ranges::move(answer.texts, std::back_inserter(sum.texts));
-    for (size_t i = 0; i < sum.figures.counts.size(); ++i)
-      sum.figures.counts[i] += answer.figures.counts[i];
-    if (answer.figures.last_error.empty()) continue;
-    sum.figures.last_error = std::move(answer.figures.last_error);
-    sum.figures.last_error_key = std::move(answer.figures.last_error_key);
-  }
-  return sum;
-}
-
-}  // namespace
-
-bool RunsInRounds(const Command& command, Argv argv) {
-  if (command.spec.group != Group::kSearch) return false;
-  if (command.spec.name == "ft.dropindex")
-    return argv.size() == 3 && EqualsIgnoreCase(argv[2], "DD");
-  return command.Has(kMayYield) || command.spec.name == "ft.info";
-}
-
 bool IsSearchOutdated(const SearchClient& client, std::string_view request) {
   const std::optional<RoundRequest> asked = DecodeRoundRequest(request);
   return !asked || SpecOfRequest(*client.services, client.session->db, *asked) == nullptr;
 }
 
-SearchRound NextSearchRound(const SearchClient& client, std::string_view request,
-                            std::span<const std::string> answers) {
+SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view request,
+                                std::vector<std::string>* pieces) {
+  const Services& services = *client.services;
   std::optional<RoundRequest> asked = DecodeRoundRequest(request);
-  const IndexSpec* const spec =
-      asked ? SpecOfRequest(*client.services, client.session->db, *asked) : nullptr;
-  if (spec == nullptr) return FirstRound(client);
-  std::vector<SearchAnswer> decoded;
-  for (const std::string& bytes : answers) {
-    std::optional<SearchAnswer> answer = DecodeSearchAnswer(bytes);
-    if (!answer || !answer->error.empty())
-      return RoundWithError(answer ? answer->error : kMalformedRound);
-    decoded.push_back(*std::move(answer));
+  const auto spec = asked ? SpecOfRequest(services, client.session->db, *asked) : nullptr;
+  if (spec == nullptr) return FirstSearchRound(client);
+  const RoundKind kind = asked->kind;
+  if (kind == RoundKind::kKeys) {
+    SteadyPace pace;
+    StatusOr<SearchAnswer> sum = SumOfAnswers(*pieces, pace);
+    return sum.ok() ? SearchRound{.keys = std::move(sum->texts)}
+                    : RoundWithError(sum.status().message());
   }
-  if (asked->kind == RoundKind::kHits) return ReplyOfHits(client, *spec, std::move(decoded));
-  SearchAnswer sum = SumOfAnswers(std::move(decoded));
-  if (asked->kind == RoundKind::kKeys) return {.keys = std::move(sum.texts)};
-  if (asked->kind == RoundKind::kStats) {
-    asked->kind = RoundKind::kHits;
-    asked->stats = std::move(sum.stats);
-    return {.request = EncodeRoundRequest(*asked)};
+  QueryJobs& jobs = Indexes::Of(services).jobs(services);
+  const QueryJobs::Key key{QueryJobs::Key::Kind::kConclusion, asked->random};
+  if (pieces != nullptr) {
+    auto made = std::make_unique<QueryJob>(services.process->clock, spec, client.argv);
+    made->scope = ScopeOfRequest(services, spec->db, *asked);
+    jobs.Add(key, std::move(made),
+             [to = QueryReplyTo::Of(services, *client.session), round = *std::move(asked),
+              all = std::move(*pieces)](QueryJob& job) mutable {
+               ConcludeRound(job, to, std::move(round), std::move(all));
+             });
   }
-  return RoundWithReply(client, [&](ReplyWriter& reply) {
-    if (asked->kind == RoundKind::kFigures)
-      return ReplyIndexInfo(*spec, sum.figures, Indexes::Of(*client.services).cursors().size(),
-                            reply);
-    const std::set<std::string_view> tags(sum.texts.begin(), sum.texts.end());
-    reply.Set(tags.size());
-    for (const std::string_view tag : tags) reply.Bulk(tag);
-  });
-}
-
-std::optional<std::string> AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
-                                             std::string_view request,
-                                             const std::vector<bool>& partitions) {
-  const std::optional<RoundRequest> asked = DecodeRoundRequest(request);
-  const IndexSpec* const spec = asked ? SpecOfRequest(services, db, *asked) : nullptr;
-  if (spec == nullptr || (argv.size() < 3 && asked->kind != RoundKind::kFigures))
-    return std::nullopt;
-  Indexes& indexes = Indexes::Of(services);
-  if (asked->kind == RoundKind::kFigures)
-    return EncodeSearchAnswer(
-        {.figures = FiguresOfIndex(*spec, indexes.ShardsOf(partitions), partitions)});
-  Clock& clock = *services.process->clock;
-  const int64_t end_ns = clock.MonoNs() + kRoundSliceNs;
-  const auto shards =
-      indexes.CatchUp(services, *spec, partitions, [&] { return clock.MonoNs() < end_ns; });
-  if (shards.status().code() == StatusCode::kUnavailable) return std::nullopt;
-  if (!shards.ok()) return EncodeSearchAnswer({.error = shards.status().message()});
-  const RoundAtNode round{*spec, *shards, partitions, services.keyspace->now()};
-  if (asked->kind == RoundKind::kKeys)
-    return EncodeSearchAnswer({.texts = DocumentKeys(*spec, *shards, partitions)});
-  if (asked->kind != RoundKind::kTags)
-    return EncodeSearchAnswer(AnswerToQuery(round, *asked, argv));
-  const std::optional<FieldIndex> field = TagFieldOf(*spec, argv[2]);
-  return field ? std::optional(EncodeSearchAnswer({.texts = TagsOfField(round, *field)}))
-               : std::nullopt;
-}
-
-std::vector<std::string> DocumentKeys(const IndexSpec& spec, std::span<ShardIndexes* const> shards,
-                                      const std::vector<bool>& partitions) {
-  std::vector<std::string> keys;
-  for (ShardIndexes* shard : shards) {
-    const ShardIndex& index = shard->Of(spec);
-    for (const Document& document : index.documents()) {
-      if (index.IsCurrent(document) && partitions[document.partition.value()])
-        keys.push_back(document.key);
-    }
-  }
-  return keys;
+  QueryJob* const job = jobs.Find(key);
+  if (job == nullptr) return FirstSearchRound(client);
+  const QueryJob::State state = job->RunSlice(services.process->options->long_command_slice_us);
+  if (state == QueryJob::State::kRunning) return {};
+  std::string bytes = state == QueryJob::State::kDone ? std::string(job->output().view())
+                                                      : EncodedError(kQueryTimedOut);
+  jobs.Remove(key);
+  const bool is_request = kind == RoundKind::kStats && !bytes.starts_with('-');
+  return is_request ? SearchRound{.request = std::move(bytes)}
+                    : SearchRound{.reply = std::move(bytes)};
 }
 
 std::string_view RefusalOfAvailableKeys(const Services& services, const IndexSpec& spec) {

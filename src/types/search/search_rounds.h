@@ -2,10 +2,11 @@
 
 // A command over the indexes of several nodes, as rounds. In each round one request is answered for
 // every partition exactly once, by whichever nodes lead them (node/txn/search_plans.cc); the answers
-// make the next request, or the reply. Nothing is kept between rounds but their bytes (FORMAT.md).
+// make the next request, or the reply. Both are jobs (run/query_job.h): each call here works for a
+// slice, and is repeated until the work is done.
 
+#include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,19 +20,21 @@ struct Command;
 struct IndexSpec;
 struct Services;
 struct Session;
-class ShardIndexes;
 
 inline constexpr std::string_view kSearchInsideTransaction =
     "ERR In a cluster an index cannot be read inside a transaction or a script";
+
+// --- The client's node
 
 struct SearchClient {
   const Services* services = nullptr;
   const Session* session = nullptr;
   const Command* command = nullptr;
   Argv argv{};
+  uint64_t random = 0;  // tells the next request from all others
 };
 
-// One of the three is set.
+// At most one of the three is set. None: the conclusion is not done.
 struct SearchRound {
   std::string reply{};
   std::string request{};
@@ -40,20 +43,35 @@ struct SearchRound {
 
 // FT.SEARCH, FT.AGGREGATE, FT.HYBRID, FT.TAGVALS, FT.INFO and FT.DROPINDEX DD.
 bool RunsInRounds(const Command& command, Argv argv);
-// `request` is empty at first, and then the last round's.
-SearchRound NextSearchRound(const SearchClient& client, std::string_view request,
-                            std::span<const std::string> answers);
+SearchRound FirstSearchRound(const SearchClient& client);
 // Whether the index of a request has been dropped or altered since.
 bool IsSearchOutdated(const SearchClient& client, std::string_view request);
-// With the shards of the partitions borrowed. Nothing if this node has no such definition, or has not
-// indexed them yet: then it has worked on that for a slice.
-std::optional<std::string> AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
-                                             std::string_view request,
-                                             const std::vector<bool>& partitions);
-
-std::vector<std::string> DocumentKeys(const IndexSpec& spec, std::span<ShardIndexes* const> shards,
-                                      const std::vector<bool>& partitions);
+// `pieces`: those of all answers, in the first call; null in the later ones.
+SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view request,
+                                std::vector<std::string>* pieces);
 // An error if the index would cover available keys, which it cannot see; else empty.
 std::string_view RefusalOfAvailableKeys(const Services& services, const IndexSpec& spec);
+
+// --- A node that answers (round_answers.cc)
+
+struct AskedPartitions {
+  // By partition: the term in which this node leads it, if it is asked for; else 0.
+  std::vector<uint64_t> terms{};
+  std::vector<bool> readable{};       // those of them that no transaction has locked
+  std::optional<PartitionId> only{};  // if the step is a partition's
+};
+
+struct AnswerPiece {
+  enum class Kind : char { kNone = '-', kBusy = '~', kMore = '>', kLast = '+' };
+  Kind kind = Kind::kNone;  // kNone: this node has no such index, or none of the partitions
+  std::vector<bool> partitions{};
+  uint64_t run = 0;     // the same for all pieces of an answer
+  uint32_t number = 0;  // of those before it
+  std::string bytes{};
+};
+
+// With the shards of the partitions borrowed.
+AnswerPiece AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
+                              std::string_view request, AskedPartitions asked);
 
 }  // namespace torc

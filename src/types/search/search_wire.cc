@@ -14,7 +14,8 @@ template <typename Visit, typename Value>
 void VisitSearchFields(Visit& visit, Value& v) {
   using Type = std::remove_const_t<Value>;
   if constexpr (std::same_as<Type, RoundRequest>) {
-    visit(v.kind, v.command, v.index, v.fingerprint, v.stats);
+    visit(v.kind, v.command, v.index, v.fingerprint, v.random, v.stats, v.dialect, v.timeout_ms,
+          v.began_ns);
   } else if constexpr (std::same_as<Type, SearchAnswer>) {
     visit(v.error, v.stats, v.selections, v.texts, v.figures.last_error, v.figures.last_error_key);
     for (auto& count : v.figures.counts) visit(count);
@@ -107,15 +108,16 @@ class SearchReader {
 
 template <typename Value>
 std::string SearchBytesOf(const Value& value) {
-  std::string bytes;
+  std::string bytes = "+";  // so that it is never taken for an error reply
   SearchWriter{&bytes}(value);
   return bytes;
 }
 
 template <typename Value>
 std::optional<Value> SearchValueOf(std::string_view bytes) {
+  if (!bytes.starts_with('+')) return std::nullopt;
   std::optional<Value> value(std::in_place);
-  SearchReader reader(bytes);
+  SearchReader reader(bytes.substr(1));
   reader(*value);
   if (!reader.done()) value.reset();
   return value;

@@ -18,7 +18,12 @@ struct RoundRequest {
   std::string command{};  // its own name
   std::string index{};    // never an alias
   uint64_t fingerprint = 0;
+  uint64_t random = 0;             // tells it from all others
   std::vector<TermStats> stats{};  // kHits: by selection, or none
+  // Of the client's node (CallScope).
+  uint64_t dialect = 1;
+  uint64_t timeout_ms = 0;
+  uint64_t began_ns = 0;
 };
 
 struct SelectionAnswer {

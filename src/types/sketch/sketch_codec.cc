@@ -44,35 +44,6 @@ bool HasRedisForm(const Entry& entry) {
          (bytes.size() <= kSmallSketchBytesMax || bytes.size() <= 4 * bytes.allocated_bytes());
 }
 
-void WriteOpcode(RdbWriter& writer, ModuleOpcode opcode) {
-  writer.Length(static_cast<uint64_t>(opcode));
-}
-void WriteUnsigned(RdbWriter& writer, uint64_t value) {
-  WriteOpcode(writer, ModuleOpcode::kUnsigned);
-  writer.Length(value);
-}
-void WriteDouble(RdbWriter& writer, double value) {
-  WriteOpcode(writer, ModuleOpcode::kDouble);
-  writer.BinaryDouble(value);
-}
-
-void ExpectOpcode(RdbReader& reader, ModuleOpcode opcode) {
-  if (static_cast<ModuleOpcode>(reader.Length()) != opcode)
-    reader.Fail("a filter or sketch has a field of another type than expected");
-}
-uint64_t ReadUnsigned(RdbReader& reader) {
-  ExpectOpcode(reader, ModuleOpcode::kUnsigned);
-  return reader.Length();
-}
-double ReadDouble(RdbReader& reader) {
-  ExpectOpcode(reader, ModuleOpcode::kDouble);
-  return reader.BinaryDouble();
-}
-std::string_view ReadModuleString(RdbReader& reader) {
-  ExpectOpcode(reader, ModuleOpcode::kString);
-  return reader.String();
-}
-
 class ClonedSketch final : public ClonedValue {
  public:
   explicit ClonedSketch(const Entry& entry)
@@ -85,7 +56,7 @@ class ClonedSketch final : public ClonedValue {
     for (const uint64_t from = at_; at_ < bytes_.size() && at_ - from < bytes_max;)
       has_redis_form_ ? SaveBloomChunk(writer) : SaveChunk(writer);
     if (at_ < bytes_.size()) return true;
-    if (!std::exchange(ended_, true)) WriteOpcode(writer, ModuleOpcode::kEnd);
+    if (!std::exchange(ended_, true)) WriteModuleOpcode(writer, ModuleOpcode::kEnd);
     // The key may be gone by now, and these the only references to its pages.
     return bytes_.FreeSome(bytes_max / PagedBytes::kPageBytes + 1);
   }
@@ -94,20 +65,20 @@ class ClonedSketch final : public ClonedValue {
  private:
   void SaveHead(RdbWriter& writer) {
     writer.Length(has_redis_form_ ? RedisBloomId() : kSketchForms[static_cast<size_t>(kind_)].id());
-    if (!has_redis_form_) return WriteUnsigned(writer, bytes_.size());
+    if (!has_redis_form_) return WriteModuleUnsigned(writer, bytes_.size());
     const auto head = PlainAt<BloomHead>(bytes_, 0);
-    WriteUnsigned(writer, head.item_count);
-    WriteUnsigned(writer, head.layer_count);
-    WriteUnsigned(writer, ScalingOf(head).options);
-    WriteUnsigned(writer, ScalingOf(head).growth);
+    WriteModuleUnsigned(writer, head.item_count);
+    WriteModuleUnsigned(writer, head.layer_count);
+    WriteModuleUnsigned(writer, ScalingOf(head).options);
+    WriteModuleUnsigned(writer, ScalingOf(head).growth);
     at_ = layer_end_ = sizeof(head);
   }
 
   void SaveChunk(RdbWriter& writer) {
     const uint64_t count = std::min(kSketchChunkBytes, bytes_.size() - at_);
     if (!bytes_.IsZero(at_, count)) {
-      WriteUnsigned(writer, at_);
-      WriteOpcode(writer, ModuleOpcode::kString);
+      WriteModuleUnsigned(writer, at_);
+      WriteModuleOpcode(writer, ModuleOpcode::kString);
       writer.RawString(SketchTextAt(bytes_, at_, count));
     }
     at_ += count;
@@ -118,19 +89,19 @@ class ClonedSketch final : public ClonedValue {
       layer_ = PlainAt<BloomLayer>(bytes_, at_);
       at_ += sizeof(layer_);
       layer_end_ = at_ + layer_.size_bytes();
-      WriteUnsigned(writer, layer_.capacity);
-      WriteDouble(writer, layer_.error_rate);
-      WriteUnsigned(writer, layer_.hash_count);
-      WriteDouble(writer, layer_.bits_per_item);
-      WriteUnsigned(writer, layer_.bit_count);
-      WriteUnsigned(writer, 0);  // else the bit count is two to this power
-      WriteOpcode(writer, ModuleOpcode::kString);
+      WriteModuleUnsigned(writer, layer_.capacity);
+      WriteModuleDouble(writer, layer_.error_rate);
+      WriteModuleUnsigned(writer, layer_.hash_count);
+      WriteModuleDouble(writer, layer_.bits_per_item);
+      WriteModuleUnsigned(writer, layer_.bit_count);
+      WriteModuleUnsigned(writer, 0);  // else the bit count is two to this power
+      WriteModuleOpcode(writer, ModuleOpcode::kString);
       writer.Length(layer_.size_bytes());
     }
     const uint64_t count = std::min(kSketchChunkBytes, layer_end_ - at_);
     writer.Bytes(SketchTextAt(bytes_, at_, count));
     at_ += count;
-    if (at_ == layer_end_) WriteUnsigned(writer, layer_.item_count);
+    if (at_ == layer_end_) WriteModuleUnsigned(writer, layer_.item_count);
   }
 
   SketchKind kind_;
@@ -145,37 +116,37 @@ class ClonedSketch final : public ClonedValue {
 
 bool LoadBloomLayer(RdbReader& reader, PagedBytes* bytes) {
   BloomLayer layer;
-  layer.capacity = ReadUnsigned(reader);
-  layer.error_rate = ReadDouble(reader);
-  layer.hash_count = ReadUnsigned(reader);
-  layer.bits_per_item = ReadDouble(reader);
-  layer.bit_count = ReadUnsigned(reader);
-  if (ReadUnsigned(reader) != 0) return false;
+  layer.capacity = ReadModuleUnsigned(reader);
+  layer.error_rate = ReadModuleDouble(reader);
+  layer.hash_count = ReadModuleUnsigned(reader);
+  layer.bits_per_item = ReadModuleDouble(reader);
+  layer.bit_count = ReadModuleUnsigned(reader);
+  if (ReadModuleUnsigned(reader) != 0) return false;
   const std::string_view bits = ReadModuleString(reader);
   const uint64_t at = bytes->size();
   SketchEdit edit(bytes);
   if (bits.size() != layer.size_bytes() || !AppendBloomLayer(&edit, layer)) return false;
   edit.Write(at + sizeof(layer), bits);
-  layer.item_count = ReadUnsigned(reader);
+  layer.item_count = ReadModuleUnsigned(reader);
   edit.Set(at, layer);
   return true;
 }
 
 std::optional<PagedBytes> LoadBloom(RdbReader& reader) {
-  const uint64_t item_count = ReadUnsigned(reader);
-  const uint64_t layer_count = ReadUnsigned(reader);
-  auto bytes =
-      BeginBloom(item_count, {.options = ReadUnsigned(reader), .growth = ReadUnsigned(reader)});
+  const uint64_t item_count = ReadModuleUnsigned(reader);
+  const uint64_t layer_count = ReadModuleUnsigned(reader);
+  auto bytes = BeginBloom(
+      item_count, {.options = ReadModuleUnsigned(reader), .growth = ReadModuleUnsigned(reader)});
   if (!bytes) return std::nullopt;
   for (uint64_t i = 0; i < layer_count; ++i) {
     if (!LoadBloomLayer(reader, &*bytes)) return std::nullopt;
   }
-  ExpectOpcode(reader, ModuleOpcode::kEnd);
+  ExpectModuleOpcode(reader, ModuleOpcode::kEnd);
   return bytes;
 }
 
 std::optional<PagedBytes> LoadSketchChunks(RdbReader& reader) {
-  const uint64_t size_bytes = ReadUnsigned(reader);
+  const uint64_t size_bytes = ReadModuleUnsigned(reader);
   if (size_bytes > kSketchBytesMax) return std::nullopt;
   PagedBytes bytes(size_bytes);
   for (uint64_t end = 0;;) {

@@ -5,6 +5,7 @@
 #include "sim/driver/bulk_writer.h"
 #include "sim/driver/driver_faults.h"
 #include "sim/driver/driver_operator.h"
+#include "sim/driver/index_clients.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -83,12 +84,16 @@ DriverClients::Mix MixOf(Workload workload) {
 }
 
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
+  const bool queries = workload == Workload::kQueries;
+  if (queries) workload = Workload::kTransactions;
   Simulation it(seed, [=](DriverWorld* world) { Choose(workload, world); });
   Rng& rng = it.world.rng;
   DriverFaults faults(&it, workload, only);
   DriverOperator admin(&it.world, &it.cluster);
   BulkWriter bulk_writer(&it.world);
+  IndexClients index_clients(&it.world);
   it.Found();
+  if (queries) index_clients.Start();
   it.clients.Start(static_cast<uint32_t>(rng.Between(3, 6)), MixOf(workload));
   // Large values bring about new bases.
   if (workload == Workload::kLongLogs) bulk_writer.Start(rng.Chance(0.3) ? 0.7 : 0.05);
@@ -100,10 +105,12 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
     faults.Run();
   }
   bulk_writer.Stop();
+  if (queries) index_clients.Stop();
   if (workload == Workload::kMembers) it.AwaitSettled();
   const bool may_lose = workload == Workload::kHealing || workload == Workload::kRecovery;
   DriverResult result =
       it.Finish(may_lose ? Simulation::Losses::kByRecovery : Simulation::Losses::kNone);
+  result.queries_ok = index_clients.answered_count();
   result.ambushes = faults.ambush_count();
   return result;
 }

@@ -21,6 +21,7 @@ enum class Workload : uint8_t {
   kOperators,   // a rollout with empty disks, or a damaged file
   kMembers,  // up to ten nodes join, are drained and are lost; in the end all is as the topology wants it
   kSchemes,  // faults of several steps (driver_schemes.h)
+  kQueries,  // as kTransactions, and IndexClients
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

@@ -17,6 +17,7 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
     sum.operations += result.operations;
     sum.operations_ok += result.operations_ok;
     sum.watched_ok += result.watched_ok;
+    sum.queries_ok += result.queries_ok;
     sum.forwarded += result.forwarded;
     sum.breaks += result.breaks;
   }
@@ -32,6 +33,10 @@ TEST_CASE_FIXTURE(Quiet, "transactions over several partitions break no rule und
   const DriverResult sum = Play(Workload::kTransactions, 3);
   CHECK(sum.operations_ok > sum.operations / 3);
   CHECK(sum.watched_ok > 0);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a query has no stale, missing or double hit under random faults") {
+  CHECK(Play(Workload::kQueries, 1).queries_ok > 10);
 }
 
 TEST_CASE_FIXTURE(Quiet, "logs that get checkpoint records break no rule under random faults") {

@@ -22,6 +22,7 @@ struct DriverResult {
   uint64_t operations = 0;  // but for those with WATCH, which fail where nothing is wrong
   uint64_t operations_ok = 0;
   uint64_t watched_ok = 0;
+  uint64_t queries_ok = 0;
   uint64_t forwarded = 0;  // commands, from one node to another
   uint64_t ambushes = 0;   // that were sprung
   uint64_t breaks = 0;     // in the histories of partitions: they went on without a quorum, or anew

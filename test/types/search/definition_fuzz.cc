@@ -22,9 +22,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
     }
   }
   Analyzer analyzer(*definition);
-  analyzer.ForEachWord(text, [&](const TextToken& token) {
-    TORC_CHECK(token.begin < token.end && token.end <= text.size(), "a word lies in the text");
-    analyzer.Stem(token.word, definition->language);
-  });
+  analyzer.ForEachWord(
+      text, text.size() % 2 == 0 ? "english" : "chinese", [&](const TextToken& token) {
+        TORC_CHECK(token.begin < token.end && token.end <= text.size(), "a word lies in the text");
+        analyzer.Stem(token.word, definition->language);
+      });
   return 0;
 }

@@ -45,7 +45,6 @@ TEST_CASE("indexes and aliases belong to a database, and go with a flush") {
                       {"FT.SEARCH other \"@n:[1 1]\" NOCONTENT", R"([1, "a"])"},
                       {"FT.ALIASDEL other", "OK"},
                       {"FT.ALIASDEL i", "(error) Alias does not exist"},
-                      {"FT.SUGADD s x 1", "(error) ERR FT.SUGADD is not supported by Torc"},
                       {"SELECT 1", "OK"},
                       {"FT._LIST", "[]"},
                       {"FT.CREATE i SCHEMA t TAG", "OK"},

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "types/search/schema_for_tests.h"
+#include "types/search/search_request.h"
 
 namespace torc {
 namespace {
@@ -51,11 +52,20 @@ TEST_CASE("a hit's parts come in Redis's order, with the sort field first and on
                 .all = {"a", "x", "n", "4", "p", "P"}};
   CHECK(CallUnderTest(line).selection().loads == std::vector<std::string>{"n", "p"});
   CHECK(CallUnderTest(line).Reply({hit}, 2) ==
-        "*6 :7 $1 k $3 0.5 $1 P $2 #4 *4 $1 n $1 4 $1 a $1 x ");
+        "*6 :7 $1 k $3 0.5 $1 P $2 $4 *4 $1 n $1 4 $1 a $1 x ");
   CHECK(CallUnderTest(line).Reply({hit}, 3) ==
         "%5 +attributes *0 +format +STRING +results *1 %6 +id $1 k +score ,0.5 +payload $1 P "
-        "+sortkey $2 #4 +extra_attributes %2 $1 n $1 4 $1 a $1 x +values *0 +total_results :7 "
+        "+sortkey $2 $4 +extra_attributes %2 $1 n $1 4 $1 a $1 x +values *0 +total_results :7 "
         "+warning *0 ");
+}
+
+TEST_CASE("a hash's sort key is marked as a number if its field is SORTABLE, or with RETURN") {
+  const IndexDefinition definition = DefinitionOf("SCHEMA n NUMERIC SORTABLE");
+  const auto request = ParseSearchRequest(Split("FT.SEARCH i * SORTBY n", ' '), definition, 2);
+  CHECK(request->shape.sorts_numbers);
+  const auto returning = ParseSearchRequest(Split("FT.SEARCH i * SORTBY n RETURN 1 n", ' '),
+                                            DefinitionOf("SCHEMA n NUMERIC"), 2);
+  CHECK(returning->shape.sorts_numbers);
 }
 
 TEST_CASE("RETURN renames fields and leaves out those that a document lacks") {
@@ -97,7 +107,7 @@ TEST_CASE("a wrong or unsupported option of a search is refused with its reason"
       {"GEOFILTER g 1 2 3 yd", "GEOFILTER"},
       {"SUMMARIZE FRAGS 0", "SUMMARIZE"},
       {"HIGHLIGHT FIELDS 1 z", "not in schema"},
-      {"SCORER HAMMING", "HAMMING is not supported"},
+      {"PAYLOAD x", "PAYLOAD is not supported"},
       {"EXPLAINSCORE", "EXPLAINSCORE is not supported"},
       {"FAST", "Unknown argument `FAST`"}};
   for (const auto& [options, reason] : cases) {

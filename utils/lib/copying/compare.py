@@ -46,6 +46,8 @@ QUESTIONS = {
     "zset": [Question(("ZRANGE",), (0, -1, "WITHSCORES"), lambda flat: [(name, float(score)) for name, score in pairs(flat)])],
     "array": [Question(("ARSCAN",), (0, 2**64 - 2)), Question(("ARNEXT",))],
     "MBbloom--": [Question(("BF.CARD",))],
+    "trietype0": [Question(("FT.SUGLEN",))],
+    "vectorset": [Question(("VCARD",)), Question(("VDIM",))],
     "stream": [Question(("XRANGE",), ("-", "+")),
                Question(("XINFO", "STREAM"), ("FULL", "COUNT", PENDING_COMPARED), stream_state)],
 }

@@ -75,7 +75,7 @@ class AggregateCall final : public SearchCall {
     } else if (args.Take("SCORER")) {
       scorer_ = TakeScorer(args);
     } else if (args.Take("WITHCURSOR")) {
-      TakeCursorOptions(args);
+      cursor_ = TakeCursorOptions(args);
     } else if (args.Take("FORMAT")) {
       if (!args.Take("STRING"))
         args.Fail("FORMAT " + QuotedWord(args.Peek()) + " is not supported");
@@ -83,24 +83,6 @@ class AggregateCall final : public SearchCall {
       args.Fail("WITHSCHEMA is not supported");
     } else if (!args.Take("WITHCOUNT") && !args.Take("WITHOUTCOUNT")) {  // counts are always exact
       args.Fail("Unknown argument " + QuotedWord(args.Peek()));
-    }
-  }
-
-  void TakeCursorOptions(ArgCursor& args) {
-    cursor_.emplace();
-    while (args.ok()) {
-      if (args.Take("COUNT")) {
-        cursor_->count =
-            static_cast<uint64_t>(args.IntegerIn(1, INT64_MAX, "Bad arguments for COUNT"));
-      } else if (args.Take("MAXIDLE")) {
-        // redis-py sends a fraction.
-        const double idle_ms = args.Double("Bad arguments for MAXIDLE");
-        if (idle_ms < 1) return args.Fail("Bad arguments for MAXIDLE");
-        cursor_->idle_ms =
-            static_cast<int64_t>(std::min<double>(idle_ms, CursorOptions::kIdleMsMax));
-      } else {
-        return;
-      }
     }
   }
 

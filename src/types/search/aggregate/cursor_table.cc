@@ -11,6 +11,7 @@
 
 #include "base/rng.h"
 #include "base/text.h"
+#include "command/arg_cursor.h"
 #include "types/search/aggregate/result_rows.h"
 
 namespace torc {
@@ -24,6 +25,25 @@ void WriteCursorBatch(ResultRows batch, uint64_t id, ReplyWriter& reply) {
 }
 
 }  // namespace
+
+CursorOptions TakeCursorOptions(ArgCursor& args) {
+  CursorOptions options;
+  while (args.ok()) {
+    if (args.Take("COUNT")) {
+      options.count =
+          static_cast<uint64_t>(args.IntegerIn(1, INT64_MAX, "Bad arguments for COUNT"));
+    } else if (args.Take("MAXIDLE")) {
+      // redis-py sends a fraction.
+      const double idle_ms = args.Double("Bad arguments for MAXIDLE");
+      if (idle_ms < 1) args.Fail("Bad arguments for MAXIDLE");
+      options.idle_ms =
+          static_cast<int64_t>(std::clamp<double>(idle_ms, 1, CursorOptions::kIdleMsMax));
+    } else {
+      break;
+    }
+  }
+  return options;
+}
 
 // Replies are written, and the rows of dropped cursors freed, outside the lock.
 struct CursorTable::State {
@@ -68,13 +88,19 @@ CursorTable::~CursorTable() = default;
 void CursorTable::Open(std::string_view owner, ResultRows rows, CursorOptions options,
                        int64_t now_ms, ReplyWriter& reply) {
   ResultRows batch = rows.TakeFirst(options.count, kBatchBytes);
-  if (rows.size() == 0) return WriteCursorBatch(std::move(batch), 0, reply);
+  if (rows.size() == 0 && batch.size() < options.count)
+    return WriteCursorBatch(std::move(batch), 0, reply);
+  const StatusOr<uint64_t> id = Add(owner, std::move(rows), options, now_ms);
+  id.ok() ? WriteCursorBatch(std::move(batch), *id, reply) : reply.Error(id.status().message());
+}
+
+StatusOr<uint64_t> CursorTable::Add(std::string_view owner, ResultRows rows, CursorOptions options,
+                                    int64_t now_ms) {
   DropIdle(now_ms);
-  std::unique_lock lock(state_->mutex);
+  const std::lock_guard lock(state_->mutex);
   const Limits limits = state_->limits;
   if (state_->cursors.size() >= limits.cursors || state_->bytes + rows.bytes() > limits.bytes) {
-    lock.unlock();
-    return reply.Error(
+    return Status::ResourceExhausted(
         Format("Too many cursors allocated: the limits are %zu cursors and %zu bytes",
                limits.cursors, limits.bytes));
   }
@@ -85,8 +111,7 @@ void CursorTable::Open(std::string_view owner, ResultRows rows, CursorOptions op
   State::Cursor cursor{std::string(owner), std::move(rows), options, 0};
   state_->Touch(cursor, now_ms);
   state_->cursors.emplace(id, std::move(cursor));
-  lock.unlock();
-  WriteCursorBatch(std::move(batch), id, reply);
+  return id;
 }
 
 void CursorTable::Read(std::string_view owner, uint64_t id, uint64_t count, int64_t now_ms,
@@ -99,10 +124,12 @@ void CursorTable::Read(std::string_view owner, uint64_t id, uint64_t count, int6
     return reply.Error("Cursor not found, id: " + std::to_string(id));
   }
   State::Cursor& cursor = found->second;
-  ResultRows batch = cursor.rows.TakeFirst(count == 0 ? cursor.options.count : count, kBatchBytes);
+  if (count == 0) count = cursor.options.count;
+  ResultRows batch = cursor.rows.TakeFirst(count, kBatchBytes);
+  if (batch.size() == 0) batch.set_total(0);
   state_->bytes -= batch.bytes();
   state_->Touch(cursor, now_ms);
-  const bool is_exhausted = cursor.rows.size() == 0;
+  const bool is_exhausted = cursor.rows.size() == 0 && batch.size() < count;
   if (is_exhausted) state_->cursors.erase(found);
   lock.unlock();
   WriteCursorBatch(std::move(batch), is_exhausted ? 0 : id, reply);
@@ -133,9 +160,11 @@ void CursorTable::DropIdle(int64_t now_ms) {
   state_->due_ms = due_ms;
 }
 
-size_t CursorTable::size() const {
+size_t CursorTable::size(std::string_view owner_prefix) const {
   const std::lock_guard lock(state_->mutex);
-  return state_->cursors.size();
+  return static_cast<size_t>(std::ranges::count_if(state_->cursors, [&](const auto& cursor) {
+    return cursor.second.owner.starts_with(owner_prefix);
+  }));
 }
 
 }  // namespace torc

@@ -1,6 +1,7 @@
 #pragma once
 
-// CursorTable: the rows of FT.AGGREGATE ... WITHCURSOR that have not been read yet.
+// CursorTable: the rows of a command WITHCURSOR that have not been read yet. As in Redis, a cursor ends
+// with the first reply that has fewer rows than were asked for.
 //
 // A cursor holds finished rows and nothing of an index, so it sees no later write and any thread can
 // serve it. There is one table for the process; all methods are thread-safe.
@@ -11,9 +12,11 @@
 #include <string_view>
 
 #include "resp/reply_writer.h"
+#include "torc/status.h"
 
 namespace torc {
 
+class ArgCursor;
 class ResultRows;  // aggregate/result_rows.h
 
 struct CursorOptions {
@@ -21,6 +24,9 @@ struct CursorOptions {
   uint64_t count = 1000;  // rows in a reply
   int64_t idle_ms = kIdleMsMax;
 };
+
+// After WITHCURSOR.
+CursorOptions TakeCursorOptions(ArgCursor& args);
 
 class CursorTable {
  public:
@@ -40,6 +46,9 @@ class CursorTable {
   // error if the rest would exceed a limit.
   void Open(std::string_view owner, ResultRows rows, CursorOptions options, int64_t now_ms,
             ReplyWriter& reply);
+  // Returns the id of a cursor for all the rows. An error's message is the client's reply.
+  StatusOr<uint64_t> Add(std::string_view owner, ResultRows rows, CursorOptions options,
+                         int64_t now_ms);
   // FT.CURSOR READ. `count` 0: the cursor's own. Another owner's cursor is "not found".
   void Read(std::string_view owner, uint64_t id, uint64_t count, int64_t now_ms,
             ReplyWriter& reply);
@@ -47,7 +56,8 @@ class CursorTable {
   void Delete(std::string_view owner, uint64_t id, ReplyWriter& reply);
   // Drops cursors that have been idle for too long. Takes no lock unless one may be due.
   void DropIdle(int64_t now_ms);
-  size_t size() const;
+  // Of the cursors whose owners begin so.
+  size_t size(std::string_view owner_prefix = {}) const;
 
  private:
   struct State;

@@ -6,8 +6,8 @@
 #include <array>
 #include <cmath>
 #include <limits>
-#include <numbers>
 
+#include "base/earth.h"
 #include "base/text.h"
 
 namespace torc {
@@ -205,7 +205,7 @@ RowValue ParseTime(Arguments arguments, PipelineLedger&) {
 
 // Each of the two places is "longitude,latitude" or two numbers. The result is rounded to a
 // centimetre, on the sphere that GEODIST uses.
-RowValue GeoDistance(Arguments arguments, PipelineLedger&) {
+RowValue DistanceOfPlaces(Arguments arguments, PipelineLedger&) {
   std::vector<std::optional<double>> degrees;
   for (const RowValue& argument : arguments) {
     const std::string_view text = argument.text();
@@ -222,13 +222,7 @@ RowValue GeoDistance(Arguments arguments, PipelineLedger&) {
   if (degrees.size() != 4 || std::ranges::count(degrees, std::optional<double>()) > 0) {
     return RowValue::Null();
   }
-  constexpr double kEarthRadiusM = 6372797.560856;
-  const auto radians = [&](size_t i) { return *degrees[i] * std::numbers::pi / 180; };
-  const double east = std::sin((radians(2) - radians(0)) / 2);
-  const double north = std::sin((radians(3) - radians(1)) / 2);
-  const double haversine =
-      north * north + std::cos(radians(1)) * std::cos(radians(3)) * east * east;
-  const double distance_m = 2 * kEarthRadiusM * std::asin(std::sqrt(std::min(haversine, 1.0)));
+  const double distance_m = GeoDistance({*degrees[0], *degrees[1]}, {*degrees[2], *degrees[3]});
   return RowValue::Number(std::round(distance_m * 100) / 100);
 }
 
@@ -284,7 +278,7 @@ constexpr ExpressionFunction kFunctions[] = {
     {"dayofyear", 1, 1, kNone, OfCalendar<DayOfYear>},
     {"monthofyear", 1, 1, kNone, OfCalendar<MonthOfYear>},
     {"year", 1, 1, kNone, OfCalendar<Year>},
-    {"geodistance", 2, 4, kNone, GeoDistance},
+    {"geodistance", 2, 4, kNone, DistanceOfPlaces},
 };
 
 }  // namespace

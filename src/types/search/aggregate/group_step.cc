@@ -1,16 +1,18 @@
 // GROUPBY. A group keeps its values and its reducers' states, and no rows. Groups leave in the order
 // in which they began.
 
+#include <absl/container/btree_map.h>
+
 #include <algorithm>
 #include <deque>
 #include <string>
-#include <unordered_map>
 #include <utility>
 
 #include "types/search/aggregate/pipeline_step.h"
 #include "types/search/aggregate/reducer.h"
 #include "types/search/query_options.h"
 #include "types/search/quoted.h"
+#include "types/search/text_less.h"
 
 namespace torc {
 namespace {
@@ -81,7 +83,7 @@ class GroupStep final : public PipelineStep {
   }
 
   Group& NewGroup(PipelineLedger& ledger) {
-    constexpr size_t kTableEntryBytes = 56;
+    constexpr size_t kTableEntryBytes = 40;
     Group& group = groups_.emplace_back(Group{.identity = identity_});
     by_identity_.emplace(group.identity, &group);
     ledger.Keep(sizeof(Group) + kTableEntryBytes + identity_.size() +
@@ -97,7 +99,8 @@ class GroupStep final : public PipelineStep {
   std::vector<size_t> columns_;
   std::vector<Reducer> reducers_;
   std::deque<Group> groups_;
-  std::unordered_map<std::string_view, Group*> by_identity_;  // both point into groups_
+  // Both point into groups_. A tree never pauses to grow.
+  absl::btree_map<std::string_view, Group*, TextLess> by_identity_;
   const RowValue null_ = RowValue::Null();
   // Of the group that the current row joins.
   std::vector<const RowValue*> choices_;

@@ -1,5 +1,6 @@
 // FT.HYBRID: the best hits of a text query and of a vector query are fused by key into one ranking,
-// which then runs through the steps of an aggregation.
+// which then runs through the steps of an aggregation. WITHCURSOR leaves the two rankings apart, each
+// in a cursor.
 
 #include <algorithm>
 #include <array>
@@ -7,8 +8,10 @@
 #include <map>
 #include <utility>
 
+#include "types/search/aggregate/cursor_table.h"
 #include "types/search/aggregate/hybrid_request.h"
 #include "types/search/aggregate/row_pipeline.h"
+#include "types/search/counted_map.h"
 #include "types/search/quoted.h"
 #include "types/search/search_call.h"
 
@@ -27,7 +30,7 @@ class HybridCall final : public SearchCall {
     QueryOptions options{.dialect = std::max(dialect, 2)};
     TakeSteps(args, request, &options);
     if (!args.ok()) return Status::InvalidArgument(std::string(args.error()));
-    pipeline_.LimitByDefault();
+    if (!cursor_) pipeline_.LimitByDefault();
     TORC_RETURN_IF_ERROR(pipeline_.Bind(options));
     TORC_RETURN_IF_ERROR(Select(request.text_query, options, &selections_[kText]));
     TORC_RETURN_IF_ERROR(Select(request.filter, options, &selections_[kVector]));
@@ -71,7 +74,16 @@ class HybridCall final : public SearchCall {
     reply.SimpleString("warnings");
     reply.Array(0);
     reply.SimpleString("execution_time");
-    reply.Double(0);
+    reply.Double(replying.ElapsedMs());
+  }
+
+  const std::optional<CursorOptions>& cursor() const { return cursor_; }
+
+  StatusOr<uint64_t> AddCursor(const Replying& replying) {
+    StatusOr<ResultRows> rows = Fuse(*replying.pace);
+    if (!rows.ok()) return rows.status();
+    return replying.cursors->Add(replying.cursor_owner, std::move(*rows), *cursor_,
+                                 replying.now_ms);
   }
 
  private:
@@ -112,8 +124,8 @@ class HybridCall final : public SearchCall {
       // NOSORT permits any order, so that of the scores will do.
       if (TakeQueryOption(args, options) || pipeline_.TakeStep(args) || args.Take("NOSORT"))
         continue;
-      if (args.Take("WITHCURSOR")) args.Fail("WITHCURSOR is not supported in FT.HYBRID");
-      args.Fail("Unknown argument " + QuotedWord(args.Peek()));
+      if (!args.Take("WITHCURSOR")) args.Fail("Unknown argument " + QuotedWord(args.Peek()));
+      cursor_ = TakeCursorOptions(args);
     }
     add_defaults();
   }
@@ -145,8 +157,9 @@ class HybridCall final : public SearchCall {
     vector->distance_name = selection.sort_by = kRangeDistanceName;
     selection.loads.emplace_back(kRangeDistanceName);
     QueryNode both{.kind = QueryNode::Kind::kAnd};
-    both.children.push_back(
-        {.kind = QueryNode::Kind::kVectorRange, .vector = std::move(vector).value()});
+    both.children.push_back({.kind = QueryNode::Kind::kVectorRange,
+                             .field = vector->field,
+                             .vector = std::move(vector).value()});
     both.children.push_back(std::move(selection.query.filter));
     selection.query.filter = std::move(both);
     return Status::Ok();
@@ -213,6 +226,7 @@ class HybridCall final : public SearchCall {
   const IndexDefinition& definition_;
   RowPipeline pipeline_;
   HybridFusion fusion_;
+  std::optional<CursorOptions> cursor_;
   VectorOptions::Metric metric_ = VectorOptions::Metric::kL2;
   std::array<Selection, 2> selections_;
   std::array<double, 2> taken_counts_{};
@@ -220,13 +234,42 @@ class HybridCall final : public SearchCall {
   PipelineLedger ledger_;                        // of candidates_
 };
 
+// Two equal calls, each of which is given the hits of one side only.
+class HybridCursorsCall final : public SearchCall {
+ public:
+  using Sides = std::array<std::unique_ptr<HybridCall>, 2>;
+  explicit HybridCursorsCall(Sides sides) : sides_(std::move(sides)) {}
+
+  std::span<const Selection> selections() const override { return sides_[0]->selections(); }
+  Status Take(size_t side, Hit hit) override { return sides_[side]->Take(side, std::move(hit)); }
+
+  void Reply(const Replying& replying) override {
+    ReplyWriter& reply = *replying.reply;
+    if (replying.cursors == nullptr) return reply.Error("WITHCURSOR is not available here");
+    const StatusOr<uint64_t> text = sides_[0]->AddCursor(replying);
+    // If this one fails, the first goes when it is idle.
+    const StatusOr<uint64_t> vector = text.ok() ? sides_[1]->AddCursor(replying) : text.status();
+    if (!vector.ok()) return reply.Error(vector.status().message());
+    CountedMap map(&reply);
+    map.Count("SEARCH", *text);
+    map.Count("VSIM", *vector);
+  }
+
+ private:
+  Sides sides_;
+};
+
 }  // namespace
 
 ParsedCall ParseHybridCall(Argv argv, const IndexDefinition& definition, int dialect) {
   if (argv.size() < 2) return Status::InvalidArgument(std::string(errors::kSyntax));
-  auto call = std::make_unique<HybridCall>(definition);
-  TORC_RETURN_IF_ERROR(call->Parse(argv, dialect));
-  return std::unique_ptr<SearchCall>(std::move(call));
+  HybridCursorsCall::Sides sides;
+  for (std::unique_ptr<HybridCall>& call : sides) {
+    call = std::make_unique<HybridCall>(definition);
+    TORC_RETURN_IF_ERROR(call->Parse(argv, dialect));
+    if (!call->cursor()) return std::unique_ptr<SearchCall>(std::move(call));
+  }
+  return std::unique_ptr<SearchCall>(std::make_unique<HybridCursorsCall>(std::move(sides)));
 }
 
 }  // namespace torc

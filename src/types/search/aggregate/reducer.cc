@@ -1,9 +1,10 @@
 #include "types/search/aggregate/reducer.h"
 
+#include <absl/container/btree_set.h>
+
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "types/search/aggregate/row_sorter.h"
 #include "types/search/query_options.h"
 #include "types/search/quoted.h"
+#include "types/search/text_less.h"
 
 namespace torc {
 namespace reductions {
@@ -143,7 +145,7 @@ class Distinct final : public OfValues {
   }
 
   bool lists_;
-  std::unordered_set<std::string> seen_;
+  absl::btree_set<std::string, TextLess> seen_;
   std::vector<RowValue> values_;
 };
 

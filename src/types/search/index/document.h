@@ -14,12 +14,13 @@ namespace torc {
 
 // A term at one place of a document.
 struct Occurrence {
-  // Later words of a longer field share the last position.
+  // Positions run on through the fields. Later words of a longer document share the last position.
   static constexpr int kPositionBits = 22;
   static constexpr uint32_t kPositionMax = (1U << kPositionBits) - 1;
   static_assert(IndexDefinition::kFieldsMax <= 1U << (32 - kPositionBits));
 
   FieldIndex field() const { return static_cast<FieldIndex>(place >> kPositionBits); }
+  uint32_t position() const { return place & kPositionMax; }
   auto operator<=>(const Occurrence&) const = default;
 
   TermId term = 0;
@@ -40,7 +41,8 @@ struct Document {
   std::string key;
   uint64_t fingerprint = 0;    // of the values that it was made of
   int64_t expiry_ms = kNever;  // the key's
-  uint32_t table_serial = 0;   // ShardIndex::Part::table_serial when it was read; 0: an unused id
+  uint32_t table_serial =
+      0;  // ShardIndex::Part::table_serial when it was read; 0: unused or retired
   PartitionId partition;
   float score = 1;
   float length = 0;  // words, by the weights of their fields; likewise the next

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numbers>
 #include <utility>
+
+#include "base/earth.h"
+#include "base/prefetch.h"
 
 namespace torc {
 namespace {
@@ -15,29 +17,15 @@ using MatchKind = QueryNode::Kind;
 // As Pace counts.
 constexpr uint64_t kUnitsOfCandidate = 10;
 constexpr uint64_t kUnitsOfCondition = 2;
-
-// The sphere of Redis's GEO commands.
-constexpr double kMatchEarthRadiusM = 6372797.560856;
-constexpr double kRadiansPerDegree = std::numbers::pi / 180;
-
-double DistanceFromCentreM(const QueryNode& circle, const Measure& point) {
-  const double across = std::sin((point.longitude - circle.longitude) * kRadiansPerDegree / 2);
-  const double along = std::sin((point.value - circle.latitude) * kRadiansPerDegree / 2);
-  const double narrowing =
-      std::cos(point.value * kRadiansPerDegree) * std::cos(circle.latitude * kRadiansPerDegree);
-  const double sine = std::sqrt(along * along + narrowing * across * across);
-  return 2 * kMatchEarthRadiusM * std::asin(std::min(sine, 1.0));
-}
+constexpr size_t kCandidatesTogether = 16;
 
 // visit(document) for the numbers of a range or the latitudes of a circle, until it returns false.
 template <typename Visit>
 void ForEachInBand(const ShardIndex& index, const QueryNode& query, const Visit& visit) {
-  const double reach = query.radius_m / kMatchEarthRadiusM / kRadiansPerDegree * 1.000001 + 1e-9;
+  const double reach = query.radius_m / kEarthRadiusMetres / kRadiansPerDegree * 1.000001 + 1e-9;
   const bool is_circle = query.kind == MatchKind::kGeo;
-  const double high = is_circle ? query.latitude + reach : query.high;
-  const ShardIndex::ValueTree& tree = index.values(query.field);
-  auto at = tree.lower_bound({is_circle ? query.latitude - reach : query.low, 0});
-  while (at != tree.end() && at->first <= high && visit(at->second)) ++at;
+  index.ForEachBetween(query.field, is_circle ? query.latitude - reach : query.low,
+                       is_circle ? query.latitude + reach : query.high, visit);
 }
 
 // Whether one place of each list follows the one before, with at most `slop` others between them.
@@ -71,14 +59,11 @@ bool StandTogether(const std::vector<std::vector<uint32_t>>& lists, uint64_t slo
 
 }  // namespace
 
-Matcher::Matcher(const ShardIndex* index, const QueryNode& query, const PartitionMask* mask,
-                 UnixMs now, Pace* pace)
-    : index_(index), mask_(mask), now_(now), pace_(pace), root_(Bind(query)) {}
+Matcher::Matcher(const IndexView* view, const QueryNode& query, Pace* pace)
+    : view_(view), index_(&view->index()), pace_(pace), root_(Bind(query)) {}
 
 bool Matcher::IsVisible(DocumentId id) const {
-  const Document& document = index_->documents()[id];
-  return index_->IsCurrent(document) && (*mask_)[document.partition.value()] &&
-         document.expiry_ms >= now_.value();
+  return view_->Has(id) && index_->documents()[id].expiry_ms >= view_->now().value();
 }
 
 void Matcher::BindPattern(const std::string& key_prefix, const TermPattern& pattern,
@@ -89,9 +74,11 @@ void Matcher::BindPattern(const std::string& key_prefix, const TermPattern& patt
     return;
   }
   terms.ForEachWithPrefix(key_prefix + std::string(pattern.CommonPrefix()), [&](TermId id) {
-    pace_->Step(kUnitsOfCandidate);
     const std::string_view text = std::string_view(terms[id].key).substr(key_prefix.size());
     if (!text.empty() && pattern.Matches(text)) node->terms.push_back(id);
+    const bool is_shape = pattern.kind == TermPattern::Kind::kShape;
+    pace_->Step(kUnitsOfCandidate + (is_shape ? UnitsOfRelatingShapes(text, pattern.text) : 0));
+    return !pace_->is_stopped();
   });
 }
 
@@ -101,6 +88,7 @@ BoundNode Matcher::Bind(const QueryNode& query) const {
   for (const QueryNode& child : query.children) node.children.push_back(Bind(child));
   if (query.kind == MatchKind::kWord) {
     BindPattern(WordKey(""), query.pattern, &node);
+    if (!query.sound.empty()) BindPattern(SoundKey(query.sound), {}, &node);
     if (!query.stem.empty()) {
       BindPattern(StemKey(query.stem), {}, &node);
       if (query.stem != query.pattern.text) BindPattern(WordKey(query.stem), {}, &node);
@@ -118,11 +106,14 @@ BoundNode Matcher::Bind(const QueryNode& query) const {
     const auto is_visible = [this](DocumentId id) { return IsVisible(id); };
     for (const auto& [id, distance] :
          vectors.Within(vectors.Prepare(range.bytes), range.radius, epsilon, is_visible, *pace_)) {
-      pace_->Step(kUnitsOfCondition);
+      pace_->Step(kUnitsOfCandidate);
       node.distances.emplace(id, distance);
     }
   }
-  std::ranges::sort(node.terms);
+  std::ranges::sort(node.terms, [this](TermId one, TermId other) {
+    pace_->Step(1);
+    return one < other;
+  });
   node.terms.erase(std::unique(node.terms.begin(), node.terms.end()), node.terms.end());
   return node;
 }
@@ -157,7 +148,10 @@ bool Matcher::Meets(const BoundNode& node, DocumentId id) const {
   if (index_->spec().definition.fields[query.field].no_index) return false;
   return std::ranges::any_of(document.measures, [&](const Measure& measure) {
     if (measure.field != query.field) return false;
-    if (query.kind == MatchKind::kGeo) return DistanceFromCentreM(query, measure) <= query.radius_m;
+    if (query.kind == MatchKind::kGeo) {
+      return GeoDistance({query.longitude, query.latitude}, {measure.longitude, measure.value}) <=
+             query.radius_m;
+    }
     return query.low <= measure.value && measure.value <= query.high;
   });
 }
@@ -166,7 +160,7 @@ std::vector<uint32_t> Matcher::PlacesOf(const BoundNode& node, DocumentId id) co
   std::vector<uint32_t> places;
   if (node.query->kind == MatchKind::kWord) {
     node.ForEachOccurrence(index_->documents()[id], [&](size_t, const Occurrence& occurrence) {
-      places.push_back(occurrence.place);
+      places.push_back(occurrence.position());
       return true;
     });
   } else if (node.query->kind == MatchKind::kAnd || node.query->kind == MatchKind::kOr) {
@@ -216,7 +210,8 @@ uint64_t Matcher::EstimateOf(const BoundNode& node, uint64_t count_max) const {
       });
       break;
     default:
-      for (const TermId term : node.terms) count += index_->terms()[term].documents.size();
+      for (size_t i = 0; i < node.terms.size() && count < count_max; ++i, pace_->Step(1))
+        count += index_->terms()[node.terms[i]].documents.size();
   }
   return std::min(count, count_max);
 }
@@ -239,13 +234,16 @@ void Matcher::ForEachCandidate(const BoundNode& node,
   if (kind == MatchKind::kRange || kind == MatchKind::kGeo) {
     ForEachInBand(*index_, *node.query, [&](DocumentId id) {
       visit(id);
-      return true;
+      return !pace_->is_stopped();
     });
   }
   for (const BoundNode& child : node.children) ForEachCandidate(child, visit);
   for (const auto& [id, distance] : node.distances) visit(id);
   for (const TermId term : node.terms) {
-    for (const DocumentId id : index_->terms()[term].documents) visit(id);
+    index_->terms().ForEachDocument(term, [&](DocumentId id) {
+      visit(id);
+      return !pace_->is_stopped();
+    });
   }
 }
 
@@ -255,7 +253,7 @@ void Matcher::ForEachMatch(const std::function<void(DocumentId)>& visit) const {
   const uint64_t few = std::min<uint64_t>(count_max, id_count / 1024 + 64);
   const bool are_few = Estimate(few) < few;
   if (!are_few && Estimate(count_max) == count_max) {
-    for (DocumentId id = 0; id < id_count; ++id) {
+    for (DocumentId id = 0; id < id_count && !pace_->is_stopped(); ++id) {
       pace_->Step(kUnitsOfCondition);
       if (Matches(id)) visit(id);
     }
@@ -264,12 +262,29 @@ void Matcher::ForEachMatch(const std::function<void(DocumentId)>& visit) const {
   // The estimate is finite, so no node that needs all documents is asked for candidates.
   absl::flat_hash_set<DocumentId> few_seen;
   std::vector<bool> many_seen(are_few ? 0 : id_count);
+  // Records lie anywhere in memory, so they are fetched several at a time.
+  std::vector<DocumentId> batch;
+  batch.reserve(kCandidatesTogether);
+  const auto check_batch = [&] {
+    for (const DocumentId id : batch) {
+      PrefetchLine(index_->documents()[id].occurrences.data());
+      PrefetchLine(index_->documents()[id].measures.data());
+    }
+    for (const DocumentId id : batch) {
+      if (Matches(id)) visit(id);
+    }
+    batch.clear();
+  };
   ForEachCandidate(root_, [&](DocumentId id) {
     pace_->Step(kUnitsOfCandidate);
+    if (id >= id_count) return;  // it has come since
     if (are_few ? !few_seen.insert(id).second : many_seen[id]) return;
     if (!are_few) many_seen[id] = true;
-    if (Matches(id)) visit(id);
+    PrefetchBytes(&index_->documents()[id], sizeof(Document) + 63);
+    batch.push_back(id);
+    if (batch.size() == kCandidatesTogether) check_batch();
   });
+  check_batch();
 }
 
 }  // namespace torc

@@ -3,7 +3,7 @@
 // Matcher: a query bound to the terms of one shard's index. It finds candidates by the condition that
 // has fewest, and checks all conditions on each candidate's record (document.h).
 
-#include <absl/container/flat_hash_map.h>
+#include <absl/container/btree_map.h>
 
 #include <cstdint>
 #include <functional>
@@ -12,13 +12,10 @@
 #include <vector>
 
 #include "base/pace.h"
-#include "types/search/index/shard_index.h"
+#include "types/search/index/index_view.h"
 #include "types/search/query/query.h"
 
 namespace torc {
-
-// By partition: whether a query is about it.
-using PartitionMask = std::vector<bool>;
 
 struct BoundNode {
   // visit(place in `terms`, occurrence) for those of a word or tag, until it returns false; and
@@ -28,25 +25,24 @@ struct BoundNode {
 
   const QueryNode* query = nullptr;
   std::vector<BoundNode> children{};
-  std::vector<TermId> terms{};                          // ascending
-  absl::flat_hash_map<DocumentId, double> distances{};  // kVectorRange: all that match
+  std::vector<TermId> terms{};                      // ascending
+  absl::btree_map<DocumentId, double> distances{};  // kVectorRange: all that match
 };
 
 class Matcher {
  public:
-  // All must outlive it, and the index must not change meanwhile.
-  Matcher(const ShardIndex* index, const QueryNode& query, const PartitionMask* mask, UnixMs now,
-          Pace* pace);
+  // All must outlive it. Once the pace is stopped, its results are incomplete.
+  Matcher(const IndexView* view, const QueryNode& query, Pace* pace);
 
   const BoundNode& root() const { return root_; }
-  // Whether the document is there, and in a partition that is asked for.
+  // Whether the view has the document, and it has not expired.
   bool IsVisible(DocumentId id) const;
   bool Matches(DocumentId id) const { return IsVisible(id) && Meets(root_, id); }
   bool Meets(const BoundNode& node, DocumentId id) const;
   // No fewer than the documents that match, or `count_max` if that is less.
   uint64_t Estimate(uint64_t count_max) const { return EstimateOf(root_, count_max); }
   void ForEachMatch(const std::function<void(DocumentId)>& visit) const;
-  // The ascending places of the words by which a document meets the node.
+  // The ascending positions of the words by which a document meets the node.
   std::vector<uint32_t> PlacesOf(const BoundNode& node, DocumentId id) const;
 
  private:
@@ -58,9 +54,8 @@ class Matcher {
   // A document may come several times.
   void ForEachCandidate(const BoundNode& node, const std::function<void(DocumentId)>& visit) const;
 
+  const IndexView* view_;
   const ShardIndex* index_;
-  const PartitionMask* mask_;
-  UnixMs now_;
   Pace* pace_;
   BoundNode root_;
 };

@@ -8,6 +8,8 @@ namespace {
 
 constexpr double kBm25Saturation = 1.2;    // k1
 constexpr double kBm25LengthShare = 0.75;  // b
+// Redis's scorer BM25 has k1 in single precision.
+constexpr double kLegacyBm25Saturation = static_cast<float>(kBm25Saturation);
 constexpr double kTanhDivisor = 4;
 constexpr uint64_t kUnitsOfTermStats = 5;
 
@@ -36,10 +38,14 @@ uint32_t LeastGapBetween(const std::vector<uint32_t>& one, const std::vector<uin
 
 }  // namespace
 
-void TermStats::Add(const TermStats& other) {
+void TermStats::Add(TermStats other, Pace& pace) {
   document_count += other.document_count;
   length += other.length;
-  for (const auto& [key, count] : other.documents_by_term) documents_by_term[key] += count;
+  if (documents_by_term.empty()) return documents_by_term.swap(other.documents_by_term);
+  for (const auto& [key, count] : other.documents_by_term) {
+    documents_by_term[key] += count;
+    pace.Step(4 * kUnitsOfTermStats);
+  }
 }
 
 bool NeedsTermStats(const Selection& selection) {
@@ -47,33 +53,29 @@ bool NeedsTermStats(const Selection& selection) {
          selection.scorer != Scorer::kDisMax && QueryHasWords(selection.query.filter);
 }
 
-TermStats TermStatsOf(const ShardIndex& index, const Matcher& matcher, const PartitionMask& mask,
-                      Pace& pace) {
-  TermStats stats;
-  for (size_t i = 0; i < mask.size(); ++i) {
-    if (!mask[i]) continue;
-    const ShardIndex::Part& part = index.part(PartitionId(static_cast<uint16_t>(i)));
-    stats.document_count += part.document_count;
-    stats.length += part.length;
-  }
-  const bool all_count = stats.document_count == index.document_count();
+TermStats TermStatsOf(IndexView& view, const Matcher& matcher, Pace& pace) {
+  TermStats stats{view.totals().document_count, view.totals().length};
+  const TermDictionary& terms = view.index().terms();
   ForEachScoredTerm(matcher.root(), [&](TermId id) {
-    const TermDictionary::Term& term = index.terms()[id];
     pace.Step(kUnitsOfTermStats);
-    const auto [counted, is_new] =
-        stats.documents_by_term.try_emplace(term.key, term.documents.size());
-    if (all_count || !is_new) return;
-    for (const DocumentId holder : term.documents) {
-      pace.Step(kUnitsOfTermStats);
-      const Document& document = index.documents()[holder];
-      if (!index.IsCurrent(document) || !mask[document.partition.value()]) --counted->second;
+    const auto [counted, is_new] = stats.documents_by_term.try_emplace(terms[id].key, 0);
+    if (!is_new) return;
+    uint64_t& count = counted->second;
+    if (view.HasAll()) {
+      count = terms[id].documents.size();
+      return;
     }
+    terms.ForEachDocument(id, [&](DocumentId holder) {
+      count += view.Has(holder) ? 1U : 0U;
+      pace.Step(kUnitsOfTermStats);
+      return !pace.is_stopped();
+    });
   });
   return stats;
 }
 
 Scoring::Scoring(const ShardIndex* index, const Matcher* matcher, Scorer scorer,
-                 const TermStats& stats)
+                 const TermStats& stats, Pace& pace)
     : index_(index),
       matcher_(matcher),
       scorer_(scorer),
@@ -82,6 +84,7 @@ Scoring::Scoring(const ShardIndex* index, const Matcher* matcher, Scorer scorer,
                           : 1) {
   if (scorer == Scorer::kNone) return;
   ForEachScoredTerm(matcher->root(), [&](TermId id) {
+    pace.Step(4 * kUnitsOfTermStats);
     // In a cluster a term may have come since the statistics were taken.
     const auto counted = stats.documents_by_term.find(index->terms()[id].key);
     const double with = counted == stats.documents_by_term.end()
@@ -99,7 +102,7 @@ double Scoring::ScoreOfTerm(TermId term, double frequency, const Document& docum
   if (scorer_ == Scorer::kTfIdf) return weighted / std::max(document.frequency_max, 1e-9F);
   if (scorer_ == Scorer::kTfIdfDocNorm) return weighted / std::max(document.length, 1e-9F);
   if (scorer_ == Scorer::kBm25)
-    return weighted / (frequency + kBm25Saturation * (1 + average_length_) / 2);
+    return weighted / (frequency + kLegacyBm25Saturation * (1 + average_length_) / 2);
   const double stretch =
       1 - kBm25LengthShare + kBm25LengthShare * document.length / average_length_;
   return weighted * (kBm25Saturation + 1) / (frequency + kBm25Saturation * stretch);
@@ -132,7 +135,7 @@ double Scoring::ScoreOf(const BoundNode& node, DocumentId id) const {
 }
 
 double Scoring::SpreadOf(DocumentId id) const {
-  constexpr uint32_t kGapMax = 100;  // also of words in different fields
+  constexpr uint32_t kGapMax = 100;
   if (matcher_->root().query->kind != QueryNode::Kind::kAnd) return 1;
   double squares = 0;
   std::vector<uint32_t> before;

@@ -3,10 +3,10 @@
 // Scores of matching documents: Okapi BM25 and TF-IDF (Robertson and Zaragoza 2009). They rest on
 // statistics of the whole data set, so a document has the same score on any number of shards and nodes.
 
+#include <absl/container/btree_map.h>
+
 #include <cstdint>
-#include <map>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "types/search/index/matcher.h"
@@ -15,22 +15,23 @@
 namespace torc {
 
 struct TermStats {
-  void Add(const TermStats& other);
+  void Add(TermStats other, Pace& pace);
 
   uint64_t document_count = 0;
   double length = 0;
-  std::map<std::string, uint64_t, std::less<>> documents_by_term{};  // the query's, by their keys
+  absl::btree_map<std::string, uint64_t, TextLess>
+      documents_by_term{};  // the query's, by their keys
 };
 
 // Whether the scores of a selection depend on the statistics.
 bool NeedsTermStats(const Selection& selection);
-TermStats TermStatsOf(const ShardIndex& index, const Matcher& matcher, const PartitionMask& mask,
-                      Pace& pace);
+TermStats TermStatsOf(IndexView& view, const Matcher& matcher, Pace& pace);
 
 class Scoring {
  public:
   // The index and the matcher must outlive it.
-  Scoring(const ShardIndex* index, const Matcher* matcher, Scorer scorer, const TermStats& stats);
+  Scoring(const ShardIndex* index, const Matcher* matcher, Scorer scorer, const TermStats& stats,
+          Pace& pace);
 
   // For kBm25StdNorm it has yet to be divided by the highest of all.
   double ScoreOf(DocumentId id) const;
@@ -45,7 +46,7 @@ class Scoring {
   const Matcher* matcher_;
   Scorer scorer_;
   double average_length_;
-  std::unordered_map<TermId, double> rarities_;  // inverse document frequencies
+  absl::btree_map<TermId, double> rarities_;  // inverse document frequencies
 };
 
 }  // namespace torc

@@ -1,8 +1,10 @@
 #include "types/search/index/selection_run.h"
 
+#include <array>
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "base/text.h"
 
 namespace torc {
@@ -10,6 +12,7 @@ namespace {
 
 // As Pace counts.
 constexpr uint64_t kUnitsOfLookup = 30;
+constexpr uint64_t kUnitsOfMatch = 5;
 
 const VectorQuery* RangeNamed(const QueryNode& node, std::string_view name) {
   if (node.vector && node.vector->distance_name == name) return &*node.vector;
@@ -33,17 +36,15 @@ bool SortsFolded(const IndexField& field) {
 
 }  // namespace
 
-SelectionRun::Shard::Shard(ShardIndexes* indexes_in, const ShardIndex* index_in,
-                           const SelectionRun& run)
-    : indexes(indexes_in),
-      index(index_in),
-      matcher(index, run.selection_->query.filter, run.mask_, run.now_, run.pace_) {}
+SelectionRun::Shard::Shard(IndexView* view_in, const SelectionRun& run)
+    : view(view_in),
+      index(&view->index()),
+      matcher(view, run.selection_->query.filter, run.pace_) {}
 
 SelectionRun::SelectionRun(const IndexSpec& spec, const Selection* selection,
-                           std::span<ShardIndexes* const> shards, const PartitionMask* mask,
-                           UnixMs now, Pace* pace)
-    : spec_(&spec), selection_(selection), mask_(mask), now_(now), pace_(pace) {
-  for (ShardIndexes* shard : shards) shards_.emplace_back(shard, &shard->Of(spec), *this);
+                           std::deque<IndexView>& views, Pace* pace)
+    : spec_(&spec), selection_(selection), pace_(pace) {
+  for (IndexView& view : views) shards_.emplace_back(&view, *this);
   if (!selection->sort_by.empty()) sort_column_ = ColumnOf(selection->sort_by);
 }
 
@@ -51,7 +52,7 @@ TermStats SelectionRun::Stats() const {
   TermStats stats;
   if (!NeedsTermStats(*selection_)) return stats;
   for (const Shard& shard : shards_)
-    stats.Add(TermStatsOf(*shard.index, shard.matcher, *mask_, *pace_));
+    stats.Add(TermStatsOf(*shard.view, shard.matcher, *pace_), *pace_);
   return stats;
 }
 
@@ -73,17 +74,16 @@ std::optional<double> SelectionRun::DistanceOf(const Candidate& candidate,
 std::optional<std::string> SelectionRun::TextOf(const Candidate& candidate, const Column& column,
                                                 const Entry& entry,
                                                 ValueSource::Matches matches) const {
-  if (column.distance == nullptr) return column.source.Text(entry, now_, matches);
+  if (column.distance == nullptr)
+    return column.source.Text(entry, candidate.shard->view->now(), matches);
   const std::optional<double> distance = DistanceOf(candidate, *column.distance);
   return distance ? std::optional(Format("%.12g", *distance)) : std::nullopt;
 }
 
-const Entry& SelectionRun::EntryOf(const Candidate& candidate) const {
-  const Document& document = *candidate.document;
-  const Entry* const entry =
-      candidate.shard->indexes->EntryOf(spec_->db, document.partition, document.key);
-  TORC_CHECK(entry != nullptr, "a current document has its key");
-  return *entry;
+const Entry* SelectionRun::EntryOf(const Candidate& candidate) const {
+  const Entry* const entry = candidate.shard->view->EntryOf(candidate.id);
+  TORC_CHECK(entry != nullptr || pace_->is_stopped(), "a view has the keys of its documents");
+  return entry;
 }
 
 SortKey SelectionRun::OrderOf(const Candidate& candidate) const {
@@ -101,7 +101,9 @@ SortKey SelectionRun::OrderOf(const Candidate& candidate) const {
     return first == measures.end() ? SortKey{.is_missing = true} : SortKey{.number = first->value};
   }
   pace_->Step(kUnitsOfLookup);
-  std::optional<std::string> text = sort_column_->source.Text(EntryOf(candidate), now_);
+  const Entry* const entry = EntryOf(candidate);
+  if (entry == nullptr) return {.is_missing = true};
+  std::optional<std::string> text = sort_column_->source.Text(*entry, candidate.shard->view->now());
   if (!text) return {.is_missing = true};
   return {.text = field != nullptr && SortsFolded(*field) ? FoldCase(*text) : *std::move(text)};
 }
@@ -112,7 +114,7 @@ void SelectionRun::ForEachMatch(const Shard& shard,
   absl::btree_set<DocumentId> seen;
   for (const std::string& key : *selection_->in_keys) {
     pace_->Step(kUnitsOfLookup);
-    const std::optional<DocumentId> id = shard.index->Find(key);
+    const std::optional<DocumentId> id = shard.view->Find(key);
     if (id && seen.insert(*id).second && shard.matcher.Matches(*id)) visit(*id);
   }
 }
@@ -162,8 +164,9 @@ void SelectionRun::Keep(Candidate candidate) {
 SelectionTotals SelectionRun::Rank(const TermStats& stats) {
   SelectionTotals totals;
   for (const Shard& shard : shards_) {
-    const Scoring scoring(shard.index, &shard.matcher, selection_->scorer, stats);
+    const Scoring scoring(shard.index, &shard.matcher, selection_->scorer, stats, *pace_);
     const auto keep = [&](DocumentId id, double distance) {
+      pace_->Step(kUnitsOfMatch);
       const double score = scoring.ScoreOf(id);
       ++totals.count;
       totals.score_max = std::max(totals.score_max, score);
@@ -183,13 +186,35 @@ SelectionTotals SelectionRun::Rank(const TermStats& stats) {
   return totals;
 }
 
-void SelectionRun::Load(const std::function<bool(RankedHit)>& take) const {
+size_t SelectionRun::PrefetchKept() const {
+  std::array<EntryTable::Sought, 16> sought;
+  std::array<const Entry*, sought.size()> entries{};
+  const size_t count = std::min(kept_.size(), sought.size());
+  for (size_t i = 0; i < count; ++i) PrefetchLine(kept_[i].document->key.data());
+  for (size_t i = 0; i < count; ++i) sought[i] = kept_[i].shard->view->Seek(*kept_[i].document);
+  EntryTable::Prefetch(count, [&](size_t i) { return sought[i]; });
+  for (size_t i = 0; i < count; ++i) {
+    const Entry* const entry = sought[i].table ? sought[i].table->Likely(sought[i].hash) : nullptr;
+    if (entry == nullptr || !entry->boxed()) continue;
+    entries[i] = entry;
+    PrefetchBytes(entry->value_box(), 128);
+  }
+  for (const Entry* entry : entries) {
+    const auto prefetch = entry ? shards_[0].view->keyspace().ops(*entry).prefetch_part : nullptr;
+    if (prefetch != nullptr) prefetch(*entry, spec_->definition.fields[0].identifier);
+  }
+  return count;
+}
+
+void SelectionRun::Load(const std::function<bool(RankedHit)>& take) {
   using Matches = ValueSource::Matches;
   const Matches matches = selection_->loads_all_matches ? Matches::kAll : Matches::kFirst;
   std::vector<Column> columns;
   for (const std::string& name : selection_->loads) columns.push_back(ColumnOf(name));
-  for (const Candidate& candidate : kept_) {
-    const Entry& entry = EntryOf(candidate);
+  for (size_t ahead = 0; !kept_.empty() && !pace_->is_stopped(); kept_.pop_front(), --ahead) {
+    if (ahead == 0) ahead = PrefetchKept();
+    const Candidate& candidate = kept_.front();
+    const Entry& entry = *EntryOf(candidate);
     Hit hit{
         .key = candidate.document->key, .score = candidate.score, .distance = candidate.nearness};
     if (sort_column_) hit.sort_value = TextOf(candidate, *sort_column_, entry, Matches::kFirst);
@@ -197,10 +222,11 @@ void SelectionRun::Load(const std::function<bool(RankedHit)>& take) const {
     hit.values.reserve(columns.size());
     for (const Column& column : columns)
       hit.values.push_back(TextOf(candidate, column, entry, matches));
-    if (selection_->loads_all) hit.all = AllValuesOf(entry, now_, matches);
+    if (selection_->loads_all) hit.all = AllValuesOf(entry, candidate.shard->view->now(), matches);
     pace_->Step(kUnitsOfLookup * (1 + columns.size() + hit.all.size()));
-    if (!take({std::move(hit), candidate.order})) return;
+    if (!take({std::move(hit), candidate.order})) break;
   }
+  for (; !kept_.empty(); kept_.pop_front()) pace_->Step(1);
 }
 
 }  // namespace torc

@@ -46,11 +46,11 @@ struct HitOrder {
 // Of the items of several shards or nodes, keeps the nearest if it is a KNN query, and sorts them.
 // False if their order does not matter.
 template <typename Item>
-bool SortHits(const Selection& selection, std::vector<Item>* items, Pace& pace) {
+bool SortHits(const Selection& selection, std::deque<Item>* items, Pace& pace) {
   const auto sort = [&](HitOrder order) {
     std::sort(items->begin(), items->end(), [&](const Item& one, const Item& other) {
       pace.Step(1);
-      return order(one, other);
+      return !pace.is_stopped() && order(one, other);
     });
   };
   if (const auto& nearest = selection.query.nearest) {
@@ -77,21 +77,20 @@ struct SelectionTotals {
 
 class SelectionRun {
  public:
-  // All must outlive it. The indexes are exact for the mask, and do not change meanwhile.
-  SelectionRun(const IndexSpec& spec, const Selection* selection,
-               std::span<ShardIndexes* const> shards, const PartitionMask* mask, UnixMs now,
+  // All must outlive it.
+  SelectionRun(const IndexSpec& spec, const Selection* selection, std::deque<IndexView>& views,
                Pace* pace);
 
   TermStats Stats() const;
   SelectionTotals Rank(const TermStats& stats);
   // After Rank: gives the best in their order, until `take` returns false. Of a KNN query all are
   // given, whatever the limit.
-  void Load(const std::function<bool(RankedHit)>& take) const;
+  void Load(const std::function<bool(RankedHit)>& take);
 
  private:
   struct Shard {
-    Shard(ShardIndexes* indexes_in, const ShardIndex* index_in, const SelectionRun& run);
-    ShardIndexes* indexes;
+    Shard(IndexView* view_in, const SelectionRun& run);
+    IndexView* view;
     const ShardIndex* index;
     Matcher matcher;
   };
@@ -116,7 +115,10 @@ class SelectionRun {
   std::optional<double> DistanceOf(const Candidate& candidate, const VectorQuery& vector) const;
   std::optional<std::string> TextOf(const Candidate& candidate, const Column& column,
                                     const Entry& entry, ValueSource::Matches matches) const;
-  const Entry& EntryOf(const Candidate& candidate) const;
+  // Null if the pace is stopped.
+  const Entry* EntryOf(const Candidate& candidate) const;
+  // Fetches the keys of the first of those kept into the cache together. Returns of how many.
+  size_t PrefetchKept() const;
   SortKey OrderOf(const Candidate& candidate) const;
   void ForEachMatch(const Shard& shard, const std::function<void(DocumentId)>& visit) const;
   std::vector<VectorIndex::Neighbour> NearestOf(const Shard& shard) const;
@@ -124,12 +126,10 @@ class SelectionRun {
 
   const IndexSpec* spec_;
   const Selection* selection_;
-  const PartitionMask* mask_;
-  UnixMs now_;
   Pace* pace_;
   std::deque<Shard> shards_;
   std::optional<Column> sort_column_;
-  std::vector<Candidate> kept_;  // with a limit and without KNN, a heap with the worst on top
+  std::deque<Candidate> kept_;  // with a limit and without KNN, a heap with the worst on top
 };
 
 }  // namespace torc

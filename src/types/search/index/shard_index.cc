@@ -5,6 +5,8 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "types/search/index/index_view.h"
+#include "types/search/text/phonetic.h"
 
 namespace torc {
 namespace {
@@ -53,6 +55,9 @@ void ShardIndex::NoteBuilt() {
 
 void ShardIndex::Follow(PartitionId partition, uint32_t table_serial, bool is_scanned) {
   Part& part = parts_[partition.value()];
+  for (IndexView* view : views_) {
+    if (part.document_count > 0 && view->Covers(partition)) view->Lose();
+  }
   stale_count_ += part.document_count;
   part = {.table_serial = table_serial, .is_scanned = is_scanned};
 }
@@ -108,7 +113,21 @@ bool ShardIndex::Read(const Entry& entry, UnixMs now, Reading* reading) {
   return true;
 }
 
+uint64_t ShardIndex::AddView(IndexView* view) {
+  views_.push_back(view);
+  return ++last_view_serial_;
+}
+
+void ShardIndex::NoteChange(const Entry& entry) {
+  const std::optional<DocumentId> id = views_.empty() ? std::nullopt : Find(entry.key());
+  if (!id || !IsCurrent(documents_[*id])) return;
+  for (IndexView* view : views_) {
+    if (view->Covers(documents_[*id].partition)) view->NoteChange(*id, &entry);
+  }
+}
+
 void ShardIndex::Update(PartitionId partition, const Entry& entry, UnixMs now) {
+  NoteChange(entry);  // a field that has expired is no write
   Reading reading;
   const bool is_document = Read(entry, now, &reading);
   std::optional<DocumentId> id = Find(entry.key());
@@ -134,6 +153,10 @@ DocumentId ShardIndex::Insert(PartitionId partition, std::string_view key, const
   }
   const DocumentId id = unused_.back();
   unused_.pop_back();
+  for (IndexView* view : views_) {
+    if (view->Covers(partition)) view->NoteChange(id, nullptr);
+  }
+  ++values_version_;
   Part& part = parts_[partition.value()];
   Document& document = documents_[id];
   document.key = key;
@@ -142,13 +165,14 @@ DocumentId ShardIndex::Insert(PartitionId partition, std::string_view key, const
   document.partition = partition;
   document.score = static_cast<float>(reading.score);
   const std::vector<IndexField>& fields = spec_->definition.fields;
+  uint32_t position = 0;
   for (FieldIndex i = 0; i < static_cast<FieldIndex>(fields.size()); ++i) {
     if (fields[i].index_missing && reading.values[i].empty())
       document.occurrences.push_back({terms_.Add(MissingKey(i), id), PlaceOfWord(i, 0)});
     if (fields[i].kind != IndexField::Kind::kText) {
       AddValues(id, i, reading.values[i]);
     } else if (!fields[i].no_index) {
-      AddWords(id, i, reading);
+      position = AddWords(id, i, reading, position);
     }
   }
   std::ranges::sort(document.occurrences);
@@ -168,25 +192,30 @@ DocumentId ShardIndex::Insert(PartitionId partition, std::string_view key, const
   return id;
 }
 
-void ShardIndex::AddWords(DocumentId id, FieldIndex field, const Reading& reading) {
+uint32_t ShardIndex::AddWords(DocumentId id, FieldIndex field, const Reading& reading,
+                              uint32_t position) {
   const IndexField& options = spec_->definition.fields[field];
   Document& document = documents_[id];
-  uint32_t position = 0;
   const auto add = [&](std::string key) {
     document.occurrences.push_back({terms_.Add(std::move(key), id), PlaceOfWord(field, position)});
   };
   for (const std::string& text : reading.values[field]) {
+    if (&text != reading.values[field].data())
+      position = std::min(position + kValueGap, Occurrence::kPositionMax);
     if (text.empty() && options.index_empty) add(WordKey(""));
-    analyzer_.ForEachWord(text, [&](const TextToken& token) {
+    analyzer_.ForEachWord(text, reading.language, [&](const TextToken& token) {
       add(WordKey(token.word));
       const std::string_view stem =
           options.no_stem ? "" : analyzer_.Stem(token.word, reading.language);
       if (!stem.empty() && stem != token.word) add(StemKey(stem));
+      const std::string sound = options.phonetic ? SoundOfWord(token.word) : "";
+      if (!sound.empty()) add(SoundKey(sound));
       document.length += static_cast<float>(options.weight);
       ++position;
     });
-    position = std::min(position + kValueGap, Occurrence::kPositionMax);
   }
+  // SLOP reaches into the next field, as in Redis, but a phrase does not.
+  return std::min(position + 1, Occurrence::kPositionMax);
 }
 
 void ShardIndex::AddValues(DocumentId id, FieldIndex field,
@@ -195,9 +224,10 @@ void ShardIndex::AddValues(DocumentId id, FieldIndex field,
   Document& document = documents_[id];
   for (const std::string& value : values) {
     Measure measure{.field = field};
-    if (options.kind == IndexField::Kind::kTag) {
+    const bool is_shape = options.kind == IndexField::Kind::kShape;
+    if (options.kind == IndexField::Kind::kTag || is_shape) {
       if (options.no_index) return;
-      for (const std::string& tag : SplitTags(value, options))
+      for (const std::string& tag : is_shape ? std::vector{value} : SplitTags(value, options))
         document.occurrences.push_back({terms_.Add(TagKey(field, tag), id), PlaceOfWord(field, 0)});
       continue;
     }
@@ -232,6 +262,31 @@ std::optional<std::string> ShardIndex::DueKey(UnixMs now) const {
 
 void ShardIndex::Erase(DocumentId id) {
   Document& document = documents_[id];
+  if (IsCurrent(document)) {
+    --parts_[document.partition.value()].document_count;
+    parts_[document.partition.value()].length -= document.length;
+  } else {
+    --stale_count_;
+  }
+  by_key_.erase({HashBytes(document.key, hash_seed_), id});
+  document.table_serial = 0;
+  views_.empty() ? FreeRecord(id) : retired_.push_back({id, last_view_serial_});
+  // So writers cannot outrun the background work.
+  FreeRetired();
+}
+
+bool ShardIndex::FreeRetired() {
+  const auto has_unneeded = [this] {
+    return !retired_.empty() && (views_.empty() || retired_.front().second < views_[0]->serial());
+  };
+  for (int i = 0; i < 2 && has_unneeded(); ++i, retired_.pop_front())
+    FreeRecord(retired_.front().first);
+  return has_unneeded();
+}
+
+void ShardIndex::FreeRecord(DocumentId id) {
+  Document& document = documents_[id];
+  ++values_version_;
   for (size_t i = 0; i < document.occurrences.size(); ++i) {
     const TermId term = document.occurrences[i].term;
     if (i == 0 || term != document.occurrences[i - 1].term) terms_.Remove(term, id);
@@ -243,13 +298,6 @@ void ShardIndex::Erase(DocumentId id) {
       values_[measure.field].erase({measure.value, id});
     }
   }
-  if (IsCurrent(document)) {
-    --parts_[document.partition.value()].document_count;
-    parts_[document.partition.value()].length -= document.length;
-  } else {
-    --stale_count_;
-  }
-  by_key_.erase({HashBytes(document.key, hash_seed_), id});
   document_bytes_ -= BytesOfDocument(document);
   std::string().swap(document.key);
   document = {};
@@ -259,6 +307,7 @@ void ShardIndex::Erase(DocumentId id) {
 bool ShardIndex::TidySome() {
   constexpr int kLooksMax = 512;
   constexpr int kLooksPerErasure = 64;
+  if (FreeRetired()) return true;
   for (int looks = 0; stale_count_ > 0 && looks < kLooksMax; ++looks) {
     if (++sweep_at_ >= documents_.size()) sweep_at_ = 0;
     const Document& document = documents_[sweep_at_];
@@ -267,12 +316,16 @@ bool ShardIndex::TidySome() {
     looks += kLooksPerErasure;
   }
   if (stale_count_ > 0) return true;
-  return std::ranges::any_of(vectors_, [](const auto& some) { return some && some->Work(); });
+  // An empty one frees its pages, in which a paused search may stand.
+  return std::ranges::any_of(vectors_, [this](const auto& some) {
+    return some && (views_.empty() || some->size() > 0) && some->Work();
+  });
 }
 
 bool ShardIndex::FreeSome() {
   constexpr size_t kDocumentsMax = 16;
   constexpr size_t kTermsMax = 1024;
+  if (FreeRetired()) return true;
   for (auto& vectors : vectors_) {
     if (vectors != nullptr && vectors->FreeSome()) return true;
     vectors.reset();

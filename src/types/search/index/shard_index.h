@@ -7,6 +7,9 @@
 // another table stands in that place, after a flush, its undo, SWAPDB, a load or a move, the old
 // documents are stale at once and removed in slices, and the new table is scanned in slices. A new
 // index is the same case. A query waits until the partitions that it asks for are scanned.
+//
+// A document that goes while a view is open (index_view.h) is *retired*: its record, terms and values
+// stay until the views that were open then are closed.
 
 #include <absl/container/btree_set.h>
 
@@ -22,10 +25,13 @@
 #include "store/database.h"
 #include "types/search/index/document.h"
 #include "types/search/index/index_spec.h"
+#include "types/search/index/tree_walk.h"
 #include "types/search/text/analyzer.h"
 #include "types/search/vectors/vector_index.h"
 
 namespace torc {
+
+class IndexView;
 
 class ShardIndex {
  public:
@@ -48,6 +54,8 @@ class ShardIndex {
   // --- Changes
   // From now on this table is the partition's. With `is_scanned` its keys so far are left out.
   void Follow(PartitionId partition, uint32_t table_serial, bool is_scanned);
+  // Before the value of a covered key changes or goes.
+  void NoteChange(const Entry& entry);
   void Update(PartitionId partition, const Entry& entry, UnixMs now);
   void Remove(std::string_view key);
   // Reads the next few keys of a partition that is not scanned yet.
@@ -61,8 +69,10 @@ class ShardIndex {
   // The first scan has ended, or cannot go on.
   void NoteBuilt();
 
-  // A query that yields holds iterators, so nothing is scanned or tidied meanwhile.
-  int reader_count = 0;
+  // Returns its serial number.
+  uint64_t AddView(IndexView* view);
+  void RemoveView(IndexView* view) { std::erase(views_, view); }
+  const std::vector<IndexView*>& views() const { return views_; }
 
   // --- Reading
   const IndexSpec& spec() const { return *spec_; }
@@ -72,12 +82,18 @@ class ShardIndex {
            document.table_serial == part(document.partition).table_serial;
   }
   std::optional<DocumentId> Find(std::string_view key) const;
-  // By id, unused and stale ones among them.
+  // By id, unused, retired and stale ones among them.
   const std::deque<Document>& documents() const { return documents_; }
   size_t document_count() const { return by_key_.size(); }  // stale ones too
+  size_t record_count() const { return by_key_.size() + retired_.size(); }
   const TermDictionary& terms() const { return terms_; }
-  // Of a numeric field its numbers, of a geo field its latitudes.
-  const ValueTree& values(FieldIndex field) const { return values_[field]; }
+  // visit(document) for a numeric field's numbers or a geo field's latitudes within the bounds, until
+  // it returns false. It may pause.
+  template <typename Visit>
+  void ForEachBetween(FieldIndex field, double low, double high, const Visit& visit) const {
+    WalkTree(values_[field], values_[field].lower_bound({low, 0}), values_version_,
+             [&](const auto& value) { return value.first <= high && visit(value.second); });
+  }
   // Null unless it is a vector field.
   const VectorIndex* vectors(FieldIndex field) const { return vectors_[field].get(); }
   const Failures& failures() const { return failures_; }
@@ -89,10 +105,14 @@ class ShardIndex {
   // False if the key is no document of this index.
   bool Read(const Entry& entry, UnixMs now, Reading* reading);
   DocumentId Insert(PartitionId partition, std::string_view key, const Reading& reading);
-  void AddWords(DocumentId id, FieldIndex field, const Reading& reading);
+  // From `position` on; returns where the next field begins.
+  uint32_t AddWords(DocumentId id, FieldIndex field, const Reading& reading, uint32_t position);
   void AddValues(DocumentId id, FieldIndex field, const std::vector<std::string>& values);
   void SetFieldDeadline(std::string_view key, std::optional<int64_t> deadline_ms);
   void Erase(DocumentId id);
+  void FreeRecord(DocumentId id);
+  // Frees a few retired documents; true if there are more that no view needs.
+  bool FreeRetired();
 
   std::shared_ptr<const IndexSpec> spec_;
   uint64_t hash_seed_;
@@ -107,6 +127,10 @@ class ShardIndex {
   TermDictionary terms_;
   std::vector<ValueTree> values_;                      // by field
   std::vector<std::unique_ptr<VectorIndex>> vectors_;  // likewise
+  uint64_t values_version_ = 0;
+  std::vector<IndexView*> views_;  // the oldest first
+  uint64_t last_view_serial_ = 0;
+  std::deque<std::pair<DocumentId, uint64_t>> retired_;  // with the last view's serial at that time
   uint64_t stale_count_ = 0;
   size_t sweep_at_ = 0;
   uint64_t document_bytes_ = 0;

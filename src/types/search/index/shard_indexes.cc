@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "types/search/index/index_view.h"
 
 namespace torc {
 
@@ -16,12 +17,18 @@ class ShardIndexes::Watch final : public TableObserver {
   uint32_t serial() const { return serial_; }
   void End() { database_ = nullptr; }
 
+  void OnWriting(const Entry& entry) override {
+    ForEachCovering(entry, [&](ShardIndex& index) { index.NoteChange(entry); });
+  }
   void OnWritten(const Entry& entry) override {
     ForEachCovering(entry,
                     [&](ShardIndex& index) { index.Update(partition_, entry, keyspace_->now()); });
   }
   void OnRemoved(const Entry& entry) override {
-    ForEachCovering(entry, [&](ShardIndex& index) { index.Remove(entry.key()); });
+    ForEachCovering(entry, [&](ShardIndex& index) {
+      index.NoteChange(entry);
+      index.Remove(entry.key());
+    });
   }
 
  private:
@@ -64,7 +71,9 @@ void ShardIndexes::Add(const std::shared_ptr<const IndexSpec>& spec, Existing ex
 void ShardIndexes::Drop(const IndexSpec& spec) {
   Database& database = databases_.at(spec.db);
   for (auto& index : database.indexes) {
-    if (&index->spec() == &spec) dropped_.push_back(std::move(index));
+    if (&index->spec() != &spec) continue;
+    for (IndexView* view : index->views()) view->Lose();
+    dropped_.push_back(std::move(index));
   }
   std::erase(database.indexes, nullptr);
   if (!database.indexes.empty()) return;
@@ -126,6 +135,12 @@ const Entry* ShardIndexes::EntryOf(DbIndex db, PartitionId partition, std::strin
   return holder.Peek(db, {key, holder.HashOf(key), partition}).entry;
 }
 
+EntryTable::Sought ShardIndexes::Seek(DbIndex db, PartitionId partition,
+                                      std::string_view key) const {
+  const Keyspace& holder = *databases_.at(db).places[partition.value()].keyspace;
+  return holder.Seek(db, {key, holder.HashOf(key), partition});
+}
+
 bool ShardIndexes::IsRefreshed(ShardIndex& index, UnixMs now) {
   const std::optional<std::string> due = index.DueKey(now);
   if (!due) return true;
@@ -137,7 +152,6 @@ bool ShardIndexes::IsRefreshed(ShardIndex& index, UnixMs now) {
 }
 
 bool ShardIndexes::WorkOn(ShardIndex& index, const std::function<bool()>& is_over, bool is_full) {
-  if (index.reader_count > 0) return false;
   for (const PartitionId partition : partitions_) {
     while (!is_full && !IsScanned(index, partition, keyspace_->now())) {
       if (is_over()) return true;
@@ -151,7 +165,7 @@ bool ShardIndexes::WorkOn(ShardIndex& index, const std::function<bool()>& is_ove
 }
 
 bool ShardIndexes::Work(const std::function<bool()>& is_over, bool is_full) {
-  while (!dropped_.empty() && dropped_.back()->reader_count == 0) {
+  while (!dropped_.empty() && dropped_.back()->views().empty()) {
     if (!dropped_.back()->FreeSome()) dropped_.pop_back();
     if (is_over()) return true;
   }

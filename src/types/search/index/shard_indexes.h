@@ -37,6 +37,7 @@ class ShardIndexes {
   bool IsRefreshed(ShardIndex& index, UnixMs now);
   // Null if the key is not there.
   const Entry* EntryOf(DbIndex db, PartitionId partition, std::string_view key) const;
+  EntryTable::Sought Seek(DbIndex db, PartitionId partition, std::string_view key) const;
 
   // Background work until `is_over()`; true if there is more. With `is_full` nothing is scanned.
   bool Work(const std::function<bool()>& is_over, bool is_full);

@@ -11,6 +11,7 @@ std::optional<TermId> TermDictionary::Find(std::string_view key) const {
 }
 
 TermId TermDictionary::Add(std::string key, DocumentId document) {
+  ++version_;
   auto at = ids_.lower_bound(key);
   if (at == ids_.end() || at->first != key) {
     if (unused_.empty()) {
@@ -27,6 +28,7 @@ TermId TermDictionary::Add(std::string key, DocumentId document) {
 }
 
 void TermDictionary::Remove(TermId id, DocumentId document) {
+  ++version_;
   Term& term = terms_[id];
   posting_count_ -= term.documents.erase(document);
   if (!term.documents.empty()) return;

@@ -1,6 +1,6 @@
 #pragma once
 
-// TermDictionary: the words, stems and tags of one index in one shard, each with the documents that
+// TermDictionary: the words, stems, sounds and tags of one index in one shard, each with the documents that
 // have it. A term goes with its last document, so nothing waits for a collector.
 //
 // A term's key is one byte for its class, for tags and missing values two for the field, and its text.
@@ -17,6 +17,8 @@
 #include <vector>
 
 #include "types/search/definition.h"
+#include "types/search/index/tree_walk.h"
+#include "types/search/text_less.h"
 
 namespace torc {
 
@@ -28,6 +30,9 @@ inline std::string WordKey(std::string_view word) {
 }
 inline std::string StemKey(std::string_view stem) {
   return std::string("s").append(stem);
+}
+inline std::string SoundKey(std::string_view sound) {
+  return std::string("p").append(sound);
 }
 inline std::string TagKey(FieldIndex field, std::string_view tag) {
   return std::string{'t', static_cast<char>(field >> 8), static_cast<char>(field)}.append(tag);
@@ -44,12 +49,21 @@ class TermDictionary {
   };
 
   std::optional<TermId> Find(std::string_view key) const;
-  // visit(TermId) for the terms whose keys begin so, in order.
+  // visit(TermId) for the terms whose keys begin so, in order, and visit(DocumentId) for those of a
+  // term, until it returns false. It may pause.
   template <typename Visit>
   void ForEachWithPrefix(std::string_view prefix, const Visit& visit) const {
-    for (auto at = ids_.lower_bound(prefix); at != ids_.end() && at->first.starts_with(prefix);
-         ++at)
-      visit(at->second);
+    std::string key;
+    for (auto at = ids_.lower_bound(prefix); at != ids_.end() && at->first.starts_with(prefix);) {
+      const uint64_t seen = version_;
+      key = at->first;
+      if (!visit(at->second)) return;
+      at = version_ == seen ? std::next(at) : ids_.upper_bound(key);
+    }
+  }
+  template <typename Visit>
+  void ForEachDocument(TermId id, const Visit& visit) const {
+    WalkTree(terms_[id].documents, terms_[id].documents.begin(), version_, visit);
   }
   const Term& operator[](TermId id) const { return terms_[id]; }
 
@@ -64,15 +78,11 @@ class TermDictionary {
   size_t size_bytes() const;
 
  private:
-  // Abseil would compare views by way of its own string_view.
-  struct Less {
-    bool operator()(std::string_view a, std::string_view b) const { return a < b; }
-  };
-
   std::deque<Term> terms_;  // by id; they never move
   std::vector<TermId> unused_;
-  absl::btree_map<std::string_view, TermId, Less> ids_;  // the views are of Term::key
+  absl::btree_map<std::string_view, TermId, TextLess> ids_;  // the views are of Term::key
   uint64_t posting_count_ = 0;
+  uint64_t version_ = 0;
 };
 
 }  // namespace torc

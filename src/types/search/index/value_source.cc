@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/earth.h"
 #include "base/text.h"
 #include "types/hash/hash.h"
 #include "types/json/json.h"
@@ -27,13 +28,13 @@ bool HasFieldExpired(const RecordView& records, RecordView::Place at, UnixMs now
 
 // "longitude,latitude", or with a blank between them.
 std::optional<IndexedPoint> ParseIndexedPoint(std::string_view text) {
-  constexpr double kLatitudeMax = 85.05112878;
   text = TrimBlanks(text);
   const size_t end = text.find(text.find(',') != std::string_view::npos ? ',' : ' ');
   if (end == std::string_view::npos) return std::nullopt;
   const auto longitude = ParseDouble(TrimBlanks(text.substr(0, end)));
   const auto latitude = ParseDouble(TrimBlanks(text.substr(end + 1)));
-  if (!longitude || !latitude || std::abs(*longitude) > 180 || std::abs(*latitude) > kLatitudeMax)
+  if (!longitude || !latitude || std::abs(*longitude) > kLongitudeMax ||
+      std::abs(*latitude) > kLatitudeMax)
     return std::nullopt;
   return IndexedPoint{*longitude, *latitude};
 }
@@ -48,6 +49,10 @@ const char* CollectFromText(std::string text, const IndexField& field,
     const std::optional<IndexedPoint> point = ParseIndexedPoint(text);
     if (!point) return "Invalid geo string";
     text = BytesOfValue(*point);
+  } else if (field.kind == SourceKind::kShape) {
+    std::optional<std::string> shape = ParseShape(text, field.surface);
+    if (!shape) return kInvalidShape;
+    text = *std::move(shape);
   } else if (field.kind == SourceKind::kVector && text.size() != field.vector.vector_bytes()) {
     return "Invalid vector length";
   }

@@ -1,11 +1,13 @@
 // Attributes, "=>{$name: value; ...}", and the two vector searches, which take most of them.
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 
 #include "base/text.h"
 #include "types/search/query/conditions.h"
 #include "types/search/quoted.h"
+#include "types/search/text/phonetic.h"
 
 namespace torc {
 namespace {
@@ -33,6 +35,10 @@ struct QueryAttribute {
     FailValue();
     return 0;
   }
+  void ExpectOneOf(std::initializer_list<std::string_view> words) const {
+    const auto is_value = [&](std::string_view word) { return EqualsIgnoreCase(value, word); };
+    if (std::ranges::none_of(words, is_value)) FailValue();
+  }
   bool Boolean() const {
     if (EqualsIgnoreCase(value, "true") || value == "1") return true;
     if (!EqualsIgnoreCase(value, "false") && value != "0") FailValue();
@@ -44,16 +50,15 @@ void ApplyVectorAttribute(const QueryAttribute& attribute, VectorQuery* vector) 
   if (attribute.Is("YIELD_DISTANCE_AS") || attribute.Is("AS")) {
     if (attribute.value.empty()) attribute.FailValue();
     vector->distance_name = attribute.value;
-  } else if (attribute.Is("EF_RUNTIME")) {
+  } else if (attribute.Is("EF_RUNTIME") || attribute.Is("SEARCH_WINDOW_SIZE")) {
     vector->ef_runtime = static_cast<uint32_t>(attribute.Integer(1, kAttributeEfMax));
   } else if (attribute.Is("EPSILON")) {
     vector->epsilon = attribute.Factor();
-  } else if (attribute.Is("HYBRID_POLICY")) {  // this and the next two only advise on a plan
-    if (!EqualsIgnoreCase(attribute.value, "BATCHES") &&
-        !EqualsIgnoreCase(attribute.value, "ADHOC_BF")) {
-      attribute.FailValue();
-    }
-  } else if (attribute.Is("BATCH_SIZE")) {
+  } else if (attribute.Is("HYBRID_POLICY")) {  // this and the next three only advise on a plan
+    attribute.ExpectOneOf({"BATCHES", "ADHOC_BF"});
+  } else if (attribute.Is("USE_SEARCH_HISTORY")) {
+    attribute.ExpectOneOf({"ON", "OFF", "AUTO"});
+  } else if (attribute.Is("BATCH_SIZE") || attribute.Is("SEARCH_BUFFER_CAPACITY")) {
     attribute.Integer(1, INT64_MAX);
   } else if (attribute.Is("SHARD_K_RATIO")) {
     const double ratio = attribute.Factor();
@@ -61,6 +66,13 @@ void ApplyVectorAttribute(const QueryAttribute& attribute, VectorQuery* vector) 
   } else {
     attribute.scanner.Fail("Invalid attribute " + QuotedWord(attribute.name));
   }
+}
+
+void SetPhonetic(QueryScanner& scanner, QueryNode* node, bool is_wanted) {
+  scanner.CountTerm();
+  if (node->kind == QueryNode::Kind::kWord && node->pattern.kind == TermPattern::Kind::kExact)
+    node->sound = is_wanted ? SoundOfWord(node->pattern.text) : "";
+  for (QueryNode& child : node->children) SetPhonetic(scanner, &child, is_wanted);
 }
 
 void ApplyNodeAttribute(const QueryAttribute& attribute, QueryNode* node) {
@@ -74,7 +86,11 @@ void ApplyNodeAttribute(const QueryAttribute& attribute, QueryNode* node) {
   } else if (attribute.Is("inorder")) {
     node->in_order = attribute.Boolean() && has_order;
   } else if (attribute.Is("phonetic")) {
-    if (attribute.Boolean()) attribute.scanner.Fail("PHONETIC is not supported");
+    const auto& fields = attribute.scanner.definition().fields;
+    const bool is_wanted = attribute.Boolean();
+    if (is_wanted && std::ranges::none_of(fields, &IndexField::phonetic))
+      attribute.scanner.Fail("the index has no PHONETIC field");
+    SetPhonetic(attribute.scanner, node, is_wanted);
   } else if (node->vector) {
     ApplyVectorAttribute(attribute, &*node->vector);
   } else {

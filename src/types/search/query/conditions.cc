@@ -80,6 +80,24 @@ ParsedNode ParseGeoRadius(QueryScanner& scanner, std::optional<FieldIndex> field
   return node;
 }
 
+// After the relation.
+ParsedNode ParseShapeCondition(QueryScanner& scanner, std::optional<FieldIndex> field,
+                               ShapeRelation relation) {
+  if (scanner.is_first_dialect()) scanner.Fail("GEOSHAPE needs DIALECT 2");
+  scanner.SkipBlanks();
+  if (scanner.Peek() != '$') scanner.Fail("expected a parameter with the shape");
+  ParsedNode node = NewQueryNode(QueryNode::Kind::kTag);
+  if (!scanner.ok() || !scanner.CheckKind(field, IndexField::Kind::kShape)) return node;
+  const auto shape =
+      ParseShape(scanner.TakeParameter(), scanner.definition().fields[*field].surface);
+  shape ? scanner.CountBytes(shape->size()) : scanner.Fail(kInvalidShape);
+  scanner.Expect("]");
+  node->field = *field;
+  node->pattern = {
+      .kind = TermPattern::Kind::kShape, .text = shape.value_or(""), .relation = relation};
+  return node;
+}
+
 }  // namespace
 
 ParsedNode NewQueryNode(QueryNode::Kind kind) {
@@ -170,8 +188,9 @@ ParsedNode ParseTagList(QueryScanner& scanner, std::optional<FieldIndex> field) 
 
 ParsedNode ParseBrackets(QueryScanner& scanner, std::optional<FieldIndex> field) {
   if (scanner.TakeKeyword("VECTOR_RANGE")) return ParseVectorRange(scanner, field);
-  for (const std::string_view relation : {"WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"}) {
-    if (scanner.TakeKeyword(relation)) scanner.Fail("GEOSHAPE queries are not supported");
+  for (size_t i = 0; i < std::size(kShapeRelationNames); ++i) {
+    if (scanner.TakeKeyword(kShapeRelationNames[i]))
+      return ParseShapeCondition(scanner, field, static_cast<ShapeRelation>(i));
   }
   const RangeBound low = TakeRangeBound(scanner);
   const bool single = scanner.Peek() == ']' && !low.exclusive && !scanner.is_first_dialect();

@@ -22,6 +22,9 @@ std::string ExplainPattern(const TermPattern& pattern) {
       return "WILDCARD{" + pattern.text + "}";
     case TermPattern::Kind::kFuzzy:
       return "FUZZY{" + pattern.text + "}";
+    case TermPattern::Kind::kShape:
+      return "GEOSHAPE{" + std::string(kShapeRelationNames[static_cast<size_t>(pattern.relation)]) +
+             "}";
   }
   return {};
 }
@@ -110,10 +113,11 @@ class QueryExplainer {
       fields += (fields.empty() ? "@" : "|") + Name(field);
     }
     if (!fields.empty()) fields += ':';
-    if (node.stem.empty()) return Line(fields + ExplainPattern(node.pattern));
+    if (node.stem.empty() && node.sound.empty()) return Line(fields + ExplainPattern(node.pattern));
     Open(fields + "UNION {");
     Line(fields + node.pattern.text);
-    Line(fields + "+" + node.stem + "(expanded)");
+    if (!node.stem.empty()) Line(fields + "+" + node.stem + "(expanded)");
+    if (!node.sound.empty()) Line(fields + "<" + node.sound + "(expanded)");
     Close();
   }
 

@@ -15,9 +15,9 @@
 
 namespace torc {
 
-// What a word or a tag is compared with.
+// What a word, a tag or a shape is compared with.
 struct TermPattern {
-  enum class Kind : uint8_t { kExact, kPrefix, kSuffix, kInfix, kWildcard, kFuzzy };
+  enum class Kind : uint8_t { kExact, kPrefix, kSuffix, kInfix, kWildcard, kFuzzy, kShape };
   // Of a wildcard or fuzzy pattern: matching takes at most that many steps for each byte of a term.
   static constexpr size_t kInexactBytesMax = 256;
   // Whether a term of the index, which is normalized as `text` is, matches.
@@ -26,8 +26,9 @@ struct TermPattern {
   std::string_view CommonPrefix() const;
 
   Kind kind = Kind::kExact;
-  std::string text{};    // normalized; empty with kExact: the empty value of INDEXEMPTY
-  uint8_t distance = 0;  // kFuzzy
+  std::string text{};        // normalized; empty with kExact: the empty value of INDEXEMPTY
+  uint8_t distance = 0;      // kFuzzy
+  ShapeRelation relation{};  // kShape: of a term to `text`, both of ParseShape
 };
 
 struct VectorQuery {
@@ -48,8 +49,8 @@ struct QueryNode {
     kOr,           // children
     kNot,          // one child
     kOptional,     // one child, which only adds to the score
-    kWord,         // pattern, stem, text_fields
-    kTag,          // field, pattern
+    kWord,         // pattern, stem, sound, text_fields
+    kTag,          // field, pattern; of a GEOSHAPE field too
     kRange,        // field, low, high
     kGeo,          // field, longitude, latitude, radius_m
     kMissing,      // field
@@ -62,6 +63,7 @@ struct QueryNode {
   bool in_order = false;
   TermPattern pattern{};
   std::string stem{};                     // words with this stem match too; empty: none do
+  std::string sound{};                    // likewise, in PHONETIC fields
   std::vector<FieldIndex> text_fields{};  // ascending; empty: all
   FieldIndex field = 0;
   double low = 0;  // both are included
@@ -83,6 +85,7 @@ struct Query {
 
   QueryNode filter;
   std::optional<VectorQuery> nearest;
+  std::optional<int64_t> timeout_ms{};  // 0: no limit
 };
 
 struct QueryOptions {

@@ -20,7 +20,9 @@
 #include "types/search/query/query.h"
 #include "types/search/quoted.h"
 #include "types/search/text/analyzer.h"
+#include "types/search/text/phonetic.h"
 #include "types/search/text/stemmer.h"
+#include "types/search/text/synonyms.h"
 
 namespace torc {
 namespace {
@@ -221,6 +223,7 @@ class QueryParser {
     std::string text = TakeTermText();
     stars.after = scanner_.Peek() == '*';
     if (stars.after) scanner_.Skip(1);
+    if (ParsedNode ideographs = ParseIdeographs(text)) return ideographs;
     if (stars.before || stars.after)
       return NewWord({.kind = stars.kind(), .text = std::move(text)});
     if (!scanner_.is_first_dialect() && !is_parameter && EqualsIgnoreCase(text, "ismissing") &&
@@ -229,11 +232,39 @@ class QueryParser {
     }
     ParsedNode word = NewWord({.text = std::move(text)});
     if (!is_parameter && IsLeftOut(word->pattern.text)) return nullptr;
-    if (!options_.verbatim && AnyInScope([](const IndexField& field) { return !field.no_stem; })) {
-      word->stem = stemmer_.Stem(
-          word->pattern.text, options_.language.empty() ? definition_.language : options_.language);
+    if (options_.verbatim) return word;
+    if (AnyInScope([](const IndexField& field) { return !field.no_stem; }))
+      word->stem = stemmer_.Stem(word->pattern.text, language());
+    if (AnyInScope([](const IndexField& field) { return field.phonetic; }))
+      word->sound = SoundOfWord(word->pattern.text);
+    return definition_.synonyms == nullptr ? std::move(word) : WithSynonyms(std::move(word));
+  }
+
+  std::string_view language() const {
+    return options_.language.empty() ? definition_.language : options_.language;
+  }
+
+  // Null unless the text is several words of Chinese.
+  ParsedNode ParseIdeographs(std::string_view text) {
+    if (language() != "chinese") return nullptr;
+    const auto count_in = [&](std::string_view some_language) {
+      size_t count = 0;
+      SplitWords(text, some_language, [&](const TextToken&) { ++count; });
+      return count;
+    };
+    return count_in(language()) > count_in("") ? NewPhrase(text) : nullptr;
+  }
+
+  ParsedNode WithSynonyms(ParsedNode word) {
+    const Synonyms::Names others = definition_.synonyms->Of(word->pattern.text);
+    ParsedNode any = NewQueryNode(Kind::kOr);
+    Adopt(*any, std::move(word));
+    for (const std::string& other : others) {
+      if (!scanner_.ok()) break;
+      scanner_.CountBytes(other.size());
+      Adopt(*any, NewPhrase(other));
     }
-    return word;
+    return Simplified(std::move(any));
   }
 
   std::string TakeTermText() {
@@ -271,11 +302,14 @@ class QueryParser {
       scanner_.Fail("the quote is not closed");
       return nullptr;
     }
-    if (quoted->empty()) return NewWord({});
+    return quoted->empty() ? NewWord({}) : NewPhrase(*quoted);
+  }
+
+  ParsedNode NewPhrase(std::string_view text) {
     ParsedNode phrase = NewQueryNode(Kind::kAnd);
     phrase->slop = 0;
     phrase->in_order = true;
-    SplitWords(*quoted, [&](const TextToken& token) {
+    SplitWords(text, language(), [&](const TextToken& token) {
       if (!scanner_.ok() || IsLeftOut(token.word)) return;
       Adopt(*phrase, NewWord({.text = std::string(token.word)}));
     });
@@ -371,7 +405,9 @@ StatusOr<Query> ParseQuery(std::string_view text, const QueryOptions& options,
         Format("Syntax error: the query has more than %zu bytes", Query::kTextBytesMax));
   }
   StatusOr<Query> query = QueryParser(text, options, definition).Parse();
-  if (query.ok()) TORC_RETURN_IF_ERROR(CheckDistanceNames(query->DistanceNames(), definition));
+  if (!query.ok()) return query;
+  TORC_RETURN_IF_ERROR(CheckDistanceNames(query->DistanceNames(), definition));
+  query->timeout_ms = options.timeout_ms;
   return query;
 }
 

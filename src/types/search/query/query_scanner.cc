@@ -141,11 +141,10 @@ std::optional<FieldIndex> QueryScanner::TakeField() {
 }
 
 bool QueryScanner::CheckKind(std::optional<FieldIndex> field, IndexField::Kind kind) {
-  constexpr const char* kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
   if (!field) return false;
   if (definition_.fields[*field].kind == kind) return true;
   if (!is_first_dialect()) {
-    Fail(Format("Expected a %s field, not ", kNames[static_cast<size_t>(kind)]) +
+    Fail(Format("Expected a %s field, not ", IndexField::kKindNames[static_cast<size_t>(kind)]) +
          QuotedWord(definition_.fields[*field].name));
   }
   return false;

@@ -94,6 +94,8 @@ bool TermPattern::Matches(std::string_view term) const {
       return MatchesWildcards(text, term);
     case Kind::kFuzzy:
       return !term.empty() && IsWithinEdits(text, term, distance);
+    case Kind::kShape:
+      return AreShapesRelated(term, relation, text);
   }
   return false;
 }

@@ -3,6 +3,7 @@
 #include <utf8proc.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 #include "types/search/text/stemmer.h"
@@ -47,22 +48,54 @@ size_t AppendFoldedCharacter(std::string_view text, std::string* out) {
   return static_cast<size_t>(length);
 }
 
+enum class CharacterRole : uint8_t { kInWord, kSeparator, kWholeWord };
+
+// Of the first character of a Chinese text, and how many bytes it has.
+std::pair<CharacterRole, size_t> RoleInChinese(std::string_view text) {
+  utf8proc_int32_t code = 0;
+  const auto length = utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+                                       static_cast<utf8proc_ssize_t>(text.size()), &code);
+  if (length <= 1) return {CharacterRole::kInWord, 1};
+  const auto within = [&](int32_t low, int32_t high) { return code >= low && code <= high; };
+  const bool is_ideograph =
+      within(0x3400, 0x9fff) || within(0xf900, 0xfaff) || within(0x20000, 0x3ffff);
+  const char category = utf8proc_category_string(code)[0];
+  const CharacterRole role = is_ideograph                         ? CharacterRole::kWholeWord
+                             : category == 'P' || category == 'Z' ? CharacterRole::kSeparator
+                                                                  : CharacterRole::kInWord;
+  return {role, static_cast<size_t>(length)};
+}
+
 template <class Visit>
-void VisitTextWords(std::string_view text, const Visit& visit) {
+void VisitTextWords(std::string_view text, std::string_view language, const Visit& visit) {
+  const bool is_chinese = language == "chinese";
   std::string word;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const size_t begin = at;
-    word.clear();
-    while (at < text.size()) {
-      if (text[at] == '\\' && at + 1 < text.size()) {
-        ++at;
-      } else if (!IsWordByte(text[at])) {
-        break;
-      }
-      at += AppendFoldedCharacter(text.substr(at), &word);
-    }
+  size_t begin = 0;
+  size_t at = 0;
+  const auto end_word = [&](size_t skipped_bytes) {
     if (!word.empty()) visit(TextToken{.word = word, .begin = begin, .end = at});
+    word.clear();
+    begin = at += skipped_bytes;
+  };
+  while (at < text.size()) {
+    if (text[at] == '\\' && at + 1 < text.size()) {
+      ++at;
+    } else if (!IsWordByte(text[at])) {
+      end_word(1);
+      continue;
+    } else if (is_chinese) {
+      const auto [role, length] = RoleInChinese(text.substr(at));
+      if (role != CharacterRole::kInWord) {
+        end_word(0);
+        if (role == CharacterRole::kWholeWord) word = text.substr(at, length);
+        at += length;
+        end_word(0);
+        continue;
+      }
+    }
+    at += AppendFoldedCharacter(text.substr(at), &word);
   }
+  end_word(0);
 }
 
 }  // namespace
@@ -78,9 +111,9 @@ Analyzer::Analyzer(const IndexDefinition& definition) : state_(std::make_unique<
 
 Analyzer::~Analyzer() = default;
 
-void Analyzer::ForEachWord(std::string_view text,
+void Analyzer::ForEachWord(std::string_view text, std::string_view language,
                            const std::function<void(const TextToken&)>& visit) {
-  VisitTextWords(text, [&](const TextToken& token) {
+  VisitTextWords(text, language, [&](const TextToken& token) {
     if (!IsAmongStopWords(token.word, state_->stop_words)) visit(token);
   });
 }
@@ -89,8 +122,9 @@ std::string_view Analyzer::Stem(std::string_view word, std::string_view language
   return state_->stemmer.Stem(word, language);
 }
 
-void SplitWords(std::string_view text, const std::function<void(const TextToken&)>& visit) {
-  VisitTextWords(text, visit);
+void SplitWords(std::string_view text, std::string_view language,
+                const std::function<void(const TextToken&)>& visit) {
+  VisitTextWords(text, language, visit);
 }
 
 bool IsStopWord(std::string_view word, const IndexDefinition& definition) {

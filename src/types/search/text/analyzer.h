@@ -26,7 +26,8 @@ class Analyzer {
   ~Analyzer();
 
   // Visits the words in their order, but for stop words.
-  void ForEachWord(std::string_view text, const std::function<void(const TextToken&)>& visit);
+  void ForEachWord(std::string_view text, std::string_view language,
+                   const std::function<void(const TextToken&)>& visit);
   // As Stemmer::Stem: empty if words of this kind or language are not stemmed; else valid until
   // the next call.
   std::string_view Stem(std::string_view word, std::string_view language);
@@ -42,8 +43,10 @@ inline bool IsWordByte(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
          static_cast<unsigned char>(c) >= 0x80;
 }
-// Visits the words in their order, stop words too.
-void SplitWords(std::string_view text, const std::function<void(const TextToken&)>& visit);
+// Visits the words in their order, stop words too. `language` is in lower case. Chinese is written
+// without blanks, so there each ideograph is a word, and a query looks for several as a phrase.
+void SplitWords(std::string_view text, std::string_view language,
+                const std::function<void(const TextToken&)>& visit);
 // `word` is normalized.
 bool IsStopWord(std::string_view word, const IndexDefinition& definition);
 

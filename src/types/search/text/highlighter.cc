@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "types/search/text/analyzer.h"
+#include "types/search/text/phonetic.h"
 
 namespace torc {
 namespace {
@@ -107,10 +108,12 @@ bool Highlighter::IsWanted(std::string_view word, FieldIndex field) {
   if (IsStopWord(word, definition_)) return false;
   const std::string_view stem =
       definition_.fields[field].no_stem ? std::string_view() : stemmer_.Stem(word, language_);
+  const std::string sound = definition_.fields[field].phonetic ? SoundOfWord(word) : "";
   return std::any_of(wanted_.begin(), wanted_.end(), [&](const QueryNode* node) {
     const auto& fields = node->text_fields;
     if (!fields.empty() && !std::binary_search(fields.begin(), fields.end(), field)) return false;
-    return (!stem.empty() && stem == node->stem) || node->pattern.Matches(word);
+    return (!stem.empty() && stem == node->stem) || (!sound.empty() && sound == node->sound) ||
+           node->pattern.Matches(word);
   });
 }
 
@@ -118,7 +121,7 @@ std::string Highlighter::Apply(std::string_view text, FieldIndex field, const Hi
                                const SummaryOptions* summary, Pace& pace) {
   constexpr uint64_t kStemUnits = 30;
   std::vector<HighlightWord> words;
-  SplitWords(text, [&](const TextToken& token) {
+  SplitWords(text, language_, [&](const TextToken& token) {
     words.push_back({token.begin, token.end, IsWanted(token.word, field)});
     pace.Step(kStemUnits + wanted_.size());
   });

@@ -9,13 +9,13 @@
 namespace torc {
 namespace {
 
-// Snowball has no algorithm for Malay and Tagalog: their words are matched as they are.
+// Snowball has no algorithm for Chinese, Malay and Tagalog: their words are matched as they are.
 constexpr std::string_view kStemmerLanguages[] = {
-    "english",   "arabic",     "armenian",   "basque",   "catalan",    "danish",
-    "dutch",     "finnish",    "french",     "german",   "greek",      "hindi",
-    "hungarian", "indonesian", "irish",      "italian",  "lithuanian", "malay",
-    "nepali",    "norwegian",  "portuguese", "romanian", "russian",    "serbian",
-    "spanish",   "swedish",    "tagalog",    "tamil",    "turkish",    "yiddish"};
+    "english",  "arabic",  "armenian",   "basque",  "catalan", "danish",    "dutch",
+    "finnish",  "french",  "german",     "greek",   "hindi",   "hungarian", "indonesian",
+    "irish",    "italian", "lithuanian", "malay",   "nepali",  "norwegian", "portuguese",
+    "romanian", "russian", "serbian",    "spanish", "swedish", "tagalog",   "tamil",
+    "turkish",  "yiddish", "chinese"};
 
 // Empty if there is none; else followed by a zero byte.
 std::string_view CanonicalLanguage(std::string_view language) {
@@ -32,7 +32,6 @@ bool IsLanguage(std::string_view language) {
 }
 
 std::string LanguageRefusal(std::string_view language) {
-  if (EqualsIgnoreCase(language, "chinese")) return "LANGUAGE chinese is not supported";
   return "Invalid language " + QuotedWord(language);
 }
 

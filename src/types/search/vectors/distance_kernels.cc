@@ -119,6 +119,21 @@ template <class Loader, KernelSum kSum>
 }
 
 static_assert(int64_t{255} * 255 * VectorOptions::kDimensionsMax <= INT32_MAX);
+// Of bytes, vector sets sum only the products of signed ones.
+static_assert(int64_t{128} * 128 * VectorOptions::kSetDimensionsMax <= INT32_MAX);
+
+[[gnu::always_inline]] inline double CountDifferentBits(const char* a, const char* b,
+                                                        size_t count) {
+  int sum = 0;
+  for (size_t at = 0; at < count; at += sizeof(uint64_t)) {
+    uint64_t x;
+    uint64_t y;
+    std::memcpy(&x, a + at, sizeof(x));
+    std::memcpy(&y, b + at, sizeof(y));
+    sum += __builtin_popcountll(x ^ y);
+  }
+  return sum;
+}
 
 struct PortableKernels {
   using Float16 = PortableFloat16Loader;
@@ -128,6 +143,9 @@ struct PortableKernels {
   template <class Loader, KernelSum kSum>
   static double Floats(const char* a, const char* b, size_t count) {
     return SumFloats<Loader, kSum>(a, b, count);
+  }
+  static double Bits(const char* a, const char* b, size_t count) {
+    return CountDifferentBits(a, b, count);
   }
   // Compilers vectorize this loop, as its length is a multiple of a register's.
   template <class Byte, KernelSum kSum>
@@ -167,6 +185,9 @@ struct Avx2Kernels {
   template <class Loader, KernelSum kSum>
   TORC_AVX2_TARGET static double Floats(const char* a, const char* b, size_t count) {
     return SumFloats<Loader, kSum>(a, b, count);
+  }
+  TORC_AVX2_TARGET static double Bits(const char* a, const char* b, size_t count) {
+    return CountDifferentBits(a, b, count);
   }
   template <class Byte, KernelSum kSum>
   TORC_AVX2_TARGET static double Bytes(const char* a, const char* b, size_t count) {
@@ -254,6 +275,13 @@ DistanceKernels KernelsFor(VectorOptions::Element element,
   if (instructions == VectorInstructions::kAvx2) return KernelsOfSet<Avx2Kernels>(element);
 #endif
   return KernelsOfSet<PortableKernels>(element);
+}
+
+DistanceKernel HammingKernelFor([[maybe_unused]] VectorInstructions instructions) {
+#if defined(__x86_64__)
+  if (instructions != VectorInstructions::kPortable) return &Avx2Kernels::Bits;
+#endif
+  return &PortableKernels::Bits;
 }
 
 }  // namespace torc

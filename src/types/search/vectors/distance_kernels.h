@@ -27,5 +27,7 @@ enum class VectorInstructions : uint8_t { kPortable, kAvx2, kAvx512 };
 
 VectorInstructions BestVectorInstructions();
 DistanceKernels KernelsFor(VectorOptions::Element element, VectorInstructions instructions);
+// The number of bits that differ; its elements are bytes.
+DistanceKernel HammingKernelFor(VectorInstructions instructions);
 
 }  // namespace torc

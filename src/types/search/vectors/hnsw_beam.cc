@@ -64,6 +64,7 @@ bool HnswBeam::Step(const char* query) {
   std::pop_heap(open_.begin(), open_.end(), kNearestOnTop);
   open_.pop_back();
 
+  if (marks_.size() <= slots_.end() / 64) marks_.resize(slots_.end() / 64 + 1);  // after a pause
   // Whether a node has been visited is unpredictable, so this loop has no branch.
   const size_t begin = visited_.size();
   size_t end = begin;

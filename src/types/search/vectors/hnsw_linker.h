@@ -6,6 +6,7 @@
 // It finds the node's own links on all levels before it makes any link to the node, so a search
 // that arrives there can always go on.
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -22,6 +23,8 @@ class HnswLinker {
 
   // The graph has an entry. Links that the node has already are replaced.
   void Begin(VectorSlot slot);
+  // Holds from the next level that is searched.
+  void set_width(uint32_t ef) { width_ = std::max(ef, graph_.links_max(1)); }
   bool done() const { return phase_ == Phase::kDone; }
   // Returns its work, in the units of Pace.
   uint64_t Step();

@@ -24,6 +24,7 @@ class HnswUpkeep {
   HnswUpkeep(VectorSlots& slots, HnswGraph& graph, uint32_t ef_construction);
 
   void Remove(VectorSlot slot);
+  void set_ef_construction(uint32_t ef) { linker_.set_width(ef); }
   bool HasWork() const;
   // Does about so many units of Pace.
   void Work(uint64_t units);

@@ -27,6 +27,8 @@ class NearestDocuments {
     offers_.push_back({document, distance});
     if (offers_.size() >= kCutSizeMin && offers_.size() / 2 >= count_) Cut();
   }
+  // Offers beyond it are of no use.
+  double bound() const { return bound_; }
   // The nearest first; equal ones by document.
   std::vector<Neighbour> Take() {
     Cut();

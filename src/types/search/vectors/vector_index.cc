@@ -25,6 +25,8 @@ constexpr size_t kScannedVectorsMax = 256;
 // A search for a range first has to find its way there.
 constexpr size_t kRangeBeamWidthMin = 32;
 constexpr size_t kSpareBeamsMax = 2;
+// So many are listed within a slice.
+constexpr size_t kUnlinkedListedMax = 100'000;
 
 }  // namespace
 
@@ -54,9 +56,9 @@ struct VectorIndex::State {
   }
 
   void Measure(const Search& search, VectorSlot slot, NearestDocuments& nearest) const {
-    search.pace.Step(1);
+    if (!slots.IsLive(slot)) return search.pace.Step(1);
     const uint32_t document = slots.document(slot);
-    if (search.filter && !search.filter(document)) return;
+    if (search.filter && !search.filter(document)) return search.pace.Step(1);
     const double distance = slots.Distance(search.query, slot);
     if (distance <= search.radius) nearest.Offer(document, distance);
     search.pace.Step(slots.space().distance_units());
@@ -64,15 +66,18 @@ struct VectorIndex::State {
 
   std::vector<Neighbour> Scan(const Search& search) const {
     NearestDocuments nearest(search.count, search.pace);
-    for (VectorSlot slot = 0; slot < slots.end(); ++slot) {
-      slots.IsLive(slot) ? Measure(search, slot, nearest) : search.pace.Step(1);
-    }
+    for (VectorSlot slot = 0; slot < slots.end() && !search.pace.is_stopped(); ++slot)
+      Measure(search, slot, nearest);
     return nearest.Take();
   }
 
   // Nothing if the scan is the better way.
   std::optional<std::vector<Neighbour>> Walk(const Search& search, const HnswBeam::Goal& goal) {
     if (slots.linked_count() <= std::max(kScannedVectorsMax, goal.width)) return std::nullopt;
+    if (slots.unlinked_count() > kUnlinkedListedMax) return std::nullopt;
+    // Some may be linked during a pause, where the beam has been.
+    std::vector<VectorSlot> unlinked(slots.unlinked_count());
+    for (uint32_t i = 0; i < slots.unlinked_count(); ++i) unlinked[i] = slots.unlinked(i);
     std::unique_ptr<HnswBeam> beam = TakeBeam();
     beam->Begin(beam->Descend(search.query, goal), goal);
     // A node of the graph costs about as much as eight calls of the filter in a scan.
@@ -82,13 +87,14 @@ struct VectorIndex::State {
     }
     std::optional<std::vector<Neighbour>> found;
     if (beam->visited_count() <= visits_max && beam->kept().size() == goal.width) {
-      found = Collect(search, std::isinf(goal.reach) ? beam->kept() : beam->reached());
+      found = Collect(search, std::isinf(goal.reach) ? beam->kept() : beam->reached(), unlinked);
     }
     if (spare_beams.size() < kSpareBeamsMax) spare_beams.push_back(std::move(beam));
     return found;
   }
 
-  std::vector<Neighbour> Collect(const Search& search, const std::vector<NearSlot>& nodes) const {
+  std::vector<Neighbour> Collect(const Search& search, const std::vector<NearSlot>& nodes,
+                                 const std::vector<VectorSlot>& unlinked) const {
     NearestDocuments nearest(search.count, search.pace);
     const bool is_range = !std::isinf(search.radius);  // its beam has no filter
     for (const auto [distance, slot] : nodes) {
@@ -97,9 +103,7 @@ struct VectorIndex::State {
       if (is_range && search.filter && !search.filter(slots.document(slot))) continue;
       nearest.Offer(slots.document(slot), distance);
     }
-    for (uint32_t i = 0; i < slots.unlinked_count(); ++i) {
-      Measure(search, slots.unlinked(i), nearest);
-    }
+    for (const VectorSlot slot : unlinked) Measure(search, slot, nearest);
     return nearest.Take();
   }
 
@@ -198,6 +202,18 @@ size_t VectorIndex::allocated_bytes() const {
                  state_->upkeep.allocated_bytes();
   for (const auto& beam : state_->spare_beams) bytes += beam->allocated_bytes();
   return bytes;
+}
+
+VectorSlots& VectorIndex::slots() const {
+  return state_->slots;
+}
+
+const HnswGraph& VectorIndex::graph() const {
+  return state_->graph;
+}
+
+HnswUpkeep& VectorIndex::upkeep() const {
+  return state_->upkeep;
 }
 
 }  // namespace torc

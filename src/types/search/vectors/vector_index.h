@@ -21,6 +21,10 @@ namespace torc {
 std::optional<std::string> EncodeVector(std::span<const double> elements,
                                         const VectorOptions& options);
 
+class HnswGraph;
+class HnswUpkeep;
+class VectorSlots;
+
 class VectorIndex {
  public:
   using Handle = uint32_t;
@@ -46,8 +50,9 @@ class VectorIndex {
   // A query's bytes, as the next three take them.
   std::string Prepare(std::string_view bytes) const;
   double Distance(std::string_view prepared, Handle handle) const;
-  // These return each document once, with its nearest vector, the nearest first. Nothing is added,
-  // removed or linked while they take steps. Nearest returns fewer than `count` only if no more pass.
+  // These return each document once, with its nearest vector, the nearest first. While they pause,
+  // vectors may be linked, and those that the filter refuses added or removed; the index does not get
+  // empty. Nearest returns fewer than `count` only if no more pass.
   // An `ef` or `epsilon` of 0 stands for the field's.
   std::vector<Neighbour> Nearest(std::string_view prepared, uint64_t count, uint32_t ef,
                                  const Filter& filter, Pace& pace) const;
@@ -57,6 +62,10 @@ class VectorIndex {
   size_t size() const;
   size_t unlinked_count() const;  // searched one by one, until Work has linked them
   size_t allocated_bytes() const;
+  // Its parts, for vector sets, which show their links and lend their records.
+  VectorSlots& slots() const;
+  const HnswGraph& graph() const;
+  HnswUpkeep& upkeep() const;
 
  private:
   struct State;

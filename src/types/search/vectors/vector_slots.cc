@@ -6,6 +6,11 @@
 
 namespace torc {
 
+VectorSlots::~VectorSlots() {
+  while (ReleaseLastRecords()) {
+  }
+}
+
 VectorSlot VectorSlots::Add(uint32_t document, std::string_view bytes) {
   VectorSlot slot = first_free_;
   if (slot != kNoVectorSlot) {
@@ -16,11 +21,20 @@ VectorSlot VectorSlots::Add(uint32_t document, std::string_view bytes) {
     vectors_.Reserve(end_);
     entries_.Reserve(end_);
   }
-  space_.Prepare(bytes, vectors_.At(slot));
+  if (borrows()) {
+    *vectors_.At<const char*>(slot) = bytes.data();
+    document = slot;
+  } else {
+    space_.Prepare(bytes, vectors_.At(slot));
+  }
   entry(slot) = {.document = document, .position = unlinked_count_, .state = State::kUnlinked};
   unlinked_.Reserve(size_t{unlinked_count_} + 1);
   *unlinked_.At<VectorSlot>(unlinked_count_++) = slot;
   return slot;
+}
+
+void VectorSlots::Exchange(VectorSlot slot, const char* record) {
+  release_record_(std::exchange(*vectors_.At<const char*>(slot), record));
 }
 
 void VectorSlots::ChangeState(VectorSlot slot, State state) {
@@ -50,13 +64,25 @@ void VectorSlots::BeginSweep() {
 }
 
 void VectorSlots::Release(VectorSlot slot) {
+  if (borrows()) release_record_(vector(slot));
   ChangeState(slot, State::kFree);
   entry(slot).position = std::exchange(first_free_, slot);
 }
 
+bool VectorSlots::ReleaseLastRecords() {
+  constexpr int kRecordsPerSlice = 128;
+  if (!borrows() || end_ == 0) return false;
+  for (int i = 0; i < kRecordsPerSlice && end_ > 0; ++i) {
+    if (entry(--end_).state != State::kFree) release_record_(vector(end_));
+  }
+  return true;
+}
+
 bool VectorSlots::FreePage() {
-  end_ = unlinked_count_ = linked_count_ = dead_count_ = 0;
+  unlinked_count_ = linked_count_ = dead_count_ = 0;
   first_free_ = kNoVectorSlot;
+  if (ReleaseLastRecords()) return true;
+  end_ = 0;
   return vectors_.FreePage() || entries_.FreePage() || unlinked_.FreePage();
 }
 

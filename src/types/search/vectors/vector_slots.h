@@ -21,9 +21,14 @@ inline constexpr VectorSlot kNoVectorSlot = UINT32_MAX;
 class VectorSlots {
  public:
   explicit VectorSlots(const VectorOptions& options)
-      : space_(options), vectors_(space_.record_bytes()) {}
+      : space_(options),
+        release_record_(options.release_record),
+        vectors_(borrows() ? sizeof(const char*) : space_.record_bytes()) {}
+  ~VectorSlots();
 
   VectorSlot Add(uint32_t document, std::string_view bytes);
+  // Exchanges a borrowed record for another with the same vector.
+  void Exchange(VectorSlot slot, const char* record);
   void MarkLinked(VectorSlot slot);
   // Of a linked or an unlinked vector.
   void Bury(VectorSlot slot);
@@ -43,7 +48,9 @@ class VectorSlots {
   const VectorSpace& space() const { return space_; }
   uint32_t document(VectorSlot slot) const { return entry(slot).document; }
   // Valid until the next Add.
-  const char* vector(VectorSlot slot) const { return vectors_.At(slot); }
+  const char* vector(VectorSlot slot) const {
+    return borrows() ? *vectors_.At<const char*>(slot) : vectors_.At(slot);
+  }
   double Distance(const char* query, VectorSlot slot) const {
     return space_.Distance(query, vector(slot));
   }
@@ -65,11 +72,15 @@ class VectorSlots {
     State state;
   };
 
+  bool borrows() const { return release_record_ != nullptr; }
   Entry& entry(VectorSlot slot) const { return *entries_.At<Entry>(slot); }
   void ChangeState(VectorSlot slot, State state);
+  // Gives back the borrowed records of the last few slots; false if there were none.
+  bool ReleaseLastRecords();
 
   VectorSpace space_;
-  PagedRecords vectors_;
+  void (*release_record_)(const char* record);
+  PagedRecords vectors_;  // records, or pointers to borrowed ones
   PagedRecords entries_{sizeof(Entry)};
   PagedRecords unlinked_{sizeof(VectorSlot)};
   uint32_t end_ = 0;

@@ -32,18 +32,27 @@ VectorSpace::VectorSpace(const VectorOptions& options)
     : options_(options),
       padded_count_((options.dimensions + kKernelElements - 1) / kKernelElements * kKernelElements),
       padded_bytes_(padded_count_ * options.element_bytes()),
+      is_product_(options.metric == VectorOptions::Metric::kInnerProduct ||
+                  options.metric == VectorOptions::Metric::kCosine),
       scaled_(options.metric == VectorOptions::Metric::kCosine && options.element_bytes() < 4) {
   TORC_CHECK(options.dimensions > 0, "a vector has elements");
-  TORC_CHECK(options.dimensions <= VectorOptions::kDimensionsMax, "dimensions within the limit");
+  TORC_CHECK(options.dimensions <= VectorOptions::kSetDimensionsMax, "dimensions within the limit");
   const DistanceKernels kernels = KernelsFor(options.element, BestVectorInstructions());
-  kernel_ =
-      options.metric == VectorOptions::Metric::kL2 ? kernels.squared_distance : kernels.product;
+  kernel_ = is_product_ ? kernels.product : kernels.squared_distance;
+  if (options.metric == VectorOptions::Metric::kHamming) {
+    kernel_ = HammingKernelFor(BestVectorInstructions());
+  }
 }
 
-void VectorSpace::Prepare(std::string_view bytes, char* record) const {
+void VectorSpace::PrepareScaled(std::string_view bytes, double scale, char* record) const {
   TORC_CHECK(bytes.size() == options_.vector_bytes(), "a vector of the field's length");
   std::memcpy(record, bytes.data(), bytes.size());
   std::memset(record + bytes.size(), 0, record_bytes() - bytes.size());
+  if (scaled_) std::memcpy(record + padded_bytes_, &scale, sizeof(scale));
+}
+
+void VectorSpace::Prepare(std::string_view bytes, char* record) const {
+  PrepareScaled(bytes, 0, record);
   if (options_.metric != VectorOptions::Metric::kCosine) return;
   if (scaled_) {
     const double squares = kernel_(record, record, padded_count_);

@@ -28,11 +28,13 @@ class VectorSpace {
 
   // `bytes` has the field's length, `record` has record_bytes().
   void Prepare(std::string_view bytes, char* record) const;
+  // The same for elements that have the length 1 once they are multiplied by `scale`.
+  void PrepareScaled(std::string_view bytes, double scale, char* record) const;
 
   // Infinite where it would be NaN, so that distances can be sorted.
   double Distance(const char* a, const char* b) const {
     double distance = kernel_(a, b, padded_count_);
-    if (options_.metric != VectorOptions::Metric::kL2) {
+    if (is_product_) {
       distance = 1 - (scaled_ ? distance * ScaleOf(a) * ScaleOf(b) : distance);
       if (options_.metric == VectorOptions::Metric::kCosine)
         distance = std::clamp(distance, 0., 2.);
@@ -52,6 +54,7 @@ class VectorSpace {
   VectorOptions options_;
   size_t padded_count_;
   size_t padded_bytes_;
+  bool is_product_;
   bool scaled_;
   DistanceKernel kernel_;
 };

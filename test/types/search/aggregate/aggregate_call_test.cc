@@ -101,7 +101,7 @@ struct AggregationUnderTest {
                                         {{"a", "q"}}};
   int protocol = 2;
   CursorTable cursors{1, {.cursors = 2, .bytes = 1000}};
-  std::vector<Selection> selections;
+  std::vector<Selection> selections{};
 };
 
 void CheckAggregations(std::span<const std::pair<const char*, const char*>> cases) {
@@ -245,13 +245,14 @@ TEST_CASE("an aggregation works up to its limits") {
   }
 }
 
-TEST_CASE("a cursor gives its owner the remaining rows, and ends with the last") {
+TEST_CASE("a cursor gives its owner the remaining rows, and ends with a reply that is not full") {
   AggregationUnderTest test;
   CHECK(test.Run("* WITHCURSOR") == "[[4 [] [] [] []] 0]");
   const uint64_t id = test.OpenCursor("* LOAD 1 __key WITHCURSOR COUNT 1");
   CHECK(test.Read(id, 0, 0, "you").starts_with("-Cursor not found"));
   CHECK(test.Read(id, 0, 0) == "[[4 [__key k1]] " + std::to_string(id) + "]");
-  CHECK(test.Read(id, 2, 0) == "[[4 [__key k2] [__key k3]] 0]");
+  CHECK(test.Read(id, 2, 0) == "[[4 [__key k2] [__key k3]] " + std::to_string(id) + "]");
+  CHECK(test.Read(id, 0, 0) == "[[0] 0]");
   CHECK(test.cursors.size() == 0);
 }
 
@@ -296,7 +297,7 @@ TEST_CASE("FT.HYBRID fuses two rankings") {
       {"SEARCH x VSIM @v abcd KNN 2 EF_RUNTIME 5", "-Missing required argument K"},
       {"SEARCH x VSIM @v abcd COMBINE RRF 2 ALPHA 1", "-Unknown argument"},
       {"SEARCH x VSIM @v abcd COMBINE RRF 2 WINDOW 100001", "-WINDOW is from"},
-      {"SEARCH x VSIM @v abcd WITHCURSOR", "not supported"}};
+      {"SEARCH x VSIM @v abcd WITHCURSOR COUNT 0", "-Bad arguments for COUNT"}};
   CheckAggregations(cases);
 }
 

@@ -15,6 +15,8 @@
 #include "store/undo_log.h"
 #include "support/fake_clock.h"
 #include "support/test_shard.h"
+#include "types/search/round_answers.h"
+#include "types/search/search_rounds.h"
 
 namespace torc {
 namespace {
@@ -53,6 +55,19 @@ class IndexedShard {
   }
   std::string Word() { return Pick({"red", "reed", "blue", "green"}); }
   std::string Number() { return std::to_string(rng_.Below(10)); }
+  const Services& services() { return test_.shard().services(); }
+  // A slice of the answer for all partitions, as a node of a cluster gives it.
+  AnswerPiece Answer(const CommandWords& words, RoundRequest::Kind kind, uint64_t random,
+                     int64_t slice_us) {
+    const std::vector<std::string_view> argv(words.begin(), words.end());
+    test_.options().command.long_command_slice_us = slice_us;
+    test_.shard().BeginTurn();
+    const IndexSpec& spec = *Indexes::Of(services()).Find(DbIndex(0), argv[1])->spec;
+    return AnswerSearchRound(
+        services(), DbIndex(0), argv,
+        EncodeRoundRequest({kind, Lowercase(argv[0]), spec.name, spec.fingerprint, random}),
+        {{1, 1, 1}, {true, true, true}});
+  }
   void Change();
   void Disturb();
   // The documents of an index, by reading every key.
@@ -194,6 +209,51 @@ TEST_CASE("an index returns what a scan does, after writes, expiry, undo, flushe
     }
   }
   CHECK(hit_count > 300);
+}
+
+struct SlicedQuery {
+  CommandWords words{};
+  RoundRequest::Kind kind = RoundRequest::Kind::kHits;
+  std::string expected{};
+};
+
+SlicedQuery RandomSlicedQuery(IndexedShard& shard, int turn) {
+  using Kind = RoundRequest::Kind;
+  const std::string index = shard.Pick({"hashes", "hashes", "json"});
+  const std::string text = RandomQuery(shard, turn % 3).text;
+  const std::string kind = shard.Pick({"tags", "stats", "sorted", "sorted", "keys"});
+  if (kind == "tags") return {{"FT.TAGVALS", index, "g"}, Kind::kTags};
+  if (kind == "stats") return {{"FT.SEARCH", index, "red|blue"}, Kind::kStats};
+  if (kind == "keys") return {{"FT.SEARCH", index, "*", "INKEYS", "4", "d1", "d2", "d3", "d4"}};
+  return {{"FT.SEARCH", index, text, "SORTBY", shard.Pick({"t", "n"}), "DIALECT", "2"}};
+}
+
+TEST_CASE("queries that pause return what they would have when they began") {
+  size_t paused_count = 0;
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    IndexedShard shard(seed);
+    shard.CreateIndexes();
+    std::map<uint64_t, SlicedQuery> queries;
+    for (int turn = 0; turn < 3000; ++turn) {
+      const uint64_t id = 1 + static_cast<uint64_t>(turn % 3);
+      shard.Change();
+      if (turn % 40 == 0) shard.Disturb();
+      SlicedQuery& query = queries[id];
+      if (query.words.empty()) query = RandomSlicedQuery(shard, turn / 3);
+      const QueryJobs& jobs = Indexes::Of(shard.services()).jobs(shard.services());
+      const uint64_t begun_count = jobs.added_count();
+      const AnswerPiece piece = shard.Answer(query.words, query.kind, id, 6);
+      const bool has_begun = jobs.added_count() != begun_count;
+      if (has_begun) query.expected = shard.Answer(query.words, query.kind, 0, 0).bytes;
+      if (piece.kind == AnswerPiece::Kind::kBusy) continue;
+      INFO("seed ", seed, ", turn ", turn, ": ", query.words[0], " ", query.words[2]);
+      REQUIRE(piece.kind == AnswerPiece::Kind::kLast);
+      REQUIRE((piece.bytes == query.expected));
+      paused_count += has_begun ? 0 : 1;
+      query = {};
+    }
+  }
+  CHECK(paused_count > 300);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 
 std::string AnalyzedWords(std::string_view text, std::string_view schema = "SCHEMA a TEXT") {
   std::string words;
-  Analyzer(DefinitionOf(schema)).ForEachWord(text, [&](const TextToken& token) {
+  Analyzer(DefinitionOf(schema)).ForEachWord(text, "english", [&](const TextToken& token) {
     words.append(token.word).append("/");
   });
   return words;

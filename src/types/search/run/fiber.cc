@@ -1,0 +1,94 @@
+#include "types/search/run/fiber.h"
+
+#include <sys/mman.h>
+
+#include <cstdint>
+
+#include "base/check.h"
+
+// Null unless the sanitizer is linked.
+// NOLINTBEGIN(bugprone-reserved-identifier): the sanitizers' names
+extern "C" {
+[[gnu::weak]] void __sanitizer_start_switch_fiber(void** kept, const void* bottom, size_t bytes);
+[[gnu::weak]] void __sanitizer_finish_switch_fiber(void* kept, const void** bottom, size_t* bytes);
+[[gnu::weak]] void* __tsan_get_current_fiber();
+[[gnu::weak]] void* __tsan_create_fiber(unsigned flags);
+[[gnu::weak]] void __tsan_destroy_fiber(void* fiber);
+[[gnu::weak]] void __tsan_switch_to_fiber(void* fiber, unsigned flags);
+}
+// NOLINTEND(bugprone-reserved-identifier)
+
+namespace torc {
+namespace {
+
+// Pages are taken only as they are used. Queries, expressions and documents nest at most 128 deep.
+constexpr size_t kFiberStackBytes = size_t{2} << 20;
+constexpr size_t kFiberGuardBytes = size_t{64} << 10;
+
+// Inlined, since ThreadSanitizer would see it return on another stack. `kept`: null if for good.
+[[gnu::always_inline]] inline void AnnounceSwitch(void** kept, const void* bottom, size_t bytes,
+                                                  void* thread) {
+  if (&__sanitizer_start_switch_fiber != nullptr)
+    __sanitizer_start_switch_fiber(kept, bottom, bytes);
+  if (thread != nullptr) __tsan_switch_to_fiber(thread, 0);
+}
+
+void AnnounceArrival(void* kept, const void** from_bottom, size_t* from_bytes) {
+  if (&__sanitizer_finish_switch_fiber != nullptr)
+    __sanitizer_finish_switch_fiber(kept, from_bottom, from_bytes);
+}
+
+}  // namespace
+
+Fiber::Fiber()
+    : mapping_(static_cast<char*>(mmap(nullptr, kFiberGuardBytes + kFiberStackBytes,
+                                       PROT_READ | PROT_WRITE,
+                                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0))) {
+  TORC_CHECK(mapping_ != MAP_FAILED && mprotect(mapping_, kFiberGuardBytes, PROT_NONE) == 0,
+             "there is memory for a query's stack");
+  getcontext(&own_);
+  own_.uc_stack.ss_sp = mapping_ + kFiberGuardBytes;
+  own_.uc_stack.ss_size = kFiberStackBytes;
+  // makecontext passes only ints.
+  const auto self = static_cast<uint64_t>(reinterpret_cast<uintptr_t>(this));
+  makecontext(&own_, reinterpret_cast<void (*)()>(&Enter), 2, static_cast<unsigned>(self >> 32),
+              static_cast<unsigned>(self));
+  if (&__tsan_create_fiber != nullptr) own_thread_ = __tsan_create_fiber(0);
+}
+
+Fiber::~Fiber() {
+  TORC_CHECK(function_ == nullptr, "a paused function runs to its end");
+  Resume();
+  if (own_thread_ != nullptr) __tsan_destroy_fiber(own_thread_);
+  munmap(mapping_, kFiberGuardBytes + kFiberStackBytes);
+}
+
+void Fiber::Enter(unsigned high, unsigned low) {
+  Fiber& fiber = *reinterpret_cast<Fiber*>(static_cast<uintptr_t>(uint64_t{high} << 32 | low));
+  AnnounceArrival(nullptr, &fiber.caller_bottom_, &fiber.caller_bytes_);
+  while (fiber.function_ != nullptr) {
+    fiber.function_();
+    fiber.function_ = nullptr;
+    fiber.Pause();
+  }
+  AnnounceSwitch(nullptr, fiber.caller_bottom_, fiber.caller_bytes_, fiber.caller_thread_);
+  setcontext(&fiber.caller_);
+}
+
+bool Fiber::Resume() {
+  void* kept = nullptr;
+  if (own_thread_ != nullptr) caller_thread_ = __tsan_get_current_fiber();
+  AnnounceSwitch(&kept, mapping_ + kFiberGuardBytes, kFiberStackBytes, own_thread_);
+  swapcontext(&caller_, &own_);
+  AnnounceArrival(kept, nullptr, nullptr);
+  return function_ == nullptr;
+}
+
+void Fiber::Pause() {
+  void* kept = nullptr;
+  AnnounceSwitch(&kept, caller_bottom_, caller_bytes_, caller_thread_);
+  swapcontext(&own_, &caller_);
+  AnnounceArrival(kept, &caller_bottom_, &caller_bytes_);
+}
+
+}  // namespace torc

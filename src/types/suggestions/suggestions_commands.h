@@ -1,0 +1,9 @@
+#pragma once
+
+namespace torc {
+
+class CommandRegistry;
+
+void RegisterSuggestionCommands(CommandRegistry& registry);
+
+}  // namespace torc
