@@ -240,6 +240,7 @@ AclFault AclSelector::ApplyCommand(std::string_view name, bool allow,
   const Command* command = FindForRule(registry, name);
   if (command == nullptr) {
     if (IsAbsent(registry, name)) {
+      if (HasBlank(name)) return AclFault::kSyntax;
       KeepRule(Lowercase(name), allow);
       return AclFault::kNone;
     }
@@ -264,6 +265,8 @@ AclFault AclSelector::AllowFirstArg(const std::string& rule, const CommandRegist
   const std::string argument = rule.substr(bar + 1);
   if (argument.empty()) return AclFault::kSyntax;
   if (!command->subcommands.empty()) return AclFault::kUnknown;
+  // In the ACL file what follows a blank would be a rule of its own.
+  if (HasBlank(argument)) return AclFault::kSyntax;
   std::vector<std::string>& arguments = first_args_[command->index];
   if (std::find(arguments.begin(), arguments.end(), argument) == arguments.end()) {
     arguments.push_back(argument);

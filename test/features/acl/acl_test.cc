@@ -247,6 +247,14 @@ TEST_CASE("rules may name a subcommand of Redis's that its container here lacks"
   CHECK(f.engine.Run("ACL SETUSER v -module|nosuch").find("(error) ERR ") == 0);
 }
 
+TEST_CASE("a rule that would be read back from the ACL file as another one is refused") {
+  Fixture f("");
+  for (const char* rule : {"+get|a allkeys", "+get|a\nuser", "+sentinel|a b"}) {
+    CAPTURE(rule);
+    CHECK(f.engine.RunArgs({"ACL", "SETUSER", "u", rule}).ends_with("Syntax error"));
+  }
+}
+
 TEST_CASE("GETUSER shows a user and its selectors") {
   Fixture f("");
   f.Set("resetpass nopass ~k &c +get (%R~x +set)");
