@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "base/user_data.h"
+#include "host/secret_words.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -40,15 +41,13 @@ void PutCommand() {
   const ExecutingCommand executing = t_executing;
   if (executing.args == nullptr) return Put("no command was being executed\n");
   Put("executing:");
-  // A secret must not reach the log.
-  const std::string_view name = executing.args[0];
-  const bool secret = EqualsIgnoreCase(name, "AUTH") || EqualsIgnoreCase(name, "HELLO") ||
-                      EqualsIgnoreCase(name, "CONFIG") || EqualsIgnoreCase(name, "ACL");
-  const size_t shown = secret || HidesUserData() ? 1 : std::min(executing.count, kArgsMax);
+  const size_t shown = HidesUserData() ? 1 : std::min(executing.count, kArgsMax);
   for (size_t i = 0; i < shown; ++i) {
+    const std::string_view word = executing.args[i].substr(0, kArgBytesMax);
     Put(" '");
-    Put(executing.args[i].substr(0, kArgBytesMax));
+    Put(word);
     Put("'");
+    if (MayPrecedeSecret(word)) break;
   }
   Put("\n");
 }

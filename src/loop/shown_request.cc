@@ -2,8 +2,8 @@
 
 #include <cstddef>
 
-#include "base/glob.h"
 #include "base/user_data.h"
+#include "host/secret_words.h"
 
 namespace torc {
 namespace {
@@ -14,10 +14,7 @@ constexpr size_t kBytesMax = 80;
 
 std::string ShownRequest(std::string_view bytes) {
   const std::string_view begin = bytes.substr(0, kBytesMax);
-  for (const std::string_view secret : {"*auth*", "*pass*", "*acl*"}) {
-    if (GlobMatch(secret, begin, GlobCase::kInsensitive)) return "(redacted)";
-  }
-  return ShownData(begin);
+  return MayPrecedeSecret(begin) ? "(redacted)" : ShownData(begin);
 }
 
 }  // namespace torc

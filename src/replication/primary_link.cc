@@ -218,7 +218,8 @@ bool PrimaryLink::ReadAnswer(std::string_view line) {
   const bool is_refusal = question == "AUTH" || line.starts_with("-NOAUTH") ||
                           line.starts_with("-NOPERM") || line.starts_with("-DENIED");
   if (!is_refusal) return true;  // an old primary may not know what it is told
-  const std::string answer = Escaped(line.substr(1));
+  // A primary that does not know AUTH repeats its arguments.
+  const std::string answer = Escaped(line.substr(0, line.find(", with args")).substr(1));
   // In Redis's words: alerts look for them.
   Lose(question == "AUTH"
            ? "Unable to AUTH to MASTER: " + answer + " (see masterauth and masteruser)"

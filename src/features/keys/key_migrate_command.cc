@@ -39,6 +39,19 @@ struct Migration {
   std::vector<std::string_view> keys;
 };
 
+// Also when the arguments are wrong, and before anybody looks at them.
+void RedactMigration(CommandContext& context) {
+  const Argv argv = context.argv;
+  constexpr size_t kFirstOption = 6;
+  // If an argument is missing, the options begin one place earlier.
+  for (size_t i = kFirstOption - 1; i < argv.size() && !EqualsIgnoreCase(argv[i], "KEYS"); ++i) {
+    const bool has_user = EqualsIgnoreCase(argv[i], "AUTH2");
+    if (!has_user && !EqualsIgnoreCase(argv[i], "AUTH")) continue;
+    if (has_user) context.RedactArg(++i);
+    context.RedactArg(++i);
+  }
+}
+
 // Nothing, with the error replied, if the words make no sense.
 std::optional<Migration> ParseMigration(CommandContext& context, ArgCursor args) {
   Migration migration;
@@ -57,11 +70,8 @@ std::optional<Migration> ParseMigration(CommandContext& context, ArgCursor args)
     } else if (args.Take("REPLACE")) {
       migration.replace = true;
     } else if (args.TakeWith("AUTH", 1)) {
-      context.RedactArg(context.argv.size() - args.remaining());
       migration.login = {"AUTH", args.Next()};
     } else if (args.TakeWith("AUTH2", 2)) {
-      context.RedactArg(context.argv.size() - args.remaining());
-      context.RedactArg(context.argv.size() - args.remaining() + 1);
       const std::string_view user = args.Next();
       migration.login = {"AUTH", user, args.Next()};
     } else if (args.Take("KEYS")) {
@@ -184,6 +194,7 @@ class Sender {
 };
 
 void Migrate(CommandContext& context, ArgCursor args) {
+  RedactMigration(context);
   const auto migration = ParseMigration(context, args);
   if (!migration) return;
   Sender sender(&context, &*migration);
