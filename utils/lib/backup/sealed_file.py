@@ -90,7 +90,10 @@ def write_sealed(file: BinaryIO, parts: Iterable[Iterable[bytes]], key: bytes | 
 
 def read_sealed(file: BinaryIO, key: bytes | None) -> Iterator[Iterator[bytes]]:
     """Its parts, behind the magic. Each has to be read before the next."""
-    is_encrypted = _take(file, 1) != b"\0"
+    form = _take(file, 1)
+    if form not in (b"\0", b"\1"):
+        raise BadBackup("the first 57 bytes of the backup are damaged")
+    is_encrypted = form == b"\1"
     if is_encrypted and key is None:
         raise BadBackup("this backup is encrypted: it takes the key that it was made with")
     salt, proof = _take(file, SALT_BYTES), _take(file, TAG_BYTES)
