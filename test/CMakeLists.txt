@@ -98,6 +98,12 @@ function(torc_tests dir)
     ENVIRONMENT TORC_SOURCE_DIR=${PROJECT_SOURCE_DIR})
 endfunction()
 
+# For `utils/check fuzz`: a line for each target, with its name and its corpus.
+set(fuzz_target_list ${PROJECT_BINARY_DIR}/fuzz_targets.txt)
+if(TORC_FUZZ)
+  file(WRITE ${fuzz_target_list} "")
+endif()
+
 # torc_fuzzers(<dir> DEPS …): each test/<dir>/<what>_fuzz.cc is one libFuzzer target with its corpus in
 # test/<dir>/corpus/<what>/. Without clang the corpus is still replayed by support/fuzz_replay_main.cc.
 function(torc_fuzzers dir)
@@ -111,6 +117,8 @@ function(torc_fuzzers dir)
     if(TORC_FUZZ)
       add_executable(${target} ${source})
       target_link_options(${target} PRIVATE -fsanitize=fuzzer)
+      string(REGEX REPLACE "_fuzz$" "" short_name ${name}_${what})
+      file(APPEND ${fuzz_target_list} "${short_name} ${corpus}\n")
     else()
       add_executable(${target} ${source} $<TARGET_OBJECTS:torc_fuzz_replay_main>)
       torc_compile_test_of(${target} "${F_DEPS}")
@@ -126,15 +134,28 @@ function(torc_fuzzers dir)
   endforeach()
 endfunction()
 
-# What the tests of whole engines share: test/support, but for the files with a main of their own.
+# What fuzz targets share with the tests of whole engines. It needs no doctest, and its branches do not guide a fuzzer.
+set(fuzz_support_sources call_words.cc random_call.cc shadow.cc)
+list(TRANSFORM fuzz_support_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/support/)
+add_library(torc_fuzz_support STATIC ${fuzz_support_sources})
+target_include_directories(torc_fuzz_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(torc_fuzz_support PUBLIC torc_engine)
+if(TORC_FUZZ)
+  target_compile_options(torc_fuzz_support PRIVATE -fno-sanitize=fuzzer-no-link)
+else()
+  torc_compile_test(torc_fuzz_support torc_engine_test_headers)
+endif()
+
+# What the tests of whole engines share: the rest of test/support, but for the files with a main of their own.
 if(TORC_TESTS AND TARGET torc_engine)
   file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
   list(FILTER support_sources EXCLUDE REGEX "_main\\.cc$")
+  list(REMOVE_ITEM support_sources ${fuzz_support_sources})
   list(APPEND support_sources persist/sim_disk.cc)
   add_library(torc_test_support STATIC ${support_sources})
   torc_use_precompiled(torc_test_support torc_standard_headers)
   target_include_directories(torc_test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(torc_test_support PUBLIC torc_engine)
+  target_link_libraries(torc_test_support PUBLIC torc_fuzz_support torc_engine)
 endif()
 
 # A disk that fails and forgets, for rooms below the engine.
@@ -149,7 +170,7 @@ foreach(room ${rooms})
   set(test_deps)
   # Tests of types and features run commands on a whole engine (test/support/engine_harness.h).
   if(room MATCHES "^(types|features)/" OR room STREQUAL "engine" OR room STREQUAL "command")
-    set(deps torc_engine)
+    set(deps torc_engine torc_fuzz_support)
     set(test_deps torc_test_support)
   endif()
   if(room MATCHES "^(wal|replication|crypt)$")
@@ -165,6 +186,16 @@ foreach(room ${rooms})
 endforeach()
 if(TORC_TESTS)
   torc_tests(sim DEPS torc_base)
+  # The default check's short run of ThreadSanitizer: tests with threads that need only the lowest rooms.
+  if(TORC_SANITIZE STREQUAL "thread")
+    add_executable(test_threads base/share_count_test.cc base/shared_bytes_test.cc base/spsc_ring_test.cc
+      net/event_loop_test.cc net/joint_reader_test.cc net/stream_test.cc $<TARGET_OBJECTS:torc_doctest_main>)
+    target_include_directories(test_threads PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+    target_link_libraries(test_threads PRIVATE torc_net)
+    torc_compile_quickly(test_threads)
+    add_test(NAME threads COMMAND test_threads)
+    set_tests_properties(threads PROPERTIES TIMEOUT 120)
+  endif()
   torc_test_costs(engine 120  persist 45  wal 35  cluster 30)
   if(TORC_SANITIZE)
     torc_skipped_tests("too slow with sanitizers; utils/check fast runs it" sim_planted_bugs available_planted_bugs)

@@ -207,6 +207,28 @@ class Steps(Sandbox):
         self.assertIn("--fix", done.stdout)
 
 
+class Fuzzing(Sandbox):
+    def fuzz(self, arguments):
+        """Of two targets, of which `bad` has a finding."""
+        self.fake("cmake", "true")
+        self.fake("fuzz_good_fuzz", "echo 'stat::number_of_executed_units: 7' >&2")
+        self.fake("fuzz_bad_fuzz", "echo 'stat::number_of_executed_units: 2' >&2; exit 77")
+        return self.bash(f"""root=$PWD; jobs=2; mkdir -p build/fuzz; ln -sfn "$PWD/bin" build/fuzz/test
+            printf 'good a corpus\\nbad other\\n' >build/fuzz/fuzz_targets.txt
+            source {ROOT}/utils/lib/steps.sh; source {ROOT}/utils/lib/fuzz.sh; check_fuzz {arguments}; finish""")
+
+    def test_runs_and_findings_are_listed_and_a_finding_fails(self):
+        done = self.fuzz("5 good bad")
+        self.assertRegex(done.stdout, r"\| `good` \| \d+ \| 7 \| 0 \|\n\| `bad` \| \d+ \| 2 \| 1 \|")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "3 passed, 1 failed"))
+        self.assertRegex("\n".join(self.calls()), "fuzz_good_fuzz -max_total_time=5 .* a corpus")
+
+    def test_an_unknown_target_is_refused_with_a_list(self):
+        done = self.fuzz("5 goo")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("only: backup_file bad good", done.stdout)
+
+
 class Linters(Sandbox):
     def findings(self, files, exempt=""):
         """The linters that fail in a repository of these files."""

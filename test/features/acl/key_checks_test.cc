@@ -11,8 +11,9 @@
 
 #include "base/rng.h"
 #include "command/key_extraction.h"
-#include "features/acl/random_call.h"
+#include "support/call_words.h"
 #include "support/engine_harness.h"
+#include "support/random_call.h"
 
 namespace torc {
 namespace {
@@ -75,98 +76,132 @@ TEST_CASE("commands without keys are known by name") {
   }
 }
 
-// A value of every type under each of two names, for the admin to make.
-void Fill(EngineHarness& engine, std::string_view prefix) {
-  const std::string p(prefix);
-  engine.Run("SET " + p + "string 1");
-  engine.Run("RPUSH " + p + "list a b 1");
-  engine.Run("SADD " + p + "set a b 1");
-  engine.Run("HSET " + p + "hash a 1 b 2");
-  engine.Run("ZADD " + p + "zset 1 a 2 b");
-  engine.Run("XADD " + p + "stream 0-1 a b");
-  engine.Run("XGROUP CREATE " + p + "stream a 0");
+// The admin makes the sample key of this name anew; without a name, a value of every type.
+void Fill(EngineHarness& engine, std::string_view prefix, std::string_view name = {}) {
+  for (const std::string& key : SampleKeys(prefix)) {
+    if (key.ends_with(name)) engine.RunArgs({"DEL", key});
+  }
+  for (const std::vector<std::string>& words : SampleCommands(prefix, name)) {
+    engine.client().RunArgs(std::vector<std::string_view>(words.begin(), words.end()));
+  }
 }
 
-constexpr const char* kNames[] = {"string", "list", "set", "hash", "zset", "stream", "none"};
-
+// The user may use keys that begin with "ok:", only read those with "ro:", and not touch "no:".
 std::vector<std::string> AllKeys() {
   std::vector<std::string> keys = {"STORE", "streams"};
-  for (const char* prefix : {"ok:", "ok:", "no:"}) {
-    for (const char* name : kNames) keys.push_back(std::string(prefix) + name);
+  for (const char* prefix : {"ok:", "ok:", "ok:", "ro:", "no:"}) {
+    for (const std::string& key : SampleKeys(prefix)) keys.push_back(key);
   }
   return keys;
 }
 
-std::string Dumps(EngineHarness& engine) {
-  std::string all;
-  for (const char* name : kNames) all += engine.client().Wire("DUMP no:" + std::string(name));
-  return all;
+// Of the keys that the user may not write, in all databases.
+uint64_t GuardedDigest(EngineHarness& engine) {
+  const Keyspace& keyspace = engine.keyspace();
+  uint64_t digest = 0;
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    keyspace.ForEach(db, [&](const Entry& entry) {
+      const bool is_guarded = entry.key().starts_with("ro:") || entry.key().starts_with("no:");
+      if (is_guarded) digest += keyspace.EntryDigest(db, entry);
+    });
+  }
+  return digest;
 }
 
-enum class Through : uint8_t { kClient, kScript };
+enum class Through : uint8_t { kClient, kScript, kTransaction };
 
-// The call as it is, or as one that a script makes.
-std::vector<std::string_view> CallThrough(Through way, const RandomCall& call) {
+// Returns all replies to the call.
+std::string RunThrough(Through way, TestClient& client, const RandomCall& call) {
   std::vector<std::string_view> argv;
   if (way == Through::kScript) argv = {"EVAL", "return redis.pcall(unpack(ARGV))", "0"};
   for (const std::string& word : call.words) argv.push_back(word);
-  return argv;
+  if (way != Through::kTransaction) return client.RunArgs(argv);
+  client.Run("MULTI");
+  const std::string queued = client.RunArgs(argv);
+  return queued + client.Run("EXEC");
 }
 
-// Two engines that differ only in what the user must not reach: its replies must be the same in
-// both, and what it must not reach must stay as it is.
-void CheckThatNothingLeaks(Through way, uint64_t seed, int rounds) {
-  MESSAGE("seed " << seed);
-  EngineHarness with;
-  EngineHarness without;
-  CallGenerator calls(seed, AllKeys());
-  Fill(with, "no:");
-  const std::string hidden = Dumps(with);
-  const std::string nothing = Dumps(without);
-  for (EngineHarness* engine : {&with, &without}) {
-    REQUIRE(engine->Run("ACL SETUSER u on nopass ~ok:* ~STORE ~streams +@all") == "OK");
-    Fill(*engine, "ok:");
-  }
-  size_t refused = 0;
-  size_t allowed = 0;
-  for (const Command& command : with.commands().all()) {
-    if (!HasKeys(command)) continue;
-    TestClient* one = &with.NewClient();
-    TestClient* other = &without.NewClient();
-    REQUIRE(one->Run("AUTH u x") == "OK");
-    REQUIRE(other->Run("AUTH u x") == "OK");
-    for (int round = 0; round < rounds && one->connected(); ++round) {
-      const RandomCall call = calls.Next(command);
-      const auto argv = CallThrough(way, call);
-      const std::string reply = one->RunArgs(argv);
-      INFO(command.full_name, ", call ", round);
-      const std::string same = other->RunArgs(argv);
-      REQUIRE(reply == same);
-      const char* const refusal =
-          way == Through::kScript ? "(error) ERR ACL failure in script" : "(error) NOPERM";
-      (reply.starts_with(refusal) ? refused : allowed) += 1;
-      if (reply != "(blocked)") continue;
-      one->Disconnect();
-      other->Disconnect();
+// Two engines that differ only in what the user must not read. Its replies must be the same in
+// both, and what it must not write must stay as it is.
+class TwinEngines {
+ public:
+  TwinEngines(Through way, uint64_t seed) : way_(way), calls_(seed, AllKeys()) {
+    MESSAGE("seed " << seed);
+    Fill(with_, "no:");
+    for (EngineHarness* engine : {&with_, &without_}) {
+      REQUIRE(engine->Run("ACL SETUSER u on nopass ~ok:* %R~ro:* ~STORE ~streams +@all") == "OK");
+      Fill(*engine, "ro:");
+      Fill(*engine, "ok:");
     }
-    one->Disconnect();
-    other->Disconnect();
-    INFO(command.full_name);
-    CHECK(Dumps(with) == hidden);
-    CHECK(Dumps(without) == nothing);
-    Fill(with, "ok:");
-    Fill(without, "ok:");
   }
-  CHECK(refused > 1000);
-  CHECK(allowed > 1000);
-}
 
-TEST_CASE("no reply depends on a key that the user may not use, and no call changes one") {
-  CheckThatNothingLeaks(Through::kClient, kSeed + 1, 60);
+  void CheckAllCommands(int rounds) {
+    for (const Command& command : with_.commands().all()) {
+      const bool searches = command.spec.group == Group::kSearch && command.handler != nullptr;
+      if (HasKeys(command) || searches) CheckCommand(command, rounds);
+    }
+    CHECK(refused_ > 1000);
+    CHECK(succeeded_ > 1000);
+  }
+
+ private:
+  static void Prepare(EngineHarness& engine, const Command& command) {
+    Fill(engine, "ok:", SampleKeyOf(command.spec.group));
+    if (command.spec.group != Group::kSearch) return;
+    engine.Run("FT.CREATE i PREFIX 1 ok: SCHEMA a NUMERIC b TAG x TEXT");
+    engine.Run("FT.CREATE j SCHEMA a NUMERIC b TAG x TEXT");
+  }
+
+  void CheckCommand(const Command& command, int rounds) {
+    INFO(command.full_name);
+    Prepare(with_, command);
+    Prepare(without_, command);
+    const uint64_t digests[] = {GuardedDigest(with_), GuardedDigest(without_)};
+    TestClient& one = with_.NewClient();
+    TestClient& other = without_.NewClient();
+    REQUIRE(one.Run("AUTH u x") == "OK");
+    REQUIRE(other.Run("AUTH u x") == "OK");
+    for (int round = 0; round < rounds; ++round) {
+      const RandomCall call = calls_.Next(command);
+      std::string line;
+      for (const std::string& word : call.words) line += word + " ";
+      INFO(line);
+      const std::string reply = RunThrough(way_, one, call);
+      const std::string same = RunThrough(way_, other, call);
+      REQUIRE(reply == same);
+      refused_ += reply.starts_with("(error) NOPERM") ||
+                  reply.starts_with("(error) ERR ACL failure in script");
+      succeeded_ += reply.find("(error)") == std::string::npos;
+      if (reply == "(blocked)") break;
+    }
+    one.Disconnect();
+    other.Disconnect();
+    // As in Redis, these need only read access to cache a count or to change the encoding.
+    if (command.spec.name == "pfcount" || command.spec.name == "pfdebug") {
+      for (EngineHarness* engine : {&with_, &without_}) Fill(*engine, "ro:", "hll");
+    }
+    REQUIRE(GuardedDigest(with_) == digests[0]);
+    REQUIRE(GuardedDigest(without_) == digests[1]);
+  }
+
+  const Through way_;
+  EngineHarness with_;
+  EngineHarness without_;
+  CallGenerator calls_;
+  size_t refused_ = 0;
+  size_t succeeded_ = 0;
+};
+
+TEST_CASE("no reply depends on a key that the user may not read, and no call changes one") {
+  TwinEngines(Through::kClient, kSeed + 1).CheckAllCommands(40);
 }
 
 TEST_CASE("nor does any that a script passes on") {
-  CheckThatNothingLeaks(Through::kScript, kSeed + 2, 40);
+  TwinEngines(Through::kScript, kSeed + 2).CheckAllCommands(15);
+}
+
+TEST_CASE("nor any in a transaction") {
+  TwinEngines(Through::kTransaction, kSeed + 3).CheckAllCommands(15);
 }
 
 }  // namespace
