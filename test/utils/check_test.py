@@ -137,6 +137,11 @@ class Steps(Sandbox):
         done = self.steps('in_idle_time "$root/idle.log" sh -c "echo made; exit 3"; step rest finish_idle_work; finish')
         self.assertEqual(done.stdout.splitlines()[-4:], ["made", "", "failed: rest", "0 passed, 1 failed"])
 
+    def test_a_report_of_any_process_fails_and_is_shown(self):
+        self.assertEqual(self.steps("mkdir r; echo other >r/p.1; has_no_reports r").returncode, 0)
+        done = self.steps("echo 'WARNING: ThreadSanitizer: data race' >r/p.2; has_no_reports r")
+        self.assertEqual((done.returncode, done.stdout), (1, "--- r/p.2\nWARNING: ThreadSanitizer: data race\n"))
+
     def test_a_path_leads_to_the_test_of_its_room(self):
         rooms = {"src/wal/batch.cc": "wal", "src/node/driver/consensus.cc": "node", "test/types/zset": "types_zset",
                  "src/features/acl/x.h": "features_acl", "test/sim/driver/x.cc": "sim_driver", "src/main.cc": "",

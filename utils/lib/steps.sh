@@ -86,6 +86,17 @@ build() {
   configure "$preset" && cmake --build --preset "$preset" -j "$jobs" "$@"
 }
 
+# has_no_reports FOLDER: prints the sanitizer's reports that it has, and fails if there is one.
+has_no_reports() {
+  local file result=0
+  while read -r file; do
+    echo "--- $file"
+    cat "$file"
+    result=1
+  done < <(grep -rl 'WARNING: ThreadSanitizer' "$1")
+  return "$result"
+}
+
 # room_of PATH: the name of the unit test for a file or folder of src/ or test/, as test/CMakeLists.txt forms it.
 room_of() {
   [[ $1/ =~ ^(src|test)/((types|features)/[^/]+|sim/driver|[^/]+)/ ]] || return
