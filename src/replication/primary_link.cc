@@ -1,6 +1,7 @@
 #include "replication/primary_link.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -26,6 +27,23 @@ constexpr const char* kCopyName = "temp-primary.rdb";
 // The Valkey whose RDB format (kRdbVersionValkey) is read here. To a replica that names none, a
 // Valkey gives no copy once a hash field has a TTL.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
+
+// Returns where a command of the batch begins in the bytes that it was parsed from.
+size_t StartOfCommand(std::string_view bytes, const RequestBatch& batch, size_t index,
+                      const ParseLimits& limits) {
+  size_t start = 0;
+  size_t total_bytes = 0;
+  for (size_t i = 0; i < batch.commands.size(); ++i) {
+    if (i == index) start = total_bytes;
+    total_bytes += batch.commands[i].wire_bytes;
+  }
+  if (total_bytes == bytes.size()) return start;
+  // The parser has skipped empty lines, which no command counts.
+  RequestBatch again;
+  size_t end = 0;
+  RequestParser().Take(bytes, index + 1, limits, &again, &end);
+  return end - batch.commands[index].wire_bytes;
+}
 
 }  // namespace
 
@@ -358,15 +376,18 @@ bool PrimaryLink::Apply() {
     prepared_.clear();
     parts_.shard->Prepare(session_, batch_, 0, batch_.commands.size(), &prepared_);
     parts_.shard->Prefetch(prepared_);
-    // Behind the last command that is no part of a transaction yet to end.
-    size_t done = 0;
-    size_t counted = 0;
+    std::optional<size_t> last_multi;
     for (size_t i = 0; i < batch_.commands.size(); ++i) {
+      const bool was_in_transaction = session_.transaction != nullptr;
       Run(batch_.Args(batch_.commands[i]), prepared_[i]);
-      done += static_cast<size_t>(batch_.commands[i].wire_bytes);
-      if (session_.transaction == nullptr) counted = done;
+      if (!was_in_transaction && session_.transaction != nullptr) last_multi = i;
     }
-    if (session_.transaction == nullptr) counted = consumed;
+    // The offset stops before a transaction that has not ended.
+    size_t counted = consumed;
+    if (session_.transaction != nullptr) {
+      counted =
+          last_multi ? StartOfCommand(bytes.substr(0, consumed), batch_, *last_multi, limits) : 0;
+    }
     if (counted > 0 && !unfinished_.empty()) {
       unfinished_.Append(bytes.substr(0, counted));
       parts_.stream->AppendCommands(unfinished_.view());
