@@ -176,9 +176,11 @@ class TwinEngines {
     }
     one.Disconnect();
     other.Disconnect();
-    // As in Redis, these need only read access to cache a count or to change the encoding.
-    if (command.spec.name == "pfcount" || command.spec.name == "pfdebug") {
-      for (EngineHarness* engine : {&with_, &without_}) Fill(*engine, "ro:", "hll");
+    // As in Redis, read access lets these cache a count, change an encoding or advance a group.
+    for (const std::string_view name : {"pfcount", "pfdebug", "xreadgroup"}) {
+      if (command.spec.name != name) continue;
+      Fill(with_, "ro:", SampleKeyOf(command.spec.group));
+      Fill(without_, "ro:", SampleKeyOf(command.spec.group));
     }
     REQUIRE(GuardedDigest(with_) == digests[0]);
     REQUIRE(GuardedDigest(without_) == digests[1]);
