@@ -48,7 +48,7 @@ def commands_with_secrets():
              "ACL GETUSER default", f"CONFIG SET masterauth {SECRET} requirepass", f"CONFIG SET requirepass {PASSWORD}",
              f"{migrate} AUTH {SECRET}", f"{migrate} COPY AUTH2 app {SECRET}", f"{migrate} AUTH2 {SECRET}",
              f"{migrate} WRONG AUTH {SECRET}", f"MIGRATE 127.0.0.1 no-port absent 0 100 AUTH {SECRET}",
-             f"{migrate.removesuffix(' 100')} AUTH {SECRET}"]
+             f"{migrate.removesuffix(' 100')} AUTH {SECRET}", f"QUORUM k R 1 {migrate} AUTH {SECRET}"]
     lines += [f"CONFIG SET hz 10 {name} {SECRET}" for name in (
         "masterauth", "PrimaryAuth", "cluster-secret", "encryption-key-command", "tls-client-key-file-pass")]
     lines += [f"{migrate.replace('absent', f'absent{i}')} AUTH {SECRET}" for i in range(8)]  # keys of all shards
@@ -141,6 +141,11 @@ class Single(SecretsTest):
         self.start_with(f"replicaof 127.0.0.1 {primary.port}", f"masterauth {SECRET}{'x' * 200}")
         self.wait_told("Unable to AUTH to MASTER")
         self.assert_clean("log", self.told())
+
+    def test_a_faulty_line_is_shown_without_its_password(self):
+        for line in (f"requirepass {SECRET} x", f'masterauth "{SECRET}', f"user app on >{SECRET} +nonsense"):
+            self.put("torc.conf", line.encode())
+            self.assert_clean(line, self.refuses(config=self.path("torc.conf")))
 
     def test_a_key_command_that_fails_is_not_shown(self):
         for command in (f"echo {FILE_KEY}; false", f"echo {FILE_KEY}x"):

@@ -56,7 +56,7 @@ class Loader {
       const std::string_view line = TrimBlanks(raw);
       if (line.empty() || line.front() == '#') continue;
       const auto words = SplitConfigLine(line);
-      if (!words) return WrongLine(place, line, "Unbalanced quotes in configuration line");
+      if (!words) return WrongLine(place, Shown(line), "Unbalanced quotes in configuration line");
       if (words->empty()) continue;
       TORC_RETURN_IF_ERROR(Directive(*words, line, place));
     }
@@ -68,7 +68,7 @@ class Loader {
       return Include(words[1], text, place);
     }
     const Status loaded = registry_.Load(words);
-    if (!loaded.ok()) return WrongLine(place, text, loaded.message());
+    if (!loaded.ok()) return WrongLine(place, Shown(text), loaded.message());
     NoteOrigin(words);
     return Status::Ok();
   }
@@ -78,6 +78,15 @@ class Loader {
   IncludedLines TakeIncluded() { return std::move(included_); }
 
  private:
+  // A faulty line goes to the log, but not its password.
+  std::string Shown(std::string_view line) const {
+    const std::string_view name = line.substr(0, line.find_first_of(" \t"));
+    const bool has_password =
+        EqualsIgnoreCase(name, "user") && line.find_first_of("<>#!") != std::string_view::npos;
+    return has_password || registry_.IsSensitive(name) ? std::string(name) + " (redacted)"
+                                                       : std::string(line);
+  }
+
   void NoteOrigin(ConfigWords words) {
     std::string name = Lowercase(words[0]);
     if (name == "user") {

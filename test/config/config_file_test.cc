@@ -84,9 +84,9 @@ TEST_CASE("a wrong line ends the load with file, line, the line itself and the r
   CHECK(f.LoadText("timeout 4\ntimeout -1\r\n") ==
         FatalAt(2, "timeout -1", "argument must be between 0 and 2147483647 inclusive"));
   CHECK(f.LoadText("requirepass \"a") ==
-        FatalAt(1, "requirepass \"a", "Unbalanced quotes in configuration line"));
-  CHECK(f.LoadText("requirepass 'a'b") ==
-        FatalAt(1, "requirepass 'a'b", "Unbalanced quotes in configuration line"));
+        FatalAt(1, "requirepass (redacted)", "Unbalanced quotes in configuration line"));
+  CHECK(f.LoadText("dbfilename 'a'b") ==
+        FatalAt(1, "dbfilename 'a'b", "Unbalanced quotes in configuration line"));
   CHECK(f.LoadText("include a b") ==
         FatalAt(1, "include a b", "Bad directive or wrong number of arguments"));
   CHECK(f.LoadText("save 900") == FatalAt(1, "save 900", "Invalid save parameters"));

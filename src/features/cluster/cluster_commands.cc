@@ -66,6 +66,7 @@ constexpr CommandSpec kQuorumSpec = {
 
 // In a cluster the dispatcher runs the command behind it instead.
 void RefusePrefix(CommandContext& context, ArgCursor /*args*/) {
+  for (size_t i = 2; i < context.argv.size(); ++i) context.RedactArg(i);  // it may be a MIGRATE
   context.reply.Error(errors::kClusterDisabled);
 }
 
