@@ -28,6 +28,7 @@ torc_room(ds DEPS torc_base)
 torc_room(resp DEPS torc_base)
 # Floor 2
 torc_room(store DEPS torc_ds torc_base PkgConfig::LZ4 PkgConfig::ZSTD)
+torc_room(memcached DEPS torc_resp torc_base PkgConfig::OPENSSL)
 # Floor 3
 torc_room(command DEPS torc_store torc_resp torc_base)
 torc_room(persist DEPS torc_store torc_resp torc_base PkgConfig::LZF)
@@ -45,6 +46,7 @@ endforeach()
 # Types that know another one's value.
 target_link_libraries(torc_types_bitmap PUBLIC torc_types_string)
 target_link_libraries(torc_types_hll PUBLIC torc_types_string)
+target_link_libraries(torc_types_item PUBLIC torc_types_string torc_memcached)
 target_link_libraries(torc_types_zset PUBLIC torc_types_set)
 target_link_libraries(torc_types_geo PUBLIC torc_types_zset)
 target_link_libraries(torc_types_sort PUBLIC torc_types_hash torc_types_list torc_types_set torc_types_string
@@ -98,7 +100,7 @@ target_sources(torc_http PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/http/status_page_ht
 torc_room(replication DEPS torc_config torc_engine torc_persist torc_net torc_base)
 torc_room(aof DEPS torc_replication torc_config torc_host torc_engine torc_persist torc_net torc_base)
 torc_room(node DEPS torc_wal torc_available torc_bus torc_config torc_host torc_engine torc_cluster torc_net torc_base)
-torc_room(loop DEPS torc_node torc_aof torc_replication torc_config torc_host torc_engine torc_net torc_base)
+torc_room(loop DEPS torc_node torc_aof torc_replication torc_config torc_host torc_engine torc_memcached torc_net torc_base)
 torc_room(server DEPS torc_http torc_loop torc_aof torc_config torc_host torc_engine torc_persist torc_net torc_cluster torc_base)
 # Floor 14
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)

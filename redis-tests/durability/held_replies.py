@@ -135,6 +135,13 @@ VADD @a VALUES 1 1 x | VREM @a x
 | FT.SUGADD @a x 1
 FT.SUGADD @a x 1 | FT.SUGDEL @a x
 | CL.THROTTLE @a 1 1 1000
+| MC.SET @a F1 v
+| MC.VIVIFY @a N100
+| MC.INCR @a N0
+SET @a 1 | MC.GETS @a c
+SET @a 1 | MC.GAT @a T100
+SET @a 1 | MC.DEL @a I
+SET @a 1 | MC.MARK @a 1 0 0
 | SADD @a x
 SADD @a x | SREM @a x
 SADD @a x | SPOP @a

@@ -114,6 +114,9 @@ FT.SUGADD suggestions torc 1.5
 VADD vectors VALUES 3 1 2 3 first SETATTR {{"n":1}}
 VADD vectors VALUES 3 -1 0.5 0 second
 VADD signs REDUCE 2 VALUES 3 1 -2 3 first BIN M 8
+MC.SET item "F70000 E5" value
+MC.SET item "MA E6" " and more"
+MC.DEL item "I E7"
 MULTI
 SET transaction 1
 INCR transaction
@@ -223,6 +226,8 @@ def value_of(link, key, kind):
         return link.ask("FT.SUGGET", key, "tor", "WITHSCORES", "WITHPAYLOADS")
     if kind == b"vectorset":
         return [[name, link.ask("VEMB", key, name), link.ask("VGETATTR", key, name)] for name in link.ask("VRANGE", key, "-", "+")]
+    if key == b"item":
+        return link.ask("MC.GETS", key, "v c u")[:3]
     if kind == b"string":
         return link.ask("GET", key)
     if kind == b"list":

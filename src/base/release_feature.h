@@ -7,7 +7,13 @@
 
 namespace torc {
 
-enum ReleaseFeature : uint8_t { kFeatureSketches = 4, kFeatureJson = 8, kFeatureIndexes = 16 };
-inline constexpr uint8_t kAllReleaseFeatures = kFeatureSketches | kFeatureJson | kFeatureIndexes;
+enum ReleaseFeature : uint8_t {
+  kFeatureSketches = 4,
+  kFeatureJson = 8,
+  kFeatureIndexes = 16,
+  kFeatureItems = 32,
+};
+inline constexpr uint8_t kAllReleaseFeatures =
+    kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems;
 
 }  // namespace torc

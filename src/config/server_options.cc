@@ -65,6 +65,12 @@ void DeclareServerOptions(ConfigRegistry& config, ServerOptions* options,
                  InWords(hooks.listen_again, "Unable to listen on this port. Check server logs."));
   config.Integer({.name = "http-port", .min = 0, .max = 65535}, &options->http_port,
                  InWords(hooks.listen_again, "Unable to listen on this port. Check server logs."));
+  config.Integer({.name = "memcached-port", .min = 0, .max = 65535, .immutable = true},
+                 &options->memcached_port);
+  config.Integer({.name = "memcached-tls-port", .min = 0, .max = 65535, .immutable = true},
+                 &options->memcached_tls_port);
+  config.Memory({.name = "memcached-item-size-max", .min = 1 << 10, .max = 512 << 20},
+                &options->memcached_value_bytes_max);
   config.Text({.name = "unixsocket", .immutable = true}, &options->unix_socket);
   config.Integer(
       {.name = "unixsocketperm", .min = 0, .max = 0777, .immutable = true, .octal = true},

@@ -31,6 +31,8 @@ enum class PipelineOrder : int {
 enum class CertificateUser : int { kOff, kCommonName, kUri };
 
 struct ServerOptions {
+  bool has_memcached_port() const { return memcached_port != 0 || memcached_tls_port != 0; }
+
   int64_t threads = 0;       // shards, each with a thread; 0: as ShardsFor has it
   bool pin_threads = false;  // each shard's to a core of its own
   PipelineOrder pipeline_order = PipelineOrder::kRelaxed;
@@ -38,6 +40,9 @@ struct ServerOptions {
   std::vector<std::string> bind = {"*", "-::*"};
   int64_t port = 6379;
   int64_t http_port = 0;  // 0: none
+  int64_t memcached_port = 0;
+  int64_t memcached_tls_port = 0;
+  int64_t memcached_value_bytes_max = 1 << 20;
   std::string unix_socket;
   int64_t unix_socket_permissions = 0;  // 0: as the umask has it
   int64_t tcp_backlog = 511;

@@ -22,6 +22,7 @@
 #include "types/hash/hash.h"
 #include "types/hash/hash_commands.h"
 #include "types/hll/hll_commands.h"
+#include "types/item/item_commands.h"
 #include "types/json/json_commands.h"
 #include "types/json/json_type.h"
 #include "types/list/list.h"
@@ -48,6 +49,7 @@ namespace torc {
 
 void RegisterAllCommands(CommandRegistry& registry) {
   RegisterStringCommands(registry);
+  RegisterItemCommands(registry);
   RegisterBitmapCommands(registry);
   RegisterHyperLogLogCommands(registry);
   RegisterListCommands(registry);

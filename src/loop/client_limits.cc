@@ -23,7 +23,7 @@ constexpr int64_t kHandshakeMsMax = 10000;
 
 bool ClientLimits::IsOverInput(const Connection& connection) {
   const Session& session = connection.session();
-  size_t input_bytes = connection.input().size();
+  size_t input_bytes = connection.input().size() + connection.gateway_bytes();
   if (session.transaction != nullptr) input_bytes += session.transaction->allocated_bytes();
   const auto input_bytes_max = session.authenticated
                                    ? static_cast<size_t>(options_->query_buffer_bytes_max)

@@ -19,6 +19,9 @@ constexpr size_t kRegisteredBytes = 128;
 // gigabyte that took five seconds).
 constexpr size_t kGivenBytesMin = size_t{256} << 10;
 
+// A busy memcached client keeps buffers of up to this size from turn to turn.
+constexpr size_t kGatewayKeptBytesMax = size_t{64} << 10;
+
 size_t RegisteredCount(const Session& session) {
   size_t count = session.watches.size();
   if (session.subscriptions != nullptr) count += session.subscriptions->total();
@@ -38,18 +41,22 @@ Connection::Connection(Stream stream, ConnectionOwner* owner)
 size_t Connection::TurnBytesMax() {
   constexpr size_t kLargeBytesMin = InputBuffer::kLargeBytesMin;
   if (backlog) return 0;
+  if (gateway_ != nullptr) [[unlikely]]
+    return std::clamp<uint64_t>(gateway_->wanted_bytes(), kLargeBytesMin, 16 * kLargeBytesMin);
   // What is behind a large value comes in the next turn, when that has its place.
   return parser_.wanted_bulk_bytes() < kLargeBytesMin ? kLargeBytesMin : parser_.wanted_bytes();
 }
 
 std::span<char> Connection::ReadTarget() {
-  if (puts_off()) return {};
+  if (puts_off() || gateway_ != nullptr) return {};
   return input_.ReadTarget(parser_.wanted_bytes(), parser_.wanted_bulk_bytes());
 }
 
 void Connection::OnRead(std::string_view bytes) {
   owner_->bytes_in += bytes.size();
   ++owner_->reads;
+  if (gateway_ != nullptr) [[unlikely]]
+    bytes = TranslateRequests(bytes);
   puts_off() ? input_.PutOff(bytes) : input_.Add(bytes);
   owner_->Ready(this);
 }
@@ -159,6 +166,8 @@ void Connection::OnEnd(StreamEnd end) {
 std::string_view Connection::Sendable(const ReplyGate& gate) {
   const size_t ready_bytes = session_.replies.ReadyBytes(gate);
   if (killed_ || !stream_.open()) return {};
+  if (gateway_ != nullptr) [[unlikely]]
+    return TranslateReplies(ready_bytes);
   if (stream_.pending_bytes() > 0) {
     if (ready_bytes >= kGivenBytesMin) GiveAway(ready_bytes);
     return {};
@@ -207,12 +216,62 @@ void Connection::Sent(size_t sendable_bytes, int64_t result) {
   ++owner_->writes;
   owner_->bytes_out += sendable_bytes;
   if (stream_.encrypted()) return stream_.SealedSent(sent_bytes);
+  if (gateway_ != nullptr) [[unlikely]]
+    return SentTranslated(sent_bytes);
   session_.replies.Consume(sent_bytes);
   if (sent_bytes < sendable_bytes) {
     stream_.WriteLater(session_.replies.Take(sendable_bytes - sent_bytes));
     NoteUnread();
   }
 }
+
+// --- A client of memcached-port
+
+void Connection::SpeakMemcached(const int64_t* value_bytes_max) {
+  gateway_ = std::make_unique<memcached::Gateway>(value_bytes_max, &owner_->memcached_counters);
+}
+
+[[gnu::noinline]] std::string_view Connection::TranslateRequests(std::string_view bytes) {
+  using Client = memcached::Gateway::Client;
+  input_.Settle();  // it may view the commands that the gateway has returned before
+  return gateway_->TranslateRequests(
+      bytes, session_.authenticated ? Client::kAuthenticated : Client::kUnknown);
+}
+
+[[gnu::noinline]] std::string_view Connection::TranslateReplies(size_t ready_bytes) {
+  const bool is_behind = stream_.pending_bytes() > 0;
+  if (is_behind && ready_bytes < kGivenBytesMin) return {};
+  ReplyQueue& replies = session_.replies;
+  replies.Consume(gateway_->TranslateReplies(replies.front().view().substr(0, ready_bytes)));
+  session_.close_after_reply |= gateway_->is_done();
+  Buffer& output = gateway_->output();
+  if (stream_.encrypted()) {
+    if (!output.empty() && !stream_.Seal(output.view())) Kill();
+    output.Clear();
+  }
+  ShrinkGateway(kGatewayKeptBytesMax);
+  if (killed_) return {};
+  const std::string_view sendable = stream_.encrypted() ? stream_.sealed() : output.view();
+  if (!is_behind || sendable.empty()) return sendable;
+  owner_->bytes_out += sendable.size();
+  stream_.encrypted() ? stream_.SealedSent(0) : stream_.WriteLater(std::move(output));
+  NoteUnread();
+  return {};
+}
+
+[[gnu::noinline]] void Connection::SentTranslated(size_t sent_bytes) {
+  Buffer& output = gateway_->output();
+  output.Consume(sent_bytes);
+  if (output.empty()) return memcached::ShrinkBuffer(&output, kGatewayKeptBytesMax);
+  stream_.WriteLater(std::move(output));
+  NoteUnread();
+}
+
+void Connection::ShrinkGateway(size_t kept_bytes_max) {
+  if (gateway_ != nullptr && input_.empty()) gateway_->Shrink(kept_bytes_max);
+}
+
+// --- What is known of it
 
 const ClientAddresses& Connection::addresses() const {
   if (addresses_ == nullptr) {
@@ -244,9 +303,9 @@ size_t Connection::allocated_bytes() const {
   const size_t field_set_bytes =
       session_.field_sets == nullptr ? 0 : session_.field_sets->size_bytes();
   return sizeof(Connection) + Stream::allocated_bytes() + input_.allocated_bytes() +
-         field_set_bytes + (aside_ == nullptr ? 0 : aside_->bytes) +
-         session_.replies.allocated_bytes() + stream_.pending_bytes() + queued_bytes +
-         kRegisteredBytes * RegisteredCount(session_);
+         (gateway_ == nullptr ? 0 : gateway_->allocated_bytes()) + field_set_bytes +
+         (aside_ == nullptr ? 0 : aside_->bytes) + session_.replies.allocated_bytes() +
+         stream_.pending_bytes() + queued_bytes + kRegisteredBytes * RegisteredCount(session_);
 }
 
 }  // namespace torc

@@ -15,6 +15,7 @@
 #include "command/services.h"
 #include "command/session.h"
 #include "config/config_values.h"
+#include "memcached/gateway.h"
 #include "net/input_buffer.h"
 #include "net/stream.h"
 #include "resp/request_parser.h"
@@ -23,6 +24,8 @@ namespace torc {
 
 class Connection;
 class NodeLink;
+
+enum class ClientProtocol : uint8_t { kResp, kMemcached };
 
 // Why a connection's next command does not run yet, with several shards.
 enum class Waiting : uint8_t {
@@ -58,6 +61,7 @@ class ConnectionOwner {
   uint64_t writes = 0;  // to them
   uint64_t bytes_in = 0;
   uint64_t bytes_out = 0;
+  memcached::Counters memcached_counters;
 
  protected:
   ~ConnectionOwner() = default;
@@ -67,6 +71,14 @@ class Connection final : public StreamHandler, public ClientSocket {
  public:
   // The owner must outlive the connection.
   Connection(Stream stream, ConnectionOwner* owner);
+
+  // Before anything is read. Its input and its session's replies are RESP all the same. The limit
+  // must outlive the connection.
+  void SpeakMemcached(const int64_t* value_bytes_max);
+  // What a memcached client has sent that is in no complete command, or awaits its reply.
+  size_t gateway_bytes() const { return gateway_ == nullptr ? 0 : gateway_->buffered_bytes(); }
+  // Frees the empty buffers of a memcached client that are larger than this.
+  void ShrinkGateway(size_t kept_bytes_max);
 
   Session& session() { return session_; }
   const Session& session() const { return session_; }
@@ -178,6 +190,11 @@ class Connection final : public StreamHandler, public ClientSocket {
                                          const ParseLimits& limits, RequestBatch* batch,
                                          size_t* consumed);
 
+  // The commands that these bytes of a memcached client complete.
+  std::string_view TranslateRequests(std::string_view bytes);
+  // Sendable and Sent for such a client.
+  std::string_view TranslateReplies(size_t ready_bytes);
+  void SentTranslated(size_t sent_bytes);
   // Encrypts the first so many bytes of the replies; what is to be sent then.
   std::string_view Seal(size_t ready_bytes);
   // The same bytes go behind those that are on their way.
@@ -204,7 +221,8 @@ class Connection final : public StreamHandler, public ClientSocket {
   ConnectionOwner* owner_;
   InputBuffer input_;
   RequestParser parser_;
-  std::unique_ptr<Aside> aside_;  // null: nothing is
+  std::unique_ptr<Aside> aside_;                 // null: nothing is
+  std::unique_ptr<memcached::Gateway> gateway_;  // null: the client speaks RESP
   Session session_;
   mutable std::unique_ptr<const ClientAddresses> addresses_;  // null: nobody asked yet
   bool congested_ = false;

@@ -119,7 +119,7 @@ ShardLoop::~ShardLoop() {
   shard_->services().busy_host = nullptr;
 }
 
-void ShardLoop::Serve(Stream stream, ClientId id) {
+void ShardLoop::Serve(Stream stream, ClientId id, ClientProtocol protocol) {
   if (!stream.is_unix()) {
     stream.SetNoDelay();
     if (options_->tcp_keepalive_s > 0) {
@@ -133,6 +133,8 @@ void ShardLoop::Serve(Stream stream, ClientId id) {
   connection->session().standalone = (id.value() & kStandaloneClientBit) != 0;
   connection->session().ipv6 =
       groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
+  if (protocol == ClientProtocol::kMemcached)
+    connection->SpeakMemcached(&options_->memcached_value_bytes_max);
   connection->stream().ShareReads();
   connection->stream().StartReading();
 }
@@ -479,6 +481,7 @@ void ShardLoop::OnTick() {
   clients_.VisitSome(clients_.size() / ticks_per_s + 5, [&](Connection& connection) {
     const bool waits = connection.deferred || &connection == long_command_.client();
     if (!waits) ReplySender::ReleaseKept(connection.session());
+    if (!waits) connection.ShrinkGateway(0);
     clients_.Count(&connection);
     if (!limits_.IsOverTime(connection, waits) && !limits_.IsOverOutput(connection)) return;
     connection.Kill();

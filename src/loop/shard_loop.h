@@ -64,7 +64,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   ~ShardLoop();
 
   // A new connection, already admitted.
-  void Serve(Stream stream, ClientId id);
+  void Serve(Stream stream, ClientId id, ClientProtocol protocol = ClientProtocol::kResp);
   // Until the event loop is asked to stop.
   void Run();
   // The parts of Run, for a simulator: whether the event loop may wait, and what follows its RunOnce.

@@ -78,17 +78,18 @@ void ShardThreads::Stop() {
   pool_.shards[0]->SetExclusive(true);
 }
 
-void ShardThreads::Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls) {
+void ShardThreads::Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls,
+                        ClientProtocol protocol) {
   const int descriptor = fcntl(stream.descriptor(), F_DUPFD_CLOEXEC, 0);
   stream.Close();
   if (descriptor < 0)
     return Log(LogLevel::kWarning,
                "Accepting client connection: no descriptor. Raise ulimit -n, or LimitNOFILE");
   ShardLoop* const to = pool_.loops[shard];
-  to->loop().Post([to, descriptor, id, tls] {
+  to->loop().Post([to, descriptor, id, tls, protocol] {
     Stream moved = Stream::Adopt(&to->loop(), descriptor);
     if (moved.open() && tls != nullptr) moved.StartTls(*tls);
-    if (moved.open()) to->Serve(std::move(moved), id);
+    if (moved.open()) to->Serve(std::move(moved), id, protocol);
   });
 }
 

@@ -43,7 +43,8 @@ class ShardThreads {
   void Stop();
   // Gives a connection that the first shard has accepted to another. The first shard's thread.
   // `tls`: null for a plain one.
-  void Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls);
+  void Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls,
+            ClientProtocol protocol);
 
  private:
   struct Member {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <optional>
@@ -23,6 +24,19 @@ Status CheckUnixFolder(const std::string& path) {
   if (::access(folder.c_str(), W_OK | X_OK) == 0) return Status::Ok();
   return Status::IoError("Failed opening Unix socket " + path + ": the folder " + folder + ": " +
                          std::strerror(errno));
+}
+
+Status CheckMemcachedPorts(const ServerOptions& options, int64_t tls_port) {
+  if (options.memcached_tls_port != 0 && tls_port == 0) {
+    return Status::InvalidArgument("memcached-tls-port needs a tls-port as well");
+  }
+  const int64_t all[] = {options.port, tls_port, options.http_port, options.memcached_port,
+                         options.memcached_tls_port};
+  for (const int64_t own : {options.memcached_port, options.memcached_tls_port}) {
+    if (own == 0 || std::ranges::count(all, own) == 1) continue;
+    return Status::InvalidArgument("memcached-port and memcached-tls-port need ports of their own");
+  }
+  return Status::Ok();
 }
 
 }  // namespace
@@ -64,13 +78,16 @@ StatusOr<std::vector<Listener>> Listeners::OpenPorts(const ServerOptions& option
   TORC_RETURN_IF_ERROR(OpenTcp(options, options.http_port, Kind::kHttp, &opened));
   for (const auto& [port, kind] : further_) {
     // CONFIG SET may have switched TLS off.
-    if ((kind != Kind::kTls && kind != Kind::kStandaloneTls) || tls_port != 0)
+    if (!IsEncrypted(kind) || tls_port != 0)
       TORC_RETURN_IF_ERROR(OpenTcp(options, port, kind, &opened));
   }
   return opened;
 }
 
 Status Listeners::Open(const ServerOptions& options, int64_t tls_port) {
+  TORC_RETURN_IF_ERROR(CheckMemcachedPorts(options, tls_port));
+  AddPort(static_cast<uint16_t>(options.memcached_port), Kind::kMemcached);
+  AddPort(static_cast<uint16_t>(options.memcached_tls_port), Kind::kMemcachedTls);
   auto tcp = OpenPorts(options, tls_port);
   if (!tcp.ok()) return tcp.status();
   if (!options.unix_socket.empty()) {
@@ -95,6 +112,7 @@ Status Listeners::Open(const ServerOptions& options, int64_t tls_port) {
 }
 
 Status Listeners::Check(const ServerOptions& options, int64_t tls_port) {
+  TORC_RETURN_IF_ERROR(CheckMemcachedPorts(options, tls_port));
   const bool wants_tcp = (options.port != 0 || tls_port != 0) && !options.bind.empty();
   if (!wants_tcp && options.unix_socket.empty()) return Status::InvalidArgument(kNowhere);
   if (!options.unix_socket.empty()) TORC_RETURN_IF_ERROR(CheckUnixFolder(options.unix_socket));

@@ -17,7 +17,18 @@ namespace torc {
 
 class Listeners {
  public:
-  enum class Kind : uint8_t { kPlain, kTls, kHttp, kStandalone, kStandaloneTls };
+  enum class Kind : uint8_t {
+    kPlain,
+    kTls,
+    kHttp,
+    kStandalone,
+    kStandaloneTls,
+    kMemcached,
+    kMemcachedTls
+  };
+  static bool IsEncrypted(Kind kind) {
+    return kind == Kind::kTls || kind == Kind::kStandaloneTls || kind == Kind::kMemcachedTls;
+  }
   using OnAccept = std::function<void(Stream, Kind)>;
   Listeners(EventLoop* loop, OnAccept on_accept) : loop_(loop), on_accept_(std::move(on_accept)) {}
 

@@ -503,29 +503,37 @@ bool Server::IsProtectedFrom(const Stream& stream) const {
 
 void Server::Accept(Stream stream, Listeners::Kind kind) {
   if (kind == Listeners::Kind::kHttp) return AcceptHttp(std::move(stream));
-  const bool encrypted = kind == Listeners::Kind::kTls || kind == Listeners::Kind::kStandaloneTls;
+  const bool encrypted = Listeners::IsEncrypted(kind);
+  const bool is_memcached = kind >= Listeners::Kind::kMemcached;
   ClientTable& clients = shard_loop_->clients();
   size_t client_count = 0;
   for (ShardLoop* loop : shard_loops_) client_count += loop->clients().count();
   if (static_cast<int64_t>(client_count) >= options_.clients_max) {
     ++clients.figures().connections_rejected;
-    if (!encrypted) stream.TryWrite("-ERR max number of clients reached\r\n");
+    if (encrypted) return;
+    stream.TryWrite(is_memcached ? "ERROR Too many open connections\r\n"
+                                 : "-ERR max number of clients reached\r\n");
     return;
   }
   if (IsProtectedFrom(stream)) {
     ++clients.figures().connections_rejected;
-    if (!encrypted) stream.TryWrite(EncodedError(errors::kProtectedMode));
+    if (encrypted) return;
+    stream.TryWrite(is_memcached ? "SERVER_ERROR " + std::string(errors::kProtectedMode) + "\r\n"
+                                 : EncodedError(errors::kProtectedMode));
     return;
   }
-  const ClientId id(kind >= Listeners::Kind::kStandalone ? ++last_standalone_client_
-                                                         : ++last_client_);
+  // In a cluster a memcached client sees one server too.
+  const bool is_standalone = kind >= Listeners::Kind::kStandalone && cluster_options_.enabled;
+  const ClientId id(is_standalone ? ++last_standalone_client_ : ++last_client_);
+  const ClientProtocol protocol = is_memcached ? ClientProtocol::kMemcached : ClientProtocol::kResp;
   // One listener deals them out: libuv 1.44 has no flag for a socket that several threads accept from.
   const size_t shard = next_shard_++ % shard_loops_.size();
   if (shard > 0) {
-    return other_shards_->Hand(shard, std::move(stream), id, encrypted ? tls_.context() : nullptr);
+    return other_shards_->Hand(shard, std::move(stream), id, encrypted ? tls_.context() : nullptr,
+                               protocol);
   }
   if (encrypted) stream.StartTls(*tls_.context());
-  shard_loop_->Serve(std::move(stream), id);
+  shard_loop_->Serve(std::move(stream), id, protocol);
 }
 
 void Server::EverySecond() {
@@ -565,6 +573,7 @@ void Server::ResetStats() {
   for (ShardLoop* loop : shard_loops_) {
     loop->clients().figures() = {};
     loop->bytes_in = loop->bytes_out = 0;
+    loop->memcached_counters = {};
   }
 }
 

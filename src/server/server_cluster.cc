@@ -48,11 +48,14 @@ Status Server::PrepareCluster() {
     if (!cluster_options_.recovers_unsafely) return Status::Ok();
     return Status::InvalidArgument("--unsafe-recover is for a node of a cluster");
   }
-  if ((cluster_options_.forwards || cluster_options_.has_standalone_port()) &&
-      cluster_options_.secret.empty() &&
+  const std::string forwarding = cluster_options_.forwards                ? "cluster-forward"
+                                 : cluster_options_.has_standalone_port() ? "standalone-port"
+                                 : options_.has_memcached_port()          ? "memcached-port"
+                                                                          : "";
+  if (!forwarding.empty() && cluster_options_.secret.empty() &&
       !cluster::CheckExposure(options_.bind, cluster::BusProtection::kNone).ok()) {
     return Status::InvalidArgument(
-        std::string(cluster_options_.forwards ? "cluster-forward" : "standalone-port") +
+        forwarding +
         " takes a cluster-secret, with tls-cluster as well: by it nodes let one another speak for "
         "their clients");
   }
@@ -85,7 +88,7 @@ Status Server::CheckCluster() {
 
 std::optional<NodeAccess> Server::AccessToNodes(bool encrypts) {
   const bool is_needed = cluster_options_.forwards || cluster_options_.crosses_slots ||
-                         cluster_options_.has_standalone_port();
+                         cluster_options_.has_standalone_port() || options_.has_memcached_port();
   if (!is_needed) return std::nullopt;
   return NodeAccess{.proof = &cluster_->link_proof(),
                     .tls = [this] { return PeerTls(); },

@@ -14,6 +14,21 @@
 #include "torc/version.h"
 
 namespace torc {
+namespace {
+
+void InfoMemcached(InfoWriter& out, const ServerOptions& options,
+                   const std::vector<ShardLoop*>& loops) {
+  if (!options.has_memcached_port()) return;
+  out.Field("memcached_port", options.memcached_port);
+  out.Field("memcached_item_size_max", options.memcached_value_bytes_max);
+  for (size_t i = 0; i < memcached::Counters::kCount; ++i) {
+    uint64_t sum = 0;
+    for (const ShardLoop* loop : loops) sum += loop->memcached_counters[i];
+    out.Field("memcached_" + std::string(memcached::Counters::NameOf(i)), sum);
+  }
+}
+
+}  // namespace
 
 void Server::RegisterInfo() {
   InfoSections& info = shard_->info();
@@ -28,6 +43,8 @@ void Server::RegisterInfo() {
   });
   info.Add("stats", kShown, WriteAbsentStats);
   info.Add("stats", kShown, [this](InfoWriter& out) { InfoShards(out); });
+  info.Add("memcached", InfoSections::Shown::kWhenFilled,
+           [this](InfoWriter& out) { InfoMemcached(out, options_, shard_loops_); });
   info.Add("debug", InfoSections::Shown::kOnlyByName, [this](InfoWriter& out) { InfoDebug(out); });
 }
 

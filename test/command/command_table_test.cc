@@ -227,6 +227,8 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
             "tdigest.merge", "tdigest.min", "tdigest.quantile", "tdigest.rank", "tdigest.reset",
             "tdigest.revrank", "tdigest.trimmed_mean", "topk.add", "topk.count", "topk.incrby",
             "topk.info", "topk.list", "topk.query", "topk.reserve", "cl.throttle",
+            // What memcached's requests become
+            "mc.del", "mc.gat", "mc.get", "mc.gets", "mc.incr", "mc.mark", "mc.set", "mc.vivify",
             // Indexes of Redis 8; ft._dump is Torc's
             "ft._dump", "ft._list", "ft.aggregate", "ft.aliasadd", "ft.aliasdel", "ft.aliaslist",
             "ft.aliasupdate", "ft.alter", "ft.config", "ft.config|get", "ft.config|help",

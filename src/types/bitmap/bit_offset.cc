@@ -28,6 +28,8 @@ std::optional<GrownString> GrownForBits(CommandContext& context, const KeyRef& k
   const size_t needed_bytes = (bits + 7) / 8;
   size_t old_bytes = 0;
   const bool is_new = string.entry() == nullptr;
+  // An item loses its header here, which is a change even if no bit is.
+  const bool is_item = !is_new && IsItem(*string.entry());
   if (is_new) {
     SetString(string.place, "", Entry::kNoExpiry, StringForm::kRaw);
     string = WriteString(context, key);
@@ -36,7 +38,7 @@ std::optional<GrownString> GrownForBits(CommandContext& context, const KeyRef& k
   }
   MakeRoomInSlices(context, &string, std::max(old_bytes, needed_bytes));
   const StringEdit edit = ResizeString(string.place, std::max(old_bytes, needed_bytes));
-  return GrownString{edit, is_new || needed_bytes > old_bytes};
+  return GrownString{edit, is_new || is_item || needed_bytes > old_bytes};
 }
 
 }  // namespace torc

@@ -71,6 +71,7 @@ void Pfadd(CommandContext& context, ArgCursor args) {
   bool changed = false;
   if (string.entry() != nullptr &&
       HllEncodingOf(StringView(*string.entry()).text()) == HllEncoding::kDense) {
+    if (IsItem(*string.entry())) context.ChangedSilently();  // it loses its header
     changed = AddInPlace(string, elements);
   } else {
     const HllResult result = AddToCopy(string, elements, SparseBytesMax(context, key));
@@ -124,8 +125,8 @@ void CountOne(CommandContext& context, const KeyRef& key) {
   if (!cardinality) {
     cardinality = EstimateCardinality(StringView(*read.entry).text());
     if (!cardinality) return context.reply.Error(kCorruptHyperLogLog);
-    // Only its leader changes a copy.
-    if (context.session.reads_copy)
+    // Only its leader changes a copy, and a read must not cost an item its header.
+    if (context.session.reads_copy || IsItem(*read.entry))
       return context.reply.Integer(static_cast<int64_t>(*cardinality));
     const WritableString string = WriteStringPart(context, key);
     const size_t size_bytes = StringBytes(*string.entry());

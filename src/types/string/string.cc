@@ -105,6 +105,23 @@ std::string_view RawText(const Entry& entry) {
   return {blob->data(), blob->size_bytes};
 }
 
+// Whether the bytes of the entry's blob are the text itself.
+bool HasPlainBlob(const Entry& entry) {
+  return entry.boxed() && EncodingOf(entry) < StringEncoding::kPacked;
+}
+
+// A text, or its packed form.
+struct StoredText {
+  std::string_view bytes;
+  bool is_packed;
+};
+
+StoredText StoredTextOf(std::string_view bytes, StringEncoding encoding) {
+  if (encoding != StringEncoding::kItem) return {bytes, encoding == StringEncoding::kPacked};
+  const StoredItemHeader header(bytes.data());
+  return {bytes.substr(header.size_bytes()), header.is_packed()};
+}
+
 uint32_t ClockFor(const StringPlace& place) {
   const AccessClock& clock = place.keyspace->access_clock();
   return place.found ? clock.Rewritten(*place.found.entry) : clock.Fresh();
@@ -198,8 +215,14 @@ StringView::StringView(const Entry& entry) {
     return;
   }
   text_ = RawText(entry);
-  if (EncodingOf(entry) != StringEncoding::kPacked) [[likely]]
-    return;
+  if (EncodingOf(entry) >= StringEncoding::kPacked) [[unlikely]]
+    Decode(EncodingOf(entry));
+}
+
+void StringView::Decode(StringEncoding encoding) {
+  const StoredText stored = StoredTextOf(text_, encoding);
+  text_ = stored.bytes;
+  if (!stored.is_packed) return;
   const size_t text_bytes = TextPacker::TextBytes(text_);
   unpacked_ = std::make_unique_for_overwrite<char[]>(text_bytes);
   TextPacker::Unpack(text_, unpacked_.get());
@@ -208,8 +231,9 @@ StringView::StringView(const Entry& entry) {
 
 std::optional<int64_t> IntegerOf(const Entry& entry) {
   if (EncodingOf(entry) == StringEncoding::kInt) return LoadInt(entry);
-  if (EncodingOf(entry) == StringEncoding::kPacked) return std::nullopt;  // too long for a number
-  return ParseInt64(RawText(entry));
+  const StoredText stored = StoredTextOf(RawText(entry), EncodingOf(entry));
+  if (stored.is_packed) return std::nullopt;  // too long for a number
+  return ParseInt64(stored.bytes);
 }
 
 std::shared_ptr<const char> ShareText(const Entry& entry, std::string_view text) {
@@ -222,8 +246,8 @@ std::shared_ptr<const char> ShareText(const Entry& entry, std::string_view text)
 
 size_t StringBytes(const Entry& entry) {
   if (EncodingOf(entry) == StringEncoding::kInt) return StringView(entry).text().size();
-  const std::string_view bytes = RawText(entry);
-  return EncodingOf(entry) == StringEncoding::kPacked ? TextPacker::TextBytes(bytes) : bytes.size();
+  const StoredText stored = StoredTextOf(RawText(entry), EncodingOf(entry));
+  return stored.is_packed ? TextPacker::TextBytes(stored.bytes) : stored.bytes.size();
 }
 
 [[gnu::flatten]] Entry* SetString(const StringPlace& place, std::string_view text,
@@ -272,6 +296,65 @@ Entry* SetInteger(const StringPlace& place, int64_t value, int64_t expiry_ms) {
   return PutInline(place, {bytes, sizeof(bytes)}, StringEncoding::kInt, expiry_ms);
 }
 
+ItemHeader ItemHeaderOf(const Entry& string) {
+  return IsItem(string) ? StoredItemHeader(RawText(string).data()).Read() : ItemHeader();
+}
+
+void MarkFetched(Entry* string) {
+  if (!IsItem(*string) || StoredItemHeader(RawText(*string).data()).is_fetched()) return;
+  if (!string->boxed()) return StoredItemHeader::MarkFetched(string->mutable_inline_value());
+  Blob* const blob = BlobOf(*string);
+  if (ShareCount::IsOne(blob->refs)) StoredItemHeader::MarkFetched(blob->data());
+}
+
+Entry* SetItem(const StringPlace& place, const ItemHeader& header, std::string_view text,
+               int64_t expiry_ms) {
+  if (header.empty()) return SetString(place, text, expiry_ms);
+  auto form = StoredItemHeader::Text::kPlain;
+  const ValueLimits& limits = place.keyspace->options().limits;
+  if (TextPacker::Wants(limits, text.size())) {
+    const std::string_view packed = place.keyspace->packer().Pack(limits.packing, text);
+    if (!packed.empty()) {
+      text = packed;
+      form = StoredItemHeader::Text::kPacked;
+    }
+  }
+  char bytes[Entry::kInlineBytesMax];
+  const size_t header_bytes = StoredItemHeader::Write(header, form, bytes);
+  const size_t size_bytes = header_bytes + text.size();
+  if (size_bytes <= sizeof(bytes)) {
+    std::copy(text.begin(), text.end(), bytes + header_bytes);
+    return PutInline(place, {bytes, size_bytes}, StringEncoding::kItem, expiry_ms);
+  }
+  Blob* const blob = NewBlob(size_bytes, size_bytes);
+  std::copy(text.begin(), text.end(), std::copy_n(bytes, header_bytes, blob->data()));
+  return PutBlob(place, blob, StringEncoding::kItem, expiry_ms);
+}
+
+LoadedValue WithItemHeader(const LoadedValue& string, const ItemHeader& header,
+                           std::string* scratch) {
+  const auto encoding = static_cast<StringEncoding>(string.encoding);
+  std::string bytes(StoredItemHeader::kBytesMax, '\0');
+  bytes.resize(StoredItemHeader::Write(
+      header, StoredItemHeader::Text{encoding == StringEncoding::kPacked}, bytes.data()));
+  if (auto* const blob = static_cast<Blob*>(string.box)) {
+    bytes.append(blob->data(), blob->size_bytes);
+    Unref(blob);
+  } else if (encoding == StringEncoding::kInt) {
+    bytes.append(DecimalText(LoadLe<int64_t>(string.inline_bytes.data())).view());
+  } else {
+    bytes.append(string.inline_bytes);
+  }
+  LoadedValue item = {.encoding = static_cast<uint8_t>(StringEncoding::kItem),
+                      .boxed = bytes.size() > Entry::kInlineBytesMax};
+  if (item.boxed) {
+    item.box = NewStringBox(bytes);
+  } else {
+    item.inline_bytes = scratch->assign(bytes);
+  }
+  return item;
+}
+
 void* NewZeroStringBox(size_t size_bytes, size_t capacity_bytes) {
   return NewBlob(size_bytes, capacity_bytes, Content::kZeros);
 }
@@ -281,7 +364,7 @@ char* StringBoxBytes(void* box) {
 }
 
 bool ResizeCopies(const Entry& entry, size_t size_bytes) {
-  if (!entry.boxed() || EncodingOf(entry) == StringEncoding::kPacked) return false;
+  if (!HasPlainBlob(entry)) return false;
   const Blob* blob = BlobOf(entry);
   return size_bytes > blob->capacity_bytes() || !ShareCount::IsOne(blob->refs);
 }
@@ -290,7 +373,7 @@ StringEdit ResizeString(const StringPlace& place, size_t size_bytes) {
   Entry* entry = place.found.entry;
   TORC_DCHECK(entry != nullptr, "only an existing string is resized");
   TORC_DCHECK(size_bytes >= StringBytes(*entry), "a string is never cut");
-  if (entry->boxed() && EncodingOf(*entry) != StringEncoding::kPacked) {
+  if (HasPlainBlob(*entry)) {
     UndoPatch* patch = nullptr;
     if (UndoLog* const undo =
             place.keyspace->undo().BeforePatch(place.db, place.key.partition, entry)) {
@@ -333,6 +416,8 @@ std::string_view EncodingName(const Entry& entry) {
     case StringEncoding::kRaw:
     case StringEncoding::kPacked:
       return "raw";
+    case StringEncoding::kItem:
+      return StringBytes(entry) <= kEmbstrBytesMax ? "embstr" : "raw";
   }
   return "raw";
 }
@@ -344,15 +429,19 @@ void FreeValue(Entry* entry) {
 // A blob on its way into a snapshot: as it is, since what takes so long may not be compressed.
 class ClonedBlob final : public ClonedValue {
  public:
-  explicit ClonedBlob(Blob* blob) : blob_(blob) { ShareCount::Add(blob_->refs); }
+  // `text` lies in the blob.
+  ClonedBlob(Blob* blob, std::string_view text, const ItemHeader& header)
+      : blob_(blob), text_(text), header_(header) {
+    ShareCount::Add(blob_->refs);
+  }
   ~ClonedBlob() override { Unref(blob_); }
   bool SaveSome(RdbWriter& writer, size_t bytes_max) override {
-    if (written_bytes_ == 0) writer.Length(blob_->size_bytes);
-    const size_t count =
-        std::min(std::max<size_t>(bytes_max, 1), blob_->size_bytes - written_bytes_);
-    writer.Bytes({blob_->data() + written_bytes_, count});
-    written_bytes_ += count;
-    return written_bytes_ < blob_->size_bytes;
+    if (written_bytes_ == 0) writer.Length(text_.size());
+    const std::string_view step = text_.substr(written_bytes_, std::max<size_t>(bytes_max, 1));
+    writer.Bytes(step);
+    written_bytes_ += step.size();
+    if (written_bytes_ == text_.size()) SaveItemHeader(header_, writer);
+    return written_bytes_ < text_.size();
   }
   // Only the pages: the block follows, and costs little then.
   bool FreeSome(size_t items_max) override {
@@ -369,6 +458,8 @@ class ClonedBlob final : public ClonedValue {
   static constexpr size_t kItemsMax = size_t{1} << 20;
 
   Blob* blob_;
+  std::string_view text_;
+  ItemHeader header_;
   size_t written_bytes_ = 0;
   char* end_ = blob_->data() + blob_->capacity_bytes();  // of what is left, while it is being freed
 };
@@ -426,18 +517,21 @@ int64_t ReferenceCount(const Entry& entry) {
 }
 
 uint64_t DigestValue(const Entry& entry, uint64_t seed) {
+  if (const ItemHeader header = ItemHeaderOf(entry); !header.empty()) {
+    const uint64_t words[] = {header.cas, header.flags, header.marks};
+    seed = HashBytes({reinterpret_cast<const char*>(words), sizeof(words)}, seed);
+  }
   return HashBytes(StringView(entry).text(), seed);
 }
 
 }  // namespace
 
 std::unique_ptr<ClonedValue> CloneString(const Entry& entry) {
+  if (!entry.boxed()) return nullptr;
+  const StoredText stored = StoredTextOf(RawText(entry), EncodingOf(entry));
   // A packed text is unpacked as a whole anyhow; value-compression-max-bytes bounds it.
-  if (!entry.boxed() || EncodingOf(entry) == StringEncoding::kPacked ||
-      BlobOf(entry)->size_bytes <= RdbWriter::kCompressedBytesMax) {
-    return nullptr;
-  }
-  return std::make_unique<ClonedBlob>(BlobOf(entry));
+  if (stored.is_packed || stored.bytes.size() <= RdbWriter::kCompressedBytesMax) return nullptr;
+  return std::make_unique<ClonedBlob>(BlobOf(entry), stored.bytes, ItemHeaderOf(entry));
 }
 
 const TypeOps kStringType = {.name = "string",
@@ -455,6 +549,8 @@ const TypeOps kStringType = {.name = "string",
                              .rdb_type = StringRdbType,
                              .save = SaveString,
                              .load = LoadString,
+                             .save_beside = SaveStringBeside,
+                             .save_whole = SaveStringWhole,
                              .clone = CloneString,
                              .rebuild = RebuildString};
 

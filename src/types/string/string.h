@@ -10,6 +10,8 @@
 //            loaded as a whole while value-compression was on. Clients see a kRaw. What changes a
 //            part of it leaves a kRaw behind, so that a text that is written bit by bit is not
 //            packed each time.
+//   kItem    a header with memcached's flags and CAS (item_header.h), then the text, which may be
+//            packed; inline or in a Blob. Every other write of the value drops the header.
 //
 // The names and the boundary of 44 are Redis's: OBJECT ENCODING shows them.
 
@@ -25,10 +27,11 @@
 #include "base/text.h"
 #include "command/context.h"
 #include "store/keyspace.h"
+#include "types/string/item_header.h"
 
 namespace torc {
 
-enum class StringEncoding : uint8_t { kInt, kEmbstr, kRaw, kPacked };
+enum class StringEncoding : uint8_t { kInt, kEmbstr, kRaw, kPacked, kItem };
 
 inline constexpr size_t kEmbstrBytesMax = 44;
 // Growth of a Blob by at most this much beyond what is asked.
@@ -42,6 +45,9 @@ class StringView {
   std::string_view text() const { return text_; }
 
  private:
+  // For the encodings whose bytes are not the text.
+  void Decode(StringEncoding encoding);
+
   std::optional<DecimalText> digits_;
   std::unique_ptr<char[]> unpacked_;
   std::string_view text_;
@@ -74,6 +80,24 @@ Entry* SetString(const StringPlace& place, std::string_view text, int64_t expiry
                  StringForm form = StringForm::kAsSet);
 // Sets an integer, in place where the entry holds one already.
 Entry* SetInteger(const StringPlace& place, int64_t value, int64_t expiry_ms);
+
+// --- Items
+
+inline bool IsItem(const Entry& string) {
+  return string.encoding() == static_cast<uint8_t>(StringEncoding::kItem);
+}
+// Of any string; empty unless it is an item.
+ItemHeader ItemHeaderOf(const Entry& string);
+// Notes in an item's header that a client has read it.
+void MarkFetched(Entry* string);
+// SetString with a header, which may be empty. Unless it is, `text` may view the entry's own bytes.
+Entry* SetItem(const StringPlace& place, const ItemHeader& header, std::string_view text,
+               int64_t expiry_ms);
+// A string that was just loaded, with a header. The result may view `scratch`.
+LoadedValue WithItemHeader(const LoadedValue& string, const ItemHeader& header,
+                           std::string* scratch);
+
+// --- Writing in place
 
 // The bytes of a string, for writing within one command.
 class StringEdit {
@@ -111,6 +135,10 @@ extern const TypeOps kStringType;
 
 uint8_t StringRdbType(const Entry& entry);
 void SaveString(const Entry& entry, RdbWriter& writer);
+// An item's header follows its value, in files and in DUMP (persist/RDB_FORMAT.md).
+void SaveItemHeader(const ItemHeader& header, RdbWriter& writer);
+void SaveStringBeside(const Entry& entry, RdbWriter& writer);
+int SaveStringWhole(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadString(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneString(const Entry& entry);
 void RebuildString(const Entry& entry, const CommandSink& emit);
@@ -149,6 +177,9 @@ void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found
 // Logs the key as a SET of this value, with its deadline if it has one.
 void ReplayString(CommandContext& context, std::string_view key, std::string_view value,
                   int64_t expiry_ms);
+
+// Logs an item's header, which follows the effects on its value.
+void ReplayItemHeader(CommandContext& context, std::string_view key, const ItemHeader& header);
 
 // Replies the error and returns false if a string of offset + added bytes would pass
 // proto-max-bulk-len.

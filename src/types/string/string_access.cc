@@ -68,6 +68,12 @@ void ReplayString(CommandContext& context, std::string_view key, std::string_vie
   context.Replay(std::move(form));
 }
 
+void ReplayItemHeader(CommandContext& context, std::string_view key, const ItemHeader& header) {
+  if (!context.recording()) return;
+  context.Replay({"MC.MARK", std::string(key), std::to_string(header.flags),
+                  std::to_string(header.cas), std::to_string(header.marks)});
+}
+
 bool CheckStringSize(CommandContext& context, uint64_t offset, uint64_t added) {
   if (context.session.internal) return true;  // it was allowed when it was logged
   const auto limit = static_cast<uint64_t>(context.services.process->options->proto_max_bulk_bytes);
