@@ -205,6 +205,16 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --groups acl,generic,string,bitmap,list,set,hash,zset,geo,stream,sort)
   add_test(NAME redis_tls COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tls/tls_test.py
     --server $<TARGET_FILE:torc-server>)
+  foreach(what protocol differential cluster)
+    add_test(NAME redis_memcached_${what} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/memcached/${what}_test.py
+      --server $<TARGET_FILE:torc-server>)
+  endforeach()
+  add_test(NAME redis_memcached_differential_cluster COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/memcached/differential_test.py
+    --server $<TARGET_FILE:torc-server> --cluster --seed 2 --batches 2000)
+  add_test(NAME redis_memcached_faults COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/memcached/cas_faults.py
+    --server $<TARGET_FILE:torc-server>)
+  set_tests_properties(redis_memcached_protocol redis_memcached_differential redis_memcached_cluster
+    redis_memcached_differential_cluster redis_memcached_faults PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
   add_test(NAME redis_http COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/http/http_test.py
     --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_monitoring COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/http/monitoring_test.py

@@ -18,6 +18,8 @@ torc_full_only(redis_interchange redis_import_trouble redis_cluster_standalone_e
 # redis_operations_full_cache.
 torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files redis_import_single redis_backup_single
   redis_memory_soak)
+# The default check has redis_memcached_differential and the unit tests of memcached/ and types/item.
+torc_full_only(redis_memcached_protocol redis_memcached_cluster redis_memcached_differential_cluster redis_memcached_faults)
 
 torc_test_costs(
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
@@ -30,4 +32,4 @@ torc_test_costs(
   redis_operations_identity 25  redis_last_snapshot 25  redis_durability_interchange 25  redis_sentinel 20
   redis_cluster_rolling_restart 70  redis_cluster_standalone 60  redis_cluster_standalone_faults 25
   redis_cluster_standalone_ecosystem 200  redis_cluster_standalone_ecosystem_kills 300
-  redis_cluster_standalone_traps 40  redis_cluster_standalone_large 100)
+  redis_cluster_standalone_traps 40  redis_cluster_standalone_large 100  redis_memcached_cluster 30  redis_memcached_faults 25)

@@ -13,7 +13,7 @@ build_packages=(
 # To check it as well: tests, the peer they compare with, format and lint.
 check_packages=(
   "${build_packages[@]}"
-  git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools haproxy
+  git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools haproxy memcached
   python3-redis python3-rq python3-django-redis php-cli php-redis php-predis php-symfony-cache
   php-illuminate-redis php-illuminate-cache php-illuminate-queue prometheus-redis-exporter prometheus
   clang-format-14 clang-tidy-14 clang-16 libclang-rt-16-dev llvm-16 mold flake8 mypy shellcheck
@@ -29,7 +29,8 @@ kubernetes_programs=("kubernetes-helm=4.2" kubernetes-{client,server,node}"=1.34
 # To try client libraries of other languages, beside the few above that are small: utils/check full. Debian's npm is
 # some 350 packages, so a Node.js that came from elsewhere is left as it is.
 ecosystem_packages=(python3-celery ruby ruby-redis ruby-sidekiq ruby-webrick golang-go golang-github-gomodule-redigo-dev
-  golang-github-mna-redisc-dev ruby-activesupport ruby-connection-pool)
+  golang-github-mna-redisc-dev ruby-activesupport ruby-connection-pool
+  libmemcached-tools ruby-dalli python3-pymemcache python3-pylibmc php-memcached)
 command -v node >/dev/null && command -v npm >/dev/null || ecosystem_packages+=(nodejs npm)
 
 # use_build_folder: everything is built below build/ of the current folder; says so when it cannot be.
