@@ -311,6 +311,12 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${what}_test.py --server $<TARGET_FILE:torc-server>)
     set_tests_properties(redis_cluster_${what} PROPERTIES TIMEOUT 300)
   endforeach()
+  foreach(what balance scale)
+    add_test(NAME redis_cluster_${what} COMMAND python3
+      ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${what}_test.py --server $<TARGET_FILE:torc-server>)
+    # They measure CPU time, which other tests would disturb.
+    set_tests_properties(redis_cluster_${what} PROPERTIES TIMEOUT 900 RUN_SERIAL ON)
+  endforeach()
   foreach(peer ${TORC_REDIS_SERVER} $ENV{TORC_REDIS_8_8} $ENV{TORC_VALKEY_9_1})
     string(MAKE_C_IDENTIFIER redis_cluster_peer${peer} name)
     add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/peer_test.py

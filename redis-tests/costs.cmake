@@ -8,6 +8,8 @@ torc_full_only(redis_clients_threads redis_ecosystem_threads redis_differential_
 torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_answered_writes_everysec)
 # The default check takes vector sets through reloads and the log in redis_differential_newer_log.
 torc_full_only(redis_operations_vector_set)
+# The default check has the engine's tests of the disk tier, redis_tier and redis_differential_tier_random.
+torc_full_only(redis_differential_tier_all redis_durability_kill_tier redis_cluster_faults_tier redis_operations_tier)
 # redis_cluster_operators restarts nodes one after the other too.
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
@@ -20,6 +22,10 @@ torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files re
   redis_memory_soak)
 # The default check has redis_memcached_differential and the unit tests of memcached/ and types/item.
 torc_full_only(redis_memcached_protocol redis_memcached_cluster redis_memcached_differential_cluster redis_memcached_faults)
+# The default check has the simulator's tests of balancing and draining.
+torc_full_only(redis_cluster_balance redis_cluster_scale)
+# Sweeps over all commands.
+torc_full_only(redis_operations_key_access redis_operations_secrets)
 
 torc_test_costs(
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
@@ -32,4 +38,5 @@ torc_test_costs(
   redis_operations_identity 25  redis_last_snapshot 25  redis_durability_interchange 25  redis_sentinel 20
   redis_cluster_rolling_restart 70  redis_cluster_standalone 60  redis_cluster_standalone_faults 25
   redis_cluster_standalone_ecosystem 200  redis_cluster_standalone_ecosystem_kills 300
-  redis_cluster_standalone_traps 40  redis_cluster_standalone_large 100  redis_memcached_cluster 30  redis_memcached_faults 25)
+  redis_cluster_standalone_traps 40  redis_cluster_standalone_large 100  redis_memcached_cluster 30  redis_memcached_faults 25
+  redis_cluster_balance 170  redis_cluster_scale 180)

@@ -56,11 +56,13 @@ if(TORC_TESTS)
   torc_long_cases(engine snapshot_streams CASES "a snapshot holds what was there when it began*"
     SAMPLES TORC_SEED=1 TORC_SEED=2)
   torc_long_cases(cluster placement_sweeps CASES "loads stay below the cap and zones apart*"
-    "a join*a leave and a change of weight move at most*" "growing from 3 to 60 nodes and shrinking back*")
+    "a join*a leave and a change of weight move at most*" "growing from 3 to 60 nodes and shrinking back*"
+    "after a shift of a Zipf load*")
   torc_long_cases(sim_driver failovers CASES "after a crash with connection reset*" "after a silent hang*"
     "with a tenth of all frames lost*" SAMPLES TORC_SIM_SEEDS=2)
   torc_long_cases(sim_driver large_clusters CASES "nodes that start within a second*" "an idle cluster of 1024*"
     "when half of many nodes go*")
+  torc_long_cases(sim_driver balance CASES "a load on the keys of one node*" "under faults the balancer*")
   torc_long_cases(wal crashes CASES "Whenever a process ends*" SAMPLES TORC_SIM_SEEDS=50)
   torc_long_cases(available shops CASES "carts survive kills*" SAMPLES TORC_SEEDS=10)
 endif()

@@ -24,10 +24,11 @@ CHART = f"{ROOT}/utils/package/helm/torc"
 SERVER = None
 TLS = "tls.enabled=true,tls.existingSecret=certificates"
 MONITORED = "serviceMonitor.enabled=true,serviceMonitor.basicAuthSecret=monitor,prometheusRule.enabled=true"
+KEDA = "autoscaling.enabled=true,autoscaling.by=keda,autoscaling.prometheusAddress=http://prometheus:9090"
 SETUPS = ["mode=cluster", "mode=cache", "mode=single", "mode=single,volume.enabled=false", "mode=single,durability=disk",
           "durability=disk,copies=5,replicas=5", "mode=cache,copies=1", TLS, f"mode=single,{TLS}",
           f"{MONITORED},{TLS},tls.authClients=true", "autoscaling.enabled=true", "maxmemory=1500mb",
-          "spread.hosts=none,spread.zones=none"]
+          "spread.hosts=none,spread.zones=none", f"{MONITORED},{KEDA}", "autoscaling.enabled=true,autoscaling.by=external"]
 REFUSALS = {
     "replicas=2": "replicas is 2, but copies is 3",
     "replicas=2,mode=cache": "replicas is 2, but mode cache needs 3",
@@ -48,6 +49,9 @@ REFUSALS = {
     "tls.authClients=true": "tls.enabled is false",
     "autoscaling.enabled=true,replicas=6": "autoscaling.maxReplicas is 6, but replicas is 6",
     "autoscaling.enabled=true,resources.requests.cpu=null": "resources.requests.cpu, which is not set",
+    KEDA: "autoscaling.by is keda, but serviceMonitor.enabled is false",
+    f"{MONITORED},autoscaling.enabled=true,autoscaling.by=keda": "autoscaling.prometheusAddress is not set",
+    f"{KEDA},autoscaling.by=cpu": "autoscaling.prometheusAddress is set, but autoscaling.by is cpu",
     "serviceMonitor.enabled=true": "serviceMonitor.basicAuthSecret is not set",
     "prometheusRule.enabled=true": "serviceMonitor.enabled is false",
     "podLabels.app=shop": "podLabels.app is set by the chart",
@@ -125,6 +129,16 @@ class ChartTest(unittest.TestCase):
     def test_the_pods_do_not_depend_on_their_number(self):
         three, seven = (render(f"mode=cache,replicas={count}") for count in (3, 7))
         self.assertEqual(three.replace("  replicas: 3\n", "  replicas: 7\n"), seven)
+
+    def test_only_an_autoscaler_that_follows_the_cluster_removes_pods(self):
+        def autoscaler(values):
+            return render(f"{MONITORED},{values}", "--show-only=templates/autoscaler.yaml")
+        self.assertIn("selectPolicy: Disabled", autoscaler("autoscaling.enabled=true"))
+        for values in (KEDA, "autoscaling.enabled=true,autoscaling.by=external"):
+            self.assertRegex(autoscaler(values), r"(?s)torc_cluster_nodes_wanted.*scaleDown:.*type: Pods, value: 1,")
+            self.assertIn("DRAIN_SAFELY", render(f"{MONITORED},{values}"))
+        self.assertNotIn("DRAIN_SAFELY", render("autoscaling.enabled=true"))
+        self.assertIn('{job="torc/shop/torc"}', autoscaler(KEDA))
 
     def test_a_release_of_another_name_shares_no_name_with_this_one(self):
         rendered = render(f"{MONITORED},autoscaling.enabled=true", release="shop")

@@ -155,9 +155,10 @@ void Node::Describe(const NodeMetadata& metadata, uint32_t weight, GossipNow now
   turn_.Hurry();
 }
 
-void Node::Request(const TopologyCommand& proposal, GossipNow now) {
+void Node::Request(const TopologyCommand& proposal, GossipNow now, Delivery delivery) {
   turn_.set_now(now);
-  proposer_.Request(proposal);
+  if (delivery == Delivery::kRepeated) return proposer_.Request(proposal);
+  proposer_.Propose({.hops = 0, .command = proposal});
 }
 
 void Node::Leave(GossipNow now) {

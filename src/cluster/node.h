@@ -90,7 +90,10 @@ class Node {
   void Describe(const NodeMetadata& metadata, uint32_t weight, GossipNow now);
   // An operator's change to the topology: CLUSTER DRAIN, a new weight, FORGET. The node repeats the
   // proposal for some seconds, until the topology has it. The result shows only in topology().
-  void Request(const TopologyCommand& proposal, GossipNow now);
+  // kAsLeader: it is tried once, and only if this node leads the topology group.
+  enum class Delivery : bool { kRepeated, kAsLeader };
+  void Request(const TopologyCommand& proposal, GossipNow now,
+               Delivery delivery = Delivery::kRepeated);
   // Makes a node without cluster-nodes bootstrap a one-node cluster, which others may then join.
   void FoundAlone(GossipNow now);
   // Carries out a plan that an operator has confirmed. The plan must be from this turn.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "cluster/raft/generation.h"
+#include "cluster/topology/drain_guard.h"
 #include "cluster/topology/metadata_record.h"
 
 namespace torc::cluster {
@@ -87,6 +88,13 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
   std::vector<TopologyCommand> commands =
       keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
   std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));
+  for (TopologyCommand& command : GuardDrains(view_->topology(), unreachable)) {
+    if (!command.nodes.empty()) {
+      turn_->Complain("the drain of the node at " + command.nodes[0].address +
+                      " is cancelled, because fewer nodes than cluster-copies would remain");
+    }
+    commands.push_back(std::move(command));
+  }
   // Of two proposals for the next version of a metadata record, only one is accepted.
   std::set<std::string> named;
   for (TopologyCommand& proposal : *proposals) {
@@ -94,6 +102,8 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
         (!proposal.name.empty() && !named.insert(proposal.name).second)) {
       continue;
     }
+    if (auto change = GuardChangeFor(view_->topology(), proposal))
+      commands.push_back(std::move(*change));
     commands.push_back(std::move(proposal));
   }
   // The placement changes only when no other command is pending: a joining node is active shortly.

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 namespace torc {
 
@@ -29,11 +30,17 @@ class IdleSpin {
   bool ShouldSpin(int64_t now_ns, int64_t limit_ns) const {
     return mean_pause_ns_ * 2 < limit_ns && now_ns - idle_since_ns_ < limit_ns;
   }
+  // The loop is about to spin. Returns the duration of the last turn if that was a spin in vain.
+  int64_t Spin(int64_t now_ns) {
+    const int64_t began_ns = std::exchange(spun_at_ns_, now_ns);
+    return began_ns > idle_since_ns_ ? now_ns - began_ns : 0;
+  }
 
  private:
   static constexpr int64_t kPausesSeen = 8;
 
   int64_t idle_since_ns_ = 0;
+  int64_t spun_at_ns_ = 0;
   int64_t mean_pause_ns_ = INT64_MAX / 16;  // none seen yet
 };
 

@@ -248,8 +248,12 @@ void ShardLoop::EndTurn() {
 
 EventLoop::Wait ShardLoop::NextWait() {
   bool busy = !ready_.empty() || background_work_ || background_steps_ ||
-              limits_.anybody_waits_for_room() || log_.HasNews() ||
-              idle_spin_.ShouldSpin(shard_->clock().MonoNs(), options_->busy_poll_us * kNsPerUs);
+              limits_.anybody_waits_for_room() || log_.HasNews();
+  if (!busy) {
+    const int64_t now_ns = shard_->clock().MonoNs();
+    busy = idle_spin_.ShouldSpin(now_ns, options_->busy_poll_us * kNsPerUs);
+    if (busy && groups_ != nullptr) groups_->load().NoteSpin(idle_spin_.Spin(now_ns));
+  }
   if (groups_ != nullptr) busy |= groups_->HasMessages() || groups_->wants_drive();
   if (replication_.has_replicas() && !busy) [[unlikely]]
     busy = !replication_.BeginSleep();

@@ -18,6 +18,7 @@
 #include "node/memory/write_window.h"
 #include "node/shard/change_history.h"
 #include "node/shard/former_leads.h"
+#include "node/shard/shared_load.h"
 #include "node/transfer/partition_state.h"
 
 namespace torc::cluster {
@@ -54,6 +55,7 @@ class SharedNodeState {
       : partition_bytes(partition_count),
         changes(partition_count),
         former_leads(partition_count),
+        load(partition_count),
         until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
     health.Set(std::make_shared<ClusterHealth>());
@@ -102,6 +104,7 @@ class SharedNodeState {
   std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // last commit of a local metadata change
   ChangeHistory changes;
   FormerLeads former_leads;
+  SharedLoad load;
   MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
   MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped
 

@@ -39,6 +39,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto flush = DecodeFlushWord(bytes)) {
     TORC_CHECK(DecodeFlushWord(EncodeFlushWord(*flush)) == flush, "a flush comes back");
   }
+  if (const auto load = DecodeLoadDetail(bytes)) {
+    TORC_CHECK(DecodeLoadDetail(EncodeLoadDetail(*load)) == load, "a load comes back");
+  }
   if (const auto node_metadata = DecodeNodeMetadata(bytes)) {
     TORC_CHECK(DecodeNodeMetadata(ShowNodeMetadata({}, *node_metadata).bytes) == node_metadata,
                "a card comes back");

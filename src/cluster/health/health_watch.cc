@@ -128,7 +128,8 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   }
   NodeReport report{.ailment = condition_.ailment,
                     .is_diskless = condition_.is_diskless,
-                    .on_quorum_loss = condition_.on_quorum_loss};
+                    .on_quorum_loss = condition_.on_quorum_loss,
+                    .load = condition_.load};
   if (condition_.on_quorum_loss != OnQuorumLoss::kWait) report.epoch = view_->topology().epoch();
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);

@@ -27,6 +27,7 @@ struct NodeCondition {
   bool is_diskless = false;
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   bool has_former_peer = false;  // it is connected to a member whose release sends no reports
+  std::optional<ReportedLoad> load{};
 };
 
 class HealthWatch {

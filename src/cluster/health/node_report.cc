@@ -17,6 +17,9 @@ constexpr uint8_t kReportIsDamaged = 2;
 constexpr uint8_t kReportIsDiskless = 4;
 constexpr uint8_t kReportHealsEmpty = 8;
 constexpr uint8_t kReportHealsFromCopy = 16;
+constexpr uint8_t kLoadEvicts = 1;
+constexpr uint8_t kLoadBalances = 2;
+constexpr uint8_t kLoadIsMoving = 4;
 
 template <typename Item, typename WriteItem>
 void WriteList(const std::vector<Item>& items, ByteWriter* writer, const WriteItem& write) {
@@ -74,6 +77,34 @@ UnservedGroup ReadUnserved(ByteReader* reader) {
   return unserved;
 }
 
+void WriteNodeLoad(const ReportedLoad& load, ByteWriter* writer) {
+  writer->U8(static_cast<uint8_t>((load.evicts ? kLoadEvicts : 0) |
+                                  (load.balances ? kLoadBalances : 0) |
+                                  (load.is_moving ? kLoadIsMoving : 0)));
+  writer->Varint(load.threads);
+  writer->Varint(load.cpu_percent);
+  writer->Varint(load.evictions_per_s);
+  writer->Varint(load.limit_bytes);
+  writer->Varint(load.used_bytes);
+  writer->Varint(load.data_bytes);
+}
+
+ReportedLoad ReadNodeLoad(ByteReader* reader) {
+  ReportedLoad load;
+  const uint8_t flags = reader->U8();
+  load.evicts = (flags & kLoadEvicts) != 0;
+  load.balances = (flags & kLoadBalances) != 0;
+  load.is_moving = (flags & kLoadIsMoving) != 0;
+  load.threads = static_cast<uint32_t>(ReadUpTo(reader, ReportedLoad::kThreadsMax));
+  if (load.threads == 0) reader->Invalidate();
+  load.cpu_percent = static_cast<uint32_t>(ReadUpTo(reader, uint64_t{100} * load.threads));
+  load.evictions_per_s = static_cast<uint32_t>(ReadUpTo(reader, UINT32_MAX));
+  load.limit_bytes = ReadUpTo(reader, ReportedLoad::kBytesMax);
+  load.used_bytes = ReadUpTo(reader, ReportedLoad::kBytesMax);
+  load.data_bytes = ReadUpTo(reader, ReportedLoad::kBytesMax);
+  return load;
+}
+
 NodeReport ReadNodeReport(ByteReader* reader) {
   NodeReport report;
   report.ailment =
@@ -91,6 +122,7 @@ NodeReport ReadNodeReport(ByteReader* reader) {
   report.unserved = ReadList(reader, kReportedGroupsMax, ReadUnserved);
   if (!std::ranges::is_sorted(report.unserved, {}, &UnservedGroup::group)) reader->Invalidate();
   if (reader->remaining() > 0) report.epoch = Epoch(reader->Varint());
+  if (reader->remaining() > 0) report.load = ReadNodeLoad(reader);
   return report;
 }
 
@@ -121,7 +153,8 @@ void EncodeReport(const ReportMessage& message, std::string* out) {
   WriteList(report.voters, &writer, WriteReportedNode);
   WriteList(report.needed, &writer, WriteReportedNode);
   WriteList(report.unserved, &writer, WriteUnserved);
-  if (report.epoch > Epoch(0)) writer.Varint(report.epoch.value());
+  if (report.epoch > Epoch(0) || report.load.has_value()) writer.Varint(report.epoch.value());
+  if (report.load.has_value()) WriteNodeLoad(*report.load, &writer);
 }
 
 std::optional<ReportMessage> DecodeReport(std::string_view bytes) {

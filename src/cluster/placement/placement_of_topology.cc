@@ -4,6 +4,8 @@
 #include <map>
 #include <string_view>
 
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "cluster/placement/placement_codec.h"
 #include "cluster/placement/placement_witnesses.h"
@@ -13,6 +15,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kReaderPrefix = "reads-witnesses/";
+constexpr const char* kBalancedPolicy = "balanced";
 
 bool HaveWitnesses(const TopologyState& topology, const PlacementTable* present) {
   if (topology.copies() != kCopiesBesideWitness) return false;
@@ -40,6 +43,21 @@ void WeighByMemory(const TopologyState& topology, std::vector<PlacementNode>* no
     node->weight =
         static_cast<uint32_t>(std::min((mb * kParts + least / 2) / least, kParts * kRatioMax));
   }
+}
+
+// Covers all that NextPlacement depends on.
+std::string BalanceMark(const TopologyState& topology, std::string_view table) {
+  std::string inputs;
+  ByteWriter writer(&inputs);
+  writer.Varint(topology.copies());
+  writer.U8(HaveWitnesses(topology, nullptr) ? 1 : 0);
+  for (const PlacementNode& node : PlacementNodes(topology)) {
+    writer.U64(node.id.value());
+    writer.Varint(node.zone.value());
+    writer.Varint(node.weight);
+  }
+  writer.Bytes(table);
+  return std::to_string(HashBytes(inputs, 0));
 }
 
 }  // namespace
@@ -93,8 +111,29 @@ std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology) {
   return commands;
 }
 
+std::vector<TopologyCommand> BalanceByLoad(const TopologyState& topology,
+                                           const PlacementTable& table) {
+  const TopologyCommand placement{.kind = TopologyCommand::Kind::kSetPlacement,
+                                  .based_on = topology.epoch(),
+                                  .bytes = EncodePlacement(table)};
+  TopologyCommand mark = EndBalanceByLoad();
+  mark.bytes = BalanceMark(topology, placement.bytes);
+  return {mark, placement};
+}
+
+bool IsBalancedByLoad(const TopologyState& topology) {
+  const auto mark = topology.policies().find(kBalancedPolicy);
+  return mark != topology.policies().end() &&
+         mark->second == BalanceMark(topology, topology.placement());
+}
+
+TopologyCommand EndBalanceByLoad() {
+  return {.kind = TopologyCommand::Kind::kSetPolicy, .name = kBalancedPolicy};
+}
+
 std::optional<TopologyCommand> NextPlacement(const PlacementPolicy& policy,
                                              const TopologyState& topology) {
+  if (IsBalancedByLoad(topology)) return std::nullopt;
   const std::vector<PlacementNode> nodes = PlacementNodes(topology);
   const std::optional<PlacementTable> present = DecodePlacement(topology.placement());
   const bool has_previous =

@@ -24,6 +24,17 @@ PlacementPolicy PolicyOf(const TopologyState& topology);
 std::optional<TopologyCommand> NextPlacement(const PlacementPolicy& policy,
                                              const TopologyState& topology);
 
+// A table that was balanced by load (load_balancer.h) has uneven numbers of leads, which
+// NextPlacement would even out. So a policy records a hash of that table and of the nodes that it is
+// for, and NextPlacement leaves the table alone while the hash matches. Whatever else changes either,
+// an earlier release included, thereby puts NextPlacement back in charge.
+//
+// Returns the commands that install such a table. The topology's own must be up to date.
+std::vector<TopologyCommand> BalanceByLoad(const TopologyState& topology,
+                                           const PlacementTable& table);
+bool IsBalancedByLoad(const TopologyState& topology);
+TopologyCommand EndBalanceByLoad();
+
 // Servers of earlier releases cannot decode witnesses. So in a cluster with two copies each node
 // records in the topology, with this command, that it can. Witnesses are placed once all have.
 TopologyCommand ReadsWitnesses(NodeId id);

@@ -21,6 +21,7 @@ struct ClusterHealth {
     std::string name;
     std::string address;  // host:port
     std::string_view state;
+    std::string drain_refusal{};  // why it may not be drained now; empty if it may
   };
   // Something that is not as it should be.
   struct Finding {
@@ -30,12 +31,26 @@ struct ClusterHealth {
     bool operator==(const Finding&) const = default;
   };
 
+  // Balancing by load, and scaling.
+  struct Load {
+    std::string_view balance = "waiting";
+    uint64_t cpu_percent = 0;      // this node's, per thread
+    uint64_t busiest_percent = 0;  // the busiest node's CPU use, relative to the mean
+    // Ordered by this node since it started.
+    uint64_t leads_moved = 0;
+    uint64_t copies_moved = 0;
+    uint64_t nodes_wanted = 0;  // 0: this node is no member
+    std::string_view wanted_for = "present";
+  };
+
   std::string_view state = "down";  // of the partition that fares worst
   std::array<size_t, kPartitionStates.size()> partition_counts{};
   std::array<size_t, kNodeStates.size()> node_counts{};
   size_t slots_down = 0;
   std::vector<NodeLine> nodes;
   std::vector<Finding> findings;  // the worst first
+
+  Load load;
 
   // Of this node.
   bool is_diskless = false;

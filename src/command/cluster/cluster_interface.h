@@ -177,7 +177,8 @@ struct AdminRequest {
     kRecover,  // token: of the plan that is confirmed
   };
   Kind kind{};
-  std::string node{};  // its name
+  std::string node{};       // its name
+  bool is_guarded = false;  // kDrain: cancelled if too few nodes would remain
   std::string host{};
   uint16_t port = 0;
   uint16_t bus_port = 0;

@@ -154,7 +154,7 @@ constexpr CommandSpec kClusterSubSpecs[] = {
     Sub("delslotsrange", AtLeast(4), kChanges, "7.0.0",
         "start-slot end-slot [start-slot end-slot ...]", "O(N) with N the number of slots",
         "Makes ranges of slots nobody's."),
-    Sub("drain", AtLeast(2), kChanges, "7.2.0", "[node-id] [CANCEL | FOR restart]",
+    Sub("drain", AtLeast(2), kChanges, "7.2.0", "[node-id] [CANCEL | SAFELY | FOR restart]",
         "O(1), moving the data aside",
         "Moves all that a node has to others, after which it leaves the cluster."),
     Sub("failover", AtLeast(2), kChanges, "3.0.0", "[FORCE | TAKEOVER]", "O(1)",

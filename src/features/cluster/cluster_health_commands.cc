@@ -79,6 +79,14 @@ std::string HealthInfo(const ClusterHealth& health) {
   line("cluster_disk_failing", health.is_disk_failing ? 1 : 0);
   line("cluster_ready", health.unready.empty() ? 1 : 0);
   line("cluster_may_stop", health.indispensable.empty() ? 1 : 0);
+  const ClusterHealth::Load& load = health.load;
+  line("cluster_cpu_percent", load.cpu_percent);
+  line("cluster_busiest_percent", load.busiest_percent);
+  text += "cluster_balance:" + std::string(load.balance) + "\r\n";
+  line("cluster_stats_leads_balanced", load.leads_moved);
+  line("cluster_stats_copies_balanced", load.copies_moved);
+  line("cluster_nodes_wanted", load.nodes_wanted);
+  text += "cluster_nodes_wanted_for:" + std::string(load.wanted_for) + "\r\n";
   return text;
 }
 

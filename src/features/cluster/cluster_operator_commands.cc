@@ -59,9 +59,12 @@ void Forget(CommandContext& context, ArgCursor args) {
 void Drain(CommandContext& context, ArgCursor args) {
   bool stays = false;
   bool rests = false;
+  bool is_guarded = false;
   const auto take_purpose = [&] {
+    if (is_guarded) return;
     stays |= args.Take("CANCEL");
-    if (stays || !args.Take("FOR")) return;
+    is_guarded = !stays && !rests && args.Take("SAFELY");
+    if (stays || is_guarded || !args.Take("FOR")) return;
     rests = args.Take("restart");
     if (!rests) args.FailSyntax();
   };
@@ -89,8 +92,13 @@ void Drain(CommandContext& context, ArgCursor args) {
   if (rests && !node->myself) {
     return context.reply.Error("ERR Send CLUSTER DRAIN FOR restart to the node that is to restart");
   }
-  Ask(context,
-      {.kind = rests ? AdminRequest::Kind::kRest : AdminRequest::Kind::kDrain, .node = node->name});
+  if (rests) return Ask(context, {.kind = AdminRequest::Kind::kRest, .node = node->name});
+  const auto health = context.services.cluster->figures().health;
+  for (const ClusterHealth::NodeLine& line : health->nodes) {
+    if (!is_guarded || line.name != node->name || line.drain_refusal.empty()) continue;
+    return context.reply.Error("ERR " + line.drain_refusal + ", or drain it anyway without SAFELY");
+  }
+  Ask(context, {.kind = AdminRequest::Kind::kDrain, .node = node->name, .is_guarded = is_guarded});
 }
 
 void Claim(CommandContext& context, const std::vector<std::pair<int, int>>& slots) {

@@ -165,6 +165,20 @@ void DeclareMasterNames(ConfigRegistry& config, std::vector<std::string>* names)
   config.Custom({.name = "sentinel-master-names"}, {.set = set, .get = get});
 }
 
+void DeclareLoadOptions(ConfigRegistry& config, LiveOptions* options) {
+  constexpr int64_t kDayS = 86'400;
+  config.YesNo({.name = "cluster-balance"}, &options->balances);
+  config.Integer({.name = "cluster-balance-min-cpu", .min = 1, .max = 100},
+                 &options->balance_cpu_percent_min);
+  ScaleOptions& scale = options->scale;
+  config.Integer({.name = "cluster-scale-cpu", .min = 1, .max = 100}, &scale.cpu_percent);
+  config.Integer({.name = "cluster-scale-memory", .min = 1, .max = 100}, &scale.memory_percent);
+  config.Integer({.name = "cluster-scale-evictions", .min = 0, .max = INT32_MAX},
+                 &scale.evictions_per_s);
+  config.Integer({.name = "cluster-scale-up-after", .min = 1, .max = kDayS}, &scale.up_after_s);
+  config.Integer({.name = "cluster-scale-down-after", .min = 1, .max = kDayS}, &scale.down_after_s);
+}
+
 void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   const auto port = [](std::string_view name) {
     return ParameterSpec{.name = name, .max = kMaxPort};
@@ -270,6 +284,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
     return ParameterSpec{.name = name, .immutable = true};
   };
   DeclareLiveOptions(config, &options->live);
+  DeclareLoadOptions(config, &options->live);
   config.YesNo(immutable("cluster-enabled"), &options->enabled);
   config.Text(immutable("cluster-name"), &options->name, {}, [](const std::string& name) {
     return name.empty() ? Status::InvalidArgument("cluster-name can't be empty") : Status::Ok();

@@ -9,6 +9,7 @@
 #include "base/config.h"
 #include "cluster/gossip/gossip_types.h"
 #include "cluster/health/node_report.h"
+#include "cluster/health/scale_advisor.h"
 #include "cluster/raft/replica_storage.h"
 #include "cluster/topology/node_metadata.h"
 #include "command/cluster/cluster_interface.h"
@@ -36,6 +37,9 @@ struct LiveOptions {
   EndpointType endpoint_type = EndpointType::kIp;
   std::vector<std::string> master_names{};
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
+  bool balances = true;
+  int64_t balance_cpu_percent_min = 20;
+  ScaleOptions scale{};
   int64_t move_partitions = 8;
   int64_t move_bytes_per_s = 0;        // 0: no limit
   int64_t move_slowdown_percent = 50;  // of writes; 0: no limit

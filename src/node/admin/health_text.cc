@@ -6,6 +6,7 @@
 #include "base/key_slot.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "node/admin/drain_check.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver_bug.h"
 
@@ -17,10 +18,6 @@ using Finding = ClusterHealth::Finding;
 std::string HostAndPort(const Node& node, NodeId id) {
   const NodeAddress address = node.AddressOf(id).value_or(NodeAddress());
   return address.host + ":" + std::to_string(address.port != 0 ? address.port : address.tls_port);
-}
-
-std::string NodeLabel(const Node& node, NodeId id) {
-  return Format("%.8s at %s", NameOf(id).c_str(), HostAndPort(node, id).c_str());
 }
 
 std::string NodeLabels(const Node& node, const std::vector<NodeId>& ids) {
@@ -206,6 +203,10 @@ void AddRecovery(const Node& node, ClusterHealth* health) {
 
 }  // namespace
 
+std::string NodeLabel(const Node& node, NodeId id) {
+  return Format("%.8s at %s", NameOf(id).c_str(), HostAndPort(node, id).c_str());
+}
+
 std::string TokenText(const RecoveryPlan& plan) {
   return Format("%012llx", static_cast<unsigned long long>(plan.token >> 16));
 }
@@ -228,7 +229,11 @@ ClusterHealth DescribeHealth(const Node& node, const ClusterMap& cluster_map) {
     return health;
   }
   AddPartitions(node, cluster_map, &health);
-  for (const auto& [id, member] : node.topology().nodes()) AddNode(node, member, &health);
+  DrainCheck drains(&node);
+  for (const auto& [id, member] : node.topology().nodes()) {
+    AddNode(node, member, &health);
+    health.nodes.back().drain_refusal = drains.RefusalOf(member);
+  }
   AddRecovery(node, &health);
   return health;
 }

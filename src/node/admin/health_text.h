@@ -15,6 +15,8 @@ namespace torc::cluster {
 // counts as down at once.
 ClusterHealth DescribeHealth(const Node& node, const ClusterMap& cluster_map);
 
+// The start of the node's id, and its address.
+std::string NodeLabel(const Node& node, NodeId id);
 std::string TokenText(const RecoveryPlan& plan);
 
 // Logs each finding once, when it has lasted for some seconds, and logs when all have cleared.

@@ -332,6 +332,7 @@ void Consensus::Publish(ClusterMap cluster_map) {
                         .cluster_map = std::make_unique<ClusterMap>(cluster_map)});
   }
   const bool changes_health =
+      cluster_map.epoch != context_.cluster_map.epoch ||
       cluster_map.SlotsWithoutPrimary() != context_.cluster_map.SlotsWithoutPrimary();
   context_.cluster_map = std::move(cluster_map);
   if (changes_health) PublishHealth();

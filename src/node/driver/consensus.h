@@ -23,6 +23,7 @@
 #include "node/driver/cluster_gate.h"
 #include "node/driver/copy_checks.h"
 #include "node/driver/driver_context.h"
+#include "node/driver/load_driver.h"
 #include "node/driver/log_compactor.h"
 #include "node/driver/log_restorer.h"
 #include "node/driver/lost_and_found.h"
@@ -101,7 +102,7 @@ class Consensus final : private BusHandler {
   // Returns whether an operator's request was passed to the node.
   bool LookAtOperators(GossipNow now);
   void Do(const AdminRequest& request);
-  void SetStatus(NodeId id, NodeStatus status);
+  void SetStatus(const AdminRequest& request, NodeStatus status);
   // Updates the node's address, zone, weight and metadata from the settings and from its peers.
   void DescribeSelf(GossipNow now);
   bool FoundsByClaims() const;  // of CLUSTER ADDSLOTS
@@ -138,6 +139,7 @@ class Consensus final : private BusHandler {
   MetadataSync metadata_{&context_};
   AvailableDriver available_{&context_};
   TxnPost txn_post_{&context_};
+  LoadDriver load_{&context_};
   ClusterGate gate_;
   FrameIdentity identity_;
   std::unique_ptr<EndMarks> marks_;

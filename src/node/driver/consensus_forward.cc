@@ -30,7 +30,7 @@ void Consensus::ForwardTo(NodeId to, std::string_view payload) {
 }
 
 void Consensus::OnForwarded(NodeId from, std::string_view payload) {
-  if (PassToShards(from, payload)) return;
+  if (PassToShards(from, payload) || load_.Receive(from, payload)) return;
   if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
   if (const auto word = DecodeTime(payload)) return clocks_.OnTime(from, *word);
   if (const auto flush = DecodeFlushWord(payload)) return flushes_->Receive(from, *flush);

@@ -38,7 +38,8 @@ NodeCondition Consensus::PresentCondition(MonoUs now) const {
           .is_diskless = IsDiskless(*context_.options),
           .on_quorum_loss = context_.settings.cluster.on_quorum_loss,
           .has_former_peer =
-              std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release)};
+              std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release),
+          .load = load_.summary()};
 }
 
 void Consensus::LookAtHealth(GossipNow now) {
@@ -68,8 +69,10 @@ void Consensus::LookAtHealth(GossipNow now) {
 }
 
 void Consensus::PublishHealth() {
-  context_.shared_state->health.Set(
-      std::make_shared<ClusterHealth>(DescribeHealth(*context_.node, context_.cluster_map)));
+  auto health =
+      std::make_shared<ClusterHealth>(DescribeHealth(*context_.node, context_.cluster_map));
+  health->load = load_.view();
+  context_.shared_state->health.Set(std::move(health));
 }
 
 void Consensus::ConfirmRecovery(const std::string& token) {

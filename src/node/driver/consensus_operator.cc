@@ -10,6 +10,7 @@
 
 #include "base/key_slot.h"
 #include "base/log.h"
+#include "cluster/topology/drain_guard.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver/consensus.h"
 #include "node/driver/messages.h"
@@ -62,6 +63,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
         "Cluster: this node was drained and has left the cluster: it may be stopped. It stays out "
         "while it runs; to add it again, start it without its clusterdir");
   }
+  load_.Look(now);
   LookAtHealth(now);
   if (FoundsByClaims()) context_.node->FoundAlone(now);
   return true;
@@ -91,17 +93,18 @@ void Consensus::Advise(MonoUs now) {
   }
 }
 
-void Consensus::SetStatus(NodeId id, NodeStatus status) {
+void Consensus::SetStatus(const AdminRequest& request, NodeStatus status) {
+  const NodeId id = IdOf(request.node).value_or(NodeId());
   const TopologyNode* const known = context_.node->topology().Find(id);
   if (known == nullptr) return;
   TopologyCommand command{.kind = TopologyCommand::Kind::kSetStatus};
   command.nodes = {*known};
   command.nodes[0].status = status;
+  if (request.is_guarded) MarkGuarded(&command);
   context_.node->Request(command, context_.Now());
 }
 
 void Consensus::Do(const AdminRequest& request) {
-  const NodeId node = IdOf(request.node).value_or(NodeId());
   switch (request.kind) {
     case AdminRequest::Kind::kMeet:
       has_met_ = true;
@@ -110,15 +113,15 @@ void Consensus::Do(const AdminRequest& request) {
           GossipMeet{{.host = request.host, .bus_port = request.bus_port, .port = request.port}},
           context_.Now());
     case AdminRequest::Kind::kDrain:
-      return SetStatus(node, NodeStatus::kDraining);
+      return SetStatus(request, NodeStatus::kDraining);
     case AdminRequest::Kind::kRest:
       rests_ = true;
       return;
     case AdminRequest::Kind::kStay:
-      if (node == context_.node->id()) rests_ = false;
-      return SetStatus(node, NodeStatus::kActive);
+      if (IdOf(request.node) == context_.node->id()) rests_ = false;
+      return SetStatus(request, NodeStatus::kActive);
     case AdminRequest::Kind::kForget:
-      return SetStatus(node, NodeStatus::kDead);
+      return SetStatus(request, NodeStatus::kDead);
     case AdminRequest::Kind::kClaim:
       claims_.emplace_back(request.first, request.last);
       return PublishClusterMap();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/key_slot.h"
 
 namespace torc::cluster {
 namespace {
@@ -16,6 +17,8 @@ constexpr char kScanNotice = 16;
 constexpr uint8_t kFlushWord = 17;
 constexpr uint8_t kRoomLeft = 18;
 constexpr uint8_t kHold = 19;
+constexpr char kLoadQuestion = 21;
+constexpr uint8_t kLoadDetail = 22;
 
 }  // namespace
 
@@ -158,6 +161,48 @@ std::optional<FlushWord> DecodeFlushWord(std::string_view bytes) {
   if (db != 0) word.db = DbIndex(static_cast<uint32_t>(db - 1));
   const bool fits = word.kind <= FlushWord::Kind::kRefused && db <= INT32_MAX;
   return reader.done() && fits ? std::optional(word) : std::nullopt;
+}
+
+std::string EncodeLoadQuestion() {
+  return {kLoadQuestion};
+}
+
+bool IsLoadQuestion(std::string_view bytes) {
+  return bytes.size() == 1 && bytes[0] == kLoadQuestion;
+}
+
+std::string EncodeLoadDetail(const LoadDetail& detail) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kLoadDetail);
+  writer.U8(detail.is_moving ? 1 : 0);
+  writer.Varint(detail.other_cpu_us);
+  for (const LoadDetail::Partition& partition : detail.partitions) {
+    writer.U16(partition.id.value());
+    writer.Varint(partition.cpu_us);
+    writer.Varint(partition.bytes);
+  }
+  return bytes;
+}
+
+std::optional<LoadDetail> DecodeLoadDetail(std::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.U8() != kLoadDetail) return std::nullopt;
+  LoadDetail detail;
+  detail.is_moving = (reader.U8() & 1) != 0;
+  detail.other_cpu_us = reader.Varint();
+  if (detail.other_cpu_us > LoadDetail::kCpuUsMax) return std::nullopt;
+  while (reader.ok() && reader.remaining() > 0) {
+    const LoadDetail::Partition next{PartitionId(reader.U16()), reader.Varint(), reader.Varint()};
+    const bool ascends = detail.partitions.empty() || detail.partitions.back().id < next.id;
+    if (!ascends || next.id.value() >= kSlotCount || next.cpu_us > LoadDetail::kCpuUsMax ||
+        next.bytes > LoadDetail::kBytesMax) {
+      return std::nullopt;
+    }
+    detail.partitions.push_back(next);
+  }
+  if (!reader.ok()) return std::nullopt;
+  return detail;
 }
 
 }  // namespace torc::cluster

@@ -80,4 +80,26 @@ struct FlushWord {
 std::string EncodeFlushWord(const FlushWord& word);
 std::optional<FlushWord> DecodeFlushWord(std::string_view bytes);
 
+// The leader of the topology group asks for a node's load (load_driver.h).
+std::string EncodeLoadQuestion();
+bool IsLoadQuestion(std::string_view bytes);
+
+// The answer: the load of the last second. CPU times are microseconds per second.
+struct LoadDetail {
+  static constexpr uint64_t kCpuUsMax = uint64_t{1} << 30;
+  static constexpr uint64_t kBytesMax = uint64_t{1} << 48;
+  struct Partition {
+    PartitionId id{};
+    uint64_t cpu_us = 0;
+    uint64_t bytes = 0;
+    bool operator==(const Partition&) const = default;
+  };
+  bool is_moving = false;     // some partition that it leads is not where the placement wants it
+  uint64_t other_cpu_us = 0;  // spent on no partition
+  std::vector<Partition> partitions{};  // that it leads, or has just led; ascending
+  bool operator==(const LoadDetail&) const = default;
+};
+std::string EncodeLoadDetail(const LoadDetail& detail);
+std::optional<LoadDetail> DecodeLoadDetail(std::string_view bytes);
+
 }  // namespace torc::cluster

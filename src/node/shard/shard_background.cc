@@ -43,6 +43,7 @@ bool ShardGroups::TakeResumed() {
 
 bool ShardGroups::WorkBetweenTurns() {
   const MonoUs now = state_.parts.now();
+  load_.Look(now);
   if (now >= release_room_at_) {
     release_room_at_ = now + kReleaseRoomUs;
     ReleaseSpareRoom();

@@ -375,6 +375,7 @@ void ShardGroups::TouchUnsettled() {
 }
 
 uint64_t ShardGroups::EndRun(bool is_told) {
+  load_.EndRun();
   // Drops the undo records of commands that changed nothing: their partition may move soon.
   if (!state_.undo.empty()) state_.parts.shard->keyspace().undo().Forget(state_.undo.TakeAll());
   if (is_told) TouchUnsettled();

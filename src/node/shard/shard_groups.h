@@ -26,6 +26,7 @@
 #include "node/memory/shared_eviction.h"
 #include "node/shard/call_router.h"
 #include "node/shard/copy_applier.h"
+#include "node/shard/load_meter.h"
 #include "node/shard/shard_metadata.h"
 #include "node/shard/shard_state.h"
 #include "node/shard/unit_proposer.h"
@@ -83,6 +84,7 @@ class ShardGroups final : public BackgroundWork {
   void DropTouches();
   ShardTransactions& transactions() { return transactions_; }
   bool has_locks() const { return !state_.locks.empty(); }
+  LoadMeter& load() { return load_; }
   CommitWaits& waits() { return state_.waits; }
   Keyspace& copies() { return state_.copies(); }  // partitions that others lead
 
@@ -153,6 +155,7 @@ class ShardGroups final : public BackgroundWork {
   CallRouter router_{&state_, &metadata_, &transactions_.coordinator()};
   UnitProposer proposer_{&state_};
   CopyApplier applier_{&state_};
+  LoadMeter load_{&state_};
   ShardCheckpoint checkpoint_;
   UnitNumber checkpoint_number_ = 0;
   std::vector<ToShard> messages_;

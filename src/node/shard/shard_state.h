@@ -56,7 +56,8 @@ struct ShardGroupsParts {
   SharedNodeState* shared_state = nullptr;
   const LinkProof* link_proof = nullptr;
   AvailableNode* available = nullptr;
-  std::function<MonoUs()> now = {};  // the clock of the leases
+  std::function<MonoUs()> now = {};      // the clock of the leases
+  std::function<int64_t()> cpu_us = {};  // the thread's CPU time; null: as the kernel has it
   Snapshots* snapshots = nullptr;
   Disk* disk = nullptr;
   WorkQueue* queue = nullptr;

@@ -115,6 +115,31 @@ TEST_CASE("the epoch follows a report that is otherwise as it was") {
   CHECK(DecodeReport(bytes)->report == report);
 }
 
+TEST_CASE("the load follows the epoch, and is refused beyond its limits") {
+  NodeReport report = SomeReport();
+  const auto encoded = [&] {
+    std::string bytes;
+    EncodeReport({.own = {5, 6}, .report = report}, &bytes);
+    return bytes;
+  };
+  const std::string plain = encoded();
+  const ReportedLoad most{.threads = ReportedLoad::kThreadsMax,
+                          .cpu_percent = 100 * ReportedLoad::kThreadsMax,
+                          .limit_bytes = ReportedLoad::kBytesMax,
+                          .evicts = true,
+                          .balances = false};
+  report.load = most;
+  CHECK(encoded().starts_with(plain + '\0'));
+  CHECK(DecodeReport(encoded() + "later")->report == report);
+  for (const ReportedLoad& wrong :
+       {ReportedLoad{.threads = 0}, ReportedLoad{.threads = ReportedLoad::kThreadsMax + 1},
+        ReportedLoad{.cpu_percent = 101},
+        ReportedLoad{.used_bytes = ReportedLoad::kBytesMax + 1}}) {
+    report.load = wrong;
+    CHECK(!DecodeReport(encoded()).has_value());
+  }
+}
+
 TEST_CASE("a peer that never answers is asked seldom") {
   ReportExchange exchange(22);
   size_t sent = 0;

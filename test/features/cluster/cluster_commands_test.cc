@@ -274,6 +274,13 @@ TEST_CASE("what operators ask is checked, and passed on") {
   // It is there: then it can be drained.
   CHECK(node.engine.Run("CLUSTER FORGET " + other).find("CLUSTER DRAIN") != std::string::npos);
   CHECK(node.cluster.admin_requests.size() == 3);
+  node.cluster.health->nodes = {{.name = other, .address = {}, .state = {}, .drain_refusal = "No"}};
+  CHECK(node.engine.Run("CLUSTER DRAIN " + other + " SAFELY").starts_with("(error) ERR No, or"));
+  CHECK(node.engine.Run("CLUSTER DRAIN " + other) == "OK");
+  CHECK(!node.cluster.admin_requests.back().is_guarded);
+  node.cluster.health->nodes.clear();
+  CHECK(node.engine.Run("CLUSTER DRAIN " + other + " SAFELY") == "OK");
+  CHECK(node.cluster.admin_requests.back().is_guarded);
 }
 
 TEST_CASE("slots are given to a node before there is a cluster") {

@@ -80,30 +80,35 @@ void DriverProcess::MakeGroups() {
   for (ShardSide& side : sides_) {
     side.port.loop = side.events.get();
     side.port.wake = [&side] { side.events->Wake(); };
-    side.groups = std::make_unique<ShardGroups>(
-        ShardGroups::Parts{.shard = side.shard,
-                           .options = &first_shard_.options(),
-                           .commands = &first_shard_.commands(),
-                           .types = side.shard->services().process->types,
-                           .config = &first_shard_.config(),
-                           .live = &world_->options.live,
-                           .write_copies = &world_->options.write_copies,
-                           .forwards = world_->options.forwards,
-                           .standalone_port = world_->options.standalone_port,
-                           .clock = &clock_,
-                           .port = &side.port,
-                           .wake_consensus = [this] { host_.Wake(); },
-                           .shared_state = &shared_state_,
-                           .link_proof = &link_proof_,
-                           .available = &available_,
-                           .now = [this] { return host_.Mono(); },
-                           .snapshots = &snapshots_,
-                           .disk = disk_,
-                           .queue = &snapshot_queue_,
-                           .run_alone =
-                               [this, &side](std::function<void()> work) {
-                                 pool_ == nullptr ? work() : side.loop->RunAlone(std::move(work));
-                               }});
+    side.groups = std::make_unique<ShardGroups>(ShardGroups::Parts{
+        .shard = side.shard,
+        .options = &first_shard_.options(),
+        .commands = &first_shard_.commands(),
+        .types = side.shard->services().process->types,
+        .config = &first_shard_.config(),
+        .live = &world_->options.live,
+        .write_copies = &world_->options.write_copies,
+        .forwards = world_->options.forwards,
+        .standalone_port = world_->options.standalone_port,
+        .clock = &clock_,
+        .port = &side.port,
+        .wake_consensus = [this] { host_.Wake(); },
+        .shared_state = &shared_state_,
+        .link_proof = &link_proof_,
+        .available = &available_,
+        .now = [this] { return host_.Mono(); },
+        .cpu_us =
+            [this, &side] {
+              return world_->command_cpu_us *
+                     static_cast<int64_t>(side.shard->services().stats->total_calls);
+            },
+        .snapshots = &snapshots_,
+        .disk = disk_,
+        .queue = &snapshot_queue_,
+        .run_alone =
+            [this, &side](std::function<void()> work) {
+              pool_ == nullptr ? work() : side.loop->RunAlone(std::move(work));
+            }});
     all.push_back(side.groups.get());
   }
   for (ShardGroups* groups : all) groups->Join(all);

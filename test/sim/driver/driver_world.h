@@ -112,7 +112,8 @@ class DriverWorld {
   // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
   bool drops_stale_copies = false;
   uint64_t dropped_count = 0;
-  uint64_t frame_count = 0;  // but for gossip
+  uint64_t frame_count = 0;    // but for gossip
+  int64_t command_cpu_us = 0;  // the CPU time that shards report; no time passes for it
   int64_t network_us = 200;
   double frame_loss = 0;  // of all kinds
   std::vector<DriverMachine> machines;

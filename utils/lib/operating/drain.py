@@ -12,13 +12,13 @@ from operating.node import Failure, Node, first_that_answers, polls
 PROGRESS_S = 5
 
 
-def run(address: Address, login: Login, timeout_s: float) -> int:
+def run(address: Address, login: Login, timeout_s: float, is_guarded: bool = False) -> int:
     node = first_that_answers([address], login)
     node_id = node.ask("CLUSTER", "MYID").decode()
     if not node.health()["nodes"]:
         raise Failure(f"{address} belongs to no cluster yet")
     if _is_member(node, node_id):
-        node.ask("CLUSTER", "DRAIN")
+        node.ask("CLUSTER", "DRAIN", *(["SAFELY"] if is_guarded else []))
     shown_at = time.monotonic()
     for _ in polls(timeout_s):
         left = _what_is_left(node, node_id)

@@ -64,13 +64,17 @@ disruptionBudget: null
 # For how long a pod that a scale-down removes may hand over its data.
 drainSeconds: 3600
 
-# Adds pods while they are busy. It never removes one, because it cannot know whether the data fits into fewer.
 autoscaling:
   enabled: false
+  # cpu: adds pods while they are busy, and never removes one. keda, external: adds and removes pods as the cluster asks for
+  # them in its metric torc_cluster_nodes_wanted, through KEDA or through an adapter for external metrics.
+  by: cpu
   maxReplicas: 6
-  # The mean use of CPU, in percent of resources.requests.cpu.
+  # For keda: the Prometheus that follows the ServiceMonitor, such as http://prometheus.monitoring.svc:9090.
+  prometheusAddress: ""
+  # For cpu: the mean use of CPU, in percent of resources.requests.cpu.
   cpuPercent: 70
-  # A pod is added when the use has been higher for so long, and at most one in that time.
+  # At most one pod is added or removed in this time. For cpu, the use must also have been higher for so long.
   afterSeconds: 300
 
 # Both need the Prometheus operator. `labels` are those by which a Prometheus selects them.

@@ -16,6 +16,8 @@ founders: {{ ternary 1 (max 3 $copies) $single }}
 replicas: {{ .Values.replicas | default (ternary 1 3 $single) }}
 volume: {{ ternary .Values.volume.enabled (not $cache) (kindIs "bool" .Values.volume.enabled) }}
 budget: {{ ternary .Values.disruptionBudget (not $single) (kindIs "bool" .Values.disruptionBudget) }}
+{{- /* helm upgrade --reuse-values may bring values without it. */}}
+scaledBy: {{ .Values.autoscaling.by | default "cpu" }}
 policy: {{ .Values.maxmemoryPolicy | default (ternary "allkeys-lru" "noeviction" $cache) }}
 {{- /* Prometheus' job: alerts and dashboard expect one for each cluster. */}}
 job: torc/{{ .Release.Namespace }}/{{ include "torc.name" . }}

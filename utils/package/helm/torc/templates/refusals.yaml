@@ -71,7 +71,16 @@
   {{- if le (int $v.autoscaling.maxReplicas) (int $s.replicas) }}
     {{- $causes = append $causes (printf "autoscaling.maxReplicas is %v, but replicas is %v: there is no room to grow" $v.autoscaling.maxReplicas $s.replicas) }}
   {{- end }}
-  {{- if not (or (dig "requests" "cpu" "" $v.resources) (dig "limits" "cpu" "" $v.resources)) }}
+  {{- if and (eq $s.scaledBy "keda") (not $v.autoscaling.prometheusAddress) }}
+    {{- $causes = append $causes "autoscaling.by is keda, but autoscaling.prometheusAddress is not set" }}
+  {{- end }}
+  {{- if and (ne $s.scaledBy "keda") $v.autoscaling.prometheusAddress }}
+    {{- $causes = append $causes (printf "autoscaling.prometheusAddress is set, but autoscaling.by is %s" $s.scaledBy) }}
+  {{- end }}
+  {{- if and (eq $s.scaledBy "keda") (not $v.serviceMonitor.enabled) }}
+    {{- $causes = append $causes "autoscaling.by is keda, but serviceMonitor.enabled is false: Prometheus would not have the metric" }}
+  {{- end }}
+  {{- if and (eq $s.scaledBy "cpu") (not (or (dig "requests" "cpu" "" $v.resources) (dig "limits" "cpu" "" $v.resources))) }}
     {{- $causes = append $causes "autoscaling.cpuPercent is a share of resources.requests.cpu, which is not set" }}
   {{- end }}
 {{- end }}

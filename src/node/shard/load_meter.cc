@@ -1,0 +1,79 @@
+#include "node/shard/load_meter.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "host/scheduling.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr int64_t kPublishCpuUs = 20'000;
+constexpr int64_t kSamplesPerSecond = 1000;
+// A long command may end on another thread, whose clock has nothing to do with this one's.
+constexpr int64_t kSampleUsMax = 1'000'000;
+
+}  // namespace
+
+int64_t LoadMeter::CpuUs() const {
+  return (state_->parts.cpu_us ? state_->parts.cpu_us() : ThreadCpuUs()) - spun_ns_ / 1000;
+}
+
+void LoadMeter::Sample() {
+  if (runs_left_ == 1) {
+    sample_began_us_ = CpuUs();
+    return;
+  }
+  // A fixed stride could keep hitting the same few clients.
+  runs_left_ = rng_.Between(2, 2 * stride_ - 2);
+  ++sample_count_;
+  const std::vector<PartitionId>& touched = state_->touched.list();
+  if (touched.empty()) return;
+  const int64_t took_us = CpuUs() - sample_began_us_;
+  if (took_us <= 0 || took_us > kSampleUsMax) return;
+  const auto each_ns = static_cast<uint64_t>(took_us * 1000 * stride_) / touched.size();
+  for (const PartitionId partition : touched) {
+    state_->parts.shared_state->load.partitions[partition.value()].sampled_ns.fetch_add(
+        each_ns, std::memory_order_relaxed);
+  }
+}
+
+void LoadMeter::Publish(MonoUs now) {
+  publish_at_ = now + kPublishCpuUs;
+  SharedLoad& shared = state_->parts.shared_state->load;
+  const int64_t cpu_us = CpuUs();
+  const int64_t before_us = std::exchange(published_cpu_us_, std::max<int64_t>(cpu_us, 0));
+  if (before_us >= 0) shared.cpu_us += published_cpu_us_ - before_us;
+  // CONFIG RESETSTAT makes the counter smaller.
+  const uint64_t evictions = state_->parts.shard->keyspace().stats().evicted_keys;
+  shared.evictions += evictions - std::min(evictions, published_evictions_);
+  published_evictions_ = evictions;
+  if (now < second_at_) return;
+  second_at_ = now + 1'000'000;
+  stride_ = std::max(kStrideMin, stride_ * std::exchange(sample_count_, 0) / kSamplesPerSecond);
+  Weigh();
+}
+
+void LoadMeter::Weigh() {
+  const Keyspace& served = state_->parts.shard->keyspace();
+  const Keyspace& copies = state_->copies();
+  const size_t all = served.usage().data_bytes() + copies.usage().data_bytes();
+  // A swap of equally large partitions shows only in the cluster map.
+  const uint64_t map_count = state_->cluster_map_count;
+  if (all == weighed_bytes_ && map_count == weighed_map_count_) return;
+  weighed_bytes_ = all;
+  weighed_map_count_ = map_count;
+  const std::vector<DbIndex> served_dbs = served.NonEmptyDatabases();
+  const std::vector<DbIndex> copied_dbs = copies.NonEmptyDatabases();
+  auto& partitions = state_->parts.shared_state->load.partitions;
+  for (size_t i = state_->parts.shard->index(); i < partitions.size(); i += state_->shards.size()) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    size_t bytes = 0;
+    for (const DbIndex db : served_dbs) bytes += served.TableOf(db, partition)->data_bytes();
+    for (const DbIndex db : copied_dbs) bytes += copies.TableOf(db, partition)->data_bytes();
+    partitions[i].bytes.store(bytes, std::memory_order_relaxed);
+  }
+}
+
+}  // namespace torc::cluster
