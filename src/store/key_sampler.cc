@@ -197,7 +197,7 @@ int64_t KeySampler::AverageTtlMs(DbIndex db, UnixMs now) {
   constexpr int kSamples = 32;
   const Database* database = keyspace_->Get(db);
   if (database == nullptr || database->expiry_count == 0) return 0;
-  int64_t sum_ms = 0;
+  __extension__ __int128 sum_ms = 0;
   int64_t count = 0;
   for (int i = 0; i < kSamples; ++i) {
     const Entry* entry = RandomKey(db, now);
@@ -205,7 +205,7 @@ int64_t KeySampler::AverageTtlMs(DbIndex db, UnixMs now) {
     sum_ms += entry->expiry_ms() - now.value();
     ++count;
   }
-  return count == 0 ? 0 : sum_ms / count;
+  return count == 0 ? 0 : static_cast<int64_t>(sum_ms / count);
 }
 
 }  // namespace torc

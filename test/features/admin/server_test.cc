@@ -73,6 +73,12 @@ TEST_CASE("INFO keyspace counts keys and those with an expiry") {
         "db2:keys=2,expires=0,avg_ttl=0\\r\\n\"");
 }
 
+TEST_CASE("the average of very long TTLs does not overflow") {
+  EngineHarness engine;
+  engine.Run("SET a 1 PX 9000000000000000000");
+  CHECK(engine.Run("INFO keyspace").find("avg_ttl=9000000000000000000") != std::string::npos);
+}
+
 TEST_CASE("commandstats and errorstats tell calls, refusals and failures apart") {
   EngineHarness engine;
   engine.clock().SetMonoStepNs(2500);
