@@ -71,6 +71,7 @@ find_package(absl REQUIRED)
 if(TORC_SERVER)
   pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
   find_library(HTTP_PARSER_LIBRARY http_parser REQUIRED)
+  find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
   pkg_check_modules(URING IMPORTED_TARGET liburing)  # optional: fewer system calls for replies
 endif()
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)

@@ -88,6 +88,24 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --groups ${torc_differential_containers},bitmap,geo,stream)
     set_tests_properties(redis_differential_log_${threads} PROPERTIES TIMEOUT 300)
   endforeach()
+  # Every key goes to the disk tier between commands, or some at random.
+  foreach(case all,1 random,4)
+    string(REPLACE "," ";" case ${case})
+    list(GET case 0 spill)
+    list(GET case 1 threads)
+    set(tier_arguments --threads ${threads} --maxmemory 1gb --maxdisk 1gb --tier-debug-spill ${spill})
+    list(TRANSFORM tier_arguments PREPEND "--ours-arg;")
+    add_test(NAME redis_differential_tier_${spill} COMMAND differential --ours $<TARGET_FILE:torc-server> ${tier_arguments}
+      --peer ${TORC_REDIS_SERVER} --commands 15000 --epoch 3000 --log --reloads 1
+      --groups ${torc_differential_containers},string,bitmap,geo,stream,transaction,blocking)
+    set_tests_properties(redis_differential_tier_${spill} PROPERTIES TIMEOUT 300)
+  endforeach()
+  add_test(NAME redis_tier COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/persistence/tier_test.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_durability_kill_tier COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/durability/durability.py --server $<TARGET_FILE:torc-server> --rounds 20 --threads 1,1,2 --tier)
+  add_test(NAME redis_cluster_faults_tier COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 20 --partitions 64 --all --tier)
+  set_tests_properties(redis_tier redis_durability_kill_tier redis_cluster_faults_tier PROPERTIES TIMEOUT 300)
   # Deadlines of fields come back from both. No packaged Redis has these commands, so the peer is another torc-server.
   foreach(threads 1 4)
     add_test(NAME redis_differential_hash_deadline_${threads} COMMAND differential

@@ -86,6 +86,8 @@ torc_room(wal DEPS torc_cluster torc_base)
 # Floors 6 to 13: the process around the engine
 torc_room(host DEPS torc_engine torc_persist torc_net torc_base)
 torc_room(bus DEPS torc_cluster torc_net torc_base PkgConfig::OPENSSL)
+torc_room(lsm DEPS torc_crypt torc_persist torc_store torc_base PkgConfig::OPENSSL)
+target_link_libraries(torc_lsm PRIVATE ${ROCKSDB_LIBRARY})
 torc_room(config DEPS torc_crypt torc_host torc_engine torc_net torc_base)
 torc_room(http DEPS torc_config torc_host torc_engine torc_net torc_base)
 target_link_libraries(torc_http PRIVATE ${HTTP_PARSER_LIBRARY})
@@ -101,7 +103,7 @@ torc_room(replication DEPS torc_config torc_engine torc_persist torc_net torc_ba
 torc_room(aof DEPS torc_replication torc_config torc_host torc_engine torc_persist torc_net torc_base)
 torc_room(node DEPS torc_wal torc_available torc_bus torc_config torc_host torc_engine torc_cluster torc_net torc_base)
 torc_room(loop DEPS torc_node torc_aof torc_replication torc_config torc_host torc_engine torc_memcached torc_net torc_base)
-torc_room(server DEPS torc_http torc_loop torc_aof torc_config torc_host torc_engine torc_persist torc_net torc_cluster torc_base)
+torc_room(server DEPS torc_lsm torc_http torc_loop torc_aof torc_config torc_host torc_engine torc_persist torc_net torc_cluster torc_base)
 # Floor 14
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(torc-server main.cc)

@@ -2,7 +2,7 @@
 """Checks the rules of the house that a compiler does not: `utils/tidy.py [ROOT]`.
 
 - Rooms: the table in src/README.md says which room lies on which floor; an include goes to a lower floor.
-- Packages: who alone may name libuv, jemalloc, Abseil's text functions, Lua.
+- Packages: who alone may name libuv, RocksDB, jemalloc, Abseil's text functions, Lua.
 - Calls that make behaviour depend on the machine (clocks, randomness, files, sockets, threads) stay at the edge.
 - The files of a room are compiled together, so functions in their unnamed namespaces have different names: another
   file's would be called where it fits better, without a word from the compiler.
@@ -38,6 +38,7 @@ LINES_MAX_TEST_CASE = 100  # a list of expectations reads straight down
 PACKAGE_OWNERS = [
     (re.compile(r"uv(/.*)?\.h"), ("net",)),
     (re.compile(r"http_parser\.h"), ("http",)),
+    (re.compile(r"rocksdb/.*"), ("lsm",)),
     (re.compile(r"jemalloc/.*"), ("base",)),
     (re.compile(r"absl/strings/.*"), ("base",)),
     (re.compile(r"(lua|lauxlib|lualib|luajit)\.h(pp)?|lua5\.1/.*"), ("features/scripting",)),
@@ -45,7 +46,7 @@ PACKAGE_OWNERS = [
 
 # Calls of the C library, with an optional `::` or `std::` but not as a member or under another namespace.
 _FREE = r"(?<![\w.>:~])(?:std::|::)?"
-EDGE_ROOMS = ("net", "host", "bus", "config", "aof", "http", "node", "loop", "server")
+EDGE_ROOMS = ("net", "host", "bus", "lsm", "config", "aof", "http", "node", "loop", "server")
 BANNED_CALLS = [
     ("time(", re.compile(_FREE + r"time\s*\(\s*[^\s)]")),
     ("a system clock", re.compile(r"\bchrono::\w+_clock\b|" + _FREE + r"(?:clock_gettime|gettimeofday)\s*\(")),

@@ -53,6 +53,7 @@ def arguments():
     parser.add_argument("--members", action="store_true", help="nodes that come and go")
     parser.add_argument("--available", action="store_true", help="shops on both sides of each cut")
     parser.add_argument("--operators", action="store_true", help="what operators do, and what nodes say of their health")
+    parser.add_argument("--tier", action="store_true", help="keys go to the disk tier at random between commands")
     parser.add_argument("--pause", type=float, default=0, help="seconds between a client's requests, but around each fault")
     options = parser.parse_args()
     if options.available and (options.members or options.operators):
@@ -64,6 +65,7 @@ def start_cluster(options):
     cluster = Cluster(os.path.abspath(options.server), options.nodes,
                       [f"cluster-partitions {options.partitions}", f"cluster-copies {options.copies}",
                        f"cluster-forward {'yes' if options.forward else 'no'}",
+                       *(["maxmemory 512mb", "maxdisk 1gb", "tier-debug-spill random"] if options.tier else []),
                        *([f"cluster-available-prefix {PREFIX}"] if options.available else [])],
                       options.threads,
                       hosts=Hosts(options.nodes + SPARES) if options.cuts else None)

@@ -28,6 +28,8 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from free_ports import free_port  # noqa: E402
 
+TIER = ["--maxmemory", "256mb", "--maxdisk", "1gb", "--tier-debug-spill", "random"]
+
 
 class Client:
     """A connection that speaks as much RESP as is needed here."""
@@ -177,7 +179,7 @@ def kill_rounds(options):
     def start():
         threads = chooser.choice(thread_counts) if options.threads else ""
         more = ["--threads", threads] if threads else []
-        return Server(options.server, directory, ["--appendfsync", options.fsync, *more])
+        return Server(options.server, directory, ["--appendfsync", options.fsync, *more, *(TIER if options.tier else [])])
 
     histories = [{} for _ in range(options.clients)]
     server = start()
@@ -283,6 +285,7 @@ def main():
     parser.add_argument("--seconds", type=float, default=0.4, help="longest time between start and kill")
     parser.add_argument("--fsync", choices=("always", "everysec", "no"), default="always")
     parser.add_argument("--threads", default="", help="numbers of threads to choose from, by commas")
+    parser.add_argument("--tier", action="store_true", help="keys go to the disk tier at random between commands")
     parser.add_argument("--seed", type=int, default=int(time.time()))
     options = parser.parse_args()
     for name in ("server", "peer"):  # servers run in a directory of their own

@@ -49,7 +49,7 @@ class Monitoring(unittest.TestCase):
         for panel in json.loads(read("grafana-dashboard.json"))["panels"]:
             for target in panel.get("targets", []):
                 wanted |= set(METRIC.findall(target["expr"]))
-        primary, port = self.start("--threads", "2", "--appendonly", "yes")
+        primary, port = self.start("--threads", "2", "--appendonly", "yes", "--maxmemory", "1gb", "--maxdisk", "1gb")
         _, replica_port = self.start("--replicaof", f"127.0.0.1 {primary.port}")
         cluster = Cluster(SERVER, count=1, lines=("cluster-available-prefix cart:",))
         self.addCleanup(cluster.stop)

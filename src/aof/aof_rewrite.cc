@@ -80,6 +80,7 @@ Status Aof::BeginRewrite() {
   auto options = parts_.snapshots->JobOptions(AofDirectory::kNextBaseName, "", true);
   options.file.directory = parts_.options->directory_name;
   options.file.stays_cached = false;
+  options.is_for_start = parts_.options->enabled;
   rewriting_->job =
       std::make_unique<SnapshotJob>(parts_.shard->services().process->dataset->shards(),
                                     parts_.disk, parts_.queue, std::move(options));

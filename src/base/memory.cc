@@ -66,6 +66,17 @@ const char* malloc_conf =
 namespace torc {
 namespace {
 
+thread_local uint64_t thread_unmetered_bytes = 0;  // wraps
+
+size_t MeteredBytesOfThread() {
+  thread_local MemoryMeter meter = [] {
+    MemoryMeter made;
+    made.CountThisThread();
+    return made;
+  }();
+  return meter.thread_bytes();
+}
+
 [[noreturn]] void OutOfMemory(size_t size_bytes) {
   std::fprintf(stderr, "out of memory allocating %zu bytes\n", size_bytes);
   std::abort();
@@ -193,6 +204,7 @@ uint64_t AllocatorRefreshCount() {
 void MemoryMeter::CountThisThread() {
   allocated_ = &thread_allocated_bytes;
   freed_ = &thread_freed_bytes;
+  unmetered_ = &thread_unmetered_bytes;
 }
 void* BlockMover::Move(void* p) {
   if (what_ == What::kEverything) return MoveAlways(p, UsableSize(p));
@@ -308,6 +320,7 @@ void MemoryMeter::CountThisThread() {
   size_t size_bytes = sizeof(allocated_);
   mallctl("thread.allocatedp", static_cast<void*>(&allocated_), &size_bytes, nullptr, 0);
   mallctl("thread.deallocatedp", static_cast<void*>(&freed_), &size_bytes, nullptr, 0);
+  unmetered_ = &thread_unmetered_bytes;
 }
 
 // A block moves if its slab is emptier than the mean of those of its size class, and not the one
@@ -437,7 +450,15 @@ void MemoryMeter::Sync() {
 size_t MemoryMeter::thread_bytes() const {
   if (allocated_ == nullptr) return 0;
   // The allocator writes them as plain words, whole on every machine that it runs on.
-  return __atomic_load_n(allocated_, __ATOMIC_RELAXED) - __atomic_load_n(freed_, __ATOMIC_RELAXED);
+  return __atomic_load_n(allocated_, __ATOMIC_RELAXED) - __atomic_load_n(freed_, __ATOMIC_RELAXED) -
+         __atomic_load_n(unmetered_, __ATOMIC_RELAXED);
+}
+
+Unmetered::Unmetered() : metered_bytes_(MeteredBytesOfThread()) {}
+
+Unmetered::~Unmetered() {
+  const uint64_t bytes = thread_unmetered_bytes + MeteredBytesOfThread() - metered_bytes_;
+  __atomic_store_n(&thread_unmetered_bytes, bytes, __ATOMIC_RELAXED);
 }
 
 void AllowHugePages(bool allowed) {

@@ -75,8 +75,23 @@ class MemoryMeter {
   // Counters of the allocator's for the thread of the last Sync; null before it.
   const uint64_t* allocated_ = nullptr;
   const uint64_t* freed_ = nullptr;
+  const uint64_t* unmetered_ = nullptr;
   size_t base_bytes_ = 0;  // all that thread_bytes does not tell; wraps
 };
+
+// While one lives, meters do not count what its thread allocates and frees. For memory that one thread
+// allocates and another frees, in a steady stream: it counts as other threads' does, at each Sync.
+class Unmetered {
+ public:
+  Unmetered();
+  ~Unmetered();
+  Unmetered(const Unmetered&) = delete;
+  Unmetered& operator=(const Unmetered&) = delete;
+
+ private:
+  size_t metered_bytes_;
+};
+
 // Moves blocks out of pages that are sparsely used, so that those can be given back.
 class BlockMover {
  public:

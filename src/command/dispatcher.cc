@@ -70,6 +70,9 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
     Refuse(visitor, &command, reply, "ERR The server is ending: the command did not run");
   } else if (!gate.busy.empty() && !command.Has(kAllowBusy)) [[unlikely]] {
     Refuse(visitor, &command, reply, gate.busy);
+  } else if (services_->keyspace->tier() != nullptr &&
+             HasUnreadableKey(*services_, visitor, command, argv)) [[unlikely]] {
+    Refuse(visitor, &command, reply, kUnreadableKeyError);
   } else if (!services_->eviction->limited() || RoomFor(visitor, command, argv, reply)) {
     CommandContext context(command, argv, visitor, reply, now, *services_, &changes_);
     RunAs<false>(context, hint, reply_from);
@@ -86,6 +89,10 @@ bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, 
   const ProcessServices& process = *services_->process;
   if (process.gate.closed() || process.gate.has_ended || process.monitors->any() ||
       services_->keyspace->locks().keys_are_locked()) {
+    return false;
+  }
+  if (services_->keyspace->tier() != nullptr &&
+      ReadinessOf(*services_, session, command, argv, {}) != Readiness::kReady) {
     return false;
   }
   const size_t reply_from = session.replies.bytes().size();
@@ -131,8 +138,10 @@ void Dispatcher::RunInside(CommandContext& outer, const Command& command, Argv a
   const ReplyMode mode = session.reply_mode;
   const size_t reply_from = session.replies.bytes().size();
   ReplyWriter reply(&session.replies.bytes(), session.protocol);
-  if (!MayDoEverything(session) && !PermitInside(outer, command, argv, reply)) [[unlikely]]
-    return Finish(session, reply_from, nullptr, mode);
+  if (!MayDoEverything(session) && !PermitInside(outer, command, argv, reply)) [[unlikely]] {
+    Finish(session, reply_from, nullptr, mode);
+    return;
+  }
   CommandContext context(command, argv, session, reply, outer.now, outer.services, &changes_);
   Run(context, hint);
   Finish(session, reply_from, &command, mode);

@@ -66,6 +66,8 @@ class Dispatcher final : public NewKeyListener {
   // Runs an admitted EVAL or EVALSHA on this shard alone, as a trial (loop/THREADS.md). False if the
   // script needs more: then it has changed and replied nothing, and must be run with all shards.
   bool TryScript(Session& session, const Command& command, Argv argv, UnixMs now);
+  // The flags of a call: a script's are what it says of itself, EXEC's those of its queue as well.
+  uint32_t FlagsOf(const Session& session, const Command& command, Argv argv) const;
   // Tells monitors of a call of a script, whether it can run or not, before they hear of its
   // commands.
   void AnnounceScript(const CommandContext& context);
@@ -98,8 +100,6 @@ class Dispatcher final : public NewKeyListener {
 
  private:
   // --- dispatcher_admission.cc
-  // The flags of a call: a script's are what it says of itself, EXEC's those of its queue as well.
-  uint32_t FlagsOf(const Session& session, const Command& command, Argv argv) const;
   std::string_view RefusalOfGate(const Session& session, const Command& command, Argv argv) const;
   // Finds the (sub)command or replies why it cannot run; null then.
   const Command* Resolve(Session& session, Argv argv, const Command* command, ReplyWriter& reply);
@@ -160,17 +160,18 @@ class Dispatcher final : public NewKeyListener {
   void FeedMonitors(const CommandContext& context);
   void CountReplyError(Session& session, size_t reply_from, const Command* command);
   // What is left to do once the reply is there. Nothing, nearly always. `mode`: the session's reply
-  // mode when the command began.
-  [[gnu::always_inline]] void Finish(Session& session, size_t reply_from, const Command* command,
-                                     ReplyMode mode) {
+  // mode when the command began. Returns kDone.
+  [[gnu::always_inline]] Outcome Finish(Session& session, size_t reply_from, const Command* command,
+                                        ReplyMode mode) {
     Buffer& out = session.replies.bytes();
     if (out.size() > reply_from && out.data()[reply_from] == '-') [[unlikely]]
       CountReplyError(session, reply_from, command);
     if (mode != ReplyMode::kOff && mode != ReplyMode::kSkipThis) [[likely]]
-      return;
-    if (session.reply_mode == ReplyMode::kOn) return;  // CLIENT REPLY ON
+      return Outcome::kDone;
+    if (session.reply_mode == ReplyMode::kOn) return Outcome::kDone;  // CLIENT REPLY ON
     if (command == nullptr || !command->SpeaksByPushes()) out.Truncate(reply_from);
     if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
+    return Outcome::kDone;
   }
 
   const Services* services_;

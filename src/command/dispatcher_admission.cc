@@ -146,7 +146,7 @@ bool Dispatcher::AdmitToMemory(Session& session, const Command& command, Argv ar
                                const KeyRef& key, ReplyWriter& reply) {
   // The shard that runs it makes room; it hears of what the arguments take here. A large one finds
   // room, or is refused, before it is sent as well: the batch may hold it a second time.
-  if (!RunsElsewhere(session, key) || !services_->eviction->may_evict() || !IsSmall(argv)) {
+  if (!RunsElsewhere(session, key) || !services_->eviction->may_make_room() || !IsSmall(argv)) {
     return RoomFor(session, command, argv, reply);
   }
   services_->eviction->EndCommand();

@@ -12,6 +12,7 @@
 #include "command/dispatcher.h"
 #include "command/index_control.h"
 #include "command/stats/monitors.h"
+#include "command/tier/readiness.h"
 #include "command/tracking.h"
 
 namespace torc {
@@ -128,6 +129,12 @@ constexpr Outcome OutcomeOf(Route::Kind route) {
   return route == Route::Kind::kWait ? Outcome::kMustBorrow : Outcome::kDone;
 }
 
+// Nobody may take the command for done.
+inline Outcome StandBack(Session& session, const CommandSpec* command_before) {
+  session.last_command = command_before;
+  return Outcome::kDeferred;
+}
+
 // With kCalm the compiler leaves out what IsCalm and PreparedCommand::is_plain have ruled out.
 template <bool kCalm>
 [[gnu::always_inline]] inline Outcome Dispatcher::ExecuteAs(Session& session, Argv argv,
@@ -139,18 +146,16 @@ template <bool kCalm>
   const size_t reply_from = out.size();
   const ReplyMode mode = kCalm ? ReplyMode::kOn : BeginReply(session);
   session.last_used_unix_ms = now.value();
-  const Command* command = prepared.command;
-  if (!kCalm) command = Resolve(session, argv, command, reply);
+  const Command* command =
+      kCalm ? prepared.command : Resolve(session, argv, prepared.command, reply);
   const CommandSpec* const command_before = session.last_command;
   if (kCalm || command != nullptr) session.last_command = &command->spec;
   const bool is_admitted =
       kCalm ? !services_->eviction->limited() ||
                   AdmitToMemory(session, *command, argv, prepared.key, reply)
             : command != nullptr && Admit(session, *command, argv, prepared.key, reply);
-  if (!is_admitted) [[unlikely]] {
-    Finish(session, reply_from, nullptr, mode);
-    return Outcome::kDone;
-  }
+  if (!is_admitted) [[unlikely]]
+    return Finish(session, reply_from, nullptr, mode);
   if (NeedsRoute<kCalm>(session, *command, prepared.key)) [[unlikely]] {
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Route::Kind route = RouteInCluster(session, *command, argv, prepared.key, reply).kind;
@@ -159,29 +164,30 @@ template <bool kCalm>
       command = &services_->cluster->AvailableForm(*command);
     } else if (route != Route::Kind::kLocal) {
       if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
-      if (OutcomeOf(route) == Outcome::kDone) Finish(session, reply_from, nullptr, mode);
-      return OutcomeOf(route);
+      if (OutcomeOf(route) != Outcome::kDone) return OutcomeOf(route);
+      return Finish(session, reply_from, nullptr, mode);
     }
   }
   if (!kCalm && MustWait(session, *command, argv, now)) return Outcome::kDeferred;
   if (!kCalm && session.transaction != nullptr && !command->Has(kNeverQueued)) [[unlikely]] {
-    if (!session.transaction->aborted) {
+    if (!session.transaction->aborted)
       session.transaction->Queue(*command, FlagsOf(session, *command, argv), argv);
-    }
     reply.SimpleString("QUEUED");
-    Finish(session, reply_from, nullptr, mode);
-    return Outcome::kDone;
+    return Finish(session, reply_from, nullptr, mode);
   }
   if (services_->router != nullptr && !session.internal) [[unlikely]] {
     const Route::Kind route = services_->router->RouteOf(session, *command, argv, prepared.key);
     if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
     if (route != Route::Kind::kLocal) return OutcomeOf(route);
   }
-  // Its keys are this thread's now. In the middle of a long command some of them may be held.
-  if (services_->keyspace->locks().keys_are_locked() && MustStandBack(session, *command, argv))
-      [[unlikely]] {
-    session.last_command = command_before;  // nobody may take it for done
-    return Outcome::kDeferred;
+  // Its keys are this thread's now. A long command may hold some of them, or they are on disk.
+  if (services_->keyspace->locks().keys_may_delay()) [[unlikely]] {
+    const Readiness readiness = ReadinessOf(*services_, session, *command, argv, prepared.key);
+    if (readiness == Readiness::kLater) return StandBack(session, command_before);
+    if (readiness == Readiness::kUnreadable) {
+      Refuse(session, command, reply, kUnreadableKeyError);
+      return Finish(session, reply_from, nullptr, mode);
+    }
   }
   if (!kCalm && command->spec.group == Group::kSearch &&
       !services_->process->indexes->Advance(*services_, session, *command, argv)) [[unlikely]]

@@ -64,7 +64,7 @@ bool Dispatcher::IsLong(const Session& session, const Command& command, Argv arg
   for (const KeyArgument& key : *keys) {
     const KeyRef ref = services_->keyspace->Ref(argv[key.position]);
     const Keyspace& owner = services_->process->dataset->Owner(ref.partition);
-    if (const Keyspace::Found found = owner.Peek(session.db, ref)) {
+    if (const Keyspace::Found found = PeekInMemory(owner, session.db, ref)) {
       length += LengthOf(owner, *found.entry);
     }
   }

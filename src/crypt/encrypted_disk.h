@@ -24,6 +24,7 @@ class EncryptedDisk final : public Disk {
 
   // New files get the first key; the others open older files. Before other threads use the disk.
   void SetKeys(std::vector<FileKey> keys) { keys_ = std::move(keys); }
+  const std::vector<FileKey>& keys() const { return keys_; }
   bool encrypts() const { return !keys_.empty(); }
 
   // Replaces a file that nobody uses, atomically, by its plain form or that under the first key

@@ -133,7 +133,7 @@ void Defrag::RelocateSome(LargeValue* value, bool* more) {
   constexpr size_t kItems = 256;
   const KeyRef key = keyspace_->Ref(value->key);
   if (keyspace_->locks().IsLocked(key.hash)) return;
-  const Keyspace::Found found = keyspace_->Peek(value->db, key);
+  const Keyspace::Found found = PeekInMemory(*keyspace_, value->db, key);
   if (!found || !found.entry->boxed()) return;
   const TypeOps& type = keyspace_->ops(*found.entry);
   if (type.relocate == nullptr) return;

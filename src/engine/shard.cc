@@ -8,6 +8,7 @@
 #include "command/index_control.h"
 #include "command/stats/process_totals.h"
 #include "engine/all_rooms.h"
+#include "store/tier/keyspace_tier.h"
 #include "types/search/search_commands.h"
 
 namespace torc {
@@ -208,6 +209,9 @@ bool Shard::Tick() {
     more |= services_.process->indexes->Work(services_);
   }
   keyspace_.expiry().SuspendExpiry(paused);
+  if (KeyspaceTier* const tier = keyspace_.tier()) {
+    tier->reads().Tick(active_expiry && !options_->command.background_paused);
+  }
   if (services_.router == nullptr) {
     dispatcher_.ServeGone();
     TickProcess();
@@ -222,7 +226,11 @@ int64_t Shard::MsUntilTick() const {
                      budget_.ExcessBytes() > 0 || services_.process->indexes->needs_tick();
   if (works) return 0;
   // The first key expires in that time.
-  const int64_t lag_then_ms = keyspace_.expiry().SweepLagMs(UnixMs(now_.value() + kRestMs));
+  const int64_t then_ms = now_.value() + kRestMs;
+  int64_t lag_then_ms = keyspace_.expiry().SweepLagMs(UnixMs(then_ms));
+  if (const KeyspaceTier* const tier = keyspace_.tier()) {
+    lag_then_ms = std::max(lag_then_ms, then_ms - tier->reads().EarliestDeadlineMs());
+  }
   return std::max<int64_t>(kRestMs - lag_then_ms, 0);
 }
 

@@ -120,9 +120,6 @@ class Shard {
   }
 
   // --- Long commands: see Dispatcher
-  bool MustStandBack(const Session& session, const Command& command, Argv argv) const {
-    return keyspace_.locks().keys_are_locked() && dispatcher_.MustStandBack(session, command, argv);
-  }
   bool IsLong(const Session& session, const Command& command, Argv argv) const {
     return dispatcher_.IsLong(session, command, argv);
   }

@@ -72,9 +72,13 @@ SnapshotJob::Options Snapshots::JobOptions(std::string temp_name, std::string na
 // --- Saving ---
 
 std::unique_ptr<SnapshotJob> Snapshots::NewJob() {
-  return std::make_unique<SnapshotJob>(
-      parts_.services->process->dataset->shards(), parts_.disk, parts_.queue,
-      JobOptions("temp-" + parts_.settings->file_name, parts_.settings->file_name, false));
+  const ProcessServices& process = *parts_.services->process;
+  SnapshotJob::Options options =
+      JobOptions("temp-" + parts_.settings->file_name, parts_.settings->file_name, false);
+  options.is_for_start =
+      parts_.services->cluster == nullptr && (process.aof == nullptr || !process.aof->enabled());
+  return std::make_unique<SnapshotJob>(process.dataset->shards(), parts_.disk, parts_.queue,
+                                       std::move(options));
 }
 
 void Snapshots::BeginSave() {

@@ -6,8 +6,10 @@
 
 #include "command/key_extraction.h"
 #include "command/routing.h"
+#include "command/tier/readiness.h"
 #include "loop/forward/node_forwarder.h"
 #include "store/part_prefetcher.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -120,7 +122,7 @@ bool RemoteRequests::IsObservedHere(const RemoteBatch::Request& request) {
   for (size_t i = 0; i < key_count; ++i) {
     words[i] = requests[i]->command->PartOf(requests[i]->args);
     if (words[i].data() == nullptr) continue;
-    parts.Add(keyspace.Peek(requests[i]->db, requests[i]->key).entry, &words[i]);
+    parts.Add(PeekInMemory(keyspace, requests[i]->db, requests[i]->key).entry, &words[i]);
   }
   parts.Finish();
 }
@@ -242,7 +244,9 @@ void RemoteRequests::Flush() {
 
 bool RemoteRequests::BeginSleep() {
   // What is late runs as soon as no key is locked any more, and none waits for another node.
+  const KeyspaceTier* const tier = shard_->keyspace().tier();
   const bool late_may_run = !shard_->keyspace().locks().keys_are_locked() &&
+                            !(late_awaits_keys_ && tier != nullptr && tier->reads().has_jobs()) &&
                             (groups_ == nullptr || (!groups_->pausing() && !groups_->has_locks()));
   if (has_late() && !borrower_->wants_all() && late_may_run) return false;
   borrower_->BeginSleep();
@@ -254,11 +258,17 @@ bool RemoteRequests::BeginSleep() {
 // --- Those that are late
 
 bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
+  // First, because it begins to read them.
+  if (AwaitsKeys(visitor_, request)) return true;
   if (late_clients_.contains(request.client.value()) || AwaitsCluster(request)) return true;
-  visitor_.db = request.db;
-  return shard_->MustStandBack(visitor_, *request.command, request.args) ||
-         (request.command->Has(kMayYield) &&
-          shard_->IsLong(visitor_, *request.command, request.args));
+  return request.command->Has(kMayYield) &&
+         shard_->IsLong(visitor_, *request.command, request.args);
+}
+
+bool RemoteRequests::AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const {
+  visitor.db = request.db;
+  return ReadinessOf(shard_->services(), visitor, *request.command, request.args, request.key) ==
+         Readiness::kLater;
 }
 
 bool RemoteRequests::AwaitsCluster(const RemoteBatch::Request& request) const {
@@ -282,9 +292,8 @@ bool RemoteRequests::RunNextLate() {
   RemoteBatch& batch = *late_.front();
   RemoteBatch::Request& request = *batch.begin();
   // A command of another shard's that has borrowed this one may have locked its keys.
-  late_visitor_.db = request.db;
-  if (shard_->MustStandBack(late_visitor_, *request.command, request.args)) return false;
-  if (AwaitsCluster(request)) return false;
+  late_awaits_keys_ = AwaitsKeys(late_visitor_, request);
+  if (late_awaits_keys_ || AwaitsCluster(request)) return false;
   if (IsObservedHere(request)) {
     borrower_->WantAll();
     return false;

@@ -3,7 +3,7 @@
 // RemoteRequests: commands that run at another shard than their client's: ours that are sent there,
 // and others' that run here (engine/exchange.h).
 //
-// A request that takes long, or must stand back from a locked key, would keep all that lies behind
+// A request that takes long, or must wait for a key that is locked or on disk, would keep all that lies behind
 // it in its batch waiting. It is taken out: it runs between batches, and is answered by a batch of
 // its own. So is whatever comes behind it from the same client.
 
@@ -108,12 +108,13 @@ class RemoteRequests final : private Exchange::Handler {
   // Somebody here must hear of what it does.
   bool IsObservedHere(const RemoteBatch::Request& request);
   bool MustBeLate(const RemoteBatch::Request& request) {
-    return (!late_clients_.empty() || shard_->keyspace().locks().keys_are_locked() ||
+    return (!late_clients_.empty() || shard_->keyspace().locks().keys_may_delay() ||
             request.command->Has(kMayYield) ||
             (groups_ != nullptr && (groups_->pausing() || groups_->has_locks()))) &&
            MustBeLateNow(request);
   }
   bool MustBeLateNow(const RemoteBatch::Request& request);
+  bool AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const;
   // Another node of the cluster is about to serve the key, or a transaction has it.
   bool AwaitsCluster(const RemoteBatch::Request& request) const;
   bool MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request);
@@ -138,6 +139,7 @@ class RemoteRequests final : private Exchange::Handler {
   std::deque<std::unique_ptr<RemoteBatch>> late_;
   std::unordered_map<uint64_t, size_t> late_clients_;
   bool running_late_ = false;
+  bool late_awaits_keys_ = false;  // the first of them did when it was last tried
 };
 
 }  // namespace torc

@@ -14,6 +14,7 @@
 #include "loop/shown_request.h"
 #include "resp/errors.h"
 #include "resp/reply_writer.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -70,12 +71,27 @@ void AnswerBroken(Connection& connection, CommandStats* stats) {
   }
 }
 
-// The rest of a pipeline that waits for a cluster's write window takes no memory in the kernel's hands.
+// The rest of a pipeline that waits for a cluster's write window or for the disk tier takes no memory in the kernel's hands.
 void Throttle(Connection& connection) {
   const bool has_enough = connection.input().size() >= InputBuffer::kLargeBytesMin;
   if (!has_enough || !connection.stream().reading()) return;
   connection.stream().PauseReading();
   connection.throttled = true;
+}
+
+// Whether reads of the disk tier have ended.
+bool HasColdReads(Shard& shard) {
+  const KeyspaceTier* const tier = shard.keyspace().tier();
+  return tier != nullptr && tier->reads().has_finished();
+}
+
+// The keys of the commands behind one that waits are read from the disk tier at the same time.
+[[gnu::noinline]] void FetchAhead(Shard& shard, const Session& session,
+                                  std::span<const PreparedCommand> commands) {
+  if (shard.keyspace().tier() == nullptr || !session.authenticated) return;
+  for (const PreparedCommand& command : commands) {
+    if (command.is_plain) FetchKeyAhead(shard.services(), session.db, command.key);
+  }
 }
 
 // tls-auth-clients-user: the client is whom its certificate names.
@@ -193,6 +209,13 @@ void ShardLoop::BeginTurn() {
     if (pool_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
     RetryEverywhere();
   }
+  if (HasColdReads(*shard_)) [[unlikely]] {
+    tick_.NoteActivity();
+    ShardSet{shard_->keyspace().tier()->reads().Finish()}.ForEach([this](size_t waiting) {
+      if (waiting == shard_->index()) return RetryDeferred();
+      router_.Notify(waiting, [loop = pool_->loops[waiting]] { loop->RetryDeferred(); });
+    });
+  }
   if (pool_ == nullptr) {
     shard_->EndDueWaits();
   } else {
@@ -248,7 +271,7 @@ void ShardLoop::EndTurn() {
 
 EventLoop::Wait ShardLoop::NextWait() {
   bool busy = !ready_.empty() || background_work_ || background_steps_ ||
-              limits_.anybody_waits_for_room() || log_.HasNews();
+              limits_.anybody_waits_for_room() || log_.HasNews() || HasColdReads(*shard_);
   if (!busy) {
     const int64_t now_ns = shard_->clock().MonoNs();
     busy = idle_spin_.ShouldSpin(now_ns, options_->busy_poll_us * kNsPerUs);
@@ -348,6 +371,7 @@ size_t ShardLoop::RunCommands(const Work& work) {
       if (outcome == Outcome::kDeferred) {
         work.connection->deferred = true;
         deferred_.push_back(work.connection);
+        FetchAhead(*shard_, session, {next, work.command_count - run_count()});
       }
       if (outcome == Outcome::kUnfinished) batch_.current().has_more = true;
       return outcome == Outcome::kBlocked ? run_count() : run_count() - 1;
@@ -416,11 +440,14 @@ void ShardLoop::Finish(const Work& work) {
   const bool has_more = work.has_more;
   connection.backlog = has_more;
   sender_.TakeBuffer(session);
+  const bool awaits_disk = connection.deferred && shard_->keyspace().tier() != nullptr &&
+                           shard_->pause().mode == PauseMode::kNone;
   if (connection.ended()) {
     // Who said farewell is heard to the end, and answered; of who was killed nothing more runs.
-    const bool goes_on = !connection.forwarded.blocks && !IsBlocked(session) &&
-                         (has_more || IsCoordinated(session) || session.replies.awaited() > 0 ||
-                          session.replies.held() || connection.waiting != Waiting::kNothing);
+    const bool goes_on =
+        !connection.forwarded.blocks && !IsBlocked(session) &&
+        (has_more || awaits_disk || IsCoordinated(session) || session.replies.awaited() > 0 ||
+         session.replies.held() || connection.waiting != Waiting::kNothing);
     if (!goes_on || session.close_after_reply || connection.killed()) return Close(&connection);
   }
   if (session.close_after_reply && connection.drained() && !IsCoordinated(session))
@@ -438,7 +465,8 @@ void ShardLoop::Finish(const Work& work) {
   connection.input().Settle(limited ? 0 : connection.parser().wanted_bytes());
   if (!has_more && limits_.IsOverInput(connection)) return Close(&connection);
   clients_.Count(&connection);
-  if (connection.deferred && groups_ != nullptr && groups_->holds_writers()) Throttle(connection);
+  if (awaits_disk || (connection.deferred && groups_ != nullptr && groups_->holds_writers()))
+    Throttle(connection);
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
 }

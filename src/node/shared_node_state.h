@@ -46,7 +46,8 @@ struct LiveSettings {
   LoadedPartition::Settings store{};
   size_t memory_limit_bytes = 0;  // 0: none
   size_t machine_memory_bytes = 0;
-  bool may_evict = false;
+  bool may_evict = false;  // for want of memory
+  bool has_tier = false;   // keys go to disk instead
 };
 
 class SharedNodeState {

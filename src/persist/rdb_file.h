@@ -39,6 +39,8 @@ class RdbFileWriter {
   // Writes the footer; syncs the file, gives it its name, syncs the directory.
   Status Finish();
   uint64_t size_bytes() const { return size_bytes_; }
+  // Of what was appended so far; 0 without Options::checksum.
+  uint64_t checksum() const { return checksum_; }
 
  private:
   std::string Path(const std::string& name) const { return options_.directory + "/" + name; }

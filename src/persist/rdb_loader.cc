@@ -6,13 +6,41 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/user_data.h"
+#include "persist/cold_export.h"
 #include "persist/part_deadlines.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
 
 bool IsOpcode(uint8_t byte) {
   return byte >= static_cast<uint8_t>(RdbOpcode::kKeyMeta);
+}
+
+const char* LoadPartDeadlines(const TypeOps& ops, std::string_view batch, Entry** loaded) {
+  Entry* const entry = *loaded;
+  if (ops.load_deadline == nullptr) return "there are deadlines of fields behind what has none";
+  int64_t earliest_ms =
+      entry->has_parts_deadline() ? entry->parts_deadline_ms() : Entry::kNoPartsDeadline;
+  const char* const wrong = ReadPartDeadlines(batch, [&](std::string_view part, int64_t ms) {
+    earliest_ms = std::min(earliest_ms, ms);
+    return ops.load_deadline(entry, part, ms);
+  });
+  if (wrong != nullptr) return wrong;
+  if (entry->has_parts_deadline()) {
+    entry->set_parts_deadline_ms(earliest_ms);
+    return nullptr;
+  }
+  // The first ones: the entry has no room for the earliest yet.
+  *loaded = MakeLoadedEntry(entry->key(),
+                            {.type = entry->type(),
+                             .encoding = entry->encoding(),
+                             .boxed = true,
+                             .box = entry->value_box(),
+                             .parts_deadline_ms = earliest_ms},
+                            entry->expiry_ms(), entry->clock());
+  Entry::Delete(entry);
+  return nullptr;
 }
 
 }  // namespace
@@ -64,6 +92,14 @@ Entry* MakeLoadedEntry(std::string_view key, const LoadedValue& value, int64_t e
                 value.inline_bytes.size());
   }
   return entry;
+}
+
+const char* LoadRecordField(const TypeOps& ops, std::string_view name, std::string_view value,
+                            Entry** entry) {
+  if (name == kPartDeadlinesField) return LoadPartDeadlines(ops, value, entry);
+  // What nobody knows is a later version's.
+  if (ops.load_beside == nullptr || ops.beside_name != name) return nullptr;
+  return ops.load_beside(*entry, value);
 }
 
 void FreeLoadedValue(const TypeOps& ops, const LoadedValue& value) {
@@ -217,48 +253,60 @@ void RdbLoader::ReadField() {
   if (name == "torc-index" && options_.add_index && reader_->ok()) {
     if (const Status added = options_.add_index(value); !added.ok()) reader_->Fail(added.message());
   }
-  if (name == kPartDeadlinesField) return ReadDeadlines(value);
-  if (name.starts_with("torc-")) ReadBeside(name, value);
+  if (!reader_->ok()) return;
+  if (name == kTierIdField) return AdoptKeptTier(value);
+  if (name == kColdKeysField) return EndAtColdKeys();
+  if (name.starts_with("torc-")) ReadRecordField(name, value);
 }
 
-// More of the last record, by its type's own name; what nobody knows is a later version's.
-void RdbLoader::ReadBeside(std::string_view name, std::string_view value) {
-  if (last_passed_over_ || pending_.empty() || !reader_->ok()) return;
-  Entry* const entry = pending_.back().entry;
-  const TypeOps& ops = first_shard_->ops(*entry);
-  if (ops.load_beside == nullptr || ops.beside_name != name) return;
-  const char* const wrong = ops.load_beside(entry, value);
+void RdbLoader::ReadRecordField(std::string_view name, std::string_view value) {
+  if (last_passed_over_) return;
+  if (pending_.empty()) {
+    if (name == kPartDeadlinesField) reader_->Fail("there are deadlines of fields before any key");
+    return;
+  }
+  Pending& last = pending_.back();
+  const char* const wrong =
+      LoadRecordField(first_shard_->ops(*last.entry), name, value, &last.entry);
+  last.key.text = last.entry->key();
   if (wrong != nullptr) reader_->Fail(wrong);
 }
 
-// Those of the last record.
-void RdbLoader::ReadDeadlines(std::string_view batch) {
-  if (last_passed_over_ || !reader_->ok()) return;
-  if (pending_.empty()) return reader_->Fail("there are deadlines of fields before any key");
-  Pending& pending = pending_.back();
-  Entry* const entry = pending.entry;
-  const TypeOps& ops = first_shard_->ops(*entry);
-  if (ops.load_deadline == nullptr) {
-    return reader_->Fail("there are deadlines of fields behind what has none");
+// The kept rows serve only the snapshot that they were kept with, in tables that are cut the same way.
+void RdbLoader::AdoptKeptTier(std::string_view snapshot_id) {
+  if (first_shard_->tier() == nullptr) return;
+  std::optional<KeptTier> kept = std::exchange(first_shard_->tier()->shared().kept(), std::nullopt);
+  const auto is_beyond = [&](const KeptTier::Table& table) {
+    return int64_t{table.db.value()} >= options_.databases;
+  };
+  if (!kept || ParseUint64(snapshot_id) != kept->snapshot_id ||
+      kept->hash_seed != first_shard_->options().hash_seed ||
+      kept->partition_count != first_shard_->options().partition_count ||
+      std::ranges::any_of(kept->tables, is_beyond)) {
+    return Log(
+        LogLevel::kNotice,
+        "The disk tier does not have this snapshot's keys, or had them for another number of "
+        "threads: all keys are loaded from the file");
   }
-  int64_t earliest_ms =
-      entry->has_parts_deadline() ? entry->parts_deadline_ms() : Entry::kNoPartsDeadline;
-  const char* const wrong = ReadPartDeadlines(batch, [&](std::string_view part, int64_t ms) {
-    earliest_ms = std::min(earliest_ms, ms);
-    return ops.load_deadline(entry, part, ms);
-  });
-  if (wrong != nullptr) return reader_->Fail(wrong);
-  if (entry->has_parts_deadline()) return entry->set_parts_deadline_ms(earliest_ms);
-  // The first ones: the entry has no room for the earliest yet.
-  pending.entry = MakeLoadedEntry(entry->key(),
-                                  {.type = entry->type(),
-                                   .encoding = entry->encoding(),
-                                   .boxed = true,
-                                   .box = entry->value_box(),
-                                   .parts_deadline_ms = earliest_ms},
-                                  entry->expiry_ms(), entry->clock());
-  pending.key.text = pending.entry->key();
-  Entry::Delete(entry);
+  for (KeptTier::Table& table : kept->tables) {
+    stats_.keys_kept += table.counts.keys;
+    KeyspaceTier& tier = *owner_of_(table.partition).tier();
+    tier.Adopt(std::move(table));
+  }
+  kept_checksum_ = kept->checksum;
+}
+
+void RdbLoader::EndAtColdKeys() {
+  if (!kept_checksum_) return;
+  InsertPending(pending_.size());
+  if (options_.verify_checksum && *kept_checksum_ != 0 && *kept_checksum_ != reader_->Checksum()) {
+    reader_->Fail("RDB CRC error: the checksum of the file is wrong");
+  }
+  reader_->SkipRest();
+  stats_.keys_loaded += stats_.keys_kept;
+  done_ = reader_->ok();
+  Log(LogLevel::kNotice, "%llu keys are still in the disk tier, and need not be loaded",
+      static_cast<unsigned long long>(stats_.keys_kept));
 }
 
 void RdbLoader::ReadEnd() {
@@ -295,6 +343,8 @@ uint32_t RdbLoader::Clock() const {
 }
 
 void RdbLoader::ReadRecord(uint8_t byte) {
+  // Kept rows that no field has claimed by now are another snapshot's.
+  if (first_shard_->tier() != nullptr) first_shard_->tier()->shared().kept().reset();
   reader_->StringInto(&key_);
   if (!reader_->ok()) return;
   const TypeOps* ops = OpsFor(byte);
@@ -349,6 +399,9 @@ void RdbLoader::InsertPending(size_t count) {
       break;
     }
     owner.Adopt(pending.db, pending.key, pending.entry);
+    if (owner.tier() != nullptr && pending.db != kSystemDb) [[unlikely]] {
+      owner.tier()->spiller().Relieve({pending.db, pending.key.partition, pending.entry});
+    }
   }
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<ptrdiff_t>(at));
 }

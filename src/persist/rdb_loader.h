@@ -12,6 +12,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -26,6 +27,7 @@ namespace torc {
 
 struct RdbLoadStats {
   uint64_t keys_loaded = 0;
+  uint64_t keys_kept = 0;         // of those: they were in the disk tier, and were not read
   uint64_t keys_expired = 0;      // passed over: their time had come
   uint64_t keys_empty = 0;        // passed over: collections without elements, which are no keys
   uint64_t keys_corrected = 0;    // whose stored figures did not fit what they hold
@@ -87,8 +89,9 @@ class RdbLoader {
   void ReadOne();
   void ReadOpcode(uint8_t opcode);
   void ReadField();
-  void ReadDeadlines(std::string_view batch);
-  void ReadBeside(std::string_view name, std::string_view value);
+  void ReadRecordField(std::string_view name, std::string_view value);
+  void AdoptKeptTier(std::string_view snapshot_id);
+  void EndAtColdKeys();
   void ReadRecord(uint8_t byte);
   void ReadFunction();
   void NoteCorrection(const std::string& what);
@@ -116,11 +119,16 @@ class RdbLoader {
   std::string key_;
   std::vector<Pending> pending_;  // the last record is the last of them, unless it was passed over
   bool last_passed_over_ = false;
+  std::optional<uint64_t> kept_checksum_;  // set if the disk tier has the file's cold keys already
 };
 
 // Makes an entry of a loaded value, which it takes over.
 Entry* MakeLoadedEntry(std::string_view key, const LoadedValue& value, int64_t expiry_ms,
                        uint32_t clock);
+// Gives such an entry, which may move, what an AUX field behind its record holds. Null if all was well or
+// the field is unknown, else what is wrong.
+const char* LoadRecordField(const TypeOps& ops, std::string_view name, std::string_view value,
+                            Entry** entry);
 // Lets go of a value that nobody wants.
 void FreeLoadedValue(const TypeOps& ops, const LoadedValue& value);
 // The data type that reads the value at which the reader stands; null if none does. Consumes nothing.

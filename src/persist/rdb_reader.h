@@ -65,6 +65,11 @@ class RdbReader {
     return remaining() >= size_bytes && Have(size_bytes) ? std::string_view(at_, size_bytes) : "";
   }
   void Skip(uint64_t size_bytes);
+  // Passes all that is left, without reading it.
+  void SkipRest() {
+    at_ = summed_ = end_;
+    end_offset_ = total_bytes_;
+  }
   // Passes a string without looking into it.
   void SkipString();
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "persist/cold_export.h"
 
 namespace torc {
 namespace {
@@ -25,6 +26,13 @@ SnapshotJob::SnapshotJob(std::span<Keyspace* const> shards, Disk* disk, WorkQueu
     for (const DbIndex db : shard->NonEmptyDatabases()) key_count_expected_ += shard->KeyCount(db);
     producers_.push_back(std::make_unique<SnapshotProducer>(shard, options.snapshot));
   }
+  if (shards.empty() || shards.front()->tier() == nullptr) return;
+  using Purpose = ColdStore::Purpose;
+  cold_ = std::make_unique<ColdExport>(shards, disk,
+                                       options.is_for_start ? Purpose::kToKeep : Purpose::kToRead);
+  ++in_flight_;
+  queue_->Run([this] { cold_->KeepStore(); }, [this] { --in_flight_; });
+  cold_->AppendHeaderField(&gathered_);
 }
 
 SnapshotJob::~SnapshotJob() {
@@ -32,7 +40,7 @@ SnapshotJob::~SnapshotJob() {
 }
 
 uint64_t SnapshotJob::key_count() const {
-  uint64_t count = 0;
+  uint64_t count = cold_ == nullptr ? 0 : cold_->key_count();
   for (const auto& producer : producers_) count += producer->key_count();
   return count;
 }
@@ -59,7 +67,7 @@ void SnapshotJob::Fail(Status status) {
 }
 
 void SnapshotJob::Cancel() {
-  if (phase_ == Phase::kProducing) Fail(Status::Unavailable("the snapshot was cancelled"));
+  if (phase_ < Phase::kFinishing) Fail(Status::Unavailable("the snapshot was cancelled"));
 }
 
 // The worker appends `bytes`, or with `finish` ends the file; what came of it comes back here.
@@ -102,9 +110,27 @@ void SnapshotJob::Gather(Buffer made) {
   if (gathered_.size() >= kPieceBytes) Submit(std::exchange(gathered_, Buffer()));
 }
 
+void SnapshotJob::EndProducing() {
+  if (status_.ok() && !gathered_.empty()) Submit(std::exchange(gathered_, Buffer()));
+  if (cold_ == nullptr) return Finish();
+  phase_ = Phase::kCopyingCold;
+}
+
+// The worker does it alone, in pieces between which it takes other work.
+void SnapshotJob::CopyColdKeys() {
+  auto has_more = std::make_shared<StatusOr<bool>>(false);
+  ++in_flight_;
+  queue_->Run([this, has_more] { *has_more = cold_->WriteSome(file_.get()); },
+              [this, has_more] {
+                --in_flight_;
+                written_bytes_ = file_->size_bytes();
+                if (!has_more->ok()) Fail(has_more->status());
+                status_.ok() && **has_more ? CopyColdKeys() : Finish();
+              });
+}
+
 void SnapshotJob::Finish() {
   phase_ = Phase::kFinishing;
-  if (status_.ok() && !gathered_.empty()) Submit(std::exchange(gathered_, Buffer()));
   auto* result = new Status;
   const bool keep = status_.ok();
   ++in_flight_;
@@ -112,6 +138,7 @@ void SnapshotJob::Finish() {
       [this, result, keep] {
         if (keep) *result = file_->Finish();
         if (keep && result->ok()) file_bytes_ = file_->size_bytes();
+        if (cold_ != nullptr) cold_->Finish(keep && result->ok());
       },
       [this, result] {
         --in_flight_;
@@ -124,15 +151,16 @@ void SnapshotJob::Finish() {
 
 void SnapshotJob::StepToEnd() {
   while (!done()) {
-    if (!Step()) queue_->Wait();
+    if (!Step() && !done()) queue_->Wait();
   }
 }
 
 bool SnapshotJob::Step() {
+  if (phase_ == Phase::kCopyingCold && in_flight_ == 0) status_.ok() ? CopyColdKeys() : Finish();
   if (phase_ != Phase::kProducing) return false;
   if (unwritten_bytes_ >= kUnwrittenBytesMax && status_.ok()) return false;
   if (producers_.empty()) {  // functions alone
-    Finish();
+    EndProducing();
     return false;
   }
   SnapshotProducer& producer = *producers_[current_];
@@ -145,8 +173,8 @@ bool SnapshotJob::Step() {
   }
   if (more) return true;
   if (++current_ < producers_.size()) return true;
-  Finish();
-  return false;
+  EndProducing();
+  return phase_ == Phase::kCopyingCold;
 }
 
 }  // namespace torc

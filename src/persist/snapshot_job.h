@@ -25,12 +25,15 @@
 
 namespace torc {
 
+class ColdExport;
+
 class SnapshotJob {
  public:
   struct Options {
     SnapshotOptions snapshot;
     RdbHeader header;
     RdbFileWriter::Options file;
+    bool is_for_start = false;  // the next start loads it, so the disk tier keeps its state for it
   };
   // Bytes that may wait for the worker: beyond, Step makes no more. A disk that is slower than the
   // shards is not made faster by more.
@@ -76,10 +79,12 @@ class SnapshotJob {
   size_t backlog_bytes() const;
 
  private:
-  enum class Phase : uint8_t { kProducing, kFinishing, kDone };
+  enum class Phase : uint8_t { kProducing, kCopyingCold, kFinishing, kDone };
 
   void Gather(Buffer made);
   void Submit(Buffer bytes);
+  void EndProducing();
+  void CopyColdKeys();
   void Finish();
   void Fail(Status status);
 
@@ -87,6 +92,7 @@ class SnapshotJob {
   std::vector<std::unique_ptr<SnapshotProducer>> producers_;
   size_t current_ = 0;                   // the producer whose turn it is
   std::unique_ptr<RdbFileWriter> file_;  // the worker's, while anything is unwritten
+  std::unique_ptr<ColdExport> cold_;     // null: there is no disk tier
   Buffer gathered_;
   std::vector<Buffer> spares_;  // empty ones that the worker has given back
   Phase phase_ = Phase::kProducing;

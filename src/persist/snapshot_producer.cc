@@ -40,7 +40,10 @@ void WriteRecordHead(const Keyspace& keyspace, const Entry& entry, RdbAccess acc
 void WriteRdbRecord(const Keyspace& keyspace, const Entry& entry, RdbAccess access,
                     RdbWriter& writer) {
   WriteRecordHead(keyspace, entry, access, writer);
-  const TypeOps& ops = keyspace.ops(entry);
+  WriteRdbValue(keyspace.ops(entry), entry, writer);
+}
+
+void WriteRdbValue(const TypeOps& ops, const Entry& entry, RdbWriter& writer) {
   ops.save(entry, writer);
   if (entry.has_parts_deadline()) [[unlikely]]
     ops.save_deadlines(entry, writer);

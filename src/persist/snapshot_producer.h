@@ -37,6 +37,9 @@ struct SnapshotOptions {
 void WriteRdbRecord(const Keyspace& keyspace, const Entry& entry, RdbAccess access,
                     RdbWriter& writer);
 
+// What follows the key in such a record.
+void WriteRdbValue(const TypeOps& ops, const Entry& entry, RdbWriter& writer);
+
 class SnapshotProducer final : public SnapshotVisitor {
  public:
   // Takes the snapshot: O(databases). The keyspace must outlive the producer, and have no other

@@ -79,6 +79,7 @@ Server::Server() : types_(AllTypes()) {
 }
 
 Server::~Server() {
+  tier_.StopThreads();
   // Connections before the loop they belong to.
   every_second_.reset();
   farewell_look_.reset();
@@ -150,6 +151,7 @@ Status Server::Check() {
   TORC_RETURN_IF_ERROR(SetLocale());
   TORC_RETURN_IF_ERROR(StartTls());
   TORC_RETURN_IF_ERROR(LoadKeys());
+  TORC_RETURN_IF_ERROR(tier_.Check());
   TORC_RETURN_IF_ERROR(CheckCluster());
   auto loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
@@ -180,7 +182,8 @@ Status Server::PrepareProcess() {
 
 void Server::RaiseFileLimit() {
   const int64_t per_shard = cluster_options_.enabled ? kReservedPerClusterShard : kReservedPerShard;
-  const int64_t reserved = kReservedDescriptors + per_shard * static_cast<int64_t>(thread_count_);
+  const int64_t reserved = kReservedDescriptors + per_shard * static_cast<int64_t>(thread_count_) +
+                           tier_.descriptor_count();
   const auto wanted = static_cast<rlim_t>(options_.clients_max + reserved);
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;
@@ -229,6 +232,7 @@ Status Server::WatchSignals() {
 Status Server::Start() {
   thread_count_ = options_.threads > 0 ? static_cast<size_t>(options_.threads)
                                        : std::min(ShardsFor(UsableCores()), ShardSet::kShardsMax);
+  engine_options_.machine_memory_bytes = MachineMemoryBytes();
   TORC_RETURN_IF_ERROR(PrepareProcess());
   TORC_RETURN_IF_ERROR(supervision_.Begin());
   (void)oom_score_.Apply();  // why not is in the log
@@ -240,10 +244,10 @@ Status Server::Start() {
   Rng rng(entropy_.Seed());
   run_id_ = RandomId(&rng);
   engine_options_.keyspace.hash_seed = entropy_.Seed();
-  engine_options_.machine_memory_bytes = MachineMemoryBytes();
   // One shard needs no more than one partition, and then no key's slot is ever computed.
   engine_options_.keyspace.partition_count = PartitionCountFor(static_cast<int64_t>(thread_count_));
   TORC_RETURN_IF_ERROR(PrepareCluster());
+  TORC_RETURN_IF_ERROR(tier_.Open(&disk_, entropy_.Seed()));
   shard_ = std::make_unique<Shard>(&engine_options_, &commands_, &types_, &config_, ShardClock());
   shard_loop_ = std::make_unique<ShardLoop>(loop_.get(), shard_.get(), &options_);
   TORC_RETURN_IF_ERROR(StartShards());
@@ -302,7 +306,10 @@ Status Server::StartShards() {
   }
   logged_shards_.assign(shard_loops_.begin(), shard_loops_.end());
   std::vector<ClientTable*> tables;
-  for (ShardLoop* loop : shard_loops_) tables.push_back(&loop->clients());
+  for (ShardLoop* loop : shard_loops_) {
+    tables.push_back(&loop->clients());
+    tier_.Serve(&loop->shard(), [loop] { loop->Wake(); });
+  }
   ProcessServices& process = *shard_->services().process;
   process.server = this;
   process.acl_file = &users_;
@@ -458,6 +465,7 @@ void Server::LogStart() {
 
 void Server::LogReady() {
   serving_ = true;
+  tier_.NoteLoaded();
   AllowHugePages(false);
   if (options_.port != 0 && !options_.bind.empty()) {
     Log(LogLevel::kNotice, "Ready to accept connections tcp on port %d",
@@ -540,6 +548,7 @@ void Server::EverySecond() {
   log_.CheckRotation();
   SetCrashReportDescriptor(log_.descriptor());
   tls_.EverySecond();
+  tier_.EverySecond();
   if (http_ != nullptr) NoteReadiness();
   if (!shutdown_after_command_ || !shard_->gate().busy.empty()) return;
   RunAlone([this] {

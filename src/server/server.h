@@ -44,6 +44,7 @@
 #include "replication/replication.h"
 #include "replication/replication_options.h"
 #include "server/cluster_member.h"
+#include "server/disk_tier.h"
 #include "server/listeners.h"
 #include "server/user_record.h"
 #include "torc/system_env.h"
@@ -160,6 +161,7 @@ class Server final : public ServerControl {
   TextLog log_;
   SystemLog system_log_{config_};
   EncryptionSettings encryption_{config_};
+  DiskTier tier_{config_, &engine_options_};
   OomScore oom_score_{config_};
   Supervision supervision_{&options_.supervision};
   std::string run_id_;

@@ -13,10 +13,10 @@ void AccessClock::SetNow(UnixMs now, ClockKind kind) {
   fresh_ = kind == ClockKind::kLfu ? ClockForCount(kLfuStart) : ticks_;
 }
 
-uint32_t AccessClock::DecayedParts(const Entry& entry) const {
-  const uint32_t parts = entry.clock() & ((1U << kPartsBits) - 1);
+uint32_t AccessClock::DecayedParts(uint32_t clock) const {
+  const uint32_t parts = clock & ((1U << kPartsBits) - 1);
   if (options_->lfu_decay_minutes <= 0) return parts;
-  const uint32_t elapsed = (MinutesNow() - (entry.clock() >> kPartsBits)) & 0xffff;
+  const uint32_t elapsed = (MinutesNow() - (clock >> kPartsBits)) & 0xffff;
   const int64_t decay = elapsed / options_->lfu_decay_minutes * kPartsPerCount;
   return decay >= parts ? 0 : parts - static_cast<uint32_t>(decay);
 }
@@ -38,12 +38,12 @@ uint32_t AccessClock::Increment(uint32_t parts) {
     return;
   }
   if (kind_ != ClockKind::kLfu) return;
-  entry->set_clock(MinutesNow() << kPartsBits | Increment(DecayedParts(*entry)));
+  entry->set_clock(MinutesNow() << kPartsBits | Increment(DecayedParts(entry->clock())));
 }
 
-uint64_t AccessClock::Dispensability(const Entry& entry) const {
-  if (kind_ == ClockKind::kLfu) return kPartsMax - std::min(DecayedParts(entry), kPartsMax);
-  return (TicksNow() - entry.clock()) & kMask;
+uint64_t AccessClock::Dispensability(uint32_t clock) const {
+  if (kind_ == ClockKind::kLfu) return kPartsMax - std::min(DecayedParts(clock), kPartsMax);
+  return (TicksNow() - clock) & kMask;
 }
 
 }  // namespace torc

@@ -64,14 +64,17 @@ class AccessClock {
     TouchCounted(entry);
   }
   // How little an entry would be missed, compared with others under the same kind of clock.
-  uint64_t Dispensability(const Entry& entry) const;
+  uint64_t Dispensability(const Entry& entry) const { return Dispensability(entry.clock()); }
+  uint64_t Dispensability(uint32_t clock) const;
 
   // Milliseconds since the last use (for LRM and FIFO: the last write). Meaningful under these three.
   int64_t IdleMs(const Entry& entry) const {
     return static_cast<int64_t>((TicksNow() - entry.clock()) & kMask) * 1000 / kTicksPerSecond;
   }
   // The access count after decay, 0..255. Meaningful under LFU.
-  uint32_t DecayedCount(const Entry& entry) const { return DecayedParts(entry) / kPartsPerCount; }
+  uint32_t DecayedCount(const Entry& entry) const {
+    return DecayedParts(entry.clock()) / kPartsPerCount;
+  }
   // What RESTORE and RDB files give.
   uint32_t ClockForIdleMs(int64_t idle_ms) const {
     return (TicksNow() - static_cast<uint32_t>(idle_ms * kTicksPerSecond / 1000)) & kMask;
@@ -88,7 +91,7 @@ class AccessClock {
 
   uint32_t TicksNow() const { return ticks_; }
   uint32_t MinutesNow() const { return static_cast<uint32_t>(now_.value() / 60000) & 0xffff; }
-  uint32_t DecayedParts(const Entry& entry) const;
+  uint32_t DecayedParts(uint32_t clock) const;
   uint32_t Increment(uint32_t parts);
   void TouchCounted(Entry* entry);
 

@@ -55,12 +55,40 @@ class TableObserver {
   virtual void OnRemoved(const Entry& entry) = 0;
 };
 
+// The rows that a table has on disk (tier/tier.h). They are erased with it.
+struct ColdTable;
+struct DropColdTable {
+  void operator()(ColdTable* table) const;
+};
+using ColdTablePtr = std::unique_ptr<ColdTable, DropColdTable>;
+
+// Keys that are on disk and not in memory.
+struct ColdCounts {
+  void Add(const ColdCounts& other) {
+    keys += other.keys;
+    expiries += other.expiries;
+  }
+  void Subtract(const ColdCounts& other) {
+    keys -= other.keys;
+    expiries -= other.expiries;
+  }
+
+  size_t keys = 0;
+  size_t expiries = 0;
+};
+
 // One partition of one database: its entries, what is counted of them, and where it stands in a
 // snapshot. All of it moves to another keyspace without a look at any entry.
 struct PartitionTable : EntryTable {
   explicit PartitionTable(uint64_t hash_seed) : EntryTable(EntryTraits{hash_seed}) {}
   // Bytes of the entries and their values.
   size_t data_bytes() const;
+  // These count the keys on disk too; size and empty do not.
+  size_t key_count() const { return size() + cold_counts.keys; }
+  bool has_keys() const { return key_count() > 0; }
+
+  ColdTablePtr cold;  // null: none of its keys has ever been on disk
+  ColdCounts cold_counts;
 
   // New entries get it. Those with the other one have yet to be shown to the snapshot of `owed_to`.
   bool mark = false;
@@ -100,7 +128,8 @@ struct KeyspaceOptions {
 // One numbered database of a shard.
 struct Database {
   std::vector<PartitionTable> tables;  // by partition
-  // Sums over the tables.
+  // Sums over the tables; all but the first are of the keys in memory.
+  ColdCounts cold_counts;
   size_t key_count = 0;
   size_t expiry_count = 0;
   size_t parts_deadline_count = 0;

@@ -37,6 +37,23 @@ void Entry::Delete(Entry* entry) {
   Free(entry, entry->size_bytes());
 }
 
+Entry* Entry::Backed(Entry* entry, uint8_t row_class) {
+  if (!entry->long_key()) {
+    const size_t key_at = entry->key_offset();
+    const auto key_size = static_cast<uint32_t>(entry->key_bytes());
+    auto* const longer = static_cast<Entry*>(Allocate(entry->size_bytes() + sizeof(key_size)));
+    std::memcpy(longer->raw(), entry->raw(), key_at);
+    std::memcpy(longer->raw() + key_at, &key_size, sizeof(key_size));
+    std::memcpy(longer->raw() + key_at + sizeof(key_size), entry->raw() + key_at,
+                entry->size_bytes() - key_at);
+    longer->raw()[1] |= kLongKey;
+    Delete(entry);
+    entry = longer;
+  }
+  entry->raw()[5] = row_class;
+  return entry;
+}
+
 bool Entry::ResizeInline(size_t inline_bytes) {
   if (inline_bytes > kInlineBytesMax) return false;
   const size_t old_size = size_bytes();

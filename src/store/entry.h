@@ -5,7 +5,7 @@
 //   byte 0      type (low 4 bits) and encoding (high 4 bits)
 //   byte 1..4   from the lowest bit: 4 flags (has expiry, long key, boxed value, mark), then
 //               28 bits of access clock, which store/access_clock.h explains
-//   byte 5      key size, if below 256
+//   byte 5      key size, if below 256; with a long key, the size class of its row on disk, or 0
 //   byte 6..7   value size, if the value is inline
 //   [8 bytes]   expiry in Unix milliseconds            if has expiry
 //   [4 bytes]   key size                               if long key
@@ -62,6 +62,9 @@ class Entry {
   static Entry* New(std::string_view key, const Shape& shape);
   // Frees the entry itself, not what its value holds outside (TypeOps::free_value does that).
   static void Delete(Entry* entry);
+  // Returns an equal entry in its place that knows of its row on disk. Whatever its key's size, it has
+  // the layout of a long key: so entries without a row pay no bit for it.
+  static Entry* Backed(Entry* entry, uint8_t row_class);
 
   ValueType type() const { return static_cast<ValueType>(raw()[0] & 0x0f); }
   uint8_t encoding() const { return raw()[0] >> 4; }
@@ -75,6 +78,10 @@ class Entry {
   void set_mark(bool mark) {
     raw()[1] = static_cast<uint8_t>((raw()[1] & ~kMark) | (mark ? kMark : 0));
   }
+  // Whether the disk tier has the key too, exactly as it is here (tier/keyspace_tier.h).
+  bool is_backed() const { return row_class() != 0; }
+  uint8_t row_class() const { return long_key() ? raw()[5] : 0; }
+  void ForgetRow() { raw()[5] = 0; }  // only if it is backed
   // Unix milliseconds, or kNoExpiry.
   int64_t expiry_ms() const {
     int64_t value = kNoExpiry;

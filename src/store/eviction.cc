@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/ids.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -42,17 +43,29 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
       return Outcome::kFits;
     }
   }
+  KeyspaceTier* const tier = keyspace_->tier();
+  if (tier == nullptr) [[likely]]
+    return MeetBudget(wanted_bytes);
+  if (tier->is_twin()) return Outcome::kFits;
+  const bool refuses = !suspended_ && tier->spiller().RefusesWrites();
+  const Outcome outcome = MeetBudget(wanted_bytes);
+  if (suspended_ && outcome > Outcome::kBehind) return Outcome::kFits;
+  return refuses ? Outcome::kFull : outcome;
+}
+
+[[gnu::always_inline]] inline Eviction::Outcome Eviction::MeetBudget(size_t wanted_bytes) {
   budget_->RefreshLease();
-  if (budget_->ExcessBytes(wanted_bytes) == 0 || suspended_) [[likely]] {
+  if (budget_->ExcessBytes(wanted_bytes) == 0 || (suspended_ && keyspace_->tier() == nullptr))
+      [[likely]] {
     NoteExceeded(budget_->ExcessBytes() > 0);
     return Outcome::kFits;
   }
   if (peers_ == nullptr) return Work(wanted_bytes);
-  if (budget_->Renew(wanted_bytes, may_evict()) && budget_->ExcessBytes(wanted_bytes) == 0) {
+  if (budget_->Renew(wanted_bytes, may_make_room()) && budget_->ExcessBytes(wanted_bytes) == 0) {
     return Outcome::kFits;
   }
   using Asked = EvictionPeers::Asked;
-  if (!may_evict()) return Work(wanted_bytes);
+  if (!may_make_room()) return Work(wanted_bytes);
   const size_t excess = budget_->ExcessBytes(wanted_bytes);
   const size_t own_bytes = keyspace_->usage().data_bytes();
   // Another's help comes later: until then only so much may be taken beyond the limit.
@@ -63,7 +76,7 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   if (outcome != Outcome::kFull) return outcome;
   // Where every key may go, a shard that gave nothing now will be asked again.
   const Asked answer = peers_->AskFattest(excess, own_bytes, true);
-  const bool every_key = ScopeOf(options_->policy) == KeyScope::kAll;
+  const bool every_key = may_evict() && ScopeOf(options_->policy) == KeyScope::kAll;
   const bool later = answer == Asked::kWill || (answer == Asked::kHasNone && every_key);
   return later ? Outcome::kLater : Outcome::kFull;
 }
@@ -91,16 +104,39 @@ Eviction::Outcome Eviction::MeetRation() {
 }
 
 void Eviction::Evict(const SampledKey& key, uint64_t hash) {
+  if (take_victim_ != nullptr) return (*take_victim_)(key, hash);
   if (!is_sparing_ || !spares_(key.partition)) keyspace_->sampler().Evict(key, hash);
 }
 
+bool Eviction::ShowVictim(const TakeVictim& take) {
+  take_victim_ = &take;
+  const bool has_any = EvictOne();
+  take_victim_ = nullptr;
+  return has_any;
+}
+
+Eviction::Outcome Eviction::FreeOne() {
+  if (KeyspaceTier* const tier = keyspace_->tier()) {
+    const Spiller::Freed freed = tier->spiller().SpillOne();
+    if (freed == Spiller::Freed::kOne) return Outcome::kFits;
+    if (freed == Spiller::Freed::kStalled) return Outcome::kBehind;
+  }
+  return !suspended_ && may_evict() && EvictOne() ? Outcome::kFits : Outcome::kFull;
+}
+
 bool Eviction::Shed(size_t bytes) {
-  if (suspended_ || !may_evict()) return false;
+  if (keyspace_->tier() == nullptr && (suspended_ || !may_evict())) return false;
   const int64_t target = budget_->staying_bytes() - static_cast<int64_t>(bytes);
   constexpr int kEvictionsMax = 1000;  // a slice: who asked asks again
   int evictions = 0;
-  while (budget_->staying_bytes() > target && evictions < kEvictionsMax && EvictOne()) ++evictions;
-  const bool made_room = evictions > 0 || budget_->staying_bytes() <= target;
+  Outcome outcome = Outcome::kFits;
+  while (budget_->staying_bytes() > target && evictions < kEvictionsMax) {
+    outcome = FreeOne();
+    if (outcome != Outcome::kFits) break;
+    ++evictions;
+  }
+  const bool made_room =
+      evictions > 0 || outcome == Outcome::kBehind || budget_->staying_bytes() <= target;
   // What has gone is for who asked, not for this shard; and whoever asks next must not think that
   // it is still here.
   budget_->Renew(0, false);
@@ -122,9 +158,9 @@ Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
   for (int round = 1; budget_->ExcessBytes(wanted_bytes) > 0; ++round) {
     if (keyspace_->graveyard().has_garbage()) {
       keyspace_->graveyard().Reclaim(kReclaimEntries);
-    } else if (!may_evict() || !EvictOne()) {
+    } else if (const Outcome outcome = FreeOne(); outcome != Outcome::kFits) {
       NoteExceeded(true);
-      return Outcome::kFull;
+      return outcome;
     }
     if (round % kEvictionsPerLook != 0) continue;
     budget_->Renew(wanted_bytes, false);  // others may have made room meanwhile
@@ -142,10 +178,10 @@ void Eviction::NoteInherited(PartitionId partition) {
 
 uint64_t Eviction::Score(const SampledKey& key) const {
   const Entry& entry = *key.entry;
-  if (options_->policy == EvictionPolicy::kVolatileTtl) {
+  if (policy() == EvictionPolicy::kVolatileTtl) {
     return std::numeric_limits<uint64_t>::max() - static_cast<uint64_t>(entry.expiry_ms());
   }
-  if (options_->policy == EvictionPolicy::kAllkeysS3Fifo) {
+  if (policy() == EvictionPolicy::kAllkeysS3Fifo) {
     return keyspace_->s3_fifo().Age(entry.clock());
   }
   const AccessClock& clock = keyspace_->access_clock();
@@ -160,6 +196,8 @@ uint64_t Eviction::Score(const SampledKey& key) const {
 }
 
 void Eviction::Offer(const SampledKey& key) {
+  // A key that cannot leave memory would be the best candidate for ever.
+  if (take_victim_ != nullptr && !keyspace_->tier()->MaySpill(*key.entry)) return;
   const uint64_t score = Score(key);
   if (pool_count_ == kPoolSize && pool_[kPoolSize - 1].score >= score) return;
   const auto end = pool_.begin() + static_cast<ptrdiff_t>(pool_count_);
@@ -175,7 +213,7 @@ void Eviction::Offer(const SampledKey& key) {
 // Samples some keys into the pool; false if there are none.
 bool Eviction::FillPool() {
   std::array<SampledKey, kSamplesMax> sampled;
-  if (options_->policy == EvictionPolicy::kVolatileTtl) {
+  if (policy() == EvictionPolicy::kVolatileTtl) {
     const size_t count = keyspace_->sampler().SampleEarliest(
         [](void* self, const SampledKey& key) { static_cast<Eviction*>(self)->Offer(key); }, this);
     if (count > 0) return true;
@@ -183,27 +221,26 @@ bool Eviction::FillPool() {
   const auto wanted = static_cast<size_t>(
       std::clamp<int64_t>(options_->samples, 1, static_cast<int64_t>(kSamplesMax)));
   const size_t count =
-      keyspace_->sampler().Sample(ScopeOf(options_->policy), std::span(sampled).first(wanted));
+      keyspace_->sampler().Sample(ScopeOf(policy()), std::span(sampled).first(wanted));
   for (size_t i = 0; i < count; ++i) Offer(sampled[i]);
   return count > 0;
 }
 
 bool Eviction::EvictAny() {
   SampledKey key;
-  if (keyspace_->sampler().Sample(ScopeOf(options_->policy), {&key, 1}) == 0) return false;
+  if (keyspace_->sampler().Sample(ScopeOf(policy()), {&key, 1}) == 0) return false;
   Evict(key, keyspace_->HashOf(key.entry->key()));
   return true;
 }
 
 bool Eviction::TakeBest(Candidate* best) {
-  const EvictionPolicy policy = options_->policy;
-  if (pool_policy_ != policy) pool_count_ = 0;
-  pool_policy_ = policy;
+  if (pool_policy_ != policy()) pool_count_ = 0;
+  pool_policy_ = policy();
   // Each round takes a candidate out of the pool, and stale ones are rare.
   constexpr int kRoundsMax = 64;
   for (int round = 0; round < kRoundsMax; ++round) {
     // For the earliest deadlines the pool comes from one segment: it is used up before the next.
-    const bool fill = policy != EvictionPolicy::kVolatileTtl || pool_count_ == 0;
+    const bool fill = policy() != EvictionPolicy::kVolatileTtl || pool_count_ == 0;
     if (fill && !FillPool()) return false;
     if (pool_count_ == 0) continue;
     *best = pool_[0];
@@ -211,14 +248,14 @@ bool Eviction::TakeBest(Candidate* best) {
     std::copy(pool_.begin() + 1, pool_.begin() + 1 + static_cast<ptrdiff_t>(pool_count_),
               pool_.begin());
     if (!keyspace_->sampler().StillThere(best->key, best->hash)) continue;
-    if (ScopeOf(policy) == KeyScope::kVolatile && !best->key.entry->has_expiry()) continue;
+    if (ScopeOf(policy()) == KeyScope::kVolatile && !best->key.entry->has_expiry()) continue;
     if (Score(best->key) >= best->score) return true;
   }
   return false;
 }
 
 bool Eviction::EvictOne() {
-  switch (options_->policy) {
+  switch (policy()) {
     case EvictionPolicy::kAllkeysRandom:
     case EvictionPolicy::kVolatileRandom:
       return EvictAny();

@@ -14,6 +14,8 @@
 // A slice of work is bounded by time (maxmemory-eviction-tenacity, as Redis documents it); what is
 // left then is done by and by through Continue.
 //
+// With a disk tier the victim goes to disk instead (tier/spiller.h).
+//
 // With several shards the one with the most to give evicts: one that has much less, or nothing that
 // may go, asks it to, and goes on meanwhile.
 
@@ -77,6 +79,8 @@ class Eviction {
   bool limited() const { return budget_->limited(); }
   // Whether keys may go at all.
   bool may_evict() const { return options_->policy != EvictionPolicy::kNoEviction; }
+  // The same, or whether they may go to disk.
+  bool may_make_room() const { return may_evict() || keyspace_->tier() != nullptr; }
   // Evicts until `wanted_bytes` more would fit, or the slice is over.
   Outcome MakeRoom(size_t wanted_bytes);
   // In a cluster the nodes that hold copies of the shard's keys say how many bytes these may take.
@@ -112,6 +116,17 @@ class Eviction {
   // While suspended (CLIENT PAUSE, a log that is read or cannot be written) nothing is evicted and
   // everything fits.
   void Suspend(bool suspended) { suspended_ = suspended; }
+  bool is_suspended() const { return suspended_; }
+
+  // --- For the disk tier
+  // Evicts the best candidate in memory; false if there is none.
+  bool EvictOne();
+  // Shows `take` the key that would go next if any key might, and evicts nothing. False if there is none.
+  using TakeVictim = std::function<void(const SampledKey& key, uint64_t hash)>;
+  bool ShowVictim(const TakeVictim& take);
+  bool MayEvictFrom(PartitionId partition) const {
+    return may_evict() && !suspended_ && (spares_ == nullptr || !spares_(partition));
+  }
 
   MemoryBudget& budget() { return *budget_; }
   const MemoryBudget& budget() const { return *budget_; }
@@ -138,7 +153,13 @@ class Eviction {
   Outcome Work(size_t wanted_bytes);
   Outcome WorkSlice(size_t wanted_bytes, int64_t begin_ns);
   void Evict(const SampledKey& key, uint64_t hash);
-  bool EvictOne();
+  // The policy in force, or while a victim is shown its counterpart for all keys.
+  EvictionPolicy policy() const {
+    return take_victim_ == nullptr ? options_->policy : OverAllKeys(options_->policy);
+  }
+  // Spills or evicts a key. kBehind: the disk is.
+  Outcome FreeOne();
+  Outcome MeetBudget(size_t wanted_bytes);
   bool EvictAny();
   bool EvictS3Fifo();
   // Decides about the oldest key on trial; true if it went.
@@ -162,7 +183,8 @@ class Eviction {
   std::atomic<size_t> weight_bytes_{0};
   std::optional<KeyRation> ration_;
   std::function<bool(PartitionId)> spares_;
-  std::vector<UnixMs> inherited_at_;  // by partition
+  std::vector<UnixMs> inherited_at_;         // by partition
+  const TakeVictim* take_victim_ = nullptr;  // while ShowVictim runs
   bool is_sparing_ = false;
   bool behind_ = false;
   bool suspended_ = false;

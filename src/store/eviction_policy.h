@@ -60,4 +60,24 @@ constexpr KeyScope ScopeOf(EvictionPolicy policy) {
   return policy >= EvictionPolicy::kVolatileLru ? KeyScope::kVolatile : KeyScope::kAll;
 }
 
+// The policy that ranks keys as this one does, or else by their last use, and may take any.
+constexpr EvictionPolicy OverAllKeys(EvictionPolicy policy) {
+  switch (policy) {
+    case EvictionPolicy::kVolatileLfu:
+      return EvictionPolicy::kAllkeysLfu;
+    case EvictionPolicy::kVolatileRandom:
+      return EvictionPolicy::kAllkeysRandom;
+    case EvictionPolicy::kVolatileFifo:
+      return EvictionPolicy::kAllkeysFifo;
+    case EvictionPolicy::kVolatileLrm:
+      return EvictionPolicy::kAllkeysLrm;
+    case EvictionPolicy::kNoEviction:
+    case EvictionPolicy::kVolatileLru:
+    case EvictionPolicy::kVolatileTtl:
+      return EvictionPolicy::kAllkeysLru;
+    default:
+      return policy;
+  }
+}
+
 }  // namespace torc

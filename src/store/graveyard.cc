@@ -114,6 +114,7 @@ bool Graveyard::Reclaim(size_t items_max) {
 }
 
 bool Graveyard::Bury(std::unique_ptr<Database> database) {
+  for (PartitionTable& table : database->tables) table.cold.reset();
   graveyard_keys_ += database->key_count;
   const bool is_needed = keyspace_->snapshot_.Needs(database.get());
   (is_needed ? kept_ : graveyard_).push_back(std::move(database));
@@ -121,6 +122,7 @@ bool Graveyard::Bury(std::unique_ptr<Database> database) {
 }
 
 void Graveyard::Bury(PartitionTable table) {
+  table.cold.reset();
   if (table.empty()) return;
   auto database = std::make_unique<Database>();
   database->counts_as_lazy = true;

@@ -5,6 +5,7 @@
 
 #include "base/prefetch.h"
 #include "store/keyspace.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -153,27 +154,44 @@ SampledKey KeySampler::FindOnTrial(const S3Fifo::Arrival& arrival) const {
   return key;
 }
 
-void KeySampler::Evict(const SampledKey& key, uint64_t hash) {
+void KeySampler::EmitEvicted(DbIndex db, std::string_view key) {
   ++keyspace_->stats_.evicted_keys;
+  if (!keyspace_->feed_->active()) return;
+  const std::array<std::string_view, 2> args = {"DEL", key};
+  const KeyEvent event{EventClass::kEvicted, "evicted", key, db};
+  keyspace_->feed_->BeginUnit();
+  keyspace_->feed_->Emit(
+      {.db = db, .args = args, .events = {&event, 1}, .cause = Cause::kEviction, .client = {}});
+  keyspace_->feed_->EndUnit();
+}
+
+void KeySampler::Evict(const SampledKey& key, uint64_t hash) {
   const EntryTable* table = keyspace_->TableOf(key.db, key.partition);
   const auto slot = table->Find(hash, [&](const Entry* entry) { return entry == key.entry; });
   const KeyRef ref{key.entry->key(), hash, key.partition};
   keyspace_->BeforeWrite(key.db, key.partition, key.entry);
-  if (keyspace_->feed_->active()) {
-    const std::array<std::string_view, 2> args = {"DEL", ref.text};
-    const KeyEvent event{EventClass::kEvicted, "evicted", ref.text, key.db};
-    keyspace_->feed_->BeginUnit();
-    keyspace_->feed_->Emit({.db = key.db,
-                            .args = args,
-                            .events = {&event, 1},
-                            .cause = Cause::kEviction,
-                            .client = {}});
-    keyspace_->feed_->EndUnit();
-  }
+  EmitEvicted(key.db, ref.text);
   keyspace_->Remove(key.db, ref, {slot, key.entry});
 }
 
 const Entry* KeySampler::RandomKey(DbIndex db, UnixMs now) {
+  constexpr int kColdTriesMax = 10;
+  const Database* const database = keyspace_->Get(db);
+  for (int tries = 0; database != nullptr && tries < kColdTriesMax; ++tries) {
+    if (database->cold_counts.keys == 0) break;
+    uint64_t at = keyspace_->rng_.Below(database->key_count + database->cold_counts.keys);
+    if (at >= database->cold_counts.keys) break;
+    size_t table = 0;
+    for (; at >= database->tables[table].cold_counts.keys; ++table) {
+      at -= database->tables[table].cold_counts.keys;
+    }
+    const Entry* const entry = keyspace_->tier_->LoadRandom(db, Partition(table));
+    if (entry != nullptr && !entry->ExpiredAt(now)) return entry;
+  }
+  return RandomKeyInMemory(db, now);
+}
+
+const Entry* KeySampler::RandomKeyInMemory(DbIndex db, UnixMs now) {
   constexpr int kTriesMax = 100;
   const Database* database = keyspace_->Get(db);
   if (database == nullptr || database->key_count == 0) return nullptr;
@@ -200,7 +218,7 @@ int64_t KeySampler::AverageTtlMs(DbIndex db, UnixMs now) {
   __extension__ __int128 sum_ms = 0;
   int64_t count = 0;
   for (int i = 0; i < kSamples; ++i) {
-    const Entry* entry = RandomKey(db, now);
+    const Entry* entry = RandomKeyInMemory(db, now);
     if (entry == nullptr || !entry->has_expiry()) continue;
     sum_ms += entry->expiry_ms() - now.value();
     ++count;

@@ -1,8 +1,10 @@
 #pragma once
 
-// KeySampler: picks keys of a keyspace at random or by deadline, for eviction and RANDOMKEY.
+// KeySampler: picks keys of a keyspace at random or by deadline, for eviction and RANDOMKEY. Only
+// RandomKey picks keys that are on disk.
 
 #include <span>
+#include <string_view>
 
 #include "store/database.h"
 #include "store/s3_fifo.h"
@@ -27,6 +29,8 @@ class KeySampler {
   SampledKey FindOnTrial(const S3Fifo::Arrival& arrival) const;
   // Removes a key, with the effect and the event of an eviction.
   void Evict(const SampledKey& key, uint64_t hash);
+  // Emits those and counts the key, but removes nothing.
+  void EmitEvicted(DbIndex db, std::string_view key);
 
   // A random live key, each equally likely; null if there is none, or many tries find none alive.
   const Entry* RandomKey(DbIndex db, UnixMs now);
@@ -34,6 +38,7 @@ class KeySampler {
   int64_t AverageTtlMs(DbIndex db, UnixMs now);
 
  private:
+  const Entry* RandomKeyInMemory(DbIndex db, UnixMs now);
   size_t SampleVolatile(std::span<SampledKey> out);
 
   Keyspace* keyspace_;

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/key_slot.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -22,6 +23,26 @@ inline bool IsSameKey(std::string_view one, std::string_view other) {
     if (!is_same(at)) return false;
   }
   return is_same(one.size() - kWord);
+}
+
+inline FoundEntry FindIn(const EntryTable& table, const KeyRef& key) {
+  const auto slot =
+      table.Find(key.hash, [&](const Entry* entry) { return IsSameKey(entry->key(), key.text); });
+  if (!slot) return {};
+  return {slot, slot.entry()};
+}
+
+[[gnu::noinline]] FoundEntry LoadOrStop(KeyspaceTier* tier, DbIndex db, const KeyRef& key) {
+  const StatusOr<FoundEntry> loaded = tier->Load(db, key);
+  if (!loaded.ok()) Tier::StopFor(loaded.status());
+  return *loaded;
+}
+
+// The look-up of another key may have brought that one into memory since, and moved this one's slot.
+EntryTable::Slot SlotNow(const PartitionTable& table, const KeyRef& key, const FoundEntry& found) {
+  if (table.cold == nullptr) [[likely]]
+    return found.slot;
+  return table.Find(key.hash, [&](const Entry* entry) { return entry == found.entry; });
 }
 
 void EmitNew(EffectFeed* feed, DbIndex db, std::string_view key) {
@@ -85,12 +106,17 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
 
 // Flattened because nearly every command runs this, and calls would be half of its instructions.
 [[gnu::flatten]] Keyspace::Found Keyspace::Peek(DbIndex db, const KeyRef& key) const {
-  EntryTable* table = TableOf(db, key.partition);
+  const PartitionTable* const table = TableOf(db, key.partition);
   if (table == nullptr) return {};
-  const auto slot =
-      table->Find(key.hash, [&](const Entry* entry) { return IsSameKey(entry->key(), key.text); });
-  if (!slot) return {};
-  return {slot, slot.entry()};
+  const Found found = FindIn(*table, key);
+  if (found.slot || table->cold == nullptr) [[likely]]
+    return found;
+  return LoadOrStop(tier_.get(), db, key);
+}
+
+[[gnu::flatten]] FoundEntry PeekInMemory(const Keyspace& keyspace, DbIndex db, const KeyRef& key) {
+  const PartitionTable* const table = keyspace.TableOf(db, key.partition);
+  return table == nullptr ? FoundEntry() : FindIn(*table, key);
 }
 
 // Flattened because every command runs this: it makes no call unless something has expired.
@@ -130,7 +156,7 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
   }
   if (found) {
     usage_.CountOut(database, table, *found.entry);
-    table.Replace(found.slot, entry);
+    table.Replace(SlotNow(table, key, found), entry);
     Entry::Delete(found.entry);
   } else {
     found.slot = table.Insert(key.hash, entry);
@@ -166,22 +192,12 @@ void Keyspace::Remove(DbIndex db, const KeyRef& key, Found found) {
   RemoveKeepingValue(db, key, found);
 }
 
-void Keyspace::SwapValue(DbIndex db, const KeyRef& key, Found found, Entry* other) {
-  BeforeWrite(db, key.partition, found.entry);
-  const uint8_t encoding = found.entry->encoding();
-  void* const box = found.entry->value_box();
-  found.entry->set_encoding(other->encoding());
-  found.entry->set_value_box(other->value_box());
-  other->set_encoding(encoding);
-  other->set_value_box(box);
-}
-
 void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
   BeforeWrite(db, key.partition, found.entry);
   Database& database = *Get(db);
   PartitionTable& table = database.tables[key.partition.value()];
   usage_.CountOut(database, table, *found.entry);
-  Entry::Delete(table.Erase(found.slot, key.hash));
+  Entry::Delete(table.Erase(SlotNow(table, key, found), key.hash));
 }
 
 [[gnu::noinline]] Entry* Keyspace::SetExpiry(DbIndex db, const KeyRef& key, Found found,
@@ -247,11 +263,13 @@ void Keyspace::NoteDeadlines(DbIndex db, const KeyRef& key, const Entry& entry) 
   TableOf(db, key.partition)->NoteRank(key.hash, EntryTraits{options_->hash_seed}.Rank(&entry));
 }
 
-void Keyspace::ForEach(DbIndex db, const std::function<void(const Entry&)>& visit) const {
+void Keyspace::ForEach(DbIndex db, const std::function<void(const Entry&)>& visit,
+                       const ColdWalk& walk) const {
   const Database* database = Get(db);
   if (database == nullptr) return;
-  for (const EntryTable& table : database->tables) {
+  for (const PartitionTable& table : database->tables) {
     table.ForEach([&](Entry* entry) { visit(*entry); });
+    if (table.cold_counts.keys > 0) tier_->ForEachCold(table, visit, walk);
   }
 }
 
@@ -269,19 +287,22 @@ void Keyspace::Flush(DbIndex db, FlushMode mode) {
 
 size_t Keyspace::KeyCount(DbIndex db) const {
   const Database* database = Get(db);
-  return database == nullptr ? 0 : database->key_count;
+  return database == nullptr ? 0 : database->key_count + database->cold_counts.keys;
 }
 
 void Keyspace::NoteWhoIsShownWrites() {
   const bool walks = snapshot_.under_way() || (twin_ != nullptr && twin_->snapshot_.under_way());
-  writes_are_shown_ = walks || undo_log_ != nullptr;
-  if (twin_ != nullptr) twin_->writes_are_shown_ = walks || twin_->undo_log_ != nullptr;
+  for (Keyspace* each : {this, twin_}) {
+    if (each == nullptr) continue;
+    each->writes_are_shown_ = walks || each->undo_log_ != nullptr || each->tier_ != nullptr;
+  }
 }
 
 [[gnu::noinline]] void Keyspace::ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
-  const PartitionTable& table = *TableOf(db, partition);
+  PartitionTable& table = *TableOf(db, partition);
   if (table.owed_to != nullptr && entry->mark() != table.mark) snapshot_.Show(table, entry);
   if (undo_log_ != nullptr && !undo_log_->Covers(entry)) undo_.ImageOf(db, partition, *entry);
+  if (entry->is_backed()) tier_->Unback(table, entry);
 }
 
 void Keyspace::Swap(DbIndex a, DbIndex b) {

@@ -4,6 +4,9 @@
 // knows expiry, access clocks, memory and effects, and nothing of commands or replies.
 //
 // Only the shard's thread accesses it. A write to a table invalidates pointers to its entries.
+//
+// With a disk tier some keys are in no table (tier/README.md). All functions here know them, unless
+// they say otherwise: a look-up brings the key into memory, and blocks if nobody has fetched it ahead.
 
 #include <algorithm>
 #include <cstddef>
@@ -36,6 +39,8 @@
 #include "store/watch_table.h"
 
 namespace torc {
+
+class KeyspaceTier;
 
 class Keyspace {
  public:
@@ -80,9 +85,6 @@ class Keyspace {
   // Sets, changes or (kNoExpiry) removes the deadline. Returns the entry, which may have moved.
   Entry* SetExpiry(DbIndex db, const KeyRef& key, Found found, int64_t expiry_ms);
 
-  // Swaps the entry's value with that of `other`, an entry of the same shape that is in no table.
-  void SwapValue(DbIndex db, const KeyRef& key, Found found, Entry* other);
-
   // Sets the earliest deadline of the value's parts. Returns the entry, which may have moved.
   Entry* SetPartsDeadline(DbIndex db, const KeyRef& key, Found found, int64_t deadline_ms);
   // Indexes an entry's deadlines for expiry. Call it if the entry got its value other than through
@@ -98,7 +100,8 @@ class Keyspace {
   // --- Whole databases
   size_t KeyCount(DbIndex db) const;
   // Visits every entry of a database, expired ones included. The visitor must not write.
-  void ForEach(DbIndex db, const std::function<void(const Entry&)>& visit) const;
+  void ForEach(DbIndex db, const std::function<void(const Entry&)>& visit,
+               const ColdWalk& walk = {}) const;
   enum class FlushMode { kNow, kInBackground };
   // Empties a database. Graveyard::Reclaim frees the memory in slices; with kNow the first thousand
   // keys are freed at once.
@@ -131,6 +134,8 @@ class Keyspace {
   KeyspacePartitions& partitions() { return partitions_; }
   const KeyspacePartitions& partitions() const { return partitions_; }
   KeyspaceUndo& undo() { return undo_; }
+  // Null: all keys are in memory.
+  KeyspaceTier* tier() const { return tier_.get(); }
   S3Fifo& s3_fifo() { return s3_fifo_; }
   KeyspaceStats& stats() { return stats_; }
   const KeyspaceStats& stats() const { return stats_; }
@@ -156,6 +161,7 @@ class Keyspace {
   friend class KeyspaceUsage;
   friend class KeyspacePartitions;
   friend class KeyspaceUndo;
+  friend class KeyspaceTier;
 
   Database* Get(DbIndex db) const;
   Database& GetOrMake(DbIndex db);
@@ -174,7 +180,8 @@ class Keyspace {
   std::unique_ptr<Database> system_;                  // kSystemDb; likewise
   Keyspace* twin_ = nullptr;
   UndoLog* undo_log_ = nullptr;
-  bool writes_are_shown_ = false;  // whether a snapshot or undo_log_ must see writes
+  std::unique_ptr<KeyspaceTier> tier_;
+  bool writes_are_shown_ = false;  // whether a snapshot, undo_log_ or tier_ must see writes
   size_t shard_index_ = 0;
   KeyspaceStats stats_;
   KeyExpiry expiry_{this};
@@ -187,5 +194,8 @@ class Keyspace {
   KeyspaceUndo undo_{this};
   WatchTable watches_{this, feed_};
 };
+
+// Keyspace::Peek, but a key on disk is not found.
+FoundEntry PeekInMemory(const Keyspace& keyspace, DbIndex db, const KeyRef& key);
 
 }  // namespace torc

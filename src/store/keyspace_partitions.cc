@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "store/keyspace.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 
@@ -26,12 +27,13 @@ PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
     Database* const database = keyspace_->Get(db);
     if (database == nullptr) continue;
     PartitionTable& table = database->tables[partition.value()];
+    database->cold_counts.Subtract(table.cold_counts);
     database->key_count -= table.size();
     database->expiry_count -= table.expiry_count;
     database->parts_deadline_count -= table.parts_deadline_count;
     keyspace_->usage_.CountOut(table);
     PartitionTable taken = std::exchange(table, PartitionTable(keyspace_->options_->hash_seed));
-    if (!taken.empty()) data.emplace_back(db, std::move(taken));
+    if (taken.has_keys()) data.emplace_back(db, std::move(taken));
   }
   return data;
 }
@@ -39,10 +41,11 @@ PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
 void KeyspacePartitions::PutPartition(PartitionId partition, PartitionData data) {
   for (auto& [db, table] : data) {
     Database& database = keyspace_->GetOrMake(db);
-    TORC_CHECK(database.tables[partition.value()].empty(), "a partition is in one place");
+    TORC_CHECK(!database.tables[partition.value()].has_keys(), "a partition is in one place");
     TORC_CHECK(
         table.owed_to == nullptr || table.owed_to == keyspace_ || table.owed_to == keyspace_->twin_,
         "a snapshot finds what it lacks");
+    database.cold_counts.Add(table.cold_counts);
     database.key_count += table.size();
     database.expiry_count += table.expiry_count;
     database.parts_deadline_count += table.parts_deadline_count;
@@ -61,14 +64,15 @@ void KeyspacePartitions::DropPartition(PartitionData data) {
 }
 
 size_t KeyspacePartitions::KeyCount(DbIndex db, PartitionId partition) const {
-  const EntryTable* const table = keyspace_->TableOf(db, partition);
-  return table == nullptr ? 0 : table->size();
+  const PartitionTable* const table = keyspace_->TableOf(db, partition);
+  return table == nullptr ? 0 : table->key_count();
 }
 
 void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
   if (KeyCount(db, partition) == 0) return;
   Database& database = *keyspace_->Get(db);
   PartitionTable& table = database.tables[partition.value()];
+  database.cold_counts.Subtract(table.cold_counts);
   database.key_count -= table.size();
   database.expiry_count -= table.expiry_count;
   database.parts_deadline_count -= table.parts_deadline_count;
@@ -89,11 +93,13 @@ void KeyspacePartitions::Swap(DbIndex a, DbIndex b, PartitionId partition) {
 }
 
 void KeyspacePartitions::Reserve(DbIndex db, PartitionId partition, size_t key_count) {
+  if (keyspace_->tier_ != nullptr) return;  // most keys may go to disk
   EntryTable& table = keyspace_->GetOrMake(db).tables[partition.value()];
   if (table.empty()) table.Reserve(key_count);
 }
 
 void KeyspacePartitions::ReserveTimes(double factor) {
+  if (keyspace_->tier_ != nullptr) return;
   for (const auto& database : keyspace_->databases_) {
     if (database == nullptr) continue;
     for (EntryTable& table : database->tables) {
@@ -110,9 +116,11 @@ void KeyspacePartitions::TrimTables() {
 }
 
 uint64_t KeyspacePartitions::ScanPartition(DbIndex db, PartitionId partition, uint64_t position,
-                                           const std::function<void(const Entry&)>& visit) const {
-  const EntryTable* table = keyspace_->TableOf(db, partition);
+                                           const std::function<void(const Entry&)>& visit,
+                                           const ColdWalk& walk) const {
+  const PartitionTable* const table = keyspace_->TableOf(db, partition);
   if (table == nullptr) return 0;
+  if (table->cold_counts.keys > 0) return keyspace_->tier_->Scan(*table, position, visit, walk);
   return table->Scan(position, [&](Entry* entry) { visit(*entry); });
 }
 

@@ -6,8 +6,18 @@
 #include <functional>
 
 #include "store/database.h"
+#include "torc/status.h"
 
 namespace torc {
+
+// How a walk visits keys that are on disk. It blocks while they are read, and their entries die when
+// the visitor returns.
+struct ColdWalk {
+  // False: an entry may lack its value. It has its key, its deadline and what TypeNameOf needs.
+  bool reads_values = true;
+  // Gets the error if the disk cannot be read. Null: the process ends then.
+  Status* failure = nullptr;
+};
 
 class KeyspacePartitions {
  public:
@@ -40,7 +50,8 @@ class KeyspacePartitions {
   // position, or 0 at the end. Every key present throughout a full scan is visited at least once.
   // Expired keys are visited too.
   uint64_t ScanPartition(DbIndex db, PartitionId partition, uint64_t position,
-                         const std::function<void(const Entry&)>& visit) const;
+                         const std::function<void(const Entry&)>& visit,
+                         const ColdWalk& walk = {}) const;
 
   // The cursor of a walk that may pause for any length of time. Such a walk suits maintenance; for
   // a point-in-time view see snapshot_walk.h.
@@ -52,7 +63,7 @@ class KeyspacePartitions {
   // A visitor that returns the entry's address. It may move the entry in memory, but must change
   // nothing else.
   using Relocator = std::function<Entry*(DbIndex db, Entry* entry)>;
-  // Visits the entries of the next segments from `place` on, at most one segment beyond
+  // Visits the entries in memory of the next segments from `place` on, at most one segment beyond
   // `entries_max`. Returns whether there are more; at the end it resets `place` to the start. An
   // entry present throughout a walk is visited, perhaps twice if databases are swapped meanwhile.
   bool WalkSome(WalkPlace* place, size_t entries_max, const Relocator& visit);

@@ -35,7 +35,7 @@ UndoLog* KeyspaceUndo::BeforePatch(DbIndex db, PartitionId partition, Entry* ent
 
 void KeyspaceUndo::KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table) {
   keyspace_->snapshot_.ShowAll(table);
-  if (table->empty()) return;
+  if (!table->has_keys()) return;
   keyspace_->undo_log_->AddTable(
       db, partition, std::exchange(*table, PartitionTable(keyspace_->options_->hash_seed)));
 }

@@ -117,18 +117,22 @@ FiguresByType KeyspaceUsage::Figures(DbIndex db) const {
 
 FiguresByType KeyspaceUsage::CountFigures(DbIndex db) const {
   FiguresByType by_type;
-  keyspace_->ForEach(db, [&](const Entry& entry) {
-    TypeFigures& figures = by_type[static_cast<size_t>(entry.type())];
-    ++figures.key_count;
-    figures.entry_bytes += entry.allocated_bytes();
-    figures.value_bytes += keyspace_->ops(entry).outside_bytes(entry);
-  });
+  const Database* const database = keyspace_->Get(db);
+  if (database == nullptr) return by_type;
+  for (const PartitionTable& table : database->tables) {
+    table.ForEach([&](const Entry* entry) {
+      TypeFigures& figures = by_type[static_cast<size_t>(entry->type())];
+      ++figures.key_count;
+      figures.entry_bytes += entry->allocated_bytes();
+      figures.value_bytes += keyspace_->ops(*entry).outside_bytes(*entry);
+    });
+  }
   return by_type;
 }
 
 size_t KeyspaceUsage::ExpiryCount(DbIndex db) const {
   const Database* database = keyspace_->Get(db);
-  return database == nullptr ? 0 : database->expiry_count;
+  return database == nullptr ? 0 : database->expiry_count + database->cold_counts.expiries;
 }
 
 size_t KeyspaceUsage::key_count() const {

@@ -1,6 +1,7 @@
 #pragma once
 
-// KeyspaceUsage: counts a keyspace's keys, deadlines and bytes, by database and type.
+// KeyspaceUsage: counts a keyspace's keys, deadlines and bytes, by database and type. Only ExpiryCount
+// includes the keys that are on disk.
 
 #include <vector>
 

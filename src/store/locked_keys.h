@@ -57,6 +57,9 @@ class KeyLocks {
   bool locks_keys() const { return !locks_.empty(); }
   // Whether this shard, or one that its thread has borrowed, locks keys.
   bool keys_are_locked() const { return keys_are_locked_; }
+  // Whether a command may have to wait for its keys: for that reason, or because they are on disk.
+  bool keys_may_delay() const { return keys_are_locked_ || has_tier_; }
+  void NoteTier() { has_tier_ = true; }
   void NoteBorrowedLocks(bool any) {
     borrowed_locks_ = any;
     keys_are_locked_ = any || !locks_.empty();
@@ -76,8 +79,10 @@ class KeyLocks {
   const uint64_t* hash_seed_;
   std::vector<const LockedKeys*> locks_;
   std::unordered_map<uint64_t, uint32_t> pins_;
-  bool borrowed_locks_ = false;
+  // Side by side, so that one instruction tests both.
   bool keys_are_locked_ = false;
+  bool has_tier_ = false;
+  bool borrowed_locks_ = false;
 };
 
 }  // namespace torc

@@ -49,7 +49,13 @@ class PrivateValue {
   }
   // The value and that of an entry of the same shape change places.
   void SwapWith(DbIndex db, const KeyRef& key, Keyspace::Found found) {
-    owner_->SwapValue(db, key, found, entry_);
+    owner_->BeforeWrite(db, key.partition, found.entry);
+    const uint8_t encoding = found.entry->encoding();
+    void* const box = found.entry->value_box();
+    found.entry->set_encoding(entry_->encoding());
+    found.entry->set_value_box(entry_->value_box());
+    entry_->set_encoding(encoding);
+    entry_->set_value_box(box);
   }
 
  private:

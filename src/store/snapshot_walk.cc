@@ -32,7 +32,7 @@ void SnapshotWalk::Begin(SnapshotVisitor* visitor) {
 
 void SnapshotWalk::Show(const PartitionTable& table, Entry* entry) {
   SnapshotVisitor* const visitor = table.owed_to->snapshot_.walk_.visitor;
-  if (visitor != nullptr) visitor->Visit(table.snapshot_db, *entry);
+  if (visitor != nullptr && !entry->is_backed()) visitor->Visit(table.snapshot_db, *entry);
   entry->set_mark(table.mark);
 }
 

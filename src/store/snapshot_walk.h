@@ -21,6 +21,9 @@
 // the twin keyspace because the node's role changes: writes there still pass its entries to the
 // visitor, and the walk looks for it there.
 //
+// Keys that have a row in the disk tier at that instant are not visited: they are in the store's own
+// snapshot (persist/cold_export.h).
+//
 // Considered and refused: versions per segment, where a write saves the whole segment first. A
 // write would pay for up to 500 neighbours, however large, and all code that splits or merges
 // segments, or lends a slot to a neighbour, would have to handle versions.

@@ -6,6 +6,7 @@
 // RESTORE, a replica's stream.
 
 #include <cstdint>
+#include <optional>
 
 namespace torc {
 
@@ -33,6 +34,12 @@ struct ValueLimits {
   int64_t packing_bytes_max = 4 << 20;  // nor are longer ones: each read unpacks all of it
   // Not a limit, but agreed on likewise: large sets and hashes scatter their members by it.
   uint64_t hash_seed = 0;
+  // Only for a value that comes back from the disk tier: the form that it had.
+  struct StoredForm {
+    uint8_t encoding = 0;
+    bool boxed = false;
+  };
+  std::optional<StoredForm> stored_form = std::nullopt;
 };
 
 }  // namespace torc

@@ -180,8 +180,10 @@ TestClient& EngineHarness::NewClient() {
 
 void EngineHarness::CheckShadow() {
   for (const std::string& failure : shadow_.failures()) FAIL_CHECK("shadow replay: " << failure);
-  CHECK_MESSAGE(keyspace().Digest() == shadow_.keyspace().Digest(),
-                "shadow replay: the replayed effects must give the same data");
+  if (has_shadow_) {
+    CHECK_MESSAGE(keyspace().Digest() == shadow_.keyspace().Digest(),
+                  "shadow replay: the replayed effects must give the same data");
+  }
   CheckFigures(keyspace());
   CheckFigures(shadow_.keyspace());
 }

@@ -101,11 +101,17 @@ class EngineHarness {
   std::vector<std::string> TakeEffects() { return shadow_.TakeLines(); }
   // Compares this engine's data with its shadow's; fails the test case on a difference.
   void CheckShadow();
+  // For a test that changes data without effects, or counts memory.
+  void StopShadow() {
+    shard().feed().Remove(&shadow_);
+    has_shadow_ = false;
+  }
 
  private:
   FakeClock clock_;
   TestShard shard_;
   Shadow shadow_;
+  bool has_shadow_ = true;
   std::vector<std::unique_ptr<TestClient>> clients_;
   std::unique_ptr<HarnessClients> directory_;
   std::unique_ptr<HarnessServer> server_;

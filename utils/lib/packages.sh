@@ -6,7 +6,7 @@ build_packages=(
   g++ cmake ninja-build pkg-config ccache
   make  # without it GCC links on one core
   libuv1-dev liburing-dev libjemalloc-dev libabsl-dev libxxhash-dev liblzf-dev liblz4-dev libzstd-dev libssl-dev
-  libhttp-parser-dev libsimdjson-dev libre2-dev
+  libhttp-parser-dev libsimdjson-dev libre2-dev librocksdb-dev
   liblua5.1-0-dev lua-cjson-dev
   libstemmer-dev libutf8proc-dev
 )

@@ -43,10 +43,26 @@ groups:
         expr: >-
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
           and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+          unless on (job, instance) torc_tier_max_bytes
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory, and evicts nothing"
+
+      - alert: TorcTierNearLimit
+        expr: >-
+          torc_tier_used_bytes / torc_tier_max_bytes > 0.9
+          and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxdisk, and evicts nothing"
+
+      - alert: TorcTierErrors
+        expr: torc_tier_failing == 1 or increase(torc_tier_read_errors_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not write or read its disk tier"
 
       - alert: TorcMemoryOverLimit
         expr: redis_current_eviction_exceeded_time_ms > 10000

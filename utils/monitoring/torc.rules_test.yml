@@ -100,6 +100,29 @@ tests:
           - exp_labels: {severity: warning, job: torc, instance: b}
             exp_annotations: {summary: "b has been above maxmemory for more than 10 s: eviction does not keep up"}
 
+  - name: a disk tier that is nearly full, and one that fails
+    interval: 1m
+    input_series:
+      - {series: 'redis_memory_used_bytes{job="torc", instance="a"}', values: 100x15}
+      - {series: 'redis_memory_max_bytes{job="torc", instance="a"}', values: 100x15}
+      - {series: 'torc_tier_used_bytes{job="torc", instance="a"}', values: 950x15}
+      - {series: 'torc_tier_max_bytes{job="torc", instance="a"}', values: 1000x15}
+      - {series: 'redis_instance_info{job="torc", instance="a", maxmemory_policy="noeviction"}', values: 1x15}
+      - {series: 'torc_tier_read_errors_total{job="torc", instance="a"}', values: 3x15}
+      - {series: 'torc_tier_read_errors_total{job="torc", instance="b"}', values: 0x10 1x5}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: TorcMemoryNearLimit}
+      - eval_time: 15m
+        alertname: TorcTierNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: torc, instance: a}
+            exp_annotations: {summary: "a uses 95% of maxdisk, and evicts nothing"}
+      - eval_time: 15m
+        alertname: TorcTierErrors
+        exp_alerts:
+          - exp_labels: {severity: critical, job: torc, instance: b}
+            exp_annotations: {summary: b could not write or read its disk tier}
+
   - name: commands that are slow, and one that is rare
     interval: 1m
     input_series:

@@ -76,7 +76,7 @@ void HotKeys::NoteKey(const CommandContext& context, const KeyRef& key, const Co
 void HotKeys::NoteSize(const CommandContext& context, uint64_t hash, const KeyRef& key) {
   constexpr size_t kSizedKeys = 128;
   const Keyspace& keyspace = context.Owner(key);
-  const Keyspace::Found found = keyspace.Peek(context.session.db, key);
+  const Keyspace::Found found = PeekInMemory(keyspace, context.session.db, key);
   const uint64_t bytes = found ? keyspace.usage().EntryBytes(*found.entry) : 0;
   auto at = std::find_if(by_size_.begin(), by_size_.end(),
                          [hash](const SizedKey& sized) { return sized.hash == hash; });

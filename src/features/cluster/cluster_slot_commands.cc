@@ -32,7 +32,8 @@ void VisitSlot(CommandContext& context, int slot, const Visit& visit) {
                                                 [&](const Entry& entry) {
                                                   if (more && KeySlot(entry.key()).value() == slot)
                                                     more = visit(entry);
-                                                });
+                                                },
+                                                {.reads_values = false});
   } while (more && position != 0);
 }
 
@@ -57,10 +58,10 @@ void GetKeysInSlot(CommandContext& context, ArgCursor args) {
     args.Fail("ERR Invalid slot or number of keys");
   }
   if (!args.Done(context.reply)) return;
-  std::vector<std::string_view> keys;
+  std::vector<std::string> keys;
   if (count_max > 0) {
     VisitSlot(context, static_cast<int>(slot), [&](const Entry& entry) {
-      keys.push_back(entry.key());
+      keys.emplace_back(entry.key());
       return static_cast<int64_t>(keys.size()) < count_max;
     });
   }
@@ -272,7 +273,7 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
 
   const Dataset& dataset = *context.services.process->dataset;
   const std::string seed = SeedText(*dataset.shards()[0]);
-  const auto reply = [&](const std::string& next, const std::vector<std::string_view>& keys) {
+  const auto reply = [&](const std::string& next, const std::vector<std::string>& keys) {
     context.reply.Array(2);
     context.reply.Bulk(next);
     context.reply.Array(keys.size());
@@ -288,12 +289,13 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
       PartitionOf(Slot(static_cast<uint16_t>(cursor->slot)), dataset.partition_count());
   const int end = only_slot ? cursor->slot + 1 : SlotsOf(partition, dataset.partition_count()).end;
   const Keyspace& owner = dataset.Owner(partition);
-  std::vector<std::string_view> keys;
+  std::vector<std::string> keys;
   uint64_t position = cursor->position;
   int64_t seen = 0;
   do {
     position = owner.partitions().ScanPartition(
-        context.session.db, partition, position, [&](const Entry& entry) {
+        context.session.db, partition, position,
+        [&](const Entry& entry) {
           ++seen;
           const int slot = KeySlot(entry.key()).value();
           const bool is_wanted =
@@ -301,8 +303,9 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
               !entry.ExpiredAt(context.now) &&
               (!options.type ||
                EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type));
-          if (is_wanted) keys.push_back(entry.key());
-        });
+          if (is_wanted) keys.emplace_back(entry.key());
+        },
+        {.reads_values = false});
   } while (position != 0 && seen < options.count);
   context.TellsData();
   if (position != 0) return reply(NextCursor(seed, cursor->slot, position), keys);

@@ -3,8 +3,10 @@
 #include <string>
 
 #include "command/context.h"
+#include "command/tier/readiness.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -215,6 +217,33 @@ constexpr CommandSpec kObjectFreq = {.name = "freq",
                                      .summary = "Returns the logarithmic count of a key's uses.",
                                      .tips = "NONDETERMINISTIC_OUTPUT"};
 
+void ObjectTier(CommandContext& context, ArgCursor args) {
+  const KeyRef key = context.Key(args.Key());
+  const Keyspace& owner = context.Owner(key);
+  if (owner.tier() == nullptr || PeekInMemory(owner, context.session.db, key)) {
+    return context.Find(key) ? context.reply.Bulk("memory") : context.reply.Null();
+  }
+  const auto head = owner.tier()->ReadHead(context.session.db, key);
+  if (!head.ok()) return context.reply.Error(kUnreadableKeyError);
+  const std::optional<ColdRow>& row = *head;
+  const bool exists =
+      row && (!row->facts.has_expiry() || row->facts.expiry_ms >= context.now.value());
+  exists ? context.reply.Bulk("disk") : context.reply.Null();
+}
+
+constexpr CommandSpec kObjectTier = {.name = "tier",
+                                     .parent = "object",
+                                     .arity = Exactly(3),
+                                     .group = Group::kGeneric,
+                                     .since = "7.2.0",
+                                     .flags = kReadonly,
+                                     .acl = kAclKeyspace,
+                                     .keys = {OneKey(2, kKeyReadOnly)},
+                                     .syntax = "key",
+                                     .complexity = "O(1)",
+                                     .summary = "Returns where a key is: memory or disk.",
+                                     .tips = "NONDETERMINISTIC_OUTPUT"};
+
 }  // namespace
 
 void RegisterKeyBasicCommands(CommandRegistry& registry) {
@@ -228,6 +257,7 @@ void RegisterKeyBasicCommands(CommandRegistry& registry) {
   registry.Add(kObjectRefcount, ObjectRefcount);
   registry.Add(kObjectIdletime, ObjectIdletime);
   registry.Add(kObjectFreq, ObjectFreq);
+  registry.Add(kObjectTier, ObjectTier);
 }
 
 }  // namespace torc

@@ -15,6 +15,7 @@
 #include "command/context.h"
 #include "command/reply_room.h"
 #include "command/scan_args.h"
+#include "command/tier/readiness.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
 
@@ -32,22 +33,24 @@ bool HasType(const Keyspace& owner, const Entry& entry, const ScanOptions& optio
 struct Met {
   std::vector<std::string> keys;
   std::vector<std::string> expired;  // of any type: to be removed
+  Status failure;                    // of the disk tier
 };
 
 // Visits some keys of a partition from `position` on; returns how many, and moves the position on.
 int64_t ScanStep(const CommandContext& context, const Keyspace& owner, PartitionId partition,
                  const ScanOptions& options, uint64_t* position, Met* met) {
   int64_t seen = 0;
-  *position = owner.partitions().ScanPartition(context.session.db, partition, *position,
-                                               [&](const Entry& entry) {
-                                                 ++seen;
-                                                 if (!options.Matches(entry.key())) return;
-                                                 if (entry.ExpiredAt(context.now)) {
-                                                   met->expired.emplace_back(entry.key());
-                                                 } else if (HasType(owner, entry, options)) {
-                                                   met->keys.emplace_back(entry.key());
-                                                 }
-                                               });
+  const auto visit = [&](const Entry& entry) {
+    ++seen;
+    if (!options.Matches(entry.key())) return;
+    if (entry.ExpiredAt(context.now)) {
+      met->expired.emplace_back(entry.key());
+    } else if (HasType(owner, entry, options)) {
+      met->keys.emplace_back(entry.key());
+    }
+  };
+  *position = owner.partitions().ScanPartition(context.session.db, partition, *position, visit,
+                                               {.reads_values = false, .failure = &met->failure});
   return seen;
 }
 
@@ -124,8 +127,12 @@ void Scan(CommandContext& context, ArgCursor args) {
         "ERR Keys have left this node during the scan. Start it again at all nodes, or use "
         "CLUSTERSCAN");
   }
-  // To look for an expired key is to remove it.
-  for (const std::string& key : met.expired) context.Find(context.Key(key));
+  if (!met.failure.ok()) return context.reply.Error(kUnreadableKeyError);
+  // To look for an expired key is to remove it. One on disk is not worth the wait.
+  for (const std::string& text : met.expired) {
+    const KeyRef key = context.Key(text);
+    if (PeekInMemory(context.Owner(key), context.session.db, key)) context.Find(key);
+  }
   context.reply.Array(2);
   context.reply.Bulk(DecimalText::Unsigned(*next).view());
   context.reply.Array(met.keys.size());
@@ -148,21 +155,27 @@ void Keys(CommandContext& context, ArgCursor args) {
   const std::string_view pattern = args.Next();
   const bool all = pattern == "*";
   uint64_t count = 0;
+  const size_t reply_from = context.reply.out()->size();
   const size_t mark = context.reply.ArrayLater();
   uint64_t count_max = 0;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     if (all) count_max += keyspace->KeyCount(context.session.db);
   }
   ReplyRoom room(context.reply.out(), count_max);
+  const auto visit = [&](const Entry& entry) {
+    if (entry.ExpiredAt(context.now) || !(all || GlobMatch(pattern, entry.key()))) return;
+    context.reply.Bulk(entry.key());
+    ++count;
+    room.Wrote();
+  };
+  Status failure;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
-    keyspace->ForEach(context.session.db, [&](const Entry& entry) {
-      if (entry.ExpiredAt(context.now) || !(all || GlobMatch(pattern, entry.key()))) return;
-      context.reply.Bulk(entry.key());
-      ++count;
-      room.Wrote();
-    });
+    keyspace->ForEach(context.session.db, visit, {.reads_values = false, .failure = &failure});
   }
   context.reply.CloseArray(mark, count);
+  if (failure.ok()) return;
+  context.reply.out()->Truncate(reply_from);
+  context.reply.Error(kUnreadableKeyError);
 }
 
 constexpr CommandSpec kKeys = {.name = "keys",

@@ -35,13 +35,15 @@ std::optional<std::string> ModeSurvey::Step(const Keyspace& led, const Keyspace&
     const DbIndex db = dbs_.back();
     const PartitionId partition(static_cast<uint16_t>(partition_));
     const Keyspace& holder = led.partitions().KeyCount(db, partition) > 0 ? led : copies;
-    position_ =
-        holder.partitions().ScanPartition(db, partition, position_, [&](const torc::Entry& entry) {
+    position_ = holder.partitions().ScanPartition(
+        db, partition, position_,
+        [&](const torc::Entry& entry) {
           ++entries;
           if (entry.ExpiredAt(led.now()) || policy_->ModeOf(db, entry.key()) != KeyMode::kChanging)
             return;
           objection = ObjectionTo("strong", db, entry.key());
-        });
+        },
+        {.reads_values = false});
     if (position_ == 0) partition_ += stride_;
   }
   return objection.empty() ? std::nullopt : std::optional(objection);

@@ -91,9 +91,14 @@ void PartitionMover::OnTransfer(std::string_view payload) {
   if (context_->shared_state->awaits_seed)
     return;  // its tables would have another seed than the shards
   const MonoUs now = context_->Mono();
-  // A snapshot that only replaces a voter's older copy is accepted however full the node is.
   const size_t limit = context_->settings.memory_limit_bytes;
+  // Earlier ones are still on their way to the disk tier. The sender tries again.
+  if (context_->settings.has_tier && piece->offset == 0 && limit != 0 &&
+      AllocatedBytes() > limit + limit / 4)
+    return;
+  // A snapshot that only replaces a voter's older copy is accepted however full the node is.
   const bool is_full = piece->offset == 0 && limit != 0 && !context_->settings.may_evict &&
+                       !context_->settings.has_tier &&
                        !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
   if (!is_full) {
     compactor_->NoteReceived(piece->bytes.size());

@@ -111,6 +111,7 @@ bool ShardGroups::Step() {
 
 void ShardGroups::EveryTick() {
   const EngineOptions& options = *state_.parts.options;
+  const bool has_tier = state_.parts.shard->keyspace().tier() != nullptr;
   state_.parts.shared_state->settings.Set(
       {.cluster = *state_.parts.live,
        .store = {.types = state_.parts.types,
@@ -119,7 +120,8 @@ void ShardGroups::EveryTick() {
                  .databases = DatabasesOfNode(options.command)},
        .memory_limit_bytes = MemoryLimitBytes(options),
        .machine_memory_bytes = options.machine_memory_bytes,
-       .may_evict = state_.parts.shard->eviction().may_evict()});
+       .may_evict = state_.parts.shard->eviction().may_evict() && !has_tier,
+       .has_tier = has_tier});
   const MonoUs now = state_.parts.now();
   if (!state_.cluster_map.founded || state_.cluster_map.primaries.empty() || now < capacity_at_)
     return;
@@ -132,7 +134,7 @@ void ShardGroups::EveryTick() {
                       .node_bytes_max = limit,
                       .node_bytes = used - std::min(used, eviction.budget().uncounted_bytes()),
                       .copies = state_.cluster_map.copies,
-                      .may_evict = eviction.may_evict()});
+                      .may_evict = eviction.may_make_room()});
   if (!news.has_value()) return;
   Log(news->is_warning ? LogLevel::kWarning : LogLevel::kNotice, "Cluster: %s", news->text.c_str());
 }

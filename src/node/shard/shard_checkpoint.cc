@@ -36,6 +36,7 @@ bool ShardCheckpoint::Begin(std::span<Keyspace* const> all, const std::string& p
   // node's time.
   options.snapshot.compress = false;
   options.snapshot.with_system = true;
+  options.is_for_start = true;
   job_ = std::make_unique<SnapshotJob>(all, parts_.disk, parts_.queue, std::move(options));
   parts_.snapshots->set_other_job(job_.get());
   return true;

@@ -10,6 +10,7 @@
 #include "command/stats/process_totals.h"
 #include "host/scheduling.h"
 #include "node/driver_bug.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -41,6 +42,10 @@ ShardGroups::ShardGroups(Parts parts)
   // Proposing an eviction during a hand-over would end the term early.
   eviction.set_spared([this](PartitionId partition) { return state_.paused.Has(partition); });
   state_.copy_shard->keyspace().expiry().SuspendExpiry(true);
+  if (KeyspaceTier* const tier = state_.parts.shard->keyspace().tier()) {
+    KeyspaceTier::Attach(
+        std::make_unique<KeyspaceTier>(&state_.copies(), &state_.copy_shard->eviction(), tier));
+  }
   state_.parts.shard->keyspace().partitions().SetTwin(&state_.copies());
   state_.parts.shard->keyspace().undo().SetUndo(&state_.undo);
   state_.parts.shard->feed().Add(&proposer_);
@@ -302,6 +307,7 @@ void ShardGroups::Recover(ToShard message) {
     owner.Handle(message);
     // During recovery nothing else frees the data that the log drops or replaces.
     owner.copies().graveyard().Reclaim(SIZE_MAX);
+    if (KeyspaceTier* const tier = owner.copies().tier()) tier->spiller().Relieve();
     return;
   }
   state_.parts.shared_state->former_leads.Recovered();  // only a member has the seed on disk

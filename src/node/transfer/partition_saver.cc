@@ -93,13 +93,13 @@ void PartitionSaver::Begin(const ToShard& message, EvictionPolicy policy) {
     if (keyspace->KeyCount(kSystemDb) > 0) databases.push_back(kSystemDb);
     for (const DbIndex db : databases) {
       const PartitionTable& table = *keyspace->TableOf(db, partition);
-      if (table.empty()) continue;
+      if (!table.has_keys()) continue;
       save.left[db];
       writer.U8(static_cast<uint8_t>(RdbOpcode::kSelectDb));
       writer.Length(db.value());
       writer.U8(static_cast<uint8_t>(RdbOpcode::kResizeDb));
-      writer.Length(table.size());
-      writer.Length(table.expiry_count);
+      writer.Length(table.key_count());
+      writer.Length(table.expiry_count + table.cold_counts.expiries);
     }
   }
   save.state->Add(std::move(head));
@@ -137,6 +137,21 @@ void PartitionSaver::GiveUp(PartitionId partition) {
   }
 }
 
+// Keys move between memory and disk at any time, so each step covers its hashes in both.
+void PartitionSaver::WalkWithTier(Save* save) {
+  constexpr int kShift = 64 - kTablePositionBits;
+  const DbIndex db = save->left.begin()->first;
+  const auto& done = save->left.begin()->second;
+  const Keyspace& holder =
+      served_->partitions().KeyCount(db, save->partition) > 0 ? *served_ : *copies_;
+  const auto visit = [&](const torc::Entry& entry) {
+    if (!done.contains(entry.key())) save->records.Visit(db, entry);
+  };
+  save->hash = holder.partitions().ScanPartition(db, save->partition, save->hash >> kShift, visit)
+               << kShift;
+  if (save->hash == 0) save->left.erase(save->left.begin());
+}
+
 // Saves one segment of the table, or as much of it as fits in a step.
 void PartitionSaver::Walk(Save* save) {
   constexpr size_t kTogether = 32;
@@ -170,7 +185,7 @@ void PartitionSaver::Make(Save* save) {
   if (room_.capacity() > 0) save->records.GiveRoom(std::exchange(room_, {}));
   const bool had_clones = save->records.Step(kClonedStepBytes);
   save->is_made = !had_clones && save->left.empty();
-  if (!save->is_made && !had_clones) Walk(save);
+  if (!save->is_made && !had_clones) served_->tier() == nullptr ? Walk(save) : WalkWithTier(save);
   if (save->state == nullptr) return;
   if (!save->is_made && save->records.pending_bytes() < kSavedPieceBytes) return;
   save->made = save->records.TakeBytes();

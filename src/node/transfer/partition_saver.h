@@ -48,6 +48,7 @@ class PartitionSaver {
   void Begin(const ToShard& message, EvictionPolicy policy);
   const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
   void Walk(Save* save);
+  void WalkWithTier(Save* save);
   // Make produces records until they fill a piece of the state; Copy copies some into that piece.
   void Make(Save* save);
   void Copy(Save* save);

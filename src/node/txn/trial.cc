@@ -204,9 +204,11 @@ KeyList Trial::List(const Step& step) {
   if (!source.has_value()) list.next = 0;
   for (uint64_t stretches = 1; source.has_value(); ++stretches) {
     list.next = served_->partitions().ScanPartition(
-        *source, parts_.partition, list.next, [&](const Entry& entry) {
+        *source, parts_.partition, list.next,
+        [&](const Entry& entry) {
           if (tried.empty() || !tried.contains({step.db, std::string(entry.key())})) take(entry);
-        });
+        },
+        {.reads_values = false});
     if (list.next == 0 || list.seen >= count || stretches / kStretchesPerKey >= count) break;
   }
   if (list.next != 0) return list;

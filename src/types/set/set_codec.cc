@@ -36,6 +36,8 @@ SetValue LoadStrings(RdbReader& reader, const ValueLimits& limits) {
   if (count >
       static_cast<uint64_t>(std::max(limits.set_intset_entries, limits.set_listpack_entries))) {
     set = SetValue(SetEncoding::kHashtable, limits);
+  } else if (limits.stored_form) {
+    set = SetValue(SetEncoding::kListpack, limits);  // an intset is not stored as strings
   }
   for (uint64_t i = 0; i < count && reader.ok(); ++i) {
     const std::string_view member = reader.String();

@@ -14,6 +14,11 @@
 namespace torc {
 namespace {
 
+bool IsPlainText(uint8_t encoding) {
+  return encoding == static_cast<uint8_t>(StringEncoding::kEmbstr) ||
+         encoding == static_cast<uint8_t>(StringEncoding::kRaw);
+}
+
 // The opcode AUX, the field's name, and the length of its value.
 constexpr std::string_view kItemFieldHead = "\xfa\x09torc-item\x0d";
 constexpr size_t kItemFieldBytes = kItemFieldHead.size() + 13;
@@ -35,6 +40,13 @@ LoadedValue LoadText(RdbReader& reader, const ValueLimits& limits) {
   constexpr size_t kDigitsMax = 20;
   std::string_view text = reader.String();
   LoadedValue value{.type = ValueType::kString};
+  if (const auto form = limits.stored_form; form && IsPlainText(form->encoding)) [[unlikely]] {
+    value.encoding = form->encoding;
+    value.boxed = form->boxed || text.size() > Entry::kInlineBytesMax;
+    if (value.boxed) value.box = NewStringBox(text);
+    if (!value.boxed) value.inline_bytes = reader.scratch().assign(text);
+    return value;
+  }
   if (text.size() <= kDigitsMax) {
     if (const auto number = ParseInt64(text)) {
       reader.scratch().assign(reinterpret_cast<const char*>(&*number), sizeof(*number));

@@ -30,7 +30,7 @@ TEST_CASE("a container's description holds its subcommands, in an array") {
   const Reply object = engine.Ask("COMMAND INFO object");
   REQUIRE(object.elements.size() == 1);
   REQUIRE(object.elements[0].elements.size() == 10);
-  CHECK(object.elements[0].elements[9].elements.size() == 5);
+  CHECK(object.elements[0].elements[9].elements.size() == 6);
 }
 
 TEST_CASE("COMMAND and COMMAND COUNT agree") {

@@ -62,11 +62,13 @@ void ShardIndex::Follow(PartitionId partition, uint32_t table_serial, bool is_sc
   part = {.table_serial = table_serial, .is_scanned = is_scanned};
 }
 
-void ShardIndex::ScanSome(PartitionId partition, const PartitionTable& table, UnixMs now) {
+void ShardIndex::ScanSome(PartitionId partition, const Keyspace& holder, UnixMs now) {
   Part& part = parts_[partition.value()];
-  part.scan_position = table.Scan(part.scan_position, [&](Entry* entry) {
-    if (spec_->Covers(*entry)) Update(partition, *entry, now);
-  });
+  part.scan_position = holder.partitions().ScanPartition(spec_->db, partition, part.scan_position,
+                                                         [&](const Entry& entry) {
+                                                           if (spec_->Covers(entry))
+                                                             Update(partition, entry, now);
+                                                         });
   part.is_scanned = part.scan_position == 0;
 }
 

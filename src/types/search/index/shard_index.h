@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/database.h"
+#include "store/keyspace.h"
 #include "types/search/index/document.h"
 #include "types/search/index/index_spec.h"
 #include "types/search/index/tree_walk.h"
@@ -59,7 +59,7 @@ class ShardIndex {
   void Update(PartitionId partition, const Entry& entry, UnixMs now);
   void Remove(std::string_view key);
   // Reads the next few keys of a partition that is not scanned yet.
-  void ScanSome(PartitionId partition, const PartitionTable& table, UnixMs now);
+  void ScanSome(PartitionId partition, const Keyspace& holder, UnixMs now);
   // A key of which a field has expired, if there is one. It has to be updated or removed.
   std::optional<std::string> DueKey(UnixMs now) const;
   // These do some tens of microseconds of work, and return true if there is more: removing stale

@@ -98,7 +98,7 @@ void ShardIndexes::Attach(Database& database, PartitionId partition, PartitionTa
         std::make_shared<Watch>(keyspace_, &database, partition, last_serial_);
   }
   for (const auto& index : database.indexes)
-    index->Follow(partition, watch ? watch->serial() : 0, table == nullptr || table->empty());
+    index->Follow(partition, watch ? watch->serial() : 0, table == nullptr || !table->has_keys());
 }
 
 // A partition's keys are in the keyspace that clients see or in its twin, never in both.
@@ -109,8 +109,8 @@ void ShardIndexes::FindTables(DbIndex db) {
     Place& place = database.places[partition.value()];
     place.keyspace = keyspace_;
     PartitionTable* table = keyspace_->TableOf(db, partition);
-    if (twin != nullptr && (table == nullptr || table->empty())) {
-      if (PartitionTable* const copy = twin->TableOf(db, partition); copy && !copy->empty()) {
+    if (twin != nullptr && (table == nullptr || !table->has_keys())) {
+      if (PartitionTable* const copy = twin->TableOf(db, partition); copy && copy->has_keys()) {
         place.keyspace = twin;
         table = copy;
       }
@@ -126,7 +126,7 @@ bool ShardIndexes::IsScanned(ShardIndex& index, PartitionId partition, UnixMs no
   if (index.part(partition).is_scanned) return true;
   const DbIndex db = index.spec().db;
   const Keyspace& holder = *databases_.at(db).places[partition.value()].keyspace;
-  index.ScanSome(partition, *holder.TableOf(db, partition), now);
+  index.ScanSome(partition, holder, now);
   return false;
 }
 

@@ -22,7 +22,7 @@ bool GraphBacklog::Work(Keyspace& keyspace) {
   // A search that has yielded is in the middle of the graph.
   if (keyspace.locks().IsLocked(key.hash)) return ++locked_in_a_row_ < keys_.size();
   locked_in_a_row_ = 0;
-  Entry* const entry = keyspace.Peek(last_.first, key).entry;
+  Entry* const entry = PeekInMemory(keyspace, last_.first, key).entry;
   if (entry == nullptr || !next->second(*entry)) keys_.erase(next);
   return !keys_.empty();
 }

@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""A server with more data than memory: its folder through restarts, kills, damage and a full disk.
+
+tier_test.py --server PATH [unittest's arguments]
+"""
+import glob
+import os
+import resource
+import shutil
+import signal
+import socket
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+import server_in_folder  # noqa: E402
+from cluster_under_test import Client, ReplyError  # noqa: E402
+from replicas import await_that  # noqa: E402
+from server_under_test import Server  # noqa: E402
+from tier_keys import fill, info_of, value_of, wrong_keys  # noqa: E402
+
+MEMORY = 24 << 20
+TIER = ("--maxmemory", str(MEMORY), "--maxdisk", "1gb", "--threads", "1")
+SIZE = 20_000
+KEYS = range(3000)
+KEPT = "are still in the disk tier"
+
+
+class Tier(server_in_folder.FolderTest):
+    def serve(self, *args):
+        if os.path.exists(self.path("log")):
+            os.remove(self.path("log"))
+        self.port = self.start(*args).socket.getpeername()[1]
+        link = Client(self.port, 60)
+        self.addCleanup(link.close)
+        return link
+
+    def filled(self, *args):
+        link = self.serve(*TIER, *args)
+        fill(link, KEYS, SIZE)
+        self.assertGreater(int(info_of(link, "tier")["tier_keys_on_disk"]), len(KEYS) / 2)
+        return link
+
+    def assert_whole(self, link):
+        self.assertEqual(link.call("DBSIZE"), len(KEYS))
+        self.assertEqual(wrong_keys(link, KEYS, SIZE), [])
+
+    def tier_files(self, pattern):
+        return glob.glob(self.path("tier/" + pattern))
+
+    def test_a_start_keeps_the_tier_and_does_without_it(self):
+        link = self.filled("--threads", "2")
+        self.assert_whole(link)
+        info = info_of(link)
+        self.assertLess(int(info["used_memory"]), 1.3 * MEMORY)
+        self.assertEqual(info["tier_read_errors"], "0")
+        self.stop()
+        self.assert_whole(self.serve(*TIER, "--threads", "2", "--save", ""))
+        self.assertIn(KEPT, self.told())
+        self.stop()
+        self.put(os.path.relpath(self.tier_files("kept-*/tables")[0], self.directory), b"TORCTIER1 and then nonsense")
+        link = self.serve(*TIER, "--save", "")
+        self.assertIn("What the disk tier has kept cannot be used", self.told())
+        self.assertLess(int(info_of(link)["used_memory"]), 1.5 * MEMORY)
+        self.assert_whole(link)
+        self.stop()
+        self.assert_whole(self.serve("--save", ""))
+        self.assertIn("of the disk tier is not needed", self.told())
+
+    def test_a_kill_loses_no_write_and_brings_no_key_back_from_the_kept_tier(self):
+        link = self.filled("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0", "--save", "")
+        link.call("BGREWRITEAOF")
+        await_that(lambda: info_of(link, "persistence")["aof_rewrites"] == "1", self.told)
+        fill(link, KEYS[:500], SIZE, version=1)
+        link.call("DEL", *(f"key:{number}" for number in KEYS[500:600]))
+        for is_kept in (True, False):
+            self.stop(signal.SIGKILL)
+            if not is_kept:
+                shutil.rmtree(self.path("tier"))
+            link = self.serve(*TIER, "--appendonly", "yes")
+            self.assertEqual(KEPT in self.told(), is_kept)
+            self.assertEqual(wrong_keys(link, KEYS[:500], SIZE, version=1), [])
+            self.assertEqual(wrong_keys(link, KEYS[500:], SIZE), list(KEYS[500:600]))
+            self.assertEqual(link.call("DBSIZE"), len(KEYS) - 100)
+
+    def test_damaged_files_give_errors_until_a_restart(self):
+        link = self.filled()
+        link.call("SAVE")
+        for path in self.tier_files("live/*.blob"):
+            with open(path, "r+b") as file:
+                file.seek(100)
+                file.write(bytes(os.path.getsize(path) - 200))
+        link.send(*(("GET", f"key:{number}") for number in KEYS))
+        replies = [link.read_item() for _ in KEYS]
+        errors = [reply for number, reply in zip(KEYS, replies) if reply != value_of(number, SIZE)]
+        self.assertEqual({str(error).split()[0] for error in errors}, {"IOERR"})
+        self.assertIn("The disk tier cannot be read", self.told())
+        self.stop(signal.SIGKILL)
+        self.assert_whole(self.serve(*TIER))
+
+    def test_a_full_disk_refuses_writes_until_there_is_room(self):
+        link = self.filled("--save", "")
+        resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
+        count = len(KEYS)
+        with self.assertRaisesRegex(ReplyError, "^OOM"):
+            for count in range(len(KEYS), 3 * len(KEYS)):
+                link.call("SET", f"key:{count}", value_of(count, SIZE))
+        self.assertIn("The disk tier cannot be written", self.told())
+        self.assertEqual(link.call("DEL", "key:0"), 1)
+        self.assertEqual(wrong_keys(link, range(0, count, 10), SIZE), [0])
+        resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+        self.wait_told("The disk tier can be written again")
+        fill(link, range(count, count + 1000), SIZE)
+        self.assertEqual(wrong_keys(link, range(count + 1000), SIZE), [0])
+
+    def test_a_lower_maxdisk_evicts_and_a_flush_frees_the_files(self):
+        link = self.filled("--save", "")
+        link.call("CONFIG", "SET", "maxdisk", "10mb")
+        with self.assertRaisesRegex(ReplyError, "^OOM"):
+            link.call("SET", "more", 1)
+        self.wait_told("writes get OOM")
+        link.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+        await_that(lambda: int(info_of(link, "tier")["tier_used_bytes"]) <= 10 << 20, self.told)
+        self.assertEqual(link.call("DBSIZE") + int(info_of(link, "stats")["evicted_keys"]), len(KEYS))
+        with self.assertRaisesRegex(ReplyError, "switched on or off by a restart"):
+            link.call("CONFIG", "SET", "maxdisk", 0)
+        link.call("FLUSHALL")
+        await_that(lambda: int(info_of(link, "tier")["tier_file_bytes"]) < 5 << 20, self.told)
+
+    def test_a_replica_has_a_tier_of_its_own(self):
+        link = self.filled("--save", "")
+        replica = Server(server_in_folder.SERVER, *TIER, "--replicaof", "127.0.0.1", str(self.port))
+        self.addCleanup(replica.stop)
+        copy = Client(replica.port, 60)
+        self.addCleanup(copy.close)
+        await_that(lambda: info_of(copy, "replication")["master_link_status"] == "up", self.told)
+        fill(link, KEYS, SIZE, version=1)
+        self.assertEqual(link.call("WAIT", 1, 30_000), 1)
+        self.assertLess(int(info_of(copy, "memory")["used_memory"]), 1.5 * MEMORY)
+        self.assertEqual(wrong_keys(copy, KEYS, SIZE, version=1), [])
+
+    def test_encrypted_files_show_no_key_and_no_value(self):
+        self.put("key", b"ab" * 32)
+        os.chmod(self.path("key"), 0o600)
+        encrypted = ("--encryption-key-file", self.path("key"))
+        self.filled(*encrypted)
+        self.stop()
+        for path in self.tier_files("*/*"):
+            content = self.read(path)
+            self.assertFalse(b"key:1" in content or value_of(1, SIZE)[:30] in content, path)
+        self.assert_whole(self.serve(*TIER, *encrypted))
+        self.assertIn(KEPT, self.told())
+
+    def test_a_client_that_has_sent_all_is_heard_to_the_end(self):
+        self.serve(*TIER, "--tier-debug-spill", "all")
+        with socket.create_connection(("127.0.0.1", self.port), timeout=30) as client:
+            client.sendall(b"INCR n\r\nINCR n\r\nINCR n\r\n")
+            client.shutdown(socket.SHUT_WR)
+            self.assertEqual(client.makefile("rb").read(), b":1\r\n:2\r\n:3\r\n")
+
+    def test_settings_that_cannot_work_are_refused(self):
+        self.assertIn("maxdisk needs maxmemory", self.refuses("--maxdisk", "1gb"))
+        self.put("file", b"")
+        self.assertIn("cannot use tier-dir 'file'", self.refuses(*TIER, "--tier-dir", "file"))
+        other = Server(server_in_folder.SERVER, *TIER)
+        self.addCleanup(other.stop)
+        self.assertIn("another server is using it", self.refuses(*TIER, "--tier-dir", other.directory + "/tier"))
+
+
+if __name__ == "__main__":
+    server_in_folder.run_tests()

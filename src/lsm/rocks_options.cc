@@ -1,0 +1,98 @@
+#include "lsm/rocks_options.h"
+
+#include <rocksdb/cache.h>
+#include <rocksdb/env.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/table.h>
+
+#include <algorithm>
+#include <cstdarg>
+#include <utility>
+
+#include "base/log.h"
+#include "store/tier/cold_row.h"
+
+namespace torc {
+namespace {
+
+// RocksDB's own log has keys in it. What an operator must know comes through RocksEvents.
+class NoRocksLog final : public rocksdb::Logger {
+ public:
+  NoRocksLog() : Logger(rocksdb::InfoLogLevel::HEADER_LEVEL) {}
+  using Logger::Logv;
+  void Logv(const char* /*format*/, va_list /*arguments*/) override {}
+};
+
+}  // namespace
+
+size_t LsmOptions::BufferBytes() const {
+  return std::clamp<size_t>(memory_bytes / 40, size_t{1} << 20, size_t{64} << 20);
+}
+
+int LsmOptions::OpenFilesMax() const {
+  return static_cast<int>(std::clamp<uint64_t>(3 * disk_bytes / BufferBytes(), 128, 4096));
+}
+
+void RocksEvents::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
+                                    rocksdb::Status* error) {
+  // RocksDB would give up for good on any error but a full disk: a quota, say.
+  if (error->IsIOError() && error->severity() > rocksdb::Status::kHardError) {
+    *error = rocksdb::Status(*error, rocksdb::Status::kHardError);
+  }
+  if (is_failing_.exchange(true)) return;
+  Log(LogLevel::kWarning,
+      "The disk tier cannot be written: %s. Keys on disk can still be read, but no more go there, "
+      "so "
+      "maxmemory-policy evicts keys or refuses writes. Check space and permissions in tier-dir",
+      error->ToString().c_str());
+}
+
+void RocksEvents::NoteRecovered() {
+  if (is_failing_.exchange(false)) Log(LogLevel::kNotice, "The disk tier can be written again");
+}
+
+rocksdb::Options RocksOptionsFor(const LsmOptions& options, rocksdb::Env* env,
+                                 std::shared_ptr<RocksEvents> events) {
+  constexpr double kBloomBitsPerKey = 10;
+  const size_t buffer_bytes = options.BufferBytes();
+  rocksdb::Options rocks;
+  if (env != nullptr) rocks.env = env;
+  rocks.create_if_missing = true;
+  rocks.info_log = std::make_shared<NoRocksLog>();
+  rocks.listeners.push_back(std::move(events));
+  rocks.stats_dump_period_sec = 0;
+  rocks.stats_persist_period_sec = 0;
+  rocks.max_open_files = options.OpenFilesMax();
+  rocks.max_background_jobs = 4;
+  rocks.avoid_flush_during_shutdown = true;
+  rocks.avoid_unnecessary_blocking_io = true;
+  rocks.bytes_per_sync = 1 << 20;
+  rocks.writable_file_max_buffer_size = std::min<size_t>(buffer_bytes / 4, 1 << 20);
+  rocks.max_manifest_file_size = 16 << 20;
+
+  rocks.write_buffer_size = buffer_bytes;
+  rocks.max_write_buffer_number = 3;
+  rocks.level_compaction_dynamic_level_bytes = true;
+  rocks.max_bytes_for_level_base = 8 * buffer_bytes;
+  rocks.target_file_size_base = std::max<size_t>(buffer_bytes, 8 << 20);
+  rocks.compression = rocksdb::kNoCompression;
+  rocks.bottommost_compression = rocksdb::kLZ4Compression;
+  rocks.ttl = 0;
+  // RocksDB's own collection of blobs would move the oldest quarter at every compaction of so small a
+  // tree: LsmStore::Tidy asks for one when there is garbage.
+  rocks.enable_blob_files = true;
+  rocks.min_blob_size = kColdBodyBytesMin;
+  rocks.blob_compression_type = rocksdb::kLZ4Compression;
+
+  // Torc's filter answers for keys that are not there, so the last level needs none.
+  rocks.optimize_filters_for_hits = true;
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = rocksdb::NewLRUCache(buffer_bytes / 2);
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
+  table.optimize_filters_for_memory = true;
+  table.index_block_restart_interval = 16;
+  rocks.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return rocks;
+}
+
+}  // namespace torc

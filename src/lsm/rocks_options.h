@@ -1,0 +1,40 @@
+#pragma once
+
+// How RocksDB is set up for the disk tier, and what it reports.
+
+#include <rocksdb/listener.h>
+#include <rocksdb/options.h>
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+
+#include "lsm/lsm_store.h"
+
+namespace torc {
+
+// Called on RocksDB's threads.
+class RocksEvents final : public rocksdb::EventListener {
+ public:
+  void OnTableFileCreated(const rocksdb::TableFileCreationInfo& info) override {
+    written_bytes_ += info.file_size;
+  }
+  void OnBlobFileCreated(const rocksdb::BlobFileCreationInfo& info) override {
+    written_bytes_ += info.total_blob_bytes;
+  }
+  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
+  void NoteRecovered();
+
+  uint64_t written_bytes() const { return written_bytes_; }
+  bool is_failing() const { return is_failing_; }
+
+ private:
+  std::atomic<uint64_t> written_bytes_{0};
+  std::atomic<bool> is_failing_{false};
+};
+
+// `env` is null for plain files.
+rocksdb::Options RocksOptionsFor(const LsmOptions& options, rocksdb::Env* env,
+                                 std::shared_ptr<RocksEvents> events);
+
+}  // namespace torc

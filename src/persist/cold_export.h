@@ -1,0 +1,74 @@
+#pragma once
+
+// ColdExport: the part of a snapshot that comes from the disk tier. The file has all keys: first those
+// that have no row, then a mark, then all rows, copied by the worker from a snapshot of the store.
+//
+// A snapshot that the next start will load also *keeps* the store's state of that instant. A loader
+// that finds it stops at the mark. Without it, the loader reads on: so the tier's folder can be lost
+// or damaged at any time, and any server can load the file.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/buffer.h"
+#include "persist/kept_tier.h"
+#include "persist/rdb_file.h"
+#include "store/keyspace.h"
+#include "store/tier/cold_job.h"
+
+namespace torc {
+
+// AUX fields: the first, before all keys, has the snapshot's id; the second is the mark.
+inline constexpr std::string_view kTierIdField = "torc-tier";
+inline constexpr std::string_view kColdKeysField = "torc-cold-keys";
+
+class ColdExport {
+ public:
+  // Takes the snapshot, on the shards' thread. They must have a tier. The disk must outlive it.
+  ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore::Purpose purpose);
+
+  void AppendHeaderField(Buffer* out) const;
+  // Any thread.
+  uint64_t key_count() const { return key_count_.load(std::memory_order_relaxed); }
+
+  // --- On the worker's thread, in this order
+  // As soon as may be: no key is spilled until it is done.
+  void KeepStore();
+  // Appends some megabytes. Returns whether there is more.
+  StatusOr<bool> WriteSome(RdbFileWriter* file);
+  // `is_saved`: the file is whole and durable.
+  void Finish(bool is_saved);
+
+ private:
+  struct Table {
+    ColdPlace place;
+    uint64_t row_count = 0;
+  };
+  Status WriteMark(RdbFileWriter* file);
+  Status AppendRecord(const RowName& name, const ColdRow& head, Buffer* out);
+  // Goes on with the current table until `out` is full or the table ends.
+  Status AppendRows(Buffer* out);
+
+  Disk* disk_;
+  Tier* tier_;
+  const bool keeps_;
+  KeptTier head_;
+  std::vector<Table> tables_;  // by id
+  std::unique_ptr<ColdSnapshot> snapshot_;
+  std::string kept_directory_;  // empty: nothing is kept
+  std::optional<KeptTierWriter> kept_;
+  bool has_mark_ = false;
+  size_t current_ = 0;
+  uint64_t next_hash_ = 0;
+  uint64_t table_rows_ = 0;  // of the current table, so far
+  std::string body_;
+  std::atomic<uint64_t> key_count_{0};
+};
+
+}  // namespace torc

@@ -1,0 +1,112 @@
+#include "store/tier/cold_job.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace torc {
+namespace {
+
+constexpr size_t kDueKeysPerJob = 128;
+constexpr size_t kVictimsPerJob = 64;
+constexpr size_t kSamplesPerVictim = 5;
+
+ColdJob::Item ItemOfRow(const ColdJob& job, const RowName& name) {
+  return {.place = job.place, .hash = name.hash, .key = std::string(name.key)};
+}
+
+// Lists the rows whose deadlines come first, as far as they are before `until_ms`.
+Status ListByDeadline(ColdJob* job, ColdStore* store, int64_t until_ms) {
+  const int64_t from_ms = std::exchange(job->earliest_ms, kNoColdDeadline);
+  return ScanDeadlines(*store, job->place.table, from_ms, [&](const RowName& name, int64_t ms) {
+    const bool is_taken = ms < until_ms && job->items.size() < kDueKeysPerJob;
+    if (is_taken) job->items.push_back(ItemOfRow(*job, name));
+    if (!is_taken) job->earliest_ms = ms;
+    return is_taken;
+  });
+}
+
+// Samples neighbours in hash order, as eviction does in memory.
+Status ListVictims(ColdJob* job, ColdStore* store) {
+  const bool is_volatile = ScopeOf(job->policy) == KeyScope::kVolatile;
+  AccessClock clock(&job->clock, 0);
+  clock.SetNow(job->now, ClockKindOf(job->policy));
+  const bool is_random = job->policy == EvictionPolicy::kAllkeysRandom ||
+                         job->policy == EvictionPolicy::kVolatileRandom ||
+                         job->policy == EvictionPolicy::kAllkeysS3Fifo;
+  std::vector<std::pair<uint64_t, ColdJob::Item>> sampled;
+  size_t left =
+      job->policy == EvictionPolicy::kVolatileTtl ? 0 : kVictimsPerJob * kSamplesPerVictim;
+  const auto sample = [&](const RowName& name, const ColdRow& head) {
+    if (!is_volatile || head.facts.has_expiry()) {
+      sampled.emplace_back(is_random ? 0 : clock.Dispensability(head.clock), ItemOfRow(*job, name));
+    }
+    return --left > 0;
+  };
+  for (const HashRange hashes :
+       {HashRange{.first = job->first_hash | 1}, HashRange{.last = (job->first_hash | 1) - 1}}) {
+    if (left > 0) TORC_RETURN_IF_ERROR(ScanHeads(*store, job->place.table, hashes, sample));
+  }
+  if (sampled.empty() && is_volatile) return ListByDeadline(job, store, kNoColdDeadline);
+  std::ranges::sort(sampled, [](const auto& a, const auto& b) { return a.first > b.first; });
+  sampled.resize((sampled.size() + kSamplesPerVictim - 1) / kSamplesPerVictim);
+  for (auto& [score, item] : sampled) job->items.push_back(std::move(item));
+  return Status::Ok();
+}
+
+Status ReadItem(const ColdJob& job, ColdStore* store, ColdJob::Item* item) {
+  if (job.needs_values) return ReadRow(*store, item->name(), item->likely, &item->bytes);
+  TORC_RETURN_IF_ERROR(store->Get(item->name().Head(), &item->bytes));
+  const std::optional<ColdRow> head = ColdRow::Parse(item->bytes);
+  if (!head) return DamagedRow();
+  const bool has_due_parts =
+      job.purpose == ColdJob::Purpose::kExpiry && head->facts.deadline_ms != head->facts.expiry_ms;
+  if (!has_due_parts || !head->value.empty()) return Status::Ok();
+  return ReadRow(*store, item->name(), RowSize::kLarge, &item->bytes);
+}
+
+// Each item is work of its own, so that the disk gets them all at once.
+void ReadItems(const std::shared_ptr<ColdJob>& job, ColdStore* store,
+               const std::shared_ptr<ColdMailbox>& mailbox) {
+  const size_t count = job->items.size();
+  if (count == 0) return mailbox->Put(job);
+  job->unread = count;
+  for (size_t i = 0; i < count; ++i) {
+    store->Run([job, store, mailbox, i] {
+      job->items[i].status = ReadItem(*job, store, &job->items[i]);
+      if (--job->unread == 0) mailbox->Put(job);
+    });
+  }
+}
+
+}  // namespace
+
+void ColdMailbox::Put(std::shared_ptr<ColdJob> job) {
+  {
+    const std::lock_guard lock(mutex_);
+    jobs_.push_back(std::move(job));
+    if (has_jobs_.exchange(true)) return;
+  }
+  wake_();
+}
+
+std::vector<std::shared_ptr<ColdJob>> ColdMailbox::Take() {
+  const std::lock_guard lock(mutex_);
+  has_jobs_ = false;
+  return std::exchange(jobs_, {});
+}
+
+void StartColdJob(std::shared_ptr<ColdJob> job, ColdStore* store,
+                  std::shared_ptr<ColdMailbox> mailbox) {
+  using Purpose = ColdJob::Purpose;
+  if (job->purpose == Purpose::kCommand) return ReadItems(job, store, mailbox);
+  store->Run([job = std::move(job), store, mailbox = std::move(mailbox)] {
+    if (job->purpose == Purpose::kRoom) store->AwaitRoom();
+    if (job->purpose == Purpose::kEviction) job->status = ListVictims(job.get(), store);
+    if (job->purpose == Purpose::kExpiry) {
+      job->status = ListByDeadline(job.get(), store, job->now.value());
+    }
+    ReadItems(job, store, mailbox);
+  });
+}
+
+}  // namespace torc

@@ -1,0 +1,109 @@
+#pragma once
+
+// ColdReads: the reads that a shard does not wait for. It starts jobs (cold_job.h) for the keys that
+// commands name, for keys that are due and for those that must be evicted from the disk, and acts on
+// what they bring.
+//
+// The keyspace goes on meanwhile. Since rows never change, what was read is still the key's value
+// unless its row has been erased since the job began, or its table is gone; then it is ignored.
+//
+// A command is held back once for a key. For a moment after the read the key counts as *fetched*, and
+// if it is not in memory then, the command runs all the same and Keyspace::Peek reads it on the spot.
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+
+#include "store/database.h"
+#include "store/tier/cold_job.h"
+
+namespace torc {
+
+class Eviction;
+class KeyspaceTier;
+
+class ColdReads {
+ public:
+  // In rising order of weight, for a command with several keys.
+  enum class Need : uint8_t { kNone, kWait, kUnreadable };
+
+  // Both must outlive it.
+  ColdReads(KeyspaceTier* tier, Eviction* eviction, std::function<void()> wake);
+
+  // What a command needs for this key. A read joins the job that Submit starts.
+  Need Want(DbIndex db, const KeyRef& key);
+  void Submit();
+  bool IsUnreadable(DbIndex db, const KeyRef& key) const;
+  bool knows_unreadable() const { return unreadable_counts_[0] + unreadable_counts_[1] > 0; }
+  // A client of that shard waits until the next job ends.
+  void NoteWaiter(size_t shard) { waiters_ |= uint64_t{1} << shard; }
+
+  bool has_jobs() const { return !began_.empty(); }
+  bool has_finished() const { return mailbox_->has_jobs(); }
+  // Between commands: acts on the jobs that have ended. Returns a bit for each shard that waited.
+  uint64_t Finish();
+  void NoteErased(const RowName& name);
+
+  // Now and then. `expires`: due keys may be removed.
+  void Tick(bool expires);
+  // When the next cold key may be due; kNoColdDeadline if none has a deadline.
+  int64_t EarliestDeadlineMs() const;
+
+  // Begins to evict cold keys, unless it does already. False if this shard has none that may go.
+  bool StartEvicting();
+  // Whether keys are being evicted, and were by the job before.
+  bool evicts() const { return is_evicting_ && !evicted_none_; }
+  // Starts a job that ends when the disk may take writes again.
+  void AwaitRoom();
+  bool awaits_room() const { return awaits_room_; }
+
+  // Forgets which keys count as fetched, for TierOptions::Forced.
+  void ForgetFetched();
+
+ private:
+  void Start(std::shared_ptr<ColdJob> job);
+  std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition);
+  // Null if another table has taken its place.
+  PartitionTable* TableAt(const ColdPlace& place) const;
+  void Age();
+  void StartExpiry(DbIndex db, PartitionId partition);
+  bool LeavesEvictionToOthers() const;
+
+  // The item's row, if it is still that of a cold key. Notes a failure in the item's status.
+  std::optional<ColdRow> RowOf(const ColdJob& job, ColdJob::Item* item);
+  // Brings it into memory, and returns its entry; null if it is damaged.
+  Entry* Install(ColdJob::Item* item, const ColdRow& row);
+  void FinishCommand(ColdJob* job);
+  void FinishExpiry(ColdJob* job);
+  void FinishEviction(ColdJob* job);
+
+  KeyspaceTier* tier_;
+  Eviction* eviction_;
+  std::shared_ptr<ColdMailbox> mailbox_;
+  std::shared_ptr<ColdJob> gathered_;  // by Want; may be null
+
+  // Rows are known here by a mix of their table's id and their hash.
+  absl::flat_hash_set<uint64_t> awaited_;
+  std::array<absl::flat_hash_map<uint64_t, Need>, 2> fetched_;  // lately, and before that
+  std::array<size_t, 2> unreadable_counts_{};                   // among those
+  absl::flat_hash_map<uint64_t, uint64_t> erased_;              // while jobs are under way
+  uint64_t erased_count_ = 0;
+  std::multiset<uint64_t> began_;  // ColdJob::began of those jobs
+
+  uint64_t waiters_ = 0;
+  absl::flat_hash_set<uint64_t> expiring_tables_;
+  size_t next_table_ = 0;  // where the search for due tables goes on
+  bool expires_ = false;
+  bool is_evicting_ = false;
+  bool evicted_none_ = false;
+  bool has_no_victims_ = false;  // until the next Tick
+  bool awaits_room_ = false;
+};
+
+}  // namespace torc

@@ -1,0 +1,205 @@
+// ColdReads: expiry and eviction of keys that are on disk. Both are effects, as in memory. A key is
+// loaded first and goes the usual way if its value is needed: for an undo image, by an index, or
+// because only some of its fields are due.
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "store/eviction.h"
+#include "store/keyspace.h"
+#include "store/tier/cold_reads.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc {
+namespace {
+
+constexpr size_t kExpiryJobsMax = 4;
+
+struct TableWithRows {
+  DbIndex db;
+  PartitionId partition;
+  const PartitionTable* table;
+};
+
+std::vector<TableWithRows> TablesWithColdKeys(const Keyspace& keyspace) {
+  std::vector<TableWithRows> tables;
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    for (int i = 0; i < keyspace.options().partition_count; ++i) {
+      const PartitionId partition(static_cast<uint16_t>(i));
+      const PartitionTable* const table = keyspace.TableOf(db, partition);
+      if (table->cold_counts.keys > 0) tables.push_back({db, partition, table});
+    }
+  }
+  return tables;
+}
+
+// Keys, since where they are and how many bytes they take there differs from node to node.
+size_t KeysPerPartition(const Keyspace& keyspace) {
+  const std::vector<DbIndex> databases = keyspace.NonEmptyDatabases();
+  size_t keys = 0;
+  size_t partitions = 0;
+  for (int i = 0; i < keyspace.options().partition_count; ++i) {
+    const size_t before = keys;
+    for (const DbIndex db : databases) {
+      keys += keyspace.partitions().KeyCount(db, PartitionId(static_cast<uint16_t>(i)));
+    }
+    if (keys > before) ++partitions;
+  }
+  return keys / std::max<size_t>(partitions, 1);
+}
+
+}  // namespace
+
+std::shared_ptr<ColdJob> ColdReads::JobOfTable(ColdJob::Purpose purpose, DbIndex db,
+                                               PartitionId partition) {
+  Keyspace& keyspace = tier_->keyspace();
+  const PartitionTable& table = *keyspace.TableOf(db, partition);
+  auto job = std::make_shared<ColdJob>();
+  job->purpose = purpose;
+  job->place = {db, partition, table.cold->id};
+  job->needs_values = !tier_->MayRemoveUnread(table);
+  job->earliest_ms = table.cold->earliest_ms;
+  job->now = keyspace.now();
+  return job;
+}
+
+// --- Expiry
+
+void ColdReads::Tick(bool expires) {
+  Age();
+  expires_ = expires;
+  has_no_victims_ = false;
+  if (tier_->shared().excess_bytes() > 0) StartEvicting();
+  if (!expires_) return;
+  const std::vector<TableWithRows> tables = TablesWithColdKeys(tier_->keyspace());
+  for (size_t i = 0; i < tables.size() && expiring_tables_.size() < kExpiryJobsMax; ++i) {
+    const TableWithRows& next = tables[++next_table_ % tables.size()];
+    StartExpiry(next.db, next.partition);
+  }
+}
+
+int64_t ColdReads::EarliestDeadlineMs() const {
+  int64_t earliest_ms = kNoColdDeadline;
+  for (const TableWithRows& each : TablesWithColdKeys(tier_->keyspace())) {
+    earliest_ms = std::min(earliest_ms, each.table->cold->earliest_ms);
+  }
+  return earliest_ms;
+}
+
+void ColdReads::StartExpiry(DbIndex db, PartitionId partition) {
+  ColdTable& cold = *tier_->keyspace().TableOf(db, partition)->cold;
+  const bool is_due = cold.earliest_ms < tier_->keyspace().now().value();
+  if (!is_due || !expiring_tables_.insert(cold.id).second) return;
+  cold.earliest_new_ms = kNoColdDeadline;
+  Start(JobOfTable(ColdJob::Purpose::kExpiry, db, partition));
+}
+
+void ColdReads::FinishExpiry(ColdJob* job) {
+  Keyspace& keyspace = tier_->keyspace();
+  const DbIndex db = job->place.db;
+  expiring_tables_.erase(job->place.table);
+  const PartitionTable* const table = TableAt(job->place);
+  if (table == nullptr || !job->status.ok() || keyspace.expiry().is_suspended()) return;
+  int64_t earliest_ms = job->earliest_ms;
+  bool is_stuck = false;
+  for (ColdJob::Item& item : job->items) {
+    const KeyRef key{item.key, item.hash, job->place.partition};
+    const std::optional<ColdRow> row = RowOf(*job, &item);
+    if (!row) continue;  // what is in memory is the sweep's
+    const bool is_over = row->facts.has_expiry() && row->facts.expiry_ms < keyspace.now().value();
+    if (is_over && tier_->MayRemoveUnread(*table) && !keyspace.locks().IsLocked(key.hash)) {
+      tier_->RemoveUnread(db, key, row->facts);
+      keyspace.expiry().EmitExpired(db, key.text);
+    } else if (row->value.empty()) {
+      earliest_ms = std::min(earliest_ms, row->facts.deadline_ms);
+      is_stuck = true;
+    } else if (Install(&item, *row) != nullptr) {
+      keyspace.Find(db, key, keyspace.now());
+      keyspace.usage().EndWrites();
+    }
+  }
+  table->cold->earliest_ms = std::min(earliest_ms, table->cold->earliest_new_ms);
+  if (!expires_ || is_stuck) return;
+  // Other tables have their turn first: there may be a thousand with a few due keys each.
+  const std::vector<TableWithRows> tables = TablesWithColdKeys(keyspace);
+  for (size_t i = 0; i < tables.size() && expiring_tables_.size() < kExpiryJobsMax; ++i) {
+    const TableWithRows& next = tables[++next_table_ % tables.size()];
+    // What has become due in the last moments is left to the next tick, or each key would be a job.
+    constexpr int64_t kGatherMs = 50;
+    if (next.table->cold->earliest_ms < keyspace.now().value() - kGatherMs) {
+      StartExpiry(next.db, next.partition);
+    }
+  }
+}
+
+// --- Eviction
+
+// Most of a node's disk holds copies, which only their leaders evict. Their nodes are as full as this
+// one, so the leaders of the largest partitions go first, and all stay level.
+bool ColdReads::LeavesEvictionToOthers() const {
+  const Keyspace* const copies = tier_->keyspace().partitions().twin();
+  if (copies == nullptr) return false;
+  const size_t theirs = KeysPerPartition(*copies);
+  return KeysPerPartition(tier_->keyspace()) < theirs - theirs / 32;
+}
+
+bool ColdReads::StartEvicting() {
+  if (is_evicting_) return true;
+  if (has_no_victims_ || !eviction_->may_evict() || eviction_->is_suspended()) return false;
+  Keyspace& keyspace = tier_->keyspace();
+  const EvictionPolicy policy = eviction_->options().policy;
+  const auto weight_of = [policy](const TableWithRows& each) {
+    const ColdCounts& counts = each.table->cold_counts;
+    return ScopeOf(policy) == KeyScope::kAll ? counts.keys : counts.expiries;
+  };
+  const std::vector<TableWithRows> tables = TablesWithColdKeys(keyspace);
+  uint64_t total = 0;
+  for (const TableWithRows& each : tables) total += weight_of(each);
+  has_no_victims_ = total == 0 || LeavesEvictionToOthers();
+  if (has_no_victims_) return false;
+  auto chosen = tables.begin();
+  for (uint64_t at = keyspace.rng().Below(total); at >= weight_of(*chosen); ++chosen) {
+    at -= weight_of(*chosen);
+  }
+  auto job = JobOfTable(ColdJob::Purpose::kEviction, chosen->db, chosen->partition);
+  job->policy = policy;
+  job->clock = keyspace.options().access;
+  job->first_hash = keyspace.rng().Next();
+  is_evicting_ = true;
+  Start(std::move(job));
+  return true;
+}
+
+void ColdReads::FinishEviction(ColdJob* job) {
+  Keyspace& keyspace = tier_->keyspace();
+  const Tier& shared = tier_->shared();
+  // It goes on a little below maxdisk, or each new key would be a job.
+  const auto is_full = [&] {
+    return shared.excess_bytes() > -shared.options().disk_bytes_max / 256;
+  };
+  const auto [db, partition, id] = job->place;
+  is_evicting_ = false;
+  evicted_none_ = true;
+  const PartitionTable* const table = TableAt(job->place);
+  const bool may_evict = table != nullptr && eviction_->MayEvictFrom(partition) &&
+                         job->policy == eviction_->options().policy;
+  for (ColdJob::Item& item : job->items) {
+    const KeyRef key{item.key, item.hash, partition};
+    const std::optional<ColdRow> row = RowOf(*job, &item);
+    if (!row || !may_evict || !is_full() || keyspace.locks().IsLocked(key.hash)) continue;
+    if (ScopeOf(job->policy) == KeyScope::kVolatile && !row->facts.has_expiry()) continue;
+    if (tier_->MayRemoveUnread(*table)) {
+      tier_->RemoveUnread(db, key, row->facts);
+      keyspace.sampler().EmitEvicted(db, key.text);
+    } else if (Entry* const entry = row->value.empty() ? nullptr : Install(&item, *row)) {
+      keyspace.sampler().Evict({db, partition, entry}, key.hash);
+    } else {
+      continue;
+    }
+    evicted_none_ = false;
+  }
+  if (!evicted_none_ && is_full()) StartEvicting();
+}
+
+}  // namespace torc

@@ -1,0 +1,235 @@
+#include "store/tier/keyspace_tier.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "store/keyspace.h"
+
+namespace torc {
+namespace {
+
+// The LSM tree keeps a key for each block of its files in memory.
+constexpr size_t kColdKeyBytesMax = 4096;
+constexpr size_t kScratchBytesMax = size_t{64} << 10;
+
+}  // namespace
+
+KeyspaceTier::KeyspaceTier(Keyspace* keyspace, Eviction* eviction, Tier* tier,
+                           std::function<void()> wake)
+    : keyspace_(keyspace),
+      tier_(tier),
+      own_reads_(std::make_unique<ColdReads>(this, eviction, std::move(wake))),
+      reads_(own_reads_.get()),
+      spiller_(this, eviction) {}
+
+KeyspaceTier::KeyspaceTier(Keyspace* keyspace, Eviction* eviction, KeyspaceTier* served)
+    : keyspace_(keyspace), tier_(served->tier_), reads_(served->reads_), spiller_(this, eviction) {}
+
+void KeyspaceTier::Attach(std::unique_ptr<KeyspaceTier> tier) {
+  Keyspace* const keyspace = tier->keyspace_;
+  keyspace->tier_ = std::move(tier);
+  keyspace->locks_.NoteTier();
+  keyspace->NoteWhoIsShownWrites();
+}
+
+bool KeyspaceTier::MayBeCold(DbIndex db, const KeyRef& key) const {
+  if (PeekInMemory(*keyspace_, db, key)) return false;
+  const PartitionTable* const table = keyspace_->TableOf(db, key.partition);
+  return table != nullptr && table->cold != nullptr && table->cold->filter.Find(key.hash);
+}
+
+void KeyspaceTier::CountCold(DbIndex db, PartitionId partition, const RowFacts& facts, Way way) {
+  Database& database = *keyspace_->Get(db);
+  PartitionTable& table = database.tables[partition.value()];
+  const ColdCounts one{.keys = 1, .expiries = facts.has_expiry() ? 1U : 0U};
+  for (ColdCounts* counts : {&database.cold_counts, &table.cold_counts}) {
+    way == Way::kToDisk ? counts->Add(one) : counts->Subtract(one);
+  }
+  ColdTable& cold = *table.cold;
+  tier_->AddColdBytes(&cold, static_cast<int64_t>(facts.bytes()) * static_cast<int64_t>(way));
+  if (way == Way::kToMemory) return;
+  cold.earliest_ms = std::min(cold.earliest_ms, facts.deadline_ms);
+  cold.earliest_new_ms = std::min(cold.earliest_new_ms, facts.deadline_ms);
+}
+
+// --- To memory
+
+StatusOr<FoundEntry> KeyspaceTier::Load(DbIndex db, const KeyRef& key) {
+  const ColdTable& cold = *keyspace_->TableOf(db, key.partition)->cold;
+  const std::optional<RowSize> likely = cold.filter.Find(key.hash);
+  if (!likely) return FoundEntry();
+  ++stats_.blocking_reads;
+  std::string bytes;
+  const Status read = ReadRow(tier_->store(), {cold.id, key.hash, key.text}, *likely, &bytes);
+  if (read.code() == StatusCode::kNotFound) return FoundEntry();
+  if (!read.ok()) return read;
+  const std::optional<ColdRow> row = ColdRow::Parse(bytes);
+  if (!row) return DamagedRow();
+  return Install(db, key, *row);
+}
+
+StatusOr<std::optional<ColdRow>> KeyspaceTier::ReadHead(DbIndex db, const KeyRef& key) {
+  if (!MayBeCold(db, key)) return std::optional<ColdRow>();
+  ++stats_.blocking_reads;
+  const RowName name{keyspace_->TableOf(db, key.partition)->cold->id, key.hash, key.text};
+  std::string bytes;
+  const Status read = tier_->store().Get(name.Head(), &bytes);
+  if (read.code() == StatusCode::kNotFound) return std::optional<ColdRow>();
+  if (!read.ok()) return read;
+  std::optional<ColdRow> head = ColdRow::Parse(bytes);
+  if (!head) return DamagedRow();
+  head->value = {};
+  return head;
+}
+
+Entry* KeyspaceTier::Decode(std::string_view key, const ColdRow& row) const {
+  const TypeOps* const ops = (*keyspace_->types_)[static_cast<size_t>(row.type)];
+  if (ops == nullptr) return nullptr;
+  return tier_->codec().decode(*ops, key, row, keyspace_->options().limits);
+}
+
+StatusOr<FoundEntry> KeyspaceTier::Install(DbIndex db, const KeyRef& key, const ColdRow& row) {
+  Entry* entry = Decode(key.text, row);
+  if (entry == nullptr) return DamagedRow();
+  entry = Entry::Backed(entry, row.facts.size_class);
+  const AccessClock& clock = keyspace_->access_clock();
+  // Under these a read is no use, and a key that is only read would leave again at once.
+  if (clock.kind() == ClockKind::kFifo || clock.kind() == ClockKind::kLrm) {
+    entry->set_clock(clock.Fresh());
+  }
+  // The key is not new to an index or to the undo log.
+  PartitionTable& table = *keyspace_->TableOf(db, key.partition);
+  std::shared_ptr<TableObserver> observer = std::move(table.observer);
+  UndoLog* const undo = std::exchange(keyspace_->undo_log_, nullptr);
+  keyspace_->Adopt(db, key, entry);
+  keyspace_->undo_log_ = undo;
+  table.observer = std::move(observer);
+  CountCold(db, key.partition, row.facts, Way::kToMemory);
+  // The log knows entries by their addresses, and this one may have been another's.
+  if (undo != nullptr) undo->Uncover(entry);
+  ++stats_.loads;
+  // A row may name an earlier deadline than any of its fields has. Then the entry could not tell
+  // which rows to erase.
+  if (RowFacts::Of(*entry) != row.facts) {
+    EraseRow(*table.cold, {table.cold->id, key.hash, key.text}, row.facts);
+    entry->ForgetRow();
+  }
+  return PeekInMemory(*keyspace_, db, key);
+}
+
+void KeyspaceTier::Unback(PartitionTable& table, Entry* entry) {
+  EraseRow(*table.cold, {table.cold->id, keyspace_->HashOf(entry->key()), entry->key()},
+           RowFacts::Of(*entry));
+  entry->ForgetRow();
+}
+
+void KeyspaceTier::EraseRow(ColdTable& cold, const RowName& name, const RowFacts& facts) {
+  std::array<std::string, 3> keys = {name.Head()};
+  size_t count = 1;
+  if (facts.size() == RowSize::kLarge) keys[count++] = name.Body();
+  if (facts.deadline_ms != kNoColdDeadline) keys[count++] = name.Deadline(facts.deadline_ms);
+  tier_->store().Erase(std::span(keys).first(count));
+  cold.filter.Remove(name.hash, facts.size());
+  tier_->AddRowBytes(&cold, -static_cast<int64_t>(facts.bytes()));
+  reads_->NoteErased(name);
+}
+
+bool KeyspaceTier::MayRemoveUnread(const PartitionTable& table) const {
+  return keyspace_->undo_log_ == nullptr && table.observer == nullptr;
+}
+
+void KeyspaceTier::RemoveUnread(DbIndex db, const KeyRef& key, const RowFacts& facts) {
+  ColdTable& cold = *keyspace_->TableOf(db, key.partition)->cold;
+  CountCold(db, key.partition, facts, Way::kToMemory);
+  EraseRow(cold, {cold.id, key.hash, key.text}, facts);
+}
+
+void KeyspaceTier::Adopt(KeptTier::Table kept) {
+  Database& database = keyspace_->GetOrMake(kept.db);
+  PartitionTable& table = database.tables[kept.partition.value()];
+  TORC_CHECK(!table.has_keys(), "kept rows come before any other key");
+  table.cold = std::move(kept.rows);
+  table.cold_counts = kept.counts;
+  database.cold_counts.Add(kept.counts);
+  table.observer = nullptr;  // an index takes it for another table, and scans it
+}
+
+// --- To disk
+
+bool KeyspaceTier::MaySpill(const Entry& entry) const {
+  // A vector set's graph is not saved, and takes long to build.
+  if (entry.type() == ValueType::kVectorSet || entry.key().size() > kColdKeyBytesMax) return false;
+  return !entry.boxed() || keyspace_->ops(entry).outside_bytes(entry) <=
+                               static_cast<size_t>(tier_->options().value_bytes_max);
+}
+
+Status KeyspaceTier::WriteRow(PartitionTable& table, const Entry& entry, uint64_t hash,
+                              RowFacts* facts) {
+  value_.Clear();
+  row_.Clear();
+  tier_->codec().encode(keyspace_->ops(entry), entry, &value_);
+  facts->size_class = RowFacts::ClassOf(entry.key().size() + value_.size());
+  const ColdRow row{.type = entry.type(),
+                    .encoding = entry.encoding(),
+                    .boxed = entry.boxed(),
+                    .clock = entry.clock(),
+                    .facts = *facts};
+  row.AppendHeader(&row_);
+  const size_t header_bytes = row_.size();
+  row_.Append(value_.view());
+
+  if (table.cold == nullptr) table.cold = tier_->NewTable();
+  const RowName name{table.cold->id, hash, entry.key()};
+  const bool is_large = facts->size() == RowSize::kLarge;
+  const std::string head = name.Head();
+  const std::string body = is_large ? name.Body() : "";
+  const bool is_listed = facts->deadline_ms != kNoColdDeadline;
+  const std::string deadline = is_listed ? name.Deadline(facts->deadline_ms) : "";
+  std::array<ColdStore::Pair, 3> pairs;
+  size_t count = 0;
+  pairs[count++] = {head, is_large ? row_.view().substr(0, header_bytes) : row_.view()};
+  if (is_large) pairs[count++] = {body, row_.view()};
+  if (is_listed) pairs[count++] = {deadline, {}};
+  Status written = tier_->store().Put(std::span(pairs).first(count));
+  if (row_.capacity() > kScratchBytesMax) {
+    value_.Release();
+    row_.Release();
+  }
+  if (!written.ok()) return written;
+  table.cold->filter.Add(hash, facts->size());
+  tier_->AddRowBytes(table.cold.get(), static_cast<int64_t>(facts->bytes()));
+  return written;
+}
+
+KeyspaceTier::Spilled KeyspaceTier::Spill(const SampledKey& key, uint64_t hash) {
+  keyspace_->usage_.EndWrites();
+  Entry* const entry = key.entry;
+  if (!MaySpill(*entry)) return Spilled::kStays;
+  Database& database = *keyspace_->Get(key.db);
+  PartitionTable& table = database.tables[key.partition.value()];
+  RowFacts facts = RowFacts::Of(*entry);
+  if (entry->is_backed()) {
+    ++stats_.drops;
+  } else if (const Status written = WriteRow(table, *entry, hash, &facts); written.ok()) {
+    ++stats_.spills;
+  } else if (written.code() == StatusCode::kUnavailable) {
+    ++stats_.stalls;
+    return Spilled::kStalled;
+  } else {
+    return Spilled::kFailed;
+  }
+  if (table.owed_to != nullptr && entry->mark() != table.mark) SnapshotWalk::Show(table, entry);
+  // The key stays, as far as an index is concerned.
+  std::shared_ptr<TableObserver> observer = std::move(table.observer);
+  keyspace_->usage_.CountOut(database, table, *entry);
+  table.observer = std::move(observer);
+  table.Erase(table.Find(hash, [entry](const Entry* other) { return other == entry; }), hash);
+  keyspace_->graveyard_.Discard(entry);
+  CountCold(key.db, key.partition, facts, Way::kToDisk);
+  return Spilled::kDone;
+}
+
+}  // namespace torc

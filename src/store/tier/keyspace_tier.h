@@ -1,0 +1,114 @@
+#pragma once
+
+// KeyspaceTier: moves the keys of one keyspace between its tables and the disk tier (README.md).
+//
+// A key is *hot* (an entry and no row), *cold* (a row and no entry) or *backed* (both, and equal):
+//
+//          Spill: write the row               Load
+//   hot ──────────────────────► cold ◄───────────────────► backed
+//    ▲                                 Spill: no write       │
+//    └───────────────────────────────────────────────────────┘
+//                     BeforeWrite: erase the row
+//
+// None of these is an effect: no log, replica, index or watcher hears of them. Rows never change.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "base/buffer.h"
+#include "store/database.h"
+#include "store/keyspace_partitions.h"
+#include "store/sampled_key.h"
+#include "store/tier/cold_reads.h"
+#include "store/tier/spiller.h"
+#include "store/tier/tier.h"
+
+namespace torc {
+
+struct TierStats {
+  uint64_t spills = 0;          // keys written to disk
+  uint64_t drops = 0;           // backed keys that left memory without a write
+  uint64_t loads = 0;           // keys brought into memory
+  uint64_t blocking_reads = 0;  // reads for which the whole shard waited
+  uint64_t stalls = 0;          // how often the disk was too far behind to take a key
+};
+
+class KeyspaceTier {
+ public:
+  // All must outlive it. `wake` is called, from any thread, when reads have finished.
+  KeyspaceTier(Keyspace* keyspace, Eviction* eviction, Tier* tier, std::function<void()> wake);
+  // For the twin of `served`, which shares its reads and never has a command wait.
+  KeyspaceTier(Keyspace* keyspace, Eviction* eviction, KeyspaceTier* served);
+  // Its keyspace, which has no keys yet, owns and uses it from now on.
+  static void Attach(std::unique_ptr<KeyspaceTier> tier);
+
+  // Whether the key is not in memory and may be on disk. Reads nothing.
+  bool MayBeCold(DbIndex db, const KeyRef& key) const;
+  // For a key that is not in memory: loads it if it is on disk. Blocks.
+  StatusOr<FoundEntry> Load(DbIndex db, const KeyRef& key);
+  // Makes the entry of a cold key from its row.
+  StatusOr<FoundEntry> Install(DbIndex db, const KeyRef& key, const ColdRow& row);
+  // Reads the head of a key's row, whose value is not valid. Nothing if there is none. Blocks.
+  StatusOr<std::optional<ColdRow>> ReadHead(DbIndex db, const KeyRef& key);
+  // A backed entry is about to change or to go.
+  void Unback(PartitionTable& table, Entry* entry);
+
+  enum class Spilled : uint8_t {
+    kDone,
+    kStays,    // this key cannot leave memory
+    kStalled,  // the disk is behind
+    kFailed,
+  };
+  // Between commands only.
+  Spilled Spill(const SampledKey& key, uint64_t hash);
+  bool MaySpill(const Entry& entry) const;
+
+  // Whether the table's cold keys can go without being read: nobody needs their values.
+  bool MayRemoveUnread(const PartitionTable& table) const;
+  // Removes a cold key, without an effect.
+  void RemoveUnread(DbIndex db, const KeyRef& key, const RowFacts& facts);
+
+  // Gives an empty partition the rows that an earlier run has kept.
+  void Adopt(KeptTier::Table kept);
+
+  // --- Walks (cold_walks.cc). They block, and bring no key into memory.
+  using VisitEntry = std::function<void(const Entry&)>;
+  // As KeyspacePartitions::ScanPartition, for a table with rows.
+  uint64_t Scan(const PartitionTable& table, uint64_t position, const VisitEntry& visit,
+                const ColdWalk& walk);
+  void ForEachCold(const PartitionTable& table, const VisitEntry& visit, const ColdWalk& walk);
+  // Loads a cold key of the table, at random; null if that fails.
+  const Entry* LoadRandom(DbIndex db, PartitionId partition);
+
+  Keyspace& keyspace() const { return *keyspace_; }
+  Tier& shared() const { return *tier_; }
+  ColdReads& reads() const { return *reads_; }
+  Spiller& spiller() { return spiller_; }
+  bool is_twin() const { return own_reads_ == nullptr; }
+  TierStats& stats() { return stats_; }
+
+ private:
+  enum class Way : int8_t { kToMemory = -1, kToDisk = 1 };
+  // Counts a key among the cold ones, or takes it out.
+  void CountCold(DbIndex db, PartitionId partition, const RowFacts& facts, Way way);
+  Status WriteRow(PartitionTable& table, const Entry& entry, uint64_t hash, RowFacts* facts);
+  void EraseRow(ColdTable& cold, const RowName& name, const RowFacts& facts);
+  // Null if the row is damaged.
+  Entry* Decode(std::string_view key, const ColdRow& row) const;
+  Status VisitRow(const PartitionTable& table, const RowName& name, const ColdRow& head,
+                  const VisitEntry& visit, const ColdWalk& walk);
+  void EndWalk(const Status& status, const ColdWalk& walk);
+
+  Keyspace* keyspace_;
+  Tier* tier_;
+  std::unique_ptr<ColdReads> own_reads_;
+  ColdReads* reads_;
+  Spiller spiller_;
+  TierStats stats_;
+  Buffer value_;  // scratch
+  Buffer row_;
+};
+
+}  // namespace torc

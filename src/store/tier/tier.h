@@ -1,0 +1,119 @@
+#pragma once
+
+// Tier: what the shards of a process share of the disk tier (README.md): the store, the settings and
+// the count of bytes. ColdTable: the rows of one PartitionTable.
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/buffer.h"
+#include "store/database.h"
+#include "store/tier/cold_filter.h"
+#include "store/tier/cold_row.h"
+#include "store/tier/cold_store.h"
+#include "torc/status.h"
+
+namespace torc {
+
+struct TierOptions {
+  // For tests: keys that go to disk before each command, although memory is not short.
+  enum class Forced : uint8_t { kNone, kAll, kRandom };
+
+  int64_t disk_bytes_max = 0;  // maxdisk; 0: there is no tier
+  std::string directory = "tier";
+  int64_t value_bytes_max = 4 << 20;  // a value that takes more memory stays there
+  int64_t read_threads = 8;
+  Forced forced = Forced::kNone;
+};
+
+// How values are written into rows (persist/cold_codec.h).
+struct ColdCodec {
+  void (*encode)(const TypeOps& ops, const Entry& entry, Buffer* out) = nullptr;
+  // Returns a new entry that is in no table; null if the value is damaged.
+  Entry* (*decode)(const TypeOps& ops, std::string_view key, const ColdRow& row,
+                   const ValueLimits& limits) = nullptr;
+};
+
+class Tier;
+
+// It belongs to its PartitionTable and moves with it. Its rows are erased when that lets go of it, so a
+// flush, its undo, SWAPDB and a change of leader touch no row.
+struct ColdTable {
+  Tier* tier = nullptr;
+  uint64_t id = 0;  // never used again
+  ColdFilter filter{};
+  uint64_t row_bytes = 0;
+  uint64_t cold_bytes = 0;  // of the rows whose keys are not in memory too
+  // No such row has an earlier deadline.
+  int64_t earliest_ms = kNoColdDeadline;
+  // The same among those that have left memory since the last search for due rows began.
+  int64_t earliest_new_ms = kNoColdDeadline;
+};
+
+// The tables of an earlier run, whose rows the store still has (persist/kept_tier.h).
+struct KeptTier {
+  struct Table {
+    DbIndex db;
+    PartitionId partition;
+    ColdTablePtr rows;
+    ColdCounts counts;
+  };
+  uint64_t snapshot_id = 0;
+  uint64_t checksum = 0;  // of that snapshot's file, up to its cold keys; 0: it has none
+  uint64_t hash_seed = 0;
+  int partition_count = 0;
+  std::vector<Table> tables{};
+};
+
+// Thread-safe. It must outlive all keyspaces that use it.
+class Tier {
+ public:
+  // The store and the options must outlive it. `seed` differs from run to run.
+  Tier(ColdStore* store, ColdCodec codec, const TierOptions* options, uint64_t seed)
+      : store_(store), codec_(codec), options_(options), last_snapshot_id_(seed) {}
+
+  ColdStore& store() const { return *store_; }
+  const ColdCodec& codec() const { return codec_; }
+  const TierOptions& options() const { return *options_; }
+
+  ColdTablePtr NewTable();
+  // At the start, in ascending order of their ids.
+  ColdTablePtr KeptTable(uint64_t id);
+  uint64_t NewSnapshotId() { return ++last_snapshot_id_; }
+
+  // These change a table's bytes and the sums together.
+  void AddRowBytes(ColdTable* table, int64_t bytes);
+  void AddColdBytes(ColdTable* table, int64_t bytes);
+  uint64_t row_bytes() const { return row_bytes_.load(std::memory_order_relaxed); }
+  uint64_t cold_bytes() const { return cold_bytes_.load(std::memory_order_relaxed); }
+  // By how much the cold keys exceed maxdisk; negative: they are below it.
+  int64_t excess_bytes() const {
+    return static_cast<int64_t>(cold_bytes()) - options_->disk_bytes_max;
+  }
+
+  // Counts a failed read, and logs the first ones.
+  void NoteUnreadable(const Status& status);
+  uint64_t read_errors() const { return read_errors_.load(std::memory_order_relaxed); }
+  // Ends the process, for a read that failed where no client can be told.
+  [[noreturn]] static void StopFor(const Status& status);
+
+  // Present from the start until the first snapshot is loaded. Not thread-safe.
+  std::optional<KeptTier>& kept() { return kept_; }
+
+ private:
+  ColdStore* store_;
+  ColdCodec codec_;
+  const TierOptions* options_;
+  std::atomic<uint64_t> last_table_id_{0};
+  std::atomic<uint64_t> last_snapshot_id_;
+  std::atomic<uint64_t> row_bytes_{0};
+  std::atomic<uint64_t> cold_bytes_{0};
+  std::atomic<uint64_t> read_errors_{0};
+  std::optional<KeptTier> kept_;  // last: its tables use the rest
+};
+
+}  // namespace torc

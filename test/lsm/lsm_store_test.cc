@@ -1,0 +1,101 @@
+#include "lsm/lsm_store.h"
+
+#include <doctest/doctest.h>
+
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include "base/log.h"
+
+namespace torc {
+namespace {
+
+struct StoreInFolder {
+  StoreInFolder() {
+    std::string name = std::filesystem::temp_directory_path() / "torc-lsm-XXXXXX";
+    options.directory = mkdtemp(name.data());
+    SetLogSink([](LogLevel, std::string_view) {});
+    Reopen();
+  }
+  ~StoreInFolder() {
+    store.reset();
+    std::filesystem::remove_all(options.directory);
+    SetLogSink({});
+  }
+
+  void Reopen() {
+    store.reset();
+    auto opened = LsmStore::Open(options);
+    REQUIRE_MESSAGE(opened.ok(), opened.status().message());
+    store = std::move(*opened);
+  }
+  StatusCode Put(std::string_view key, std::string_view value) const {
+    return store->Put(std::array{ColdStore::Pair{key, value}}).code();
+  }
+  void Erase(std::string key) const { store->Erase(std::array{std::move(key)}); }
+  void Keep(ColdSnapshot* snapshot) const {
+    const auto directory = snapshot->Keep();
+    REQUIRE(directory.ok());
+    std::ofstream(*directory + "/tables") << "by the snapshot";
+    snapshot->ReplaceKept();
+  }
+
+  LsmOptions options;
+  std::unique_ptr<LsmStore> store;
+};
+
+std::string AllRowsOf(ColdReader& reader) {
+  std::string text;
+  const Status scanned = reader.Scan("a", "z", [&](std::string_view key, std::string_view value) {
+    text.append(key).append("=").append(value.substr(0, 3)).append(" ");
+    return true;
+  });
+  return scanned.ok() ? text : scanned.message();
+}
+
+TEST_CASE("what is kept is the store at one instant, while erasures go on and show at once") {
+  StoreInFolder folder;
+  for (const char* key : {"a", "b", "c"}) folder.Put(key, std::string(1000, *key));
+  auto first = folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep);
+  folder.Erase("a");
+  CHECK(folder.Put("d", "d") == StatusCode::kUnavailable);
+  std::string value;
+  CHECK(folder.store->Get("a", &value).code() == StatusCode::kNotFound);
+  CHECK(AllRowsOf(*folder.store) == "b=bbb c=ccc ");
+  CHECK(AllRowsOf(*first) == "a=aaa b=bbb c=ccc ");
+  first.reset();
+
+  auto second = folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep);
+  folder.Erase("b");
+  folder.Keep(second.get());
+  CHECK(AllRowsOf(*second) == "b=bbb c=ccc ");
+  second.reset();
+  CHECK(folder.Put("b", "new") == StatusCode::kOk);
+  CHECK(AllRowsOf(*folder.store) == "b=new c=ccc ");
+
+  folder.Reopen();
+  CHECK(!folder.store->kept_directory().empty());
+  CHECK(AllRowsOf(*folder.store) == "b=bbb c=ccc ");
+}
+
+TEST_CASE("a kept store opens with the key that it was encrypted with, and is empty with another") {
+  const auto keys = ParseFileKeys(std::string(64, '1') + "\n" + std::string(64, '2'));
+  StoreInFolder folder;
+  folder.options.keys = {keys->back()};
+  folder.Reopen();
+  folder.Put("a", std::string(1000, 'a'));
+  folder.Keep(folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep).get());
+  folder.options.keys = *keys;
+  folder.Reopen();
+  CHECK(AllRowsOf(*folder.store) == "a=aaa ");
+  folder.options.keys = {keys->front()};
+  folder.Reopen();
+  CHECK(AllRowsOf(*folder.store).empty());
+  CHECK(folder.store->kept_directory().empty());
+}
+
+}  // namespace
+}  // namespace torc

@@ -1,0 +1,98 @@
+#pragma once
+
+// A ColdStore in memory, whose threads are played by the test: work waits until RunOne is called.
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/memory.h"
+#include "store/tier/cold_store.h"
+
+namespace torc {
+
+class MemoryColdStore final : public ColdStore {
+ public:
+  using Rows = std::map<std::string, std::string, std::less<>>;
+
+  Status Get(std::string_view key, std::string* value) override {
+    ++get_count;
+    return read_failure.ok() ? GetFrom(rows, key, value) : read_failure;
+  }
+  Status Scan(std::string_view from, std::string_view to, const Visit& visit) override {
+    return read_failure.ok() ? ScanOf(rows, from, to, visit) : read_failure;
+  }
+  Status Put(std::span<const Pair> pairs) override {
+    TORC_RETURN_IF_ERROR(put_failure);
+    const Unmetered unmetered;  // they are on a disk
+    for (const Pair& pair : pairs) rows[std::string(pair.key)] = pair.value;
+    return Status::Ok();
+  }
+  void Erase(std::span<const std::string> keys) override {
+    const Unmetered unmetered;
+    for (const std::string& key : keys) rows.erase(key);
+  }
+  void EraseRange(std::string from, std::string to) override {
+    const Unmetered unmetered;
+    rows.erase(rows.lower_bound(from), rows.lower_bound(to));
+  }
+  void AwaitRoom() override {}
+  std::unique_ptr<ColdSnapshot> TakeSnapshot(Purpose /*purpose*/) override {
+    return std::make_unique<Snapshot>(this);
+  }
+  void Run(std::function<void()> work) override { waiting_.push_back(std::move(work)); }
+  ColdStoreStats stats() override { return {}; }
+
+  // False if no work waits.
+  bool RunOne() {
+    if (waiting_.empty()) return false;
+    const std::function<void()> work = std::move(waiting_.front());
+    waiting_.pop_front();
+    work();
+    return true;
+  }
+
+  Rows rows;
+  Rows kept_rows;  // in the folder "kept"
+  Status read_failure;
+  Status put_failure;
+  size_t get_count = 0;
+
+ private:
+  static Status GetFrom(const Rows& all, std::string_view key, std::string* value) {
+    const auto found = all.find(key);
+    if (found == all.end()) return Status::NotFound({});
+    *value = found->second;
+    return Status::Ok();
+  }
+  static Status ScanOf(const Rows& all, std::string_view from, std::string_view to,
+                       const Visit& visit) {
+    auto next = all.lower_bound(from);
+    while (next != all.end() && next->first < to && visit(next->first, next->second)) ++next;
+    return Status::Ok();
+  }
+
+  class Snapshot final : public ColdSnapshot {
+   public:
+    explicit Snapshot(MemoryColdStore* store) : store_(store), rows_(store->rows) {}
+    Status Get(std::string_view key, std::string* value) override {
+      return GetFrom(rows_, key, value);
+    }
+    Status Scan(std::string_view from, std::string_view to, const Visit& visit) override {
+      return store_->read_failure.ok() ? ScanOf(rows_, from, to, visit) : store_->read_failure;
+    }
+    StatusOr<std::string> Keep() override { return std::string("kept"); }
+    void ReplaceKept() override { store_->kept_rows = rows_; }
+
+   private:
+    MemoryColdStore* store_;
+    Rows rows_;
+  };
+
+  std::deque<std::function<void()>> waiting_;
+};
+
+}  // namespace torc
