@@ -72,8 +72,9 @@ class Auto(unittest.TestCase):
 class Refusals(ClusterTest):
     count = 4
     threads = (1,)
+    # Above the 95 % at which a drain is refused, so that a wish for a fifth node shows that the reports have reached them.
     lines = ("cluster-partitions 16", "maxmemory 48mb", "cluster-scale-up-after 1", "cluster-scale-down-after 3",
-             "cluster-replace-after 600")
+             "cluster-replace-after 600", "cluster-scale-memory 96")
 
     def refuses(self, node, text):
         with self.assertRaisesRegex(ReplyError, f"{text}.*without SAFELY"):
@@ -98,9 +99,9 @@ class Refusals(ClusterTest):
         self.cluster.wait_placed()
 
         client = self.client()
-        keys = [f"key:{i}" for i in range(400)]
+        keys = [f"key:{i}" for i in range(420)]
         for key in keys:
-            client.call("SET", key, "x" * 100_000)
+            client.call("SET", key, "x" * 114_000)  # fills its size class, so all allocators count alike
         self.until(lambda: int(last.figures()["cluster_nodes_wanted"]) > 4, 60)
         self.assertEqual(last.figures()["cluster_nodes_wanted_for"], "memory")
         self.refuses(last, "would not fit")
