@@ -38,6 +38,7 @@ PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
   return data;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): its tables are moved
 void KeyspacePartitions::PutPartition(PartitionId partition, PartitionData data) {
   for (auto& [db, table] : data) {
     Database& database = keyspace_->GetOrMake(db);
@@ -54,6 +55,7 @@ void KeyspacePartitions::PutPartition(PartitionId partition, PartitionData data)
   }
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): its tables are moved
 void KeyspacePartitions::DropPartition(PartitionData data) {
   for (auto& [db, table] : data) {
     // Until it is freed, the table counts in this keyspace, or in the one whose snapshot needs it.
