@@ -33,7 +33,7 @@ struct Erasures {
   }
 
   ErasedKeys keys;
-  std::vector<std::pair<std::string, std::string>> ranges;  // nobody reads there any more
+  std::vector<std::pair<std::string, std::string>> ranges;  // of keys that are never read again
 };
 
 Status StatusOfRocks(const rocksdb::Status& status) {

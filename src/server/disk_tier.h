@@ -31,7 +31,7 @@ class DiskTier {
   Status Open(EncryptedDisk* disk, uint64_t seed);
   // Before the shard has keys. `wake` makes its loop turn, from any thread.
   void Serve(Shard* shard, std::function<void()> wake);
-  // Whatever was kept and has not been claimed by a snapshot is of no use any more.
+  // Drops the kept state that no snapshot has claimed.
   void NoteLoaded();
   void EverySecond();
   // Before the shards' loops end.
