@@ -335,6 +335,11 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     # They measure CPU time, which other tests would disturb.
     set_tests_properties(redis_cluster_${what} PROPERTIES TIMEOUT 900 RUN_SERIAL ON)
   endforeach()
+  set(sites python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/sites_test.py --server $<TARGET_FILE:torc-server>)
+  add_test(NAME redis_cluster_sites COMMAND ${sites} -k round_trips -k compressed)
+  add_test(NAME redis_cluster_sites_all COMMAND ${sites} --steady 60)
+  set_tests_properties(redis_cluster_sites redis_cluster_sites_all PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+  torc_full_only(redis_cluster_sites_all)
   foreach(peer ${TORC_REDIS_SERVER} $ENV{TORC_REDIS_8_8} $ENV{TORC_VALKEY_9_1})
     string(MAKE_C_IDENTIFIER redis_cluster_peer${peer} name)
     add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/peer_test.py

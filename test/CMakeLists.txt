@@ -63,6 +63,7 @@ if(TORC_TESTS)
   torc_long_cases(sim_driver large_clusters CASES "nodes that start within a second*" "an idle cluster of 1024*"
     "when half of many nodes go*")
   torc_long_cases(sim_driver balance CASES "a load on the keys of one node*" "under faults the balancer*")
+  torc_long_cases(sim_driver sites CASES "a site is lost and returns*")
   torc_long_cases(wal crashes CASES "Whenever a process ends*" SAMPLES TORC_SIM_SEEDS=50)
   torc_long_cases(available shops CASES "carts survive kills*" SAMPLES TORC_SEEDS=10)
 endif()

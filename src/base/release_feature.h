@@ -12,8 +12,9 @@ enum ReleaseFeature : uint8_t {
   kFeatureJson = 8,
   kFeatureIndexes = 16,
   kFeatureItems = 32,
+  kFeatureSites = 64,  // roles, leader zones, extended leases and nearest reads
 };
 inline constexpr uint8_t kAllReleaseFeatures =
-    kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems;
+    kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems | kFeatureSites;
 
 }  // namespace torc

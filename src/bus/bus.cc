@@ -79,8 +79,12 @@ void Bus::State::Flush() {
 
 void Bus::State::Write(Peer* peer) {
   Conversation* const talk = peer->talk;
+  const LinkTuning tuning = TuningOf(peer->id);
+  talk->SetDistance(tuning.distance_us);
   while (talk->writable() && peer->has_frames()) {
     FrameBlock block = peer->TakeBlock();
+    if (tuning.compresses && talk->version() >= kVersionWithCompression)
+      counters.bytes_saved += block.Compress(&compressor, tag_bytes);
     counters.frames_out += block.frames;
     counters.bytes_out += block.bytes.size();
     talk->Write(std::move(block), &spares);
@@ -94,7 +98,11 @@ void Bus::State::OnWritable(Conversation* talk) {
 void Bus::State::OnOpened(Conversation* talk, const OpenedFrame& frame, size_t frame_bytes) {
   ++counters.frames_in;
   counters.bytes_in += frame_bytes;
-  handler.OnFrame(talk->peer_id(), talk->source(), frame.kind, frame.payload);
+  const auto plain = frame.kind == FrameKind::kCompressed
+                         ? compressor.Expand(frame.payload)
+                         : FrameCompressor::Frame{frame.kind, frame.payload};
+  if (!plain.has_value()) return OnRefused(talk, BusRefusal::kDamaged, {});
+  handler.OnFrame(talk->peer_id(), talk->source(), plain->kind, plain->payload);
 }
 
 void Bus::State::OnRefused(Conversation* talk, BusRefusal why, std::string_view detail) {
@@ -134,7 +142,16 @@ void Bus::Flush() {
   state_->Flush();
 }
 
+void Bus::Tune(NodeId peer, const LinkTuning& tuning) {
+  if (tuning == LinkTuning()) {
+    state_->tunings.erase(peer);
+  } else {
+    state_->tunings[peer] = tuning;
+  }
+}
+
 void Bus::ReleaseRoom() {
+  state_->compressor = {};
   state_->spares = {};
 }
 
@@ -187,6 +204,7 @@ void Bus::SetClusterId(uint64_t cluster_id) {
 }
 
 void Bus::Forget(NodeId peer) {
+  state_->tunings.erase(peer);
   state_->Forget(peer);
 }
 

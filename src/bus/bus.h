@@ -96,6 +96,7 @@ struct BusCounters {
   uint64_t frames_out = 0;
   uint64_t bytes_in = 0;  // of frames, as on the wire without TLS
   uint64_t bytes_out = 0;
+  uint64_t bytes_saved = 0;     // by compressing frames before they were sent
   uint64_t frames_dropped = 0;  // for a peer that was slow or could not be reached
   uint64_t overflows = 0;       // times that one was so slow
   std::array<uint64_t, kBusRefusals> refused{};
@@ -118,6 +119,13 @@ struct ConnectedPeer {
   uint64_t link = 0;         // identifies the connection
   uint64_t cluster_id = 0;   // 0: it has none, or its release tells none
   uint16_t shard_count = 0;  // 0: its release has no streams for shards
+};
+
+// How the link to a node of another site differs from the usual one.
+struct LinkTuning {
+  int64_t distance_us = 0;  // its timeouts allow for this round trip
+  bool compresses = false;  // if the peer's release can expand frames
+  bool operator==(const LinkTuning&) const = default;
 };
 
 enum class Lane : uint8_t { kUsual, kBulk, kUrgent };
@@ -162,6 +170,8 @@ class Transport {
   virtual std::optional<uint64_t> PeerClusterId(NodeId peer) const = 0;
   // This node belongs to a cluster from now on. Not within RunOnce.
   virtual void SetClusterId(uint64_t cluster_id) = 0;
+  // Holds for later connections to the peer too.
+  virtual void Tune(NodeId /*peer*/, const LinkTuning& /*tuning*/) {}
 
   // This machine's address as a connected peer reaches it; empty without a peer.
   virtual std::string OwnHost() const = 0;
@@ -199,6 +209,7 @@ class Bus final : public Transport {
   std::optional<NodeId> NodeAt(const NodeAddress& address) const override;
   std::optional<uint64_t> PeerClusterId(NodeId peer) const override;
   void SetClusterId(uint64_t cluster_id) override;
+  void Tune(NodeId peer, const LinkTuning& tuning) override;
   std::string OwnHost() const override;
   const BusCounters& counters() const override;
   std::vector<BusLink> Links() const override;

@@ -96,7 +96,7 @@ void Bus::State::Dial(Peer* peer) {
       [this, peer](StatusOr<Stream> stream) { OnDialled(peer, std::move(stream)); });
   if (!dialled.ok()) return DialFailed(peer, dialled.status());
   peer->connector = std::move(dialled).value();
-  peer->dial_deadline = now + kConnectUs;
+  peer->dial_deadline = now + kConnectUs + 2 * TuningOf(peer->id).distance_us;
 }
 
 void Bus::State::OnDialled(Peer* peer, StatusOr<Stream> stream) {
@@ -303,7 +303,8 @@ bool Bus::State::WatchDial(Peer* peer, MonoUs now) {
     Dial(peer);
     return true;
   }
-  if (peer->connector.looking_up()) peer->dial_deadline = now + kConnectUs;
+  if (peer->connector.looking_up())
+    peer->dial_deadline = now + kConnectUs + 2 * TuningOf(peer->id).distance_us;
   if (now < peer->dial_deadline) return true;
   peer->connector.Cancel();
   if (peer->greeting != nullptr) Drop(peer->greeting);

@@ -2,6 +2,7 @@
 
 // For bus.cc and bus_peers.cc only: what the bus is made of.
 
+#include <map>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -70,6 +71,10 @@ class Bus::State final : public ConversationOwner {
             Lane lane);
   void Flush();
   void Write(Peer* peer);
+  LinkTuning TuningOf(NodeId peer) const {
+    const auto found = tunings.find(peer);
+    return found == tunings.end() ? LinkTuning() : found->second;
+  }
   void OnWritable(Conversation* talk) override;
   void OnOpened(Conversation* talk, const OpenedFrame& frame, size_t frame_bytes) override;
   void OnRefused(Conversation* talk, BusRefusal why, std::string_view detail) override;
@@ -119,6 +124,8 @@ class Bus::State final : public ConversationOwner {
   BusCounters counters;
   std::vector<Listener> listeners;
   SpareBlocks spares;
+  FrameCompressor compressor;
+  std::map<NodeId, LinkTuning> tunings;  // without the usual one
   RefusalLog refusals;
   Timer watch;
 

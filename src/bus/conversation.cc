@@ -147,6 +147,11 @@ void Conversation::SetClusterId(uint64_t cluster_id) {
   if (stream_.open() && session_.sends_cluster_id() && !RefuseOtherCluster()) SendHello();
 }
 
+void Conversation::SetDistance(int64_t distance_us) {
+  if (std::exchange(distance_us_, distance_us) == distance_us || !stream_.open()) return;
+  stream_.SetSilenceMax(kSilenceMaxMs + static_cast<unsigned>(4 * distance_us / 1000));
+}
+
 void Conversation::TakeForeign(const FrameStream::Frame& frame) {
   const FrameHead& head = frame.head;
   if (head.cluster != identity_.cluster) return Refuse(BusRefusal::kOtherCluster);

@@ -81,6 +81,8 @@ class Conversation final : private StreamHandler {
   void Confirm() { SendHello(); }
   // Tells the peer, or refuses it if it belongs to another cluster.
   void SetClusterId(uint64_t cluster_id);
+  // The kernel allows for this round trip before it gives the connection up.
+  void SetDistance(int64_t distance_us);
   // Whether a block may be written.
   bool writable() const { return introduced_ && !blocked_ && stream_.open(); }
   // Seals the block and sends it; what the kernel does not take at once goes as the peer reads.
@@ -149,6 +151,7 @@ class Conversation final : private StreamHandler {
   const NodeAddress target_;
   const NodeAddress heard_from_;
   std::optional<BusRefusal> peer_refusal_;
+  int64_t distance_us_ = 0;
   bool has_read_ = false;
   bool began_with_hello_ = false;  // by the shape of its first bytes
   bool answered_ = false;          // a greeting

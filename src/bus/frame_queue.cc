@@ -19,6 +19,22 @@ static_assert(sizeof(Note) <= kFrameHeadBytes);
 
 }  // namespace
 
+size_t FrameBlock::Compress(FrameCompressor* compressor, size_t tag_bytes) {
+  size_t end = 0;
+  for (size_t at = 0; at < bytes.size();) {
+    const Note note = LoadLe<Note>(bytes.data() + at);
+    const auto [kind, payload] = compressor->Compress(
+        {note.kind, {bytes.data() + at + kFrameHeadBytes, note.payload_bytes}});
+    StoreLe(bytes.data() + end, Note{static_cast<uint32_t>(payload.size()), kind});
+    std::memmove(bytes.data() + end + kFrameHeadBytes, payload.data(), payload.size());
+    at += kFrameHeadBytes + note.payload_bytes + tag_bytes;
+    end += kFrameHeadBytes + payload.size() + tag_bytes;
+  }
+  const size_t saved_bytes = bytes.size() - end;
+  bytes.Truncate(end);
+  return saved_bytes;
+}
+
 void FrameBlock::Seal(FrameSession* session, size_t tag_bytes) {
   std::span<char> rest(bytes.data(), bytes.size());
   while (!rest.empty()) {

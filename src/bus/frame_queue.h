@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/buffer.h"
+#include "bus/frame_compressor.h"
 #include "cluster/wire/wire_frame.h"
 
 namespace torc::cluster {
@@ -22,6 +23,8 @@ struct FrameBlock {
   Buffer bytes;
   size_t frames = 0;
 
+  // Before Seal. Returns the bytes saved.
+  size_t Compress(FrameCompressor* compressor, size_t tag_bytes);
   // Makes frames of the session out of what waits in the block. Once.
   void Seal(FrameSession* session, size_t tag_bytes);
 };

@@ -44,12 +44,13 @@ class ShardBus final : public ShardStreams, private BusHandler {
     peers_.assign(peers.begin(), peers.end());
     for (const StreamPeer& peer : peers_) {
       for (size_t shard = 0; shard < peer.shard_count; ++shard)
-        shards_[IdOfShard(peer.node, shard)] = {peer.node, peer.link};
+        shards_[IdOfShard(peer.node, shard)] = {peer.node, peer.link, peer.tuning};
     }
     for (const auto& [id, owner] : former) {
       const auto kept = shards_.find(id);
       if (kept == shards_.end() || kept->second.link != owner.link) bus_.Forget(id);
     }
+    for (const auto& [id, owner] : shards_) bus_.Tune(id, owner.tuning);
   }
   bool Reach(NodeId node, size_t shard) override {
     const NodeId id = IdOfShard(node, shard);
@@ -82,6 +83,7 @@ class ShardBus final : public ShardStreams, private BusHandler {
   struct Owner {
     NodeId node;
     uint64_t link = 0;
+    LinkTuning tuning;
   };
 
   void OnFrame(NodeId from, const NodeAddress& /*source*/, FrameKind kind,

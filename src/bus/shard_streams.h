@@ -21,6 +21,7 @@ struct StreamPeer {
   uint64_t link = 0;  // as in ConnectedPeer
   uint16_t shard_count = 0;
   NodeAddress address{};
+  LinkTuning tuning{};
   bool operator==(const StreamPeer&) const = default;
 };
 

@@ -11,8 +11,20 @@
 
 namespace torc::cluster {
 
-void ClusterView::ReadPlacement() {
-  table_ = DecodePlacement(topology().placement());
+void ClusterView::ReadTopology(const TopologyState& before) {
+  if (!table_.has_value() || topology().placement() != before.placement())
+    table_ = DecodePlacement(topology().placement());
+  roles_ = NodeRoles(topology());
+  readers_.Update(PolicyOf(topology()), NodesOfRole(topology(), NodeRole::kReader));
+}
+
+std::vector<NodeId> ClusterView::ReadersOf(PartitionId partition) const {
+  if (!table_.has_value()) return {};
+  std::vector<NodeId> readers = readers_.Of(partition);
+  std::erase_if(readers, [&](NodeId id) {
+    return Contains(table_->owners(partition), id) || table_->witness(partition) == id;
+  });
+  return readers;
 }
 
 bool ClusterView::IsWantedHere(GroupId group) const {
@@ -28,7 +40,7 @@ bool ClusterView::IsWantedHere(GroupId group) const {
       table_.has_value() && group.value() < static_cast<uint32_t>(table_->partition_count());
   const PartitionId partition = PartitionOfGroup(group);
   return !is_known || Contains(table_->owners(partition), self()) ||
-         table_->witness(partition) == self();
+         table_->witness(partition) == self() || Contains(ReadersOf(partition), self());
 }
 
 // A replica that is added again is a different Member. A committed membership that omits the member

@@ -10,6 +10,7 @@
 #include "cluster/gossip/gossip.h"
 #include "cluster/node_types.h"
 #include "cluster/placement/placement_of_topology.h"
+#include "cluster/placement/placement_sites.h"
 #include "cluster/raft/group_table.h"
 #include "cluster/topology/topology_follower.h"
 #include "cluster/wire/node_codec.h"
@@ -26,8 +27,11 @@ class ClusterView {
   const TopologyState& topology() const { return follower_->state(); }
   // Null until the topology has a placement.
   const PlacementTable* placement() const { return table_.has_value() ? &*table_ : nullptr; }
-  // Decodes the topology's placement. Call it when that has changed.
-  void ReadPlacement();
+  const NodeRoles& roles() const { return roles_; }
+  // The readers that follow the partition. One that the placement still names is left out.
+  std::vector<NodeId> ReadersOf(PartitionId partition) const;
+  // Call it when the topology has changed.
+  void ReadTopology(const TopologyState& before);
 
   uint64_t LowestGenerationOf(GroupId group) const { return groups_->LowestGenerationOf(group); }
 
@@ -50,6 +54,8 @@ class ClusterView {
   const TopologyFollower* follower_;
   const GroupTable* groups_;
   std::optional<PlacementTable> table_;  // the topology's, decoded
+  NodeRoles roles_;
+  ReaderPlacement readers_;
 };
 
 }  // namespace torc::cluster

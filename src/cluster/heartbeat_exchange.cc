@@ -4,9 +4,11 @@
 #include <map>
 #include <utility>
 
+#include "cluster/distances.h"
+
 namespace torc::cluster {
 
-void HeartbeatExchange::SendAll() {
+void HeartbeatExchange::SendAll(const ClusterView& view, const Gossip& gossip) {
   std::map<NodeId, CoalescedHeartbeat> heartbeats;
   for (const auto& [group, replica] : groups_->replicas()) {
     if (replica->role() != Role::kPrimary || replica->quiescent()) continue;
@@ -23,6 +25,7 @@ void HeartbeatExchange::SendAll() {
   }
   for (auto& [to, heartbeat] : heartbeats) {
     heartbeat.from = groups_->incarnation();
+    heartbeat.extension_us = LeaseExtensionUs(to, view, gossip);
     std::string payload;
     EncodeCoalescedHeartbeat(sent_.Add(to, std::move(heartbeat), turn_->mono()), &payload);
     turn_->SendTo(to, std::move(payload));
@@ -40,6 +43,8 @@ void HeartbeatExchange::Answer(NodeId from, const NodeAddress& source,
         replica != nullptr && replica->self().birth == led.birth &&
         replica->HearCoalescedHeartbeat(from, heartbeat.from, led.term, turn_->mono());
     if (!follows) answer.groups.push_back(led);
+    if (follows && heartbeat.extension_us > 0)
+      replica->Promise(replica->state().options.lease_us + heartbeat.extension_us, turn_->mono());
   }
   std::string payload;
   EncodeCoalescedHeartbeat(answer, &payload);
@@ -59,7 +64,8 @@ void HeartbeatExchange::OnAnswer(NodeId from, const CoalescedHeartbeat& answer) 
     }
     const Member member{from, answer.from, led.birth};
     if (follows) {
-      replica->leader_state().OnCoalescedHeartbeat(member, sent->at, turn_->mono());
+      replica->leader_state().OnCoalescedHeartbeat(
+          member, sent->at + sent->coalesced_heartbeat.extension_us, turn_->mono());
     } else {
       replica->leader_state().AskAll();
       groups_->Flush(replica, turn_->mono());

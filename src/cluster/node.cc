@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "cluster/distances.h"
 #include "cluster/gossip/gossip_codec.h"
 #include "cluster/raft/generation.h"
 #include "cluster/topology/topology_codec.h"
@@ -91,7 +92,7 @@ void Node::Tick(GossipNow now) {
   groups_.Tick(now.mono);
   if (now.mono >= heartbeat_at_) {
     heartbeat_at_ = now.mono + settings_.replica.lease_us / kHeartbeatsInLease;
-    heartbeats_.SendAll();
+    heartbeats_.SendAll(view_, gossip_);
   }
   groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), heartbeat_at_) : kNever;
   // Once all groups are quiescent, free the buffers that the last burst has grown.
@@ -180,7 +181,10 @@ void Node::Feed(const GossipEvent& event) {
     frame.kind = FrameKind::kGossip;
     EncodeGossip(send.message, &frame.payload);
   }
-  turn_.output().routes_changed |= !output.changes.empty();
+  if (output.has_new_distance || !output.changes.empty()) {
+    turn_.output().routes_changed = true;
+    groups_.set_options(AtDistance(settings_.replica, view_, gossip_));
+  }
   Reroute(output.announcements);
   if (output.epoch.has_value()) {
     follower_.Heard(output.epoch->holder, output.epoch->epoch);

@@ -128,7 +128,6 @@ class Node {
   // Whether some local replica is about to be removed.
   bool has_unwanted() const { return memberships_.has_unwanted(); }
   const HealthWatch& health() const { return health_; }
-  RecoveryPlan PlanRecovery() const { return cluster::PlanRecovery(view_, health_); }
   const RecoveryCounts& recovered() const { return recovered_; }
   // If so, the driver fences the groups before clients' requests reach them: a process that was
   // suspended must not serve partitions that have been recovered without it.
@@ -150,6 +149,7 @@ class Node {
   std::optional<NodeAddress> AddressOf(NodeId node) const { return view_.AddressOf(node); }
   // All nodes in the topology or known by gossip, this node included, ascending by id.
   std::vector<NodeView> Nodes() const { return view_.Nodes(); }
+  const ClusterView& view() const { return view_; }
   // The failure detector: members, clock differences, its own health.
   const Gossip& gossip() const { return gossip_; }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/distances.h"
 #include "cluster/node.h"
 #include "cluster/topology/topology_codec.h"
 
@@ -47,7 +48,8 @@ void Node::OnTopology(const TopologyState& before) {
   for (const auto& [id, node] : before.nodes()) {
     if (topology().Find(id) == nullptr && id != this->id()) Feed(GossipForget{id});
   }
-  if (placement() == nullptr || topology().placement() != before.placement()) view_.ReadPlacement();
+  view_.ReadTopology(before);
+  groups_.set_options(AtDistance(settings_.replica, view_, gossip_));
   Feed(GossipAnnounceEpoch{epoch()});
   turn_.output().routes_changed = true;
   groups_.SetLowestGenerations(topology().PartitionGenerations(), turn_.mono());

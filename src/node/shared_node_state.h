@@ -72,6 +72,8 @@ class SharedNodeState {
 
   std::atomic<uint64_t> frames_sent = 0;
   std::atomic<uint64_t> frames_received = 0;
+  std::atomic<uint64_t> bytes_sent = 0;
+  std::atomic<uint64_t> bytes_saved = 0;
   std::atomic<uint64_t> link_overflows = 0;
   std::atomic<uint64_t> partitions_moving = 0;
   std::atomic<uint64_t> partitions_lacking = 0;

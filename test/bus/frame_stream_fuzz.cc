@@ -8,8 +8,10 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc.h"
+#include "bus/frame_compressor.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
+  torc::cluster::FrameCompressor().Expand({reinterpret_cast<const char*>(data), size_bytes});
   using namespace torc;
   using namespace torc::cluster;
   if (size_bytes < 1) return 0;

@@ -42,6 +42,7 @@ GossipOutput Gossip::Step(const GossipEvent& event, GossipNow now) {
 void Gossip::NoticePause() {
   if (promised_tick_ == kNever || now_.mono - promised_tick_ < kPauseUs) return;
   const int64_t lost_us = now_.mono - promised_tick_;
+  pings_ = {};
   probes_.clear();
   relays_.clear();
   for (auto& [id, suspicion] : suspicions_) suspicion.Postpone(lost_us);

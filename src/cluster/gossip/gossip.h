@@ -21,6 +21,7 @@
 //   Backlog     An ack may be delayed by megabytes that its node has sent earlier, or is writing to
 //               its disk. While large frames come from a node, and a little longer, it is not
 //               suspected, and the timer of an existing suspicion restarts.
+//   Distance    Timeouts grow with the measured round trip to a member (round_trips.h).
 //
 // Gossip decides nothing that needs consensus. A partition's group decides who owns it, and the
 // topology log decides who is a member; gossip may be late or wrong about both without harm.
@@ -28,6 +29,7 @@
 // A pure state machine: the same events at the same times give the same outputs. It has no
 // callbacks and reads no clock.
 
+#include <array>
 #include <optional>
 #include <unordered_map>
 #include <variant>
@@ -112,7 +114,8 @@ struct GossipOutput {
   std::optional<EpochUpdate> epoch;         // newly learnt from other nodes
   bool identity_conflict = false;           // a newer incarnation uses our id: stop
   bool left = false;  // our leave has been disseminated, as far as we can tell
-  MonoUs next_tick;   // a GossipTick is due then
+  bool has_new_distance = false;
+  MonoUs next_tick;  // a GossipTick is due then
 };
 
 class Gossip {
@@ -143,6 +146,11 @@ class Gossip {
     bool indirect = false;  // indirect probes have been requested
     bool after_reset = false;
     int nacks_missing = 0;
+  };
+  struct Ping {
+    uint32_t seq = 0;
+    NodeId target;
+    MonoUs sent;
   };
   // An indirect probe: a ping on behalf of another node.
   struct Relay {
@@ -196,6 +204,8 @@ class Gossip {
   void OnAck(const GossipReceive& event);
   void OnPingReq(const GossipReceive& event);
   void OnNack(const GossipReceive& event);
+  int64_t AckAllowanceUs(NodeId target) const;
+  void MeasureDistance(const GossipReceive& ack);
   void MeasureSkew(const Probe& probe, UnixMs wall);
   void TellOfItself(int member);
 
@@ -227,6 +237,8 @@ class Gossip {
   size_t round_next_ = 0;
   std::vector<Probe> probes_;
   std::vector<Relay> relays_;
+  std::array<Ping, 64>
+      pings_{};  // of the last probes, by seq: a late ack still measures the distance
   std::unordered_map<NodeId, Suspicion> suspicions_;
   std::vector<NodeId>
       suspects_;  // the keys, in order of arrival: iteration must not depend on hashing

@@ -1,5 +1,6 @@
 #include "cluster/gossip/gossip_members.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "base/bytes.h"
@@ -122,6 +123,20 @@ void AnnouncementBoard::AppendBucket(size_t bucket, std::vector<GossipUpdate>* u
   for (size_t p = bucket; p < posted_.size(); p += kDigestBuckets) {
     if (posted_[p].primary != NodeId()) updates->push_back(posted_[p]);
   }
+}
+
+int64_t MemberTable::DistanceUs(NodeId node) const {
+  const int index = Find(node);
+  return index == kNone ? 0 : at(index).round_trips.distance_us();
+}
+
+int64_t MemberTable::FarthestUs() const {
+  int64_t farthest_us = 0;
+  for (const GossipMember& member : all()) {
+    if (member.record.state >= MemberState::kDead) continue;
+    farthest_us = std::max(farthest_us, member.round_trips.distance_us());
+  }
+  return farthest_us;
 }
 
 }  // namespace torc::cluster

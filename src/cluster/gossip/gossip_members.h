@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/gossip/gossip_types.h"
+#include "cluster/gossip/round_trips.h"
 
 namespace torc::cluster {
 
@@ -22,6 +23,7 @@ struct GossipMember {
   int64_t round_trip_us = 0;  // 0: never measured
   MonoUs measured_at{};       // time of the last measurement, however slow
   MonoUs busy_until{};        // until then an unanswered probe does not make it suspect
+  RoundTrips round_trips{};
 };
 
 // Indexes are stable until Remove, which moves the last member into the freed index.
@@ -45,6 +47,9 @@ class MemberTable {
 
   // Members alive or suspect: those that count for time-outs and retransmissions.
   int live_count() const { return live_count_; }
+  // As RoundTrips::distance_us: of one member, and of the farthest live one.
+  int64_t DistanceUs(NodeId node) const;
+  int64_t FarthestUs() const;
 
   static size_t BucketOf(NodeId id) { return static_cast<size_t>(id.value() % kDigestBuckets); }
   // XOR of the digests of each bucket's records. Suspect counts as alive: suspicion is transient.

@@ -51,7 +51,8 @@ void Gossip::StartProbe(NodeId target, bool after_reset) {
   probe.seq = next_seq_++;
   probe.target = target;
   probe.sent = now_.mono;
-  probe.deadline = now_.mono + timeout_us * health_.multiplier();
+  probe.deadline = now_.mono + timeout_us * health_.multiplier() + AckAllowanceUs(target);
+  pings_[probe.seq % pings_.size()] = {probe.seq, target, now_.mono};
   probe.after_reset = after_reset;
   probes_.push_back(probe);
   Send(members_.Find(target), {.kind = GossipKind::kPing, .seq = probe.seq, .wall = now_.wall});
@@ -76,7 +77,8 @@ void Gossip::AskOthers(Probe* probe) {
   probe->indirect = true;
   const int64_t timeout_us =
       probe->after_reset ? 2 * config_.reset_probe_timeout_us : config_.indirect_timeout_us;
-  probe->deadline = now_.mono + timeout_us * health_.multiplier();
+  probe->deadline =
+      now_.mono + timeout_us * health_.multiplier() + 2 * AckAllowanceUs(probe->target);
   const int target = members_.Find(probe->target);
   if (target == MemberTable::kNone) return;
   // The first ping or its ack may simply have been lost.
@@ -111,7 +113,8 @@ void Gossip::GiveUp(const Probe& probe) {
     Queue(MemberUpdate{record, self().id});
   }
   if (probe.after_reset) {
-    suspicions_.at(probe.target).Hurry(now_.mono + config_.reset_suspicion_us);
+    suspicions_.at(probe.target)
+        .Hurry(now_.mono + config_.reset_suspicion_us + AckAllowanceUs(probe.target));
   }
 }
 
@@ -120,9 +123,11 @@ void Gossip::Suspect(int index, NodeId accuser) {
   const NodeId id = members_.at(index).record.id;
   const int live = members_.live_count();
   const int confirmations = std::clamp(live - 2, 0, config_.confirmations);
+  // The suspicion has to reach the member, and its refutation has to come back.
+  const int64_t travel_us = 2 * AckAllowanceUs(id);
   const auto [at, added] =
-      suspicions_.try_emplace(id, accuser, now_.mono, SuspicionMinUs(config_, live),
-                              SuspicionMaxUs(config_, live), confirmations);
+      suspicions_.try_emplace(id, accuser, now_.mono, SuspicionMinUs(config_, live) + travel_us,
+                              SuspicionMaxUs(config_, live) + travel_us, confirmations);
   TORC_CHECK(added, "a member is suspected once at a time");
   suspects_.push_back(id);
 }
@@ -174,6 +179,7 @@ void Gossip::OnPing(const GossipReceive& event) {
 void Gossip::OnAck(const GossipReceive& event) {
   const bool relayed = event.message.target != NodeId();
   const NodeId target = relayed ? event.message.target : event.from;
+  if (!relayed) MeasureDistance(event);
   const auto matches = [&](const auto& sent) {
     return sent.seq == event.message.seq && sent.target == target;
   };
@@ -195,6 +201,21 @@ void Gossip::OnAck(const GossipReceive& event) {
                   .wall = now_.wall});
   }
   relays_.erase(relay);
+}
+
+// A member that has never answered may be as far as any, and has to be dialled first.
+int64_t Gossip::AckAllowanceUs(NodeId target) const {
+  const int index = members_.Find(target);
+  if (index == MemberTable::kNone) return 0;
+  const RoundTrips& round_trips = members_.at(index).round_trips;
+  return round_trips.is_known() ? round_trips.distance_us() * 3 / 2 : 2 * members_.FarthestUs();
+}
+
+void Gossip::MeasureDistance(const GossipReceive& ack) {
+  const Ping& ping = pings_[ack.message.seq % pings_.size()];
+  const int index = members_.Find(ack.from);
+  if (ping.seq != ack.message.seq || ping.target != ack.from || index == MemberTable::kNone) return;
+  out_->has_new_distance |= members_.at(index).round_trips.Add(ping.sent, now_.mono);
 }
 
 void Gossip::MeasureSkew(const Probe& probe, UnixMs wall) {
@@ -223,7 +244,7 @@ void Gossip::OnPingReq(const GossipReceive& event) {
   relay.target = event.message.target;
   relay.origin = event.from;
   relay.origin_seq = event.message.seq;
-  relay.nack_at = now_.mono + config_.probe_timeout_us;
+  relay.nack_at = now_.mono + config_.probe_timeout_us + AckAllowanceUs(relay.target);
   relays_.push_back(relay);
   Send(target, {.kind = GossipKind::kPing, .seq = relay.seq, .wall = now_.wall});
 }

@@ -338,9 +338,13 @@ size_t HealthWatch::UnheardCount(MonoUs now) const {
 bool HealthWatch::IsWholeHere(GroupId group, MonoUs now) const {
   const Replica* const replica = groups_->Find(group);
   if (replica == nullptr || HasKnownLoss(*replica)) return false;
-  if (UnservedUs(group, now) >= kStartAloneUs) return replica->state().IsVoter();
+  const bool is_reader = view_->roles().Of(view_->self()) == NodeRole::kReader;
+  const auto belongs = [&](const Membership& members) {
+    return is_reader ? members.Contains(replica->self()) : members.IsVoter(replica->self());
+  };
+  if (UnservedUs(group, now) >= kStartAloneUs) return belongs(replica->membership());
   return (replica->state().has_caught_up || replica->Established()) &&
-         replica->log().MembershipAt(replica->committed()).IsVoter(replica->self());
+         belongs(replica->log().MembershipAt(replica->committed()));
 }
 
 HealthWatch::Unready HealthWatch::JudgeReadiness(const Known& known, MonoUs now) {

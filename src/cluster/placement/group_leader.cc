@@ -23,7 +23,8 @@ void GroupLeader::CountLearners() {
     const Replica* const replica = awaited.has_value() ? nullptr : groups_->Find(group);
     if (replica == nullptr || replica->role() != Role::kPrimary || !Teaches(*replica)) continue;
     ++taught_;
-    for (const Member& learner : replica->membership().learners) ++learners_[learner.node];
+    for (const Member& learner : replica->membership().learners)
+      learners_[learner.node] += IsCatchingUp(*replica, learner) ? 1 : 0;
   }
 }
 
@@ -74,16 +75,21 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
   const PartitionId partition = PartitionOfGroup(replica->group());
   const PlacementTable* const table = view_->placement();
   if (table == nullptr || partition.value() >= table->partition_count()) return false;
-  const std::vector<WantedOwner> wanted = WantedOwners(*table, partition, view_->topology());
+  std::vector<WantedOwner> wanted = WantedOwners(*table, partition, view_->topology());
   if (wanted.empty()) return false;
   if (leaving) {
     HandOn(replica, wanted, now);
     return true;
   }
+  const std::optional<NodeId> better = BetterLeader(wanted);
+  for (const NodeId id : view_->ReadersOf(partition)) {
+    wanted.push_back(
+        {.node = id, .incarnation = view_->topology().Find(id)->incarnation, .is_reader = true});
+  }
   if (Approach(replica, wanted, now)) return true;
-  const NodeId first = wanted.front().node;
-  const std::optional<Member> transfer_target = replica->membership().OnNode(first);
-  if (first == view_->self() || !transfer_target.has_value() || !MayLead(first)) return false;
+  const auto transfer_target =
+      better.has_value() ? replica->membership().OnNode(*better) : std::nullopt;
+  if (!transfer_target.has_value()) return Teaches(*replica);
   if (replica->Transfer(*transfer_target, now) == Result::kOk) groups_->Flush(replica, now);
   return true;
 }
@@ -141,9 +147,27 @@ bool GroupLeader::MayLead(NodeId node) const {
   return view_->IsAlive(node) && !NodeMetadataOf(view_->topology(), node).rests;
 }
 
+std::optional<NodeId> GroupLeader::BetterLeader(std::span<const WantedOwner> wanted) const {
+  const NodeRoles& roles = view_->roles();
+  for (const WantedOwner& owner : wanted) {
+    if (owner.node == view_->self() || owner.is_witness) break;
+    const bool is_better = &owner == &wanted.front() ||
+                           roles.LeadPriorityOf(owner.node) > roles.LeadPriorityOf(view_->self());
+    if (is_better && MayLead(owner.node)) return owner.node;
+  }
+  return std::nullopt;
+}
+
+// A reader stays a learner, and counts only until it has its data.
+bool GroupLeader::IsCatchingUp(const Replica& replica, const Member& learner) const {
+  return view_->roles().Of(learner.node) != NodeRole::kReader ||
+         replica.leader_state().MatchOf(learner) == LogIndex(0);
+}
+
 bool GroupLeader::Teaches(const Replica& replica) const {
-  return std::ranges::any_of(replica.membership().learners,
-                             [&](const Member& learner) { return view_->IsAlive(learner.node); });
+  return std::ranges::any_of(replica.membership().learners, [&](const Member& learner) {
+    return view_->IsAlive(learner.node) && IsCatchingUp(replica, learner);
+  });
 }
 
 // A voter that still replies does not count as gone, whatever the topology says.

@@ -52,6 +52,9 @@ class GroupLeader {
   void HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
   bool IsTooEarly(const Replica& replica, const MembershipChange& change, MonoUs now) const;
   bool MayLead(NodeId node) const;
+  // The node that is to take the lead from this one, if any.
+  std::optional<NodeId> BetterLeader(std::span<const WantedOwner> wanted) const;
+  bool IsCatchingUp(const Replica& replica, const Member& learner) const;
   bool Teaches(const Replica& replica) const;
   void CountLearners();
   bool HasRoom(NodeId learner) const;

@@ -30,11 +30,15 @@ LoadModel::LoadModel(const PlacementTable& table, std::vector<LoadedNode> nodes,
     }
     Charge(partition, 1);
   }
+  uint8_t priority = 0;
+  for (const LoadedNode& node : nodes_) priority = std::max(priority, node.lead_priority);
   double threads = 0;
   double limit_bytes = 0;
   for (size_t i = 0; i < nodes_.size(); ++i) {
-    mean_busy_ += sums_[i].cpu;
-    threads += Threads(i);
+    if (nodes_[i].lead_priority == priority) {
+      mean_busy_ += sums_[i].cpu;
+      threads += Threads(i);
+    }
     if (nodes_[i].limit_bytes != 0) mean_full_ += sums_[i].bytes;
     limit_bytes += static_cast<double>(nodes_[i].limit_bytes);
   }
@@ -80,7 +84,7 @@ double LoadModel::Full(size_t node, double more_bytes) const {
 }
 
 bool LoadModel::MayReplace(size_t partition, size_t from, size_t to) const {
-  if (!cells_.empty()) return false;
+  if (!cells_.empty() || nodes_[from].lead_priority != nodes_[to].lead_priority) return false;
   const auto objects = [&](size_t member) {
     return member == to ||
            (nodes_[member].zone == nodes_[to].zone && nodes_[from].zone != nodes_[to].zone);

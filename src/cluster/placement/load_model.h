@@ -22,6 +22,7 @@ struct LoadedNode {
   size_t threads = 1;
   double other_cpu = 0;      // what belongs to no partition
   uint64_t limit_bytes = 0;  // 0: not known, and never full
+  uint8_t lead_priority = 0;
 };
 
 struct PartitionLoad {
@@ -48,7 +49,7 @@ class LoadModel {
   const std::vector<size_t>& held(size_t node) const { return sums_[node].held; }
   size_t led_count(size_t node) const { return sums_[node].led_count; }
 
-  // CPU use per thread: of a node, of the whole cluster, and of a node's busiest thread.
+  // CPU use per thread: of a node, of all that have the highest lead priority, and of a node's busiest thread.
   double Busy(size_t node) const { return sums_[node].cpu / Threads(node); }
   double mean_busy() const { return mean_busy_; }
   double BusiestThread(size_t node) const;
@@ -62,6 +63,9 @@ class LoadModel {
   double Full(size_t node, double more_bytes = 0) const;
   double mean_full() const { return mean_full_; }
 
+  bool MayLead(size_t partition, size_t node) const {
+    return nodes_[node].lead_priority >= nodes_[leader(partition)].lead_priority;
+  }
   // Whether `to` may take over the copy of `from`: it is no member of the group yet, and the
   // group's members would be spread over no fewer zones.
   bool MayReplace(size_t partition, size_t from, size_t to) const;

@@ -51,6 +51,7 @@ LoadPlan::LoadPlan(LoadModel* model, std::vector<Pinned> pinned)
 
 double LoadPlan::LeadGain(size_t partition, size_t to, Relief relief) const {
   const LoadModel& model = *model_;
+  if (!model.MayLead(partition, to)) return 0;
   const size_t from = model.leader(partition);
   const double cpu = model.load(partition).cpu;
   const double node_after = model.Busy(to) + cpu / model.Threads(to);
@@ -146,6 +147,7 @@ void LoadPlan::MakeRoom(size_t source) {
     if (before.leader(partition) != source || !is_hot || pinned_[partition] == Pinned::kAll)
       continue;
     for (const size_t to : before.owners(partition).subspan(1)) {
+      if (!before.MayLead(partition, to)) continue;
       MoveLead(partition, to);
       RelieveNodes({to});
       bool helps = model_->Busy(source) <= busy_max;

@@ -37,7 +37,8 @@ using ZoneId = StrongId<struct ZoneIdTag, uint32_t>;
 struct PlacementNode {
   NodeId id;
   ZoneId zone;
-  uint32_t weight = 1;  // 0: being drained, owns nothing
+  uint32_t weight = 1;        // 0: owns nothing
+  uint8_t lead_priority = 0;  // see placement_sites.h
   bool operator==(const PlacementNode&) const = default;
 };
 

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/placement/placement_codec.h"
+#include "cluster/placement/placement_sites.h"
 #include "cluster/placement/placement_witnesses.h"
 #include "cluster/topology/node_metadata.h"
 
@@ -55,14 +56,18 @@ std::string BalanceMark(const TopologyState& topology, std::string_view table) {
     writer.U64(node.id.value());
     writer.Varint(node.zone.value());
     writer.Varint(node.weight);
+    if (node.lead_priority != 0) writer.U8(node.lead_priority);
   }
+  for (const PlacementNode& node : NodesOfRole(topology, NodeRole::kWitness))
+    writer.U64(node.id.value());
   writer.Bytes(table);
   return std::to_string(HashBytes(inputs, 0));
 }
 
 }  // namespace
 
-std::vector<PlacementNode> PlacementNodes(const TopologyState& topology) {
+std::vector<PlacementNode> PlacementNodes(const TopologyState& topology, NodeRole role) {
+  const NodeRoles roles(topology);
   std::map<std::string_view, uint32_t> zones;
   for (const auto& [id, node] : topology.nodes()) zones[node.zone] = 0;
   uint32_t next = 0;
@@ -71,9 +76,17 @@ std::vector<PlacementNode> PlacementNodes(const TopologyState& topology) {
   for (const auto& [id, node] : topology.nodes()) {
     const bool is_active = node.status == NodeStatus::kActive;
     if (!is_active && node.status != NodeStatus::kDraining) continue;
-    nodes.push_back({id, ZoneId(zones[node.zone]), is_active ? node.weight : 0});
+    nodes.push_back({id, ZoneId(zones[node.zone]),
+                     is_active && roles.Of(id) == role ? node.weight : 0,
+                     roles.LeadPriorityOf(id)});
   }
   WeighByMemory(topology, &nodes);
+  return nodes;
+}
+
+std::vector<PlacementNode> NodesOfRole(const TopologyState& topology, NodeRole role) {
+  std::vector<PlacementNode> nodes = PlacementNodes(topology, role);
+  std::erase_if(nodes, [](const PlacementNode& node) { return node.weight == 0; });
   return nodes;
 }
 
@@ -139,10 +152,13 @@ std::optional<TopologyCommand> NextPlacement(const PlacementPolicy& policy,
   const bool has_previous =
       present.has_value() && present->partition_count() == policy.partition_count;
   const PlacementTable* const previous = has_previous ? &*present : nullptr;
-  StatusOr<PlacementTable> planned = PlanPlacement(policy, nodes, previous);
+  StatusOr<PlacementTable> planned = PlanForLeadPriorities(policy, nodes, previous);
   if (!planned.ok()) return std::nullopt;
   if (HaveWitnesses(topology, previous)) {
-    planned->set_witnesses(PlanWitnesses(nodes, *planned, previous));
+    const std::vector<PlacementNode> witnesses = NodesOfRole(topology, NodeRole::kWitness);
+    const bool takes_any = witnesses.empty() || planned->copies() < kCopiesBesideWitness;
+    planned->set_witnesses(takes_any ? PlanWitnesses(nodes, *planned, previous)
+                                     : DealToWitnesses(witnesses, policy.partition_count));
   }
   TopologyCommand command;
   command.kind = TopologyCommand::Kind::kSetPlacement;

@@ -8,13 +8,17 @@
 
 #include "cluster/placement/placement.h"
 #include "cluster/raft/membership_plan.h"
+#include "cluster/topology/node_roles.h"
 #include "cluster/topology/topology_state.h"
 
 namespace torc::cluster {
 
-// The nodes to plan with: active ones with their weight, draining ones with weight 0. Joining and
-// dead nodes are left out. Zones are numbered in the order of their names.
-std::vector<PlacementNode> PlacementNodes(const TopologyState& topology);
+// The nodes to plan with: active ones of that role with their weight, other active and draining ones
+// with weight 0. Joining and dead nodes are left out. Zones are numbered in the order of their names.
+std::vector<PlacementNode> PlacementNodes(const TopologyState& topology,
+                                          NodeRole role = NodeRole::kFull);
+// The active nodes of that role.
+std::vector<PlacementNode> NodesOfRole(const TopologyState& topology, NodeRole role);
 
 // The placement policy that the topology's settings define.
 PlacementPolicy PolicyOf(const TopologyState& topology);

@@ -37,6 +37,8 @@ void EncodeCoalescedHeartbeat(const CoalescedHeartbeat& coalesced_heartbeat, std
     next = uint64_t{led.group.value()} + 1;
     before = led;
   }
+  if (coalesced_heartbeat.extension_us > 0)
+    writer.Varint(static_cast<uint64_t>(coalesced_heartbeat.extension_us));
 }
 
 std::optional<CoalescedHeartbeat> DecodeCoalescedHeartbeat(std::string_view bytes) {
@@ -66,6 +68,12 @@ std::optional<CoalescedHeartbeat> DecodeCoalescedHeartbeat(std::string_view byte
     }
     coalesced_heartbeat.groups.push_back(led);
     next = group + 1;
+  }
+  if (reader.remaining() > 0) {
+    const uint64_t extension_us = reader.Varint();
+    if (extension_us == 0 || extension_us > CoalescedHeartbeat::kExtensionUsMax)
+      return std::nullopt;
+    coalesced_heartbeat.extension_us = static_cast<int64_t>(extension_us);
   }
   if (!reader.done()) return std::nullopt;
   return coalesced_heartbeat;

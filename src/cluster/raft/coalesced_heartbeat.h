@@ -28,12 +28,16 @@ struct LedGroup {
 };
 
 struct CoalescedHeartbeat {
+  // So that the longest promise ends within the shortest election timeout.
+  static constexpr int64_t kExtensionUsMax = 580'000;
+
   bool is_answer = false;
   uint64_t number = 0;  // an answer has that of the coalesced heartbeat
   Incarnation from{};   // of the nodes: the frame names them
   Incarnation to{};
   // Ascending. In an answer: those of the coalesced heartbeat in which the other node is not followed.
   std::vector<LedGroup> groups{};
+  int64_t extension_us = 0;  // the lease is this much longer than usual, because the node is far
   bool operator==(const CoalescedHeartbeat&) const = default;
 };
 
@@ -55,7 +59,7 @@ class SentCoalescedHeartbeats {
 
  private:
   // An older one's lease would have ended before its answer came.
-  static constexpr size_t kKept = 4;
+  static constexpr size_t kKept = 6;
 
   uint64_t last_number_ = 0;
   std::map<NodeId, std::deque<Sent>> sent_;

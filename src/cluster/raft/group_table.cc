@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/key_slot.h"
 #include "base/prefetch.h"
+#include "cluster/raft/coalesced_heartbeat.h"
 #include "cluster/raft/generation.h"
 
 namespace torc::cluster {
@@ -60,9 +61,12 @@ Replica* GroupTable::Put(GroupId group, Recovered recovered, MonoUs now) {
 void GroupTable::Restore(GroupId group, Recovered recovered, MonoUs now) {
   if (recovered.retired) {
     retired_[group] = std::move(recovered);
-  } else {
-    Put(group, std::move(recovered), now);
+    return;
   }
+  Replica* const replica = Put(group, std::move(recovered), now);
+  // The former process may have granted an extended lease.
+  if (!options_.planted.Has(PlantedBug::kPromiseForgottenAtRestart))
+    replica->Promise(options_.lease_us + CoalescedHeartbeat::kExtensionUsMax, now);
 }
 
 void GroupTable::Found(GroupId group, const Membership& membership, MonoUs now) {

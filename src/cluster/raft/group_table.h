@@ -38,6 +38,8 @@ class GroupTable {
   GroupTable(const GroupTable&) = delete;
   GroupTable& operator=(const GroupTable&) = delete;
 
+  // For all replicas, from their next timeout on. lease_us and promise_us must stay as they are.
+  void set_options(const ReplicaOptions& options) { options_ = options; }
   // Adds a replica that was found on disk at the start, or remembers that it was retired.
   void Restore(GroupId group, Recovered recovered, MonoUs now);
   // Begins a group whose first members are in `membership`, this node among them.

@@ -23,6 +23,16 @@ T ReachedBy(OfVoters<T>* values, size_t needed) {
   return (*values)[needed - 1];
 }
 
+// How many appends may be on their way to one follower. A long link has room for many short ones.
+size_t WindowOf(const ReplicaState& state) {
+  constexpr size_t kShortAppendsMax = 4096;
+  const ReplicaOptions& options = state.options;
+  const bool is_wide =
+      options.distance_us > 0 &&
+      state.log.size_bytes() <= options.appends_in_flight_max * options.append_bytes_max;
+  return is_wide ? kShortAppendsMax : options.appends_in_flight_max;
+}
+
 }  // namespace
 
 void LeaderState::Begin(MonoUs now, Output* out) {
@@ -175,7 +185,7 @@ void LeaderState::OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs 
   for (const PeerProgress& peer : peers_) {
     if (peer.is_voter) heard.push_back(peer.coalesced_heartbeat_at);
   }
-  if (state_->IsVoter()) heard.push_back(now);
+  if (state_->IsVoter()) heard.push_back(std::max(now, sent_at));
   const size_t needed = state_->log.majority();
   if (heard.size() >= needed) lease_.Prove(ReachedBy(&heard, needed));
 }
@@ -271,7 +281,7 @@ void LeaderState::SendAppends(MonoUs now, Output* out) {
     }
     if (peer.stride >= state_->options.append_entries_max) peer.stride = 0;
     const bool is_wary = peer.flow == PeerProgress::Flow::kProbe || peer.stride != 0;
-    const size_t window = is_wary ? 1 : state_->options.appends_in_flight_max;
+    const size_t window = is_wary ? 1 : WindowOf(*state_);
     while (peer.next <= state_->log.last_index() && peer.in_flight < window) {
       SendAppendTo(&peer, now, out);
       if (peer.flow == PeerProgress::Flow::kProbe) break;
@@ -372,14 +382,15 @@ bool LeaderState::HasNews(MonoUs now) const {
   MonoUs told_before = now - (now.value() % (2 * heartbeat_us) + heartbeat_us / 4);
   // A commit notice is seldom lost.
   if (noticed_ == state_->committed) told_before = told_before - state_->options.election_us;
+  const int64_t travel_us = 2 * state_->options.distance_us;
   const bool has_waited = now >= beat_at_ + state_->options.election_us / 2;
   return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
     // A member that gets entries learns the commit index from these.
     const bool is_behind = peer.told < state_->committed && peer.told_at < told_before;
     // Entries that have just been sent are on their way.
     const bool is_late =
-        peer.match < state_->log.last_index() && now >= peer.moved_at + heartbeat_us;
-    const bool lacks = is_late || peer.round < lease_.round();
+        peer.match < state_->log.last_index() && now >= peer.moved_at + heartbeat_us + travel_us;
+    const bool lacks = is_late || (peer.round < lease_.round() && now >= beat_at_ + travel_us);
     return (is_behind || lacks) && (has_waited || Reachable(peer.member, now));
   });
 }

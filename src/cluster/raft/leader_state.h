@@ -30,7 +30,8 @@ class LeaderState {
   // --- Events, and what follows from them
   // The reply is of the current term.
   void OnReply(const RaftMessage& message, MonoUs now);
-  // The member follows this leader, and has received the heartbeat that was sent at `sent_at`.
+  // The member follows this leader, and has received the heartbeat that was sent at `sent_at`. One that
+  // extends the lease counts as sent that much later.
   void OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs now);
   // Makes the next Flush send a heartbeat to every member.
   void AskAll() { round_wanted_ = true; }

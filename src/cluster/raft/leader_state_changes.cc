@@ -46,7 +46,8 @@ Result LeaderState::ChangeAllowed(const MembershipChange& change) const {
 }
 
 int64_t LeaderState::FreshUs() const {
-  return kFreshHeartbeats * state_->options.heartbeat_us + state_->options.lease_us / 2;
+  return kFreshHeartbeats * state_->options.heartbeat_us + state_->options.lease_us / 2 +
+         state_->options.distance_us;
 }
 
 // A change that too few of the next voters could agree to would leave the group without a majority,

@@ -14,7 +14,8 @@ bool IsSame(const Member& member, const WantedOwner& owner) {
 bool IsWanted(const Member& member, const Membership& present,
               std::span<const WantedOwner> wanted) {
   return std::any_of(wanted.begin(), wanted.end(), [&](const WantedOwner& owner) {
-    return IsSame(member, owner) && owner.is_witness == present.IsWitness(member);
+    return IsSame(member, owner) && owner.is_witness == present.IsWitness(member) &&
+           !(owner.is_reader && present.IsVoter(member));
   });
 }
 
@@ -34,6 +35,26 @@ MembershipStep Step(ChangeKind kind, const Member& member, Epoch epoch) {
   return {{kind, member.node, member.incarnation, epoch}, std::nullopt};
 }
 
+bool IsReader(const Member& member, std::span<const WantedOwner> wanted) {
+  return std::ranges::any_of(
+      wanted, [&](const WantedOwner& owner) { return owner.is_reader && IsSame(member, owner); });
+}
+
+enum class Newcomers : bool { kVoters, kReaders };
+
+std::optional<MembershipStep> Admit(Newcomers which, const Membership& present, const Member& self,
+                                    std::span<const WantedOwner> wanted, Epoch epoch) {
+  for (const WantedOwner& owner : wanted) {
+    if (owner.is_reader != (which == Newcomers::kReaders)) continue;
+    // On the leader's own node it is an earlier incarnation, of a placement that is out of date.
+    if (IsPresent(owner, present) || owner.node == self.node) continue;
+    MembershipStep step = Step(ChangeKind::kAddLearner, {owner.node, owner.incarnation, 0}, epoch);
+    step.change.is_witness = owner.is_witness;
+    return step;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<MembershipStep> NextStep(const Membership& present, const Member& self,
@@ -43,13 +64,7 @@ std::optional<MembershipStep> NextStep(const Membership& present, const Member& 
   for (const Member& learner : present.learners) {
     if (!is_wanted(learner) && learner != self) return Step(ChangeKind::kRemove, learner, epoch);
   }
-  for (const WantedOwner& owner : wanted) {
-    // On the leader's own node it is an earlier incarnation, of a placement that is out of date.
-    if (IsPresent(owner, present) || owner.node == self.node) continue;
-    MembershipStep step = Step(ChangeKind::kAddLearner, {owner.node, owner.incarnation, 0}, epoch);
-    step.change.is_witness = owner.is_witness;
-    return step;
-  }
+  if (auto step = Admit(Newcomers::kVoters, present, self, wanted, epoch)) return step;
   for (const Member& voter : present.voters) {
     const bool is_gone = std::find(gone.begin(), gone.end(), voter.node) != gone.end() ||
                          HasLearner(present, voter.node);
@@ -58,7 +73,8 @@ std::optional<MembershipStep> NextStep(const Membership& present, const Member& 
     }
   }
   for (const Member& learner : present.learners) {
-    if (is_wanted(learner)) return Step(ChangeKind::kPromote, learner, epoch);
+    if (is_wanted(learner) && !IsReader(learner, wanted))
+      return Step(ChangeKind::kPromote, learner, epoch);
   }
   for (const Member& voter : present.voters) {
     const bool is_witness = present.IsWitness(voter) && voter != self;
@@ -75,7 +91,8 @@ std::optional<MembershipStep> NextStep(const Membership& present, const Member& 
       self_is_surplus = true;
     }
   }
-  if (!self_is_surplus || transfer_target == nullptr) return std::nullopt;
+  if (!self_is_surplus) return Admit(Newcomers::kReaders, present, self, wanted, epoch);
+  if (transfer_target == nullptr) return std::nullopt;
   return MembershipStep{{}, *transfer_target};
 }
 

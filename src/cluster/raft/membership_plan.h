@@ -7,7 +7,7 @@
 // newcomer that is promoted beside one, and fails, would take the quorum along); learners become
 // voters; surplus voters leave, witnesses first and the primary itself last, after a hand-over. So
 // copies are never fewer than they were until the new ones are full. A witness that is to have data
-// leaves, and comes back as a newcomer.
+// leaves, and comes back as a newcomer; so does a voter that is to be a reader. Readers are admitted last.
 
 #include <optional>
 #include <span>
@@ -22,6 +22,7 @@ struct WantedOwner {
   NodeId node;
   Incarnation incarnation;
   bool is_witness = false;
+  bool is_reader = false;  // it stays a learner
 };
 
 // Either a change or, if `transfer_to` is set, a hand-over to that member.

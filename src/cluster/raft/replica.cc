@@ -243,8 +243,9 @@ void Replica::PeerLost(NodeId node, MonoUs now) {
   state_.quiescent = false;
   // Voters stand one after the other, and not before the old leader's lease has lapsed at all of
   // them.
-  const MonoUs promise_over =
-      contact_at_ + state_.options.promise_us + state_.options.promise_us / 16;
+  const MonoUs promise_over = std::max(contact_at_ + state_.options.promise_us, promised_until_) +
+                              state_.options.promise_us / 16;
+  if (stood_back_for_ > state_.term && now >= promise_over) return;
   election_at_ = std::max(now, promise_over) + Stagger(state_.options.stagger_us * 2 / 5);
 }
 

@@ -80,6 +80,8 @@ class alignas(64) Replica {
   // A heartbeat for all groups that a node leads (coalesced_heartbeat.h). False if this replica
   // does not follow that node in that term.
   bool HearCoalescedHeartbeat(NodeId node, Incarnation incarnation, Term term, MonoUs now);
+  // The replica helps to elect nobody before a lease of this length, granted now, has lapsed.
+  void Promise(int64_t lease_us, MonoUs now);
   // The current leader has sent its commit index outside of a Raft message.
   void HearCommit(LogIndex committed, MonoUs now, Output* out);
   // The connection to a node was reset, or the failure detector says that it is dead or has
@@ -137,8 +139,6 @@ class alignas(64) Replica {
   bool quiescent() const { return state_.quiescent; }
   // A primary that has committed an entry of its own term.
   bool Established() const { return IsPrimary() && state_.committed >= leader_state_.start(); }
-  // Its store holds effects that were never committed; eventual reads must not be served from it.
-  bool Dirty() const { return !IsPrimary() && state_.applied > state_.committed; }
   void CheckInvariants() const;
   // Prefetches what a replicated write reads in that role, which is a small part of a replica.
   void Prefetch(Role role) const;
@@ -180,8 +180,10 @@ class alignas(64) Replica {
   ReplicaState state_;
 
   Rng rng_;
-  MonoUs suspected_at_;        // last told that the primary is lost
-  std::vector<Member> votes_;  // of this candidacy, without the own one
+  MonoUs promised_until_{INT64_MIN};  // by Promise
+  MonoUs suspected_at_;               // last told that the primary is lost
+  Term stood_back_for_;               // the last term that it has left to another pre-candidate
+  std::vector<Member> votes_;         // of this candidacy, without the own one
   // Counted since a leader was last known.
   int candidacies_ = 0;
   int pre_votes_ = 0;

@@ -82,13 +82,20 @@ void Replica::BeginAfresh(bool stands, MonoUs now, Output* out) {
   Flush(now, out);
 }
 
+void Replica::Promise(int64_t lease_us, MonoUs now) {
+  const ReplicaOptions& options = state_.options;
+  promised_until_ =
+      std::max(promised_until_, now + lease_us * options.promise_us / options.lease_us);
+  election_at_ = std::max(election_at_, promised_until_);
+}
+
 bool Replica::PromiseHolds(MonoUs now) const {
   if (IsPrimary()) {
     if (leader_state_.lease().forfeited()) return false;
     const MonoUs sent_at = leader_state_.lease().confirmed_sent_at();
     return sent_at.value() != INT64_MIN && now < sent_at + state_.options.promise_us;
   }
-  return now < contact_at_ + state_.options.promise_us;
+  return now < std::max(contact_at_ + state_.options.promise_us, promised_until_);
 }
 
 void Replica::OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* out) {
@@ -99,6 +106,16 @@ void Replica::OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* o
   reply.yes = vouches && message.term > state_.term && LogIsCurrent(state_, message) &&
               !primary_lives && !PromiseHolds(now);
   if (reply.yes) reply.term = message.term;
+  // Far apart, voters stand within a round trip of one another, and would split the vote. So one stands
+  // back, but only once for a term: the other may never get its replies.
+  const bool stands_back = reply.yes && state_.options.distance_us > 0 &&
+                           message.term > stood_back_for_ &&
+                           (state_.role != Role::kPreCandidate || message.from < state_.self);
+  if (stands_back) {
+    stood_back_for_ = message.term;
+    if (state_.role == Role::kPreCandidate) state_.role = Role::kFollower;
+    election_at_ = std::max(election_at_, now + state_.options.stagger_us);
+  }
   // The candidate lacks entries that this witness has and cannot win, so the witness stands at
   // once.
   const bool is_needed = state_.IsWitness() && state_.IsVoter() && !LogIsCurrent(state_, message) &&

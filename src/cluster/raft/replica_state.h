@@ -30,6 +30,7 @@ struct ReplicaOptions {
   int64_t retransmit_us = 150'000;  // without progress before entries are sent again
   int64_t snapshot_us = 5'000'000;  // before a snapshot is sent again
   int64_t transfer_us = 600'000;    // before a hand-over is given up
+  int64_t distance_us = 0;          // the round trip to the farthest node; 0: all are near
   size_t append_entries_max = 256;  // in one message
   size_t append_bytes_max = 256 * 1024;
   size_t appends_in_flight_max = 16;  // per follower
@@ -89,6 +90,8 @@ struct ReplicaState {
 
   const Membership& membership() const { return log.membership(); }
   bool IsVoter() const { return log.owner_votes(); }
+  // Its store holds effects that were never committed; eventual reads must not be served from it.
+  bool IsDirty() const { return role != Role::kPrimary && applied > committed; }
   bool IsStale() const { return patience == 0; }
   bool IsWitness() const { return log.owner_is_witness(); }
   bool Has(PlantedBug bug) const { return options.planted.Has(bug); }

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "cluster/topology/node_roles.h"
 
 namespace torc::cluster {
 namespace {
@@ -36,14 +37,17 @@ std::optional<TopologyCommand> GuardChangeFor(const TopologyState& topology,
 std::vector<TopologyCommand> GuardDrains(const TopologyState& topology,
                                          const std::set<NodeId>& unreachable) {
   std::vector<TopologyCommand> commands;
-  auto staying = std::ranges::count_if(topology.nodes(), [](const auto& item) {
-    return item.second.status == NodeStatus::kActive || item.second.status == NodeStatus::kJoining;
+  const NodeRoles roles(topology);
+  auto staying = std::ranges::count_if(topology.nodes(), [&](const auto& item) {
+    const NodeStatus status = item.second.status;
+    return roles.IsFull(item.first) &&
+           (status == NodeStatus::kActive || status == NodeStatus::kJoining);
   });
   const auto& policies = topology.policies();
   for (const auto& [id, node] : topology.nodes()) {
     if (staying >= topology.copies()) break;
     if (node.status != NodeStatus::kDraining || unreachable.contains(id)) continue;
-    if (!policies.contains(GuardName(id))) continue;
+    if (!policies.contains(GuardName(id)) || !roles.IsFull(id)) continue;
     commands.push_back({.kind = TopologyCommand::Kind::kSetStatus, .nodes = {node}});
     commands.back().nodes[0].status = NodeStatus::kActive;
     ++staying;

@@ -27,15 +27,22 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.Blob(node_metadata.client_ipv6);
   writer.U16(node_metadata.client_port);
   writer.U16(node_metadata.client_tls_port);
-  const bool is_standalone =
-      node_metadata.standalone_port != 0 || node_metadata.standalone_tls_port != 0;
-  if (node_metadata.replica_port == 0 && node_metadata.replica_tls_port == 0 && !is_standalone)
-    return command;
+  // Groups of fields at the end that are all 0 are left out.
+  size_t needed_bytes = command.bytes.size();
+  const auto end_group = [&] {
+    if (command.bytes.find_first_not_of('\0', needed_bytes) != std::string::npos)
+      needed_bytes = command.bytes.size();
+  };
   writer.U16(node_metadata.replica_port);
   writer.U16(node_metadata.replica_tls_port);
-  if (!is_standalone) return command;
+  end_group();
   writer.U16(node_metadata.standalone_port);
   writer.U16(node_metadata.standalone_tls_port);
+  end_group();
+  writer.U8(static_cast<uint8_t>(node_metadata.role));
+  writer.U8(node_metadata.lead_priority);
+  end_group();
+  command.bytes.resize(needed_bytes);
   return command;
 }
 
@@ -61,6 +68,10 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   }
   node_metadata.standalone_port = reader.U16();
   node_metadata.standalone_tls_port = reader.U16();
+  const auto role = static_cast<NodeRole>(reader.U8());
+  if (role > NodeRole::kReader) return node_metadata;
+  node_metadata.role = role;
+  node_metadata.lead_priority = reader.U8();
   return node_metadata;
 }
 

@@ -12,6 +12,13 @@
 
 namespace torc::cluster {
 
+// cluster-node-role. The values are in the topology.
+enum class NodeRole : uint8_t {
+  kFull,     // keeps copies, votes and leads
+  kWitness,  // only votes
+  kReader,   // keeps additional copies, which neither vote nor lead
+};
+
 struct NodeMetadata {
   static constexpr std::string_view kPrefix = "card/";
   static constexpr size_t kTextBytesMax = 255;
@@ -31,6 +38,8 @@ struct NodeMetadata {
   uint16_t standalone_tls_port = 0;
   bool lacks_transactions = false;  // written by a release without standalone-port
   uint8_t lacking_features = 0;     // ReleaseFeature bits
+  NodeRole role = NodeRole::kFull;
+  uint8_t lead_priority = 0;  // of a partition's owners, one with the highest leads
   bool operator==(const NodeMetadata&) const = default;
 };
 

@@ -4,6 +4,8 @@
 #include <map>
 #include <tuple>
 
+#include "cluster/topology/node_roles.h"
+
 namespace torc::cluster {
 
 size_t TopologyVoterCount(size_t usable_nodes) {
@@ -15,10 +17,11 @@ size_t TopologyVoterCount(size_t usable_nodes) {
 std::vector<NodeId> ChooseTopologyVoters(const TopologyState& topology,
                                          std::span<const NodeId> present) {
   std::vector<const TopologyNode*> usable;
+  const NodeRoles roles(topology);
   for (const auto& [id, node] : topology.nodes()) {
     const bool is_leaving =
         node.status == NodeStatus::kDead || node.status == NodeStatus::kDraining;
-    if (!is_leaving) usable.push_back(&node);
+    if (!is_leaving && roles.Of(id) != NodeRole::kReader) usable.push_back(&node);
   }
   std::map<std::string, size_t> chosen_in_zone;
   std::vector<NodeId> chosen;
@@ -34,6 +37,15 @@ std::vector<NodeId> ChooseTopologyVoters(const TopologyState& topology,
     ++chosen_in_zone[(*best)->zone];
     chosen.push_back((*best)->id);
     usable.erase(best);
+  }
+  // With three zones or more, none may have a majority. Those chosen last are from the fullest.
+  while (chosen_in_zone.size() >= 3 && chosen.size() > 3) {
+    const size_t fullest = chosen_in_zone[topology.Find(chosen.back())->zone];
+    if (2 * fullest < chosen.size()) break;
+    for (int i = 0; i < 2; ++i) {
+      --chosen_in_zone[topology.Find(chosen.back())->zone];
+      chosen.pop_back();
+    }
   }
   std::sort(chosen.begin(), chosen.end());
   return chosen;

@@ -13,7 +13,7 @@ namespace torc::cluster {
 // 1 voter for up to 2 usable nodes, 3 for up to 4, 5 for up to 49, then 7.
 size_t TopologyVoterCount(size_t usable_nodes);
 
-// Chooses among nodes that are neither dead nor draining. `present` voters stay while they are
+// Chooses among nodes that are not dead, draining or readers. `present` voters stay while they are
 // usable and do not overfill a zone; ties go to the lower id, so that all nodes agree.
 std::vector<NodeId> ChooseTopologyVoters(const TopologyState& topology,
                                          std::span<const NodeId> present);

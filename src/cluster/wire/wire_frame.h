@@ -16,7 +16,7 @@
 //
 //   Versions. A hello says which versions of the payloads a node speaks; both use the highest they
 //   share. From version 2 on a hello also carries the cluster id of its sender, and from version 3
-//   on its number of shards.
+//   on its number of shards. Version 4 adds compressed frames.
 //
 // Pure: sessions know no socket and no clock. The socket's owner resends frames that were refused
 // before the hello, or leaves that to the protocol's own retries.
@@ -37,10 +37,11 @@ enum class FrameKind : uint8_t {
   kHello = 0,  // created and consumed by FrameSession itself
   kGossip = 1,
   kReplication = 2,
-  kTransfer = 3,  // snapshots and moves
-  kForward = 4,   // commands run for another node
+  kTransfer = 3,    // snapshots and moves
+  kForward = 4,     // commands run for another node
+  kCompressed = 5,  // holds a frame of another kind; created and consumed by the bus
 };
-inline constexpr uint8_t kFrameKindMax = 4;
+inline constexpr uint8_t kFrameKindMax = 5;
 
 inline constexpr size_t kFrameHeadBytes = 60;
 inline constexpr size_t kFrameTagBytesMax = 32;
@@ -64,6 +65,7 @@ using SessionId = StrongId<struct SessionIdTag, uint64_t>;
 
 inline constexpr uint8_t kVersionWithClusterId = 2;
 inline constexpr uint8_t kVersionWithShards = 3;
+inline constexpr uint8_t kVersionWithCompression = 4;
 
 struct FrameVersions {
   uint8_t min = 1;

@@ -1,5 +1,8 @@
 #include "command/cluster/cluster_interface.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "command/session.h"
@@ -36,6 +39,21 @@ void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, En
   out->assign("MOVED ").append(DecimalText(slot).view()).append(" ");
   out->append(EndpointFor(node, client, type)).append(":");
   out->append(DecimalText(PortFor(node, client.encrypted)).view());
+}
+
+uint16_t ClusterMap::NearestCopy(PartitionId partition) const {
+  if (primaries.empty()) return kNobody;
+  const auto remoteness = [this](uint16_t place) {
+    return std::pair(nodes[place].distance_us, nodes[place].zone != own_zone);
+  };
+  uint16_t nearest = kNobody;
+  const auto consider = [&](uint16_t place) {
+    if (place == kNobody || nodes[place].myself || nodes[place].failed) return;
+    if (nearest == kNobody || remoteness(place) < remoteness(nearest)) nearest = place;
+  };
+  consider(primaries[partition.value()]);
+  std::ranges::for_each(replicas[partition.value()], consider);
+  return nearest;
 }
 
 std::vector<bool> ClusterMap::Leaders() const {

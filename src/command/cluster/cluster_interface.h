@@ -62,6 +62,8 @@ struct ClusterNodeView {
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
   bool lacks_transactions = false;  // it runs a release from before standalone-port
+  std::string_view role = "full";   // as cluster-node-role names it
+  int64_t distance_us = 0;          // the round trip from here; 0: near, or not measured
   bool operator==(const ClusterNodeView&) const = default;
 };
 
@@ -92,8 +94,10 @@ struct ClusterMap {
   std::vector<std::string> master_names;  // sentinel-master-names
   std::vector<ClusterNodeView> nodes;
   uint64_t own_id = 0;
+  std::string own_zone;
   bool lacks_transactions = false;  // some member does
   uint8_t lacking_features = 0;     // ReleaseFeature bits that some member lacks
+  int64_t distance_us = 0;          // of the farthest live node
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
   // By partition, places in `nodes`: who leads it, and who else should have a copy.
@@ -102,6 +106,9 @@ struct ClusterMap {
   std::shared_ptr<const AvailablePolicy> policy;  // null: all keys are strong
 
   bool IsLedHere(int slot) const;
+  // The place of the nearest other node with a copy of the partition; kNobody if none is up. Among
+  // equally near ones a node of this one's zone is chosen, and then the leader.
+  uint16_t NearestCopy(PartitionId partition) const;
   // By place in `nodes`: whether it leads a partition.
   std::vector<bool> Leaders() const;
   // Slots whose partition nobody is known to lead, or a node that has failed.
@@ -132,6 +139,8 @@ struct ClusterMoveView {
 struct ClusterFigures {
   uint64_t messages_sent = 0;
   uint64_t messages_received = 0;
+  uint64_t bytes_sent = 0;
+  uint64_t bytes_saved = 0;  // by compression
   // Of those led here: whose copies are not yet where they should be, and that have fewer within
   // reach than they should.
   uint64_t partitions_moving = 0;

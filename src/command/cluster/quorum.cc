@@ -25,6 +25,7 @@ std::optional<ReadCopies> ParseReadCopies(std::string_view text, int copies) {
     return ReadCopies::kMost;
   if (EqualsIgnoreCase(text, "session")) return ReadCopies::kSession;
   if (EqualsIgnoreCase(text, "eventual")) return ReadCopies::kOne;
+  if (EqualsIgnoreCase(text, "nearest")) return ReadCopies::kNearest;
   const auto count = ParseInt64(text);
   if (!count || *count < 1 || *count > copies) return std::nullopt;
   return *count == 1 ? ReadCopies::kOne : ReadCopies::kMost;
@@ -46,7 +47,8 @@ void TakeQuorum(ArgCursor& args, int copies, WriteCopies* writes, ReadLevel* rea
       const auto taken = ParseReadCopies(args.Next(), copies);
       if (!taken) {
         return args.Fail(
-            Format("ERR R is strong, session, eventual, configured, or a number of copies up to %d",
+            Format("ERR R is strong, session, eventual, nearest, configured, or a number of copies "
+                   "up to %d",
                    copies));
       }
       *reads = {.copies = *taken};
@@ -58,7 +60,7 @@ void TakeQuorum(ArgCursor& args, int copies, WriteCopies* writes, ReadLevel* rea
     }
   }
   if (!age_ms_max.has_value()) return;
-  if (reads->copies != ReadCopies::kOne) args.Fail("ERR MAXAGE goes with R eventual");
+  if (!IsEventual(reads->copies)) args.Fail("ERR MAXAGE goes with R eventual");
   reads->age_ms_max = *age_ms_max;
 }
 

@@ -23,13 +23,18 @@ enum class ReadCopies : uint8_t {
   kMost,        // the primary's, which most have confirmed
   kSession,     // any that has all that this client has written and read
   kOne,         // any
+  kNearest,     // any, also on standalone-port; a node without one forwards to the nearest
 };
+constexpr bool IsEventual(ReadCopies copies) {
+  return copies >= ReadCopies::kOne;
+}
 
 struct ReadLevel {
   static constexpr int32_t kAnyAge = -1;  // of a session: what read-max-age says
 
   ReadCopies copies = ReadCopies::kConfigured;
-  int32_t age_ms_max = kAnyAge;  // kOne: it has all writes that were acknowledged so long ago
+  int32_t age_ms_max =
+      kAnyAge;  // if eventual: it has all writes that were acknowledged so long ago
 };
 
 // Takes W, R and MAXAGE with their values, as many as there are. `copies`: of each key.

@@ -58,7 +58,7 @@ std::string ClientFlagLetters(const Session& session, const Transport& transport
   if (WatchesChanged(session, now)) letters += 'd';
   if (session.close_after_reply) letters += 'c';
   if (transport.unix_socket) letters += 'U';
-  if (session.reads.copies == ReadCopies::kOne) letters += 'r';
+  if (IsEventual(session.reads.copies)) letters += 'r';
   if (session.no_evict) letters += 'e';
   if (session.no_touch) letters += 'T';
   return letters.empty() ? "N" : letters;

@@ -13,7 +13,8 @@ bool BelongsHere(const ClusterMap& cluster_map, size_t partition) {
   };
   const std::vector<uint16_t>& replicas = cluster_map.replicas[partition];
   const bool leads = is_here(cluster_map.primaries[partition]);
-  return leads ? replicas.size() < static_cast<size_t>(cluster_map.copies)
+  const auto is_owner = [&](uint16_t node) { return cluster_map.nodes[node].role != "reader"; };
+  return leads ? std::ranges::count_if(replicas, is_owner) < cluster_map.copies
                : std::any_of(replicas.begin(), replicas.end(), is_here);
 }
 

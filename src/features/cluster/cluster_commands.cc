@@ -60,7 +60,7 @@ constexpr CommandSpec kQuorumSpec = {
     .acl = kAclConnection,
     .syntax =
         "[W <copies | majority | all | configured>] [R <copies | strong | session | eventual | "
-        "configured>] [MAXAGE milliseconds]",
+        "nearest | configured>] [MAXAGE milliseconds]",
     .complexity = "O(1)",
     .summary = "Says how many copies answer for the connection's writes and reads."};
 

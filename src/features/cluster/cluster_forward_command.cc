@@ -33,6 +33,11 @@ void ServeFor(CommandContext& context, ArgCursor args) {
   const int64_t write_copies =
       args.IntegerIn(0, static_cast<int64_t>(WriteCopies::kAll), "ERR no such write-copies");
   const int64_t no_touch = args.IntegerIn(0, 1, "ERR no-touch is 0 or 1");
+  ReadLevel reads;
+  if (args.Take("NEAREST")) {
+    reads = {ReadCopies::kNearest, static_cast<int32_t>(args.IntegerIn(
+                                       ReadLevel::kAnyAge, INT32_MAX, "ERR no such age"))};
+  }
   const AclUser* const user = context.services.process->access->users.Find(name);
   // What follows would run as somebody else.
   session.close_after_reply = true;
@@ -45,6 +50,7 @@ void ServeFor(CommandContext& context, ArgCursor args) {
   context.reply.set_protocol(session.protocol);
   session.write_copies = static_cast<WriteCopies>(write_copies);
   session.no_touch = no_touch == 1;
+  session.reads = reads;
   if (++session.forward_round == 0) session.forward_round = 1;
   context.reply.Ok();
 }

@@ -223,6 +223,18 @@ void Shards(CommandContext& context, ArgCursor args) {
   }
 }
 
+std::string SitesInfo(const ClusterMap& cluster_map) {
+  std::string text = "cluster_node_role:";
+  ClusterMoveView::Counts far;
+  for (const ClusterNodeView& node : cluster_map.nodes) {
+    if (node.myself) text += node.role;
+    if (node.distance_us > 0 && !node.failed)
+      far[node.name] = static_cast<uint64_t>(node.distance_us / 1000);
+  }
+  return text + "\r\ncluster_round_trip_ms:" + std::to_string(cluster_map.distance_us / 1000) +
+         "\r\ncluster_far_nodes:" + CountsText(far) + "\r\n";
+}
+
 void Info(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   const ClusterMap& cluster_map = ClusterMapOf(context);
@@ -276,6 +288,9 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_stats_partitions_emptied", figures.health->recovered_empty);
   line("cluster_log_memory_bytes", figures.log_memory_bytes);
   line("cluster_changes_memory_bytes", figures.changes_memory_bytes);
+  line("cluster_stats_bus_bytes_sent", figures.bytes_sent);
+  line("cluster_stats_bus_bytes_saved", figures.bytes_saved);
+  text += SitesInfo(cluster_map);
   context.reply.Verbatim("txt", text);
 }
 

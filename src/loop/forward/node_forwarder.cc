@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/key_slot.h"
-#include "base/log.h"
+#include "base/release_feature.h"
 #include "command/acl/acl_user.h"
 #include "engine/shard.h"
 #include "loop/forward/forwarded_scripts.h"
@@ -16,10 +16,8 @@
 namespace torc {
 namespace {
 
-constexpr uint64_t kRetryMs = 10;
 // How long a command waits for a node to accept it. A failover takes a tenth of this.
 constexpr int64_t kGiveUpNs = 5000 * kNsPerMs;
-constexpr int64_t kConnectNs = 2000 * kNsPerMs;
 // A client with a command in flight sends no other while the link has this many bytes unanswered.
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 // Once this many slots are recorded as having a read in flight, every slot counts as having one.
@@ -48,12 +46,6 @@ std::string_view NothingFor(const Session& session) {
   return session.protocol == 3 ? "_\r\n" : "*-1\r\n";
 }
 
-// Updates Session::forwards, which makes all of the connection's commands pass the forwarder.
-void NoteForwards(Connection& connection) {
-  const ForwardedCalls& calls = connection.forwarded;
-  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr || calls.has_lost_watch;
-}
-
 }  // namespace
 
 NodeForwarder::NodeForwarder(Parts parts)
@@ -63,6 +55,11 @@ NodeForwarder::NodeForwarder(Parts parts)
 
 int64_t NodeForwarder::NowNs() const {
   return parts_.shard->clock().MonoNs();
+}
+
+void NodeForwarder::NoteForwards(Connection& connection) {
+  const ForwardedCalls& calls = connection.forwarded;
+  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr || calls.has_lost_watch;
 }
 
 // --- Where a command goes
@@ -244,6 +241,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
       .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
       .hash_slot = route.slot,
       .only_reads = command.Has(kReadonly),
+      .goes_to_nearest = cluster::CallRouter::MayReadCopy(command),
   };
   if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
     return {.kind = Route::Kind::kWait};
@@ -282,10 +280,14 @@ bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request
 const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCopies write_copies) {
   const std::string_view user = session.user == nullptr ? std::string_view("default")
                                                         : std::string_view(session.user->name());
+  const ReadLevel reads = parts_.groups->router().ReadLevelOf(session);
+  const bool reads_nearest = reads.copies == ReadCopies::kNearest &&
+                             (parts_.groups->cluster_map().lacking_features & kFeatureSites) == 0;
+  const auto nearest_age_ms = reads_nearest ? std::optional(reads.age_ms_max) : std::nullopt;
   const NodeLink::Caller* const last = last_caller_;
   if (last != nullptr && last->user == user && last->db == session.db &&
       last->protocol == session.protocol && last->write_copies == write_copies &&
-      last->no_touch == session.no_touch) {
+      last->no_touch == session.no_touch && last->nearest_age_ms == nearest_age_ms) {
     return last;
   }
   last_caller_ = &*callers_
@@ -293,7 +295,8 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
                                 .db = session.db,
                                 .protocol = session.protocol,
                                 .write_copies = write_copies,
-                                .no_touch = session.no_touch})
+                                .no_touch = session.no_touch,
+                                .nearest_age_ms = nearest_age_ms})
                        .first;
   return last_caller_;
 }
@@ -317,6 +320,7 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   if (call.is_stamped && FollowsRead(calls, call.hash_slot)) return AwaitReplies(connection);
   call.client = &connection;
   call.caller = CallerOf(session, session.write_copies);
+  call.goes_to_nearest &= call.caller->nearest_age_ms.has_value();
   NodeLink* const link = LinkFor(call);
   const bool is_behind = link != nullptr && link->waiting_bytes() > kWaitingBytesMax;
   if (is_behind && calls.awaited > 0) return AwaitReplies(connection);
@@ -344,54 +348,6 @@ void NodeForwarder::Add(NodeLink* link, Call call) {
   if (link->lane == nullptr) link->lane = lanes_.Take();
   const Stamp stamp = StampLanes::Open(link->lane, call.hash_slot, &call.place);
   link->Add(call, &stamp);
-}
-
-NodeLink* NodeForwarder::LinkFor(const Call& call) {
-  ForwardedCalls& calls = call.client->forwarded;
-  const bool is_shared = call.use == NodeLink::Use::kShares;
-  if (!is_shared && calls.own != nullptr) return calls.own;
-  const uint16_t place = parts_.groups->PrimaryOf(call.hash_slot);
-  if (place == ClusterMap::kNobody) return nullptr;
-  NodeLink* const link = LinkTo(place, is_shared);
-  if (link == nullptr || link->settling()) return nullptr;
-  if (is_shared) return link;
-  calls.own = link;
-  link->holder = call.client;
-  (call.use == NodeLink::Use::kBlocks ? calls.blocks : calls.watches) = true;
-  return link;
-}
-
-NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
-  const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
-  shared_.resize(nodes.size());
-  if (is_shared && shared_[place] != nullptr) return shared_[place];
-  const ClusterNodeView& node = nodes[place];
-  const auto spare = std::find_if(spare_.begin(), spare_.end(),
-                                  [&](const NodeLink* link) { return link->node() == node.name; });
-  if (!is_shared && spare != spare_.end()) {
-    NodeLink* const link = *spare;
-    spare_.erase(spare);
-    return link;
-  }
-  const auto found = std::find_if(links_.begin(), links_.end(), [&](const auto& link) {
-    return link->is_shared && !link->ended() && link->node() == node.name;
-  });
-  if (is_shared && found != links_.end()) return shared_[place] = found->get();
-  NodeLink::Target target = {.node = node.name, .host = node.host, .port = node.port};
-  if (node.port == 0 || (parts_.access.encrypts && node.tls_port != 0)) {
-    const auto tls = parts_.access.tls();
-    if (!tls.ok()) return nullptr;
-    target.tls = *tls;
-    target.port = node.tls_port;
-  }
-  links_.push_back(std::make_unique<NodeLink>(parts_.loop, std::move(target), parts_.access.proof,
-                                              [this](NodeLink* link) { NoteNews(link); }));
-  NodeLink* const link = links_.back().get();
-  link->is_shared = is_shared;
-  link->began_ns = NowNs();
-  if (is_shared) shared_[place] = link;
-  retry_.StartOnce(kRetryMs);  // so that EndHopeless checks that it connects
-  return link;
 }
 
 void NodeForwarder::Flush() {
@@ -456,6 +412,7 @@ void NodeForwarder::Answer(const Call& call, std::string_view reply) {
 
 void NodeForwarder::SendAgain(const NodeLink::Outcome& outcome) {
   Call call = outcome.call;
+  call.goes_to_nearest = false;
   const bool blocks = call.use == NodeLink::Use::kBlocks;
   const int64_t away_ns = NowNs() - call.sent_ns;
   if (outcome.fate == NodeLink::Fate::kUnknown) {
@@ -530,70 +487,6 @@ void NodeForwarder::Finish(const Call& call, std::string_view reply) {
   if (--calls.awaited == 0) calls.read_slots.clear();
   NoteForwards(connection);
   parts_.remote->Answer(connection, call.reply_slot, call.wants_reply ? reply : std::string_view());
-}
-
-// --- Links
-
-void NodeForwarder::Release(Connection& connection, Reuse reuse) {
-  constexpr size_t kSparesMax = 64;
-  ForwardedCalls& calls = connection.forwarded;
-  NodeLink* const link = std::exchange(calls.own, nullptr);
-  if (link == nullptr) return;
-  calls.blocks = calls.watches = false;
-  calls.watched_slots.clear();
-  NoteForwards(connection);
-  link->holder = nullptr;
-  if (reuse == Reuse::kYes && !link->ended() && spare_.size() < kSparesMax) {
-    spare_.push_back(link);
-  } else {
-    link->Dismiss();
-    NoteNews(link);  // Dismiss does not notify if the link had already ended
-  }
-}
-
-void NodeForwarder::Abandon(Connection& connection) {
-  NodeLink* const link = connection.forwarded.own;
-  if (link == nullptr) return;
-  link->Dismiss();
-  if (link->idle()) Release(connection, Reuse::kNo);
-}
-
-void NodeForwarder::RemoveEnded() {
-  const auto is_done = [](const NodeLink* link) {
-    if (link == nullptr || !link->ended()) return false;
-    // A link that a client holds stays until its EXEC finds it ended.
-    return link->holder == nullptr && link->idle();
-  };
-  for (auto* list : {&spare_, &filled_, &news_}) std::erase_if(*list, is_done);
-  std::replace_if(shared_.begin(), shared_.end(), is_done, nullptr);
-  std::erase_if(links_, [&](const auto& link) {
-    if (!is_done(link.get())) return false;
-    if (!link->serves() && !link->is_dismissed()) Complain(*link);
-    if (link->lane != nullptr) lanes_.GiveBack(link->lane);
-    return true;
-  });
-}
-
-void NodeForwarder::Complain(const NodeLink& link) {
-  constexpr int64_t kPauseNs = 60'000 * kNsPerMs;
-  if (complained_ns_ != 0 && NowNs() - complained_ns_ < kPauseNs) return;
-  complained_ns_ = NowNs();
-  Log(LogLevel::kWarning, "Commands can't be forwarded to node %s at %s: %s", link.node().c_str(),
-      link.address().c_str(), link.end().c_str());
-}
-
-void NodeForwarder::EndHopeless() {
-  const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
-  bool any_connects = false;
-  for (const auto& link : links_) {
-    const auto node = std::find_if(nodes.begin(), nodes.end(),
-                                   [&](const auto& one) { return one.name == link->node(); });
-    if (node == nodes.end() || (node->failed && !node->leaving)) link->End("the node has failed");
-    if (link->serves() || link->ended()) continue;
-    if (NowNs() - link->began_ns > kConnectNs) link->End("it does not answer");
-    any_connects = true;
-  }
-  if (any_connects) retry_.StartOnce(kRetryMs);
 }
 
 }  // namespace torc

@@ -74,6 +74,9 @@ class NodeForwarder final : public Forwarder {
   void Abandon(Connection& connection);
 
  private:
+  static constexpr uint64_t kRetryMs = 10;
+  static constexpr int64_t kConnectNs = 2000 * kNsPerMs;
+
   using Call = NodeLink::Call;
   struct Parked {
     Call call;
@@ -107,6 +110,8 @@ class NodeForwarder final : public Forwarder {
   Route Send(Connection& connection, Call call, const Write& write);
   // Queues the call whose command was just written to the link's buffer, and stamps it if needed.
   void Add(NodeLink* link, Call call);
+  // Updates Session::forwards, which makes all of the connection's commands pass the forwarder.
+  static void NoteForwards(Connection& connection);
   // Counts one more reply that the connection awaits from another node.
   void NoteAwaited(Connection& connection, int slot);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);

@@ -121,9 +121,11 @@ void NodeLink::Introduce(const Caller& caller) {
   const std::string db = std::to_string(caller.db.value());
   const std::string protocol = std::to_string(caller.protocol);
   const std::string write_copies = std::to_string(static_cast<int>(caller.write_copies));
-  const std::vector<std::string_view> args = {
+  const std::string age_ms = std::to_string(caller.nearest_age_ms.value_or(0));
+  std::vector<std::string_view> args = {
       "CLUSTER", "FORWARD", "FOR",        caller.user,
       db,        protocol,  write_copies, caller.no_touch ? "1" : "0"};
+  if (caller.nearest_age_ms.has_value()) args.insert(args.end(), {"NEAREST", age_ms});
   AppendRequest(&commands_, args);
   pending_.push_back({.call = {}, .size_bytes = commands_.size() - before});
 }

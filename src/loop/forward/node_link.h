@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,6 +35,7 @@ class NodeLink final : private StreamHandler {
     int protocol = 2;
     WriteCopies write_copies = WriteCopies::kConfigured;
     bool no_touch = false;
+    std::optional<int32_t> nearest_age_ms{};  // set if a copy may answer its reads; as in ReadLevel
     auto operator<=>(const Caller&) const = default;
   };
   // How a command uses its link.
@@ -51,10 +53,11 @@ class NodeLink final : private StreamHandler {
     uint32_t reply_slot = 0;
     uint32_t reply_count = 1;  // more for MULTI … EXEC; the client gets the last
     bool wants_reply = true;
-    bool only_reads = false;  // read-only, so safe to run twice
-    bool is_stamped = false;  // it has room for a stamp, and may be sent twice
-    int64_t give_up_ns = 0;   // deadline for retries; set when the call is first parked
-    int64_t sent_ns = 0;      // set for stamped and for blocking commands
+    bool only_reads = false;       // read-only, so safe to run twice
+    bool goes_to_nearest = false;  // to the nearest copy, not to the leader
+    bool is_stamped = false;       // it has room for a stamp, and may be sent twice
+    int64_t give_up_ns = 0;        // deadline for retries; set when the call is first parked
+    int64_t sent_ns = 0;           // set for stamped and for blocking commands
     LanePlace place{};
   };
   enum class Fate : uint8_t { kAnswered, kNotRun, kUnknown };

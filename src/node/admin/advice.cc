@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "cluster/placement/placement_witnesses.h"
 
 namespace torc::cluster {
 namespace {
@@ -67,6 +68,29 @@ std::string SharedAddress(const Node& node, const std::vector<NodeView>& nodes) 
   return "";
 }
 
+std::string AmissInSites(const Node& node, const Advice::Configured& configured) {
+  const TopologyState& topology = node.topology();
+  const NodeRoles& roles = node.view().roles();
+  if (NodeMetadataOf(topology, node.id()).role != roles.Of(node.id())) {
+    return "cluster-node-role has no effect while a node runs a release without it, or no full "
+           "node is left";
+  }
+  if (roles.Of(node.id()) == NodeRole::kWitness && topology.copies() != kCopiesBesideWitness) {
+    return "this node is a witness, but votes on no key: that takes a cluster with cluster-copies "
+           "2";
+  }
+  for (const std::string& zone : configured.leader_zones) {
+    const auto may_lead = [&](const auto& item) {
+      return item.second.zone == zone && roles.IsFull(item.first);
+    };
+    if (!zone.empty() && std::ranges::none_of(topology.nodes(), may_lead)) {
+      return "cluster-leader-zones names '" + zone +
+             "', which is the cluster-zone of no full node. Blanks separate the zones";
+    }
+  }
+  return "";
+}
+
 std::string Amiss(const Node& node, const Advice::Configured& configured) {
   if (!node.founded()) return AmissBeforeBootstrap(node, configured);
   if (const std::string address = SharedAddress(node, node.Nodes()); !address.empty()) {
@@ -80,6 +104,7 @@ std::string Amiss(const Node& node, const Advice::Configured& configured) {
         "that number",
         configured.copies, node.topology().copies());
   }
+  if (std::string amiss = AmissInSites(node, configured); !amiss.empty()) return amiss;
   const auto differs = [&](const auto& field) {
     const NodeReport* const own = node.health().ReportOf(node.id());
     return std::ranges::any_of(node.health().live(), [&](NodeId id) {

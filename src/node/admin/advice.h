@@ -23,6 +23,7 @@ class Advice {
     bool founds = false;  // the seeds come from cluster-nodes
     bool has_joins = false;
     uint32_t copies = 0;
+    std::vector<std::string> leader_zones{};
   };
 
   bool IsDue(MonoUs now) const { return now >= look_at_; }

@@ -50,7 +50,12 @@ constexpr ConfigChoice kReadCopies[] = {{"strong", static_cast<int>(ReadCopies::
                                         {"majority", static_cast<int>(ReadCopies::kMost)},
                                         {"session", static_cast<int>(ReadCopies::kSession)},
                                         {"eventual", static_cast<int>(ReadCopies::kOne)},
+                                        {"nearest", static_cast<int>(ReadCopies::kNearest)},
                                         {"1", static_cast<int>(ReadCopies::kOne)}};
+
+constexpr ConfigChoice kBusCompressions[] = {{"far", static_cast<int>(BusCompression::kFar)},
+                                             {"zones", static_cast<int>(BusCompression::kZones)},
+                                             {"no", static_cast<int>(BusCompression::kNo)}};
 
 constexpr ConfigChoice kEndpointTypes[] = {
     {"ip", static_cast<int>(EndpointType::kIp)},
@@ -165,6 +170,12 @@ void DeclareMasterNames(ConfigRegistry& config, std::vector<std::string>* names)
   config.Custom({.name = "sentinel-master-names"}, {.set = set, .get = get});
 }
 
+void DeclareSiteOptions(ConfigRegistry& config, LiveOptions* options) {
+  config.Enum({.name = "cluster-node-role"}, kNodeRoles, &options->node_metadata.role);
+  config.Words({.name = "cluster-leader-zones"}, &options->leader_zones);
+  config.Enum({.name = "cluster-bus-compression"}, kBusCompressions, &options->bus_compression);
+}
+
 void DeclareLoadOptions(ConfigRegistry& config, LiveOptions* options) {
   constexpr int64_t kDayS = 86'400;
   config.YesNo({.name = "cluster-balance"}, &options->balances);
@@ -270,6 +281,13 @@ void NormalizeClusterOptions(ClusterOptions* options) {
   options->announce_host = WithoutBrackets(options->announce_host);
 }
 
+uint8_t LeadPriorityOf(const LiveOptions& options) {
+  const std::vector<std::string>& zones = options.leader_zones;
+  const auto found = std::ranges::find(zones, options.zone);
+  if (options.zone.empty() || found == zones.end()) return 0;
+  return static_cast<uint8_t>(std::max<ptrdiff_t>(UINT8_MAX - (found - zones.begin()), 1));
+}
+
 bool CountsSlots(const ClusterOptions& options) {
   return !EqualsIgnoreCase(options.slot_stats.at(0), "no");
 }
@@ -285,6 +303,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   };
   DeclareLiveOptions(config, &options->live);
   DeclareLoadOptions(config, &options->live);
+  DeclareSiteOptions(config, &options->live);
   config.YesNo(immutable("cluster-enabled"), &options->enabled);
   config.Text(immutable("cluster-name"), &options->name, {}, [](const std::string& name) {
     return name.empty() ? Status::InvalidArgument("cluster-name can't be empty") : Status::Ok();

@@ -26,11 +26,21 @@ inline constexpr const char* kDataFolder = "clusterdir";
 // cluster-durability. kNone acknowledges as kMem does, and writes nothing at all.
 enum class DurabilitySetting : uint8_t { kNone, kMem, kOs, kDisk };
 
+// By NodeRole.
+inline constexpr ConfigChoice kNodeRoles[] = {{"full", static_cast<int>(NodeRole::kFull)},
+                                              {"witness", static_cast<int>(NodeRole::kWitness)},
+                                              {"reader", static_cast<int>(NodeRole::kReader)}};
+
+// cluster-bus-compression: towards no node, towards far nodes of other zones, or all of other zones.
+enum class BusCompression : uint8_t { kNo, kFar, kZones };
+
 // The settings that CONFIG SET may change. The consensus thread reads a copy (SharedNodeState).
 struct LiveOptions {
   ReadLevel reads{ReadCopies::kMost};
   int64_t weight = 1;
   std::string zone{};
+  std::vector<std::string> leader_zones{};  // the best first
+  BusCompression bus_compression = BusCompression::kFar;
   NodeMetadata node_metadata{};  // as far as it is configured
   uint16_t announce_bus_port = 0;
   uint16_t announce_tls_port = 0;
@@ -52,6 +62,8 @@ struct LiveOptions {
   int64_t tombstone_grace_s = 86'400;
 };
 inline const LiveOptions kUsualLiveOptions;
+// As in NodeMetadata.
+uint8_t LeadPriorityOf(const LiveOptions& options);
 
 struct GivenPort {
   uint16_t number = 0;

@@ -17,7 +17,8 @@ constexpr double kDrainFullMax = 0.95;
 DrainCheck::DrainCheck(const Node* node) : node_(node), nodes_(PlacementNodes(node->topology())) {
   for (const auto& [id, member] : node->topology().nodes()) {
     if (member.status == NodeStatus::kDead) continue;
-    staying_count_ += member.status == NodeStatus::kDraining ? 0 : 1;
+    staying_count_ +=
+        member.status != NodeStatus::kDraining && node->view().roles().IsFull(id) ? 1 : 0;
     if (node->health().Of(id) >= NodeHealth::kFailing) missing_.push_back(id);
   }
 }
@@ -25,7 +26,7 @@ DrainCheck::DrainCheck(const Node* node) : node_(node), nodes_(PlacementNodes(no
 std::string DrainCheck::RefusalOf(const TopologyNode& member) {
   if (member.status == NodeStatus::kDraining || member.status == NodeStatus::kDead) return "";
   const uint32_t copies = node_->topology().copies();
-  if (staying_count_ <= copies) {
+  if (staying_count_ <= copies && node_->view().roles().IsFull(member.id)) {
     return Format(
         "Without this node the cluster would have fewer nodes (%zu) than cluster-copies "
         "(%u). Add a node first",
@@ -37,7 +38,7 @@ std::string DrainCheck::RefusalOf(const TopologyNode& member) {
            " is gone or failing. Wait until it is back or has been replaced";
   }
   const auto placed = std::ranges::lower_bound(nodes_, member.id, {}, &PlacementNode::id);
-  if (placed == nodes_.end() || placed->id != member.id) return "";
+  if (placed == nodes_.end() || placed->id != member.id || placed->weight == 0) return "";
   const auto [found, is_new] = memory_refusals_.try_emplace({placed->zone, placed->weight});
   if (is_new) found->second = MemoryRefusalOf(member.id);
   return found->second;
@@ -49,6 +50,7 @@ std::string DrainCheck::MemoryRefusalOf(NodeId leaving) const {
   std::vector<ShareNode> staying;
   std::vector<std::pair<NodeId, uint64_t>> limits;  // parallel to `staying`; 0: none
   for (const PlacementNode& other : nodes_) {
+    if (!node_->view().roles().IsFull(other.id)) continue;
     const NodeReport* const report = node_->health().ReportOf(other.id);
     const ReportedLoad load =
         report == nullptr ? ReportedLoad() : report->load.value_or(ReportedLoad());

@@ -178,7 +178,7 @@ std::string StepText(const Node& node, const RecoveryPlan::Step& step) {
 void AddRecovery(const Node& node, ClusterHealth* health) {
   health->recovery = "No partition has lost its quorum: there is nothing to recover.\n";
   if (health->slots_down == 0 && node.health().Of(kTopologyGroup) != GroupHealth::kDown) return;
-  const RecoveryPlan plan = node.PlanRecovery();
+  const RecoveryPlan plan = PlanRecovery(node.view(), node.health());
   if (!plan.silent.empty()) {
     health->recovery =
         "These nodes run, and have not said what copies they have: " +

@@ -26,7 +26,7 @@ constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is be
 // What read-copies says is for strong keys: here only a client asks for more than one copy.
 bool ReadsSeveral(const Session& session, const Command& command) {
   const ReadLevel& level = session.reads;
-  const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
+  const bool takes_any = IsEventual(level.copies) && level.age_ms_max == ReadLevel::kAnyAge;
   return command.Has(kReadonly) && level.copies != ReadCopies::kConfigured && !takes_any;
 }
 

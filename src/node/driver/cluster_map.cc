@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <unordered_map>
 
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/wire/address_text.h"
+#include "node/admin/cluster_options.h"
 
 namespace torc::cluster {
 
@@ -62,7 +64,9 @@ void DrawPartition(const Node& node, const Places& places, PartitionId partition
   cluster_map->primaries[partition.value()] = leader;
   std::vector<uint16_t>& replicas = cluster_map->replicas[partition.value()];
   replicas.clear();
-  for (const NodeId owner : node.placement()->owners(partition)) {
+  std::vector<NodeId> owners = node.view().ReadersOf(partition);
+  std::ranges::copy(node.placement()->owners(partition), std::back_inserter(owners));
+  for (const NodeId owner : owners) {
     const uint16_t place = place_of(owner);
     if (place != ClusterMap::kNobody && place != leader) replicas.push_back(place);
   }
@@ -104,6 +108,7 @@ ClusterMap BuildClusterMap(const Node& node) {
   cluster_map.founded = node.founded();
   cluster_map.epoch = node.epoch().value();
   cluster_map.own_id = node.id().value();
+  cluster_map.distance_us = node.gossip().members().FarthestUs();
   Places places;
   for (NodeView& view : node.Nodes()) {
     view.address = AddressOrLast(node, view);
@@ -112,29 +117,33 @@ ClusterMap BuildClusterMap(const Node& node) {
     if (is_stranger) continue;
     places[view.id] = static_cast<uint16_t>(cluster_map.nodes.size());
     const NodeMetadata node_metadata = NodeMetadataOf(node.topology(), view.id);
-    cluster_map.nodes.push_back({.name = NameOf(view.id),
-                                 .host = view.address.host,
-                                 .port = view.address.port,
-                                 .tls_port = view.address.tls_port,
-                                 .bus_port = view.address.bus_port,
-                                 .myself = view.id == node.id(),
-                                 .suspect = view.state == MemberState::kSuspect,
-                                 .failed = view.state >= MemberState::kDead,
-                                 .leaving = view.state == MemberState::kLeft,
-                                 .member = view.status.has_value(),
-                                 .status = StatusText(view.status),
-                                 .zone = view.zone,
-                                 .hostname = node_metadata.hostname,
-                                 .client_ipv4 = node_metadata.client_ipv4,
-                                 .client_ipv6 = node_metadata.client_ipv6,
-                                 .client_port = node_metadata.client_port,
-                                 .client_tls_port = node_metadata.client_tls_port,
-                                 .replica_port = node_metadata.replica_port,
-                                 .replica_tls_port = node_metadata.replica_tls_port,
-                                 .id = view.id.value(),
-                                 .standalone_port = node_metadata.standalone_port,
-                                 .standalone_tls_port = node_metadata.standalone_tls_port,
-                                 .lacks_transactions = node_metadata.lacks_transactions});
+    cluster_map.nodes.push_back(
+        {.name = NameOf(view.id),
+         .host = view.address.host,
+         .port = view.address.port,
+         .tls_port = view.address.tls_port,
+         .bus_port = view.address.bus_port,
+         .myself = view.id == node.id(),
+         .suspect = view.state == MemberState::kSuspect,
+         .failed = view.state >= MemberState::kDead,
+         .leaving = view.state == MemberState::kLeft,
+         .member = view.status.has_value(),
+         .status = StatusText(view.status),
+         .zone = view.zone,
+         .hostname = node_metadata.hostname,
+         .client_ipv4 = node_metadata.client_ipv4,
+         .client_ipv6 = node_metadata.client_ipv6,
+         .client_port = node_metadata.client_port,
+         .client_tls_port = node_metadata.client_tls_port,
+         .replica_port = node_metadata.replica_port,
+         .replica_tls_port = node_metadata.replica_tls_port,
+         .id = view.id.value(),
+         .standalone_port = node_metadata.standalone_port,
+         .standalone_tls_port = node_metadata.standalone_tls_port,
+         .lacks_transactions = node_metadata.lacks_transactions,
+         .role = kNodeRoles[static_cast<size_t>(node.view().roles().Of(view.id))].name,
+         .distance_us = node.gossip().members().DistanceUs(view.id)});
+    if (view.id == node.id()) cluster_map.own_zone = view.zone;
     if (cluster_map.nodes.back().status == "dead") continue;
     cluster_map.lacks_transactions |= node_metadata.lacks_transactions;
     cluster_map.lacking_features |= node_metadata.lacking_features;

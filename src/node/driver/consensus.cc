@@ -286,6 +286,8 @@ void Consensus::PublishLeases(MonoUs now) {
   context_.shared_state->link_overflows = counters.overflows + messages_dropped_;
   context_.shared_state->frames_sent = counters.frames_out;
   context_.shared_state->frames_received = counters.frames_in;
+  context_.shared_state->bytes_sent = counters.bytes_out;
+  context_.shared_state->bytes_saved = counters.bytes_saved;
 }
 
 void Consensus::PublishRoutes(MonoUs now) {

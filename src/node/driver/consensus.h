@@ -180,6 +180,7 @@ class Consensus final : private BusHandler {
   bool said_left_ = false;
   bool rests_ = false;  // by CLUSTER DRAIN FOR restart
   bool said_rests_ = false;
+  bool is_remote_ = false;  // see IsRemote
   std::atomic<bool> leave_asked_ = false;
   std::function<void()> left_;     // set before leave_asked_
   MonoUs leave_until_{INT64_MAX};  // the deadline of Leave, once it is called

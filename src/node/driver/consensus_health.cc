@@ -60,7 +60,7 @@ void Consensus::LookAtHealth(GossipNow now) {
   PublishHealth();
   health_log_.Look(*context_.shared_state->health.Get(), now.mono);
   if (!recovers_unasked_) return;
-  const RecoveryPlan plan = context_.node->PlanRecovery();
+  const RecoveryPlan plan = PlanRecovery(context_.node->view(), context_.node->health());
   if (!plan.is_complete) return;
   recovers_unasked_ = false;
   if (!plan.steps.empty()) return ConfirmRecovery(TokenText(plan));
@@ -76,7 +76,7 @@ void Consensus::PublishHealth() {
 }
 
 void Consensus::ConfirmRecovery(const std::string& token) {
-  const RecoveryPlan plan = context_.node->PlanRecovery();
+  const RecoveryPlan plan = PlanRecovery(context_.node->view(), context_.node->health());
   if (!plan.is_complete || TokenText(plan) != token) {
     Log(LogLevel::kWarning,
         "Cluster: nothing was recovered, because the cluster has changed since the plan was made. "

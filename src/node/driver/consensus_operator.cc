@@ -10,6 +10,7 @@
 
 #include "base/key_slot.h"
 #include "base/log.h"
+#include "cluster/distances.h"
 #include "cluster/topology/drain_guard.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver/consensus.h"
@@ -84,7 +85,8 @@ void Consensus::Advise(MonoUs now) {
   Advice::Configured configured{.seeds = {},
                                 .founds = !addresses_.listed().empty(),
                                 .has_joins = !addresses_.joined().empty(),
-                                .copies = static_cast<uint32_t>(context_.options->copies)};
+                                .copies = static_cast<uint32_t>(context_.options->copies),
+                                .leader_zones = context_.settings.cluster.leader_zones};
   for (const NodeAddress& seed : configured.founds ? addresses_.listed() : addresses_.joined()) {
     configured.seeds.push_back({seed, context_.bus->NodeAt(seed)});
   }
@@ -166,7 +168,16 @@ void Consensus::DescribeSelf(GossipNow now) {
     if (now.mono > std::min(behind_at + 2 * kLookUs, *started_at_ + kCatchUpUs))
       started_at_.reset();
   }
-  node_metadata.rests = rests_ || leave_asked_ || OwnAilment(now.mono) != Ailment::kNone;
+  node_metadata.lead_priority = LeadPriorityOf(context_.settings.cluster);
+  if (is_remote_ != IsRemote(context_.node->view(), context_.node->gossip(), is_remote_)) {
+    is_remote_ = !is_remote_;
+    Log(LogLevel::kWarning, "Cluster: %s",
+        is_remote_ ? "all other zones take more than half a second to answer: this node leaves the "
+                     "lead to them. Check its site's network"
+                   : "this node may lead again");
+  }
+  node_metadata.rests =
+      rests_ || leave_asked_ || is_remote_ || OwnAilment(now.mono) != Ailment::kNone;
   // One that does not vote on the topology has none at first, but is no newcomer.
   const TopologyNode* const listed = context_.node->topology().Find(context_.node->id());
   const bool is_new = context_.node->founded()

@@ -87,7 +87,7 @@ bool CopyChecks::ReachIndex(const Open& open, MonoUs now) {
     replica->HearCommit(word.index, now, parts_.node->groups().output());
     const ProposalTracker& tracker = parts_.trackers[word.partition.value()];
     const bool is_applied =
-        tracker.store_index() >= word.index && tracker.settled() && !replica->Dirty();
+        tracker.store_index() >= word.index && tracker.settled() && !replica->state().IsDirty();
     if (replica->committed() < word.index || !is_applied) return false;
   }
   if (replica->durable() < word.index) return false;

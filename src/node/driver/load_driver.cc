@@ -81,7 +81,9 @@ LoadDriver::Survey LoadDriver::TakeSurvey() const {
   const Node& node = *context_->node;
   Survey survey;
   for (const auto& [id, member] : node.topology().nodes()) {
-    if (member.status == NodeStatus::kDead) continue;
+    const bool is_full = node.view().roles().IsFull(id);
+    survey.not_full_count += is_full ? 0 : 1;
+    if (member.status == NodeStatus::kDead || !is_full) continue;
     survey.staying_count += member.status == NodeStatus::kDraining ? 0 : 1;
     survey.is_degraded |= node.health().Of(id) != NodeHealth::kWell;
     survey.is_changing |=
@@ -109,6 +111,8 @@ void LoadDriver::AdviseOnScale(const Survey& survey, MonoUs now) {
     view_.nodes_wanted = 0;
     return;
   }
+  // A node counts as full until its role is known, and must not be missed then.
+  if (std::exchange(not_full_count_, survey.not_full_count) < survey.not_full_count) advisor_ = {};
   Phase phase = Phase::kSettled;
   if (survey.is_changing || std::ranges::any_of(survey.loads, &ReportedLoad::is_moving))
     phase = Phase::kChanging;
@@ -171,7 +175,7 @@ std::optional<LoadSample> LoadDriver::TakeSample() const {
   const Node& node = *context_->node;
   LoadSample sample;
   sample.partitions.resize(node.topology().partition_count());
-  for (const PlacementNode& member : PlacementNodes(node.topology())) {
+  for (const PlacementNode& member : NodesOfRole(node.topology(), NodeRole::kFull)) {
     const auto detail = details_.find(member.id);
     const NodeReport* const report = node.health().ReportOf(member.id);
     if (detail == details_.end() || report == nullptr || !report->load.has_value())
@@ -180,7 +184,8 @@ std::optional<LoadSample> LoadDriver::TakeSample() const {
                             .zone = member.zone,
                             .threads = report->load->threads,
                             .other_cpu = static_cast<double>(detail->second.other_cpu_us) / 1e6,
-                            .limit_bytes = report->load->limit_bytes});
+                            .limit_bytes = report->load->limit_bytes,
+                            .lead_priority = member.lead_priority});
     // Two nodes report a partition whose lead has moved in that second.
     for (const LoadDetail::Partition& measured : detail->second.partitions) {
       if (measured.id.value() >= sample.partitions.size()) return std::nullopt;

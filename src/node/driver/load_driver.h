@@ -35,11 +35,12 @@ class LoadDriver {
   // What the members' reports say.
   struct Survey {
     std::vector<ReportedLoad> loads;
-    size_t staying_count = 0;  // neither draining nor given up
-    bool is_degraded = false;  // a node or a copy is missing
-    bool is_changing = false;  // a node joins, drains, rests or catches up
-    bool has_former = false;   // a live node reports no load
-    bool has_refusal = false;  // a node has cluster-balance no
+    size_t staying_count = 0;   // neither draining nor given up
+    size_t not_full_count = 0;  // witnesses and readers, which count for nothing else here
+    bool is_degraded = false;   // a node or a copy is missing
+    bool is_changing = false;   // a node joins, drains, rests or catches up
+    bool has_former = false;    // a live node reports no load
+    bool has_refusal = false;   // a node has cluster-balance no
   };
 
   Survey TakeSurvey() const;
@@ -57,6 +58,7 @@ class LoadDriver {
   std::map<NodeId, LoadDetail> details_;  // received since the last look
   ClusterHealth::Load view_;
   MonoUs look_at_{INT64_MIN};
+  size_t not_full_count_ = 0;
   int off_looks_ = 0;  // in a row, at which some node did not take part
   Epoch placed_;       // an epoch whose placement is known to be up to date
 };

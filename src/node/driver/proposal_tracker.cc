@@ -120,7 +120,10 @@ void ProposalTracker::Yield(std::vector<ToShard>* out) {
 }
 
 void ProposalTracker::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {
-  if (is_whole_ || !HasCopy(replica) || !replica.membership().IsVoter(replica.self())) return;
+  if (is_whole_ || !HasCopy(replica)) return;
+  if (!replica.state().IsVoter() &&
+      !replica.log().MembershipAt(replica.committed()).Contains(replica.self()))
+    return;
   is_whole_ = true;
   Send({.kind = ToShard::Kind::kCurrent}, out);
 }

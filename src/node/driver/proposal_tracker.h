@@ -44,7 +44,7 @@ class alignas(64) ProposalTracker {
   void Pause(bool pause, std::vector<ToShard>* out);
   // The replica has stepped down.
   void Yield(std::vector<ToShard>* out);
-  // A copy may be read once it is a voter's: a learner's may be empty yet.
+  // A copy may be read once it is a voter's, or a learner's that has got as far as its own admission.
   void NoteMembers(const Replica& replica, std::vector<ToShard>* out);
   // Tells the shard that its copy, with what was sent so far, has every write acknowledged before
   // `as_of`.

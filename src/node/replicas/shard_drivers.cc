@@ -12,6 +12,16 @@ constexpr int64_t kActiveStallLookUs = 10'000;
 constexpr int64_t kIdleStallLookUs = 100'000;
 constexpr int64_t kStaysActiveUs = 200'000;
 
+LinkTuning TuningFor(const DriverContext& context, NodeId peer) {
+  const LiveOptions& options = context.settings.cluster;
+  const TopologyNode* const listed = context.node->topology().Find(peer);
+  const int64_t distance_us = context.node->gossip().members().DistanceUs(peer);
+  const BusCompression needed = distance_us > 0 ? BusCompression::kFar : BusCompression::kZones;
+  return {.distance_us = distance_us,
+          .compresses = listed != nullptr && listed->zone != options.zone &&
+                        options.bus_compression >= needed};
+}
+
 }  // namespace
 
 Status ShardDrivers::Start(const GroupDriver::Parts& parts, const FrameIdentity& identity) {
@@ -75,9 +85,11 @@ void ShardDrivers::UpdatePeers() {
   const uint64_t cluster_id = context_->node->bootstrap().cluster_id;
   std::vector<StreamPeer> peers;
   for (const ConnectedPeer& peer : context_->bus->ConnectedPeers()) {
+    const LinkTuning tuning = TuningFor(*context_, peer.node);
+    context_->bus->Tune(peer.node, tuning);
     if (peer.shard_count == 0 || cluster_id == 0 || peer.cluster_id != cluster_id) continue;
     peers.push_back({peer.node, peer.link, peer.shard_count,
-                     context_->node->AddressOf(peer.node).value_or(NodeAddress())});
+                     context_->node->AddressOf(peer.node).value_or(NodeAddress()), tuning});
   }
   std::ranges::sort(peers, {}, &StreamPeer::node);
   if (peers == peers_) return;
@@ -101,6 +113,7 @@ BusCounters ShardDrivers::Counters() const {
     sum.frames_out += counters.frames_out;
     sum.bytes_in += counters.bytes_in;
     sum.bytes_out += counters.bytes_out;
+    sum.bytes_saved += counters.bytes_saved;
     sum.frames_dropped += counters.frames_dropped;
     for (size_t why = 0; why < kBusRefusals; ++why) sum.refused[why] += counters.refused[why];
     sum.overflows += counters.overflows;

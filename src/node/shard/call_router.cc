@@ -147,6 +147,7 @@ bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() && !state_->locks.Has(partition) &&
                         state_->cluster_map.policy == nullptr &&
+                        (state_->cluster_map.distance_us == 0 || group.tail.empty()) &&
                         (session.forward_round == 0 || !refused_.Has(session)) &&
                         !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return false;
@@ -179,6 +180,20 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);
   if (!state_->window.Admits(bytes)) return kRetryRoute;
   return std::nullopt;
+}
+
+// Anything that may read, such as a script or a transaction, waits until the partition's tail is
+// committed. Where that takes a long round trip, a read whose key is not in the tail is answered early.
+[[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command,
+                                                                const KeyRef& hint,
+                                                                PartitionId partition) {
+  if (command.Has(kWrite)) return std::min(state_->write_copies, WriteCopies::kMost);
+  const bool is_early = state_->cluster_map.distance_us > 0 && command.reads_one_key &&
+                        command.is_plain && hint.text.data() != nullptr &&
+                        state_->parts.options->reads_by_lease &&
+                        !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
+  state_->has_early_read |= is_early;
+  return is_early ? WriteCopies::kOne : WriteCopies::kMost;
 }
 
 [[gnu::always_inline]] inline Route CallRouter::Judge(Session& session, const Command& command,
@@ -233,11 +248,9 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
       if (const auto route = JudgeLocks(session, command, argv)) return *route;
     }
     // A command for another shard's partition is routed again there, or once that is borrowed.
-    // Anything that may read, such as a script or a transaction, waits for the commit.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
-    const bool only_writes = command.Has(kWrite) && state_->write_copies == WriteCopies::kOne;
-    const WriteCopies copies = only_writes ? WriteCopies::kOne : WriteCopies::kMost;
-    if (state_->Holds(partition)) state_->touched.Add(partition, copies);
+    if (state_->Holds(partition))
+      state_->touched.Add(partition, AwaitedBy(command, hint, partition));
     return {};
   }
   if (!state_->PrimaryElsewhere(partition) &&
@@ -272,12 +285,29 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
   return {};
 }
 
+ReadLevel CallRouter::ReadLevelOf(const Session& session) const {
+  const bool is_link = session.forward_round != 0;
+  ReadLevel level = session.reads;
+  if (!is_link) {
+    const ReadLevel& configured = state_->parts.live->reads;
+    if (level.copies == ReadCopies::kConfigured) level.copies = configured.copies;
+    if (level.age_ms_max == ReadLevel::kAnyAge) level.age_ms_max = configured.age_ms_max;
+  }
+  const bool is_strong = (is_link || session.standalone) && level.copies != ReadCopies::kNearest;
+  return is_strong ? ReadLevel{ReadCopies::kMost} : level;
+}
+
 Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
                                  std::optional<int64_t> came_us) {
-  if (session.forward_round != 0) refused_.Note(session);
   const PartitionId partition = state_->PartitionOfSlot(state_->slot);
-  if (session.forward_round != 0 || session.visiting || session.standalone)
+  const ReadLevel level = ReadLevelOf(session);
+  const bool takes_copy =
+      level.copies != ReadCopies::kMost && MayReadCopy(command) && session.transaction == nullptr;
+  if (session.visiting || ((session.forward_round != 0 || session.standalone) && !takes_copy)) {
+    // A read of a copy has no place in its client's order, so later commands may overtake it.
+    if (session.forward_round != 0 && !session.reads_copy) refused_.Note(session);
     return Elsewhere(partition);
+  }
   if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
     // A library that was just loaded here may not have reached the node that runs the call yet.
     const int64_t now_us = state_->parts.now().value();
@@ -287,17 +317,10 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
       return kRetryRoute;
     }
   }
-  ReadLevel level = session.reads;
-  if (level.copies == ReadCopies::kConfigured) level.copies = state_->parts.live->reads.copies;
-  if (level.age_ms_max == ReadLevel::kAnyAge)
-    level.age_ms_max = state_->parts.live->reads.age_ms_max;
   const int64_t current_us = state_->Of(partition).copy_reads.current_us(partition);
-  session.reads_copy = level.copies != ReadCopies::kMost && current_us != CopyReads::kNoCopy &&
-                       command.Has(kReadonly) && !command.Has(kBlocking) &&
-                       session.transaction == nullptr &&
-                       command.spec.group != torc::Group::kCluster;
+  session.reads_copy = takes_copy && current_us != CopyReads::kNoCopy;
   ClusterSession& client = ClusterPartOf(session, state_->parts);
-  const bool takes_any = level.copies == ReadCopies::kOne && level.age_ms_max == ReadLevel::kAnyAge;
+  const bool takes_any = IsEventual(level.copies) && level.age_ms_max == ReadLevel::kAnyAge;
   const bool may_be_misled = client.said_readonly && session.reads.copies == ReadCopies::kOne &&
                              state_->parts.shared_state->former_leads.MisleadsClient(
                                  partition, session.created_unix_ms / 1000);
@@ -400,6 +423,8 @@ ClusterFigures CallRouter::figures() const {
   const SharedNodeState& shared_state = *state_->parts.shared_state;
   return {.messages_sent = shared_state.frames_sent,
           .messages_received = shared_state.frames_received,
+          .bytes_sent = shared_state.bytes_sent,
+          .bytes_saved = shared_state.bytes_saved,
           .partitions_moving = shared_state.partitions_moving,
           .partitions_lacking_copies = shared_state.partitions_lacking,
           .write_copies = *state_->parts.write_copies,

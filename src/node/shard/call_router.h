@@ -22,6 +22,13 @@ class CallRouter final : public ClusterInterface {
 
   ShardAvailable& available() { return state_->available; }
 
+  // What the session has chosen, or else the directives. Links between nodes and clients of
+  // standalone-port read at the leader unless that is kNearest.
+  ReadLevel ReadLevelOf(const Session& session) const;
+  static bool MayReadCopy(const Command& command) {
+    return command.Has(kReadonly) && !command.Has(kBlocking) &&
+           command.spec.group != torc::Group::kCluster;
+  }
   // Whether RouteOf would have another shard's client wait for a lock in this partition.
   bool AwaitsLock(const Command& command, Argv argv);
 
@@ -78,6 +85,8 @@ class CallRouter final : public ClusterInterface {
   bool SlotOfQueue(const Session& session, int* slot) const;
   // Does the work of RouteOf, and leaves the call's slot in ShardState::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  // What the reply to a command on a partition that is led and held here has to wait for.
+  WriteCopies AwaitedBy(const Command& command, const KeyRef& hint, PartitionId partition);
   Route JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                          std::optional<int64_t> came_us);
   // The route to the leader of a partition that is not led here.

@@ -14,7 +14,7 @@ void CopyReads::SetCurrent(PartitionId partition, int64_t current_us) {
 void CopyReads::Ask(const Read& read, int64_t needed_us) {
   Copy& copy = copies_[read.partition.value()];
   if (read.current_us >= copy.unanswered_since_us) copy.unanswered_since_us = read.now_us;
-  if (copy.asked_us >= std::max(needed_us, read.now_us - kPatienceUs)) return;
+  if (copy.asked_us >= std::max(needed_us, read.now_us - patience_us_)) return;
   copy.asked_us = read.now_us;
   out_->push_back({.kind = ToConsensus::Kind::kCheckCopy, .partition = read.partition});
 }
@@ -22,7 +22,7 @@ void CopyReads::Ask(const Read& read, int64_t needed_us) {
 CopyReads::Verdict CopyReads::Judge(Session& session, const Read& read) {
   ClusterSession& client = *session.cluster;
   const size_t partition = read.partition.value();
-  const bool is_by_age = read.level.copies == ReadCopies::kOne;
+  const bool is_by_age = IsEventual(read.level.copies);
   const int64_t age_us = is_by_age ? int64_t{read.level.age_ms_max} * 1000 : 0;
   int64_t needed_us = read.came_us - age_us;
   if (client.seen_elsewhere[partition]) {
@@ -40,7 +40,7 @@ CopyReads::Verdict CopyReads::Judge(Session& session, const Read& read) {
   }
   Ask(read, needed_us);
   const int64_t until_us =
-      std::min(read.came_us, copies_[partition].unanswered_since_us) + kPatienceUs;
+      std::min(read.came_us, copies_[partition].unanswered_since_us) + patience_us_;
   if (read.now_us >= until_us) return Verdict::kPrimary;
   RetryAt(until_us);
   return Verdict::kLater;

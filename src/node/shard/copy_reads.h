@@ -26,7 +26,7 @@ class CopyReads {
   enum class Verdict : uint8_t { kHere, kLater, kPrimary };
   struct Read {
     PartitionId partition;
-    ReadLevel level;         // kSession, or kOne with an age
+    ReadLevel level;         // kSession, or eventual with an age
     int64_t current_us = 0;  // the copy is current as of this time
     int64_t came_us = 0;     // when the read was first routed
     int64_t now_us = 0;
@@ -48,6 +48,8 @@ class CopyReads {
   Verdict Await(const Read& read, int64_t needed_us);
   // Has waiting commands retried by this time at the latest.
   void RetryAt(int64_t at_us) { retry_at_us_ = std::min(retry_at_us_.value_or(at_us), at_us); }
+  // Reads wait longer for a check where a round trip may take this long.
+  void SetDistance(int64_t distance_us) { patience_us_ = kPatienceUs + 3 * distance_us; }
   void NoteNews() { has_news_ = true; }
   bool waiting() const { return retry_at_us_.has_value(); }
   // Whether waiting reads, on any shard, should be retried. Resets the flag.
@@ -66,6 +68,7 @@ class CopyReads {
   std::vector<ToConsensus>* out_;
   std::vector<Copy> copies_;  // by partition
   std::optional<int64_t> retry_at_us_;
+  int64_t patience_us_ = kPatienceUs;
   bool has_news_ = false;
 };
 

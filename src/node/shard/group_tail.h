@@ -58,6 +58,18 @@ class GroupTail {
     cluster::ReleaseRoom(&units_);
     for (auto* list : {&unit_waits_, &all_waits_, &read_waits_}) cluster::ReleaseRoom(list);
   }
+  // Whether a unit may have changed the key, in any database. A long tail is not searched.
+  bool MayHaveChanged(std::string_view key) const {
+    constexpr size_t kSearchedImagesMax = 256;
+    size_t searched = 0;
+    for (const Unit& unit : units_) {
+      for (const UndoImage& image : unit.images) {
+        if (++searched > kSearchedImagesMax || image.is_of_table() || image.key_text() == key)
+          return true;
+      }
+    }
+    return false;
+  }
   bool empty() const { return units_.empty(); }
   UnitNumber last() const { return units_.empty() ? 0 : units_.back().number; }
 

@@ -281,6 +281,7 @@ void ShardGroups::HandleForNode(ToShard& message) {
                        state_.parts.shard->services().pubsub);
       state_.cluster_map = std::move(*message.cluster_map);
       if (!state_.cluster_map.primaries.empty()) ++state_.cluster_map_count;
+      state_.copy_reads.SetDistance(state_.cluster_map.distance_us);
       if (state_.copy_reads.waiting()) state_.copy_reads.NoteNews();
       state_.available.NotePolicy(state_.parts.shard->index(), shards_.size());
       ++role_changes_;
@@ -382,6 +383,7 @@ void ShardGroups::TouchUnsettled() {
 
 uint64_t ShardGroups::EndRun(bool is_told) {
   load_.EndRun();
+  state_.has_early_read = false;
   // Drops the undo records of commands that changed nothing: their partition may move soon.
   if (!state_.undo.empty()) state_.parts.shard->keyspace().undo().Forget(state_.undo.TakeAll());
   if (is_told) TouchUnsettled();

@@ -93,6 +93,9 @@ class ShardGroups final : public BackgroundWork {
   CallRouter& router() { return router_; }
   // The index of the slot's leader in the cluster map's nodes; kNobody if unknown.
   uint16_t PrimaryOf(int slot) const { return state_.PrimaryOf(state_.PartitionOfSlot(slot)); }
+  uint16_t NearestCopyOf(int slot) const {
+    return state_.cluster_map.NearestCopy(state_.PartitionOfSlot(slot));
+  }
   uint64_t role_changes() const { return role_changes_; }  // counts changes in who leads what
 
   // --- Recovery, before clients connect: committed units and snapshots go into the copies. Called

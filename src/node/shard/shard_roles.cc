@@ -28,6 +28,11 @@ constexpr int64_t kKnownTransferTargetUs = 5'000'000;
 constexpr std::string_view kWaitOver =
     "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
 
+// A change of leader takes about four round trips.
+MonoUs EndOfPause(const ShardState& state, int64_t near_us) {
+  return state.parts.now() + near_us + 6 * state.cluster_map.distance_us;
+}
+
 }  // namespace
 
 void ShardGroups::Lead(PartitionId partition, Term term) {
@@ -54,7 +59,7 @@ void ShardGroups::Pause(PartitionId partition) {
   const LocalGroup& group = state_.GroupOf(partition);
   if (!group.leading) return;
   if (!state_.paused.Has(partition)) transactions_.HandOver(partition);
-  state_.paused.Pause(partition, state_.parts.now() + kPauseUs);
+  state_.paused.Pause(partition, EndOfPause(state_, kPauseUs));
   state_.outgoing.push_back({ToConsensus::Kind::kPaused, partition, group.term, 0, {}});
 }
 
@@ -77,8 +82,8 @@ void ShardGroups::Follow(PartitionId partition) {
     // After a hand-over there will be a new leader, however long it takes to make its vote durable.
     const Loss loss = state_.paused.Has(partition) ? Loss::kHandedOver : Loss::kDeposed;
     state_.paused.Pause(
-        partition, state_.parts.now() +
-                       (loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
+        partition,
+        EndOfPause(state_, loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
     state_.parts.run_alone([this, partition, loss] { EndListening(partition, loss); });
     group.tail.FailAll([this](GroupWait wait) {
       IsPlanted(DriverBug::kDoubtTakenForSuccess) ? state_.Met(wait) : state_.Failed(wait);
@@ -96,8 +101,8 @@ void ShardGroups::AwaitPrimaries() {
     const bool was_served = std::exchange(state_.groups[i].served, is_served);
     if (is_served || !was_served || state_.paused.Has(partition)) continue;
     const bool is_transfer_target = state_.PrimaryOf(partition) != ClusterMap::kNobody;
-    state_.paused.Pause(
-        partition, state_.parts.now() + (is_transfer_target ? kKnownTransferTargetUs : kPauseUs));
+    state_.paused.Pause(partition,
+                        EndOfPause(state_, is_transfer_target ? kKnownTransferTargetUs : kPauseUs));
   }
 }
 

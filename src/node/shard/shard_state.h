@@ -126,7 +126,8 @@ struct ShardState {
   bool release = false;  // this turn has met or failed a ticket
   UndoLog undo;
   TouchedPartitions touched{groups.size()};  // since the last EndRun
-  std::vector<PartitionId> unsettled;        // may have units that are not committed
+  bool has_early_read = false;         // likewise: a read does not wait for its partition's tail
+  std::vector<PartitionId> unsettled;  // may have units that are not committed
   PausedPartitions paused{groups.size()};
   LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
   PendingEvents events;

@@ -154,8 +154,12 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
   if (!std::exchange(group.listed, true)) shard.unsettled.push_back(partition);
   state_->last_changed = partition;
   // No reply waits for an expiry or eviction as such: a command that sees it has touched the
-  // partition itself.
+  // partition itself. But an early read has done so without waiting for any unit.
   if (unit_cause_ == Cause::kCommand) state_->touched.Add(partition, state_->write_copies);
+  if (state_->has_early_read && state_->touched.awaited(partition) == WriteCopies::kOne &&
+      unit_cause_ != Cause::kCommand) {
+    state_->touched.Add(partition);
+  }
 }
 
 }  // namespace torc::cluster

@@ -209,6 +209,8 @@ void Participant::LookAtDecisions(MonoUs now) {
   for (const PartitionId partition : untouched) {
     store_.Write(partition, {}, nullptr, TakeSettled(partition, now));
   }
+  // No client's reply is to wait for these.
+  state().touched.EraseIf([&](PartitionId partition) { return untouched.contains(partition); });
 }
 
 }  // namespace torc::cluster

@@ -25,7 +25,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   cluster.Propose(old_primary, "never committed");
   CHECK(cluster.at(old_primary).state().applied > cluster.at(old_primary).committed());
   cluster.Run(4'000'000);
-  CHECK(cluster.at(old_primary).Dirty());
+  CHECK(cluster.at(old_primary).state().IsDirty());
   const uint64_t new_primary = cluster.Primary();
   REQUIRE(new_primary != 0);
   cluster.Propose(new_primary, "agreed on");
@@ -38,7 +38,7 @@ TEST_CASE("a deposed primary that already applied its tail reports it lost and r
   CHECK(cluster.steps[old_primary][0].kind == StoreStep::Kind::kReload);
   CHECK(cluster.steps[old_primary][0].first == cluster.lost[0].index);
   CHECK(cluster.at(old_primary).state().applied == cluster.at(new_primary).committed());
-  CHECK_FALSE(cluster.at(old_primary).Dirty());
+  CHECK_FALSE(cluster.at(old_primary).state().IsDirty());
 }
 
 TEST_CASE("entries of an old term are not committed by counting copies") {
@@ -320,7 +320,11 @@ TEST_CASE("a restarted voter keeps the promise that it may have made") {
   cluster.table(voter).Receive(message, cluster.now());
   cluster.Settle();
   CHECK(cluster.at(voter).term() < message.term);
-  cluster.Sleep(400'000);
+  // It may have been for the extended lease of a far leader.
+  cluster.Sleep(900'000);
+  cluster.table(voter).Receive(message, cluster.now());
+  CHECK(cluster.at(voter).term() < message.term);
+  cluster.Sleep(100'000);
   cluster.table(voter).Receive(message, cluster.now());
   CHECK(cluster.at(voter).term() == message.term);
 }

@@ -225,7 +225,8 @@ TEST_CASE("a connection says how many copies answer for it") {
   CHECK(node.engine.Run("CLIENT QUORUM W 3") ==
         "(error) ERR W is majority, all, configured, or a number of copies up to 2");
   CHECK(node.engine.Run("CLIENT QUORUM W 1 R 7") ==
-        "(error) ERR R is strong, session, eventual, configured, or a number of copies up to 2");
+        "(error) ERR R is strong, session, eventual, nearest, configured, or a number of copies up "
+        "to 2");
   CHECK(session.write_copies == WriteCopies::kAll);
   CHECK(node.engine.Run("CLIENT QUORUM X 1") == "(error) ERR syntax error");
   node.engine.Run("RESET");

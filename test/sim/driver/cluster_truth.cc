@@ -34,8 +34,14 @@ std::string UnsettledGroup(const DriverWorld& world, GroupId group, const Nodes&
       group == kTopologyGroup
           ? WantedTopologyVoters(topology, membership)
           : WantedOwners(*members[0]->placement(), PartitionOfGroup(group), topology);
-  if (membership.voters.size() != wanted.size() || !membership.learners.empty() ||
-      NextStep(membership, leader.self(), wanted, {}, topology.epoch()).has_value()) {
+  std::vector<WantedOwner> with_readers = wanted;
+  if (group != kTopologyGroup) {
+    for (const NodeId id : members[0]->view().ReadersOf(PartitionOfGroup(group)))
+      with_readers.push_back({id, topology.Find(id)->incarnation, false, true});
+  }
+  if (membership.voters.size() != wanted.size() ||
+      membership.learners.size() != with_readers.size() - wanted.size() ||
+      NextStep(membership, leader.self(), with_readers, {}, topology.epoch()).has_value()) {
     return "has other members than are wanted";
   }
   for (size_t other = 0; other < world.machines.size(); ++other) {

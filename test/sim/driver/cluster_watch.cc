@@ -77,9 +77,11 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
     world_->Violate("two leaders" + Where(replica));
   if (ChangesTooEarly(replica)) world_->Violate("members change too early" + Where(replica));
   CheckVoters(replica);
+  if (replica.state().options.distance_us > 0) extension_us_ = CoalescedHeartbeat::kExtensionUsMax;
   if (!HoldsLease(machine, &replica)) return;
   const MonoUs now = world_->machines[machine].clock.Mono(world_->now());
-  if (replica.leader_state().lease().until() > now + replica.state().options.lease_us)
+  if (replica.leader_state().lease().until() >
+      now + replica.state().options.lease_us + extension_us_)
     world_->Violate("a lease outlasts the promises behind it" + Where(replica));
   for (size_t other = 0; other < world_->machines.size(); ++other) {
     const Replica* const rival = ReplicaAt(*world_, other, replica.group());

@@ -55,6 +55,7 @@ class ClusterWatch {
   void NoteRecovery(const Node& node, GroupId id);
 
   DriverWorld* world_;
+  int64_t extension_us_ = 0;           // of leases, once a node has seemed far
   std::vector<uint64_t> cluster_ids_;  // the last is the present one
   std::map<GroupId, Group> groups_;
   std::map<GroupId, std::vector<Break>> breaks_;

@@ -79,14 +79,20 @@ bool DriverCluster::IsSafe(size_t machine_count) const {
 }
 
 bool DriverCluster::AreCopiesEqual(const std::vector<std::string>& keys) const {
-  return std::ranges::all_of(keys, [this](const std::string& key) {
+  std::set<std::string> reader_zones;
+  for (size_t machine = 0; machine < size(); ++machine) {
+    const LiveOptions& options = world_->OptionsOf(machine).live;
+    if (options.node_metadata.role == NodeRole::kReader) reader_zones.insert(options.zone);
+  }
+  return std::ranges::all_of(keys, [&](const std::string& key) {
     std::vector<uint64_t> digests;
     for (const auto& process : processes_) {
       const auto digest = process == nullptr ? std::nullopt : process->DigestOf(key);
       if (digest.has_value()) digests.push_back(*digest);
     }
-    return digests.empty() || (std::ranges::count(digests, digests[0]) == std::ssize(digests) &&
-                               std::ssize(digests) == world_->options.copies);
+    return digests.empty() ||
+           (std::ranges::count(digests, digests[0]) == std::ssize(digests) &&
+            std::ssize(digests) == world_->options.copies + std::ssize(reader_zones));
   });
 }
 

@@ -243,7 +243,9 @@ bool DriverFaults::MayKill() {
 // Once in a run, and only if three members stay: fewer have a single voter on the topology.
 bool DriverFaults::MayDrain(size_t machine) {
   const auto health = cluster_->process(machine)->health();
-  return workload_ != Workload::kHealing && workload_ != Workload::kMembers &&
+  // With sites the run ends by checking that all nodes are members.
+  const bool has_sites = world_->machines[machine].options.has_value();
+  return workload_ != Workload::kHealing && workload_ != Workload::kMembers && !has_sites &&
          health->nodes.size() > 3 && health->findings.empty() && !std::exchange(has_drained_, true);
 }
 

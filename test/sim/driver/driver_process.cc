@@ -86,7 +86,7 @@ void DriverProcess::MakeGroups() {
         .commands = &first_shard_.commands(),
         .types = side.shard->services().process->types,
         .config = &first_shard_.config(),
-        .live = &world_->options.live,
+        .live = &world_->OptionsOf(machine_).live,
         .write_copies = &world_->options.write_copies,
         .forwards = world_->options.forwards,
         .standalone_port = world_->options.standalone_port,
@@ -116,7 +116,7 @@ void DriverProcess::MakeGroups() {
 
 ConsensusParts DriverProcess::PartsOfConsensus() {
   ConsensusParts parts{.host = &host_,
-                       .options = &world_->options,
+                       .options = &world_->OptionsOf(machine_),
                        .bind = {"127.0.0.1"},
                        .client_port = kSimClientPort,
                        .directory = ".",

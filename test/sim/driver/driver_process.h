@@ -45,6 +45,7 @@ class DriverProcess {
   std::optional<uint64_t> DigestOf(const std::string& key);
   // Whether a lock, an intent or a decision is left here.
   bool HasTransactions();
+  const SharedNodeState& shared_state() const { return shared_state_; }
   std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }
 
  private:

@@ -74,6 +74,14 @@ void Choose(Workload workload, DriverWorld* world) {
   }
 }
 
+void ChooseSites(DriverWorld* world) {
+  Rng& rng = world->rng;
+  std::string zones = world->options.copies == 2 ? "abw" : "abc";
+  while (zones.size() < world->machines.size()) zones += "abrr"[rng.Below(4)];
+  if (rng.Chance(0.6)) world->options.live.leader_zones = {"b", "a"};
+  PlaceInSites(world, zones, rng.Chance(0.7) ? 80'000 : rng.Between(10'000, 300'000));
+}
+
 DriverClients::Mix MixOf(Workload workload) {
   if (workload == Workload::kTransactions) return {.across_slots = 0.6, .forwarded = 0.2};
   if (workload == Workload::kForwarding) return {.forwarded = 0.7};
@@ -86,7 +94,12 @@ DriverClients::Mix MixOf(Workload workload) {
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   const bool queries = workload == Workload::kQueries;
   if (queries) workload = Workload::kTransactions;
-  Simulation it(seed, [=](DriverWorld* world) { Choose(workload, world); });
+  const bool has_sites = workload == Workload::kSites;
+  if (has_sites) workload = Workload::kForwarding;
+  Simulation it(seed, [=](DriverWorld* world) {
+    Choose(workload, world);
+    if (has_sites) ChooseSites(world);
+  });
   Rng& rng = it.world.rng;
   DriverFaults faults(&it, workload, only);
   DriverOperator admin(&it.world, &it.cluster);
@@ -106,7 +119,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   }
   bulk_writer.Stop();
   if (queries) index_clients.Stop();
-  if (workload == Workload::kMembers) it.AwaitSettled();
+  if (workload == Workload::kMembers || has_sites) it.AwaitSettled();
   const bool may_lose = workload == Workload::kHealing || workload == Workload::kRecovery;
   DriverResult result =
       it.Finish(may_lose ? Simulation::Losses::kByRecovery : Simulation::Losses::kNone);

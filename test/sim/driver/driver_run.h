@@ -22,6 +22,7 @@ enum class Workload : uint8_t {
   kMembers,  // up to ten nodes join, are drained and are lost; in the end all is as the topology wants it
   kSchemes,  // faults of several steps (driver_schemes.h)
   kQueries,  // as kTransactions, and IndexClients
+  kSites,    // as kForwarding, in far zones, with preferred leaders, witnesses and readers
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

@@ -49,6 +49,11 @@ TEST_CASE_FIXTURE(Quiet, "forwarded commands run once and in order under random 
   CHECK(sum.forwarded > sum.operations_ok / 4);
 }
 
+TEST_CASE_FIXTURE(Quiet, "nodes in far zones, with witnesses and readers, break no rule") {
+  const DriverResult sum = Play(Workload::kSites, 2);
+  CHECK(sum.operations_ok > sum.operations / 3);
+}
+
 TEST_CASE_FIXTURE(Quiet, "lost and late frames, and members that change, break no rule") {
   CHECK(Play(Workload::kElections, 2).operations_ok > 0);
 }

@@ -42,12 +42,14 @@ struct DriverMachine {
   uint32_t boot = 0;  // counts losses of power
   uint32_t life = 0;  // counts processes that have ended
   size_t shard_count = 2;
-  bool has_shard_streams = true;     // false: as with a release that has none
-  int64_t disk_us = 200;             // about what a piece of work takes
-  bool is_absent = false;            // it is not expected to run
-  bool has_lost_writes = false;      // of its log, at some time
-  NodeId remembers_as;               // of its process, or of its disk; none if it has forgotten
-  DriverProcess* process = nullptr;  // null: none runs
+  bool has_shard_streams = true;  // false: as with a release that has none
+  int64_t disk_us = 200;          // about what a piece of work takes
+  bool is_absent = false;         // it is not expected to run
+  bool has_lost_writes = false;   // of its log, at some time
+  NodeId remembers_as;            // of its process, or of its disk; none if it has forgotten
+  std::optional<ClusterOptions> options;  // in place of the world's
+  int64_t uplink_us = 0;                  // added to each way between its zone and another
+  DriverProcess* process = nullptr;       // null: none runs
 };
 
 class DriverWorld {
@@ -94,6 +96,14 @@ class DriverWorld {
   bool IsCut(size_t from, size_t to) const { return cuts.contains({from, to}); }
   // Mostly short, now and then much longer.
   int64_t Delay(int64_t usual_us) { return rng.Between(1, usual_us * (rng.Chance(0.02) ? 30 : 2)); }
+  int64_t DelayBetween(size_t from, size_t to) {
+    const int64_t far_us = machines[from].uplink_us + machines[to].uplink_us;
+    const bool is_far = far_us > 0 && OptionsOf(from).live.zone != OptionsOf(to).live.zone;
+    return Delay(network_us) + (is_far ? rng.Between(far_us * 3 / 4, far_us * 5 / 4) : 0);
+  }
+  ClusterOptions& OptionsOf(size_t machine) {
+    return machines[machine].options.has_value() ? *machines[machine].options : options;
+  }
   void Trace(std::string_view bytes) {
     trace_ = HashBytes(bytes, trace_ ^ static_cast<uint64_t>(now_.value()));
   }

@@ -74,8 +74,9 @@ TEST_CASE_FIXTURE(
     }
     it.world.RunFor(rng.Between(4'000'000, 8'000'000));
     const Node& asked = *NodeAt(it.world, (first + count - 1) % count);
-    REQUIRE(it.world.RunUntil([&] { return asked.PlanRecovery().is_complete; }));
-    const RecoveryPlan plan = asked.PlanRecovery();
+    REQUIRE(
+        it.world.RunUntil([&] { return PlanRecovery(asked.view(), asked.health()).is_complete; }));
+    const RecoveryPlan plan = PlanRecovery(asked.view(), asked.health());
     CheckPlan(it.world, plan);
     // Nodes that are waited for are not forgotten.
     if (!plan.steps.empty()) CHECK(plan.lost.size() == lost_count);

@@ -97,7 +97,7 @@ class SimTransport final : public Transport {
     if (world_->frame_loss > 0 && world_->rng.Chance(world_->frame_loss)) return;
     SimTime& last = last_arrival_[{target, way}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
-    last = std::max(last, world_->now() + stall_us + world_->Delay(world_->network_us));
+    last = std::max(last, world_->now() + stall_us + world_->DelayBetween(host_->machine_, target));
     Rng& rng = world_->rng;
     const bool storms = kind == FrameKind::kReplication && world_->now() < world_->storm_until;
     if (storms && rng.Chance(0.15))
@@ -110,7 +110,7 @@ class SimTransport final : public Transport {
   void ResetPeers() {
     for (size_t target = 0; target < world_->machines.size(); ++target) {
       if (target == host_->machine_ || world_->IsCut(host_->machine_, target)) continue;
-      SimTime last = world_->now() + world_->Delay(world_->network_us);
+      SimTime last = world_->now() + world_->DelayBetween(host_->machine_, target);
       for (const auto& [link, at] : last_arrival_) {
         if (link.first == target) last = std::max(last, at);
       }

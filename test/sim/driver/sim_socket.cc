@@ -50,7 +50,8 @@ void SimSocket::TransmitIn(int64_t us) const {
   if (std::exchange(own().is_sending, true)) return;
   DriverWorld& world = *connection_->world;
   const bool is_between_nodes = own().machine != kClient && peer().machine != kClient;
-  world.After(us + world.Delay(is_between_nodes ? world.network_us : kClientLinkUs),
+  world.After(us + (is_between_nodes ? world.DelayBetween(own().machine, peer().machine)
+                                     : world.Delay(kClientLinkUs)),
               [socket = *this] { socket.Transmit(); });
 }
 

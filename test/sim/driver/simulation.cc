@@ -45,6 +45,17 @@ void Shape::operator()(DriverWorld* world) const {
   }
 }
 
+void PlaceInSites(DriverWorld* world, std::string_view zones, int64_t round_trip_us) {
+  for (size_t i = 0; i < zones.size(); ++i) {
+    DriverMachine& machine = world->machines.at(i);
+    machine.uplink_us = round_trip_us / 4;
+    LiveOptions& live = machine.options.emplace(world->options).live;
+    live.zone = zones[i];
+    if (zones[i] == 'w') live.node_metadata.role = NodeRole::kWitness;
+    if (zones[i] == 'r') live.node_metadata.role = NodeRole::kReader;
+  }
+}
+
 Simulation::Simulation(uint64_t seed, const Setup& setup)
     : world(seed), cluster(SetUp(setup, &world)) {}
 
@@ -62,10 +73,11 @@ void Simulation::AwaitSettled() {
 void Simulation::AwaitServed() {
   clients.Stop();
   for (uint32_t key = 0; key < DriverClients::kKeys; ++key) {
-    size_t id = clients.Read(key);
+    std::vector<size_t> reads = {clients.Read(key)};
     world.Await("nobody serves " + DriverClients::NameOfKey(key), [&] {
-      if (clients.history()[id].ending == Ending::kOk) return true;
-      id = clients.Read(key);
+      const auto is_ok = [this](size_t id) { return clients.history()[id].ending == Ending::kOk; };
+      if (std::ranges::any_of(reads, is_ok)) return true;
+      reads.push_back(clients.Read(key));
       return false;
     });
   }

@@ -41,6 +41,10 @@ struct Shape {
   void operator()(DriverWorld* world) const;
 };
 
+// Puts the machines into zones, named by one letter for each. Those of `w` are witnesses, and those of `r`
+// readers. Call it when the world's options are final.
+void PlaceInSites(DriverWorld* world, std::string_view zones, int64_t round_trip_us);
+
 class Simulation {
  public:
   // No node runs yet.
