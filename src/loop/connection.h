@@ -44,6 +44,7 @@ struct ForwardedCalls {
   bool watches = false;
   bool has_lost_watch = false;     // a watched key has moved: EXEC returns nil
   bool is_sent_back = false;       // by a lock here: later commands wait for the awaited ones
+  uint64_t slot_bits = 0;          // of the awaited commands: their slots modulo 64
   std::vector<int> watched_slots;  // over `own`
   std::vector<int> read_slots;     // of a client of standalone-port: of the awaited reads
   uint64_t roles = 0;              // ShardGroups::role_changes when the first of these was sent

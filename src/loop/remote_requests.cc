@@ -163,7 +163,10 @@ bool RemoteRequests::Serve(RemoteBatch& batch) {
 void RemoteRequests::ServeScript(RemoteBatch& batch, RemoteBatch::Request& request) {
   // While the client waits, its user changes only with all shards borrowed.
   const Session& client = static_cast<Connection*>(request.origin)->session();
-  const bool must_wait = groups_ != nullptr && (groups_->pausing() || groups_->has_locks());
+  const bool must_wait =
+      groups_ != nullptr &&
+      (groups_->pausing() ||
+       (groups_->has_locks() && groups_->router().IsLocked(*request.command, request.args)));
   Visit(visitor_, request);
   const AclUser* const own_user = std::exchange(visitor_.user, client.user);
   request.is_sent_back =

@@ -53,6 +53,9 @@ enum class DriverBug : uint8_t {
   kServesBeforeOwnTerm,    // a new leader serves before it has committed an entry of its term
   kLeaseNeverLapses,       // a shard trusts a lease until the consensus thread revokes it
   kDoubtTakenForSuccess,   // a deposed leader acknowledges its pending writes
+  kKeyLeaseNotRecalled,    // a write to a hot key does not wait for its readers
+  kKeyLeaseOutlastsLead,   // a hot key's lease is longer than its leader's
+  kKeyLeaseHandedOver,     // a leader hands over while a hot key is leased
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

@@ -13,7 +13,7 @@
 //                   ◀──    kPropose …: executed units, with increasing numbers
 //   kCommitted      ──▶    units up to this number are committed: replies are sent
 //   kPause          ──▶    another node is to take over: requests wait from now on
-//                   ◀──    kPaused: follows the last unit that was executed
+//                   ◀──    kPaused: follows the last unit, and the last lease of a key
 //   kFollow         ──▶    the term is over; the shard stops serving the partition
 //                   ◀──    kStopped: no proposal of that term follows
 //   kUndoAfter      ──▶    units after this number were discarded: their changes are undone
@@ -57,7 +57,7 @@ struct ToShard {
     kClear,       // drop the partition's data
     kInstall,     // loaded: replaces the partition's data; null: leaves it empty
     kLead,        // term
-    kPause,       // term
+    kPause,       // term; number: counts the partition's pauses
     kResume,      // the leadership transfer was aborted
     kFollow,      //
     kUndoAfter,   // number: undo the uncommitted units after it
@@ -108,7 +108,7 @@ struct ToConsensus {
     kAwaitAll,  // term, number: report when all reachable copies have this unit
     kPublish,   // payload: EncodeMessage
     kTxn,       // number: the target node; term: its shard; payload: a transaction message
-    kPaused,    // term
+    kPaused,    // term; number: of the kPause
     kStopped,
     kSaveBegan,        // number: of the request; the snapshot has the units before this message
     kSaved,            // number; state, or null if the save was aborted

@@ -65,10 +65,11 @@ class SharedNodeState {
   void SetLease(PartitionId partition, MonoUs until) {
     until_us_[partition.value()].store(until.value(), std::memory_order_release);
   }
-  // Read `now` from the clock after the reply has been computed.
-  bool LeaseHolds(PartitionId partition, MonoUs now) const {
-    return now.value() < until_us_[partition.value()].load(std::memory_order_acquire);
+  MonoUs LeaseUntil(PartitionId partition) const {
+    return MonoUs(until_us_[partition.value()].load(std::memory_order_acquire));
   }
+  // Read `now` from the clock after the reply has been computed.
+  bool LeaseHolds(PartitionId partition, MonoUs now) const { return now < LeaseUntil(partition); }
 
   std::atomic<uint64_t> frames_sent = 0;
   std::atomic<uint64_t> frames_received = 0;
@@ -78,6 +79,9 @@ class SharedNodeState {
   std::atomic<uint64_t> partitions_moving = 0;
   std::atomic<uint64_t> partitions_lacking = 0;
   std::atomic<uint64_t> commands_forwarded = 0;
+  std::atomic<uint64_t> hot_key_hits = 0;
+  std::atomic<uint64_t> hot_key_recalls = 0;
+  std::atomic<int64_t> leases_keys_from_us = INT64_MIN;  // see KeyLeases::Suspend
   std::atomic<uint64_t> transactions = 0;
   std::atomic<uint64_t> transaction_conflicts = 0;
   std::atomic<uint64_t> transaction_retries = 0;

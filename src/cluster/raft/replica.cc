@@ -197,6 +197,8 @@ void Replica::AdoptTerm(Term term) {
 void Replica::BecomeFollower(std::optional<Member> primary, MonoUs now, Output* out) {
   if (IsPrimary()) {
     state_.has_caught_up |= Established();
+    // Other nodes may serve hot keys on the strength of this lease, so its own vote stays bound.
+    if (leader_state_.lease().Holds(now)) Promise(leader_state_.lease().until() - now, now);
     leader_state_.End(out);
     state_.verified = state_.committed;
   }

@@ -92,6 +92,7 @@ void Replica::Promise(int64_t lease_us, MonoUs now) {
 bool Replica::PromiseHolds(MonoUs now) const {
   if (IsPrimary()) {
     if (leader_state_.lease().forfeited()) return false;
+    if (leader_state_.lease().Holds(now)) return true;
     const MonoUs sent_at = leader_state_.lease().confirmed_sent_at();
     return sent_at.value() != INT64_MIN && now < sent_at + state_.options.promise_us;
   }
@@ -144,7 +145,9 @@ void Replica::OnVoteRequest(const RaftMessage& message, MonoUs now, Output* out)
   }
   const bool is_free = !state_.vote.has_value() || *state_.vote == message.from ||
                        state_.Has(PlantedBug::kVoteTwice);
-  if (!is_free || state_.role != Role::kFollower || state_.primary.has_value() ||
+  // The term may have come with another message.
+  const bool is_bound = !message.transfer && !state_.vote.has_value() && PromiseHolds(now);
+  if (!is_free || is_bound || state_.role != Role::kFollower || state_.primary.has_value() ||
       !LogIsCurrent(state_, message) || !Confirms(state_, message, now)) {
     out->Send(state_.Reply(message, RaftMessage::Kind::kVoteReply));
     return;

@@ -35,6 +35,10 @@ void NoteRead(ForwardedCalls* calls, int slot) {
     slots.push_back(slot);
 }
 
+uint64_t BitOfSlot(int slot) {
+  return slot == kNoSlot ? UINT64_MAX : uint64_t{1} << (slot % 64);
+}
+
 bool OnlyReads(const Transaction& queue) {
   for (size_t i = 0; i < queue.size(); ++i) {
     if (!queue.command(i).Has(kReadonly)) return false;
@@ -235,6 +239,8 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (!is_elsewhere && !route.is_local()) return route;
   if (command.full_name == "watch") return RouteWatch(connection, argv, route);
   if (route.is_local()) return RouteLocal(connection, command, route);
+  if (command.reads_one_key && AnswersUnderLease(connection, command, argv, route.slot))
+    return {.kind = Route::Kind::kAnswered};
   // A client that watches keys on another node would need a second dedicated link to block.
   if (command.Has(kBlocking) && connection.forwarded.watches) return route;
   const Call call = {
@@ -249,6 +255,14 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   return Send(connection, call, [&](Buffer* out, bool is_stamped) {
     AppendForwarded(out, parts_.shard->services(), command, argv, is_stamped);
   });
+}
+
+bool NodeForwarder::AnswersUnderLease(Connection& connection, const Command& command, Argv argv,
+                                      int slot) {
+  const bool may_overtake = (connection.forwarded.slot_bits & BitOfSlot(slot)) == 0 &&
+                            !MustAwait(connection, NodeLink::Use::kShares);
+  return may_overtake &&
+         parts_.groups->transactions().leased_replies().Answer(connection.session(), command, argv);
 }
 
 bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request& request) {
@@ -304,6 +318,7 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
 void NodeForwarder::NoteAwaited(Connection& connection, int slot) {
   ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited++ == 0) calls.roles = parts_.groups->role_changes();
+  calls.slot_bits |= BitOfSlot(slot);
   const bool is_led_here = slot != kNoSlot && parts_.groups->cluster_map().IsLedHere(slot);
   calls.is_sent_back = is_led_here || (calls.is_sent_back && calls.awaited > 1);
   connection.session().forwards = true;
@@ -484,7 +499,10 @@ void NodeForwarder::Finish(const Call& call, std::string_view reply) {
   ForwardedCalls& calls = connection.forwarded;
   LanePlace place = call.place;
   lanes_.Close(&place);
-  if (--calls.awaited == 0) calls.read_slots.clear();
+  if (--calls.awaited == 0) {
+    calls.read_slots.clear();
+    calls.slot_bits = 0;
+  }
   NoteForwards(connection);
   parts_.remote->Answer(connection, call.reply_slot, call.wants_reply ? reply : std::string_view());
 }

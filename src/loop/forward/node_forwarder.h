@@ -89,6 +89,8 @@ class NodeForwarder final : public Forwarder {
   Route RouteLocal(Connection& connection, const Command& command, Route route);
   Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
   Route RouteWatch(Connection& connection, Argv argv, Route route);
+  // Answers a read of a hot key here, if it overtakes no command on that key.
+  bool AnswersUnderLease(Connection& connection, const Command& command, Argv argv, int slot);
   static Route AwaitReplies(Connection& connection);
   bool Leads(const NodeLink& link, int slot) const;
   // For a call whose `called_slot` is on a different node than the connection's watched keys:

@@ -181,6 +181,8 @@ void DeclareLoadOptions(ConfigRegistry& config, LiveOptions* options) {
   config.YesNo({.name = "cluster-balance"}, &options->balances);
   config.Integer({.name = "cluster-balance-min-cpu", .min = 1, .max = 100},
                  &options->balance_cpu_percent_min);
+  config.Integer({.name = "cluster-hot-key-reads", .min = 0, .max = 1'000'000},
+                 &options->hot_key_reads_per_s);
   ScaleOptions& scale = options->scale;
   config.Integer({.name = "cluster-scale-cpu", .min = 1, .max = 100}, &scale.cpu_percent);
   config.Integer({.name = "cluster-scale-memory", .min = 1, .max = 100}, &scale.memory_percent);

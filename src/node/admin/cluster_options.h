@@ -49,6 +49,7 @@ struct LiveOptions {
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   bool balances = true;
   int64_t balance_cpu_percent_min = 20;
+  int64_t hot_key_reads_per_s = 500;  // 0: no key is hot
   ScaleOptions scale{};
   int64_t move_partitions = 8;
   int64_t move_bytes_per_s = 0;        // 0: no limit

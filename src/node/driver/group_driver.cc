@@ -49,7 +49,7 @@ Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now, Output* out) {
   Replica* const replica = Find(group);
   if (replica == nullptr || !tracker.Accepts(message.term)) return nullptr;
   if (message.kind == ToConsensus::Kind::kPaused) {
-    replica->leader_state().PausedForHandOver();
+    if (tracker.IsLastPause(message.number)) replica->leader_state().PausedForHandOver();
   } else if (message.kind == ToConsensus::Kind::kPropose) {
     Propose(message, replica, now, out);
   } else if (message.kind == ToConsensus::Kind::kAwaitAll) {

@@ -53,6 +53,8 @@ std::string RoundText(const Node& node, const BalanceRound& round) {
 }  // namespace
 
 void LoadDriver::Look(GossipNow now) {
+  view_.hot_key_hits = context_->shared_state->hot_key_hits;
+  view_.hot_key_recalls = context_->shared_state->hot_key_recalls;
   if (now.mono < look_at_) return;
   // Looks keep their beat, so that two nodes measure equally often.
   look_at_ = std::max(look_at_ + kLoadLookUs, now.mono + kLoadLookUs / 2);

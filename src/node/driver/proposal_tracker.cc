@@ -108,7 +108,10 @@ void ProposalTracker::Lead(Term term, std::vector<ToShard>* out) {
 
 void ProposalTracker::Pause(bool pause, std::vector<ToShard>* out) {
   if (!leading_) return;
-  Send({.kind = pause ? ToShard::Kind::kPause : ToShard::Kind::kResume, .term = term_}, out);
+  Send({.kind = pause ? ToShard::Kind::kPause : ToShard::Kind::kResume,
+        .term = term_,
+        .number = pause ? ++pause_count_ : 0},
+       out);
 }
 
 void ProposalTracker::Yield(std::vector<ToShard>* out) {

@@ -59,6 +59,8 @@ class alignas(64) ProposalTracker {
   // Whether a unit belongs to the present term: then it is proposed, and Appended says where. What
   // comes before the shard has stopped is of its former leadership, even in the same term.
   bool Accepts(Term term) const { return leading_ && !stopping_ && term == term_; }
+  // After an earlier pause the shard has served again.
+  bool IsLastPause(uint64_t number) const { return number == pause_count_; }
   void Appended(UnitNumber number, LogIndex index);
   void Stopped(std::vector<ToShard>* out);
   // The shard wants to be told when all copies have the unit.
@@ -109,6 +111,7 @@ class alignas(64) ProposalTracker {
   LogIndex whole_index_;      // while has_parts_: the last entry before the unit's first part
   LeanDeque<Unit> awaited_by_all_;
   std::vector<ToShard> waiting_;
+  uint64_t pause_count_ = 0;
 };
 
 }  // namespace torc::cluster

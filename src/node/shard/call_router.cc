@@ -145,7 +145,8 @@ bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
 
 bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
   const LocalGroup& group = state_->groups[partition.value()];
-  const bool is_usual = group.leading && state_->paused.empty() && !state_->locks.Has(partition) &&
+  const bool is_usual = group.leading && state_->paused.empty() &&
+                        !state_->locks.MayBlockReads(partition) &&
                         state_->cluster_map.policy == nullptr &&
                         (state_->cluster_map.distance_us == 0 || group.tail.empty()) &&
                         (session.forward_round == 0 || !refused_.Has(session)) &&

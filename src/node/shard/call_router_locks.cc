@@ -5,6 +5,7 @@
 #include "base/key_slot.h"
 #include "command/session.h"
 #include "node/driver_bug.h"
+#include "node/leases/key_leases.h"
 #include "node/shard/call_router.h"
 #include "node/txn/call_keys.h"
 #include "node/txn/txn_times.h"
@@ -31,11 +32,15 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
         KeepOldest(&since, shard.locks.BlockedSince(partition, needed));
       }
     });
+    if (since.has_value()) KeyLeases::Suspend(*state_);
     return since;
   }
   if (slot == kNoSlot) return std::nullopt;
   const PartitionId partition = state_->PartitionOfSlot(slot);
   if (!state_->Holds(partition) || !state_->Of(partition).locks.Has(partition)) return std::nullopt;
+  if (command.reads_one_key && !command.Has(kMayReplicate) &&
+      !state_->Of(partition).locks.has_transactions())
+    return std::nullopt;
   // A script may touch any key of its slot.
   if (is_script) needed.AddWhole(LockMode::kExclusive);
   for (const CallKey& key : KeysOfCall(command, DbIndex(0), argv)) {

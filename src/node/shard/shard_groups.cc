@@ -212,8 +212,9 @@ void ShardGroups::Handle(ToShard& message) {
     case ToShard::Kind::kLead:
       return Lead(partition, message.term);
     case ToShard::Kind::kPause:
-      return Pause(partition);
+      return Pause(partition, message.number);
     case ToShard::Kind::kResume:
+      transactions_.key_leases().Reopen(partition);
       return state_.paused.Resume(partition);
     case ToShard::Kind::kFollow:
       return Follow(partition);

@@ -131,7 +131,7 @@ class ShardGroups final : public BackgroundWork {
   bool MustWait(const ToShard& message) const;
   void BeginCheckpoint();
   void Lead(PartitionId partition, Term term);
-  void Pause(PartitionId partition);
+  void Pause(PartitionId partition, uint64_t number);
   void Follow(PartitionId partition);
   // Requests for partitions that have just lost their primary wait for the next one.
   void AwaitPrimaries();

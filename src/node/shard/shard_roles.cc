@@ -55,12 +55,15 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   transactions_.Lead(partition);
 }
 
-void ShardGroups::Pause(PartitionId partition) {
+void ShardGroups::Pause(PartitionId partition, uint64_t number) {
   const LocalGroup& group = state_.GroupOf(partition);
   if (!group.leading) return;
   if (!state_.paused.Has(partition)) transactions_.HandOver(partition);
   state_.paused.Pause(partition, EndOfPause(state_, kPauseUs));
-  state_.outgoing.push_back({ToConsensus::Kind::kPaused, partition, group.term, 0, {}});
+  // The next leader knows nothing of this one's leases.
+  transactions_.key_leases().Close(partition, [=, this, term = group.term] {
+    state_.outgoing.push_back({ToConsensus::Kind::kPaused, partition, term, number, {}});
+  });
 }
 
 void ShardGroups::Follow(PartitionId partition) {
@@ -141,6 +144,7 @@ void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber num
                          services.process->gate.busy.empty() &&
                          !services.process->pause.ActiveAt(state_.parts.shard->now()) &&
                          db.value_or(DbIndex()).value() < state_.parts.options->command.databases;
+  if (state_.locks.Has(partition)) KeyLeases::Suspend(state_);
   if (may_flush) {
     for (const DbIndex flushed : db ? std::vector{*db} : keyspace.NonEmptyDatabases()) {
       keyspace.partitions().Flush(flushed, partition);

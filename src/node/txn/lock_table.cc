@@ -50,22 +50,48 @@ std::vector<PartitionId> LockTable::Partitions() const {
   return all;
 }
 
-bool LockTable::Conflicts(PartitionId partition, TxnId id, const LockSet& wanted) const {
+bool LockTable::Conflicts(PartitionId partition, TxnId id, const LockSet& wanted) {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return false;
+  Locks& locks = found->second;
+  bool conflicts = !locks.holders.contains(id) &&
+                   (wanted.Conflicts(locks.waiting) || wanted.Conflicts(locks.courtesy));
+  for (auto& [other, holder] : locks.holders)
+    conflicts |= other != id && Blocks(other, &holder, wanted);
+  return conflicts;
+}
+
+bool LockTable::Blocks(TxnId id, Holder* holder, const LockSet& needed) {
+  if (!needed.Conflicts(holder->locks)) return false;
+  if (holder->is_lease && !std::exchange(holder->is_recalled, true)) recalled_.push_back(id);
+  return true;
+}
+
+bool LockTable::IsWanted(PartitionId partition, uint64_t hash) const {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return false;
   const Locks& locks = found->second;
-  const bool stands_back = !locks.holders.contains(id) &&
-                           (wanted.Conflicts(locks.waiting) || wanted.Conflicts(locks.courtesy));
-  return stands_back || std::ranges::any_of(locks.holders, [&](const auto& holder) {
-           return holder.first != id && wanted.Conflicts(holder.second.locks);
+  return locks.waiting.IsExclusive(hash) || locks.courtesy.IsExclusive(hash) ||
+         std::ranges::any_of(locks.holders, [=](const auto& holder) {
+           return holder.second.locks.IsExclusive(hash);
          });
+}
+
+void LockTable::Lease(PartitionId partition, TxnId id, uint64_t hash) {
+  // A lease lapses by itself, so it never counts as held for long.
+  Holder holder{.locks = {}, .since = MonoUs(INT64_MAX / 2), .is_lease = true};
+  holder.locks.Add(hash, LockMode::kShared);
+  pins_->Pin(hash);
+  has_[partition.value()] = true;
+  partitions_[partition].holders.emplace(id, std::move(holder));
 }
 
 const LockSet& LockTable::Grant(PartitionId partition, TxnId id, const LockSet& wanted,
                                 MonoUs now) {
   has_[partition.value()] = true;
-  auto& holders = partitions_[partition].holders;
-  LockSet& held = holders.try_emplace(id, Holder{{}, now}).first->second.locks;
+  const auto [holder, is_new] = partitions_[partition].holders.try_emplace(id, Holder{{}, now});
+  transaction_count_ += is_new ? 1 : 0;
+  LockSet& held = holder->second.locks;
   for (const auto& [hash, mode] : wanted.keys()) {
     if (!held.keys().contains(hash)) pins_->Pin(hash);
   }
@@ -78,6 +104,7 @@ void LockTable::Release(PartitionId partition, TxnId id) {
   if (found == partitions_.end()) return;
   const auto holder = found->second.holders.extract(id);
   if (holder.empty()) return;
+  transaction_count_ -= holder.mapped().is_lease ? 0 : 1;
   for (const auto& [hash, mode] : holder.mapped().locks.keys()) pins_->Unpin(hash);
   Resume(partition, &found->second);
   EraseIfUnused(partition);
@@ -101,9 +128,8 @@ std::optional<MonoUs> LockTable::BlockedSince(PartitionId partition, const LockS
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return std::nullopt;
   std::optional<MonoUs> since;
-  for (const auto& [id, holder] : found->second.holders) {
-    if (needed.Conflicts(holder.locks))
-      since = std::min(since.value_or(holder.since), holder.since);
+  for (auto& [id, holder] : found->second.holders) {
+    if (Blocks(id, &holder, needed)) since = std::min(since.value_or(holder.since), holder.since);
   }
   if (since.has_value()) found->second.waiting.Merge(needed);
   return since;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "node/txn/txn_message.h"
@@ -43,14 +44,27 @@ class LockTable {
 
   bool empty() const { return partitions_.empty(); }
   bool Has(PartitionId partition) const { return !empty() && has_[partition.value()]; }
+  // Leases hold up no read.
+  bool has_transactions() const { return transaction_count_ > 0; }
+  bool MayBlockReads(PartitionId partition) const {
+    return has_transactions() && has_[partition.value()];
+  }
   std::vector<PartitionId> Partitions() const;
 
   // --- Transactions
   // Whether others' locks are in the way; for a newcomer, also plain commands that wait.
-  bool Conflicts(PartitionId partition, TxnId id, const LockSet& wanted) const;
+  bool Conflicts(PartitionId partition, TxnId id, const LockSet& wanted);
   // Returns all that the transaction holds there.
   const LockSet& Grant(PartitionId partition, TxnId id, const LockSet& wanted, MonoUs now);
   void Release(PartitionId partition, TxnId id);
+
+  // --- Leases of hot keys (node/leases/): shared locks that are recalled when they are in the way
+  // Whether a lease must not begin or be renewed, because of a lock or of a command that waits.
+  bool IsWanted(PartitionId partition, uint64_t hash) const;
+  // It ends by Release.
+  void Lease(PartitionId partition, TxnId id, uint64_t hash);
+  bool has_recalled() const { return !recalled_.empty(); }
+  std::vector<TxnId> TakeRecalled() { return std::exchange(recalled_, {}); }
 
   // --- Plain commands
   // Since when the oldest lock in the command's way has been held; nothing if it may run. A command
@@ -69,12 +83,16 @@ class LockTable {
   struct Holder {
     LockSet locks;
     MonoUs since;
+    bool is_lease = false;
+    bool is_recalled = false;
   };
   struct Locks {
     std::map<TxnId, Holder> holders;
     LockSet waiting;   // what plain commands have needed since the last release
     LockSet courtesy;  // the same before it, until they have had their turn
   };
+  // Whether the holder is in the way. If so, and it is a lease, that is recalled.
+  bool Blocks(TxnId id, Holder* holder, const LockSet& needed);
   void Resume(PartitionId partition, Locks* locks);
   void EraseIfUnused(PartitionId partition);
 
@@ -83,6 +101,8 @@ class LockTable {
   KeyLocks* pins_;
   std::vector<PartitionId> resumed_;  // with a courtesy whose commands are yet to be tried
   std::vector<PartitionId> served_;   // the same, but they are being tried
+  std::vector<TxnId> recalled_;
+  size_t transaction_count_ = 0;  // of holders that are no leases
   bool is_resumed_ = false;
 };
 

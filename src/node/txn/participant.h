@@ -31,13 +31,16 @@ class Participant {
   void Receive(TxnMessage&& message);
   // Lets requests run that need wait no longer.
   void GrantWaiting();
+  void NoteUnlocked(PartitionId partition) { changed_.insert(partition); }
   // Expires locks and interests, and repeats what has not been answered.
   void Look();
+  bool Serves(PartitionId partition) const;
   bool has_work() const { return !changed_.empty(); }
   bool is_idle() const {
     return holds_.empty() && queues_.empty() && decisions_.empty() && changed_.empty() &&
            state().locks.empty();
   }
+  bool HasWaiting(PartitionId partition) const { return queues_.contains(partition); }
   bool has_interests() const { return !interests_.empty(); }
 
  private:
@@ -64,7 +67,6 @@ class Participant {
   };
 
   ShardState& state() const { return link_->state(); }
-  bool Serves(PartitionId partition) const;
   WriteCopies CopiesOf(const TxnMessage& request) const;
   void Answer(const TxnMessage& request, TxnMessage::Verdict verdict);
   void AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer);

@@ -30,6 +30,7 @@ void ShardTransactions::HandOver(PartitionId partition) {
 }
 
 void ShardTransactions::Follow(PartitionId partition) {
+  key_leases_.Follow(partition);
   participant_.Follow(partition);
   receipts_.Follow(partition);
 }
@@ -50,13 +51,15 @@ bool ShardTransactions::MustStandStill() const {
 bool ShardTransactions::has_work() const {
   const bool has_any = !link_.inbox().empty() || coordinator_.has_work() ||
                        participant_.has_work() || state_->locks.has_resumed() ||
-                       state_->locks.is_courtesy_over() || listeners_.has_flushed();
+                       state_->locks.has_recalled() || state_->locks.is_courtesy_over() ||
+                       listeners_.has_flushed();
   return has_any && !MustStandStill();
 }
 
 MonoUs ShardTransactions::due() const {
-  const MonoUs due = std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_,
-                               coordinator_.due(), receipts_.due()});
+  const MonoUs due =
+      std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_, coordinator_.due(),
+                receipts_.due(), key_leases_.due(), leased_replies_.due()});
   const bool is_late = due != MonoUs(INT64_MAX) && MustStandStill();
   return is_late ? std::max(due, link_.now() + kTxnRetryUs) : due;
 }
@@ -73,6 +76,11 @@ bool ShardTransactions::NeedsAllShards(const TxnMessage& message) const {
 void ShardTransactions::Deliver(TxnMessage&& message) {
   if (NeedsAllShards(message)) {
     for_all_shards_.push_back(std::move(message));
+  } else if (message.kind >= TxnMessage::Kind::kLeaseAsk) {
+    if (message.steps.empty() || message.steps[0].args.empty()) return;
+    const bool is_for_leader = message.kind == TxnMessage::Kind::kLeaseAsk ||
+                               message.kind == TxnMessage::Kind::kLeaseReturn;
+    is_for_leader ? key_leases_.Receive(message) : leased_replies_.Receive(std::move(message));
   } else if (message.kind >= TxnMessage::Kind::kAnswer) {
     coordinator_.Receive(std::move(message));
   } else if (message.kind >= TxnMessage::Kind::kNodeCall) {
@@ -98,6 +106,8 @@ void ShardTransactions::WorkOn() {
     participant_.Look();
   }
   receipts_.Look(now);
+  key_leases_.Look(now);
+  leased_replies_.Look(now);
   participant_.GrantWaiting();
   coordinator_.Advance();
   if (!participant_.is_idle()) look_at_ = std::min(look_at_, now + kTxnLookUs);

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "node/leases/key_leases.h"
+#include "node/leases/leased_replies.h"
 #include "node/txn/participant.h"
 #include "node/txn/receipts.h"
 #include "node/txn/remote_listeners.h"
@@ -21,6 +23,8 @@ class ShardTransactions {
   ShardTransactions(ShardState* state, std::function<uint64_t()> end_run);
 
   TxnCoordinator& coordinator() { return coordinator_; }
+  KeyLeases& key_leases() { return key_leases_; }
+  LeasedReplies& leased_replies() { return leased_replies_; }
   void Lead(PartitionId partition);
   void HandOver(PartitionId partition);
   void Follow(PartitionId partition);
@@ -40,7 +44,8 @@ class ShardTransactions {
   bool is_quiet() const {
     return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) &&
            !listeners_.has_flushed() && link_.is_idle() && participant_.is_idle() &&
-           coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX);
+           coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX) &&
+           key_leases_.due() == MonoUs(INT64_MAX) && leased_replies_.due() == MonoUs(INT64_MAX);
   }
   // A command that takes long is in its middle.
   bool MustStandStill() const;
@@ -53,6 +58,8 @@ class ShardTransactions {
   Scratch scratch_;
   Participant participant_{&link_, &scratch_};
   TxnCoordinator coordinator_{&link_, &scratch_};
+  KeyLeases key_leases_{&link_, &scratch_, &participant_};
+  LeasedReplies leased_replies_{&link_};
   Receipts receipts_{state_};
   RemoteListeners listeners_{state_};
   std::vector<TxnMessage> for_all_shards_;

@@ -38,7 +38,9 @@ void Fields(auto& io, Like<TxnMessage> auto& v) {
   io(v.kind, v.id, v.partition, v.other, v.serial, v.from.shard, v.copies);
   if (v.kind == TxnMessage::Kind::kRun)
     io(v.is_first, v.may_wait, v.then, v.now, v.locks.keys, v.locks.whole);
-  if (v.kind == TxnMessage::Kind::kRun || v.kind == TxnMessage::Kind::kNodeCall) io(v.steps);
+  if (v.kind == TxnMessage::Kind::kRun || v.kind == TxnMessage::Kind::kNodeCall ||
+      v.kind >= TxnMessage::Kind::kLeaseAsk)
+    io(v.steps);
   if (v.kind == TxnMessage::Kind::kDecide) io(v.secondaries);
   if (v.kind <= TxnMessage::Kind::kDecide) io(v.voided);
   if (v.kind > TxnMessage::Kind::kNodeCall) io(v.verdict, v.has_effects, v.answers);
@@ -71,7 +73,7 @@ constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
 }
 constexpr uint64_t GreatestOf(TxnMessage::Kind /*type*/) {
-  return static_cast<uint64_t>(TxnMessage::Kind::kWake);
+  return static_cast<uint64_t>(TxnMessage::Kind::kLeaseReturn);
 }
 constexpr uint64_t GreatestOf(TxnMessage::Verdict /*type*/) {
   return static_cast<uint64_t>(TxnMessage::Verdict::kTooLarge);

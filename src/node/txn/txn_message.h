@@ -148,6 +148,11 @@ struct TxnMessage {
     kNodeAnswer,  // serial: of the kNodeCall
     kWaiting,     // to kKeep: the request waits for locks
     kWake,        // id: an interest whose key has changed
+    // --- About the lease of a hot key (node/leases/). steps[0]: its database, and the key as args[0]
+    kLeaseAsk,     // serial; further steps: reads of the key
+    kLeaseGrant,   // id; serial: of the ask; steps[0].number: microseconds, 0 if refused; answers
+    kLeaseRevoke,  // id
+    kLeaseReturn,  // id
   };
   enum class Verdict : uint8_t {
     kOk,

@@ -329,6 +329,25 @@ TEST_CASE("a restarted voter keeps the promise that it may have made") {
   CHECK(cluster.at(voter).term() == message.term);
 }
 
+TEST_CASE("a deposed primary votes for nobody until its lease would have lapsed") {
+  TinyCluster cluster(3);
+  const uint64_t primary = cluster.RunUntilAnyPrimary();
+  const Replica& deposed = cluster.at(primary);
+  REQUIRE(deposed.LeaseStillHolds(deposed.term(), cluster.now()));
+  RaftMessage message = cluster.at(primary % 3 + 1)
+                            .state()
+                            .NewMessage(RaftMessage::Kind::kAppendReply, deposed.self());
+  message.term = message.index_term = deposed.term() + 1;
+  cluster.table(primary).Receive(message, cluster.now());
+  REQUIRE(deposed.role() == Role::kFollower);
+  message.kind = RaftMessage::Kind::kVoteRequest;
+  cluster.table(primary).Receive(message, cluster.now());
+  CHECK(!deposed.state().vote.has_value());
+  cluster.Sleep(400'000);
+  cluster.table(primary).Receive(message, cluster.now());
+  CHECK(deposed.state().vote == message.from);
+}
+
 TEST_CASE("after a hand-over the old primary answers nothing by lease") {
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();

@@ -77,6 +77,16 @@ void DriverClients::Start(uint32_t count, Mix mix) {
   if (mix_.across_slots > 0) GoOnWatching();
 }
 
+void DriverClients::StartHotReads() {
+  world_->After(world_->rng.Between(1, 13'000), [this] {
+    if (is_stopped_) return;
+    const uint32_t key = world_->rng.Chance(0.5) ? 0 : kKeys - 1;
+    Begin(static_cast<uint32_t>(leaders_.size()) + one_off_count_++,
+          {AccessOf(key, world_->rng.Chance(0.02))}, Form::kForwarded);
+    StartHotReads();
+  });
+}
+
 void DriverClients::GoOnWatching() {
   world_->After(world_->rng.Between(1, 2 * kThinkUsMax), [this] {
     if (is_stopped_) return;

@@ -33,6 +33,8 @@ class DriverClients {
   };
   // Each sends one operation after the other, until Stop.
   void Start(uint32_t count, Mix mix);
+  // Reads of one string and one list at any standalone port, some 150 a second, until Stop.
+  void StartHotReads();
   void Stop() { is_stopped_ = true; }
   // After Stop, one more operation; returns its place in the history.
   size_t Read(uint32_t key);

@@ -156,6 +156,7 @@ Status DriverProcess::Start() {
 DriverProcess::~DriverProcess() {
   world_->machines[machine_].process = nullptr;
   world_->forwarded_count += shared_state_.commands_forwarded;
+  world_->hot_key_hits += shared_state_.hot_key_hits;
   if (pool_ != nullptr) sides_[0].shard->SetExclusive(true);
   consensus_.reset();
   for (ShardSide& side : sides_) side.groups.reset();

@@ -93,12 +93,17 @@ DriverClients::Mix MixOf(Workload workload) {
 
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   const bool queries = workload == Workload::kQueries;
-  if (queries) workload = Workload::kTransactions;
+  const bool has_hot_keys = workload == Workload::kHotKeys;
+  if (queries || has_hot_keys) workload = Workload::kTransactions;
   const bool has_sites = workload == Workload::kSites;
   if (has_sites) workload = Workload::kForwarding;
   Simulation it(seed, [=](DriverWorld* world) {
     Choose(workload, world);
-    if (has_sites) ChooseSites(world);
+    if (has_hot_keys) {
+      world->reads_by_lease = true;
+      world->options.live.hot_key_reads_per_s = 1;
+    }
+    if (has_sites || (has_hot_keys && world->rng.Chance(0.25))) ChooseSites(world);
   });
   Rng& rng = it.world.rng;
   DriverFaults faults(&it, workload, only);
@@ -108,6 +113,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   it.Found();
   if (queries) index_clients.Start();
   it.clients.Start(static_cast<uint32_t>(rng.Between(3, 6)), MixOf(workload));
+  if (has_hot_keys) it.clients.StartHotReads();
   // Large values bring about new bases.
   if (workload == Workload::kLongLogs) bulk_writer.Start(rng.Chance(0.3) ? 0.7 : 0.05);
   if (workload == Workload::kRecovery) {

@@ -23,6 +23,7 @@ enum class Workload : uint8_t {
   kSchemes,  // faults of several steps (driver_schemes.h)
   kQueries,  // as kTransactions, and IndexClients
   kSites,    // as kForwarding, in far zones, with preferred leaders, witnesses and readers
+  kHotKeys,  // as kTransactions, and readers that hold leases of a few keys
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

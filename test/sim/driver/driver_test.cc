@@ -19,6 +19,7 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
     sum.watched_ok += result.watched_ok;
     sum.queries_ok += result.queries_ok;
     sum.forwarded += result.forwarded;
+    sum.hot_key_hits += result.hot_key_hits;
     sum.breaks += result.breaks;
   }
   return sum;
@@ -52,6 +53,10 @@ TEST_CASE_FIXTURE(Quiet, "forwarded commands run once and in order under random 
 TEST_CASE_FIXTURE(Quiet, "nodes in far zones, with witnesses and readers, break no rule") {
   const DriverResult sum = Play(Workload::kSites, 2);
   CHECK(sum.operations_ok > sum.operations / 3);
+}
+
+TEST_CASE_FIXTURE(Quiet, "no read under the lease of a hot key is stale under random faults") {
+  CHECK(Play(Workload::kHotKeys, 2).hot_key_hits > 50);
 }
 
 TEST_CASE_FIXTURE(Quiet, "lost and late frames, and members that change, break no rule") {

@@ -105,6 +105,7 @@ DriverResult Simulation::Finish(Losses losses) {
   result.violation = world.violation();
   result.trace = world.trace();
   result.forwarded = world.forwarded_count;
+  result.hot_key_hits = world.hot_key_hits;
   result.copies_dropped = world.dropped_count;
   result.story = DescribeSettings(world) + cluster.story() + unsettled;
   for (const Operation& operation : clients.history()) {

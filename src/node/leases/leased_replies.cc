@@ -1,0 +1,166 @@
+#include "node/leases/leased_replies.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "command/stats/monitors.h"
+#include "node/leases/key_leases.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr int64_t kReviewHotKeyUs = 1'000'000;
+constexpr int64_t kHotKeysLookUs = 100'000;
+constexpr int64_t kLeaseAskLostUs = 1'000'000;
+constexpr int kRefusalDoublingsMax = 6;
+// A key stays hot while its lease answers this part of the reads that made it so.
+constexpr int64_t kStaysHotParts = 4;
+// A lease that a write ends before so many hits was not worth its messages: the key must get hot again.
+constexpr int64_t kHitsPerWriteMin = 32;
+
+}  // namespace
+
+uint64_t LeasedReplies::HashOf(DbIndex db, std::string_view key) const {
+  return link_->state().parts.shard->keyspace().HashOf(key) + db.value();
+}
+
+LeasedReplies::Read* LeasedReplies::FindOrAdd(HotKey* key, int protocol, Argv argv, MonoUs now) {
+  for (Read& read : key->reads) {
+    if (read.step.protocol == protocol && std::ranges::equal(read.step.args, argv)) return &read;
+  }
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += sizeof(std::string) + arg.size();
+  if (key->reads.size() >= kReadsMax || bytes > kRequestBytesMax) return nullptr;
+  if (!key->asked_at.has_value() && now < key->until) key->ask_at = now;
+  return &key->reads.emplace_back(Read{{.db = key->db,
+                                        .protocol = static_cast<uint8_t>(protocol),
+                                        .args = Words(argv.begin(), argv.end())}});
+}
+
+bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) {
+  const ShardGroupsParts& parts = link_->state().parts;
+  const int64_t reads_per_s = parts.live->hot_key_reads_per_s;
+  if (reads_per_s == 0 || !IsLeasable(command) || session.no_touch) return false;
+  const uint64_t hash = HashOf(session.db, argv[1]);
+  auto found = keys_.find(hash);
+  if (found == keys_.end()) {
+    if (!heat_.Add(hash, parts.shard->now().value(), reads_per_s)) return false;
+    if (keys_.size() >= kKeysMax || argv[1].size() > kRequestBytesMax) return false;
+    found =
+        keys_
+            .emplace(hash, HotKey{session.db, std::string(argv[1]), link_->now() + kReviewHotKeyUs})
+            .first;
+    due_ = std::min(due_, link_->now() + kHotKeysLookUs);
+  }
+  HotKey& key = found->second;
+  Services& services = parts.shard->services();
+  if (key.db != session.db || key.text != argv[1] || !parts.options->reads_by_lease ||
+      services.process->monitors->any())
+    return false;
+  const MonoUs now = link_->now();
+  const Read* const read = FindOrAdd(&key, session.protocol, argv, now);
+  if (now >= key.ask_at) Ask(&key, now);
+  if (now >= key.until || read == nullptr || !read->reply.has_value() || read->reply->empty())
+    return false;
+  session.replies.bytes().Append(*read->reply);
+  ++key.hits_since_review;
+  ++key.hits_of_lease;
+  ++unpublished_hits_;
+  ++session.commands;
+  ++services.stats->total_calls;
+  ++services.stats->by_command[command.index].calls;
+  ++services.keyspace->stats().hits;
+  return true;
+}
+
+void LeasedReplies::Ask(HotKey* key, MonoUs now) {
+  // No two asks have the same serial.
+  if (std::exchange(last_asked_at_, now) == now) return;
+  TxnMessage ask{.kind = TxnMessage::Kind::kLeaseAsk,
+                 .partition = link_->state().parts.shard->keyspace().Ref(key->text).partition,
+                 .serial = static_cast<uint64_t>(now.value()),
+                 .steps = {{.db = key->db, .args = {key->text}}}};
+  key->asked.clear();
+  for (size_t i = 0; i < key->reads.size(); ++i) {
+    if (key->reads[i].reply.has_value()) continue;
+    key->asked.push_back(i);
+    ask.steps.push_back(key->reads[i].step);
+  }
+  key->asked_at = now;
+  key->ask_at = now + kLeaseAskLostUs;
+  link_->SendToLeader(std::move(ask));
+}
+
+void LeasedReplies::Receive(TxnMessage&& message) {
+  const Step& named = message.steps[0];
+  const auto found = keys_.find(HashOf(named.db, named.args[0]));
+  HotKey* const key = found == keys_.end() ? nullptr : &found->second;
+  if (message.kind == TxnMessage::Kind::kLeaseGrant) {
+    const bool is_awaited =
+        key != nullptr && key->asked_at == MonoUs(static_cast<int64_t>(message.serial));
+    if (is_awaited) TakeGrant(key, &message);
+    return;
+  }
+  if (key != nullptr) {
+    const bool has_paid = key->hits_of_lease >= kHitsPerWriteMin;
+    EndLease(key);
+    key->reads.clear();
+    key->asked_at.reset();
+    key->ask_at = link_->now() + 2 * KeyLeases::kRestUs;
+    if (!has_paid) keys_.erase(found);
+  }
+  message.kind = TxnMessage::Kind::kLeaseReturn;
+  const ShardAddress leader = message.from;
+  link_->Send(leader, std::move(message));
+}
+
+void LeasedReplies::TakeGrant(HotKey* key, TxnMessage* grant) {
+  const MonoUs asked_at = *std::exchange(key->asked_at, std::nullopt);
+  const MonoUs now = link_->now();
+  const auto granted_us =
+      static_cast<int64_t>(std::min<uint64_t>(grant->steps[0].number, INT32_MAX));
+  if (granted_us == 0 || grant->answers.size() != key->asked.size()) {
+    key->refusals = std::min(key->refusals + 1, kRefusalDoublingsMax);
+    key->ask_at = now + (KeyLeases::kRestUs << key->refusals);
+    return;
+  }
+  if (grant->id != key->lease) EndLease(key);
+  key->refusals = 0;
+  key->lease = grant->id;
+  key->until = asked_at + granted_us * 7 / 8;
+  for (size_t i = 0; i < key->asked.size(); ++i) {
+    std::string& reply = key->reads[key->asked[i]].reply.emplace();
+    if (bytes_ + grant->answers[i].size() <= kBytesMax) reply = std::move(grant->answers[i]);
+    bytes_ += reply.size();
+  }
+  const bool lacks_reply =
+      std::ranges::any_of(key->reads, [](const Read& read) { return !read.reply.has_value(); });
+  key->ask_at = lacks_reply ? now : std::max(asked_at + granted_us / 3, now + KeyLeases::kRestUs);
+}
+
+void LeasedReplies::EndLease(HotKey* key) {
+  for (Read& read : key->reads) {
+    if (read.reply.has_value()) bytes_ -= read.reply->size();
+    read.reply.reset();
+  }
+  key->until = MonoUs(INT64_MIN);
+  key->hits_of_lease = 0;
+}
+
+void LeasedReplies::Look(MonoUs now) {
+  if (now < due_) return;
+  const ShardGroupsParts& parts = link_->state().parts;
+  parts.shared_state->hot_key_hits += std::exchange(unpublished_hits_, 0);
+  absl::erase_if(keys_, [&](auto& item) {
+    HotKey& key = item.second;
+    if (now < key.review_at) return false;
+    key.review_at = now + kReviewHotKeyUs;
+    if (std::exchange(key.hits_since_review, 0) > parts.live->hot_key_reads_per_s / kStaysHotParts)
+      return false;
+    EndLease(&key);
+    return true;
+  });
+  due_ = keys_.empty() ? MonoUs(INT64_MAX) : now + kHotKeysLookUs;
+}
+
+}  // namespace torc::cluster
