@@ -157,8 +157,11 @@ bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, Re
   const Eviction::Outcome outcome = services_->eviction->MakeRoom(0);
   if (outcome < Eviction::Outcome::kLater) [[likely]]
     return true;
-  // Until another shard has made room only small commands may go on.
-  if (outcome == Eviction::Outcome::kLater && IsSmall(argv)) return true;
+  // Until another shard has made room only small commands may go on. With a disk tier all may:
+  // whichever shard gets the value can spill it.
+  if (outcome == Eviction::Outcome::kLater &&
+      (IsSmall(argv) || services_->keyspace->tier() != nullptr))
+    return true;
   // How much a client may queue is limited by client-query-buffer-limit.
   if ((FlagsOf(session, command, argv) & kDenyOom) == 0) return true;
   Refuse(session, &command, reply, errors::kOom);
