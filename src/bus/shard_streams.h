@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "bus/bus.h"
+#include "cluster/topology/moved_partitions.h"
 
 namespace torc::cluster {
 
@@ -22,6 +23,7 @@ struct StreamPeer {
   uint16_t shard_count = 0;
   NodeAddress address{};
   LinkTuning tuning{};
+  MovedPartitions moved{};
   bool operator==(const StreamPeer&) const = default;
 };
 

@@ -35,6 +35,8 @@ class IndexControl {
                        std::span<const std::string_view> argv) = 0;
   // Winds up the queries that nobody asks for any more. True if deferred calls are to be tried again.
   virtual bool Tick() = 0;
+  // The partition has a new owner in the data set. All shards are borrowed, and no query runs.
+  virtual void NoteMoved(PartitionId partition) = 0;
   // Before a shard goes.
   virtual void EndQueries() = 0;
 

@@ -269,6 +269,14 @@ bool Exchange::Receive(Handler& handler) {
   return any;
 }
 
+bool Exchange::ReceiveAll(Handler& handler) {
+  for (size_t round = 0; round < kUnderWayMax && Receive(handler);) ++round;
+  return asking_.empty() && std::ranges::all_of(*all_, [this](const Exchange* other) {
+           const Lane& lane = *other->lanes_[self_];
+           return lane.unsent.empty() && (lane.open == nullptr || lane.open->size() == 0);
+         });
+}
+
 bool Exchange::idle() const {
   return !behind_ && unsent_.empty() &&
          std::all_of(lanes_.begin(), lanes_.end(),

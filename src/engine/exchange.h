@@ -94,6 +94,8 @@ class Exchange {
   // the order in which they were sent, whoever did: who tells of a change never hears of one that
   // it caused first.
   bool Receive(Handler& handler);
+  // The same several times, with all shards borrowed. Returns false if requests for this one are left.
+  bool ReceiveAll(Handler& handler);
   // Takes a request out of a batch that is being served: the copy is answered by SendLate, the
   // batch goes on without it.
   std::unique_ptr<RemoteBatch> TakeOut(const RemoteBatch& batch, RemoteBatch::Request& request);

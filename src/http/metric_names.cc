@@ -203,6 +203,7 @@ constexpr MetricName kCounters[] = {
     {"cluster_stats_bytes_moved", "torc_cluster_moved_bytes_total"},
     {"cluster_stats_leads_balanced", "torc_cluster_leads_balanced_total"},
     {"cluster_stats_copies_balanced", "torc_cluster_copies_balanced_total"},
+    {"cluster_stats_thread_moves", "torc_cluster_thread_moves_total"},
     {"cluster_stats_hot_key_hits", "torc_cluster_hot_key_hits_total"},
     {"cluster_stats_hot_key_recalls", "torc_cluster_hot_key_recalls_total"},
     {"cluster_stats_bus_bytes_sent", "torc_cluster_bus_sent_bytes_total"},

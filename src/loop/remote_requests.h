@@ -60,6 +60,7 @@ class RemoteRequests final : private Exchange::Handler {
   // --- Commands of other shards' clients
   // Takes what has come, and serves some of it; true if there was anything.
   bool Receive() { return exchange_->Receive(*this); }
+  bool ReceiveAll() { return exchange_->ReceiveAll(*this); }
   // Sends what has gathered for others, as far as the log allows.
   void Flush();
   // True if nothing is left to do until the event loop, or another shard, has something: then the

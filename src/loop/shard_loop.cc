@@ -258,9 +258,8 @@ void ShardLoop::EndTurn() {
   }
   if (groups_ != nullptr) {
     groups_->HandOver();
-    const cluster::ShardTransactions& transactions = groups_->transactions();
-    transaction_timer_.WatchBy(transactions.due().value(),
-                               [&] { return transactions.now().value(); });
+    transaction_timer_.WatchBy(groups_->due().value(),
+                               [this] { return groups_->transactions().now().value(); });
   }
   if (forwarder_ != nullptr) forwarder_->Flush();
   if (pool_ == nullptr) return;

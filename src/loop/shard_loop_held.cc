@@ -19,6 +19,10 @@ void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAcce
   groups_ = groups;
   borrower_.JoinCluster(groups);
   remote_.JoinCluster(groups);
+  groups->thread_moves().set_serve_all([this] {
+    const LongCommand::MustFinish must_finish(&long_command_);
+    return remote_.ReceiveAll() && !remote_.has_late();
+  });
   if (!access) return;
   forwarder_ = std::make_unique<NodeForwarder>(NodeForwarder::Parts{.loop = loop_,
                                                                     .shard = shard_,

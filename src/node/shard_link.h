@@ -19,12 +19,14 @@
 //   kUndoAfter      ──▶    units after this number were discarded: their changes are undone
 //   kApply …        ──▶
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -81,7 +83,8 @@ struct ToShard {
     kSeed,        // number: the cluster's hash seed, which the node has just learned
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
     kFlushDone,  // a RemoteFlush is done
-    kTxn,        // number: the sending node; payloads[0]: its message (txn/txn_message.h)
+    kMoveToShard,  // number: the shard that is to have the partition (shard/thread_moves.h)
+    kTxn,          // number: the sending node; payloads[0]: its message (txn/txn_message.h)
   };
   Kind kind{};
   PartitionId partition{};
@@ -141,6 +144,14 @@ void ReleaseRoom(std::vector<Item>* items) {
   if (items->empty()) *items = std::vector<Item>();
 }
 
+// Whether any of the messages may be about the partition. Those about none have partition 0.
+template <typename Message>
+bool IsAnyAbout(std::span<const Message> messages, PartitionId partition) {
+  return std::ranges::any_of(messages, [=](const Message& message) {
+    return message.partition == partition && message.kind != Message::Kind::kTxn;
+  });
+}
+
 template <typename Message>
 class Mailbox {
  public:
@@ -162,6 +173,10 @@ class Mailbox {
   void Take(std::vector<Message>* messages) {
     const std::lock_guard lock(mutex_);
     messages_.swap(*messages);
+  }
+  bool Has(PartitionId partition) {
+    const std::lock_guard lock(mutex_);
+    return IsAnyAbout<Message>(messages_, partition);
   }
   void ReleaseRoom() {
     const std::lock_guard lock(mutex_);
@@ -193,6 +208,9 @@ struct ShardPort {
   EventLoop* loop = nullptr;      // the shard's
   std::function<void()> wake;     // thread-safe
   ShardDriver* driver = nullptr;  // set by Consensus::Start
+  // Likewise. Gives the partition's replica to another shard; call it with all shards borrowed. Returns
+  // false if the node's thread is at work, or a message about the partition is in a mailbox.
+  std::function<bool(PartitionId, size_t to)> reassign;
 };
 
 }  // namespace torc::cluster

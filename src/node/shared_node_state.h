@@ -79,6 +79,7 @@ class SharedNodeState {
   std::atomic<uint64_t> partitions_moving = 0;
   std::atomic<uint64_t> partitions_lacking = 0;
   std::atomic<uint64_t> commands_forwarded = 0;
+  std::atomic<uint64_t> thread_moves = 0;
   std::atomic<uint64_t> hot_key_hits = 0;
   std::atomic<uint64_t> hot_key_recalls = 0;
   std::atomic<int64_t> leases_keys_from_us = INT64_MIN;  // see KeyLeases::Suspend

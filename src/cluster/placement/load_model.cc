@@ -56,8 +56,7 @@ void LoadModel::Charge(size_t partition, int sign) {
   Sums& sums = sums_[leader(partition)];
   const double cpu = sign * partitions_[partition].cpu;
   sums.cpu += cpu;
-  sums.thread_cpu[ShardOf(PartitionId(static_cast<uint16_t>(partition)), sums.thread_cpu.size())] +=
-      cpu;
+  sums.thread_cpu[ThreadOf(leader(partition), partition)] += cpu;
   sums.led_count = sign > 0 ? sums.led_count + 1 : sums.led_count - 1;
 }
 
@@ -74,8 +73,7 @@ double LoadModel::HottestLead(size_t node) const {
 }
 
 double LoadModel::ThreadBusy(size_t node, size_t partition) const {
-  const std::vector<double>& threads = sums_[node].thread_cpu;
-  return threads[ShardOf(PartitionId(static_cast<uint16_t>(partition)), threads.size())];
+  return sums_[node].thread_cpu[ThreadOf(node, partition)];
 }
 
 double LoadModel::Full(size_t node, double more_bytes) const {

@@ -3,7 +3,7 @@
 // LoadModel: a placement table with the load of each partition. It predicts what each node and each
 // of its threads would carry after a move (load_plan.h).
 //
-// A partition's CPU time is charged to its leader, at the thread that ShardOf gives it there. Its
+// A partition's CPU time is charged to its leader, at the thread that has it there. Its
 // bytes are charged to all owners. Nodes are named by their index.
 
 #include <cstddef>
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cluster/placement/placement.h"
+#include "cluster/topology/moved_partitions.h"
 
 namespace torc::cluster {
 
@@ -23,6 +24,7 @@ struct LoadedNode {
   double other_cpu = 0;      // what belongs to no partition
   uint64_t limit_bytes = 0;  // 0: not known, and never full
   uint8_t lead_priority = 0;
+  MovedPartitions moved{};
 };
 
 struct PartitionLoad {
@@ -86,6 +88,10 @@ class LoadModel {
 
   // Returns node_count() for an unknown node.
   size_t IndexOf(NodeId id) const;
+  size_t ThreadOf(size_t node, size_t partition) const {
+    return ShardAfterMoves(PartitionId(static_cast<uint16_t>(partition)), nodes_[node].threads,
+                           nodes_[node].moved);
+  }
   // Adds the partition's CPU time to its leader, or with -1 takes it away.
   void Charge(size_t partition, int sign);
 

@@ -8,6 +8,7 @@ namespace {
 
 constexpr uint8_t kRests = 1;
 constexpr uint8_t kKnowsTransactions = 2;
+constexpr size_t kMovedPartitionBytes = 3;
 
 std::string NodeMetadataName(NodeId id) {
   return std::string(NodeMetadata::kPrefix) + std::to_string(id.value());
@@ -42,6 +43,8 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.U8(static_cast<uint8_t>(node_metadata.role));
   writer.U8(node_metadata.lead_priority);
   end_group();
+  writer.Blob(node_metadata.moved);
+  end_group();
   command.bytes.resize(needed_bytes);
   return command;
 }
@@ -72,7 +75,28 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   if (role > NodeRole::kReader) return node_metadata;
   node_metadata.role = role;
   node_metadata.lead_priority = reader.U8();
+  node_metadata.moved = reader.Blob(kMovedPartitionBytes * kSlotCount);
   return node_metadata;
+}
+
+std::string EncodeMovedPartitions(const MovedPartitions& moved) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  for (const auto& [partition, shard] : moved) {
+    writer.U16(partition.value());
+    writer.U8(shard);
+  }
+  return bytes;
+}
+
+MovedPartitions MovedPartitionsOf(const TopologyState& topology, NodeId id) {
+  const NodeMetadata node_metadata = NodeMetadataOf(topology, id);
+  MovedPartitions moved;
+  for (ByteReader reader(node_metadata.moved); reader.remaining() >= kMovedPartitionBytes;) {
+    const PartitionId partition(reader.U16());
+    moved[partition] = reader.U8();
+  }
+  return moved;
 }
 
 NodeMetadata NodeMetadataOf(const TopologyState& topology, NodeId id) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/topology/moved_partitions.h"
 #include "cluster/topology/topology_state.h"
 
 namespace torc::cluster {
@@ -40,6 +41,7 @@ struct NodeMetadata {
   uint8_t lacking_features = 0;     // ReleaseFeature bits
   NodeRole role = NodeRole::kFull;
   uint8_t lead_priority = 0;  // of a partition's owners, one with the highest leads
+  std::string moved{};        // MovedPartitions. It stays encoded, because few readers need it
   bool operator==(const NodeMetadata&) const = default;
 };
 
@@ -47,6 +49,8 @@ struct NodeMetadata {
 TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata);
 // Returns nothing if malformed. Trailing bytes are ignored: later releases may add fields.
 std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes);
+std::string EncodeMovedPartitions(const MovedPartitions& moved);
+MovedPartitions MovedPartitionsOf(const TopologyState& topology, NodeId id);
 // Returns empty metadata if the node has published none.
 NodeMetadata NodeMetadataOf(const TopologyState& topology, NodeId id);
 

@@ -39,6 +39,7 @@ struct ClusterHealth {
     // Ordered by this node since it started.
     uint64_t leads_moved = 0;
     uint64_t copies_moved = 0;
+    uint64_t thread_moves = 0;
     uint64_t hot_key_hits = 0;
     uint64_t hot_key_recalls = 0;
     uint64_t nodes_wanted = 0;  // 0: this node is no member

@@ -85,6 +85,7 @@ std::string HealthInfo(const ClusterHealth& health) {
   text += "cluster_balance:" + std::string(load.balance) + "\r\n";
   line("cluster_stats_leads_balanced", load.leads_moved);
   line("cluster_stats_copies_balanced", load.copies_moved);
+  line("cluster_stats_thread_moves", load.thread_moves);
   line("cluster_stats_hot_key_hits", load.hot_key_hits);
   line("cluster_stats_hot_key_recalls", load.hot_key_recalls);
   line("cluster_nodes_wanted", load.nodes_wanted);

@@ -168,6 +168,7 @@ void Consensus::DescribeSelf(GossipNow now) {
     if (now.mono > std::min(behind_at + 2 * kLookUs, *started_at_ + kCatchUpUs))
       started_at_.reset();
   }
+  node_metadata.moved = EncodeMovedPartitions(drivers_.moved());
   node_metadata.lead_priority = LeadPriorityOf(context_.settings.cluster);
   if (is_remote_ != IsRemote(context_.node->view(), context_.node->gossip(), is_remote_)) {
     is_remote_ = !is_remote_;

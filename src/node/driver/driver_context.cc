@@ -40,7 +40,8 @@ bool TimeAppend(DriverContext* context, const Writes& writes) {
 DriverContext::DriverContext(ConsensusParts parts)
     : ConsensusParts(std::move(parts)), messages(shards.size()), notes(shards.size()) {
   for (int64_t i = 0; i < options->partitions; ++i) {
-    trackers.emplace_back(PartitionId(static_cast<uint16_t>(i)));
+    const PartitionId partition(static_cast<uint16_t>(i));
+    trackers.emplace_back(partition, ShardOf(partition, shards.size()));
   }
 }
 

@@ -58,7 +58,7 @@ struct DriverContext : ConsensusParts {
   ProposalTracker& Tracker(GroupId group) { return trackers[group.value()]; }
   // The messages for the partition's shard, which gets them at the end of the turn.
   std::vector<ToShard>* Messages(PartitionId partition) {
-    return &messages[ShardOf(partition, messages.size())];
+    return &messages[trackers[partition.value()].shard()];
   }
   void Tell(ToShard message) { Messages(message.partition)->push_back(std::move(message)); }
   // For a message that needs no order with those of replicas. The shard need not be held.

@@ -16,12 +16,19 @@ GroupDriver::GroupDriver(DriverContext* context, const Parts& parts, size_t shar
       out_(&context->messages[shard]),
       is_own_(context->trackers.size()),
       timer_(&parts.mover->pace().timer(shard)) {
-  for (ProposalTracker& tracker : context->trackers) {
-    if (ShardOf(tracker.partition(), context->shards.size()) != shard) continue;
-    trackers_.push_back(&tracker);
-    is_own_[tracker.partition().value()] = 1;
-    if (const Replica* const replica = ReplicaOf(tracker)) tracker.NoteMembers(*replica, out_);
+  FindPartitions();
+  for (ProposalTracker* tracker : trackers_) {
+    if (const Replica* const replica = ReplicaOf(*tracker)) tracker->NoteMembers(*replica, out_);
   }
+}
+
+void GroupDriver::FindPartitions() {
+  trackers_.clear();
+  for (ProposalTracker& tracker : context_->trackers) {
+    is_own_[tracker.partition().value()] = tracker.shard() == shard_ ? 1 : 0;
+    if (tracker.shard() == shard_) trackers_.push_back(&tracker);
+  }
+  std::erase_if(awaiting_all_, [this](GroupId group) { return is_own_[group.value()] == 0; });
 }
 
 void GroupDriver::Prefetch(GroupId group, Role role) const {
@@ -80,7 +87,7 @@ void GroupDriver::Propose(ToConsensus& message, Replica* replica, MonoUs now, Ou
 
 void GroupDriver::Tell(std::span<GroupDriver> drivers, const Output& output, Output* out) {
   const auto of = [drivers](GroupId group) -> GroupDriver& {
-    return drivers[drivers.size() == 1 ? 0 : ShardOf(PartitionOfGroup(group), drivers.size())];
+    return drivers[drivers.size() == 1 ? 0 : drivers.front().context_->Tracker(group).shard()];
   };
   for (const LostEntry& lost : output.lost) of(lost.group).OnLost(lost);
   for (const LostEntry& lost : output.lost) of(lost.group).GiveUp(lost.group, lost.index);

@@ -37,6 +37,9 @@ class alignas(64) GroupDriver {
   // `role`: the one that the group's replica is expected to have.
   void Prefetch(GroupId group, Role role) const;
 
+  // Takes charge of the partitions whose trackers name its shard, and of no others.
+  void FindPartitions();
+
   // --- From the shard
   // Whether the message is for a replica, and not for the node.
   static bool IsForGroup(const ToConsensus& message);

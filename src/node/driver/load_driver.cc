@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/release_feature.h"
 #include "base/text.h"
 #include "cluster/placement/load_plan.h"
 #include "node/admin/health_text.h"
@@ -23,6 +24,10 @@ constexpr std::array<std::string_view, 5> kScaleReasons = {"present", "copies", 
 
 uint64_t PercentOf(double share) {
   return static_cast<uint64_t>(std::llround(std::max(share, 0.0) * 100));
+}
+
+double CpuMinOf(const DriverContext& context) {
+  return static_cast<double>(context.settings.cluster.balance_cpu_percent_min) / 100;
 }
 
 uint64_t BusiestPercent(const std::vector<ReportedLoad>& loads) {
@@ -53,6 +58,7 @@ std::string RoundText(const Node& node, const BalanceRound& round) {
 }  // namespace
 
 void LoadDriver::Look(GossipNow now) {
+  view_.thread_moves = context_->shared_state->thread_moves;
   view_.hot_key_hits = context_->shared_state->hot_key_hits;
   view_.hot_key_recalls = context_->shared_state->hot_key_recalls;
   if (now.mono < look_at_) return;
@@ -65,6 +71,7 @@ void LoadDriver::Look(GossipNow now) {
   view_.busiest_percent = BusiestPercent(survey.loads);
   AdviseOnScale(survey, now.mono);
   Balance(survey, now);
+  if (!survey.has_former && !survey.has_refusal) BalanceThreads();
   details_.clear();
 }
 
@@ -154,6 +161,28 @@ void LoadDriver::Balance(const Survey& survey, GossipNow now) {
   }
 }
 
+void LoadDriver::BalanceThreads() {
+  // An earlier release would go on sending a moved partition's messages to its usual thread.
+  if (context_->shards.size() == 1 || (context_->cluster_map.lacking_features & kFeatureSites) != 0)
+    return;
+  std::vector<ThreadBalancer::Partition> partitions;
+  partitions.reserve(context_->trackers.size());
+  for (const ProposalTracker& tracker : context_->trackers)
+    partitions.push_back({tracker.shard(), tracker.leading()});
+  for (const LoadDetail::Partition& measured : gauge_.detail().partitions)
+    partitions[measured.id.value()].cpu = static_cast<double>(measured.cpu_us) / 1e6;
+  const auto round =
+      thread_balancer_.Look(partitions, context_->shards.size(), CpuMinOf(*context_));
+  if (!round.has_value()) return;
+  Log(LogLevel::kNotice,
+      "Cluster: balancing by load: moving %zu partitions between this node's threads, because "
+      "those of the busiest take %.0f %% of a core, and the mean is %.0f %%. That should bring it "
+      "to %.0f %%",
+      round->moves.size(), round->before * 100, round->mean * 100, round->after * 100);
+  for (const auto& [partition, to] : round->moves)
+    context_->Tell({.kind = ToShard::Kind::kMoveToShard, .partition = partition, .number = to});
+}
+
 bool LoadDriver::MayBeUneven(const Survey& survey) const {
   double data_bytes = 0;
   double limit_bytes = 0;
@@ -187,7 +216,8 @@ std::optional<LoadSample> LoadDriver::TakeSample() const {
                             .threads = report->load->threads,
                             .other_cpu = static_cast<double>(detail->second.other_cpu_us) / 1e6,
                             .limit_bytes = report->load->limit_bytes,
-                            .lead_priority = member.lead_priority});
+                            .lead_priority = member.lead_priority,
+                            .moved = MovedPartitionsOf(node.topology(), member.id)});
     // Two nodes report a partition whose lead has moved in that second.
     for (const LoadDetail::Partition& measured : detail->second.partitions) {
       if (measured.id.value() >= sample.partitions.size()) return std::nullopt;
@@ -209,7 +239,7 @@ void LoadDriver::PlanRound(GossipNow now) {
     return;
   placed_ = topology.epoch();
   const LoadBalancer::Conditions conditions{
-      .cpu_min = static_cast<double>(context_->settings.cluster.balance_cpu_percent_min) / 100,
+      .cpu_min = CpuMinOf(*context_),
       .is_settled =
           std::ranges::none_of(details_, [](const auto& item) { return item.second.is_moving; })};
   const auto round = balancer_.Look(*node.placement(), *std::move(sample), conditions, now.mono);

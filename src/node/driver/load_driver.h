@@ -14,6 +14,7 @@
 
 #include "cluster/health/scale_advisor.h"
 #include "cluster/placement/load_balancer.h"
+#include "cluster/placement/thread_balancer.h"
 #include "command/cluster/cluster_health.h"
 #include "node/driver/load_gauge.h"
 
@@ -46,6 +47,7 @@ class LoadDriver {
   Survey TakeSurvey() const;
   void AdviseOnScale(const Survey& survey, MonoUs now);
   void Balance(const Survey& survey, GossipNow now);
+  void BalanceThreads();
   bool MayBeUneven(const Survey& survey) const;
   // Nothing unless all active nodes have sent their details.
   std::optional<LoadSample> TakeSample() const;
@@ -55,6 +57,7 @@ class LoadDriver {
   LoadGauge gauge_{context_};
   ScaleAdvisor advisor_;
   LoadBalancer balancer_;
+  ThreadBalancer thread_balancer_;
   std::map<NodeId, LoadDetail> details_;  // received since the last look
   ClusterHealth::Load view_;
   MonoUs look_at_{INT64_MIN};

@@ -151,7 +151,8 @@ void LogCompactor::KeepTopology(const GroupState& topology) {
 }
 
 bool LogCompactor::PlaceServed(size_t shard) {
-  for (size_t i = shard; i < context_->trackers.size(); i += context_->messages.size()) {
+  for (size_t i = 0; i < context_->trackers.size(); ++i) {
+    if (context_->trackers[i].shard() != shard) continue;
     Checkpointing::Place& place = checkpoint_.groups[i];
     if (!place.leading) continue;
     const Replica* const replica = context_->node->groups().Find(GroupId(static_cast<uint32_t>(i)));

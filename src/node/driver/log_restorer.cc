@@ -99,7 +99,7 @@ Status LogRestorer::SetLogAside(const Status& why) {
       why.message().c_str(), context_->folder->directory().c_str());
   context_->log.reset();
   for (const ProposalTracker& tracker : std::exchange(context_->trackers, {})) {
-    context_->trackers.emplace_back(tracker.partition());
+    context_->trackers.emplace_back(tracker.partition(), tracker.shard());
     TORC_RETURN_IF_ERROR(OnClear(GroupId(tracker.partition().value())));
   }
   recovered_topology_ = {};

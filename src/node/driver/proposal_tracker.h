@@ -23,7 +23,8 @@ namespace torc::cluster {
 
 class alignas(64) ProposalTracker {
  public:
-  explicit ProposalTracker(PartitionId partition) : partition_(partition) {}
+  explicit ProposalTracker(PartitionId partition, size_t shard = 0)
+      : partition_(partition), shard_(static_cast<uint8_t>(shard)) {}
   ProposalTracker(ProposalTracker&&) = default;
 
   // After a restart: the shard's store has all entries up to this index.
@@ -72,6 +73,8 @@ class alignas(64) ProposalTracker {
   // Prefetches what a replicated write reads.
   void Prefetch() const { PrefetchBytes(this, 128); }
   PartitionId partition() const { return partition_; }
+  size_t shard() const { return shard_; }
+  void set_shard(size_t shard) { shard_ = static_cast<uint8_t>(shard); }
   bool leading() const { return leading_; }
   // See Replica::DropStaleCopy.
   bool is_dropped() const { return is_dropped_; }
@@ -97,6 +100,7 @@ class alignas(64) ProposalTracker {
   void Send(ToShard message, std::vector<ToShard>* out);
 
   PartitionId partition_;
+  uint8_t shard_;
   bool leading_ = false;
   bool is_whole_ = false;
   bool is_dropped_ = false;

@@ -46,7 +46,7 @@ void KeyLeases::Receive(const TxnMessage& message) {
 MonoUs KeyLeases::EndOfLease(DbIndex db, const KeyRef& key, MonoUs now) const {
   const ShardState& state = link_->state();
   const ShardGroupsParts& parts = state.parts;
-  const bool is_open = participant_->Serves(key.partition) && !closed_.contains(key.partition) &&
+  const bool is_open = participant_->Serves(key.partition) && !IsClosed(key.partition) &&
                        now.value() >= parts.shared_state->leases_keys_from_us &&
                        parts.options->reads_by_lease && parts.live->hot_key_reads_per_s > 0 &&
                        !parts.shard->services().process->monitors->any() &&

@@ -35,6 +35,7 @@ class KeyLeases {
   // Recalls the partition's leases, and grants none until Reopen or Follow. `then` runs when the last
   // has ended, which may be at once.
   void Close(PartitionId partition, std::function<void()> then);
+  bool IsClosed(PartitionId partition) const { return closed_.contains(partition); }
   void Reopen(PartitionId partition) { closed_.erase(partition); }
   void Follow(PartitionId partition);
   // No shard of the node grants or renews a lease for a while, so that a command which needs many

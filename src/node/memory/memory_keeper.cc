@@ -73,8 +73,9 @@ void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
   std::vector<Holding> served(shards_.size());
   for (size_t i = 0; i < parts_.trackers.size(); ++i) {
     if (!parts_.trackers[i].leading()) continue;
-    served[i % served.size()].bytes += parts_.shared_state->partition_bytes[i];
-    ++served[i % served.size()].partition_count;
+    Holding& holding = served[parts_.trackers[i].shard()];
+    holding.bytes += parts_.shared_state->partition_bytes[i];
+    ++holding.partition_count;
   }
   const std::vector<int64_t> shares = ShareOutRoom(served, room_bytes);
   for (size_t shard = 0; shard < shares.size(); ++shard) {

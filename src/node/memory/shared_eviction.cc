@@ -74,7 +74,7 @@ bool SharedEviction::Step(MonoUs now) {
   return eviction_->MeetRation() == Eviction::Outcome::kBehind;
 }
 
-void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
+void SharedEviction::Weigh(const Dataset& dataset, MonoUs now) {
   constexpr int64_t kWeighUs = 50'000;
   const size_t all = served_->usage().data_bytes() + copies_->usage().data_bytes();
   if (all != published_bytes_)
@@ -86,9 +86,9 @@ void SharedEviction::Weigh(size_t shard_count, MonoUs now) {
   const std::vector<DbIndex> served = served_->NonEmptyDatabases();
   const std::vector<DbIndex> copied = copies_->NonEmptyDatabases();
   size_t garbage = all;
-  for (size_t i = served_->shard_index(); i < shared_state_->partition_bytes.size();
-       i += shard_count) {
+  for (size_t i = 0; i < shared_state_->partition_bytes.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
+    if (&dataset.Owner(partition) != served_) continue;
     size_t bytes = 0;
     for (const DbIndex db : served) bytes += served_->TableOf(db, partition)->data_bytes();
     for (const DbIndex db : copied) bytes += copies_->TableOf(db, partition)->data_bytes();

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cluster/ids.h"
+#include "command/services.h"
 #include "node/shared_node_state.h"
 #include "store/eviction.h"
 
@@ -42,7 +43,7 @@ class SharedEviction {
   // Evicts a slice of what exceeds the limit. Returns true if more remains.
   bool Step(MonoUs now);
   // Publishes the sizes of the shard's partitions for the consensus thread.
-  void Weigh(size_t shard_count, MonoUs now);
+  void Weigh(const Dataset& dataset, MonoUs now);
 
  private:
   struct Limit {

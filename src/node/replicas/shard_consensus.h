@@ -40,6 +40,8 @@ class ShardConsensus final : public ShardDriver, private ShardStreamsHandler {
 
   // --- The shard's thread
   bool Drive(bool has_messages) override;
+  // For a thread that has borrowed the shard.
+  DriverLock& lock() { return lock_; }
 
   // --- The node's thread, at any time
   void Claim() { lock_.Claim(); }

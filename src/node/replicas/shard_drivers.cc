@@ -32,10 +32,33 @@ Status ShardDrivers::Start(const GroupDriver::Parts& parts, const FrameIdentity&
         std::make_unique<ShardConsensus>(context_, &groups_[shard], &parts.mover->memory(), shard));
     TORC_RETURN_IF_ERROR(shards_.back()->OpenStreams(identity));
     shards_.back()->Hold();
+    context_->shards[shard]->reassign = [this, shard](PartitionId partition, size_t to) {
+      return Reassign(partition, shard, to);
+    };
   }
+  compactor_ = parts.compactor;
   context_->holds_shards = true;
   context_->node->groups().output()->message_sink = this;
   return Status::Ok();
+}
+
+// A driver that can be entered has no output or proposals left over, and has posted all its messages.
+bool ShardDrivers::Reassign(PartitionId partition, size_t from, size_t to) {
+  size_t entered = 0;
+  while (entered < shards_.size() && shards_[entered]->lock().TryEnter()) ++entered;
+  ShardPort& port = *context_->shards[from];
+  // A checkpoint that is asked for takes each partition's index from the answer of its shard.
+  const bool may_move = entered == shards_.size() && compactor_->may_compact() &&
+                        !port.to_shard.Has(partition) && !port.from_shard.Has(partition);
+  if (may_move) {
+    context_->trackers[partition.value()].set_shard(to);
+    groups_[from].FindPartitions();
+    groups_[to].FindPartitions();
+    moved_[partition] = static_cast<uint8_t>(to);
+    if (to == ShardOf(partition, shards_.size())) moved_.erase(partition);
+  }
+  while (entered > 0) shards_[--entered]->lock().Leave(false);
+  return may_move;
 }
 
 void ShardDrivers::HoldAll() {
@@ -89,7 +112,8 @@ void ShardDrivers::UpdatePeers() {
     context_->bus->Tune(peer.node, tuning);
     if (peer.shard_count == 0 || cluster_id == 0 || peer.cluster_id != cluster_id) continue;
     peers.push_back({peer.node, peer.link, peer.shard_count,
-                     context_->node->AddressOf(peer.node).value_or(NodeAddress()), tuning});
+                     context_->node->AddressOf(peer.node).value_or(NodeAddress()), tuning,
+                     MovedPartitionsOf(context_->node->topology(), peer.node)});
   }
   std::ranges::sort(peers, {}, &StreamPeer::node);
   if (peers == peers_) return;
@@ -128,7 +152,7 @@ void ShardDrivers::ReleaseSpareRoom() {
 
 ShardOutbox* ShardDrivers::OutboxOf(GroupId group) {
   if (group.value() >= context_->trackers.size()) return nullptr;
-  return &shards_[ShardOf(PartitionOfGroup(group), shards_.size())]->outbox();
+  return &shards_[context_->Tracker(group).shard()]->outbox();
 }
 
 bool ShardDrivers::Add(const RaftMessage& message) {

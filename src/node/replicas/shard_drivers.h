@@ -38,11 +38,10 @@ class ShardDrivers final : private MessageSink {
   // --- While all are held
   void UpdatePeers();
   std::span<GroupDriver> groups() { return groups_; }
-  GroupDriver& GroupsOf(GroupId group) {
-    return groups_[ShardOf(PartitionOfGroup(group), groups_.size())];
-  }
+  GroupDriver& GroupsOf(GroupId group) { return groups_[context_->Tracker(group).shard()]; }
   std::span<const std::unique_ptr<ShardConsensus>> shards() const { return shards_; }
   bool HasLongUnit() const;
+  const MovedPartitions& moved() const { return moved_; }
   // Of the node's bus and all streams.
   BusCounters Counters() const;
   void ReleaseSpareRoom();
@@ -53,8 +52,12 @@ class ShardDrivers final : private MessageSink {
   bool AddAppend(const RaftMessage& append, const ReplicatedLog& log, size_t count) override;
   // Null for the topology's group, whose messages go over the node's bus.
   ShardOutbox* OutboxOf(GroupId group);
+  // See ShardPort::reassign.
+  bool Reassign(PartitionId partition, size_t from, size_t to);
 
   DriverContext* context_;
+  const LogCompactor* compactor_ = nullptr;
+  MovedPartitions moved_;
   std::vector<GroupDriver> groups_;  // both by shard
   std::vector<std::unique_ptr<ShardConsensus>> shards_;
   std::vector<StreamPeer> peers_;

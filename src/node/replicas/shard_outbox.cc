@@ -13,10 +13,12 @@ void ShardOutbox::SetPeers(std::span<const StreamPeer> peers) {
   for (const StreamPeer& listed : peers) {
     const auto kept = std::ranges::find(former, listed.node, &Peer::node);
     if (kept != former.end() && kept->link == listed.link) {
+      kept->moved = listed.moved;
       peers_.push_back(std::move(*kept));
       continue;
     }
     Peer& peer = peers_.emplace_back(Peer{listed.node, listed.link});
+    peer.moved = listed.moved;
     for (size_t shard = 0; shard < listed.shard_count; ++shard)
       peer.batches.push_back({listed.node, shard});
   }
@@ -32,7 +34,8 @@ void ShardOutbox::SetPeers(std::span<const StreamPeer> peers) {
 ShardOutbox::Batch* ShardOutbox::BatchFor(const RaftMessage& message) {
   const auto peer = std::ranges::lower_bound(peers_, message.to.node, {}, &Peer::node);
   if (peer == peers_.end() || peer->node != message.to.node) return nullptr;
-  Batch& batch = peer->batches[ShardOf(PartitionOfGroup(message.group), peer->batches.size())];
+  Batch& batch = peer->batches[ShardAfterMoves(PartitionOfGroup(message.group),
+                                               peer->batches.size(), peer->moved)];
   if (batch.bytes.empty()) {
     if (!streams_->Reach(batch.node, batch.shard)) return nullptr;
     open_.push_back(&batch);

@@ -43,6 +43,7 @@ class ShardOutbox final : public MessageSink {
     NodeId node;
     uint64_t link = 0;
     std::vector<Batch> batches{};  // by its shards
+    MovedPartitions moved{};
   };
   // Null if there is no stream for the message.
   Batch* BatchFor(const RaftMessage& message);

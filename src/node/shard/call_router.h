@@ -20,6 +20,7 @@ class CallRouter final : public ClusterInterface {
  public:
   CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator);
 
+  RefusedRounds& refused() { return refused_; }
   ShardAvailable& available() { return state_->available; }
 
   // What the session has chosen, or else the directives. Links between nodes and clients of

@@ -70,6 +70,9 @@ class GroupTail {
     }
     return false;
   }
+  bool has_waits() const {
+    return !unit_waits_.empty() || !all_waits_.empty() || !read_waits_.empty();
+  }
   bool empty() const { return units_.empty(); }
   UnitNumber last() const { return units_.empty() ? 0 : units_.back().number; }
 

@@ -67,8 +67,9 @@ void LoadMeter::Weigh() {
   const std::vector<DbIndex> served_dbs = served.NonEmptyDatabases();
   const std::vector<DbIndex> copied_dbs = copies.NonEmptyDatabases();
   auto& partitions = state_->parts.shared_state->load.partitions;
-  for (size_t i = state_->parts.shard->index(); i < partitions.size(); i += state_->shards.size()) {
+  for (size_t i = 0; i < partitions.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
+    if (&state_->Of(partition) != state_) continue;
     size_t bytes = 0;
     for (const DbIndex db : served_dbs) bytes += served.TableOf(db, partition)->data_bytes();
     for (const DbIndex db : copied_dbs) bytes += copies.TableOf(db, partition)->data_bytes();

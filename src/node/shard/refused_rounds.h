@@ -8,6 +8,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -28,6 +29,12 @@ class RefusedRounds {
   }
   bool Has(const Session& session) const {
     return !newer_.empty() && (IsIn(newer_, session) || IsIn(older_, session));
+  }
+  // A partition has come from the shard of `other`.
+  void Merge(const RefusedRounds& other) {
+    for (const Rounds* rounds : {&other.older_, &other.newer_}) {
+      for (const auto& [client, round] : *rounds) newer_[client] = std::max(newer_[client], round);
+    }
   }
 
  private:

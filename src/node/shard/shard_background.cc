@@ -53,7 +53,8 @@ bool ShardGroups::WorkBetweenTurns() {
   // Copies keep up the graphs of their vector sets, so that a failover need not build them.
   const Services& of_copies = state_.copy_shard->services();
   owes |= of_copies.process->indexes->Work(of_copies);
-  if (eviction.may_evict()) shared_eviction_.Weigh(shards_.size(), now);
+  if (eviction.may_evict())
+    shared_eviction_.Weigh(*state_.parts.shard->services().process->dataset, now);
   if (state_.available.survey() && Survey()) return true;
   const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();
   if (!move_slices_.Begin(has_work, state_.last_number, now)) return owes;

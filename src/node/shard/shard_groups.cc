@@ -78,6 +78,9 @@ void ShardGroups::Join(std::vector<ShardGroups*> shards) {
   shards_ = std::move(shards);
   state_.shards.clear();
   for (ShardGroups* shard : shards_) state_.shards.push_back(&shard->state_);
+  for (size_t i = 0; i < state_.owners.size(); ++i)
+    state_.owners[i] =
+        state_.shards[ShardOf(PartitionId(static_cast<uint16_t>(i)), shards_.size())];
 }
 
 // --- Messages
@@ -90,6 +93,7 @@ bool ShardGroups::BeginTurn() {
   }
   HandleMessages();
   transactions_.Work();
+  thread_moves_.Work();
   if (std::exchange(checkpoint_waits_, false))
     state_.parts.run_alone([this] { BeginCheckpoint(); });
   return TakeRelease();
@@ -211,12 +215,17 @@ void ShardGroups::Handle(ToShard& message) {
       return applier_.Install(partition, message.loaded.get());
     case ToShard::Kind::kLead:
       return Lead(partition, message.term);
+    case ToShard::Kind::kMoveToShard:
+      return thread_moves_.Add(partition, message.number);
     case ToShard::Kind::kPause:
+      thread_moves_.GiveUp(partition);
       return Pause(partition, message.number);
     case ToShard::Kind::kResume:
+      thread_moves_.GiveUp(partition);
       transactions_.key_leases().Reopen(partition);
       return state_.paused.Resume(partition);
     case ToShard::Kind::kFollow:
+      thread_moves_.GiveUp(partition);
       return Follow(partition);
     case ToShard::Kind::kUndoAfter:
       TORC_CHECK(!group.leading, "nothing is taken back while the shard leads");

@@ -14,6 +14,7 @@
 // shard (loop/THREADS.md) also works on that shard's groups: units are numbered and sent by their
 // own shard, in order, and the client's shard is notified when they are committed.
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -29,6 +30,7 @@
 #include "node/shard/load_meter.h"
 #include "node/shard/shard_metadata.h"
 #include "node/shard/shard_state.h"
+#include "node/shard/thread_moves.h"
 #include "node/shard/unit_proposer.h"
 #include "node/transfer/move_slices.h"
 #include "node/txn/shard_transactions.h"
@@ -84,6 +86,9 @@ class ShardGroups final : public BackgroundWork {
   void DropTouches();
   ShardTransactions& transactions() { return transactions_; }
   bool has_locks() const { return !state_.locks.empty(); }
+  ThreadMoves& thread_moves() { return thread_moves_; }
+  // When the next turn is due, by ShardGroupsParts::now.
+  MonoUs due() const { return std::min(transactions_.due(), thread_moves_.due()); }
   LoadMeter& load() { return load_; }
   CommitWaits& waits() { return state_.waits; }
   Keyspace& copies() { return state_.copies(); }  // partitions that others lead
@@ -120,6 +125,8 @@ class ShardGroups final : public BackgroundWork {
   bool WaitsForTime() const override { return false; }
 
  private:
+  friend class ThreadMoves;
+
   void Handle(ToShard& message);
   void HandleForNode(ToShard& message);  // for a message that concerns no partition
   // Handles messages up to the next that asks for a checkpoint, or has to wait.
@@ -133,6 +140,8 @@ class ShardGroups final : public BackgroundWork {
   void Lead(PartitionId partition, Term term);
   void Pause(PartitionId partition, uint64_t number);
   void Follow(PartitionId partition);
+  // Takes the partition out of the keyspace that clients see.
+  PartitionData StopServing(PartitionId partition);
   // Requests for partitions that have just lost their primary wait for the next one.
   void AwaitPrimaries();
   void Commit(PartitionId partition, UnitNumber number);
@@ -159,6 +168,7 @@ class ShardGroups final : public BackgroundWork {
   UnitProposer proposer_{&state_};
   CopyApplier applier_{&state_};
   LoadMeter load_{&state_};
+  ThreadMoves thread_moves_{this};
   ShardCheckpoint checkpoint_;
   UnitNumber checkpoint_number_ = 0;
   std::vector<ToShard> messages_;

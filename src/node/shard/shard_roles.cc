@@ -66,15 +66,20 @@ void ShardGroups::Pause(PartitionId partition, uint64_t number) {
   });
 }
 
+PartitionData ShardGroups::StopServing(PartitionId partition) {
+  transactions_.Follow(partition);
+  state_.events.Drop(partition);
+  Keyspace& served = state_.parts.shard->keyspace();
+  const size_t before_bytes = served.usage().data_bytes();
+  PartitionData data = served.partitions().TakePartition(partition);
+  shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.usage().data_bytes()));
+  return data;
+}
+
 void ShardGroups::Follow(PartitionId partition) {
   LocalGroup& group = state_.GroupOf(partition);
   if (group.leading) {
-    transactions_.Follow(partition);
-    state_.events.Drop(partition);
-    Keyspace& served = state_.parts.shard->keyspace();
-    const size_t before_bytes = served.usage().data_bytes();
-    PartitionData data = served.partitions().TakePartition(partition);
-    shared_eviction_.NoteServed(-static_cast<int64_t>(before_bytes - served.usage().data_bytes()));
+    PartitionData data = StopServing(partition);
     state_.parts.shared_state->former_leads.Lost(
         partition, data.empty() ? FormerLeads::Keys::kNone : FormerLeads::Keys::kSome,
         state_.NowS());
@@ -139,9 +144,9 @@ void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber num
   const Services& services = state_.parts.shard->services();
   Keyspace& keyspace = state_.parts.shard->keyspace();
   const LocalGroup& group = state_.GroupOf(partition);
-  const bool may_flush = group.leading && group.term == term && !state_.paused.Has(partition) &&
-                         !state_.locks.Has(partition) && !keyspace.locks().locks_keys() &&
-                         services.process->gate.busy.empty() &&
+  const bool may_flush = &state_.Of(partition) == &state_ && group.leading && group.term == term &&
+                         !state_.paused.Has(partition) && !state_.locks.Has(partition) &&
+                         !keyspace.locks().locks_keys() && services.process->gate.busy.empty() &&
                          !services.process->pause.ActiveAt(state_.parts.shard->now()) &&
                          db.value_or(DbIndex()).value() < state_.parts.options->command.databases;
   if (state_.locks.Has(partition)) KeyLeases::Suspend(state_);

@@ -37,6 +37,7 @@ namespace torc::cluster {
 class Receipts;
 class RemoteListeners;
 class TxnCoordinator;
+class TxnLink;
 
 struct ShardGroupsParts {
   Shard* shard = nullptr;
@@ -84,7 +85,7 @@ struct ShardState {
   explicit ShardState(ShardGroupsParts given);
 
   // The shard that owns the partition. Use its state only if it is this shard or is borrowed.
-  ShardState& Of(PartitionId partition) const { return *shards[ShardOf(partition, shards.size())]; }
+  ShardState& Of(PartitionId partition) const { return *owners[partition.value()]; }
   LocalGroup& GroupOf(PartitionId partition) const {
     return Of(partition).groups[partition.value()];
   }
@@ -116,6 +117,8 @@ struct ShardState {
   std::vector<ShardState*> shards{this};  // all shards of the process, by index
   std::unique_ptr<Shard> copy_shard;
   std::vector<LocalGroup> groups;  // by partition
+  std::vector<ShardState*> owners =
+      std::vector(groups.size(), this);  // likewise; changes with all shards borrowed
   std::vector<ToConsensus> outgoing;
   bool has_handed_over = false;  // since that turn
   UnitNumber last_number = 0;
@@ -132,6 +135,7 @@ struct ShardState {
   LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
   PendingEvents events;
   TxnCoordinator* coordinator = nullptr;
+  TxnLink* txn_link = nullptr;
   Receipts* receipts = nullptr;
   RemoteListeners* listeners = nullptr;
   size_t blocked_standalone_count = 0;  // of its own clients

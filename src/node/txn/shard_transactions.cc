@@ -17,6 +17,7 @@ constexpr size_t kInboxRoomMax = 512;
 ShardTransactions::ShardTransactions(ShardState* state, std::function<uint64_t()> end_run)
     : state_(state), link_(state, std::move(end_run)), scratch_(state->parts) {
   state_->receipts = &receipts_;
+  state_->txn_link = &link_;
 }
 
 void ShardTransactions::Lead(PartitionId partition) {
@@ -73,7 +74,21 @@ bool ShardTransactions::NeedsAllShards(const TxnMessage& message) const {
          AnybodyObserves(state_->parts.shard->services());
 }
 
+bool ShardTransactions::PassOn(TxnMessage* message) {
+  const bool is_for_leader =
+      message->kind < TxnMessage::Kind::kNodeCall || message->kind == TxnMessage::Kind::kLeaseAsk;
+  if (!is_for_leader || message->partition.value() >= state_->groups.size()) return false;
+  const ShardState& owner = state_->Of(message->partition);
+  if (&owner == state_) return false;
+  state_->parts.shard->services().router->Notify(
+      owner.parts.shard->index(), [link = owner.txn_link, passed = std::move(*message)]() mutable {
+        link->inbox().push_back(std::move(passed));
+      });
+  return true;
+}
+
 void ShardTransactions::Deliver(TxnMessage&& message) {
+  if (PassOn(&message)) return;
   if (NeedsAllShards(message)) {
     for_all_shards_.push_back(std::move(message));
   } else if (message.kind >= TxnMessage::Kind::kLeaseAsk) {

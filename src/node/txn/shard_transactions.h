@@ -23,6 +23,7 @@ class ShardTransactions {
   ShardTransactions(ShardState* state, std::function<uint64_t()> end_run);
 
   TxnCoordinator& coordinator() { return coordinator_; }
+  Participant& participant() { return participant_; }
   KeyLeases& key_leases() { return key_leases_; }
   LeasedReplies& leased_replies() { return leased_replies_; }
   void Lead(PartitionId partition);
@@ -38,6 +39,8 @@ class ShardTransactions {
   bool has_work() const;
   // When it has at the latest, by ShardGroupsParts::now.
   MonoUs due() const;
+  // A command that takes long is in its middle.
+  bool MustStandStill() const;
   MonoUs now() const { return link_.now(); }
 
  private:
@@ -47,10 +50,10 @@ class ShardTransactions {
            coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX) &&
            key_leases_.due() == MonoUs(INT64_MAX) && leased_replies_.due() == MonoUs(INT64_MAX);
   }
-  // A command that takes long is in its middle.
-  bool MustStandStill() const;
   bool NeedsAllShards(const TxnMessage& message) const;
   void WorkOn();
+  // Other nodes address a partition's usual shard. Returns true if another has it, and gets the message.
+  bool PassOn(TxnMessage* message);
   void Deliver(TxnMessage&& message);
 
   ShardState* state_;

@@ -216,6 +216,12 @@ bool Indexes::Tick() {
   return has_waiting_.exchange(false);
 }
 
+void Indexes::NoteMoved(PartitionId partition) {
+  if (shards_.empty()) return;
+  for (const auto& shard : shards_) shard->RemovePartition(partition);
+  shards_[process_->dataset->Owner(partition).shard_index()]->AddPartition(partition);
+}
+
 void Indexes::EndQueries() {
   for (QueryJobs& of_shard : jobs_) {
     of_shard.RemoveIdle(INT64_MAX);

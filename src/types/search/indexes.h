@@ -87,6 +87,7 @@ class Indexes final : public IndexControl {
                Argv argv) override;
   void Forget(const Services& services, const Session& session) override;
   bool Tick() override;
+  void NoteMoved(PartitionId partition) override;
   void EndQueries() override;
   bool empty() const override { return records_.empty() && dictionaries_.all().empty(); }
   bool needs_tick() const override { return has_waiting_ || job_count_ > 0; }

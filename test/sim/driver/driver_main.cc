@@ -29,6 +29,8 @@ int main(int argc, char** argv) {
   uint64_t operations = 0;
   uint64_t operations_ok = 0;
   uint64_t breaks = 0;
+  uint64_t leased_reads = 0;
+  uint64_t thread_moves = 0;
   uint64_t traces = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     std::fprintf(stderr, "seed %" PRIu64 "\r", seed);  // a failed check ends the process
@@ -36,6 +38,8 @@ int main(int argc, char** argv) {
     operations += result.operations;
     operations_ok += result.operations_ok;
     breaks += result.breaks;
+    leased_reads += result.hot_key_hits;
+    thread_moves += result.thread_moves;
     traces ^= result.trace;
     if (result.violation.empty()) continue;
     ++failures;
@@ -43,7 +47,9 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
   }
   std::printf("%" PRIu64 " seeds, %" PRIu64 " failed; %" PRIu64 " operations, %" PRIu64
-              " ok; %" PRIu64 " breaks; trace %016" PRIx64 "\n",
-              seeds, failures, operations, operations_ok, breaks, traces);
+              " ok; %" PRIu64 " breaks; %" PRIu64 " leased reads; %" PRIu64
+              " moves between threads; trace %016" PRIx64 "\n",
+              seeds, failures, operations, operations_ok, breaks, leased_reads, thread_moves,
+              traces);
   return failures == 0 ? 0 : 1;
 }

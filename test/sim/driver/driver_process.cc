@@ -157,6 +157,7 @@ DriverProcess::~DriverProcess() {
   world_->machines[machine_].process = nullptr;
   world_->forwarded_count += shared_state_.commands_forwarded;
   world_->hot_key_hits += shared_state_.hot_key_hits;
+  world_->thread_moves += shared_state_.thread_moves;
   if (pool_ != nullptr) sides_[0].shard->SetExclusive(true);
   consensus_.reset();
   for (ShardSide& side : sides_) side.groups.reset();
@@ -172,6 +173,18 @@ void DriverProcess::Leave(std::function<void()> stopped) {
       stopped();
     });
   });
+}
+
+DriverProcess::ShardSide& DriverProcess::SideOf(PartitionId partition) {
+  return sides_[first_shard_.shard().services().process->dataset->Owner(partition).shard_index()];
+}
+
+void DriverProcess::MoveToShard(PartitionId partition, size_t shard) {
+  ShardPort& port = SideOf(partition).port;
+  std::vector<ToShard> messages;
+  messages.push_back(
+      {.kind = ToShard::Kind::kMoveToShard, .partition = partition, .number = shard});
+  if (port.to_shard.Put(&messages)) port.wake();
 }
 
 void DriverProcess::HoldUp(size_t thread, int64_t for_us) {
@@ -261,8 +274,7 @@ bool DriverProcess::HasTransactions() {
 }
 
 std::optional<uint64_t> DriverProcess::DigestOf(const std::string& key) {
-  ShardSide& side =
-      sides_[first_shard_.shard().keyspace().Ref(key).partition.value() % sides_.size()];
+  ShardSide& side = SideOf(first_shard_.shard().keyspace().Ref(key).partition);
   for (const Keyspace* keyspace : {&side.shard->keyspace(), &side.groups->copies()}) {
     const Keyspace::Found found = keyspace->Peek(DbIndex(0), keyspace->Ref(key));
     if (found) return keyspace->EntryDigest(DbIndex(0), *found.entry);

@@ -39,6 +39,8 @@ class DriverProcess {
 
   // Threads are numbered as the shards are; the last one is the consensus thread.
   size_t thread_count() const { return threads_.size(); }
+  // As the balancer of threads orders it. A shard that does not lead the partition ignores it.
+  void MoveToShard(PartitionId partition, size_t shard);
   void HoldUp(size_t thread, int64_t for_us);
 
   // Of the key's value here, served or a copy; nothing if there is none.
@@ -62,6 +64,7 @@ class DriverProcess {
     std::unique_ptr<ShardGroups> groups;
   };
 
+  ShardSide& SideOf(PartitionId partition);
   void MakeShards();
   void MakeGroups();
   ConsensusParts PartsOfConsensus();

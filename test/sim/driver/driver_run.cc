@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "sim/driver/bulk_writer.h"
+#include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_faults.h"
 #include "sim/driver/driver_operator.h"
 #include "sim/driver/index_clients.h"
@@ -82,6 +83,21 @@ void ChooseSites(DriverWorld* world) {
   PlaceInSites(world, zones, rng.Chance(0.7) ? 80'000 : rng.Between(10'000, 300'000));
 }
 
+// Within the next ten seconds.
+void MoveBetweenThreads(Simulation* it) {
+  Rng& rng = it->world.rng;
+  for (int i = 0; i < 400; ++i) {
+    it->world.After(rng.Between(0, 10'000'000), [it, &rng] {
+      const PartitionId partition =
+          it->clients.PartitionOfKey(static_cast<uint32_t>(rng.Below(DriverClients::kKeys)));
+      DriverProcess* const process =
+          it->cluster.process(LeaderOf(it->world, GroupId(partition.value())).value_or(0));
+      if (process != nullptr)
+        process->MoveToShard(partition, rng.Below(process->thread_count() - 1));
+    });
+  }
+}
+
 DriverClients::Mix MixOf(Workload workload) {
   if (workload == Workload::kTransactions) return {.across_slots = 0.6, .forwarded = 0.2};
   if (workload == Workload::kForwarding) return {.forwarded = 0.7};
@@ -114,6 +130,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   if (queries) index_clients.Start();
   it.clients.Start(static_cast<uint32_t>(rng.Between(3, 6)), MixOf(workload));
   if (has_hot_keys) it.clients.StartHotReads();
+  if (seed % 3 == 0) MoveBetweenThreads(&it);
   // Large values bring about new bases.
   if (workload == Workload::kLongLogs) bulk_writer.Start(rng.Chance(0.3) ? 0.7 : 0.05);
   if (workload == Workload::kRecovery) {

@@ -20,6 +20,7 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
     sum.queries_ok += result.queries_ok;
     sum.forwarded += result.forwarded;
     sum.hot_key_hits += result.hot_key_hits;
+    sum.thread_moves += result.thread_moves;
     sum.breaks += result.breaks;
   }
   return sum;
@@ -34,6 +35,7 @@ TEST_CASE_FIXTURE(Quiet, "transactions over several partitions break no rule und
   const DriverResult sum = Play(Workload::kTransactions, 3);
   CHECK(sum.operations_ok > sum.operations / 3);
   CHECK(sum.watched_ok > 0);
+  CHECK(sum.thread_moves > 0);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a query has no stale, missing or double hit under random faults") {

@@ -120,6 +120,7 @@ class DriverWorld {
   bool reads_by_lease = true;
   uint64_t forwarded_count = 0;  // commands, by processes that have ended
   uint64_t hot_key_hits = 0;     // likewise
+  uint64_t thread_moves = 0;     // likewise
   // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
   bool drops_stale_copies = false;
   uint64_t dropped_count = 0;

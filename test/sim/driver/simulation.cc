@@ -106,6 +106,7 @@ DriverResult Simulation::Finish(Losses losses) {
   result.trace = world.trace();
   result.forwarded = world.forwarded_count;
   result.hot_key_hits = world.hot_key_hits;
+  result.thread_moves = world.thread_moves;
   result.copies_dropped = world.dropped_count;
   result.story = DescribeSettings(world) + cluster.story() + unsettled;
   for (const Operation& operation : clients.history()) {

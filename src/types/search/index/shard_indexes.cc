@@ -81,6 +81,16 @@ void ShardIndexes::Drop(const IndexSpec& spec) {
   databases_.erase(spec.db);
 }
 
+void ShardIndexes::AddPartition(PartitionId partition) {
+  partitions_.insert(std::ranges::upper_bound(partitions_, partition), partition);
+  for (const auto& [db, database] : databases_) FindTables(db);
+}
+
+void ShardIndexes::RemovePartition(PartitionId partition) {
+  if (std::erase(partitions_, partition) == 0) return;
+  for (auto& [db, database] : databases_) Attach(database, partition, nullptr);
+}
+
 ShardIndex& ShardIndexes::Of(const IndexSpec& spec) {
   auto& indexes = databases_.at(spec.db).indexes;
   const auto found =

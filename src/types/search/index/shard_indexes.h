@@ -28,6 +28,9 @@ class ShardIndexes {
 
   Keyspace& keyspace() const { return *keyspace_; }
   const std::vector<PartitionId>& partitions() const { return partitions_; }
+  // The keys of a partition that is added are scanned, like those of a table that was replaced.
+  void AddPartition(PartitionId partition);
+  void RemovePartition(PartitionId partition);
 
   // Finds out which tables stand in the places of a database. It holds until the keyspace changes.
   void FindTables(DbIndex db);
