@@ -226,8 +226,8 @@ bool DriverFaults::MayForget() {
   if (workload_ != Workload::kHealing && !ChangesMembers())
     return world_->options.copies == 3 && !std::exchange(has_forgotten_, true);
   // Two copies are founded without witnesses, and get them once all nodes have said that they can.
-  has_had_witnesses_ |= DoWitnessesVote(*world_);
-  if (world_->options.copies == 2 && world_->options.nodes.size() > 2 && !has_had_witnesses_)
+  // So does a cluster that was down to two nodes.
+  if (world_->options.copies == 2 && world_->options.nodes.size() > 2 && !DoWitnessesVote(*world_))
     return false;
   const bool is_calm = world_->now() > std::max(calm_from_, over_at_) && world_->cuts.empty() &&
                        world_->now() > world_->storm_until && cluster_->IsSafe(cluster_->size());

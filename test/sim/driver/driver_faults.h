@@ -73,7 +73,6 @@ class DriverFaults {
   int errands_left_ = 0;
   bool has_forgotten_ = false;
   bool has_drained_ = false;
-  bool has_had_witnesses_ = false;
 };
 
 }  // namespace torc::cluster::sim
