@@ -77,7 +77,10 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
     world_->Violate("two leaders" + Where(replica));
   if (ChangesTooEarly(replica)) world_->Violate("members change too early" + Where(replica));
   CheckVoters(replica);
-  if (replica.state().options.distance_us > 0) extension_us_ = CoalescedHeartbeat::kExtensionUsMax;
+  const MemberTable& members = world_->machines[machine].process->node().gossip().members();
+  for (const Member& voter : replica.membership().voters) {
+    if (members.DistanceUs(voter.node) > 0) extension_us_ = CoalescedHeartbeat::kExtensionUsMax;
+  }
   if (!HoldsLease(machine, &replica)) return;
   const MonoUs now = world_->machines[machine].clock.Mono(world_->now());
   if (replica.leader_state().lease().until() >
