@@ -60,10 +60,11 @@ bool GroupLeader::LeadGroup(GroupId group, bool leaving, MonoUs now,
     (void)LeadToPlacement(replica, leaving, now);
   if (!replica->Established()) return false;
   const PartitionId partition = PartitionOfGroup(replica->group());
+  const std::optional<Announcement> said = gossip_->board().Of(partition);
+  if (said.has_value() && said->term < replica->term()) former_leaders_[group] = said->primary;
   const bool goes_on = LeadToPlacement(replica, leaving, now);
   const Announcement present{partition, replica->term(),
                              ConfigVersion(replica->membership().version), view_->self()};
-  const std::optional<Announcement> said = gossip_->board().Of(partition);
   // A new leader is announced at once; its membership only when that matches the placement.
   const bool is_known =
       said.has_value() && said->term == present.term && (goes_on || said == present);
@@ -90,6 +91,7 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
   const auto transfer_target =
       better.has_value() ? replica->membership().OnNode(*better) : std::nullopt;
   if (!transfer_target.has_value()) return Teaches(*replica);
+  if (HasJustTakenOver(*replica, *better, now)) return true;
   if (replica->Transfer(*transfer_target, now) == Result::kOk) groups_->Flush(replica, now);
   return true;
 }
@@ -156,6 +158,14 @@ std::optional<NodeId> GroupLeader::BetterLeader(std::span<const WantedOwner> wan
     if (is_better && MayLead(owner.node)) return owner.node;
   }
   return std::nullopt;
+}
+
+// The lead may arrive before the topology that says why it was handed on. It must not go straight back.
+bool GroupLeader::HasJustTakenOver(const Replica& replica, NodeId from, MonoUs now) const {
+  const auto former = former_leaders_.find(replica.group());
+  const LeaderState& state = replica.leader_state();
+  return former != former_leaders_.end() && former->second == from &&
+         now < state.began_at() + state.FreshUs();
 }
 
 // A reader stays a learner, and counts only until it has its data.

@@ -54,6 +54,7 @@ class GroupLeader {
   bool MayLead(NodeId node) const;
   // The node that is to take the lead from this one, if any.
   std::optional<NodeId> BetterLeader(std::span<const WantedOwner> wanted) const;
+  bool HasJustTakenOver(const Replica& replica, NodeId from, MonoUs now) const;
   bool IsCatchingUp(const Replica& replica, const Member& learner) const;
   bool Teaches(const Replica& replica) const;
   void CountLearners();
@@ -66,8 +67,9 @@ class GroupLeader {
   // The tracked groups. The value, if set, is the node on which the group waits to add a learner.
   std::map<GroupId, std::optional<NodeId>> restless_;
   std::vector<GroupId> noticed_;
-  int64_t taught_ = 0;                  // groups led here that have learners
-  std::map<NodeId, int64_t> learners_;  // their learners, counted by node
+  std::map<GroupId, NodeId> former_leaders_;  // who led each group before this node last did
+  int64_t taught_ = 0;                        // groups led here that have learners
+  std::map<NodeId, int64_t> learners_;        // their learners, counted by node
   Epoch epoch_;
   MonoUs epoch_since_{INT64_MIN / 2};
   int64_t learners_max_ = kTaughtMax;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/sanitizers.h"
+#include "sim/driver/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/failover_measure.h"
 #include "sim/driver/quiet.h"
@@ -86,6 +87,25 @@ TEST_CASE_FIXTURE(Quiet,
             .disk->Content("./clusterdir/lost-and-found")
             .ends_with("$3\r\nSET\r\n$4\r\n{0}0\r\n$1\r\n2\r\n"));
   CHECK(it.world.violation() == "");
+}
+
+TEST_CASE_FIXTURE(Quiet, "a node that is drained for a restart gets no lead back") {
+  Simulation it(5, Shape{.machines = 7, .partitions = 16});
+  it.Found();
+  for (size_t machine = 0; machine < it.cluster.size(); ++machine) {
+    CAPTURE(machine);
+    it.AwaitSettled();
+    const auto& elections_won = it.cluster.process(machine)->shared_state().elections_won;
+    const uint64_t before = elections_won;
+    REQUIRE(Call(&it.world, machine, {{{"CLUSTER", "DRAIN", "FOR", "restart"}}}));
+    it.world.RunFor(2'000'000);
+    for (uint32_t group = 0; group < it.world.options.partitions; ++group)
+      CHECK(LeaderOf(it.world, GroupId(group)).value_or(machine) != machine);
+    CHECK(elections_won.load() == before);
+    REQUIRE(Call(&it.world, machine, {{{"CLUSTER", "DRAIN", "CANCEL"}}}));
+    it.world.RunFor(2'000'000);
+  }
+  CHECK(it.Finish().violation == "");
 }
 
 TEST_CASE_FIXTURE(Quiet, "jumps of the wall clock depose nobody") {
