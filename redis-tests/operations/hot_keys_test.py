@@ -145,7 +145,16 @@ class Load(HotKeys):
               f"{sum(used) / READS / 3 * 1e6:.2f} µs of CPU for a read", end=" ", flush=True)
         return max(used) / sum(used)
 
+    def test_every_read_of_a_pipeline_makes_the_key_hotter(self):
+        link = self.link(self.others[0].standalone_port)
+        link.call("SET", "k", "v")
+        for _ in range(100):
+            link.send(*[("GET", "k")] * 500)
+            self.assertEqual([link.read() for _ in range(500)], [b"v"] * 500)
+        self.until(lambda: self.others[0].figures()["cluster_stats_hot_key_hits"] != "0")
+
     def test_reads_of_one_key_through_three_nodes_load_them_evenly(self):
+        self.leader.call("SET", "k", "x" * 100)  # a missing key gets no lease
         self.assertLessEqual(self.busiest_share("with leases"), 0.45)
         forwarded = int(self.others[0].figures()["cluster_commands_forwarded"])
         self.assertLess(forwarded, READS / 4)

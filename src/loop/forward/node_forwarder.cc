@@ -261,8 +261,10 @@ bool NodeForwarder::AnswersUnderLease(Connection& connection, const Command& com
                                       int slot) {
   const bool may_overtake = (connection.forwarded.slot_bits & BitOfSlot(slot)) == 0 &&
                             !MustAwait(connection, NodeLink::Use::kShares);
-  return may_overtake &&
-         parts_.groups->transactions().leased_replies().Answer(connection.session(), command, argv);
+  cluster::LeasedReplies& replies = parts_.groups->transactions().leased_replies();
+  if (may_overtake) return replies.Answer(connection.session(), command, argv);
+  replies.Count(connection.session(), command, argv);
+  return false;
 }
 
 bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request& request) {

@@ -37,22 +37,25 @@ LeasedReplies::Read* LeasedReplies::FindOrAdd(HotKey* key, int protocol, Argv ar
                                         .args = Words(argv.begin(), argv.end())}});
 }
 
-bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) {
+LeasedReplies::HotKey* LeasedReplies::Heat(const Session& session, const Command& command,
+                                           Argv argv) {
   const ShardGroupsParts& parts = link_->state().parts;
   const int64_t reads_per_s = parts.live->hot_key_reads_per_s;
-  if (reads_per_s == 0 || !IsLeasable(command) || session.no_touch) return false;
+  if (reads_per_s == 0 || !IsLeasable(command) || session.no_touch) return nullptr;
   const uint64_t hash = HashOf(session.db, argv[1]);
-  auto found = keys_.find(hash);
-  if (found == keys_.end()) {
-    if (!heat_.Add(hash, parts.shard->now().value(), reads_per_s)) return false;
-    if (keys_.size() >= kKeysMax || argv[1].size() > kRequestBytesMax) return false;
-    found =
-        keys_
-            .emplace(hash, HotKey{session.db, std::string(argv[1]), link_->now() + kReviewHotKeyUs})
-            .first;
-    due_ = std::min(due_, link_->now() + kHotKeysLookUs);
-  }
-  HotKey& key = found->second;
+  if (const auto found = keys_.find(hash); found != keys_.end()) return &found->second;
+  if (!heat_.Add(hash, parts.shard->now().value(), reads_per_s)) return nullptr;
+  if (keys_.size() >= kKeysMax || argv[1].size() > kRequestBytesMax) return nullptr;
+  due_ = std::min(due_, link_->now() + kHotKeysLookUs);
+  HotKey key{session.db, std::string(argv[1]), link_->now() + kReviewHotKeyUs};
+  return &keys_.emplace(hash, std::move(key)).first->second;
+}
+
+bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) {
+  HotKey* const hot = Heat(session, command, argv);
+  if (hot == nullptr) return false;
+  HotKey& key = *hot;
+  const ShardGroupsParts& parts = link_->state().parts;
   Services& services = parts.shard->services();
   if (key.db != session.db || key.text != argv[1] || !parts.options->reads_by_lease ||
       services.process->monitors->any())

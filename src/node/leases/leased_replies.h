@@ -26,6 +26,10 @@ class LeasedReplies {
 
   // For a command that is about to be forwarded. Returns true if it has written the reply instead.
   bool Answer(Session& session, const Command& command, Argv argv);
+  // For one that must be forwarded, because it follows another of its client: its key only gets hotter.
+  void Count(const Session& session, const Command& command, Argv argv) {
+    (void)Heat(session, command, argv);
+  }
   // A kLeaseGrant or kLeaseRevoke that names a key.
   void Receive(TxnMessage&& message);
   // Forgets the keys that have cooled down.
@@ -54,6 +58,8 @@ class LeasedReplies {
   };
 
   uint64_t HashOf(DbIndex db, std::string_view key) const;
+  // Counts a read. Null unless a key with the same hash is hot.
+  HotKey* Heat(const Session& session, const Command& command, Argv argv);
   // Null if the key has too many.
   static Read* FindOrAdd(HotKey* key, int protocol, Argv argv, MonoUs now);
   void Ask(HotKey* key, MonoUs now);
