@@ -265,8 +265,11 @@ class SearchRequestParser {
   }
 
   void ChooseScorer() {
-    const bool ranks = selection_.sort_by.empty() && (!definition_.score_field.empty() ||
-                                                      RanksDocuments(selection_.query.filter));
+    const bool ranks_star = selection_.query.filter.kind == QueryNode::Kind::kAll &&
+                            (scorer_ == Scorer::kTfIdf || scorer_ == Scorer::kTfIdfDocNorm);
+    const bool ranks =
+        selection_.sort_by.empty() &&
+        (!definition_.score_field.empty() || ranks_star || RanksDocuments(selection_.query.filter));
     if (selection_.limit > 0 && (shape_.with_scores || ranks)) selection_.scorer = scorer_;
   }
 

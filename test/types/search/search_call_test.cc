@@ -80,7 +80,7 @@ TEST_CASE("scores are computed only where they are returned or decide the order"
       {"x", Scorer::kBm25Std},       {"x SCORER tfidf", Scorer::kTfIdf},
       {"x SORTBY n", Scorer::kNone}, {"x LIMIT 0 0", Scorer::kNone},
       {"@t:{x}-y", Scorer::kNone},   {"@t:{x} WITHSCORES", Scorer::kBm25Std},
-      {"~@t:{x}", Scorer::kBm25Std}};
+      {"~@t:{x}", Scorer::kBm25Std}, {"* SCORER TFIDF", Scorer::kTfIdf}};
   for (const auto& [line, scorer] : cases) CHECK(CallUnderTest(line).selection().scorer == scorer);
 }
 

@@ -171,6 +171,24 @@ TEST_CASE("shapes are found by their relation to a parameter") {
                {"FT.SEARCH i @s:{x} DIALECT 3", "(error) "}});
 }
 
+TEST_CASE("TFIDF normalises the score of a star as that of a word") {
+  EngineHarness engine;
+  const std::string search = "FT.SEARCH i * WITHSCORES NOCONTENT SCORER ";
+  CheckWordDialogue(engine, {{"FT.CREATE i SCHEMA t TEXT n NUMERIC", "OK"},
+                             {"HSET d n 1", "1"},
+                             {search + "TFIDF", R"([1, "d", "1"])"},
+                             {"HSET d t \"red red green blue\"", "1"},
+                             {search + "TFIDF", R"([1, "d", "0.5"])"},
+                             {search + "TFIDF.DOCNORM", R"([1, "d", "0.25"])"}});
+}
+
+TEST_CASE("a star behind the count of LOAD loads nothing of a JSON document") {
+  EngineHarness engine;
+  CheckWordDialogue(engine, {{"FT.CREATE i ON JSON SCHEMA $[0] AS n NUMERIC", "OK"},
+                             {"JSON.SET d $ [7]", "OK"},
+                             {"FT.AGGREGATE i * LOAD 2 * n", R"([1, ["n", "7"]])"}});
+}
+
 TEST_CASE("FT.GET, FT.MGET, FT.PROFILE and FT.DEL reach only the documents of an index") {
   EngineHarness engine;
   CheckWordDialogue(engine,

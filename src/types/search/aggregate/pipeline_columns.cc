@@ -93,6 +93,7 @@ size_t PipelineColumns::Write(std::string_view name, ArgCursor& args) {
 size_t PipelineColumns::Load(std::string_view identifier, std::string_view name, ArgCursor& args) {
   const size_t column = Write(name, args);
   if (!args.ok() || std::ranges::count(sources_, column, &Source::column) > 0) return column;
+  if (definition_.on_json && identifier == "*") return column;  // to Redis it is no path
   sources_.push_back(SourceOf(identifier));
   sources_.back().column = column;
   return column;

@@ -46,8 +46,7 @@ void RowPipeline::TakeLoad(ArgCursor& args) {
     const std::string_view identifier = PropertyName(words.Next());
     const std::string_view name = words.Take("AS") ? words.Next() : identifier;
     if (!words.ok()) return args.Fail("LOAD path AS name - must be accompanied with NAME");
-    identifier == "*" ? columns_.LoadAll()
-                      : static_cast<void>(columns_.Load(identifier, name, args));
+    (void)columns_.Load(identifier, name, args);
   }
 }
 

@@ -22,6 +22,12 @@ bool IsStandardBm25(Scorer scorer) {
          scorer == Scorer::kBm25StdTanh;
 }
 
+// For TFIDF, `*` is a word that every document has once.
+double ScoreOfStar(Scorer scorer, const Document& document) {
+  if (scorer == Scorer::kTfIdf) return 1.0 / std::max(document.frequency_max, 1.0F);
+  return scorer == Scorer::kTfIdfDocNorm ? 1.0 / std::max(document.length, 1.0F) : 1;
+}
+
 template <typename Visit>
 void ForEachScoredTerm(const BoundNode& node, const Visit& visit) {
   if (node.query->kind == QueryNode::Kind::kNot) return;
@@ -111,7 +117,7 @@ double Scoring::ScoreOfTerm(TermId term, double frequency, const Document& docum
 double Scoring::ScoreOf(const BoundNode& node, DocumentId id) const {
   using Kind = QueryNode::Kind;
   const Kind kind = node.query->kind;
-  double score = kind == Kind::kAll ? 1 : 0;
+  double score = kind == Kind::kAll ? ScoreOfStar(scorer_, index_->documents()[id]) : 0;
   const auto join = [&](double part) {
     score = scorer_ == Scorer::kDisMax && kind != Kind::kAnd ? std::max(score, part) : score + part;
   };

@@ -116,6 +116,7 @@ TEST_CASE("the steps of an aggregation") {
   const std::pair<const char*, const char*> cases[] = {
       {"*", "[4 [] [] [] []]"},
       {"* LOAD 5 @__key n AS m other LIMIT 0 2", "[4 [__key k0 m 10] [__key k1 m 9 other o]]"},
+      {"* LOAD 1 *", "[4 [] [] [] []]"},
       {"* LOAD * FILTER @other=='o'", "[1 [other o a q n 9 t y]]"},
       {"* APPLY @n*2 AS n APPLY @n+$p FILTER @n>10 PARAMS 2 p 1",
        "[2 [n 20 @n+$p 21] [n 18 @n+$p 19]]"},
