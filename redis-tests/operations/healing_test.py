@@ -38,7 +38,7 @@ class OneCopy(cache_case.CacheTest):
         self.nodes[1].call("CONFIG", "SET", "cluster-on-quorum-loss", "best-copy")
         self.wait_healed()
         self.assertEqual(self.kept(), ALL - share)
-        self.assertEqual((self.total(RECOVERED), self.total(EMPTIED)), (0, cache_case.PARTITIONS // 3))
+        self.assertEqual((self.total(RECOVERED), self.total(EMPTIED)), (0, cache_case.PARTITIONS // 3), self.cluster.logs())
         self.assertRegex("".join(get(node, "/metrics")[1] for node in self.nodes[:2]), r"\ntorc_cluster_partitions_emptied_total [1-9]")
         self.assertTrue(self.logged("have lost their quorum, and go on"))
         lost.start()
