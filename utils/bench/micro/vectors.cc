@@ -92,6 +92,7 @@ void Report(const char* name, const Search& search, const Points& queries,
     std::printf("%-10s ef %3u  recall %.3f  %6.0f queries/s\n", name, ef,
                 right / (kQueries * kNeighbours), kQueries / best_seconds);
   }
+  std::fflush(stdout);
 }
 
 void RunHnswlib([[maybe_unused]] const Points& points, [[maybe_unused]] const Points& queries,
@@ -122,6 +123,7 @@ void Run(uint32_t count, uint32_t dimensions) {
   for (uint32_t i = 0; i < count; ++i) exact.Add(i, BytesOf(points[i]));
   std::vector<Documents> truth;
   for (const auto& query : queries) truth.push_back(SearchOf(exact)(query, 0));
+  RunHnswlib(points, queries, truth);
 
   VectorIndex index({.algorithm = VectorOptions::Algorithm::kHnsw, .dimensions = dimensions});
   std::vector<VectorIndex::Handle> handles(count);
@@ -139,7 +141,6 @@ void Run(uint32_t count, uint32_t dimensions) {
                 seconds * 1e6 / slices, index.allocated_bytes() / count);
     Report(name, SearchOf(index), queries, truth);
   }
-  RunHnswlib(points, queries, truth);
 }
 
 }  // namespace
