@@ -18,10 +18,12 @@ from standalone_cluster import StandaloneCluster  # noqa: E402
 
 PARTITIONS, THREADS = 128, 4
 KEYS = [key for key in map("k{}".format, range(400)) if slot_of(key) * PARTITIONS // 16384 % THREADS == 0]
+# Together too much for the memory, and too little for a checkpoint, during which a node with a tier may refuse writes.
+COLD_BYTES = 400_000
 
 
 class ThreadMoves(cluster_test.ClusterTest):
-    lines = ("cluster-balance-min-cpu 1", "cluster-hot-key-reads 5", "maxmemory 64mb", "maxdisk 1gb")
+    lines = ("cluster-balance-min-cpu 1", "cluster-hot-key-reads 5", "maxmemory 40mb", "maxdisk 1gb")
 
     def setUp(self):
         self.cluster = StandaloneCluster(cluster_test.SERVER, 3, (f"cluster-partitions {PARTITIONS}", *self.lines), (THREADS,))
@@ -57,7 +59,7 @@ class ThreadMoves(cluster_test.ClusterTest):
         link.call("FT.CREATE", "all", "PREFIX", 1, "k", "SCHEMA", "kind", "TAG")
         for key in KEYS:
             link.call("HSET", key, "kind", "counter")
-            link.call("MSET", f"{{{key}}}text", 0, f"{{{key}}}cold", key.ljust(700_000))
+            link.call("MSET", f"{{{key}}}text", 0, f"{{{key}}}cold", key.ljust(COLD_BYTES))
         self.assertGreater(int(self.cluster.nodes[0].figures("INFO", "tier")["tier_keys_on_disk"]), 0)
         for key, waiter in waiters.items():
             waiter.send(("BLPOP", key, 0))
