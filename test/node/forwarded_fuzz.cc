@@ -25,8 +25,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto record = DecodeTxnRecord(bytes)) {
     TORC_CHECK(DecodeTxnRecord(EncodeTxnRecord(*record)) == record, "its record comes back");
   }
-  if (const auto watches = DecodeHandedWatches(bytes)) {
-    TORC_CHECK(DecodeHandedWatches(EncodeHandedWatches(*watches)) == watches, "watches come back");
+  if (const auto interests = DecodeHandedInterests(bytes)) {
+    TORC_CHECK(DecodeHandedInterests(EncodeHandedInterests(*interests)) == interests,
+               "interests come back");
   }
   if (const auto holds = DecodeHold(bytes)) {
     TORC_CHECK(DecodeHold(EncodeHold(*holds)) == holds, "a hold comes back");

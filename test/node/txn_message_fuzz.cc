@@ -51,7 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size_bytes);
   CheckCodec(bytes, DecodeTxnMessage, EncodeTxnMessage);
   CheckCodec(bytes, DecodeTxnRecord, EncodeTxnRecord);
-  CheckCodec(bytes, DecodeHandedWatches, EncodeHandedWatches);
+  CheckCodec(bytes, DecodeHandedInterests, EncodeHandedInterests);
   CheckCodec(bytes, DecodeKeyList, EncodeKeyList);
   CheckCodec(bytes, DecodeNodeFigures, EncodeNodeFigures);
   CheckUnit(bytes);

@@ -38,7 +38,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   // Uncommitted units are dropped together with the data they changed.
   group.tail.Commit(UINT64_MAX, &copies);
   group.units.Clear();
-  group.handed_watches = std::string();
+  group.handed_interests = std::string();
   copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
   if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
   state_->saver.GiveUp(partition);
@@ -48,7 +48,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
 void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   if (state_->saver.busy()) state_->saver.GiveUp(partition);
   LocalGroup& group = state_->GroupOf(partition);
-  if (!group.handed_watches.empty()) std::string().swap(group.handed_watches);
+  if (!group.handed_interests.empty()) std::string().swap(group.handed_interests);
   UnitAssembly& assembly = group.units;
   const std::optional<std::string_view> unit = assembly.Add(payload);
   if (!unit.has_value()) return;
@@ -67,7 +67,8 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     const bool is_record = effect.db == kSystemDb;
     if (!is_record && (effect.db != db_ || is_of_partition)) Replay();
     if (!is_record) db_ = effect.db;
-    if (is_record && group.handed_watches.empty()) group.handed_watches = WatchesHandedBy(args);
+    if (is_record && group.handed_interests.empty())
+      group.handed_interests = InterestsHandedBy(args);
     if (const auto swapped = is_of_partition ? SwappedBy(args) : std::nullopt) {
       state_->copies().partitions().Swap(swapped->first, swapped->second, partition);
       continue;

@@ -78,7 +78,7 @@ struct LocalGroup {
   LogIndex committed_index;  // of that unit, if it is of this term; else 0
   GroupTail tail;
   UnitAssembly units;
-  std::string handed_watches;  // copies only: from the last unit, if any (txn/key_interests.h)
+  std::string handed_interests;  // copies only: from the last unit, if any (txn/key_interests.h)
 };
 
 struct ShardState {

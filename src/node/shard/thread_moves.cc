@@ -109,7 +109,7 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   ShardState& to = target.state_;
   LocalGroup& old_group = from.groups[partition.value()];
   LocalGroup& new_group = to.groups[partition.value()];
-  new_group.handed_watches = groups_->transactions_.participant().UnchangedWatches(partition);
+  new_group.handed_interests = groups_->transactions_.participant().InterestsToHand(partition);
   to.copies().partitions().PutPartition(partition, groups_->StopServing(partition));
   from.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);
   from.touched.EraseIf([=](PartitionId touched) { return touched == partition; });

@@ -1,6 +1,7 @@
 #include "node/txn/key_interests.h"
 
 #include <algorithm>
+#include <set>
 
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
@@ -27,60 +28,89 @@ std::string KeyInterests::Run(const TxnMessage& request, const Step& step) {
                        !keyspace().watches().Changed(watch->second, now);
     return holds ? "1" : "0";
   }
+  if (step.op == Step::Op::kAwait) return Await(request, step) ? "1" : "0";
   Interest& interest = interests_[name];
-  const bool watches = step.op == Step::Op::kWatch;
-  interest.until = state_->parts.now() + (watches ? kWatchLeaseUs : kWaitLeaseUs);
-  if (!watches) return Await(request, step, &interest) ? "1" : "0";
+  interest.until = state_->parts.now() + kWatchLeaseUs;
   Watch(key, &interest);
   return "1";
 }
 
-// One that comes again keeps its place.
-bool KeyInterests::Await(const TxnMessage& request, const Step& step, Interest* interest) {
-  const Key key{step.db, step.args[0]};
-  const auto [wait, is_new] = interest->waits.try_emplace(key);
+bool KeyInterests::Exists(const Key& key) const {
+  return static_cast<bool>(keyspace().Peek(key.first, keyspace().Ref(key.second)));
+}
+
+KeyInterests::Waiter& KeyInterests::Enqueue(const Key& key, const Waiter& waiter) {
+  Interest& interest = interests_[waiter.name];
+  interest.until = state_->parts.now() + kWaitLeaseUs;
+  const auto [wait, is_new] = interest.waits.try_emplace(key);
   if (is_new) {
     if (waiters_.empty()) state_->parts.shard->feed().Add(this);
     std::list<Waiter>& waiters = waiters_[key];
-    wait->second = waiters.insert(waiters.end(), {.id = {request.id.origin, step.number},
-                                                  .client = request.from,
-                                                  .takes = step.args.back() == "1"});
+    wait->second = waiters.insert(waiters.end(), waiter);
   }
-  wait->second->woken_at.reset();
-  const auto first =
-      std::ranges::find(waiters_.at(key).begin(), wait->second, true, &Waiter::takes);
-  return !first->woken_at.has_value() || state_->parts.now() >= *first->woken_at + kWakeTurnUs;
+  return *wait->second;
 }
 
-std::string KeyInterests::UnchangedWatches(PartitionId partition) const {
+bool KeyInterests::Await(const TxnMessage& request, const Step& step) {
+  const Key key{step.db, step.args[0]};
+  Waiter& waiter = Enqueue(key, {.name = {request.partition, {request.id.origin, step.number}},
+                                 .client = request.from,
+                                 .takes = step.args.back() == "1"});
+  waiter.is_woken = false;
+  if (!waiter.takes) return true;
+  // Its turn outlasts this attempt, which may yet fail at the lock of another key.
+  if (!Exists(key)) waiter.turn_until.reset();
+  const Waiter& first = *std::ranges::find(waiters_.at(key), true, &Waiter::takes);
+  return &first == &waiter || !first.turn_until.has_value() ||
+         state_->parts.now() >= *first.turn_until;
+}
+
+std::string KeyInterests::InterestsToHand(PartitionId partition) const {
   // More would hold up the hand-over.
   constexpr size_t kHandedBytesMax = size_t{1} << 20;
   constexpr size_t kHandedOverheadBytes = 24;
   const UnixMs now = state_->parts.shard->now();
-  std::vector<HandedWatch> handed;
+  HandedInterests handed;
+  std::set<Key> awaited;
   size_t bytes = 0;
+  const auto fits = [&bytes](const Key& key) {
+    bytes += key.second.size() + kHandedOverheadBytes;
+    return bytes <= kHandedBytesMax;
+  };
   for (auto next = interests_.lower_bound({partition, {}});
        next != interests_.end() && next->first.first == partition; ++next) {
+    for (const auto& [key, waiter] : next->second.waits) awaited.insert(key);
     for (const auto& [key, watch] : next->second.watches) {
       if (keyspace().watches().Changed(watch, now) && !IsPlanted(DriverBug::kChangedWatchHanded))
         continue;
-      bytes += key.second.size() + kHandedOverheadBytes;
-      if (bytes > kHandedBytesMax) break;
-      handed.push_back({next->first.second, key.first, key.second, watch.existed});
+      if (!fits(key)) break;
+      handed.watches.push_back({next->first.second, key.first, key.second, watch.existed});
     }
   }
-  return handed.empty() ? std::string() : EncodeHandedWatches(handed);
+  for (const Key& key : awaited) {
+    for (const Waiter& waiter : waiters_.at(key)) {
+      if (waiter.takes && fits(key))
+        handed.waiters.push_back({waiter.name.second, key.first, key.second, waiter.client});
+    }
+  }
+  return handed == HandedInterests() ? std::string() : EncodeHandedInterests(handed);
 }
 
-void KeyInterests::AdoptWatches(PartitionId partition, std::string_view handed) {
+void KeyInterests::Adopt(PartitionId partition, std::string_view encoded) {
   const UnixMs now = state_->parts.shard->now();
-  for (HandedWatch& each : DecodeHandedWatches(handed).value_or(std::vector<HandedWatch>())) {
+  HandedInterests handed = DecodeHandedInterests(encoded).value_or(HandedInterests());
+  for (HandedWatch& each : handed.watches) {
     const Keyspace::Found found = keyspace().Peek(each.db, keyspace().Ref(each.key));
     if (static_cast<bool>(found) != each.existed || (found && found.entry->ExpiredAt(now)))
       continue;
     Interest& interest = interests_[{partition, each.id}];
     interest.until = state_->parts.now() + kWatchLeaseUs;
     Watch({each.db, std::move(each.key)}, &interest);
+  }
+  for (HandedWaiter& each : handed.waiters) {
+    const Key key{each.db, std::move(each.key)};
+    Enqueue(key, {.name = {partition, each.id}, .client = each.client, .takes = true});
+    if (Exists(key)) WakeFirstTaker(&waiters_.at(key));
   }
 }
 
@@ -96,14 +126,17 @@ void KeyInterests::Refresh(PartitionId partition, TxnId id) {
 }
 
 void KeyInterests::Wake(Waiter* waiter) {
-  if (waiter->woken_at.has_value()) return;
-  waiter->woken_at = state_->parts.now();
-  PostTxnMessage(state_, waiter->client, {.kind = TxnMessage::Kind::kWake, .id = waiter->id});
+  if (std::exchange(waiter->is_woken, true)) return;
+  const auto& [partition, id] = waiter->name;
+  PostTxnMessage(state_, waiter->client,
+                 {.kind = TxnMessage::Kind::kWake, .id = id, .partition = partition});
 }
 
 void KeyInterests::WakeFirstTaker(std::list<Waiter>* waiters) {
   const auto first = std::ranges::find(*waiters, true, &Waiter::takes);
-  if (first != waiters->end()) Wake(&*first);
+  if (first == waiters->end()) return;
+  if (!first->turn_until.has_value()) first->turn_until = state_->parts.now() + kWakeTurnUs;
+  Wake(&*first);
 }
 
 void KeyInterests::OnEffect(const Effect& effect) {
@@ -129,7 +162,7 @@ void KeyInterests::End(const Interest& interest) {
     std::list<Waiter>& waiters = waiters_.at(key);
     waiters.erase(waiter);
     // What the one before has left is the next one's.
-    if (keyspace().Peek(key.first, keyspace().Ref(key.second))) WakeFirstTaker(&waiters);
+    if (Exists(key)) WakeFirstTaker(&waiters);
     if (waiters.empty()) waiters_.erase(key);
     if (waiters_.empty()) state_->parts.shard->feed().Remove(this);
   }
@@ -143,7 +176,10 @@ void KeyInterests::Drop(PartitionId partition, TxnId id) {
 void KeyInterests::WakeAll(PartitionId partition) {
   for (auto next = interests_.lower_bound({partition, {}});
        next != interests_.end() && next->first.first == partition; ++next) {
-    for (const auto& [key, waiter] : next->second.waits) Wake(&*waiter);
+    for (const auto& [key, waiter] : next->second.waits) {
+      if (waiter->takes) WakeFirstTaker(&waiters_.at(key));
+      Wake(&*waiter);
+    }
   }
 }
 

@@ -4,8 +4,9 @@
 // shard leads. A WATCH is asked about at EXEC; a blocked command is woken when one of its keys changes.
 // An interest ends with the term, or when its client's node has been silent for a while.
 //
-// Watches outlive a hand-over: the leader's last unit lists those that hold. A replica keeps that list
-// until it applies another unit, so one that begins to lead with it has the keys as they were then.
+// Watches that hold, and the order of waiters, outlive a hand-over: the leader's last unit lists them.
+// A replica keeps that list until it applies another unit, so one that begins to lead with it has the
+// keys as they were then.
 
 #include <list>
 #include <map>
@@ -27,14 +28,14 @@ class KeyInterests final : private EffectSink {
   KeyInterests& operator=(const KeyInterests&) = delete;
 
   // A step of kWatch, kCheckWatch or kAwait of this request. Returns its answer: "0" if the watch
-  // has failed, or if an earlier waiter was just woken to take what is there; else "1".
+  // has failed, or if it is an earlier waiter's turn to take what is there; else "1".
   std::string Run(const TxnMessage& request, const Step& step);
   void Refresh(PartitionId partition, TxnId id);
   void Drop(PartitionId partition, TxnId id);
-  // Of the partition, encoded; empty if none holds.
-  std::string UnchangedWatches(PartitionId partition) const;
+  // Of the partition, encoded; empty if there are none.
+  std::string InterestsToHand(PartitionId partition) const;
   // The term begins with what the last leader has left.
-  void AdoptWatches(PartitionId partition, std::string_view handed);
+  void Adopt(PartitionId partition, std::string_view encoded);
   // The term is over. Those who wait are woken, and look for the next leader.
   void DropAll(PartitionId partition);
   void DropSilent(MonoUs now);
@@ -44,11 +45,13 @@ class KeyInterests final : private EffectSink {
   using Key = std::pair<DbIndex, std::string>;
   using Name = std::pair<PartitionId, TxnId>;
   struct Waiter {
-    TxnId id;
+    Name name;
     ShardAddress client;
     // It removes what it finds, so it is woken only as the first of its kind.
     bool takes = false;
-    std::optional<MonoUs> woken_at{};  // until it tries again
+    bool is_woken = false;  // until it tries again
+    // Until then later waiters leave the key to it. Reset when it finds no key.
+    std::optional<MonoUs> turn_until{};
   };
   struct Interest {
     MonoUs until;
@@ -61,10 +64,14 @@ class KeyInterests final : private EffectSink {
   bool follows_keys() const override { return true; }
   Keyspace& keyspace() const { return state_->parts.shard->keyspace(); }
   void Watch(const Key& key, Interest* interest);
+  bool Exists(const Key& key) const;
+  // One that comes again keeps its place.
+  Waiter& Enqueue(const Key& key, const Waiter& waiter);
   // Returns whether it may take what is there.
-  bool Await(const TxnMessage& request, const Step& step, Interest* interest);
+  bool Await(const TxnMessage& request, const Step& step);
   void Wake(Waiter* waiter);
   void WakeAll(PartitionId partition);
+  // Which begins its turn.
   void WakeFirstTaker(std::list<Waiter>* waiters);
   void End(const Interest& interest);
 

@@ -237,9 +237,9 @@ void Participant::Unlock(const Name& name) {
 }
 
 void Participant::HandOver(PartitionId partition) {
-  const std::string watches = interests_.UnchangedWatches(partition);
-  if (watches.empty()) return;
-  store_.LogHandedWatches(partition, watches);
+  const std::string handed = interests_.InterestsToHand(partition);
+  if (handed.empty()) return;
+  store_.LogHandedInterests(partition, handed);
   // No client's reply is to wait for it.
   state().touched.EraseIf([=](PartitionId touched) { return touched == partition; });
 }

@@ -31,9 +31,9 @@ class Participant {
   void Receive(TxnMessage&& message);
   // Lets requests run that need wait no longer.
   void GrantWaiting();
-  // For LocalGroup::handed_watches.
-  std::string UnchangedWatches(PartitionId partition) {
-    return interests_.UnchangedWatches(partition);
+  // For LocalGroup::handed_interests.
+  std::string InterestsToHand(PartitionId partition) {
+    return interests_.InterestsToHand(partition);
   }
   void NoteUnlocked(PartitionId partition) { changed_.insert(partition); }
   // Expires locks and interests, and repeats what has not been answered.

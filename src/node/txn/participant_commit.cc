@@ -21,7 +21,7 @@ std::vector<KeptEffect> Participant::TakeEffects(Hold* hold) {
 void Participant::Lead(PartitionId partition) {
   const MonoUs now = link_->now();
   const Keyspace& keyspace = state().parts.shard->keyspace();
-  interests_.AdoptWatches(partition, std::exchange(state().GroupOf(partition).handed_watches, {}));
+  interests_.Adopt(partition, std::exchange(state().GroupOf(partition).handed_interests, {}));
   for (TxnRecord& record : store_.RecordsOf(partition)) {
     const Name name{partition, record.id};
     if (!record.primary.has_value()) {

@@ -71,10 +71,12 @@ void PlanListMove(Stage& stage) {
     if (IsError(call.memory[0])) return stage.Reply(call.memory[0]);
     stage.Ask({"LINDEX", args[1], takes_left ? "0" : "-1"});
     stage.Ask({"LLEN", args[2]});
+    if (call.has_waited) stage.OnKey(Step::Op::kAwait, call.db, {args[1], "1"});
     return;
   }
   const std::string& element = stage.answers()[0];
-  if (IsNull(element) || (IsError(element) && call.has_waited)) return stage.Reply(call.memory[0]);
+  const bool waits_on = call.has_waited && (IsError(element) || stage.answers()[2] != "1");
+  if (IsNull(element) || waits_on) return stage.Reply(call.memory[0]);
   if (stage.PassesOnError()) return;
   if (is_near) return send_whole();
   const bool puts_left = !names_ends || EqualsIgnoreCase(args[4], "LEFT");

@@ -215,7 +215,13 @@ void TxnCoordinator::Unblock(const Session& client, std::string_view error) {
 
 void TxnCoordinator::Receive(TxnMessage&& message) {
   const auto found = commands_.find(message.id.number & ~(CoordinatedCommand::kNumbers - 1));
-  if (message.id.origin != parts_.origin || found == commands_.end()) return;
+  if (message.id.origin != parts_.origin || found == commands_.end()) {
+    if (message.kind != TxnMessage::Kind::kWake) return;
+    // Its kDrop may have gone to the last leader, and later waiters would leave it its turn.
+    return parts_.link->Send(
+        message.from,
+        {.kind = TxnMessage::Kind::kDrop, .id = message.id, .partition = message.partition});
+  }
   found->second.command->Receive(std::move(message));
   ready_.insert(found->first);
 }

@@ -53,6 +53,13 @@ void Fields(auto& io, Like<TxnRecord> auto& v) {
 void Fields(auto& io, Like<HandedWatch> auto& v) {
   io(v.id, v.db, v.key, v.existed);
 }
+void Fields(auto& io, Like<HandedWaiter> auto& v) {
+  io(v.id, v.db, v.key, v.client.node, v.client.shard);
+}
+void Fields(auto& io, Like<HandedInterests> auto& v) {
+  io(v.watches);
+  io.Last(v.waiters);
+}
 void Fields(auto& io, Like<KeyList> auto& v) {
   io(v.next, v.seen, v.keys);
 }
@@ -67,7 +74,7 @@ template <typename T>
 concept Scalar = std::is_integral_v<T> || std::is_enum_v<T>;
 template <typename T>
 concept Strong = Like<T, DbIndex> || Like<T, PartitionId> || Like<T, UnixMs> || Like<T, Term> ||
-    Like<T, LogIndex>;
+    Like<T, LogIndex> || Like<T, NodeId>;
 
 constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
@@ -213,11 +220,11 @@ std::optional<TxnRecord> DecodeTxnRecord(std::string_view bytes) {
   return DecodeFields<TxnRecord>(bytes);
 }
 
-std::string EncodeHandedWatches(const std::vector<HandedWatch>& watches) {
-  return EncodeFields(watches);
+std::string EncodeHandedInterests(const HandedInterests& interests) {
+  return EncodeFields(interests);
 }
-std::optional<std::vector<HandedWatch>> DecodeHandedWatches(std::string_view bytes) {
-  return DecodeFields<std::vector<HandedWatch>>(bytes);
+std::optional<HandedInterests> DecodeHandedInterests(std::string_view bytes) {
+  return DecodeFields<HandedInterests>(bytes);
 }
 
 std::string EncodeKeyList(const KeyList& list) {

@@ -147,7 +147,7 @@ struct TxnMessage {
     kAnswer,      // to kRun, kPrepare and kDecide
     kNodeAnswer,  // serial: of the kNodeCall
     kWaiting,     // to kKeep: the request waits for locks
-    kWake,        // id: an interest whose key has changed
+    kWake,        // id: an interest whose key has changed. If it is unknown, the answer is kDrop
     // --- About the lease of a hot key (node/leases/). steps[0]: its database, and the key as args[0]
     kLeaseAsk,     // serial; further steps: reads of the key
     kLeaseGrant,   // id; serial: of the ask; steps[0].number: microseconds, 0 if refused; answers
@@ -219,8 +219,21 @@ struct HandedWatch {
   bool existed = false;
   bool operator==(const HandedWatch&) const = default;
 };
-std::string EncodeHandedWatches(const std::vector<HandedWatch>& watches);
-std::optional<std::vector<HandedWatch>> DecodeHandedWatches(std::string_view bytes);
+// A blocked command that takes what it finds at that key.
+struct HandedWaiter {
+  TxnId id{};
+  DbIndex db{};
+  std::string key{};
+  ShardAddress client{};
+  bool operator==(const HandedWaiter&) const = default;
+};
+struct HandedInterests {
+  std::vector<HandedWatch> watches{};
+  std::vector<HandedWaiter> waiters{};  // those of a key in their order
+  bool operator==(const HandedInterests&) const = default;
+};
+std::string EncodeHandedInterests(const HandedInterests& interests);
+std::optional<HandedInterests> DecodeHandedInterests(std::string_view bytes);
 
 // The answer to kList.
 struct KeyList {

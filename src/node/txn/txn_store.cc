@@ -32,7 +32,7 @@ std::optional<TxnRecord> RecordWrittenBy(Argv effect) {
   return writes ? DecodeTxnRecord(effect[2]) : std::nullopt;
 }
 
-std::string_view WatchesHandedBy(Argv effect) {
+std::string_view InterestsHandedBy(Argv effect) {
   const bool hands = effect.size() == 3 && effect[0] == "SET" && NameInKey(effect[1]).empty();
   return hands ? effect[2] : std::string_view();
 }
@@ -125,10 +125,10 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
   shard.eviction().EndCommand();
 }
 
-void TxnStore::LogHandedWatches(PartitionId partition, std::string_view watches) {
+void TxnStore::LogHandedInterests(PartitionId partition, std::string_view interests) {
   EffectFeed& feed = state_->parts.shard->feed();
   feed.BeginUnit();
-  Put(partition, {}, watches, &feed);
+  Put(partition, {}, interests, &feed);
   Erase(partition, {std::string()});
   feed.EndUnit();
 }

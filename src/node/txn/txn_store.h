@@ -22,7 +22,7 @@ class TxnStore {
              std::span<const TxnId> erased);
   std::vector<TxnRecord> RecordsOf(PartitionId partition);
   // One unit that writes and erases the record without a name: only the log has it.
-  void LogHandedWatches(PartitionId partition, std::string_view watches);
+  void LogHandedInterests(PartitionId partition, std::string_view interests);
 
   // --- Any record, by its name. The kinds of records differ in the length of their names
   Words NamesOf(PartitionId partition, size_t name_bytes);
@@ -45,7 +45,7 @@ class TxnStore {
 
 // The record that an effect in kSystemDb writes, if it does.
 std::optional<TxnRecord> RecordWrittenBy(Argv effect);
-// What LogHandedWatches has put into this effect in kSystemDb; empty for any other.
-std::string_view WatchesHandedBy(Argv effect);
+// What LogHandedInterests has put into this effect in kSystemDb; empty for any other.
+std::string_view InterestsHandedBy(Argv effect);
 
 }  // namespace torc::cluster

@@ -41,5 +41,13 @@ TEST_CASE("a count that the bytes do not hold is refused at once") {
   CHECK(!DecodeKeyList(std::string("\1\1\1\xff\xff\xff\xff\xff\xff\xff\x7f")).has_value());
 }
 
+TEST_CASE("handed waiters follow the watches, whose bytes are those of earlier releases") {
+  HandedInterests handed{.watches = {{{2, 3}, DbIndex(4), "k", true}}};
+  CHECK(EncodeHandedInterests(handed) == "\1\1\2\3\4\1k\1");
+  CHECK(DecodeHandedInterests("\1\1\2\3\4\1k\1") == handed);
+  handed.waiters = {{{5, 6}, DbIndex(0), "jobs", {NodeId(UINT64_MAX), 3}}};
+  CHECK(DecodeHandedInterests(EncodeHandedInterests(handed)) == handed);
+}
+
 }  // namespace
 }  // namespace torc::cluster
