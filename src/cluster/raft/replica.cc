@@ -123,7 +123,14 @@ void Replica::Receive(const RaftMessage& message, MonoUs now, Output* out) {
 
 MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
   if (state_.quiescent) return MonoUs(INT64_MAX);
-  if (!IsPrimary() && now < election_at_) return election_at_;
+  if (!IsPrimary() && now < election_at_) {
+    // The timeout may stem from a first round trip that a stall has made long (distances.h).
+    const int64_t election_us = state_.options.election_us;
+    const MonoUs free_at = std::max(now, promised_until_);
+    if (state_.role == Role::kFollower && election_at_ > free_at + 3 * election_us)
+      election_at_ = free_at + election_us + Stagger(state_.options.stagger_us);
+    return election_at_;
+  }
   if (IsPrimary()) {
     Prefetch(Role::kPrimary);
     if (!leader_state_.QuorumHeard(now)) {
