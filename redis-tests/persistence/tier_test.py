@@ -47,6 +47,19 @@ class Tier(server_in_folder.FolderTest):
     def tier_files(self, pattern):
         return glob.glob(self.path("tier/" + pattern))
 
+    def test_a_buffer_that_fills_the_memory_refuses_writes_only_if_it_stays(self):
+        link = self.serve(*TIER)
+        with socket.create_connection(("127.0.0.1", self.port)) as slow:
+            slow.sendall(b"*2\r\n$4\r\nECHO\r\n$%d\r\n%s" % (MEMORY + 1, bytes(MEMORY)))
+            await_that(lambda: int(info_of(link)["used_memory"]) > MEMORY, self.told)
+            fill(link, KEYS[:10], SIZE)
+
+            def is_refused():
+                link.send(("SET", "k", "v"))
+                return "OOM" in str(link.read_item())
+            await_that(is_refused, self.told)
+        self.assertEqual(wrong_keys(link, KEYS[:10], SIZE), [])
+
     def test_a_start_keeps_the_tier_and_does_without_it(self):
         link = self.filled("--threads", "2")
         self.assert_whole(link)

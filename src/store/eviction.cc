@@ -50,7 +50,15 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   const bool refuses = !suspended_ && tier->spiller().RefusesWrites();
   const Outcome outcome = MeetBudget(wanted_bytes);
   if (suspended_ && outcome > Outcome::kBehind) return Outcome::kFits;
-  return refuses ? Outcome::kFull : outcome;
+  if (refuses) return Outcome::kFull;
+  return outcome == Outcome::kFull && IsFullOfBuffers() ? Outcome::kLater : outcome;
+}
+
+bool Eviction::IsFullOfBuffers() const {
+  constexpr size_t kKeysShare = 32;
+  constexpr int64_t kPatienceNs = 5'000'000'000;
+  return Weigh() <= budget_->limit_bytes() / kKeysShare &&
+         clock_->MonoNs() - exceeded_since_ns_ < kPatienceNs;
 }
 
 [[gnu::always_inline]] inline Eviction::Outcome Eviction::MeetBudget(size_t wanted_bytes) {
@@ -67,7 +75,7 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   using Asked = EvictionPeers::Asked;
   if (!may_make_room()) return Work(wanted_bytes);
   const size_t excess = budget_->ExcessBytes(wanted_bytes);
-  const size_t own_bytes = keyspace_->usage().data_bytes();
+  const size_t own_bytes = Weigh();
   // Another's help comes later: until then only so much may be taken beyond the limit.
   const bool can_wait = excess <= kLentBytesMax;
   const bool asked = peers_->AskFattest(excess, own_bytes, false) == Asked::kWill;
@@ -142,6 +150,14 @@ bool Eviction::Shed(size_t bytes) {
   budget_->Renew(0, false);
   NoteWeight();
   return made_room;
+}
+
+size_t Eviction::Weigh() const {
+  // With a tier a shard also makes room by spilling its copies.
+  const Keyspace* const twin =
+      keyspace_->tier() == nullptr ? nullptr : keyspace_->partitions().twin();
+  const size_t copy_bytes = twin == nullptr ? 0 : twin->usage().data_bytes();
+  return keyspace_->usage().data_bytes() + copy_bytes;
 }
 
 Eviction::Outcome Eviction::Work(size_t wanted_bytes) {

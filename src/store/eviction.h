@@ -67,7 +67,7 @@ class Eviction {
   enum class Outcome : uint8_t {
     kFits,
     kBehind,  // the slice is over; Continue goes on
-    kLater,   // there is nothing here that may go, but another shard will make room soon
+    kLater,   // there is nothing here that may go, but there will be room soon
     kFull,    // there is nothing that may go
   };
 
@@ -146,9 +146,11 @@ class Eviction {
   };
   static constexpr size_t kPoolSize = 16;
 
-  void NoteWeight() {
-    weight_bytes_.store(keyspace_->usage().data_bytes(), std::memory_order_relaxed);
-  }
+  size_t Weigh() const;
+  // With a tier: the keys have left, and the excess is recent. A snapshot's buffer, for one, holds
+  // what is spilled ahead of its walk, and empties by itself.
+  bool IsFullOfBuffers() const;
+  void NoteWeight() { weight_bytes_.store(Weigh(), std::memory_order_relaxed); }
   // Evicts while there is an excess, within a slice.
   Outcome Work(size_t wanted_bytes);
   Outcome WorkSlice(size_t wanted_bytes, int64_t begin_ns);
