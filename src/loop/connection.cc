@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "resp/resp_text.h"
+#include "store/flush_key.h"
 
 namespace torc {
 namespace {
@@ -227,8 +228,9 @@ void Connection::Sent(size_t sendable_bytes, int64_t result) {
 
 // --- A client of memcached-port
 
-void Connection::SpeakMemcached(const int64_t* value_bytes_max) {
-  gateway_ = std::make_unique<memcached::Gateway>(value_bytes_max, &owner_->memcached_counters);
+void Connection::SpeakMemcached(const int64_t* value_bytes_max, Clock* clock) {
+  gateway_ = std::make_unique<memcached::Gateway>(memcached::Translation::Parts{
+      value_bytes_max, &owner_->memcached_counters, clock, kFlushKey});
 }
 
 [[gnu::noinline]] std::string_view Connection::TranslateRequests(std::string_view bytes) {

@@ -75,7 +75,7 @@ class Connection final : public StreamHandler, public ClientSocket {
 
   // Before anything is read. Its input and its session's replies are RESP all the same. The limit
   // must outlive the connection.
-  void SpeakMemcached(const int64_t* value_bytes_max);
+  void SpeakMemcached(const int64_t* value_bytes_max, Clock* clock);
   // What a memcached client has sent that is in no complete command, or awaits its reply.
   size_t gateway_bytes() const { return gateway_ == nullptr ? 0 : gateway_->buffered_bytes(); }
   // Frees the empty buffers of a memcached client that are larger than this.

@@ -150,7 +150,7 @@ void ShardLoop::Serve(Stream stream, ClientId id, ClientProtocol protocol) {
   connection->session().ipv6 =
       groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
   if (protocol == ClientProtocol::kMemcached)
-    connection->SpeakMemcached(&options_->memcached_value_bytes_max);
+    connection->SpeakMemcached(&options_->memcached_value_bytes_max, &shard_->clock());
   connection->stream().ShareReads();
   connection->stream().StartReading();
 }
@@ -507,6 +507,7 @@ void ShardLoop::OnTick() {
   if (serves_busy()) return tick_.Start();
   const int64_t begin_ns = shard_->clock().MonoNs();
   background_work_ |= shard_->Tick();
+  if (on_tick) on_tick();
   // Every client is looked at about once a second.
   const size_t ticks_per_s = tick_.resting() ? 1 : static_cast<size_t>(options_->hz);
   clients_.VisitSome(clients_.size() / ticks_per_s + 5, [&](Connection& connection) {

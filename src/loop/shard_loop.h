@@ -73,6 +73,8 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   bool Turn();
   EventLoop& loop() { return *loop_; }
   Shard& shard() { return *shard_; }
+  // If set before Run, it is called between commands, at least once a second.
+  std::function<void()> on_tick;
 
   // --- Several shards (shard_loop_peers.cc)
   // Before Run, when the group's shards and loops are there. The group must outlive the loop.

@@ -75,7 +75,6 @@ enum BinaryStatus : uint16_t {
   kAuthFailure = 0x20,
   kUnknownCommand = 0x81,
   kOutOfMemory = 0x82,
-  kNotSupported = 0x83,
   kInternalError = 0x84,
 };
 

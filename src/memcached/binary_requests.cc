@@ -165,9 +165,7 @@ void TranslateBinary(const BinaryRequest& request, Translation* out) {
     case Opcode::kDecrement:
       return TranslateBinaryArithmetic(request, out);
     case Opcode::kFlush:
-      if (request.extras.empty() || LoadBe32(request.extras.data()) == 0)
-        return out->Flush(awaited);
-      return ReplyStatus(awaited, kNotSupported, "A flush with a delay is not supported", out);
+      return out->Flush(awaited, request.extras.empty() ? 0 : LoadBe32(request.extras.data()));
     case Opcode::kStat:
       if (request.key == "reset" || IsStatsGroup(request.key))
         return out->Stats(awaited, request.key);

@@ -24,9 +24,7 @@ namespace torc::memcached {
 
 class Gateway {
  public:
-  // Both must outlive the gateway. The limit may change between calls.
-  Gateway(const int64_t* value_bytes_max, Counters* counters)
-      : translation_(value_bytes_max, counters), counters_(counters) {}
+  explicit Gateway(Translation::Parts parts) : translation_(parts), counters_(parts.counters) {}
 
   enum class Client : bool { kUnknown, kAuthenticated };
   // Takes the next bytes from the client, and returns the commands that they complete. These are

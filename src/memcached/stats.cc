@@ -53,6 +53,7 @@ constexpr StatSource kSettingStats[] = {{"maxbytes", "maxmemory"},
                                         {"udpport", "", "0"},
                                         {"num_threads", "threads"},
                                         {"cas_enabled", "", "yes"},
+                                        {"flush_enabled", "", "yes"},
                                         {"binding_protocol", "", "auto-negotiate"},
                                         {"item_size_max", "memcached_item_size_max"},
                                         {"lru_crawler", "", "no"}};

@@ -183,8 +183,7 @@ void TranslateFlush(const ClassicLine& line, Translation* out) {
   const bool has_delay = line.count() > (line.is_quiet() ? 1U : 0U);
   const auto delay_s = has_delay ? ParseExptime(line[0]) : std::optional<int64_t>(0);
   if (!delay_s) return line.Reply(kBadExptimeReply);
-  if (*delay_s > 0) return line.Reply("CLIENT_ERROR flush_all with a delay is not supported\r\n");
-  out->Flush(line.Awaits(Operation::kFlush));
+  out->Flush(line.Awaits(Operation::kFlush), *delay_s);
 }
 
 void RefuseByName(std::string_view name, Translation* out) {

@@ -5,7 +5,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "memcached/binary_format.h"
+#include "memcached/meta_flags.h"
 #include "resp/resp_text.h"
 
 namespace torc::memcached {
@@ -69,8 +71,14 @@ void Translation::Call(const Awaited& awaited, const ItemCall& call, KeptText ke
   Expect(awaited, kept);
 }
 
-void Translation::Flush(Awaited awaited) {
-  AppendCommand({"FLUSHDB", "ASYNC"});
+void Translation::Flush(Awaited awaited, int64_t exptime) {
+  const int64_t now_ms = parts_.clock->WallMs();
+  const int64_t due_ms = UnixMsOfExptime(exptime, now_ms);
+  if (due_ms > now_ms) {
+    AppendCommand({"SET", parts_.flush_key, DecimalText(due_ms).view()});
+  } else {
+    AppendCommand({"FLUSHDB", "ASYNC"});
+  }
   awaited.operation = Operation::kFlush;
   Expect(awaited, {});
 }
@@ -100,7 +108,7 @@ void Translation::Reply(Awaited awaited, std::string_view text) {
 }
 
 void Translation::RefuseValue(Awaited awaited, std::string_view key, Stale stale) {
-  counters_->Add(Counters::kStoreTooLarge);
+  parts_.counters->Add(Counters::kStoreTooLarge);
   std::string_view text = "SERVER_ERROR object too large for cache\r\n";
   if (awaited.dialect == Dialect::kBinary) text = MessageOf(kTooLarge);
   if (HidesErrors(awaited)) text = {};

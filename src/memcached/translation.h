@@ -17,6 +17,7 @@
 #include "memcached/awaited.h"
 #include "memcached/stats.h"
 #include "resp/decimal.h"
+#include "torc/env.h"
 
 namespace torc::memcached {
 
@@ -66,14 +67,20 @@ struct KeptText {
 
 class Translation {
  public:
-  // Both must outlive the translation.
-  Translation(const int64_t* value_bytes_max, Counters* counters)
-      : value_bytes_max_(value_bytes_max), counters_(counters) {}
+  // All must outlive the translation.
+  struct Parts {
+    const int64_t* value_bytes_max = nullptr;  // may change between calls
+    Counters* counters = nullptr;
+    Clock* clock = nullptr;
+    std::string_view flush_key;  // takes the time of a flush_all with a delay
+  };
+  explicit Translation(Parts parts) : parts_(parts) {}
 
   // --- For the parsers. Each of these adds one Awaited.
   void Get(const Awaited& awaited, std::string_view key);
   void Call(const Awaited& awaited, const ItemCall& call, KeptText kept = {});
-  void Flush(Awaited awaited);
+  // `exptime`: when, by the rules for expiration times; 0 is at once.
+  void Flush(Awaited awaited, int64_t exptime);
   // `group` is "reset", or one for which IsStatsGroup holds.
   void Stats(Awaited awaited, std::string_view group);
   void Login(Awaited awaited, std::string_view user, std::string_view password);
@@ -88,7 +95,7 @@ class Translation {
   // So many bytes of the input mean nothing.
   void Skip(uint64_t size_bytes) { wanted_bytes_ = size_bytes; }
 
-  uint64_t value_bytes_max() const { return static_cast<uint64_t>(*value_bytes_max_); }
+  uint64_t value_bytes_max() const { return static_cast<uint64_t>(*parts_.value_bytes_max); }
   // Whether a classic set is a login, as it is for memcached with an authentication file.
   bool expects_login() const { return !is_authenticated_ && logins_awaited_ == 0; }
   bool has_ended() const { return has_ended_; }
@@ -122,8 +129,7 @@ class Translation {
   void RefuseValue(Awaited awaited, std::string_view key, Stale stale);
   void EndValue();
 
-  const int64_t* value_bytes_max_;
-  Counters* counters_;
+  Parts parts_;
   Buffer commands_;
   Buffer awaited_;                 // records of an Awaited and its text
   size_t taken_bytes_ = 0;         // at the front of commands_

@@ -82,6 +82,7 @@ Server::~Server() {
   tier_.StopThreads();
   // Connections before the loop they belong to.
   every_second_.reset();
+  delayed_flush_.reset();
   farewell_look_.reset();
   signals_.clear();
   listeners_.reset();
@@ -273,6 +274,7 @@ Status Server::Start() {
   TORC_RETURN_IF_ERROR(WatchSignals());
   every_second_ = std::make_unique<Timer>(loop_.get(), [this] { EverySecond(); });
   every_second_->StartRepeating(1000);
+  StartDelayedFlush();
   Log(LogLevel::kNotice, "Server initialized, PID: %d", static_cast<int>(getpid()));
   if (cluster_ == nullptr) {
     if (!append_log_options_.enabled) append_log_->TellUnused();

@@ -44,6 +44,7 @@
 #include "replication/replication.h"
 #include "replication/replication_options.h"
 #include "server/cluster_member.h"
+#include "server/delayed_flush.h"
 #include "server/disk_tier.h"
 #include "server/listeners.h"
 #include "server/user_record.h"
@@ -124,6 +125,7 @@ class Server final : public ServerControl {
   std::optional<NodeAccess> AccessToNodes(bool encrypts);
   void StartLog();
   void StartReplication();
+  void StartDelayedFlush();
   // For connections to other servers. Any shard's thread.
   StatusOr<const TlsContext*> PeerTls();
   void LogStart();
@@ -190,6 +192,7 @@ class Server final : public ServerControl {
   const TlsContext* peer_tls_ = nullptr;  // guarded by it; null until it is needed
   std::unique_ptr<Listeners> listeners_;
   std::unique_ptr<Timer> every_second_;
+  std::unique_ptr<DelayedFlush> delayed_flush_;  // null without a memcached-port
   std::vector<SignalWatcher> signals_;
   bool running_ = false;
   std::optional<ShutdownRequest> shutdown_after_command_;  // it came while one was running

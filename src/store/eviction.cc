@@ -5,12 +5,17 @@
 #include <limits>
 
 #include "base/ids.h"
+#include "store/flush_key.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
 
 constexpr size_t kLentBytesMax = size_t{256} << 10;
+
+bool IsKept(const SampledKey& key) {
+  return key.entry->key() == kFlushKey;
+}
 
 }  // namespace
 
@@ -219,7 +224,7 @@ void Eviction::Offer(const SampledKey& key) {
   const auto end = pool_.begin() + static_cast<ptrdiff_t>(pool_count_);
   const auto same = std::find_if(
       pool_.begin(), end, [&](const Candidate& other) { return other.key.entry == key.entry; });
-  if (same != end) return;
+  if (same != end || IsKept(key)) return;
   if (pool_count_ < kPoolSize) ++pool_count_;
   size_t at = pool_count_ - 1;
   for (; at > 0 && pool_[at - 1].score < score; --at) pool_[at] = pool_[at - 1];
@@ -245,6 +250,14 @@ bool Eviction::FillPool() {
 bool Eviction::EvictAny() {
   SampledKey key;
   if (keyspace_->sampler().Sample(ScopeOf(policy()), {&key, 1}) == 0) return false;
+  if (IsKept(key)) [[unlikely]] {
+    std::array<SampledKey, kSamplesMax> others;
+    const auto sampled =
+        std::span(others).first(keyspace_->sampler().Sample(ScopeOf(policy()), others));
+    const auto other = std::ranges::find_if_not(sampled, IsKept);
+    if (other == sampled.end()) return false;
+    key = *other;
+  }
   Evict(key, keyspace_->HashOf(key.entry->key()));
   return true;
 }
@@ -292,7 +305,7 @@ bool Eviction::EndTrial() {
   if (!arrival) return false;
   const SampledKey key = keyspace_->sampler().FindOnTrial(*arrival);
   if (key.entry == nullptr) return false;
-  if (S3Fifo::Uses(key.entry->clock()) > 0) {
+  if (S3Fifo::Uses(key.entry->clock()) > 0 || IsKept(key)) {
     key.entry->set_clock(s3_fifo.Establish());
     return false;
   }

@@ -11,6 +11,7 @@
 #include "memcached/gateway.h"
 #include "resp/request_batch.h"
 #include "resp/request_parser.h"
+#include "support/fake_clock.h"
 
 namespace {
 
@@ -32,7 +33,8 @@ std::pair<std::string, std::string> Converse(std::string_view bytes, size_t piec
                                              Gateway::Client client) {
   const int64_t value_bytes_max = 64;
   torc::memcached::Counters counters;
-  Gateway gateway(&value_bytes_max, &counters);
+  torc::FakeClock clock;
+  Gateway gateway({&value_bytes_max, &counters, &clock, "when"});
   std::string commands;
   for (size_t at = 0; at < bytes.size(); at += piece_bytes) {
     commands += gateway.TranslateRequests(bytes.substr(at, piece_bytes), client);

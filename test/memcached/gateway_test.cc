@@ -9,6 +9,7 @@
 #include "memcached/requests.h"
 #include "resp/request_batch.h"
 #include "resp/request_parser.h"
+#include "support/fake_clock.h"
 
 namespace torc::memcached {
 namespace {
@@ -40,7 +41,8 @@ struct Conversation {
 
   int64_t value_bytes_max = 8;
   Counters counters;
-  Gateway gateway{&value_bytes_max, &counters};
+  FakeClock clock;
+  Gateway gateway{{&value_bytes_max, &counters, &clock, "when"}};
   Gateway::Client client = Gateway::Client::kAuthenticated;
 };
 
@@ -56,6 +58,17 @@ std::string BinaryPacket(char magic, char opcode, char status, const std::string
   header.replace(12, 4, "mine");
   header[23] = cas;
   return header + extras + key + value;
+}
+
+TEST_CASE("a flush_all is stored if its time is still to come") {
+  Conversation text;
+  const std::string later = "SET|when|" + std::to_string(text.clock.WallMs() + 5000) + ";";
+  CHECK(text.Send("flush_all 5\r\n") == later);
+  CHECK(text.Answer("+OK\r\n") == "OK\r\n");
+  CHECK(text.Send("flush_all 2100000000 noreply\r\n") == "SET|when|2100000000000;");
+  for (const std::string& past : {"0"s, "-1"s, "2592001"s})
+    CHECK(text.Send("flush_all " + past + "\r\n") == "FLUSHDB|ASYNC;");
+  CHECK(Conversation().Send(BinaryPacket('\x80', 0x08, 0, "\0\0\0\5"s, "", "")) == later);
 }
 
 TEST_CASE("requests become commands, and their replies become memcached's") {
@@ -75,9 +88,8 @@ TEST_CASE("requests become commands, and their replies become memcached's") {
        "SERVER_ERROR object too large for cache\r\nMN\r\n"},
       {"set k 0 0 1\r\nvvvdelete noreply\r\n", "MC.DEL|noreply|;", "$-1\r\n",
        "CLIENT_ERROR bad data chunk\r\nNOT_FOUND\r\n"},
-      {"set k 4294967296 0 1\r\nincr k 18446744073709551616\r\nflush_all 5\r\nwatch\r\n", "", "",
+      {"set k 4294967296 0 1\r\nincr k 18446744073709551616\r\nwatch\r\n", "", "",
        "CLIENT_ERROR bad command line format\r\nCLIENT_ERROR invalid numeric delta argument\r\n"
-       "CLIENT_ERROR flush_all with a delay is not supported\r\n"
        "CLIENT_ERROR watch is not supported\r\n"},
       {"mg YSBi b k t Oo N5\r\n", "MC.VIVIFY|a b|b k t Oo N5 w;",
        "*7\r\n$-1\r\n:0\r\n:0\r\n:5\r\n:0\r\n:0\r\n:5\r\n", "HD kYSBi b t5 Oo X W\r\n"},

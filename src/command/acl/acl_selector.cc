@@ -7,6 +7,7 @@
 #include "base/glob.h"
 #include "base/text.h"
 #include "command/redis_commands.h"
+#include "store/flush_key.h"
 
 namespace torc {
 namespace {
@@ -102,6 +103,7 @@ std::string_view AclFaultText(AclFault fault) {
 }
 
 AclFault AclSelector::Apply(std::string_view rule, const CommandRegistry& registry) {
+  flushdb_ = registry.FindOwn("flushdb");
   if (rule.empty()) return AclFault::kNone;
   if (EqualsIgnoreCase(rule, "allkeys") || rule == "~*") {
     all_keys_ = true;
@@ -346,6 +348,16 @@ AclVerdict AclSelector::CheckDatabases(AclCall& call) const {
   return {};
 }
 
+// Writing that key orders a flush.
+AclVerdict AclSelector::CheckFlushKey(AclCall& call) const {
+  if (!call.command.Has(kWrite) || std::ranges::count(call.argv, kFlushKey) == 0) return {};
+  if (flushdb_ != nullptr && Bit(flushdb_->index)) return {};
+  for (const KeyArgument& key : call.keys()) {
+    if (call.argv[key.position] == kFlushKey) return {AclDenial::kKey, key.position};
+  }
+  return {};
+}
+
 AclVerdict AclSelector::Check(AclCall& call) const {
   const CommandSpec& spec = call.command.spec;
   if (databases_) {
@@ -368,7 +380,7 @@ AclVerdict AclSelector::Check(AclCall& call) const {
       }
     }
   }
-  return {};
+  return CheckFlushKey(call);
 }
 
 std::string AclSelector::CommandsText() const {

@@ -116,6 +116,7 @@ class AclSelector {
   AclFault SetDatabases(std::string_view ids);
   bool AllowsDatabase(uint32_t db) const;
   AclVerdict CheckDatabases(AclCall& call) const;
+  AclVerdict CheckFlushKey(AclCall& call) const;
   void AllowAllCommands(bool allow);
   void Set(const Command& command, bool allow);
   void SetBit(size_t index, bool allow);
@@ -132,6 +133,7 @@ class AclSelector {
   std::vector<KeyPattern> keys_;
   std::vector<std::string> channels_;
   std::optional<std::vector<uint32_t>> databases_;  // nullopt: all databases
+  const Command* flushdb_ = nullptr;                // null until a rule is applied
   bool all_commands_ = false;
   bool began_with_all_ = false;  // the rules are shown after "+@all" instead of "-@all"
   bool all_keys_ = false;

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "store/flush_key.h"
 #include "store/keyspace.h"
 
 namespace torc {
@@ -160,6 +161,7 @@ void KeyspaceTier::Adopt(KeptTier::Table kept) {
 // --- To disk
 
 bool KeyspaceTier::MaySpill(const Entry& entry) const {
+  if (entry.key() == kFlushKey) return false;
   // A vector set's graph is not saved, and takes long to build.
   if (entry.type() == ValueType::kVectorSet || entry.key().size() > kColdKeyBytesMax) return false;
   return !entry.boxed() || keyspace_->ops(entry).outside_bytes(entry) <=

@@ -21,10 +21,9 @@ void ItemAccess::Find() {
 }
 
 int64_t ItemAccess::DeadlineOf(int64_t exptime) const {
-  constexpr int64_t kRelativeSecondsMax = int64_t{30} * 24 * 3600;
   if (exptime == 0) return Entry::kNoExpiry;
   if (exptime < 0) return 0;
-  return exptime * 1000 + (exptime <= kRelativeSecondsMax ? context_.time_of_day().value() : 0);
+  return memcached::UnixMsOfExptime(exptime, context_.time_of_day().value());
 }
 
 uint64_t ItemAccess::FreshCas() const {
