@@ -29,6 +29,7 @@ def cpu_s(node):
 
 
 class Balanced(ClusterTest):
+    holds_leads = False
     threads = (1,)
 
     def setUp(self):

@@ -24,9 +24,12 @@ class ClusterTest(unittest.TestCase):
     count = 3
     lines = ("cluster-partitions 64",)  # as quick with sanitizers as with as many as usual without
     threads = (1, 2, 4)
+    holds_leads = True
 
     def setUp(self):
         self.cluster = Cluster(SERVER, self.count, self.lines, self.threads)
+        if self.holds_leads:
+            self.cluster.hold_leads()
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
         self.cluster.wait_ok()

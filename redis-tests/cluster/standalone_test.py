@@ -37,6 +37,7 @@ class StandaloneTest(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = StandaloneCluster(SERVER, lines=cls.lines)
         cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.hold_leads()
         cls.cluster.start_placed()
 
     def setUp(self):

@@ -27,6 +27,7 @@ class HotKeys(cluster_test.ClusterTest):
     def setUp(self):
         self.cluster = StandaloneCluster(cluster_test.SERVER, self.count, self.lines, self.threads)
         self.addCleanup(self.cluster.stop)
+        self.cluster.hold_leads()
         self.cluster.start_placed()
         port = leader_ports(self.link(self.cluster.nodes[0].port))[slot_of("k")]
         self.leader, *self.others = sorted(self.cluster.nodes, key=lambda node: node.port != port)

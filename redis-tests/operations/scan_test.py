@@ -19,6 +19,8 @@ SCANS = (("HSCAN", "{k}hash", 2), ("SSCAN", "{k}set", 1), ("ZSCAN", "{k}zset", 2
 
 
 class Scans(MovingLeads):
+    holds_leads = False  # one test starts an earlier release
+
     def page(self, link, words, cursor, found, step=1):
         cursor, items = link.call(*words, cursor, "COUNT", 100)
         self.assertLess(int(cursor), 2**53)

@@ -18,8 +18,7 @@ from standalone_cluster import StandaloneCluster  # noqa: E402
 
 PARTITIONS, THREADS = 128, 4
 KEYS = [key for key in map("k{}".format, range(400)) if slot_of(key) * PARTITIONS // 16384 % THREADS == 0]
-# Together too much for the memory, and too little for a checkpoint, during which a node with a tier may refuse writes.
-COLD_BYTES = 400_000
+COLD_BYTES = 400_000  # together too much for the memory
 
 
 class ThreadMoves(cluster_test.ClusterTest):
@@ -67,8 +66,9 @@ class ThreadMoves(cluster_test.ClusterTest):
             try:
                 clients = [pool.submit(self.count_up, self.standalone(i), i) for i in range(3)]
                 clients.append(pool.submit(self.look_on, link))
+                # Leads are balanced too, so one node may be left with nothing worth moving.
                 self.until(lambda: any(client.done() for client in clients) or
-                           all(int(node.figures()["cluster_stats_thread_moves"]) >= 3 for node in self.cluster.nodes),
+                           sum(int(node.figures()["cluster_stats_thread_moves"]) >= 3 for node in self.cluster.nodes) >= 2,
                            120, self.cluster.logs)
                 watcher = self.standalone(2)
                 count = int(watcher.call("HGET", KEYS[0], 0))
@@ -76,7 +76,7 @@ class ThreadMoves(cluster_test.ClusterTest):
             finally:
                 self.is_over.set()
         counts = [client.result() for client in clients][:3]
-        self.assertIn("partitions between this node's threads, because", self.cluster.nodes[0].log())
+        self.assertIn("partitions between this node's threads, because", "".join(node.log() for node in self.cluster.nodes))
         for key, waiter in waiters.items():
             link.call("RPUSH", key, "x")
             self.assertEqual(waiter.read()[1], b"x")

@@ -149,6 +149,12 @@ class Cluster:
         self.nodes.append(Node(self.binary, port, os.path.join(self.folder, str(port)), self.config, threads, enter))
         return self.nodes[-1]
 
+    def hold_leads(self):
+        """Before the start, for tests that look a leader up and then address it: under sanitizers any test is load enough
+        for the balancer to move leads. Earlier releases do not know the directive."""
+        with open(self.config, "a", encoding="utf-8") as file:
+            file.write("cluster-balance-min-cpu 100\n")
+
     def start(self):
         for node in self.nodes:
             node.start()
