@@ -7,6 +7,8 @@
 passed=0
 failed=0
 failures=()
+# Said again at the end, which may be all that is kept of a long log.
+failure_causes=
 # What was not checked, one `name: reason` a line. A file, because steps also run in subshells.
 skipped_list=$root/build/skipped.txt
 : >"$skipped_list"
@@ -53,6 +55,7 @@ finish() {
   local name
   echo
   awk '!seen[$0]++ { print "skipped: " $0 }' "$skipped_list"
+  printf '%s' "$failure_causes"
   for name in "${failures[@]}"; do echo "failed: $name"; done
   echo "$passed passed, $failed failed"
   exit $((failed > 0))
@@ -161,8 +164,11 @@ run_tests() {
   # ctest's summary counts a skipped test as passed.
   passed=$((passed + total - bad - $(grep -cE '^[[:space:]]+[0-9]+ - [^ ]+ \(Skipped\)' "$log")))
   failed=$((failed + bad))
-  ((bad == 0)) || failures+=("tests ($preset): $(failed_tests "$log")")
-  ((bad == 0))
+  ((bad > 0)) || return 0
+  failures+=("tests ($preset): $(failed_tests "$log")")
+  failure_causes+=$(grep -E '^(FAIL|ERROR): |, line [0-9]+, in test_|^[A-Za-z_.]+Error\b|: (FATAL )?ERROR: |^SUMMARY: ' "$log" |
+    head -n 15 | cut -c 1-300)$'\n'
+  return 1
 }
 
 failed_tests() {
