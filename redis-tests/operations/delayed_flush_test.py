@@ -71,6 +71,12 @@ class DelayedFlush(PortCase):
         wire = self.wire(other.memcached_port)
         await_that(lambda: wire.ask(READ_ALL) == b"END\r\n" and wire.stats().get("curr_items") == "0", cluster.logs)
 
+    def test_it_is_refused_where_its_key_would_be_an_available_one(self):
+        cluster = MemcachedCluster(server_in_folder.SERVER, ("cluster-available-prefix torc",))
+        self.addCleanup(cluster.stop)
+        cluster.start_placed()
+        self.assertRegex(self.wire(cluster.nodes[0].memcached_port).ask(b"flush_all 3\r\n"), b"_ERROR .*available")
+
 
 if __name__ == "__main__":
     server_in_folder.run_tests()

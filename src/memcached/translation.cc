@@ -75,7 +75,7 @@ void Translation::Flush(Awaited awaited, int64_t exptime) {
   const int64_t now_ms = parts_.clock->WallMs();
   const int64_t due_ms = UnixMsOfExptime(exptime, now_ms);
   if (due_ms > now_ms) {
-    AppendCommand({"SET", parts_.flush_key, DecimalText(due_ms).view()});
+    AppendCommand({"MC.SET", parts_.flush_key, "", DecimalText(due_ms).view()});
   } else {
     AppendCommand({"FLUSHDB", "ASYNC"});
   }

@@ -62,10 +62,10 @@ std::string BinaryPacket(char magic, char opcode, char status, const std::string
 
 TEST_CASE("a flush_all is stored if its time is still to come") {
   Conversation text;
-  const std::string later = "SET|when|" + std::to_string(text.clock.WallMs() + 5000) + ";";
+  const std::string later = "MC.SET|when||" + std::to_string(text.clock.WallMs() + 5000) + ";";
   CHECK(text.Send("flush_all 5\r\n") == later);
   CHECK(text.Answer("+OK\r\n") == "OK\r\n");
-  CHECK(text.Send("flush_all 2100000000 noreply\r\n") == "SET|when|2100000000000;");
+  CHECK(text.Send("flush_all 2100000000 noreply\r\n") == "MC.SET|when||2100000000000;");
   for (const std::string& past : {"0"s, "-1"s, "2592001"s})
     CHECK(text.Send("flush_all " + past + "\r\n") == "FLUSHDB|ASYNC;");
   CHECK(Conversation().Send(BinaryPacket('\x80', 0x08, 0, "\0\0\0\5"s, "", "")) == later);
