@@ -145,7 +145,9 @@ class ThreeSites(Sites):
 
     def test_round_trips_of_commands_and_the_loss_of_a_site(self):
         first, second, _ = self.nodes
-        self.assertAlmostEqual(int(first.figures()["cluster_round_trip_ms"]), ROUND_TRIP_MS, delta=ROUND_TRIP_MS * 0.75)
+        # The first pings meet nodes that are busy starting.
+        self.until(lambda: abs(int(first.figures()["cluster_round_trip_ms"]) - ROUND_TRIP_MS) <= ROUND_TRIP_MS * 0.75,
+                   30, self.cluster.states)
         trips = [self.time_ms("strong write, leaders' site", first, "SET k{} 1"),
                  self.time_ms("strong read, leaders' site", first, "GET k{}"),
                  self.time_ms("strong read, other site", second, "GET k{}"),
