@@ -1,4 +1,5 @@
-# Which black-box tests the default check leaves to `utils/check full`, and the times of those that take over 20 seconds.
+# Which black-box tests the default check leaves to `utils/check full`, which run under ThreadSanitizer, and the times of those
+# that take over 20 seconds.
 
 # Repeats of a test of the default check with another number of threads.
 torc_full_only(redis_clients_threads redis_ecosystem_threads redis_differential_threads_2 redis_differential_containers_threads
@@ -26,6 +27,16 @@ torc_full_only(redis_memcached_protocol redis_memcached_cluster redis_memcached_
 torc_full_only(redis_cluster_balance redis_cluster_scale)
 # Sweeps over all commands.
 torc_full_only(redis_operations_key_access redis_operations_secrets)
+
+# For `utils/check tsan`: work that threads share, on one server and in a cluster.
+set(races atomicity_threads_4 busy_threads conservation_threads copies_threads own_input_threads held_replies_4
+  differential_pubsub_threads unborrowed_threads durability_kill_threads durability_kill_tier memcached_faults
+  cluster_changes cluster_cuts cluster_faults cluster_faults_tier cluster_messages cluster_operators cluster_quorum
+  cluster_sites cluster_standalone_faults operations_delayed_flush operations_flush operations_healing operations_hot_keys
+  operations_json operations_lead_change operations_read_lease operations_scan operations_scripts operations_sketches
+  operations_thread_moves operations_waiter_order)
+list(TRANSFORM races PREPEND redis_)
+set_property(TEST ${races} APPEND PROPERTY LABELS races)
 
 torc_test_costs(
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
