@@ -59,15 +59,21 @@ std::vector<std::string> ElementsToMove(const List& source, const ManyMove& move
 
 // In words that every server since Redis 6.2 knows.
 void ReplayMove(CommandContext& context, const KeyRef& from, const KeyRef& to, const ManyMove& move,
-                const std::vector<std::string>& elements) {
+                const std::vector<std::string>& elements, uint64_t source_size) {
   if (!context.recording()) return;
-  context.Replay({move.from_end == ListEnd::kHead ? "LPOP" : "RPOP", std::string(from.text),
-                  std::to_string(elements.size())});
+  const auto pop = [&](bool from_head) {
+    context.Replay(
+        {from_head ? "LPOP" : "RPOP", std::string(from.text), std::to_string(elements.size())});
+  };
+  // A list that moves onto itself must not become empty on the way, or it would lose its TTL.
+  const bool pops_last = from.text == to.text && elements.size() == source_size;
+  if (!pops_last) pop(move.from_end == ListEnd::kHead);
   const bool to_head = move.to_end == ListEnd::kHead;
   ReplayForm push = {to_head ? "LPUSH" : "RPUSH", std::string(to.text)};
   push.insert(push.end(), elements.begin(), elements.end());
   if (to_head) std::reverse(push.begin() + 2, push.end());
   context.Replay(std::move(push));
+  if (pops_last) pop(!to_head);
 }
 
 void Lmovem(CommandContext& context, ArgCursor args) {
@@ -100,7 +106,7 @@ void Lmovem(CommandContext& context, ArgCursor args) {
   AfterPop(context, from, move.from_end, elements.size());
   context.reply.Array(elements.size());
   for (const std::string& element : elements) context.reply.Bulk(element);
-  ReplayMove(context, from_key, to_key, move, elements);
+  ReplayMove(context, from_key, to_key, move, elements, size);
 }
 
 constexpr CommandSpec kLmovem = {

@@ -52,6 +52,17 @@ TEST_CASE("a log says LMOVEM in words that older servers know") {
   CHECK(engine.TakeEffects() == Lines{"RPOP a 2 | lpush b, rpop a", "LPUSH b 3 2", "."});
 }
 
+TEST_CASE("a list that moves onto itself keeps its TTL where that is replayed") {
+  EngineHarness engine;
+  engine.Run("RPUSH a 1 2 3");
+  engine.Run("EXPIRE a 100");
+  for (const std::string ends : {"LEFT LEFT", "LEFT RIGHT", "RIGHT LEFT", "RIGHT RIGHT"}) {
+    engine.Run("LMOVEM a a " + ends + " COUNT 9 OBO");
+    CHECK(engine.Run("TTL a") == "100");
+    engine.CheckShadow();
+  }
+}
+
 TEST_CASE("LMOVEM refuses what it does not understand") {
   EngineHarness engine;
   engine.Run("SET s x");
