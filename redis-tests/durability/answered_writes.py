@@ -39,7 +39,7 @@ def same_for_all(value):
             if name in (b"seen-time", b"active-time"):
                 told[at + 1] = "time"
         return told
-    if isinstance(value, int) and value > CLOCK_ID_MS:
+    if (isinstance(value, int) or isinstance(value, bytes) and value.isdigit()) and int(value) > CLOCK_ID_MS:
         return "time"
     if isinstance(value, bytes) and b"-" in value and value.split(b"-")[0].isdigit() and int(value.split(b"-")[0]) > CLOCK_ID_MS:
         return "id"
