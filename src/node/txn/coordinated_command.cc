@@ -55,7 +55,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
   if (blocking->timeout_us != 0) wait_until_ = began_at_ + blocking->timeout_us;
 }
 
-CoordinatedCommand::~CoordinatedCommand() {
+void CoordinatedCommand::EndWait() {
   ShardState& state = parts_->link->state();
   if (request_.has_waited) --state.blocked_standalone_count;
   std::set<PartitionId> partitions;

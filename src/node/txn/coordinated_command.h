@@ -31,7 +31,6 @@ class CoordinatedCommand {
 
   CoordinatedCommand(const CoordinatorParts* parts, uint64_t number, Session* client,
                      TxnRequest request);
-  ~CoordinatedCommand();
   CoordinatedCommand(const CoordinatedCommand&) = delete;
   CoordinatedCommand& operator=(const CoordinatedCommand&) = delete;
 
@@ -44,6 +43,8 @@ class CoordinatedCommand {
   enum class Next : uint8_t { kWait, kAllShards, kOver };
   // Does all that can be done now.
   Next Advance();
+  // Call after kOver. It is no destructor's work: at a shutdown other shards may be gone by then.
+  void EndWait();
   // Then at the latest it is to advance again.
   MonoUs due() const { return due_; }
 

@@ -250,6 +250,7 @@ void TxnCoordinator::Advance(uint64_t number) {
     due_.erase({entry.due, number});
   }
   if (next == CoordinatedCommand::Next::kOver) {
+    entry.command->EndWait();
     commands_.erase(found);
   } else if (next == CoordinatedCommand::Next::kAllShards) {
     needing_all_.insert(number);
