@@ -193,8 +193,14 @@ void KeyInterests::DropAll(PartitionId partition) {
 }
 
 void KeyInterests::DropSilent(MonoUs now) {
+  std::set<NodeId> failed;
+  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+    if (node.failed) failed.emplace(node.id);
+  }
   std::erase_if(interests_, [&](const auto& named) {
-    const bool is_silent = named.second.until <= now;
+    const auto& waits = named.second.waits;
+    const bool is_silent = named.second.until <= now ||
+                           (!waits.empty() && failed.contains(waits.begin()->second->client.node));
     if (is_silent) End(named.second);
     return is_silent;
   });

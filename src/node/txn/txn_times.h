@@ -45,8 +45,9 @@ inline constexpr int64_t kReceiptLookUs = 1'000'000;
 // A blocked command tries again so often without being woken, which renews its interest.
 inline constexpr int64_t kWaitPollUs = 1'000'000;
 inline constexpr int64_t kWaitLeaseUs = 3'000'000;
-// So long later waiters leave a key to the one that was woken for it.
-inline constexpr int64_t kWakeTurnUs = 500'000;
+// So long later waiters leave a key to the one that was woken for it. That one may queue for the key's
+// lock behind all others.
+inline constexpr int64_t kWakeTurnUs = kWaitLeaseUs;
 inline constexpr int64_t kWatchRefreshUs = 5'000'000;
 inline constexpr int64_t kWatchLeaseUs = 30'000'000;
 
