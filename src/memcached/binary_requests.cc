@@ -165,7 +165,8 @@ void TranslateBinary(const BinaryRequest& request, Translation* out) {
     case Opcode::kDecrement:
       return TranslateBinaryArithmetic(request, out);
     case Opcode::kFlush:
-      return out->Flush(awaited, request.extras.empty() ? 0 : LoadBe32(request.extras.data()));
+      return out->Flush(awaited,
+                        request.extras.empty() ? 0 : ExptimeOf(LoadBe32(request.extras.data())));
     case Opcode::kStat:
       if (request.key == "reset" || IsStatsGroup(request.key))
         return out->Stats(awaited, request.key);

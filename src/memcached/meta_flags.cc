@@ -66,12 +66,15 @@ std::optional<uint64_t> ParseNumber(std::string_view word, uint64_t max) {
   return number;
 }
 
+int64_t ExptimeOf(uint32_t seconds) {
+  return seconds >= kUnsignedNegativeMin ? -1 : int64_t{seconds};
+}
+
 std::optional<int64_t> ParseExptime(std::string_view word) {
   const bool is_negative = word.starts_with('-');
   const auto seconds = ParseNumber(word.substr(is_negative ? 1 : 0), UINT32_MAX);
   if (!seconds) return std::nullopt;
-  if (is_negative || *seconds >= kUnsignedNegativeMin) return *seconds == 0 ? 0 : -1;
-  return static_cast<int64_t>(*seconds);
+  return is_negative && *seconds != 0 ? -1 : ExptimeOf(static_cast<uint32_t>(*seconds));
 }
 
 std::string_view ParseMetaFlags(std::string_view text, uint64_t known_letters, MetaFlags* flags) {

@@ -28,6 +28,8 @@ std::optional<uint64_t> ParseNumber(std::string_view word, uint64_t max = UINT64
 // An expiration time of at most 32 bits and a sign. 0 is never, a negative one has passed, up to 30
 // days it counts from now, and beyond that it is a Unix time.
 std::optional<int64_t> ParseExptime(std::string_view word);
+// The same for the unsigned field of the binary protocol.
+int64_t ExptimeOf(uint32_t seconds);
 // Up to 30 days an expiration time counts from now; beyond that it is a Unix time.
 constexpr int64_t UnixMsOfExptime(int64_t exptime, int64_t now_ms) {
   constexpr int64_t kRelativeSecondsMax = int64_t{30} * 24 * 3600;

@@ -69,6 +69,8 @@ TEST_CASE("a flush_all is stored if its time is still to come") {
   for (const std::string& past : {"0"s, "-1"s, "2592001"s})
     CHECK(text.Send("flush_all " + past + "\r\n") == "FLUSHDB|ASYNC;");
   CHECK(Conversation().Send(BinaryPacket('\x80', 0x08, 0, "\0\0\0\5"s, "", "")) == later);
+  CHECK(Conversation().Send(BinaryPacket('\x80', 0x08, 0, "\xff\xff\xff\xff", "", "")) ==
+        "FLUSHDB|ASYNC;");
 }
 
 TEST_CASE("requests become commands, and their replies become memcached's") {
