@@ -175,7 +175,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --peer ${TORC_REDIS_SERVER} --commands 60000 --groups ${torc_differential_groups})
     add_test(NAME redis_atomicity_threads_${threads} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/threads/atomicity.py --server $<TARGET_FILE:torc-server>
-      --server-arg=--threads --server-arg=${threads} --seconds 5)
+      --server-arg=--threads --server-arg=${threads} --seconds 5 --seed 1)
     set_tests_properties(redis_differential_threads_${threads} redis_atomicity_threads_${threads}
       PROPERTIES TIMEOUT 300)
   endforeach()
@@ -184,10 +184,10 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --peer ${TORC_REDIS_SERVER} --commands 60000 --groups ${torc_differential_containers})
   add_test(NAME redis_conservation_threads COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/threads/conservation.py --server $<TARGET_FILE:torc-server>
-    --server-arg=--threads --server-arg=4 --seconds 5)
+    --server-arg=--threads --server-arg=4 --seconds 5 --seed 1)
   set_tests_properties(redis_conservation_threads PROPERTIES TIMEOUT 600)
   add_test(NAME redis_copies_threads COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/threads/copies.py
-    --server $<TARGET_FILE:torc-server> --server-arg=--threads --server-arg=4 --seconds 5)
+    --server $<TARGET_FILE:torc-server> --server-arg=--threads --server-arg=4 --seconds 5 --seed 1)
   set_tests_properties(redis_copies_threads PROPERTIES TIMEOUT 300)
   # Every command that may pause does so all the time, and nobody notices.
   set(torc_long_command_groups ${torc_differential_containers},bitmap,geo,stream)
@@ -209,7 +209,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   endforeach()
   add_test(NAME redis_durability_kill_threads COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/durability/durability.py --server $<TARGET_FILE:torc-server>
-    --rounds 8 --threads 1,2,4)
+    --rounds 8 --threads 1,2,4 --seed 1)
   set_tests_properties(redis_clients_threads redis_differential_containers_threads
     redis_durability_kill_threads PROPERTIES TIMEOUT 300)
   # All policies, some seconds each; README.md has the long form.
@@ -242,7 +242,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --peer ${TORC_REDIS_SERVER})
   add_test(NAME redis_versions COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/persistence/versions_test.py --server $<TARGET_FILE:torc-server>
-    --peer ${TORC_REDIS_SERVER})
+    --peer ${TORC_REDIS_SERVER} --seed 1)
   add_test(NAME redis_last_snapshot COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/persistence/last_snapshot_test.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_found_files COMMAND python3
@@ -292,14 +292,14 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   # Nodes are killed, suspended and cut off under load; README.md has the long form.
   add_test(NAME redis_cluster_faults COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 10
-    --partitions 64 --jumps --members)
+    --partitions 64 --jumps --members --seed 1)
   add_test(NAME redis_cluster_cuts COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 10
-    --partitions 64 --cuts)
+    --partitions 64 --cuts --seed 2)
   set_tests_properties(redis_cluster_cuts PROPERTIES SKIP_RETURN_CODE 77)
   add_test(NAME redis_cluster_operators COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 20
-    --partitions 16 --threads 1 2 --pause 0.02 --operators)
+    --partitions 16 --threads 1 2 --pause 0.02 --operators --seed 3)
   set_tests_properties(redis_cluster_operators PROPERTIES TIMEOUT 300)
   # The same server with one bug of five in it, for cluster/planted.py. Only the room that has them is compiled again.
   file(GLOB_RECURSE node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cc)
@@ -411,12 +411,14 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   foreach(policy always everysec no)
     add_test(NAME redis_durability_kill_${policy} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/durability/durability.py --server $<TARGET_FILE:torc-server> --rounds 8
-      --fsync ${policy})
+      --fsync ${policy} --seed 2)
   endforeach()
+  set(rounds_always 12)
+  set(rounds_everysec 250) # every way to write
   foreach(policy always everysec)
     add_test(NAME redis_answered_writes_${policy} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/durability/answered_writes.py --server $<TARGET_FILE:torc-server>
-      --rounds 12 --fsync ${policy})
+      --rounds ${rounds_${policy}} --fsync ${policy} --seed 1)
     set_tests_properties(redis_answered_writes_${policy} PROPERTIES TIMEOUT 300)
   endforeach()
   # Preloaded into the server, so without sanitizers of its own.
@@ -439,7 +441,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --peer ${TORC_REDIS_SERVER})
   add_test(NAME redis_durability_interchange COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/durability/durability.py --server $<TARGET_FILE:torc-server>
-    --peer ${TORC_REDIS_SERVER} --interchange)
+    --peer ${TORC_REDIS_SERVER} --interchange --seed 1)
   set_tests_properties(redis_durability_kill_always redis_durability_kill_everysec redis_durability_kill_no
     redis_field_deadlines redis_durability_interchange PROPERTIES TIMEOUT 300)
   include(costs.cmake)

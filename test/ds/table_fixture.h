@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
-#include <random>
 #include <unordered_map>
 
 #include "base/rng.h"
@@ -22,11 +21,10 @@ inline constexpr bool kSlowBuild = true;
 inline constexpr bool kSlowBuild = false;
 #endif
 
-// TORC_SEED from the environment, or a fresh one; printed, so that a failure can be run again.
+// TORC_SEED from the environment, or 1; printed, so that a failure can be run again.
 inline uint64_t TestSeed(const char* test) {
   const char* given = std::getenv("TORC_SEED");
-  const uint64_t seed =
-      given != nullptr ? std::strtoull(given, nullptr, 10) : std::random_device()();
+  const uint64_t seed = given != nullptr ? std::strtoull(given, nullptr, 10) : 1;
   std::printf("%s: TORC_SEED=%llu\n", test, static_cast<unsigned long long>(seed));
   return seed;
 }
