@@ -24,7 +24,9 @@
 //
 // What was refused: a stored hash (8 bytes a key; splits recompute it instead), links for LRU or
 // FIFO (16 bytes; policies sample stamps), a separate value object for small strings (16 to 32
-// bytes and a miss).
+// bytes and a miss). For a 100-byte value with a TTL, an expiry of 4 bytes saves nothing. Slabs with
+// classes 8 or 16 bytes apart save 9 to 13 %, but would be a second allocator, with its own
+// defragmentation and its own frees across threads.
 //
 // A string is inline up to kInlineBytesMax, so that overwriting it stays one allocation; beyond, it
 // is a Blob of its own with room to grow, and the entry stays where it is.
