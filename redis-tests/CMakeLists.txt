@@ -324,7 +324,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   set_tests_properties(redis_cluster_upgrade redis_cluster_rolling_restart redis_cluster_former_data PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster_members COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/members_test.py --server $<TARGET_FILE:torc-server>)
-  foreach(what moves quorum trouble policy changes texts)
+  foreach(what moves quorum trouble policy changes texts available_keys)
     add_test(NAME redis_cluster_${what} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${what}_test.py --server $<TARGET_FILE:torc-server>)
     set_tests_properties(redis_cluster_${what} PROPERTIES TIMEOUT 300)

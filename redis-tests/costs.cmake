@@ -31,7 +31,7 @@ torc_full_only(redis_operations_key_access redis_operations_secrets)
 # For `utils/check tsan`: work that threads share, on one server and in a cluster.
 set(races atomicity_threads_4 busy_threads conservation_threads copies_threads own_input_threads held_replies_4
   differential_pubsub_threads unborrowed_threads durability_kill_threads durability_kill_tier memcached_faults
-  cluster_changes cluster_cuts cluster_faults cluster_faults_tier cluster_messages cluster_operators cluster_quorum
+  cluster_available_keys cluster_changes cluster_cuts cluster_faults cluster_faults_tier cluster_messages cluster_operators cluster_quorum
   cluster_sites cluster_standalone_faults operations_delayed_flush operations_flush operations_healing operations_hot_keys
   operations_json operations_lead_change operations_read_lease operations_scan operations_scripts operations_sketches
   operations_thread_moves operations_waiter_order)

@@ -283,6 +283,22 @@ class Cut(ClusterTest):
             self.until(lambda link=link: set(link.call("SMEMBERS", "cart:ann")) == expected, 30)
             self.until(lambda link=link: link.call("GET", "count:items") == b"102", 30)
 
+    def test_a_flush_on_one_side_takes_what_that_side_had_and_nothing_comes_back(self):
+        self.cluster.wait_placed()
+        *most, alone = self.links
+        keys = [f"cart:{i}" for i in range(50)]
+        for key in keys:
+            alone.call("QUORUM", key, "W", "all", "SADD", key, "before")
+        self.apart(2)
+        alone.call("SADD", keys[0], "meanwhile")
+        self.until(lambda: sum(link.call("DBSIZE") for link in most) == len(keys), 30)
+        for link in most:
+            link.call("CONFIG", "SET", "cluster-available-removable", "yes")
+            link.call("FLUSHALL")
+        self.together(2)
+        for link in self.links:
+            self.until(lambda link=link: [link.call("SMEMBERS", key) for key in keys] == [[b"meanwhile"]] + [[]] * 49, 30)
+
     def test_strong_keys_keep_the_promises_of_the_table(self):
         """That of conf/manual/CONSISTENCY.md; moves_test.py has the writes with W 1 that are undone."""
         self.cluster.wait_placed()

@@ -71,6 +71,16 @@ class DelayedFlush(PortCase):
         wire = self.wire(other.memcached_port)
         await_that(lambda: wire.ask(READ_ALL) == b"END\r\n" and wire.stats().get("curr_items") == "0", cluster.logs)
 
+    def test_it_takes_available_keys_along_if_flushes_do(self):
+        cluster = MemcachedCluster(server_in_folder.SERVER, ("cluster-available-prefix cart:", "cluster-available-removable yes"))
+        self.addCleanup(cluster.stop)
+        cluster.start_placed()
+        node = cluster.nodes[0]
+        node.call("SET", "cart:1", 1)
+        wire = self.wire(node.memcached_port)
+        self.assertEqual(wire.ask(b"flush_all 2\r\n"), b"OK\r\n")
+        await_that(lambda: node.call("GET", "cart:1") is None and wire.stats().get("curr_items") == "0", cluster.logs)
+
     def test_it_is_refused_where_its_key_would_be_an_available_one(self):
         cluster = MemcachedCluster(server_in_folder.SERVER, ("cluster-available-prefix torc",))
         self.addCleanup(cluster.stop)

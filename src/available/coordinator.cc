@@ -16,6 +16,11 @@ namespace {
 constexpr size_t kSweepItems = 2000;
 constexpr int kSweepSlots = 1024;
 
+bool IsDue(const Item& item, UnixMs now) {
+  return std::ranges::any_of(item.versions(),
+                             [&](const Version& version) { return version.ExpiredAt(now); });
+}
+
 }  // namespace
 
 // --- Memory
@@ -36,8 +41,10 @@ void Coordinator::Remember(const Item& item) {
 
 void Coordinator::OnItem(std::string_view name, const Item& item) {
   Remember(item);
-  table_.Change(ItemTable::SlotOf(name), name, recovered_at_,
-                [&](Item& own) { return own.Merge(item); });
+  const Item* const merged = table_.Change(ItemTable::SlotOf(name), name, recovered_at_,
+                                           [&](Item& own) { return own.Merge(item); });
+  if (merged == nullptr) return;
+  figures_.writers_max = std::max<uint64_t>(figures_.writers_max, merged->WriterCount());
 }
 
 void Coordinator::BeginWriting(WriterId fresh, bool remembers_all) {
@@ -61,8 +68,8 @@ void Coordinator::AppendSnapshot(ItemTable::Cursor* cursor, size_t bytes_goal,
   constexpr size_t kItemsPerLook = 16;
   const size_t end = out->size() + bytes_goal;
   while (cursor->slot < kSlotCount && out->size() < end) {
-    for (const ItemTable::Named* named : table_.Walk(cursor, kItemsPerLook)) {
-      PutItemRecord(named->first, named->second.item, out);
+    for (const ItemTable::Entry& entry : table_.Walk(cursor, kItemsPerLook)) {
+      PutItemRecord(entry.name, table_.Whole(entry), out);
     }
   }
 }
@@ -93,8 +100,8 @@ void Coordinator::Drop(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     // What a writer has added to a counter is one sum. When others have that alone, and an old copy of
     // it comes back one day, the writer must not go on with it.
-    const Item* const guest = Owns(ItemTable::SlotOf(name)) ? nullptr : table_.Find(name);
-    if (guest != nullptr && std::ranges::any_of(guest->counter_entries(), is_mine)) RenewWriter();
+    const auto guest = Owns(ItemTable::SlotOf(name)) ? std::nullopt : table_.Look(name);
+    if (guest && std::ranges::any_of(guest->item.counter_entries(), is_mine)) RenewWriter();
     table_.Erase(name);
     PutDropRecord(name, &log_);
     ++figures_.items_released;
@@ -107,9 +114,10 @@ size_t Coordinator::DropBefore(UnixMs time) {
   };
   std::vector<std::string> names;
   for (int slot = 0; slot < kSlotCount; ++slot) {
-    for (const auto& [name, entry] : table_.items(Slot(static_cast<uint16_t>(slot)))) {
-      if (std::ranges::none_of(entry.item.versions(), is_new)) names.push_back(name);
-    }
+    table_.ForEach(Slot(static_cast<uint16_t>(slot)), [&](const ItemTable::Entry& entry) {
+      if (std::ranges::none_of(entry.item.versions(), is_new)) names.push_back(entry.name);
+      return true;
+    });
   }
   Drop(names);
   // Others may have sums and values of it that it knows nothing of now.
@@ -233,42 +241,48 @@ void Coordinator::Sweep(Now now) {
   for (int i = 0; i < kSweepSlots && count < kSweepItems; ++i) {
     swept_.slot %= kSlotCount;
     const Slot slot(static_cast<uint16_t>(swept_.slot));
-    const std::vector<const ItemTable::Named*> items = table_.Walk(&swept_, kSweepItems);
+    const bool keeps_live =
+        ending_.empty() && table_.CountOf(slot) > 0 && layout_.Owns(layout_.self, slot);
+    std::vector<ItemTable::Entry> items =
+        table_.Walk(&swept_, kSweepItems, keeps_live ? std::optional(now.wall) : std::nullopt);
+    count += table_.CountOf(slot);
     if (items.empty()) continue;
-    count += items.size();
-    Expire(slot, items, now);
+    ExpireSwept(slot, items, now);
+    // These have just changed.
+    std::erase_if(items,
+                  [&](const ItemTable::Entry& entry) { return IsDue(entry.item, now.wall); });
     Drop(release_.Ask(slot, items, now));
   }
 }
 
 // Every owner does it by itself, and they end up with the same: see Item::Expire. So nobody is told.
-void Coordinator::Expire(Slot slot, const std::vector<const ItemTable::Named*>& items, Now now) {
-  const auto expire = [&](const ItemTable::Named& named, bool with_key) {
-    const Item* const item = table_.Change(slot, named.first, now.mono, [&](Item& changed) {
-      const bool has_expired = changed.Expire(now.wall);
-      if (!with_key || !changed.live(now.wall)) return has_expired;
-      changed.Remove();
-      return true;
-    });
-    if (item != nullptr) Record(slot, named.first, *item);
-  };
-  const Item* const deadline = ending_.empty() ? nullptr : table_.Find(ending_);
-  if (deadline == nullptr || !IsDeadlineOver(ending_, *deadline, now.wall)) ending_.clear();
-  for (const ItemTable::Named* named : items) {
-    const auto& [name, entry] = *named;
+void Coordinator::Expire(std::string_view name, bool with_key, Now now) {
+  const Slot slot = ItemTable::SlotOf(name);
+  const Item* const item = table_.Change(slot, name, now.mono, [&](Item& changed) {
+    const bool has_expired = changed.Expire(now.wall);
+    if (!with_key || !changed.live(now.wall)) return has_expired;
+    changed.Remove();
+    return true;
+  });
+  if (item != nullptr) Record(slot, name, *item);
+}
+
+void Coordinator::ExpireSwept(Slot slot, const std::vector<ItemTable::Entry>& items, Now now) {
+  const std::optional<Item> deadline = ending_.empty() ? std::nullopt : table_.Find(ending_);
+  if (!deadline || !IsDeadlineOver(ending_, *deadline, now.wall)) ending_.clear();
+  for (const ItemTable::Entry& entry : items) {
+    const std::string& name = entry.name;
     const bool ends = !ending_.empty() && IsUnderDeadline(name, ending_);
-    const bool is_due = std::ranges::any_of(
-        entry.item.versions(), [&](const Version& version) { return version.ExpiredAt(now.wall); });
-    if (ends || is_due) expire(*named, ends);
+    if (ends || IsDue(entry.item, now.wall)) Expire(name, ends, now);
     if (!IsDeadlineOver(name, entry.item, now.wall)) continue;
-    const std::vector<const ItemTable::Named*> members = MembersOf(table_, name, kSweepItems);
+    const std::vector<ItemTable::Entry> members = MembersOf(table_, name, kSweepItems);
     if (members.size() == kSweepItems) {
       // The sweep goes over the key once more, and ends it in its own time: the deadline is its last item.
       ending_ = name;
-      swept_ = {slot.value(), members.front()->first};
+      swept_ = {slot.value(), members.front().name};
       return;
     }
-    for (const ItemTable::Named* member : members) expire(*member, true);
+    for (const ItemTable::Entry& member : members) Expire(member.name, true, now);
   }
 }
 

@@ -57,6 +57,7 @@ class Coordinator final : private ItemLogReader {
   Coordinator& operator=(const Coordinator&) = delete;
 
   // --- Before all else
+  void set_values(ValueStore* values) { table_.set_values(values); }
   // Takes in what was logged, in order. False if it is damaged.
   bool Recover(std::string_view records, Now now) {
     recovered_at_ = now.mono;
@@ -83,13 +84,15 @@ class Coordinator final : private ItemLogReader {
   // Of the changes that follow.
   void Want(Copies copies) { wanted_ = copies; }
   // Changes an item (ItemTable::Change). The other owners hear of it.
-  template <typename Edit>
-  bool Change(std::string_view name, Now now, const Edit& edit) {
+  bool Change(std::string_view name, Now now, ItemTable::Edit edit) {
     const Slot slot = ItemTable::SlotOf(name);
     const Item* const item = table_.Change(slot, name, now.mono, edit);
     if (item != nullptr) Tell(slot, Record(slot, name, *item), wanted_);
     return item != nullptr;
   }
+  // Removes the item's values whose time is over; all of them `with_key`, whose time is.
+  void Expire(std::string_view name, bool with_key, Now now);
+  void TakeBack(KeyName key, Kind kind) { table_.TakeBack(key, kind); }
   // Asks the other copies of a scope (read_repair.h) for what they have.
   void Fetch(std::string scope);
   // False if the key is others', and this node keeps as much for others as it may.
@@ -135,7 +138,7 @@ class Coordinator final : private ItemLogReader {
   void Drop(const std::vector<std::string>& names);
   void OnConfirm(NodeId from, const Message& message, Now now);
   void Sweep(Now now);
-  void Expire(Slot slot, const std::vector<const ItemTable::Named*>& items, Now now);
+  void ExpireSwept(Slot slot, const std::vector<ItemTable::Entry>& items, Now now);
   void CountHints();
 
   // --- coordinator_quorums.cc

@@ -1,6 +1,8 @@
 // Coordinator: writes and reads that other nodes take part in.
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 #include "available/coordinator.h"
@@ -8,6 +10,18 @@
 #include "available/read_repair.h"
 
 namespace torc::available {
+namespace {
+
+void PrefetchSome(const ItemTable& table, std::span<const NamedItem> items) {
+  if (items.size() < 2) return;
+  std::array<std::string_view, ItemTable::kPrefetchedMax> names;
+  const size_t count = std::min(items.size(), names.size());
+  for (size_t i = 0; i < count; ++i) names[i] = items[i].name;
+  table.Prefetch({names.data(), count});
+  table.PrefetchValues({names.data(), count});
+}
+
+}  // namespace
 
 size_t Coordinator::CountOf(Copies copies) const {
   if (copies == Copies::kOne) return 1;
@@ -84,17 +98,12 @@ void Coordinator::SendQuestions() {
 
 bool Coordinator::TakeItems(const Message& message, Now now) {
   bool has_all = true;
-  std::vector<std::string_view> names;
   for (size_t i = 0; i < message.items.size(); ++i) {
-    if (i % ItemTable::kPrefetchedMax == 0) {
-      names.clear();
-      for (size_t j = i; j < std::min(i + ItemTable::kPrefetchedMax, message.items.size()); ++j)
-        names.push_back(message.items[j].name);
-      table_.Prefetch(names);
-    }
+    if (i % ItemTable::kPrefetchedMax == 0)
+      PrefetchSome(table_, std::span(message.items).subspan(i));
     const NamedItem& named = message.items[i];
     const Slot slot = ItemTable::SlotOf(named.name);
-    if (!Owns(slot) && table_.Find(named.name) == nullptr) {
+    if (!Owns(slot) && !table_.Look(named.name)) {
       // Only clients make guests. Else what an owner has just forgotten might find a place to stay.
       if (message.kind == Message::Kind::kItems) continue;
       if (hint_bytes_ >= retention_.hint_bytes_max) {

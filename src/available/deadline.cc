@@ -27,14 +27,13 @@ bool IsUnderDeadline(std::string_view name, std::string_view deadline) {
   return name.starts_with(deadline) && PartsOf(name).kind != Kind::kString;
 }
 
-std::vector<const ItemTable::Named*> MembersOf(const ItemTable& table, std::string_view deadline,
-                                               size_t count_max) {
-  const ItemTable::Items& items = table.items(ItemTable::SlotOf(deadline));
-  std::vector<const ItemTable::Named*> members;
-  for (auto at = items.lower_bound(NamePrefix(PartsOf(deadline).key, Kind::kHash));
-       at != items.end() && at->first <= deadline && members.size() < count_max; ++at) {
-    members.push_back(&*at);
-  }
+std::vector<ItemTable::Entry> MembersOf(const ItemTable& table, std::string_view deadline,
+                                        size_t count_max) {
+  std::vector<ItemTable::Entry> members;
+  table.ForEachOf(PartsOf(deadline).key, Kind::kHash, [&](const ItemTable::Entry& entry) {
+    members.push_back(entry);
+    return members.size() < count_max;
+  });
   return members;
 }
 

@@ -20,7 +20,7 @@ bool IsDeadlineOver(std::string_view name, const Item& item, UnixMs now);
 // Whether the item ends with that deadline, or is it. Both are names.
 bool IsUnderDeadline(std::string_view name, std::string_view deadline);
 // The first of those items.
-std::vector<const ItemTable::Named*> MembersOf(const ItemTable& table, std::string_view deadline,
-                                               size_t count_max);
+std::vector<ItemTable::Entry> MembersOf(const ItemTable& table, std::string_view deadline,
+                                        size_t count_max);
 
 }  // namespace torc::available

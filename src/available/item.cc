@@ -36,6 +36,16 @@ void KeepLatest(Versions* versions, size_t count) {
 
 }  // namespace
 
+Item::Item(Version version) {
+  seen_.Add(version.dot);
+  versions_.push_back(std::move(version));
+}
+
+std::string* Item::BytesOf(const Dot& dot) {
+  const auto at = std::ranges::find(versions_, dot, &Version::dot);
+  return at == versions_.end() ? nullptr : &at->bytes;
+}
+
 void Item::ClearCounterEntries() {
   for (CounterEntry& counter_entry : counter_entries_) {
     counter_entry.cleared = counter_entry.count;
@@ -182,12 +192,7 @@ std::string Item::Text(UnixMs now) const {
   return winner == nullptr ? std::string() : winner->bytes;
 }
 
-std::optional<Item> Item::Of(VersionVector seen, Versions versions,
-                             std::vector<CounterEntry> counter_entries) {
-  const auto is_known = [&](const Version& version) { return seen.Covers(version.dot); };
-  if (versions.size() > kVersionsMax || !std::ranges::all_of(versions, is_known)) {
-    return std::nullopt;
-  }
+Item Item::Of(VersionVector seen, Versions versions, std::vector<CounterEntry> counter_entries) {
   Item item;
   item.seen_ = std::move(seen);
   item.versions_ = std::move(versions);

@@ -58,12 +58,18 @@ struct CounterEntry {
   bool operator==(const CounterEntry&) const = default;
 };
 
+// A time at which nothing has expired.
+inline constexpr UnixMs kBeforeExpiry{};
+
 class Item {
  public:
   // More values than this are not kept side by side: the latest are.
   static constexpr size_t kVersionsMax = 15;
   // With so many writers it takes no new one. Merges may add as many again (item_codec.h).
   static constexpr size_t kWritersGoal = 512;
+
+  Item() = default;
+  explicit Item(Version version);
 
   // A value in place of all that is here or, with `context`, of all that its reader had seen.
   void Write(Version version, const VersionVector* context = nullptr);
@@ -95,9 +101,10 @@ class Item {
   const VersionVector& seen() const { return seen_; }
   const Versions& versions() const { return versions_; }  // in the order of their dots
   const std::vector<CounterEntry>& counter_entries() const { return counter_entries_; }  // likewise
-  // Parts as a codec has read them, ordered; false if no item has them together.
-  static std::optional<Item> Of(VersionVector seen, Versions versions,
-                                std::vector<CounterEntry> counter_entries);
+  // The bytes of that version, for whoever keeps them elsewhere; null if it is not here.
+  std::string* BytesOf(const Dot& dot);
+  // Parts as a codec has read them.
+  static Item Of(VersionVector seen, Versions versions, std::vector<CounterEntry> counter_entries);
   bool operator==(const Item&) const = default;
 
  private:

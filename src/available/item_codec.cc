@@ -37,9 +37,9 @@ void PutVector(const VersionVector& seen, ByteWriter* out) {
   for (const Dot& dot : seen.dots()) PutDot(dot, out);
 }
 
-VersionVector GetVector(ByteReader* in) {
+VersionVector GetVector(ByteReader* in, size_t writers_max) {
   VersionVector seen;
-  const size_t count = GetCount(in, kWritersMax, 9);
+  const size_t count = GetCount(in, writers_max, 9);
   Dot last;
   for (size_t i = 0; i < count; ++i) {
     const Dot dot = GetDot(in);
@@ -66,10 +66,31 @@ CounterEntry GetCounterEntry(ByteReader* in) {
   counter_entry.sum = in->U64();
   counter_entry.cleared = WriteCount(in->Varint());
   counter_entry.cleared_sum = in->U64();
-  if (counter_entry.begin.count > counter_entry.count ||
-      counter_entry.cleared > counter_entry.count)
-    in->Invalidate();
   return counter_entry;
+}
+
+Item GetItem(ByteReader* in, size_t writers_max) {
+  VersionVector seen = GetVector(in, writers_max);
+  Versions versions(GetCount(in, Item::kVersionsMax, 19));
+  for (Version& version : versions) version = GetVersion(in);
+  std::vector<CounterEntry> counter_entries(GetCount(in, writers_max, 27));
+  for (CounterEntry& counter_entry : counter_entries) counter_entry = GetCounterEntry(in);
+  return Item::Of(std::move(seen), std::move(versions), std::move(counter_entries));
+}
+
+bool IsSound(const Item& item) {
+  const Versions& versions = item.versions();
+  for (size_t i = 0; i < versions.size(); ++i) {
+    if (i > 0 && versions[i].dot <= versions[i - 1].dot) return false;
+    if (!item.seen().Covers(versions[i].dot)) return false;
+  }
+  const std::vector<CounterEntry>& entries = item.counter_entries();
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (i > 0 && entries[i].begin <= entries[i - 1].begin) return false;
+    if (entries[i].begin.count > entries[i].count || entries[i].cleared > entries[i].count)
+      return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -94,21 +115,14 @@ void EncodeItem(const Item& item, ByteWriter* out) {
 }
 
 std::optional<Item> DecodeItem(ByteReader* in) {
-  VersionVector seen = GetVector(in);
-  Versions versions(GetCount(in, Item::kVersionsMax, 19));
-  for (size_t i = 0; i < versions.size(); ++i) {
-    versions[i] = GetVersion(in);
-    if (i > 0 && versions[i].dot <= versions[i - 1].dot) in->Invalidate();
-  }
-  std::vector<CounterEntry> counter_entries(GetCount(in, kWritersMax, 27));
-  for (size_t i = 0; i < counter_entries.size(); ++i) {
-    counter_entries[i] = GetCounterEntry(in);
-    if (i > 0 && counter_entries[i].begin <= counter_entries[i - 1].begin) in->Invalidate();
-  }
+  Item item = GetItem(in, kWritersMax);
+  if (!IsSound(item)) in->Invalidate();
   if (!in->ok()) return std::nullopt;
-  auto item = Item::Of(std::move(seen), std::move(versions), std::move(counter_entries));
-  if (!item) in->Invalidate();
   return item;
+}
+
+Item DecodeOwnItem(ByteReader* in) {
+  return GetItem(in, SIZE_MAX);
 }
 
 std::string EncodeContext(const VersionVector& seen, std::string_view name, uint64_t cluster) {
@@ -134,7 +148,7 @@ ContextFault DecodeContext(std::string_view bytes, std::string_view name, uint64
   const uint8_t format = in.U8();
   const uint64_t of_cluster = in.U64();
   const uint64_t of_name = in.U64();
-  VersionVector dots = GetVector(&in);
+  VersionVector dots = GetVector(&in, kWritersMax);
   if (!in.done() || format != kContextFormat) return ContextFault::kDamaged;
   if (of_cluster != cluster) return ContextFault::kOtherCluster;
   if (of_name != HashBytes(name, kContextSeed)) return ContextFault::kOtherItem;

@@ -20,6 +20,8 @@ inline constexpr size_t kWritersMax = 1024;
 void EncodeItem(const Item& item, ByteWriter* out);
 // Nothing if the bytes are no item; the reader has failed then.
 std::optional<Item> DecodeItem(ByteReader* in);
+// What this process has encoded, as it was.
+Item DecodeOwnItem(ByteReader* in);
 
 // What a reader of the item knows, for a later write of the same key in the same cluster. It only
 // ever supersedes values that are there, so one that was made up can do no more than a plain write.

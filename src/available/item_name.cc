@@ -14,32 +14,18 @@ uint32_t HeadOf(KeyName key) {
 
 }  // namespace
 
-void AppendName(KeyName key, Kind kind, std::string* out) {
-  ByteWriter writer(out);
-  writer.U32(__builtin_bswap32(HeadOf(key)));
-  writer.Bytes(key.text);
-  writer.U8(static_cast<uint8_t>(kind));
-}
-
 std::string NamePrefix(KeyName key, Kind kind) {
   std::string name;
   name.reserve(key.text.size() + 24);
-  AppendName(key, kind, &name);
-  return name;
-}
-
-std::string NamePrefix(KeyName key) {
-  std::string name = NamePrefix(key, Kind::kString);
-  name.pop_back();
+  ByteWriter writer(&name);
+  writer.U32(__builtin_bswap32(HeadOf(key)));
+  writer.Bytes(key.text);
+  writer.U8(static_cast<uint8_t>(kind));
   return name;
 }
 
 std::string MakeName(KeyName key, Kind kind, std::string_view field) {
   return NamePrefix(key, kind).append(field);
-}
-
-bool IsOfKey(std::string_view name, KeyName key) {
-  return LoadBe32(name.data()) == HeadOf(key) && name.substr(4).starts_with(key.text);
 }
 
 std::optional<NameParts> ParseName(std::string_view name) {
@@ -49,7 +35,10 @@ std::optional<NameParts> ParseName(std::string_view name) {
   const size_t key_bytes = head % (1U << kKeyBytesBits);
   if (key_bytes > name.size() - kNameFixedBytes) return std::nullopt;
   const auto kind = static_cast<uint8_t>(name[4 + key_bytes]);
-  if (kind >= kKinds) return std::nullopt;
+  const bool has_fields =
+      kind != static_cast<uint8_t>(Kind::kString) && kind != static_cast<uint8_t>(Kind::kDeadline);
+  if (kind >= kKinds || (!has_fields && name.size() != kNameFixedBytes + key_bytes))
+    return std::nullopt;
   return NameParts{{name.substr(4, key_bytes), head >> kKeyBytesBits},
                    static_cast<Kind>(kind),
                    name.substr(kNameFixedBytes + key_bytes)};

@@ -32,14 +32,9 @@ struct KeyName {
   uint32_t db = 0;
 };
 
-// What all names of the key begin with.
-std::string NamePrefix(KeyName key);
+// What the key's names of that kind begin with.
 std::string NamePrefix(KeyName key, Kind kind);
-void AppendName(KeyName key, Kind kind, std::string* out);
 std::string MakeName(KeyName key, Kind kind, std::string_view field);
-
-// Of a name that was checked.
-bool IsOfKey(std::string_view name, KeyName key);
 
 struct NameParts {
   KeyName key;

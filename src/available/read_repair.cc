@@ -5,22 +5,21 @@
 namespace torc::available {
 namespace {
 
-// Calls `visit(name, entry)`.
+// Calls `visit(entry)`.
 template <typename Visit>
 void ForEachInScope(const ItemTable& table, std::string_view scope, const Visit& visit) {
   const NameParts parts = PartsOf(scope);
   if (parts.kind == Kind::kString) {
-    return table.ForEachOf(parts.key, [&](std::string_view name, const ItemTable::Entry& entry) {
-      visit(name, entry);
+    return table.ForEachOf(parts.key, Kind::kString, [&](const ItemTable::Entry& entry) {
+      visit(entry);
       return true;
     });
   }
-  const ItemTable::Items& items = table.items(ItemTable::SlotOf(scope));
   for (size_t i = 0; i < kKinds; ++i) {
     const auto kind = static_cast<Kind>(i);
     const bool has_fields = kind != Kind::kString && kind != Kind::kDeadline;
-    const auto at = items.find(MakeName(parts.key, kind, has_fields ? parts.field : ""));
-    if (at != items.end()) visit(at->first, at->second);
+    const auto entry = table.Look(MakeName(parts.key, kind, has_fields ? parts.field : ""));
+    if (entry) visit(*entry);
   }
 }
 
@@ -31,11 +30,11 @@ std::vector<std::string> MessagesOfDiffering(const ItemTable& table,
   std::vector<std::string> messages;
   for (const Scope& scope : theirs) {
     if (DigestOfScope(table, scope.name) == scope.digest) continue;
-    ForEachInScope(table, scope.name, [&](std::string_view name, const ItemTable::Entry& entry) {
+    ForEachInScope(table, scope.name, [&](const ItemTable::Entry& entry) {
       if (messages.empty() || messages.back().size() > kMessageBytesGoal) {
         messages.push_back(EncodeMessage(head));
       }
-      AddItem(name, entry.item, &messages.back());
+      AddItem(entry.name, table.Whole(entry), &messages.back());
     });
   }
   return messages;
@@ -53,8 +52,7 @@ std::string ScopeOfField(KeyName key, std::string_view field) {
 
 uint64_t DigestOfScope(const ItemTable& table, std::string_view scope) {
   uint64_t digest = 0;
-  ForEachInScope(table, scope,
-                 [&](std::string_view, const ItemTable::Entry& entry) { digest ^= entry.digest; });
+  ForEachInScope(table, scope, [&](const ItemTable::Entry& entry) { digest ^= entry.digest; });
   return digest;
 }
 

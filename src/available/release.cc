@@ -31,7 +31,7 @@ bool Release::MayGo(Slot slot, const ItemTable::Entry& entry, Now now) const {
          entry.changed + retention_.deleted_us <= now.mono;
 }
 
-std::vector<std::string> Release::Ask(Slot slot, const std::vector<const ItemTable::Named*>& items,
+std::vector<std::string> Release::Ask(Slot slot, const std::vector<ItemTable::Entry>& items,
                                       Now now) {
   // Of what has changed or gone meanwhile no answer is awaited.
   if (asked_.size() >= kAskedMax && now.mono >= tidy_at_) {
@@ -44,8 +44,8 @@ std::vector<std::string> Release::Ask(Slot slot, const std::vector<const ItemTab
   Message message = {.kind = Message::Kind::kConfirm,
                      .place = slot.value(),
                      .number = is_own ? static_cast<uint64_t>(retention_.deleted_us) : 0};
-  for (const ItemTable::Named* named : items) {
-    const auto& [name, entry] = *named;
+  for (const ItemTable::Entry& entry : items) {
+    const std::string& name = entry.name;
     if (!MayGo(slot, entry, now)) continue;
     if (others.empty() || (!is_own && HasBug(AvailableBug::kHandedBackUnasked))) {
       free.push_back(name);
@@ -80,14 +80,14 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     const Asked asked = std::move(at->second);
     asked_.erase(at);
     // It may have changed since, and the layout as well.
-    const auto entry = table_.items(slot).find(asked.name);
-    if (entry == table_.items(slot).end()) continue;
+    const auto entry = table_.Look(asked.name);
+    if (!entry) continue;
     const bool is_same =
-        entry->second.digest == asked.digest || HasBug(AvailableBug::kChangedWhileHandedBack);
-    if (!is_same || !MayGo(slot, entry->second, now)) continue;
+        entry->digest == asked.digest || HasBug(AvailableBug::kChangedWhileHandedBack);
+    if (!is_same || !MayGo(slot, *entry, now)) continue;
     free.push_back(asked.name);
     if (is_own) forget.summaries.push_back(summary);
-    if (!is_own && !entry->second.item.live(now.wall)) had_now_.insert(summary.name_hash);
+    if (!is_own && !entry->item.live(now.wall)) had_now_.insert(summary.name_hash);
   }
   if (forget.summaries.empty()) return free;
   for (const NodeId other : Witnesses(slot)) out_.Send(other, forget);
@@ -98,11 +98,10 @@ std::vector<std::string> Release::OnForget(const Message& message, Now now) cons
   std::vector<Summary> theirs = message.summaries;
   std::ranges::sort(theirs);
   std::vector<std::string> free;
-  for (const ItemTable::Named* named : table_.FindAll(Slot(message.place), NameHashesOf(theirs))) {
-    const auto& [name, entry] = *named;
+  for (const ItemTable::Entry& entry : table_.FindAll(Slot(message.place), NameHashesOf(theirs))) {
     const bool is_meant =
         std::ranges::binary_search(theirs, Summary{entry.name_hash, entry.digest});
-    if (is_meant && !entry.item.live(now.wall)) free.push_back(name);
+    if (is_meant && !entry.item.live(now.wall)) free.push_back(entry.name);
   }
   return free;
 }

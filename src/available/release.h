@@ -44,8 +44,7 @@ class Release {
 
   // Asks the slot's owners about those of its items that may go. Returns the names of those that nobody has to
   // be asked about.
-  std::vector<std::string> Ask(Slot slot, const std::vector<const ItemTable::Named*>& items,
-                               Now now);
+  std::vector<std::string> Ask(Slot slot, const std::vector<ItemTable::Entry>& items, Now now);
   // Both: the names of the items that may go now.
   std::vector<std::string> OnConfirmed(NodeId from, const Message& message, Now now);
   std::vector<std::string> OnForget(const Message& message, Now now) const;

@@ -31,7 +31,10 @@ uint64_t Repair::DigestWith(NodeId peer, size_t slot) const {
   if (table_.DigestOf(at) == 0 || !layout_.Share(peer, at)) return 0;
   if (!HasBug(AvailableBug::kRepairSkipsDeleted)) return table_.DigestOf(at);
   uint64_t digest = 0;
-  for (const auto& [name, entry] : table_.items(at)) digest ^= IsCompared(entry) ? entry.digest : 0;
+  table_.ForEach(at, [&](const ItemTable::Entry& entry) {
+    digest ^= IsCompared(entry) ? entry.digest : 0;
+    return true;
+  });
   return digest;
 }
 
@@ -134,7 +137,7 @@ void Repair::OnSlots(NodeId from, const Message& message) {
     if (own[i] == message.digests[i]) continue;
     const Slot slot(static_cast<uint16_t>(message.place * kGroupSlots + i));
     if (!layout_.Share(from, slot)) continue;
-    const size_t count = table_.items(slot).size();
+    const size_t count = table_.CountOf(slot);
     if (count <= kItemsPerLeaf) {
       SendSummaries(from, slot, 1, {0});
       continue;
@@ -154,7 +157,7 @@ void Repair::OnLeaves(NodeId from, const Message& message) {
   const size_t leaf_count = message.digests.size();
   const std::vector<uint64_t> own = table_.LeafDigests(slot, leaf_count);
   const size_t count_max =
-      std::max<size_t>(kItemsAtOnce * leaf_count / (table_.items(slot).size() + 1), 1);
+      std::max<size_t>(kItemsAtOnce * leaf_count / (table_.CountOf(slot) + 1), 1);
   std::vector<uint16_t> differing;
   // Leaves that are being written to always differ, and must not keep the others waiting.
   const size_t first = first_leaf_;
@@ -181,8 +184,7 @@ void Repair::SendSummaries(NodeId to, Slot slot, uint16_t leaf_count,
                      .leaf_count = leaf_count,
                      .leaves = std::move(leaves)};
   if (!MaySend(to, 0)) return;
-  table_.ForEachInLeaves(slot, leaf_count, message.leaves, [&](const ItemTable::Named& named) {
-    const ItemTable::Entry& entry = named.second;
+  table_.ForEachInLeaves(slot, leaf_count, message.leaves, [&](const ItemTable::Entry& entry) {
     if (IsCompared(entry)) message.summaries.push_back({entry.name_hash, entry.digest});
     return true;
   });
@@ -197,15 +199,14 @@ void Repair::OnSummaries(NodeId from, const Message& message) {
   // What the other one does not have at all.
   std::vector<uint64_t> theirs = NameHashesOf(message.summaries);
   std::ranges::sort(theirs);
-  std::vector<const ItemTable::Named*> missing;
-  table_.ForEachInLeaves(slot, message.leaf_count, message.leaves,
-                         [&](const ItemTable::Named& named) {
-                           if (IsCompared(named.second) &&
-                               !std::ranges::binary_search(theirs, named.second.name_hash)) {
-                             missing.push_back(&named);
-                           }
-                           return missing.size() < kItemsAtOnce;
-                         });
+  std::vector<ItemTable::Entry> missing;
+  table_.ForEachInLeaves(
+      slot, message.leaf_count, message.leaves, [&](const ItemTable::Entry& entry) {
+        if (IsCompared(entry) && !std::ranges::binary_search(theirs, entry.name_hash)) {
+          missing.push_back(entry);
+        }
+        return missing.size() < kItemsAtOnce;
+      });
   if (missing.size() == kItemsAtOnce) asked_.insert(from);
   SendItems(from, missing);
 }
@@ -213,18 +214,17 @@ void Repair::OnSummaries(NodeId from, const Message& message) {
 std::vector<Summary> Repair::Reconcile(NodeId from, Slot slot, std::vector<Summary> theirs,
                                        MonoUs before) {
   std::ranges::sort(theirs);
-  std::vector<const ItemTable::Named*> differing;
+  std::vector<ItemTable::Entry> differing;
   std::vector<Summary> right;
   std::vector<uint64_t> wanted;
   std::vector<bool> found(theirs.size());
-  for (const ItemTable::Named* named : table_.FindAll(slot, NameHashesOf(theirs))) {
-    const ItemTable::Entry& entry = named->second;
+  for (const ItemTable::Entry& entry : table_.FindAll(slot, NameHashesOf(theirs))) {
     const auto at = std::ranges::lower_bound(theirs, entry.name_hash, {}, &Summary::name_hash);
     found[static_cast<size_t>(at - theirs.begin())] = true;
     if (at->digest == entry.digest) {
       if (entry.changed <= before) right.push_back(*at);
     } else {
-      differing.push_back(named);
+      differing.push_back(entry);
       wanted.push_back(entry.name_hash);
     }
   }
@@ -250,13 +250,13 @@ void Repair::OnWant(NodeId from, const Message& message) {
   SendItems(from, table_.FindAll(Slot(message.place), message.digests));
 }
 
-void Repair::SendItems(NodeId to, const std::vector<const ItemTable::Named*>& items) {
+void Repair::SendItems(NodeId to, const std::vector<ItemTable::Entry>& items) {
   std::string payload;
-  for (const auto* named : items) {
+  for (const ItemTable::Entry& entry : items) {
     if (payload.empty()) payload = EncodeMessage({.kind = Message::Kind::kItems});
-    AddItem(named->first, named->second.item, &payload);
+    AddItem(entry.name, table_.Whole(entry), &payload);
     ++figures_.items_sent;
-    const bool is_last = named == items.back();
+    const bool is_last = &entry == &items.back();
     if (payload.size() < kMessageBytesGoal && !is_last) continue;
     if (!MaySend(to, payload.size())) return;
     out_.Send(to, std::exchange(payload, {}));

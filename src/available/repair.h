@@ -73,7 +73,7 @@ class Repair {
   std::vector<uint64_t> SlotDigests(NodeId peer, size_t group) const;
   uint64_t DigestWith(NodeId peer, size_t slot) const;
   void SendSummaries(NodeId to, Slot slot, uint16_t leaf_count, std::vector<uint16_t> leaves);
-  void SendItems(NodeId to, const std::vector<const ItemTable::Named*>& items);
+  void SendItems(NodeId to, const std::vector<ItemTable::Entry>& items);
   // Whether the peer may be sent so many bytes now.
   bool MaySend(NodeId to, size_t bytes);
 

@@ -1,13 +1,14 @@
 #include "available/table.h"
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 #include <bit>
-#include <iterator>
 #include <utility>
 
 #include "available/item_codec.h"
+#include "base/check.h"
 #include "base/hash.h"
-#include "base/key_slot.h"
 #include "base/prefetch.h"
 
 namespace torc::available {
@@ -16,14 +17,28 @@ namespace {
 constexpr uint64_t kNameSeed = 0x6e616d65;
 // A slot with more keeps its leaves.
 constexpr size_t kSmallSlotItems = 1024;
+constexpr int kAddressBits = 48;
 
-size_t MemoryOf(std::string_view name, const Item& item) {
-  constexpr size_t kNodeBytes = 190;
-  size_t bytes = kNodeBytes + name.size() + item.seen().dots().size() * sizeof(Dot) +
-                 item.counter_entries().size() * sizeof(CounterEntry);
-  for (const Version& version : item.versions()) bytes += sizeof(Version) + version.bytes.size();
-  return bytes;
+uint64_t PlaceOf(uint64_t name_hash, const PackedMap::Block* block) {
+  const auto address = std::bit_cast<uint64_t>(block);
+  TORC_CHECK(address >> kAddressBits == 0, "an address has 48 bits");
+  return name_hash << kAddressBits | address;
 }
+
+void AddPlace(uint64_t place, std::vector<uint64_t>* places) {
+  if (places->size() == places->capacity()) places->reserve(places->size() * 9 / 8 + 2);
+  places->push_back(place);
+}
+
+// A command changes the store before the table. So the table keeps what it may need then: a number,
+// on which increments stand, and the value of an item that may refuse the write.
+bool MayLend(const Item& item) {
+  constexpr size_t kNumberBytesMax = 20;
+  return item.SiblingCount() == 1 && item.versions()[0].bytes.size() > kNumberBytesMax &&
+         item.live(kBeforeExpiry) && item.WriterCount() < Item::kWritersGoal;
+}
+
+constexpr auto kAnyName = [](uint64_t /*name_hash*/) { return true; };
 
 }  // namespace
 
@@ -35,139 +50,195 @@ Slot ItemTable::SlotOf(std::string_view name) {
   return KeySlot(PartsOf(name).key.text);
 }
 
-const ItemTable::Items& ItemTable::items(Slot slot) const {
-  static const Items kNone;
-  const SlotItems& of_slot = slots_[slot.value()];
-  return of_slot.items == nullptr ? kNone : *of_slot.items;
+std::optional<ItemTable::Entry> ItemTable::Look(std::string_view name) const {
+  const PackedMap::Place place = slots_[SlotOf(name).value()].items.Find(name);
+  if (!place.is_found) return std::nullopt;
+  Entry entry{.name = std::string(name), .name_hash = HashOfName(name)};
+  packer_.Unpack(place.value, &entry);
+  return entry;
 }
 
-const ItemTable::Items::iterator* ItemTable::Indexed(Slot slot, std::string_view name) const {
-  const auto& index = slots_[slot.value()].index;
-  const auto at = index.find(HashOfName(name));
-  return at != index.end() && at->second->first == name ? &at->second : nullptr;
+Item ItemTable::Whole(const Entry& entry) const {
+  Item item = entry.item;
+  if (entry.is_lent) *item.BytesOf(item.versions()[0].dot) = values_->Borrowed(PartsOf(entry.name));
+  return item;
+}
+
+std::optional<Item> ItemTable::Find(std::string_view name) const {
+  const std::optional<Entry> entry = Look(name);
+  return entry ? std::optional(Whole(*entry)) : std::nullopt;
 }
 
 void ItemTable::Prefetch(std::span<const std::string_view> names) const {
-  absl::InlinedVector<std::pair<const SlotItems*, uint64_t>, kPrefetchedMax> places;
-  for (const std::string_view name : names) {
-    const auto& [of_slot, hash] =
-        places.emplace_back(&slots_[SlotOf(name).value()], HashOfName(name));
-    of_slot->index.prefetch(hash);
+  std::array<const SlotItems*, kPrefetchedMax> slots{};
+  std::array<const PackedMap::Block*, kPrefetchedMax> blocks{};
+  for (size_t i = 0; i < names.size(); ++i)
+    PrefetchLine(slots[i] = &slots_[SlotOf(names[i]).value()]);
+  for (size_t i = 0; i < names.size(); ++i) slots[i]->items.PrefetchFirst();
+  for (size_t i = 0; i < names.size(); ++i) {
+    PrefetchLine(blocks[i] = slots[i]->items.BlockFor(names[i]));
+    if (slots[i]->leaves != nullptr)
+      PrefetchLine(&(*slots[i]->leaves)[LeafOf(HashOfName(names[i]), kLeavesMax)]);
   }
-  absl::InlinedVector<const Named*, kPrefetchedMax> found;
-  for (const auto& [of_slot, hash] : places) {
-    const auto at = of_slot->index.find(hash);
-    if (at != of_slot->index.end())
-      PrefetchBytes(found.emplace_back(&*at->second), sizeof(Named) + 63);
+  for (const PackedMap::Block* block : blocks) {
+    if (block != nullptr) PackedMap::Prefetch(*block);
   }
-  const auto prefetch = [](const auto& range) {
-    if (!range.empty()) PrefetchLine(range.data());
+}
+
+// --- Changes
+
+void ItemTable::Count(SlotItems* of_slot, std::string_view name, const Entry& entry, int sign) {
+  of_slot->digest ^= entry.digest;
+  if (of_slot->leaves != nullptr)
+    (*of_slot->leaves)[LeafOf(entry.name_hash, kLeavesMax)].digest ^= entry.digest;
+  const size_t bytes = (name.size() + entry.encoded_bytes) * static_cast<size_t>(sign);
+  of_slot->size_bytes += bytes;
+  size_bytes_ += bytes;
+  item_count_ += static_cast<size_t>(sign);
+}
+
+void ItemTable::Put(SlotItems* of_slot, const PackedMap::Place& place, std::string_view name,
+                    const Entry& entry) {
+  const auto on_moved = [of_slot](std::string_view moved, const PackedMap::Block* from,
+                                  const PackedMap::Block* to) {
+    if (of_slot->leaves == nullptr) return;
+    const uint64_t hash = HashOfName(moved);
+    std::vector<uint64_t>& places = (*of_slot->leaves)[LeafOf(hash, kLeavesMax)].places;
+    if (from == nullptr) return AddPlace(PlaceOf(hash, to), &places);
+    *std::find(places.rbegin(), places.rend(), PlaceOf(hash, from)) = PlaceOf(hash, to);
   };
-  for (const Named* named : found) {
-    const auto& [name, entry] = *named;
-    prefetch(name);
-    prefetch(entry.item.seen().dots());
-    prefetch(entry.item.counter_entries());
-    // A value that is replaced leaves its block to the next.
-    if (entry.item.SiblingCount() == 1) PrefetchBytes(entry.item.versions()[0].bytes.data(), 128);
-  }
+  of_slot->items.Put(place, name, packer_.Pack(entry), on_moved);
+  if (of_slot->leaves == nullptr && of_slot->items.size() > kSmallSlotItems) MakeLeaves(of_slot);
 }
 
-const Item* ItemTable::Find(std::string_view name) const {
-  const Slot slot = SlotOf(name);
-  if (const auto* const indexed = Indexed(slot, name)) return &(*indexed)->second.item;
-  const Items& all = items(slot);
-  if (all.size() == slots_[slot.value()].index.size()) return nullptr;
-  const auto at = all.find(name);
-  return at == all.end() ? nullptr : &at->second.item;
+void ItemTable::MakeLeaves(SlotItems* of_slot) {
+  of_slot->leaves = std::make_unique<std::array<Leaf, kLeavesMax>>();
+  Entry entry;
+  of_slot->items.ForEachFrom(
+      {}, 0, [&](std::string_view name, std::string_view value, const PackedMap::Block& block) {
+        entry.name_hash = HashOfName(name);
+        packer_.Unpack(value, &entry);
+        Leaf& leaf = (*of_slot->leaves)[LeafOf(entry.name_hash, kLeavesMax)];
+        leaf.digest ^= entry.digest;
+        AddPlace(PlaceOf(entry.name_hash, &block), &leaf.places);
+        return true;
+      });
 }
 
-ItemTable::Items::const_iterator ItemTable::First(Slot slot, KeyName key) const {
-  const std::string name = NamePrefix(key, Kind::kString);
-  const auto* const indexed = Indexed(slot, name);
-  return indexed != nullptr ? *indexed : items(slot).lower_bound(name);
-}
-
-ItemTable::Items::iterator ItemTable::Open(Slot slot, std::string_view name) {
-  if (const auto* const indexed = Indexed(slot, name)) return *indexed;
-  std::unique_ptr<Items>& items = slots_[slot.value()].items;
-  if (items == nullptr) items = std::make_unique<Items>();
-  const auto at = items->lower_bound(name);
-  return at != items->end() && at->first == name ? at : items->emplace_hint(at, name, Entry());
-}
-
-void ItemTable::Enter(SlotItems* of_slot, Items::iterator at) {
-  auto& [name, entry] = *at;
-  entry.name_hash = HashOfName(name);
-  of_slot->index.try_emplace(entry.name_hash, at);
-  ++item_count_;
-  Items& all = *of_slot->items;
-  const KeyName key = PartsOf(name).key;
-  const auto next = std::next(at);
-  entry.may_be_followed = next != all.end() && IsOfKey(next->first, key);
-  if (at != all.begin()) {
-    auto& [name_before, before] = *std::prev(at);
-    before.may_be_followed = IsOfKey(name_before, key);
-  }
-  const auto add_to_leaf = [&](const Named& named) {
-    Leaf& leaf = (*of_slot->leaves)[LeafOf(named.second.name_hash, kLeavesMax)];
-    leaf.items.push_back(&named);
-    leaf.digest ^= named.second.digest;
-  };
-  if (of_slot->leaves != nullptr) {
-    add_to_leaf(*at);
-  } else if (all.size() > kSmallSlotItems) {
-    of_slot->leaves = std::make_unique<std::array<Leaf, kLeavesMax>>();
-    std::ranges::for_each(all, add_to_leaf);
-  }
-}
-
-const Item* ItemTable::NoteChanged(Slot slot, Items::iterator at, MonoUs now) {
+const Item* ItemTable::Change(Slot slot, std::string_view name, MonoUs now, Edit edit) {
   SlotItems& of_slot = slots_[slot.value()];
-  auto& [name, entry] = *at;
-  if (entry.size_bytes == 0) Enter(&of_slot, at);
+  const PackedMap::Place place = of_slot.items.Find(name);
+  Item& item = changed_.item;
+  changed_.name_hash = HashOfName(name);
+  std::optional<Dot> lent;
+  if (place.is_found) {
+    packer_.Unpack(place.value, &changed_);
+    if (changed_.is_lent) lent = item.versions()[0].dot;
+  } else {
+    static const Item empty;  // g++ 12 takes a moved one for uninitialised
+    item = empty;
+  }
+  if (!edit(item)) return nullptr;
+  const NameParts parts = PartsOf(name);
+  if (std::string* const bytes = lent ? item.BytesOf(*lent) : nullptr)
+    *bytes = values_->Borrowed(parts);
+  if (place.is_found) Count(&of_slot, name, changed_, -1);
   encoded_.clear();
   ByteWriter writer(&encoded_);
-  EncodeItem(entry.item, &writer);
-  const uint64_t digest = HashBytes(encoded_, entry.name_hash);
-  of_slot.digest ^= entry.digest ^ digest;
-  if (of_slot.leaves != nullptr) {
-    (*of_slot.leaves)[LeafOf(entry.name_hash, kLeavesMax)].digest ^= entry.digest ^ digest;
-  }
-  entry.digest = digest;
-  entry.changed = now;
-  const size_t bytes = MemoryOf(name, entry.item);
-  of_slot.size_bytes += bytes - entry.size_bytes;
-  size_bytes_ += bytes - entry.size_bytes;
-  entry.size_bytes = static_cast<uint32_t>(bytes);
-  return &entry.item;
+  EncodeItem(item, &writer);
+  changed_.digest = HashBytes(encoded_, changed_.name_hash);
+  changed_.encoded_bytes = encoded_.size();
+  changed_.changed = now;
+  changed_.is_lent =
+      values_ != nullptr && MayLend(item) && values_->Borrows(parts, item.versions()[0].bytes);
+  Count(&of_slot, name, changed_, 1);
+  std::string value;
+  std::string* const left_out = changed_.is_lent ? item.BytesOf(item.versions()[0].dot) : &value;
+  value.swap(*left_out);
+  Put(&of_slot, place, name, changed_);
+  value.swap(*left_out);
+  if (values_ != nullptr) values_->OnChanged(parts, item);
+  return &item;
 }
 
 void ItemTable::Erase(std::string_view name) {
   SlotItems& of_slot = slots_[SlotOf(name).value()];
-  if (of_slot.items == nullptr) return;
-  const auto at = of_slot.items->find(name);
-  if (at == of_slot.items->end()) return;
-  of_slot.digest ^= at->second.digest;
-  of_slot.size_bytes -= at->second.size_bytes;
-  size_bytes_ -= at->second.size_bytes;
-  --item_count_;
+  const PackedMap::Place place = of_slot.items.Find(name);
+  if (!place.is_found) return;
+  Entry entry{.name_hash = HashOfName(name)};
+  packer_.Unpack(place.value, &entry);
+  Count(&of_slot, name, entry, -1);
   if (of_slot.leaves != nullptr) {
-    Leaf& leaf = (*of_slot.leaves)[LeafOf(at->second.name_hash, kLeavesMax)];
-    leaf.digest ^= at->second.digest;
-    std::erase(leaf.items, &*at);
+    std::vector<uint64_t>& places = (*of_slot.leaves)[LeafOf(entry.name_hash, kLeavesMax)].places;
+    *std::ranges::find(places, PlaceOf(entry.name_hash, place.block->block.get())) = places.back();
+    places.pop_back();
+    if (places.size() < places.capacity() / 4) places.shrink_to_fit();
   }
-  if (Indexed(SlotOf(name), name) != nullptr) of_slot.index.erase(at->second.name_hash);
-  of_slot.items->erase(at);
-  if (of_slot.items->empty()) of_slot = {};
+  of_slot.items.Erase(place, name);
+  if (of_slot.items.size() == 0) of_slot = {};
+  if (values_ != nullptr && entry.item.live(kBeforeExpiry)) values_->OnChanged(PartsOf(name), {});
 }
 
-std::vector<const ItemTable::Named*> ItemTable::Walk(Cursor* cursor, size_t count_max) const {
-  std::vector<const Named*> found;
-  const Items& all = items(Slot(static_cast<uint16_t>(cursor->slot)));
-  auto at = all.lower_bound(cursor->name);
-  for (; at != all.end() && found.size() < count_max; ++at) found.push_back(&*at);
-  *cursor = at == all.end() ? Cursor{cursor->slot + 1} : Cursor{cursor->slot, at->first};
+void ItemTable::TakeBack(KeyName key, Kind kind) {
+  std::vector<Entry> lent;
+  ForEachOf(key, kind, [&](const Entry& entry) {
+    if (PartsOf(entry.name).kind != kind) return false;
+    if (entry.is_lent) lent.push_back(entry);
+    return true;
+  });
+  SlotItems& of_slot = slots_[KeySlot(key.text).value()];
+  for (; !lent.empty(); lent.pop_back()) {
+    Entry& entry = lent.back();
+    entry.item = Whole(entry);
+    entry.is_lent = false;
+    Put(&of_slot, of_slot.items.Find(entry.name), entry.name, entry);
+  }
+}
+
+// --- Walks
+
+auto ItemTable::Unpacking(Wanted wanted, Visit visit, Entry* scratch) const {
+  return [=, this](std::string_view name, std::string_view value, const PackedMap::Block&) {
+    scratch->name_hash = HashOfName(name);
+    if (!wanted(scratch->name_hash)) return true;
+    scratch->name = name;
+    packer_.Unpack(value, scratch);
+    return visit(*scratch);
+  };
+}
+
+void ItemTable::ForEach(Slot slot, Visit visit) const {
+  if (CountOf(slot) == 0) return;
+  Entry entry;
+  slots_[slot.value()].items.ForEachFrom({}, 0, Unpacking(kAnyName, visit, &entry));
+}
+
+void ItemTable::ForEachOf(KeyName key, Kind first, Visit visit) const {
+  const std::string name = NamePrefix(key, first);
+  Entry entry;
+  slots_[KeySlot(key.text).value()].items.ForEachFrom(name, name.size() - 1,
+                                                      Unpacking(kAnyName, visit, &entry));
+}
+
+std::vector<ItemTable::Entry> ItemTable::Walk(Cursor* cursor, size_t count_max,
+                                              std::optional<UnixMs> quiet_at) const {
+  const PackedMap& items = slots_[static_cast<size_t>(cursor->slot++)].items;
+  const std::string first = std::exchange(cursor->name, {});
+  std::vector<Entry> found;
+  if (items.size() == 0) return found;
+  items.ForEachFrom(first, 0,
+                    [&](std::string_view name, std::string_view value, const PackedMap::Block&) {
+                      if (count_max-- == 0) {
+                        *cursor = {cursor->slot - 1, std::string(name)};
+                        return false;
+                      }
+                      if (quiet_at && ItemPacker::IsPlainlyLive(value, *quiet_at) &&
+                          PartsOf(name).kind != Kind::kDeadline)
+                        return true;
+                      found.push_back({.name = std::string(name), .name_hash = HashOfName(name)});
+                      packer_.Unpack(value, &found.back());
+                      return true;
+                    });
   return found;
 }
 
@@ -185,39 +256,83 @@ std::vector<uint64_t> ItemTable::LeafDigests(Slot slot, size_t leaf_count) const
       digests[i * leaf_count / kLeavesMax] ^= (*kept)[i].digest;
     return digests;
   }
-  for (const auto& [name, entry] : items(slot)) {
+  ForEach(slot, [&](const Entry& entry) {
     digests[LeafOf(entry.name_hash, leaf_count)] ^= entry.digest;
-  }
+    return true;
+  });
   return digests;
 }
 
-void ItemTable::ForEachInLeaves(Slot slot, size_t leaf_count, std::span<const uint16_t> leaves,
-                                const std::function<bool(const Named&)>& visit) const {
-  const auto& kept = slots_[slot.value()].leaves;
-  if (kept == nullptr) {
-    for (const Named& named : items(slot)) {
-      const uint16_t leaf = LeafOf(named.second.name_hash, leaf_count);
-      if (std::ranges::binary_search(leaves, leaf) && !visit(named)) return;
-    }
-    return;
+bool ItemTable::ForEachAt(std::vector<uint64_t> places, Wanted wanted, Visit visit) const {
+  for (uint64_t& place : places) place %= uint64_t{1} << kAddressBits;
+  std::ranges::sort(places);
+  places.erase(std::unique(places.begin(), places.end()), places.end());
+  std::vector<Entry> found;
+  Entry entry;
+  const auto take = [&](const Entry&) {
+    found.push_back(std::move(entry));
+    return true;
+  };
+  for (const uint64_t place : places) {
+    PackedMap::ForEachIn(*std::bit_cast<const PackedMap::Block*>(place),
+                         Unpacking(wanted, take, &entry));
   }
-  const size_t width = kLeavesMax / leaf_count;
-  for (const uint16_t leaf : leaves) {
-    for (const Leaf& part : std::span(*kept).subspan(leaf * width, width)) {
-      for (const Named* named : part.items) {
-        if (!visit(*named)) return;
-      }
-    }
-  }
+  // Addresses differ from run to run, and a simulation must not.
+  std::vector<const Entry*> ordered(found.size());
+  std::ranges::transform(found, ordered.begin(), [](const Entry& each) { return &each; });
+  std::ranges::sort(ordered, {}, &Entry::name_hash);
+  return std::ranges::all_of(ordered, [&](const Entry* each) { return visit(*each); });
 }
 
-std::vector<const ItemTable::Named*> ItemTable::FindAll(
-    Slot slot, const std::vector<uint64_t>& name_hashes) const {
-  const auto& index = slots_[slot.value()].index;
-  std::vector<const Named*> found;
-  for (const uint64_t hash : name_hashes) {
-    if (const auto at = index.find(hash); at != index.end()) found.push_back(&*at->second);
+void ItemTable::ForEachInLeaves(Slot slot, size_t leaf_count, std::span<const uint16_t> leaves,
+                                Visit visit) const {
+  // The items of a leaf lie all over the slot: so many are looked for at once.
+  constexpr size_t kPlacesGoal = 4096;
+  const SlotItems& of_slot = slots_[slot.value()];
+  std::array<bool, kLeavesMax> is_chosen{};
+  const auto wanted = [&](uint64_t name_hash) { return is_chosen[LeafOf(name_hash, kLeavesMax)]; };
+  const size_t width = kLeavesMax / leaf_count;
+  if (of_slot.leaves == nullptr) {
+    for (const uint16_t leaf : leaves) std::fill_n(&is_chosen[leaf * width], width, true);
+    Entry entry;
+    return of_slot.items.ForEachFrom({}, 0, Unpacking(wanted, visit, &entry));
   }
+  std::vector<uint64_t> places;
+  for (const uint16_t leaf : leaves) {
+    for (size_t i = leaf * width; i < leaf * width + width; ++i) {
+      is_chosen[i] = true;
+      std::ranges::copy((*of_slot.leaves)[i].places, std::back_inserter(places));
+      if (places.size() < kPlacesGoal) continue;
+      if (!ForEachAt(std::exchange(places, {}), wanted, visit)) return;
+      is_chosen = {};
+    }
+  }
+  ForEachAt(std::move(places), wanted, visit);
+}
+
+std::vector<ItemTable::Entry> ItemTable::FindAll(Slot slot,
+                                                 std::span<const uint64_t> name_hashes) const {
+  const SlotItems& of_slot = slots_[slot.value()];
+  const absl::flat_hash_set<uint64_t> hashes(name_hashes.begin(), name_hashes.end());
+  const auto wanted = [&](uint64_t name_hash) { return hashes.contains(name_hash); };
+  std::vector<Entry> found;
+  found.reserve(std::min(hashes.size(), of_slot.items.size()));
+  const auto take = [&](const Entry& entry) {
+    found.push_back(entry);
+    return true;
+  };
+  if (of_slot.leaves == nullptr) {
+    Entry entry;
+    of_slot.items.ForEachFrom({}, 0, Unpacking(wanted, take, &entry));
+    return found;
+  }
+  std::vector<uint64_t> places;
+  for (const uint64_t hash : name_hashes) {
+    for (const uint64_t place : (*of_slot.leaves)[LeafOf(hash, kLeavesMax)].places) {
+      if (place >> kAddressBits == static_cast<uint16_t>(hash)) places.push_back(place);
+    }
+  }
+  ForEachAt(std::move(places), wanted, take);
   return found;
 }
 

@@ -4,99 +4,104 @@
 //
 // Each slot has a digest: the XOR of its items' hashes, kept up to date with every change. Two nodes
 // compare the digests of all slots in three steps (repair.h), and then those of a slot's leaves. A
-// small slot computes them when they are asked for, from the hashes that its items carry: 1024 leaves
-// kept for each slot would take 128 MB at every node. A large one, as with a hash tag or a large set,
-// keeps them, so that nothing here has to look at all of its items.
+// small slot computes them when they are asked for: 1024 leaves kept for each slot would take 128 MB
+// at every node. A large one, as with a hash tag or a large set, keeps them, so that nothing here has
+// to look at all of its items.
 
-#include <absl/container/flat_hash_map.h>
+#include <absl/functional/function_ref.h>
 
 #include <array>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "available/item.h"
 #include "available/item_name.h"
+#include "available/item_packer.h"
+#include "available/packed_map.h"
 #include "base/ids.h"
 #include "base/key_slot.h"
 
 namespace torc::available {
 
+// Where clients read what the items amount to. So that no long value is in memory twice, the table
+// *lends* it: it keeps the version without its bytes.
+class ValueStore {
+ public:
+  virtual ~ValueStore() = default;
+  // Whether it will keep these bytes as they are until the item changes, or the table takes them back.
+  virtual bool Borrows(const NameParts& name, std::string_view value) const = 0;
+  virtual std::string Borrowed(const NameParts& name) const = 0;
+  // As ItemTable::Prefetch.
+  virtual void Prefetch(std::span<const std::string_view> names) const = 0;
+  // The item is empty if it was dropped. It may read the table and call TakeBack, but change no item.
+  virtual void OnChanged(const NameParts& name, const Item& item) = 0;
+};
+
 class ItemTable {
  public:
-  struct Entry {
-    Item item{};
-    uint64_t name_hash = 0;
-    uint64_t digest = 0;      // of name and item
-    MonoUs changed{};         // here; not part of the item
-    uint32_t size_bytes = 0;  // about what it takes in memory
-    // False: no item of its key comes behind it, so that a look at the next, two misses away, is saved.
-    bool may_be_followed = false;
-  };
-  using Items = std::map<std::string, Entry, std::less<>>;
-  using Named = Items::value_type;
+  using Entry = TableEntry;
+  // Returns whether the walk goes on. It must not change the table.
+  using Visit = absl::FunctionRef<bool(const Entry&)>;
+  // Returns whether it has changed the item, whose value it must not read: that may be lent.
+  using Edit = absl::FunctionRef<bool(Item&)>;
   // Where a walk goes on.
   struct Cursor {
     int slot = 0;
     std::string name{};
   };
   static constexpr size_t kLeavesMax = 1024;
-  static constexpr size_t kPrefetchedMax = 32;
 
   ItemTable() : slots_(kSlotCount) {}
+  // Before there are items. It must outlive the table's last use.
+  void set_values(ValueStore* values) { values_ = values; }
 
-  // Brings the items of up to kPrefetchedMax names towards the cache. Each is several misses away, one
-  // behind the other; here those of all names overlap.
+  std::optional<Entry> Look(std::string_view name) const;
+  Item Whole(const Entry& entry) const;
+  // Both at once.
+  std::optional<Item> Find(std::string_view name) const;
+  // Brings up to kPrefetchedMax items towards the cache, so that their misses overlap.
+  static constexpr size_t kPrefetchedMax = 16;
   void Prefetch(std::span<const std::string_view> names) const;
-  // Null: there is no such item.
-  const Item* Find(std::string_view name) const;
-  // Lets `edit` change the item, which returns whether it has; null if not. One that is not there
-  // begins empty, and is kept if it was changed. `slot` is the name's.
-  template <typename Edit>
-  const Item* Change(Slot slot, std::string_view name, MonoUs now, const Edit& edit) {
-    const auto at = Open(slot, name);
-    if (edit(at->second.item)) return NoteChanged(slot, at, now);
-    if (at->second.size_bytes == 0) slots_[slot.value()].items->erase(at);
-    return nullptr;
+  void PrefetchValues(std::span<const std::string_view> names) const {
+    if (values_ != nullptr) values_->Prefetch(names);
   }
+  // Returns the whole item, which lives until the next change; null if `edit` has left it as it was.
+  // One that is not there begins empty. `slot` is the name's.
+  const Item* Change(Slot slot, std::string_view name, MonoUs now, Edit edit);
   // The bytes of the item that was changed last.
   std::string_view encoded() const { return encoded_; }
   void Erase(std::string_view name);
+  // Keeps the key's lent values of that kind itself again.
+  void TakeBack(KeyName key, Kind kind);
 
-  const Items& items(Slot slot) const;
-  // The key's first item among those of its slot, or where that would be.
-  Items::const_iterator First(Slot slot, KeyName key) const;
-  // Calls `visit(name, entry)` for the key's items, until it returns false.
-  template <typename Visit>
-  void ForEachOf(KeyName key, const Visit& visit) const {
-    const Slot slot = KeySlot(key.text);
-    const auto end = items(slot).end();
-    for (auto at = First(slot, key); at != end && IsOfKey(at->first, key); ++at) {
-      if (!visit(at->first, at->second) || !at->second.may_be_followed) return;
-    }
-  }
+  // In the order of their names.
+  void ForEach(Slot slot, Visit visit) const;
+  // The key's items of that kind and of those behind it.
+  void ForEachOf(KeyName key, Kind first, Visit visit) const;
   // The next items, up to `count_max` and of one slot. Moves the cursor behind them; at the end its
-  // slot is kSlotCount. They live until one is erased.
-  std::vector<const Named*> Walk(Cursor* cursor, size_t count_max) const;
+  // slot is kSlotCount.
+  // With `quiet_at` it may pass over those that have a value then, and are no deadline.
+  std::vector<Entry> Walk(Cursor* cursor, size_t count_max,
+                          std::optional<UnixMs> quiet_at = {}) const;
 
   // A slot has `leaf_count` leaves, a power of two; an item's is the beginning of its name's hash.
   static uint16_t LeafOf(uint64_t name_hash, size_t leaf_count);
   std::vector<uint64_t> LeafDigests(Slot slot, size_t leaf_count) const;
-  // Calls `visit` for the items of the leaves, which are sorted, until it returns false.
+  // `leaves` are sorted.
   void ForEachInLeaves(Slot slot, size_t leaf_count, std::span<const uint16_t> leaves,
-                       const std::function<bool(const Named&)>& visit) const;
+                       Visit visit) const;
   // Those whose names have one of the hashes.
-  std::vector<const Named*> FindAll(Slot slot, const std::vector<uint64_t>& name_hashes) const;
+  std::vector<Entry> FindAll(Slot slot, std::span<const uint64_t> name_hashes) const;
 
   uint64_t DigestOf(Slot slot) const { return slots_[slot.value()].digest; }
-  size_t BytesOf(Slot slot) const { return slots_[slot.value()].size_bytes; }
-
+  size_t CountOf(Slot slot) const { return slots_[slot.value()].items.size(); }
   size_t item_count() const { return item_count_; }
+  // What the items take in a log. That is about their memory, the store's included.
+  size_t BytesOf(Slot slot) const { return slots_[slot.value()].size_bytes; }
   size_t size_bytes() const { return size_bytes_; }
 
   static uint64_t HashOfName(std::string_view name);
@@ -105,28 +110,34 @@ class ItemTable {
  private:
   struct Leaf {
     uint64_t digest = 0;
-    std::vector<const Named*> items{};
+    // For each item the address of its block, and above it the low 16 bits of its name's hash.
+    std::vector<uint64_t> places{};
   };
   struct SlotItems {
-    std::unique_ptr<Items> items{};                          // null: none
-    std::unique_ptr<std::array<Leaf, kLeavesMax>> leaves{};  // null: it has been small so far
-    // By their names' hashes: a way down the tree is a cache miss or two for each level. Of two with one
-    // hash, only the first.
-    absl::flat_hash_map<uint64_t, Items::iterator> index{};
+    PackedMap items;
+    std::unique_ptr<std::array<Leaf, kLeavesMax>> leaves;  // null: it has been small so far
     uint64_t digest = 0;
     size_t size_bytes = 0;
   };
-  // Null if the index does not have it.
-  const Items::iterator* Indexed(Slot slot, std::string_view name) const;
-  // A new entry has no bytes.
-  Items::iterator Open(Slot slot, std::string_view name);
-  void Enter(SlotItems* of_slot, Items::iterator at);
-  const Item* NoteChanged(Slot slot, Items::iterator at, MonoUs now);
+  // `wanted` gets a name's hash.
+  using Wanted = absl::FunctionRef<bool(uint64_t)>;
+  // Returns a PackedMap::Visit that unpacks the wanted records for `visit`.
+  auto Unpacking(Wanted wanted, Visit visit, Entry* scratch) const;
+  // Returns false if `visit` has.
+  bool ForEachAt(std::vector<uint64_t> places, Wanted wanted, Visit visit) const;
+  void Put(SlotItems* of_slot, const PackedMap::Place& place, std::string_view name,
+           const Entry& entry);
+  // Adds the entry to the digests and sizes, or with a sign of -1 takes it out.
+  void Count(SlotItems* of_slot, std::string_view name, const Entry& entry, int sign);
+  void MakeLeaves(SlotItems* of_slot);
 
   std::vector<SlotItems> slots_;
+  ValueStore* values_ = nullptr;
+  ItemPacker packer_;
   size_t item_count_ = 0;
   size_t size_bytes_ = 0;
-  std::string encoded_;  // used again
+  Entry changed_;
+  std::string encoded_;
 };
 
 }  // namespace torc::available

@@ -13,8 +13,10 @@ enum ReleaseFeature : uint8_t {
   kFeatureIndexes = 16,
   kFeatureItems = 32,
   kFeatureSites = 64,  // roles, leader zones, extended leases and nearest reads
+  kFeatureAvailableSteps = 128,
 };
-inline constexpr uint8_t kAllReleaseFeatures =
-    kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems | kFeatureSites;
+inline constexpr uint8_t kAllReleaseFeatures = kFeatureSketches | kFeatureJson | kFeatureIndexes |
+                                               kFeatureItems | kFeatureSites |
+                                               kFeatureAvailableSteps;
 
 }  // namespace torc

@@ -113,7 +113,7 @@ template <bool kCalm>
     return false;
   const bool is_read =
       command.reads_one_key && (kCalm || (key.text.data() != nullptr && !session.internal));
-  return !is_read || !services_->cluster->AdmitsRead(session, key.partition);
+  return !is_read || !services_->cluster->AdmitsRead(session, key);
 }
 
 // How the command that begins now is answered.

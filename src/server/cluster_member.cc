@@ -11,7 +11,7 @@ ClusterMember::ClusterMember(Parts parts)
       shared_state_(static_cast<size_t>(parts_.options->partitions)),
       link_proof_(parts_.options->secret, parts_.options->name, parts_.entropy),
       available_(parts_.options->available_prefixes, parts_.options->name,
-                 *parts_.shards[0].groups.commands),
+                 *parts_.shards[0].groups.shard->services().process),
       ports_(parts_.shards.size()),
       consensus_(PartsOfConsensus(), parts_.fail) {
   std::vector<cluster::ShardGroups*> all;

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "net/event_loop.h"
+#include "node/available/shard_available.h"
 #include "store/flush_key.h"
 #include "types/string/string.h"
 
@@ -42,8 +43,13 @@ void DelayedFlush::Begin(const std::string& due) {
 void DelayedFlush::Flush(const std::string& due) {
   client_->Ask({{"MULTI"}}, [this, due](const std::vector<Reply>& began) {
     if (began.empty() || !began[0].ok()) return End(due, began);
-    client_->Ask({{"FLUSHDB", "ASYNC"}, {"EXEC"}},
-                 [this, due](const std::vector<Reply>& replies) { End(due, replies); });
+    client_->Ask({{"FLUSHDB", "ASYNC"}, {"EXEC"}}, [this, due](const std::vector<Reply>& replies) {
+      if (replies.empty() || replies.back().text != cluster::kAvailableInTransaction)
+        return End(due, replies);
+      // Without the WATCH, a flush_all of the last moment no longer calls it off.
+      client_->Ask({{"FLUSHDB", "ASYNC"}},
+                   [this, due](const std::vector<Reply>& alone) { End(due, alone); });
+    });
   });
 }
 
@@ -54,7 +60,8 @@ void DelayedFlush::End(const std::string& due, const std::vector<Reply>& replies
     Log(LogLevel::kWarning, "A flush_all with a delay is due but fails, and is tried again: %s",
         error->text.c_str());
   }
-  if (!replies.empty() && replies.back().kind == Reply::Kind::kArray)
+  const bool ran_alone = replies.size() == 1 && replies[0].ok();
+  if (ran_alone || (!replies.empty() && replies.back().kind == Reply::Kind::kArray))
     Log(LogLevel::kNotice, "A flush_all with a delay has emptied database 0");
 }
 

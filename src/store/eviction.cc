@@ -97,20 +97,20 @@ bool Eviction::IsFullOfBuffers() const {
 Eviction::Outcome Eviction::MeetRation() {
   constexpr int kEvictionsPerLook = 8;
   constexpr size_t kReclaimEntries = 64;
-  const auto is_above = [this] { return keyspace_->usage().data_bytes() > ration_->key_bytes_max; };
+  const auto is_above = [this] { return RationedBytes() > ration_->key_bytes_max; };
   if (!ration_.has_value() || !is_above() || suspended_ || !may_evict()) return Outcome::kFits;
   int64_t begin_ns = 0;  // most writes evict a key or two
   while (true) {
-    const size_t before = keyspace_->usage().data_bytes();
+    const size_t before = RationedBytes();
     for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
       if (keyspace_->graveyard().has_garbage()) keyspace_->graveyard().Reclaim(kReclaimEntries);
       is_sparing_ = spares_ != nullptr;
-      const bool has_any = EvictOne();
+      const bool has_any = others_ == nullptr ? EvictOne() : EvictEither();
       is_sparing_ = false;
       if (!has_any) return Outcome::kFull;
     }
     if (!is_above()) return Outcome::kFits;
-    if (keyspace_->usage().data_bytes() == before) return Outcome::kLater;  // all were spared
+    if (RationedBytes() == before) return Outcome::kLater;  // all were spared
     if (begin_ns == 0) begin_ns = clock_->MonoNs();
     if (clock_->MonoNs() - begin_ns >= SliceNs()) return Outcome::kBehind;
   }
@@ -296,6 +296,19 @@ bool Eviction::EvictOne() {
   Candidate best;
   if (!TakeBest(&best)) return EvictAny();
   Evict(best.key, best.hash);
+  return true;
+}
+
+bool Eviction::EvictEither() {
+  // Where scores do not decide, each side gives in proportion to its bytes.
+  const bool prefers_others = keyspace_->rng().Below(RationedBytes() + 1) < others_->bytes();
+  const bool has_scores = policy() != EvictionPolicy::kAllkeysRandom &&
+                          policy() != EvictionPolicy::kVolatileRandom &&
+                          policy() != EvictionPolicy::kAllkeysS3Fifo;
+  Candidate best;
+  if (!has_scores || !TakeBest(&best))
+    return (prefers_others && others_->Evict(0)) || EvictOne() || others_->Evict(0);
+  if (!others_->Evict(Score(best.key) + (prefers_others ? 0 : 1))) Evict(best.key, best.hash);
   return true;
 }
 

@@ -60,6 +60,15 @@ class EvictionPeers {
   virtual Asked AskFattest(size_t bytes, size_t own_bytes, bool at_any_rate) = 0;
 };
 
+// Keys outside the keyspace that count in its ration.
+class OtherKeys {
+ public:
+  virtual ~OtherKeys() = default;
+  virtual size_t bytes() const = 0;
+  // Evicts one, if it finds one with at least this Eviction::Score.
+  virtual bool Evict(uint64_t score_min) = 0;
+};
+
 class Eviction {
  public:
   static constexpr size_t kSamplesMax = 64;
@@ -89,6 +98,13 @@ class Eviction {
     bool replaces_budget = false;  // while keys may be evicted, none is for the budget's sake
   };
   void Ration(KeyRation ration) { ration_ = ration; }
+  // They must outlive the object, or be taken away by null.
+  void set_others(OtherKeys* others) { others_ = others; }
+  size_t RationedBytes() const {
+    return keyspace_->usage().data_bytes() + (others_ == nullptr ? 0 : others_->bytes());
+  }
+  // The higher, the sooner the key goes.
+  uint64_t Score(const SampledKey& key) const;
   // Evicts until the keys are within their ration, or the slice is over.
   Outcome MeetRation();
   // MeetRation passes over partitions for which `spares` is true at the moment.
@@ -162,6 +178,8 @@ class Eviction {
   // Spills or evicts a key. kBehind: the disk is.
   Outcome FreeOne();
   Outcome MeetBudget(size_t wanted_bytes);
+  // A key of the keyspace or one of the others, whichever the policy prefers.
+  bool EvictEither();
   bool EvictAny();
   bool EvictS3Fifo();
   // Decides about the oldest key on trial; true if it went.
@@ -170,7 +188,6 @@ class Eviction {
   bool TakeBest(Candidate* best);
   bool FillPool();
   void Offer(const SampledKey& key);
-  uint64_t Score(const SampledKey& key) const;
   int64_t SliceNs() const;
   void NoteExceeded(bool exceeded);
 
@@ -184,6 +201,7 @@ class Eviction {
   EvictionPeers* peers_ = nullptr;  // null: there is one shard
   std::atomic<size_t> weight_bytes_{0};
   std::optional<KeyRation> ration_;
+  OtherKeys* others_ = nullptr;
   std::function<bool(PartitionId)> spares_;
   std::vector<UnixMs> inherited_at_;         // by partition
   const TakeVictim* take_victim_ = nullptr;  // while ShowVictim runs

@@ -93,9 +93,12 @@ TEST_CASE("a large slot is compared, swept and ended a part at a time") {
   REQUIRE(pair.keys(0).SetExpiry("large", pair.now().wall + 1) == Fault::kNone);
   pair.Deliver();
   const auto live_count = [&] {
-    return std::ranges::count_if(
-        pair.node(0).table().items(KeySlot("large")),
-        [&](const auto& named) { return named.second.item.live(pair.now().wall); });
+    ptrdiff_t count = 0;
+    pair.node(0).table().ForEach(KeySlot("large"), [&](const ItemTable::Entry& entry) {
+      count += entry.item.live(pair.now().wall) ? 1 : 0;
+      return true;
+    });
+    return count;
   };
   for (auto before = live_count(); before > 0 && ticks < 200; ++ticks) {
     pair.Pass(Coordinator::kTickUs);

@@ -291,9 +291,10 @@ std::string ShopSim::Play() {
 // What clients can see of a slot: deletions are forgotten by one owner after the other.
 uint64_t ShopSim::Shown(size_t node, Slot slot) const {
   uint64_t digest = 0;
-  for (const auto& [name, entry] : nodes_[node].coordinator->table().items(slot)) {
+  nodes_[node].coordinator->table().ForEach(slot, [&](const ItemTable::Entry& entry) {
     if (entry.item.live(NowAt(nodes_[node]).wall)) digest ^= entry.digest;
-  }
+    return true;
+  });
   return digest;
 }
 

@@ -5,6 +5,7 @@
 // would change their mode, and look whether there are any; only if none has, the change holds
 // (node/available/policy_change.h).
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -40,6 +41,14 @@ struct AvailablePolicy {
   std::string objection{};               // why the last one was refused; empty: it was not
 
   KeyMode ModeOf(DbIndex db, std::string_view key) const;
+  // Whether it is strong, and stays so. Without a call: most reads ask.
+  bool IsPlainlyStrong(DbIndex db, std::string_view key) const {
+    for (const AvailableRule& rule : rules) {
+      if (std::ranges::mismatch(rule.prefix, key).in1 == rule.prefix.end() && rule.db == db)
+        return false;
+    }
+    return !next;
+  }
   bool operator==(const AvailablePolicy&) const = default;
 };
 

@@ -205,6 +205,8 @@ enum class ChangesRead : uint8_t { kOk, kNotKept, kNoCluster, kNoPlace, kGap };
 // What all nodes of a cluster have in common beside their keys.
 enum class ClusterText : uint8_t { kUser, kLibrary, kSetting, kIndex };
 
+using TableVisitor = std::function<void(const PartitionTable&)>;
+
 class ClusterInterface {
  public:
   virtual ~ClusterInterface() = default;
@@ -213,9 +215,9 @@ class ClusterInterface {
                         const KeyRef& hint) = 0;
   // The error for a route of kRedirect: "MOVED 42 10.0.0.1:6379". Valid until the next call.
   virtual std::string_view Redirection(const Session& session, const Route& route) = 0;
-  // The quick way for most calls, which read one key of this partition: true if the route is local,
+  // The quick way for most calls, which read one key: true if the route is local,
   // and RouteOf need not be asked.
-  virtual bool AdmitsRead(Session& /*session*/, PartitionId /*partition*/) { return false; }
+  virtual bool AdmitsRead(Session& /*session*/, const KeyRef& /*key*/) { return false; }
   // Whether the command that runs may read a key of this partition that it has not named, as SORT does.
   virtual bool AdmitsLookup(PartitionId /*partition*/) { return true; }
   virtual const Command& AvailableForm(const Command& command) const { return command; }
@@ -223,6 +225,10 @@ class ClusterInterface {
   // Returns the next slot, kSlotCount at the end.
   virtual int ListAvailable(DbIndex db, int slot, size_t count_goal,
                             std::vector<std::string>* keys) = 0;
+  // Visits the tables of available keys: the partition's, or those of all that this node leads. The
+  // visitor keeps no entry, and calls nothing here.
+  virtual void VisitAvailable(DbIndex /*db*/, std::optional<PartitionId> /*partition*/,
+                              const TableVisitor& /*visit*/) const {}
   // Visits changes behind `*place`, "$" for now, of the partitions of which this node has a copy, and
   // moves the place on.
   virtual ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const = 0;

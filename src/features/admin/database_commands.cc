@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "command/cluster/available_keys.h"
 #include "command/context.h"
 #include "command/index_control.h"
 #include "command/persistence.h"
@@ -18,7 +19,7 @@ namespace {
 constexpr std::string_view kOnAllShards = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:ALL_SUCCEEDED";
 
 void Dbsize(CommandContext& context, ArgCursor /*args*/) {
-  size_t count = 0;
+  size_t count = CountAvailable(context.services.cluster, context.session.db).keys;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     count += keyspace->KeyCount(context.session.db);
   }

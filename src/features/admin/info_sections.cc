@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "command/cluster/available_keys.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/pubsub.h"
 #include "command/replication.h"
@@ -263,10 +264,13 @@ void KeyspaceSection(InfoWriter& out, const Services& services) {
   const UnixMs now(services.process->clock->WallMs());
   for (int64_t i = 0; i < services.process->options->databases; ++i) {
     const DbIndex db(static_cast<uint32_t>(i));
-    const size_t keys = Sum(services, [&](const Keyspace& k) { return k.KeyCount(db); });
+    const AvailableCounts available = CountAvailable(services.cluster, db);
+    const size_t keys =
+        available.keys + Sum(services, [&](const Keyspace& k) { return k.KeyCount(db); });
     if (keys == 0) continue;
-    const size_t expires =
-        Sum(services, [&](const Keyspace& k) { return k.usage().ExpiryCount(db); });
+    const size_t expires = available.expiries + Sum(services, [&](const Keyspace& k) {
+                             return k.usage().ExpiryCount(db);
+                           });
     int64_t average_ttl_ms = 0;
     for (Keyspace* keyspace : services.process->dataset->shards()) {
       average_ttl_ms = std::max(average_ttl_ms, keyspace->sampler().AverageTtlMs(db, now));

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/key_slot.h"
 #include "base/text.h"
+#include "command/cluster/available_keys.h"
 #include "command/scan_args.h"
 #include "command/stats/slot_figures.h"
 #include "command/yielder.h"
@@ -27,13 +28,15 @@ void VisitSlot(CommandContext& context, int slot, const Visit& visit) {
   const Keyspace& owner = context.services.process->dataset->Owner(partition);
   uint64_t position = 0;
   bool more = true;
+  const ClusterInterface* const cluster =
+      ClusterMapOf(context).IsLedHere(slot) ? context.services.cluster : nullptr;
   do {
-    position = owner.partitions().ScanPartition(context.session.db, partition, position,
-                                                [&](const Entry& entry) {
-                                                  if (more && KeySlot(entry.key()).value() == slot)
-                                                    more = visit(entry);
-                                                },
-                                                {.reads_values = false});
+    position = ScanBothKinds(cluster, owner, context.session.db, partition, position,
+                             [&](const Entry& entry) {
+                               if (more && KeySlot(entry.key()).value() == slot)
+                                 more = visit(entry);
+                             },
+                             {.reads_values = false});
   } while (more && position != 0);
 }
 
@@ -104,7 +107,8 @@ std::vector<SlotContent> ContentOf(CommandContext& context, Yielder& yielder, in
       ++of.keys;
       of.bytes += owner.usage().EntryBytes(entry);
     };
-    position = owner.partitions().ScanPartition(context.session.db, partition, position, count);
+    position = ScanBothKinds(context.services.cluster, owner, context.session.db, partition,
+                             position, count);
     yielder.Step(seen * 4);
   } while (position != 0);
   return content;
@@ -293,19 +297,19 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
   uint64_t position = cursor->position;
   int64_t seen = 0;
   do {
-    position = owner.partitions().ScanPartition(
-        context.session.db, partition, position,
-        [&](const Entry& entry) {
-          ++seen;
-          const int slot = KeySlot(entry.key()).value();
-          const bool is_wanted =
-              slot >= cursor->slot && slot < end && options.Matches(entry.key()) &&
-              !entry.ExpiredAt(context.now) &&
-              (!options.type ||
-               EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type));
-          if (is_wanted) keys.emplace_back(entry.key());
-        },
-        {.reads_values = false});
+    position =
+        ScanBothKinds(context.services.cluster, owner, context.session.db, partition, position,
+                      [&](const Entry& entry) {
+                        ++seen;
+                        const int slot = KeySlot(entry.key()).value();
+                        const bool is_wanted =
+                            slot >= cursor->slot && slot < end && options.Matches(entry.key()) &&
+                            !entry.ExpiredAt(context.now) &&
+                            (!options.type ||
+                             EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type));
+                        if (is_wanted) keys.emplace_back(entry.key());
+                      },
+                      {.reads_values = false});
   } while (position != 0 && seen < options.count);
   context.TellsData();
   if (position != 0) return reply(NextCursor(seed, cursor->slot, position), keys);

@@ -1,7 +1,7 @@
 #pragma once
 
 // GETVERSIONS and SETVERSION as clients find them. They work on available keys only, for which a node
-// has handlers of its own (node/available/available_commands.h); here they are refused.
+// has handlers of its own (node/available/available_call.h); here they are refused.
 
 #include "command/command_registry.h"
 

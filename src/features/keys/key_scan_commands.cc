@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/glob.h"
+#include "command/cluster/available_keys.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/reply_room.h"
@@ -49,8 +50,8 @@ int64_t ScanStep(const CommandContext& context, const Keyspace& owner, Partition
       met->keys.emplace_back(entry.key());
     }
   };
-  *position = owner.partitions().ScanPartition(context.session.db, partition, *position, visit,
-                                               {.reads_values = false, .failure = &met->failure});
+  *position = ScanBothKinds(context.services.cluster, owner, context.session.db, partition,
+                            *position, visit, {.reads_values = false, .failure = &met->failure});
   return seen;
 }
 
@@ -172,6 +173,11 @@ void Keys(CommandContext& context, ArgCursor args) {
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     keyspace->ForEach(context.session.db, visit, {.reads_values = false, .failure = &failure});
   }
+  if (const ClusterInterface* const cluster = context.services.cluster) {
+    cluster->VisitAvailable(context.session.db, {}, [&](const PartitionTable& table) {
+      table.ForEach([&](const Entry* entry) { visit(*entry); });
+    });
+  }
   context.reply.CloseArray(mark, count);
   if (failure.ok()) return;
   context.reply.out()->Truncate(reply_from);
@@ -195,9 +201,15 @@ void Randomkey(CommandContext& context, ArgCursor args) {
   // A shard in proportion to its keys, then a fair key of it.
   uint64_t total = 0;
   for (const Keyspace* keyspace : context.AllKeyspaces()) total += keyspace->KeyCount(db);
+  Rng& rng = context.AllKeyspaces()[0]->rng();
+  const size_t available = CountAvailable(context.services.cluster, db).keys;
+  if (available > 0 && rng.Below(total + available) < available) {
+    if (const auto key = RandomAvailableKey(context.services.cluster, db, rng, context.now))
+      return context.reply.Bulk(*key);
+  }
   const Entry* entry = nullptr;
   if (total > 0) {
-    uint64_t at = context.AllKeyspaces()[0]->rng().Below(total);
+    uint64_t at = rng.Below(total);
     for (Keyspace* keyspace : context.AllKeyspaces()) {
       if (at < keyspace->KeyCount(db)) {
         entry = keyspace->sampler().RandomKey(db, context.now);

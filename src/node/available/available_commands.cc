@@ -1,261 +1,193 @@
 #include "node/available/available_commands.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <optional>
-#include <string>
+#include <initializer_list>
 
-#include "base/parse_hex.h"
 #include "base/text.h"
-#include "command/cluster/cluster_interface.h"
-#include "command/expiry_args.h"
-#include "node/available/available_replies.h"
-#include "resp/errors.h"
 
 namespace torc::cluster {
 namespace {
 
-using available::Fault;
-using available::Keys;
 using available::Kind;
+using ItemChange = AvailableCommand::Change;
 
-// --- Strings
-
-bool ShowsSiblings(const CommandContext& context, std::string_view key) {
-  const AvailableRules& rules = context.services.cluster->cluster_map().policy->rules;
-  return !RuleOf(rules, context.session.db, key)->last_writer_wins;
-}
-
-void Get(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  if (!HasType(keys, key, Kind::kString, context.reply)) return;
-  const std::optional<std::string> value = keys.Get(key);
-  const bool may_tell = value && context.session.takes_attributes && context.reply.protocol() == 3;
-  const size_t count = may_tell && ShowsSiblings(context, key) ? keys.SiblingCount(key) : 1;
-  if (count > 1) {
-    context.reply.Attribute(1);
-    context.reply.Bulk("siblings");
-    context.reply.Integer(static_cast<int64_t>(count));
-  }
-  ReplyText(value, context.reply);
+constexpr AvailableCommand Conditional(AvailableCommand command) {
+  command.is_conditional = true;
+  return command;
 }
 
-void Mget(Keys& keys, CommandContext& context, ArgCursor args) {
-  const Argv names = args.Rest();
-  context.reply.Array(names.size());
-  for (const std::string_view key : names) {
-    const bool is_string = keys.TypeOf(key) == Kind::kString;
-    ReplyText(is_string ? keys.Get(key) : std::nullopt, context.reply);
-  }
+constexpr AvailableCommand RangeRemoval(std::string_view name, std::string_view read) {
+  return {name, ItemChange::kRemove, Kind::kZset, PartWords::kRange, 0, false, read};
 }
 
-void Strlen(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  if (!HasType(keys, key, Kind::kString, context.reply)) return;
-  context.reply.Integer(static_cast<int64_t>(keys.Get(key).value_or("").size()));
-}
+constexpr AvailableCommand kAnyRead;
+constexpr AvailableCommand kAvailableCommands[] = {
+    {.name = "set", .change = ItemChange::kSet, .options_at = 3},
+    {"setex", ItemChange::kSet},
+    {"psetex", ItemChange::kSet},
+    {"mset", ItemChange::kSet},
+    {.name = "msetex", .change = ItemChange::kSet, .options_at = 2},
+    {"bitop", ItemChange::kSet},
+    {"pfadd", ItemChange::kSet},
+    {"pfmerge", ItemChange::kSet},
+    Conditional({"setnx", ItemChange::kSet}),
+    Conditional({"msetnx", ItemChange::kSet}),
+    Conditional({"getset", ItemChange::kSet}),
+    Conditional({"getdel", ItemChange::kRemove}),
+    Conditional({"delifeq", ItemChange::kRemove}),
+    {"incr", ItemChange::kIncrement},
+    {"decr", ItemChange::kIncrement},
+    {"incrby", ItemChange::kIncrement},
+    {"decrby", ItemChange::kIncrement},
+    {"getex", ItemChange::kExpiry},
+    {"getversions", ItemChange::kGetVersions},
+    {"setversion", ItemChange::kSetVersion},
 
-// Reads the options of SET. Returns the new value's deadline.
-UnixMs TakeSetOptions(const Keys& keys, std::string_view key, CommandContext& context,
-                      ArgCursor& args) {
-  std::optional<int64_t> expires;
-  bool keeps = false;
-  while (args.ok() && !args.AtEnd()) {
-    if (const auto expiry = expires || keeps ? std::nullopt : TakeExpiry(args)) {
-      expires = DeadlineMs(*expiry, context.now, context.command.full_name, args);
-    } else if (!expires && args.Take("KEEPTTL")) {
-      keeps = true;
-    } else if (args.Take("NX") || args.Take("XX") || args.Take("GET")) {
-      args.Fail(kNeedsAgreement);
-    } else {
-      args.FailSyntax();
-    }
-  }
-  return keeps ? keys.ExpiryOf(key) : UnixMs(expires.value_or(0));
-}
+    {"del", ItemChange::kRemove},
+    {"unlink", ItemChange::kRemove},
+    {.name = "delex", .change = ItemChange::kRemove, .options_at = 2},
+    {.name = "expire", .change = ItemChange::kExpiry, .options_at = 3},
+    {.name = "pexpire", .change = ItemChange::kExpiry, .options_at = 3},
+    {.name = "expireat", .change = ItemChange::kExpiry, .options_at = 3},
+    {.name = "pexpireat", .change = ItemChange::kExpiry, .options_at = 3},
+    {"persist", ItemChange::kExpiry},
+    {"restore", ItemChange::kReplace},
+    {"memory|usage"},
 
-void Set(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  const std::string_view value = args.Next();
-  const UnixMs until = TakeSetOptions(keys, key, context, args);
-  if (!args.Done(context.reply)) return;
-  if (IsFine(keys.Set(key, value, until), context.reply)) context.reply.Ok();
-}
+    {"hset", ItemChange::kSet, Kind::kHash, PartWords::kPairs},
+    {"hmset", ItemChange::kSet, Kind::kHash, PartWords::kPairs},
+    {"hsetex", ItemChange::kSet, Kind::kHash, PartWords::kCountedPairs, 2},
+    Conditional({"hsetnx", ItemChange::kSet, Kind::kHash, PartWords::kFirst}),
+    {"hincrby", ItemChange::kIncrement, Kind::kHash, PartWords::kFirst},
+    {"hdel", ItemChange::kRemove, Kind::kHash, PartWords::kEach},
+    Conditional({"hgetdel", ItemChange::kRemove, Kind::kHash, PartWords::kCounted}),
+    {"hgetex", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted},
+    {"hexpire", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted, 3},
+    {"hpexpire", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted, 3},
+    {"hexpireat", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted, 3},
+    {"hpexpireat", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted, 3},
+    {"hpersist", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted},
 
-void GetVersions(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  if (!HasType(keys, key, Kind::kString, context.reply)) return;
-  Keys::Versions versions = keys.GetVersions(key);
-  if (versions.values.size() > 1 && !ShowsSiblings(context, key)) versions.values.resize(1);
-  context.reply.Array(2);
-  context.reply.Bulk(Hex(versions.context));
-  context.reply.Array(versions.values.size());
-  for (const std::string& value : versions.values) context.reply.Bulk(value);
-}
+    {"sadd", ItemChange::kSet, Kind::kSet, PartWords::kEach},
+    {"srem", ItemChange::kRemove, Kind::kSet, PartWords::kEach},
+    Conditional({"smove", ItemChange::kSet, Kind::kSet, PartWords::kLast}),
+    {"sinterstore", ItemChange::kReplace},
+    {"sunionstore", ItemChange::kReplace},
+    {"sdiffstore", ItemChange::kReplace},
 
-void SetVersion(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  const std::string seen = ParseHexBytes(args.Next()).value_or("");
-  const std::string_view value = args.Next();
-  const UnixMs until = TakeSetOptions(keys, key, context, args);
-  if (!args.Done(context.reply)) return;
-  Fault fault = keys.SetVersion(key, seen, value, until);
-  const bool has_siblings =
-      fault == Fault::kTooManySiblings || (fault == Fault::kNone && keys.SiblingCount(key) > 1);
-  if (has_siblings && !ShowsSiblings(context, key)) fault = keys.Set(key, value, until);
-  if (IsFine(fault, context.reply)) context.reply.Ok();
-}
-
-void SetWithTime(Keys& keys, CommandContext& context, ArgCursor args, ExpiryUnit unit) {
-  const std::string_view key = args.Key();
-  const ExpiryArg expiry = {unit, args.Next()};
-  const std::string_view value = args.Next();
-  const int64_t until = DeadlineMs(expiry, context.now, context.command.full_name, args);
-  if (!args.Done(context.reply)) return;
-  if (IsFine(keys.Set(key, value, UnixMs(until)), context.reply)) context.reply.Ok();
-}
-
-void Setex(Keys& keys, CommandContext& context, ArgCursor args) {
-  SetWithTime(keys, context, args, ExpiryUnit::kSecondsFromNow);
-}
-void Psetex(Keys& keys, CommandContext& context, ArgCursor args) {
-  SetWithTime(keys, context, args, ExpiryUnit::kMsFromNow);
-}
-
-void Add(Keys& keys, CommandContext& context, std::string_view key, int64_t by) {
-  int64_t result = 0;
-  if (IsFine(keys.Increment(key, by, &result), context.reply)) context.reply.Integer(result);
-}
-
-void Incr(Keys& keys, CommandContext& context, ArgCursor args) {
-  Add(keys, context, args.Key(), 1);
-}
-void Decr(Keys& keys, CommandContext& context, ArgCursor args) {
-  Add(keys, context, args.Key(), -1);
-}
-void Incrby(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  const int64_t by = args.Integer();
-  if (args.Done(context.reply)) Add(keys, context, key, by);
-}
-void Decrby(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  const int64_t by = args.Integer();
-  if (by == INT64_MIN) args.Fail(errors::kDecrementOverflow);
-  if (args.Done(context.reply)) Add(keys, context, key, -by);
-}
-
-// --- Keys of any type
-
-void Del(Keys& keys, CommandContext& context, ArgCursor args) {
-  int64_t count = 0;
-  for (const std::string_view key : args.Rest()) count += keys.Delete(key) ? 1 : 0;
-  context.reply.Integer(count);
-}
-
-void Exists(Keys& keys, CommandContext& context, ArgCursor args) {
-  int64_t count = 0;
-  for (const std::string_view key : args.Rest()) count += keys.TypeOf(key) ? 1 : 0;
-  context.reply.Integer(count);
-}
-
-void Type(Keys& keys, CommandContext& context, ArgCursor args) {
-  constexpr std::string_view kNames[] = {"string", "hash", "set", "zset"};
-  const std::optional<Kind> type = keys.TypeOf(args.Key());
-  context.reply.SimpleString(type ? kNames[static_cast<size_t>(*type)] : "none");
-}
-
-void ReplyTime(Keys& keys, CommandContext& context, ArgCursor args, bool in_seconds,
-               bool is_from_now) {
-  const std::string_view key = args.Key();
-  if (!keys.TypeOf(key)) return context.reply.Integer(-2);
-  const UnixMs at = keys.ExpiryOf(key);
-  if (at == UnixMs()) return context.reply.Integer(-1);
-  const int64_t ms = is_from_now ? at - context.now : at.value();
-  context.reply.Integer(in_seconds ? (ms + (is_from_now ? 500 : 0)) / 1000 : ms);
-}
-
-void Ttl(Keys& keys, CommandContext& context, ArgCursor args) {
-  ReplyTime(keys, context, args, true, true);
-}
-void Pttl(Keys& keys, CommandContext& context, ArgCursor args) {
-  ReplyTime(keys, context, args, false, true);
-}
-void Expiretime(Keys& keys, CommandContext& context, ArgCursor args) {
-  ReplyTime(keys, context, args, true, false);
-}
-void Pexpiretime(Keys& keys, CommandContext& context, ArgCursor args) {
-  ReplyTime(keys, context, args, false, false);
-}
-
-void SetTime(Keys& keys, CommandContext& context, ArgCursor args, ExpiryUnit unit) {
-  const std::string_view key = args.Key();
-  const int64_t value = args.Integer();
-  const std::optional<int64_t> at = DeadlineFrom(value, unit, context.now);
-  if (!at) args.Fail(errors::InvalidExpireTime(context.command.full_name));
-  if (!args.AtEnd()) args.Fail(kNeedsAgreement);
-  if (!args.Done(context.reply)) return;
-  if (!keys.TypeOf(key)) return context.reply.Integer(0);
-  // 0 would mean that there is no end.
-  const Fault fault = keys.SetExpiry(key, UnixMs(std::max<int64_t>(*at, 1)));
-  if (IsFine(fault, context.reply)) context.reply.Integer(1);
-}
-
-void Expire(Keys& keys, CommandContext& context, ArgCursor args) {
-  SetTime(keys, context, args, ExpiryUnit::kSecondsFromNow);
-}
-void Pexpire(Keys& keys, CommandContext& context, ArgCursor args) {
-  SetTime(keys, context, args, ExpiryUnit::kMsFromNow);
-}
-void Expireat(Keys& keys, CommandContext& context, ArgCursor args) {
-  SetTime(keys, context, args, ExpiryUnit::kUnixSeconds);
-}
-void Pexpireat(Keys& keys, CommandContext& context, ArgCursor args) {
-  SetTime(keys, context, args, ExpiryUnit::kUnixMs);
-}
-
-void Persist(Keys& keys, CommandContext& context, ArgCursor args) {
-  const std::string_view key = args.Key();
-  if (keys.ExpiryOf(key) == UnixMs()) return context.reply.Integer(0);
-  if (IsFine(keys.SetExpiry(key, UnixMs()), context.reply)) context.reply.Integer(1);
-}
-
-constexpr NamedHandler kKeyHandlers[] = {
-    {"get", Get},
-    {"mget", Mget},
-    {"strlen", Strlen},
-    {"set", Set},
-    {"getversions", GetVersions},
-    {"setversion", SetVersion},
-    {"setex", Setex},
-    {"psetex", Psetex},
-    {"incr", Incr},
-    {"decr", Decr},
-    {"incrby", Incrby},
-    {"decrby", Decrby},
-    {"del", Del},
-    {"unlink", Del},
-    {"exists", Exists},
-    {"type", Type},
-    {"ttl", Ttl},
-    {"pttl", Pttl},
-    {"expiretime", Expiretime},
-    {"pexpiretime", Pexpiretime},
-    {"expire", Expire},
-    {"pexpire", Pexpire},
-    {"expireat", Expireat},
-    {"pexpireat", Pexpireat},
-    {"persist", Persist},
+    {"zadd", ItemChange::kSet, Kind::kZset, PartWords::kScored, 2},
+    {"geoadd", ItemChange::kSet, Kind::kZset, PartWords::kPlaces, 2},
+    {"zrem", ItemChange::kRemove, Kind::kZset, PartWords::kEach},
+    RangeRemoval("zremrangebyrank", "zrange"),
+    RangeRemoval("zremrangebyscore", "zrangebyscore"),
+    RangeRemoval("zremrangebylex", "zrangebylex"),
+    {"zinterstore", ItemChange::kReplace},
+    {"zunionstore", ItemChange::kReplace},
+    {"zdiffstore", ItemChange::kReplace},
+    {"zrangestore", ItemChange::kReplace},
+    {"geosearchstore", ItemChange::kReplace},
 };
+
+bool IsAnyWordOf(std::string_view word, std::initializer_list<std::string_view> words) {
+  return std::ranges::any_of(words,
+                             [=](std::string_view each) { return EqualsIgnoreCase(word, each); });
+}
+
+bool IsOfMergedType(const Command& command) {
+  using enum torc::Group;
+  constexpr torc::Group kGroups[] = {kGeneric,   kString,      kHash,   kSet,
+                                     kSortedSet, kHyperLogLog, kBitmap, kGeo};
+  return std::ranges::count(kGroups, command.spec.group) > 0;
+}
+
+// The arguments from `first` to before `end` hold a part in each `step`, at `offset`.
+struct PartRun {
+  size_t first = 0;
+  size_t end = 0;
+  size_t step = 1;
+  size_t offset = 0;
+};
+
+PartRun CountedRun(Argv argv, size_t count_at, size_t step) {
+  if (count_at >= argv.size()) return {};
+  const size_t count = std::min<uint64_t>(ParseUint64(argv[count_at]).value_or(0), argv.size());
+  return {count_at + 1, std::min(count_at + 1 + count * step, argv.size()), step};
+}
+
+PartRun PartRunOf(PartWords parts, Argv argv) {
+  size_t at = 2;
+  switch (parts) {
+    case PartWords::kFirst:
+      return {2, 3};
+    case PartWords::kLast:
+      return {argv.size() - 1, argv.size()};
+    case PartWords::kEach:
+      return {2, argv.size()};
+    case PartWords::kPairs:
+      return {2, argv.size(), 2};
+    case PartWords::kScored:
+    case PartWords::kPlaces: {
+      while (at < argv.size() && IsAnyWordOf(argv[at], {"NX", "XX", "GT", "LT", "CH", "INCR"}))
+        ++at;
+      const size_t numbers = parts == PartWords::kScored ? 1 : 2;
+      return {at, argv.size(), numbers + 1, numbers};
+    }
+    case PartWords::kCounted:
+    case PartWords::kCountedPairs:
+      while (at < argv.size() && !EqualsIgnoreCase(argv[at], "FIELDS")) ++at;
+      return CountedRun(argv, at + 1, parts == PartWords::kCounted ? 1 : 2);
+    default:
+      return {};
+  }
+}
 
 }  // namespace
 
-AvailableHandler FindAvailableHandler(std::string_view name) {
-  for (const auto handlers : {std::span<const NamedHandler>(kKeyHandlers), FieldHandlers()}) {
-    const auto at = std::ranges::find(handlers, name, &NamedHandler::name);
-    if (at != handlers.end()) return at->handler;
+const AvailableCommand* FindAvailableCommand(const Command& command) {
+  const std::string& name = command.full_name;
+  const auto* const found = std::ranges::find(kAvailableCommands, name, &AvailableCommand::name);
+  if (found != std::end(kAvailableCommands)) return found;
+  const bool reads = command.Has(kReadonly) && IsOfMergedType(command) &&
+                     command.spec.keys[0].begin != KeySpec::Begin::kNone;
+  return reads && name != "sort_ro" && !name.starts_with("mc.") ? &kAnyRead : nullptr;
+}
+
+std::string_view WhyNotAvailable(const Command& command) {
+  const std::string& name = command.full_name;
+  const torc::Group group = command.spec.group;
+  if (group == torc::Group::kScripting || group == torc::Group::kTransactions)
+    return "another node could change the key meanwhile";
+  if (!IsOfMergedType(command)) return "only strings, hashes, sets and sorted sets are merged";
+  if (name.find("pop") != std::string::npos) return "two nodes could hand out the same member";
+  if (name.starts_with("mc.")) return "they keep no flags or CAS values";
+  if (name.starts_with("sort")) return "it may read and write keys of both kinds";
+  if (group == torc::Group::kGeo) return "use GEOSEARCH or GEOSEARCHSTORE";
+  if (group == torc::Group::kGeneric) return "what another node writes meanwhile would stay behind";
+  return "of two such changes on different nodes, one would be lost";
+}
+
+bool HasOption(const AvailableCommand& command, Argv argv,
+               std::initializer_list<std::string_view> words) {
+  if (command.options_at == 0 || argv.size() <= command.options_at) return false;
+  const PartRun data =
+      command.name == "msetex" ? CountedRun(argv, 1, 2) : PartRunOf(command.parts, argv);
+  for (size_t i = command.options_at; i < argv.size(); ++i) {
+    if ((i < data.first || i >= data.end) && IsAnyWordOf(argv[i], words)) return true;
   }
-  return nullptr;
+  return false;
+}
+
+bool IsConditional(const AvailableCommand& command, Argv argv) {
+  return command.is_conditional ||
+         HasOption(command, argv,
+                   {"NX", "XX", "GT", "LT", "GET", "FNX", "FXX", "IFEQ", "IFNE", "IFDEQ", "IFDNE"});
+}
+
+std::vector<std::string_view> PartsNamedBy(PartWords parts, Argv argv) {
+  const PartRun run = PartRunOf(parts, argv);
+  std::vector<std::string_view> named;
+  for (size_t i = run.first + run.offset; i < run.end; i += run.step) named.push_back(argv[i]);
+  return named;
 }
 
 }  // namespace torc::cluster

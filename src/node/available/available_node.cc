@@ -4,12 +4,9 @@
 #include <chrono>
 #include <utility>
 
-#include "available/keys.h"
-#include "available/read_repair.h"
 #include "base/hash.h"
 #include "base/key_slot.h"
 #include "base/sanitizers.h"
-#include "command/key_extraction.h"
 #include "net/clock.h"
 #include "node/available/mode_survey.h"
 #include "node/driver/boot_clock.h"
@@ -26,12 +23,10 @@ constexpr std::chrono::milliseconds kLockPatience(2);
 // For how long a turn takes frames in, and how many may wait.
 constexpr int64_t kInboxUs = 2000;
 constexpr size_t kInboxBytesMax = size_t{64} << 20;
-constexpr std::string_view kNoRoomForHints =
-    "OOM this node stands in for the owners of the key, and has reached cluster-hint-memory";
 
 // The handler of all forms.
-void RunForm(CommandContext& context, ArgCursor args) {
-  static_cast<CallRouter*>(context.services.cluster)->available().Run(context, args);
+void RunForm(CommandContext& context, ArgCursor /*args*/) {
+  static_cast<CallRouter*>(context.services.cluster)->available().Run(context);
 }
 
 bool Raise(std::atomic<uint64_t>* mark, uint64_t to) {
@@ -68,72 +63,27 @@ std::unique_lock<std::timed_mutex> LockIfSoon(std::timed_mutex& mutex) {
 }  // namespace
 
 AvailableNode::AvailableNode(const std::vector<std::string>& prefixes,
-                             std::string_view cluster_name, const CommandRegistry& commands)
-    : cluster_(HashBytes(cluster_name, 0)), forms_(commands.size()), handlers_(commands.size()) {
+                             std::string_view cluster_name, const ProcessServices& process)
+    : cluster_(HashBytes(cluster_name, 0)),
+      process_(process),
+      forms_(process.commands->size()),
+      meter_(static_cast<size_t>(process.dataset->partition_count())) {
+  options_.keyspace = process.dataset->shards()[0]->options();
   AvailablePolicy policy;
   for (const std::string& prefix : prefixes) {
     if (!prefix.empty()) policy.rules.push_back({.prefix = prefix});
   }
   if (!policy.rules.empty()) policy_ = std::make_shared<const AvailablePolicy>(std::move(policy));
-  for (const Command& command : commands.all()) {
-    handlers_[command.index] = FindAvailableHandler(command.full_name);
-    if (handlers_[command.index] == nullptr) continue;
+  for (const Command& command : process.commands->all()) {
+    const AvailableCommand* const how = FindAvailableCommand(command);
+    if (how == nullptr) continue;
     auto form = std::make_unique<Command>(command);
     form->handler = RunForm;
-    // It runs on its client's shard, and nobody is told when what it has read changes.
+    // It runs on its client's shard.
     form->reach = Reach::kSession;
     form->has_one_key = form->reads_one_key = false;
-    form->spec.flags &= ~uint32_t{kReadonly};
-    forms_[command.index] = std::move(form);
+    forms_[command.index] = {&command, how, std::move(form)};
   }
-}
-
-const Command* AvailableNode::FormOf(const Command& command) const {
-  return forms_[command.index].get();
-}
-
-AvailableNode::Ran AvailableNode::Run(CommandContext& context, ArgCursor args, Copies copies) {
-  const std::lock_guard lock(mutex_);
-  if (context.command.Has(kDenyOom) && !coordinator_->HasRoomFor(args.Peek())) {
-    context.reply.Error(kNoRoomForHints);
-    return {};
-  }
-  coordinator_->Want(copies);
-  available::Keys keys(coordinator_.get(), {BootNow(), context.now}, cluster_,
-                       context.session.db.value());
-  handlers_[context.command.index](keys, context, args);
-  // What was changed before may be on its way yet.
-  return {coordinator_->batch(), coordinator_->has_output() && !std::exchange(is_woken_, true)};
-}
-
-void AvailableNode::Prefetch(std::span<const std::string_view> names) const {
-  const std::lock_guard lock(mutex_);
-  coordinator_->table().Prefetch(names);
-}
-
-uint64_t AvailableNode::Fetch(DbIndex db, const Command& command, Argv argv) {
-  const std::string_view field = argv.size() == 3 ? command.PartOf(argv) : "";
-  const auto keys = KeysOf(command, argv);
-  const std::lock_guard lock(mutex_);
-  for (const KeyArgument& key : *keys) {
-    const available::KeyName name = {argv[key.position], db.value()};
-    if (name.text.size() + field.size() > available::kNameBytesMax) continue;
-    coordinator_->Fetch(field.empty() ? ScopeOfKey(name) : ScopeOfField(name, field));
-  }
-  return coordinator_->batch();
-}
-
-int AvailableNode::List(DbIndex db, int slot, size_t count_goal, UnixMs now,
-                        std::vector<std::string>* keys) {
-  constexpr size_t kItemsMax = 10'000;  // others wait for the lock
-  const std::lock_guard lock(mutex_);
-  const available::Keys all(coordinator_.get(), {BootNow(), now}, cluster_, db.value());
-  for (size_t items = 0; slot < kSlotCount && items < std::min(count_goal, kItemsMax); ++slot) {
-    const Slot at(static_cast<uint16_t>(slot));
-    items += coordinator_->table().items(at).size();
-    all.List(at, keys);
-  }
-  return slot;
 }
 
 void AvailableNode::Show(InfoWriter& out) const {
@@ -165,17 +115,16 @@ void AvailableNode::Show(InfoWriter& out) const {
 std::optional<std::string> AvailableNode::Survey() {
   constexpr size_t kItemsPerStep = 20'000;
   if (!survey_) return std::nullopt;
-  const UnixMs now = WallClockNow();
   const std::unique_lock lock = LockIfSoon(mutex_);
+  if (lock) values_->SetNow({BootNow(), WallClockNow()});
   for (size_t count = 0; survey_->slot < kSlotCount;) {
     if (!lock || count > kItemsPerStep) return std::nullopt;
-    for (const available::ItemTable::Named* named :
+    for (const available::ItemTable::Entry& entry :
          coordinator_->table().Walk(&*survey_, kItemsPerStep)) {
       ++count;
-      const available::KeyName key = available::PartsOf(named->first).key;
+      const available::KeyName key = available::PartsOf(entry.name).key;
       if (policy_->ModeOf(DbIndex(key.db), key.text) != KeyMode::kChanging) continue;
-      const available::Keys keys(coordinator_.get(), {BootNow(), now}, cluster_, key.db);
-      if (!named->second.item.live(now) || !keys.TypeOf(key.text)) continue;
+      if (!values_->Has(key)) continue;
       survey_.reset();
       return ObjectionTo("available", DbIndex(key.db), key.text);
     }
@@ -246,19 +195,25 @@ bool AvailableNode::TakeBatch(UnixMs wall) {
   std::unique_lock lock = LockIfSoon(mutex_);
   if (!lock) return false;
   const available::Now now = {BootNow(), wall};
+  BeginChanges(now);
   TakeWhatWaits(now);
   const bool is_tick = now.mono >= next_tick_;
+  if (is_tick || is_settling_) is_settling_ = values_->SettleSome();
+  is_behind_ |= is_settling_;
   if (is_tick) {
     next_tick_ = now.mono + Coordinator::kTickUs;
     Snapshot();
     LogRepair(now.mono);
     coordinator_->Tick(now);
+    WeighPartitions();
   }
+  EndChanges();
   Coordinator::Output output = coordinator_->TakeOutput();
   taken_ = {output.batch, coordinator_->stored(Copies::kMost), coordinator_->stored(Copies::kAll)};
   Raise(&fetched_, coordinator_->fetched());
   is_woken_ = false;
   lock.unlock();
+  changed_bytes_ += output.log.size();
   std::ranges::move(output.frames, std::back_inserter(unsent_));
   unwritten_ = unwritten_.empty() ? std::move(output.log) : std::move(unwritten_) + output.log;
   return !is_broken() || is_tick;

@@ -13,6 +13,7 @@
 //
 // Until there is a policy it has no table and no file, and other keys pay one test of a pointer.
 
+#include <absl/functional/function_ref.h>
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -34,6 +35,7 @@
 #include "command/stats/info.h"
 #include "node/available/available_commands.h"
 #include "node/available/available_log.h"
+#include "node/available/available_values.h"
 #include "persist/work_queue.h"
 #include "torc/env.h"
 #include "torc/status.h"
@@ -43,14 +45,16 @@ namespace torc::cluster {
 class AvailableNode {
  public:
   // `prefixes` are as configured; they hold until CLUSTER POLICY changes something.
+  // `process` must outlive it.
   AvailableNode(const std::vector<std::string>& prefixes, std::string_view cluster_name,
-                const CommandRegistry& commands);
+                const ProcessServices& process);
   AvailableNode(const AvailableNode&) = delete;
   AvailableNode& operator=(const AvailableNode&) = delete;
 
   // --- Any thread
-  // The command as it runs on available keys; null: it needs agreement.
-  const Command* FormOf(const Command& command) const;
+  // The command as it runs on available keys, and what it does to them; null: it is refused.
+  const Command* FormOf(const Command& command) const { return forms_[command.index].form.get(); }
+  const AvailableCommand* HowOf(const Command& command) const { return forms_[command.index].how; }
   // Nothing can be written down just now.
   bool is_broken() const { return broken_.load(std::memory_order_relaxed); }
   // All batches up to this one are safe here, and at so many nodes as far as they wanted that.
@@ -61,20 +65,38 @@ class AvailableNode {
   uint64_t fetched() const { return fetched_.load(std::memory_order_acquire); }
   // INFO's section.
   void Show(InfoWriter& out) const;
+  ValueMeter& meter() { return meter_; }
+  // Whether events of expiry and of other nodes' writes are kept for TakeEvents.
+  void WantEvents(bool wants) {
+    if (wants_events_ != wants) wants_events_ = wants;
+  }
+  // Takes over the settings, and adds the counts since the last call. With all shards.
+  void Follow(const EngineOptions& options, KeyspaceStats* stats);
+  // True at the first call.
+  bool TakeFirstWarning() { return !has_warned_ && !has_warned_.exchange(true); }
 
-  // --- Any thread that has been told of a policy
+  // --- Any thread that has been told of a policy (available_node_keys.cc)
   struct Ran {
     uint64_t batch = 0;  // that the reply waits for
     bool wakes = false;  // the consensus thread has to hear of it
+    KeyEvents events{};
   };
   // Runs a command that FormOf has returned.
-  Ran Run(CommandContext& context, ArgCursor args, available::Copies copies);
-  // As Table::Prefetch.
-  void Prefetch(std::span<const std::string_view> names) const;
+  Ran Run(const CommandContext& context, available::Copies copies);
+  KeyEvents TakeEvents();
+  void Prefetch(DbIndex db, std::span<const PreparedCommand> commands);
   // Asks the other copies for what the call will read. Returns the batch.
   uint64_t Fetch(DbIndex db, const Command& command, Argv argv);
   // As ClusterInterface::ListAvailable.
   int List(DbIndex db, int slot, size_t count_goal, UnixMs now, std::vector<std::string>* keys);
+  using IsChosen = absl::FunctionRef<bool(PartitionId)>;
+  // The values stand still meanwhile.
+  void Read(absl::FunctionRef<void(const Keyspace&)> read);
+  // Removes the keys of one database or all, in some slots from `*slot` on, and moves that on.
+  Ran Flush(std::optional<DbIndex> db, IsChosen is_chosen, int* slot, available::Copies copies);
+  // Removes the best of a few keys, if its Eviction::Score at that shard is at least `score_min`. It has
+  // the event if it did.
+  Ran Evict(std::span<const PartitionId> partitions, uint64_t score_min, Shard* shard);
 
   // --- The consensus thread's
   struct Disks {
@@ -100,6 +122,8 @@ class AvailableNode {
   // For `retention`'s hints. Frames of the nodes `ignored` are dropped.
   void Configure(const available::Retention& retention, std::set<NodeId> ignored);
   uint64_t log_bytes() const;
+  // What has changed since it was last set to 0, in bytes of the log.
+  size_t& changed_bytes() { return changed_bytes_; }
   void RepairNow();
   // As Coordinator::DropBefore.
   size_t DropBefore(UnixMs time);
@@ -114,6 +138,21 @@ class AvailableNode {
   void Close(UnixMs wall);
 
  private:
+  struct Form {
+    const Command* command = nullptr;
+    const AvailableCommand* how = nullptr;
+    std::unique_ptr<Command> form{};
+  };
+
+  // --- available_node_keys.cc; with the lock
+  // Around whatever changes items.
+  void BeginChanges(available::Now now);
+  Ran EndChanges();
+  void MoveStats(KeyspaceStats* to);
+  // Of the keys that have items in the slot, due or not.
+  std::vector<std::pair<uint32_t, std::string>> KeysIn(Slot slot) const;
+  void WeighPartitions();
+
   // --- available_node_files.cc
   Status ReadPolicy();
   Status Open();
@@ -135,16 +174,22 @@ class AvailableNode {
   bool is_in_batch() const { return !is_broken() && !(unwritten_.empty() && unsent_.empty()); }
 
   const uint64_t cluster_;
-  std::vector<std::unique_ptr<Command>> forms_;  // by the commands' index
-  std::vector<AvailableHandler> handlers_;       // likewise
+  const ProcessServices& process_;
+  std::vector<Form> forms_;  // by the commands' index
 
   mutable std::timed_mutex mutex_;
-  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next two
-  std::shared_ptr<const AvailablePolicy> policy_;        // which only the consensus thread changes
-  bool is_woken_ = false;                                // that thread, for what has changed
+  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next four
+  EngineOptions options_;                                // a copy
+  std::unique_ptr<AvailableValues> values_;
+  std::shared_ptr<const AvailablePolicy> policy_;  // which only the consensus thread changes
+  bool is_woken_ = false;                          // that thread, for what has changed
   std::array<std::atomic<uint64_t>, available::kCopiesKinds> kept_{};
   std::atomic<uint64_t> fetched_ = 0;
   std::atomic<bool> broken_ = false;
+  ValueMeter meter_;
+  std::atomic<bool> wants_events_ = false;
+  std::atomic<bool> has_events_ = false;
+  std::atomic<bool> has_warned_ = false;
 
   // The consensus thread's own.
   Disks disks_;
@@ -157,7 +202,9 @@ class AvailableNode {
   std::optional<available::Layout> layout_;
   available::Retention retention_;
   bool repairs_now_ = false;
-  bool is_behind_ = false;  // the last turn has left some of it
+  bool is_behind_ = false;    // the last turn has left some of it
+  bool is_settling_ = false;  // more keys are due than the last turn has removed
+  size_t changed_bytes_ = 0;
   std::unique_ptr<AvailableLog> log_;
   // The last batch, and those that other nodes had by then: as kept_.
   std::array<uint64_t, available::kCopiesKinds> taken_{};

@@ -95,7 +95,9 @@ Status AvailableNode::Adopt(const AvailablePolicy& policy) {
 }
 
 Status AvailableNode::Open() {
+  const std::lock_guard lock(mutex_);
   auto coordinator = std::make_unique<available::Coordinator>(self_);
+  auto values = std::make_unique<AvailableValues>(coordinator.get(), &options_, &meter_, process_);
   log_ = std::make_unique<AvailableLog>(disks_.disk, disks_.directory, disks_.boot);
   const available::Now now = {BootNow(), WallClockNow()};
   const auto found =
@@ -115,22 +117,20 @@ Status AvailableNode::Open() {
   coordinator->BeginWriting(available::WriterId(seed_ | 1),
                             found->is_whole && found->damage.empty() && !is_short);
   TORC_RETURN_IF_ERROR(log_->Begin(coordinator->WriterRecord()));
-  const std::lock_guard lock(mutex_);
   coordinator_ = std::move(coordinator);
+  values_ = std::move(values);
+  values_->SetNow(now);
   return Status::Ok();
 }
 
 Status AvailableNode::CheckPrefixes() const {
   for (int i = 0; i < kSlotCount; ++i) {
-    for (const auto& [name, entry] : coordinator_->table().items(Slot(static_cast<uint16_t>(i)))) {
-      const available::KeyName key = available::PartsOf(name).key;
-      if (RuleOf(policy_->rules, DbIndex(key.db), key.text) != nullptr ||
-          !entry.item.live(WallClockNow()))
-        continue;
+    for (const auto& [db, key] : KeysIn(Slot(static_cast<uint16_t>(i)))) {
+      if (RuleOf(policy_->rules, DbIndex(db), key) != nullptr || !values_->Has({key, db})) continue;
       return Status::InvalidArgument(
           Format("%s has the available key '%s', which no cluster-available-prefix begins: set the "
                  "prefixes as they were, delete such keys, and then take the prefix away",
-                 disks_.directory.c_str(), std::string(key.text).c_str()));
+                 disks_.directory.c_str(), key.c_str()));
     }
   }
   return Status::Ok();

@@ -1,27 +1,33 @@
 #include "node/available/shard_available.h"
 
-#include <absl/container/inlined_vector.h>
-
 #include <algorithm>
 
 #include "base/key_slot.h"
+#include "base/release_feature.h"
 #include "base/text.h"
 #include "command/key_extraction.h"
 #include "node/available/available_node.h"
 #include "node/shard/call_slot.h"
+#include "node/shard/shard_state.h"
+#include "node/txn/call_keys.h"
 #include "resp/errors.h"
+#include "resp/resp_text.h"
 
 namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kMixed =
     "ERR a command cannot have both available keys and others (cluster-available-prefix)";
-constexpr std::string_view kInTransaction =
-    "ERR transactions do not work on available keys, which nodes change without agreement "
-    "(cluster-available-prefix)";
+constexpr std::string_view kNotOnTheseKeys =
+    " does not work on available keys, which nodes change without agreement "
+    "(cluster-available-prefix): ";
+constexpr std::string_view kOnlyOneCopy =
+    "its condition would hold for one node's copy only. If that is enough, set "
+    "cluster-available-conditions yes";
 constexpr std::string_view kNotWritten =
     "MISCONF Available keys cannot be written down just now: see the log of the server";
 constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
+constexpr int64_t kHeldRetryUs = 2000;
 
 // What read-copies says is for strong keys: here only a client asks for more than one copy.
 bool ReadsSeveral(const Session& session, const Command& command) {
@@ -30,9 +36,14 @@ bool ReadsSeveral(const Session& session, const Command& command) {
   return command.Has(kReadonly) && level.copies != ReadCopies::kConfigured && !takes_any;
 }
 
-available::Copies CopiesFor(WriteCopies wanted) {
-  if (wanted == WriteCopies::kOne) return available::Copies::kOne;
-  return wanted == WriteCopies::kAll ? available::Copies::kAll : available::Copies::kMost;
+// They do to each of their keys what they would do to it alone.
+bool SplitsByKey(const Command& command) {
+  constexpr std::string_view kNames[] = {"mget", "mset", "del", "unlink", "exists", "touch"};
+  return std::ranges::count(kNames, command.full_name) > 0;
+}
+
+std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db) {
+  return command.full_name == "flushdb" ? std::optional(db) : std::nullopt;
 }
 
 }  // namespace
@@ -41,7 +52,8 @@ available::Copies CopiesFor(WriteCopies wanted) {
 
 std::optional<KeyMode> ShardAvailable::ModeOf(DbIndex db, const Command& command, Argv argv,
                                               const KeyRef& hint) const {
-  const AvailablePolicy& policy = *parts_.cluster_map->policy;
+  if ((command.spec.keys[0].use & kKeyNotKey) != 0) return KeyMode::kStrong;
+  const AvailablePolicy& policy = *cluster_map_.policy;
   const DbIndex target = command.Has(kWrite) ? TargetDb(db, command, argv) : db;
   if (command.has_one_key && hint.text.data() != nullptr && target == db) {
     return policy.ModeOf(db, hint.text);
@@ -59,25 +71,33 @@ std::optional<KeyMode> ShardAvailable::ModeOf(DbIndex db, const Command& command
 }
 
 bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv) const {
+  if (command.Has(kAllPartitions) && IsFlush(command.full_name))
+    return !Flushes(FlushedBy(command, db));
   return ModeOf(db, command, argv, {}) == KeyMode::kStrong;
+}
+
+bool ShardAvailable::AreAllAvailable(DbIndex db, const Command& command, Argv argv) const {
+  return ModeOf(db, command, argv, {}) == KeyMode::kAvailable;
 }
 
 Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint,
                             int* slot) {
   const std::optional<KeyMode> mode = ModeOf(session.db, command, argv, hint);
   if (mode == KeyMode::kStrong) return JudgeStrong(session, command);
-  if (!mode) return Route::Refused(kMixed);
+  if (!mode) return JudgeAcrossSlots(session, command, argv, true);
   // A visitor's shard has taken the key for a strong one.
   if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
   *slot = kNoSlot;
-  if (session.transaction != nullptr) return Route::Refused(kInTransaction);
-  if (parts_.node->FormOf(command) == nullptr) {
-    return Refuse(command,
-                  " does not work on available keys, which nodes change without agreement "
-                  "(cluster-available-prefix)");
-  }
-  if (!SlotOfCall(command, argv, hint, slot)) return Route::Refused(errors::kCrossSlot);
-  const Route route = JudgeAvailable(session, command, argv, *slot);
+  if (session.transaction != nullptr) return Route::Refused(kAvailableInTransaction);
+  const AvailableCommand* const how = state_.parts.available->HowOf(command);
+  if (how == nullptr || (how->parts == PartWords::kScored && HasOption(*how, argv, {"INCR"})))
+    return Refuse(command, std::string(kNotOnTheseKeys).append(WhyNotAvailable(command)));
+  if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
+    return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
+  if (cluster_map_.primaries.empty()) return Route::Refused(errors::kClusterDown);
+  const Route route = SlotOfCall(command, argv, hint, slot)
+                          ? JudgeAvailable(session, command, argv, *slot)
+                          : JudgeAcrossSlots(session, command, argv, false);
   if (route.kind != Route::Kind::kRetry && route.kind != Route::Kind::kAvailable) {
     session.fetch_batch = 0;
   }
@@ -91,15 +111,19 @@ Route ShardAvailable::JudgeStrong(const Session& session, const Command& command
     for (size_t i = 0; i < session.transaction->size(); ++i) {
       const Argv queued = session.transaction->Args(i, &views);
       if (!AreAllStrong(session.db, session.transaction->command(i), queued))
-        return Route::Refused(kInTransaction);
+        return Route::Refused(kAvailableInTransaction);
     }
   }
-  constexpr std::string_view kOfAllKeys[] = {"scan", "keys", "dbsize", "randomkey", "flushdb"};
-  const bool would_see_nothing =
-      command.Has(kAllPartitions) && std::ranges::count(kOfAllKeys, command.full_name) > 0 &&
-      RuleOf(parts_.cluster_map->policy->rules, session.db, "") != nullptr;
-  if (!would_see_nothing) return {};
-  return Refuse(command, " does not see available keys: CLUSTER SCANAVAILABLE lists them");
+  if (!command.Has(kAllPartitions) || !IsFlush(command.full_name)) return {};
+  if (state_.parts.available->is_broken() && Flushes(FlushedBy(command, session.db)))
+    return Route::Refused(kNotWritten);
+  const bool would_remove_nothing = command.full_name == "flushdb" &&
+                                    RuleOf(cluster_map_.policy->rules, session.db, "") != nullptr &&
+                                    !MayRemoveKeys();
+  if (!would_remove_nothing) return {};
+  return Refuse(command,
+                " removes available keys only with cluster-available-removable yes: CLUSTER "
+                "SCANAVAILABLE lists them");
 }
 
 Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
@@ -110,25 +134,64 @@ Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
 
 Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
                                      int slot) {
-  if (parts_.cluster_map->primaries.empty()) return Route::Refused(errors::kClusterDown);
-  if (parts_.node->is_broken()) return SendToPrimary(slot);
+  if (state_.parts.available->is_broken()) return SendToPrimary(slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
-  const auto owner = reads_several && parts_.forwards ? std::nullopt : OwnerElsewhere(slot);
-  if (owner) return Route::Redirect(*owner);
-  if (reads_several) return AwaitCopies(session, command, argv);
-  return {.kind = Route::Kind::kAvailable};
+  const auto owner = reads_several && state_.parts.forwards ? std::nullopt : OwnerElsewhere(slot);
+  if (!owner) return reads_several ? AwaitCopies(session, command, argv) : JudgeMemory(command);
+  // A forwarded read would not be tracked.
+  const bool is_tracked = session.tracking != nullptr && command.Has(kReadonly) &&
+                          command.spec.group != torc::Group::kCluster && MayAskOwners(session);
+  return is_tracked ? Route{.kind = Route::Kind::kCoordinated} : Route::Redirect(*owner);
+}
+
+bool ShardAvailable::MayAskOwners(const Session& session) const {
+  return (session.standalone || (state_.parts.crosses_slots && session.tracking == nullptr)) &&
+         session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
+         !cluster_map_.primaries.empty() &&
+         (cluster_map_.lacking_features & kFeatureAvailableSteps) == 0;
+}
+
+Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command, Argv argv,
+                                       bool is_mixed) {
+  // An MSET of strong keys is all or nothing.
+  if (!SplitsByKey(command) || !MayAskOwners(session) || (is_mixed && command.Has(kDenyOom)))
+    return Route::Refused(is_mixed ? kMixed : errors::kCrossSlot);
+  if (!is_mixed && state_.parts.available->is_broken()) return Route::Refused(kNotWritten);
+  if (ReadsSeveral(session, command))
+    return is_mixed ? Route::Refused(kMixed) : AwaitCopies(session, command, argv);
+  const auto is_elsewhere = [&](const KeyArgument& key) {
+    return OwnerElsewhere(KeySlot(argv[key.position]).value()).has_value();
+  };
+  const bool asks_others = is_mixed || std::ranges::any_of(*KeysOf(command, argv), is_elsewhere);
+  return asks_others ? Route{.kind = Route::Kind::kCoordinated} : JudgeMemory(command);
+}
+
+// The dispatcher leaves that to the shard of the key's partition, and counts on others to make room.
+Route ShardAvailable::JudgeMemory(const Command& command) {
+  Eviction& eviction = state_.parts.shard->eviction();
+  if (!eviction.limited() || !command.Has(kDenyOom)) return {.kind = Route::Kind::kAvailable};
+  const Eviction::Outcome outcome = eviction.MakeRoom(0);
+  const size_t limit = eviction.budget().limit_bytes();
+  const bool is_full =
+      outcome == Eviction::Outcome::kFull ||
+      (outcome == Eviction::Outcome::kLater && eviction.budget().used_bytes() > limit + limit / 32);
+  if (is_full) return Route::Refused(errors::kOom);
+  // The window is also full while strong writes lack a majority, for which these do not wait.
+  const bool is_held = state_.parts.shared_state->window.bytes_max == 0;
+  if (!is_held) return {.kind = Route::Kind::kAvailable};
+  state_.copy_reads.RetryAt(state_.parts.now().value() + kHeldRetryUs);
+  return kRetryRoute;
 }
 
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
 // nothing, as long as another can.
 Route ShardAvailable::SendToPrimary(int slot) const {
-  const ClusterMap& cluster_map = *parts_.cluster_map;
   const PartitionId partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map.partition_count);
-  const uint16_t place = cluster_map.primaries[partition.value()];
-  if (place == ClusterMap::kNobody || cluster_map.nodes[place].myself ||
-      cluster_map.nodes[place].failed) {
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map_.partition_count);
+  const uint16_t place = cluster_map_.primaries[partition.value()];
+  if (place == ClusterMap::kNobody || cluster_map_.nodes[place].myself ||
+      cluster_map_.nodes[place].failed) {
     return Route::Refused(kNotWritten);
   }
   return Route::Redirect(place);
@@ -136,27 +199,27 @@ Route ShardAvailable::SendToPrimary(int slot) const {
 
 // One that can be reached. If there is none this node takes the owners' place, until they are back.
 std::optional<uint16_t> ShardAvailable::OwnerElsewhere(int slot) const {
-  const ClusterMap& cluster_map = *parts_.cluster_map;
   const size_t partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map.partition_count).value();
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map_.partition_count).value();
   std::optional<uint16_t> target;
   const auto is_here = [&](uint16_t place) {
     if (place == ClusterMap::kNobody) return false;
-    const ClusterNodeView& node = cluster_map.nodes[place];
+    const ClusterNodeView& node = cluster_map_.nodes[place];
     if (!target && !node.failed && !node.suspect) target = place;
     return node.myself;
   };
-  const bool is_own = is_here(cluster_map.primaries[partition]) ||
-                      std::ranges::any_of(cluster_map.replicas[partition], is_here);
+  const bool is_own = is_here(cluster_map_.primaries[partition]) ||
+                      std::ranges::any_of(cluster_map_.replicas[partition], is_here);
   return is_own ? std::nullopt : target;
 }
 
 Route ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv argv) {
   if (session.fetch_batch == 0) {
-    session.fetch_batch = parts_.node->Fetch(session.db, command, argv);
-    parts_.wake_consensus();
+    session.fetch_batch = state_.parts.available->Fetch(session.db, command, argv);
+    state_.parts.wake_consensus();
   }
-  if (session.fetch_batch <= parts_.node->fetched()) return {.kind = Route::Kind::kAvailable};
+  if (session.fetch_batch <= state_.parts.available->fetched())
+    return {.kind = Route::Kind::kAvailable};
   asked_ = std::max(asked_, session.fetch_batch);
   return kRetryRoute;
 }
@@ -164,61 +227,94 @@ Route ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv
 // --- Running it
 
 void ShardAvailable::Prefetch(DbIndex db, std::span<const PreparedCommand> commands) {
-  constexpr size_t kCountMax = available::ItemTable::kPrefetchedMax;
-  constexpr size_t kKeyBytesMax = 200;
-  // The views below stay where they are.
-  prefetched_names_.reserve(kCountMax * (kKeyBytesMax + available::kNameFixedBytes));
-  absl::InlinedVector<std::string_view, kCountMax> names;
-  for (size_t i = 0; i < commands.size(); ++i) {
-    const std::string_view key = commands[i].key.text;
-    if (!key.empty() && key.size() <= kKeyBytesMax &&
-        parts_.cluster_map->policy->ModeOf(db, key) == KeyMode::kAvailable) {
-      const size_t from = prefetched_names_.size();
-      AppendName({key, db.value()}, available::Kind::kString, &prefetched_names_);
-      names.push_back(std::string_view(prefetched_names_).substr(from));
-    }
-    if (names.empty() || (names.size() < kCountMax && i + 1 < commands.size())) continue;
-    parts_.node->Prefetch(names);
-    names.clear();
-    prefetched_names_.clear();
-  }
+  const auto is_strong = [&](const PreparedCommand& each) {
+    return each.command == nullptr || cluster_map_.policy->IsPlainlyStrong(db, each.key.text);
+  };
+  if (!std::ranges::all_of(commands, is_strong)) state_.parts.available->Prefetch(db, commands);
 }
 
 const Command& ShardAvailable::FormOf(const Command& command) const {
-  return *parts_.node->FormOf(command);
+  return *state_.parts.available->FormOf(command);
 }
 
-void ShardAvailable::Run(CommandContext& context, ArgCursor args) {
+available::Copies ShardAvailable::CopiesFor(WriteCopies wanted) const {
+  if (wanted == WriteCopies::kConfigured) wanted = *state_.parts.write_copies;
+  if (wanted == WriteCopies::kOne) return available::Copies::kOne;
+  return wanted == WriteCopies::kAll ? available::Copies::kAll : available::Copies::kMost;
+}
+
+void ShardAvailable::Await(uint64_t batch, available::Copies copies) {
+  awaited_ = {std::max(awaited_.batch, batch), std::max(awaited_.copies, copies)};
+}
+
+void ShardAvailable::Run(CommandContext& context) {
   Session& session = context.session;
   session.fetch_batch = 0;
-  const bool is_configured = session.write_copies == WriteCopies::kConfigured;
+  ListenForEvents();
+  // Before the read: another thread may change the key right after it.
+  if (session.tracking != nullptr && context.command.Has(kReadonly)) {
+    TellEvents();
+    context.services.process->tracking->RememberKeys(session, context.command, context.argv);
+  }
   const available::Copies copies =
-      !context.command.Has(kWrite)
-          ? available::Copies::kOne
-          : CopiesFor(is_configured ? *parts_.write_copies : session.write_copies);
-  const AvailableNode::Ran ran = parts_.node->Run(context, args, copies);
-  awaited_ = {std::max(awaited_.batch, ran.batch), std::max(awaited_.copies, copies)};
-  if (ran.wakes) parts_.wake_consensus();
+      context.command.Has(kWrite) ? CopiesFor(session.write_copies) : available::Copies::kOne;
+  AvailableNode::Ran ran = state_.parts.available->Run(context, copies);
+  Await(ran.batch, copies);
+  if (ran.wakes) state_.parts.wake_consensus();
+  if (!HasListeners()) return;
+  TellEvents();
+  Emit(std::move(ran.events), session.id);
+}
+
+std::string ShardAvailable::Serve(const Step& step) {
+  const std::vector<std::string_view> argv = ViewsOf(step.args);
+  const Command* const command = CommandOf(*state_.parts.commands, argv);
+  if (command == nullptr || !in_use()) return EncodedError(kModeChanges);
+  if (state_.parts.available->is_broken()) return EncodedError(kNotWritten);
+  const auto copies = static_cast<WriteCopies>(step.number);
+  if (IsFlush(command->full_name)) {
+    const auto slot = std::clamp<int64_t>(ParseInt64(argv.back()).value_or(0), 0, kSlotCount);
+    const auto any = [](PartitionId /*partition*/) { return true; };
+    return EncodedInteger(Flush(FlushedBy(*command, step.db), any, static_cast<int>(slot), copies));
+  }
+  if (state_.parts.available->FormOf(*command) == nullptr ||
+      !AreAllAvailable(step.db, *command, argv))
+    return EncodedError(kModeChanges);
+  if (const Route route = JudgeMemory(*command); route.kind == Route::Kind::kRefused)
+    return EncodedError(route.error);
+  // It stands in for the client, whose rights were checked where it is connected.
+  Session proxy;
+  proxy.id = ClientId(step.client);
+  proxy.db = step.db;
+  proxy.protocol = step.protocol;
+  proxy.no_touch = step.no_touch;
+  proxy.write_copies = copies;
+  Shard& shard = *state_.parts.shard;
+  RunHandler(shard.services(), proxy, FormOf(*command), argv, shard.now());
+  return std::string(proxy.replies.bytes().view());
 }
 
 ShardAvailable::Awaited ShardAvailable::TakeAwaited() {
   const Awaited awaited = Exchange({});
-  return awaited.batch != 0 && awaited.batch > parts_.node->kept(awaited.copies) ? awaited
-                                                                                 : Awaited();
+  return awaited.batch != 0 && awaited.batch > state_.parts.available->kept(awaited.copies)
+             ? awaited
+             : Awaited();
 }
 
 void ShardAvailable::Release(const std::function<void(GroupWait)>& met) {
   std::erase_if(waits_, [&](const auto& wait) {
-    if (wait.first.batch > parts_.node->kept(wait.first.copies)) return false;
+    if (wait.first.batch > state_.parts.available->kept(wait.first.copies)) return false;
     met(wait.second);
     return true;
   });
-  const uint64_t before = std::exchange(fetched_, parts_.node->fetched());
+  const uint64_t before = std::exchange(fetched_, state_.parts.available->fetched());
   has_fetched_ |= before < asked_ && before < fetched_;
+  TellEvents();
 }
 
 void ShardAvailable::NotePolicy(size_t index, size_t count) {
-  const auto& policy = parts_.cluster_map->policy;
+  const auto& policy = cluster_map_.policy;
+  if (policy != nullptr) state_.parts.shard->eviction().set_others(this);
   if (policy == nullptr || policy->version == policy_version()) return;
   policy_version_.store(policy->version, std::memory_order_release);
   survey_.reset();

@@ -49,6 +49,7 @@ MonoUs Consensus::Turn() {
 
 bool Consensus::IsDue(MonoUs now) {
   return context_.wants_turn || drivers_.has_stale_peers() ||
+         mover_->memory().IsStep(context_.available->changed_bytes()) ||
          now >= std::min({context_.tick_at, log_tick_at_, leases_at_});
 }
 
@@ -77,6 +78,7 @@ void Consensus::RunNode() {
   Drain();
   if (mover_->receiver().Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
+  mover_->memory().NoteAppended(std::exchange(context_.available->changed_bytes(), 0));
   if (mover_->memory().Look(compactor_.may_compact(), now.mono)) Drain();
   context_.TickBy(mover_->memory().due_at());
   checks_->set_read_by(context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/available/shard_available.h"
+
 namespace torc::cluster {
 namespace {
 
@@ -51,7 +53,7 @@ void SharedEviction::Allow(NodeId node, int64_t room_bytes, MonoUs now) {
   constexpr int64_t kLapseUs = 500'000;
   std::erase_if(limits_, [=](const Limit& limit) { return limit.node == node; });
   limits_.push_back(
-      {node, static_cast<int64_t>(served_->usage().data_bytes()) + room_bytes, now + kLapseUs});
+      {node, static_cast<int64_t>(eviction_->RationedBytes()) + room_bytes, now + kLapseUs});
   PassOnLimit();
 }
 
@@ -76,23 +78,26 @@ bool SharedEviction::Step(MonoUs now) {
 
 void SharedEviction::Weigh(const Dataset& dataset, MonoUs now) {
   constexpr int64_t kWeighUs = 50'000;
-  const size_t all = served_->usage().data_bytes() + copies_->usage().data_bytes();
+  const size_t strong = served_->usage().data_bytes() + copies_->usage().data_bytes();
+  const size_t all = strong + available_->ShareOfBytes();
   if (all != published_bytes_)
     shared_state_->data_bytes += all - std::exchange(published_bytes_, all);
   const size_t change = std::max(all, weighed_bytes_) - std::min(all, weighed_bytes_);
   if (now < weigh_at_ && change < std::max<size_t>(all / 128, size_t{256} << 10)) return;
   weigh_at_ = now + kWeighUs;
   weighed_bytes_ = all;
+  if (const int64_t jump = available_->Recount(); jump != 0) NoteServed(jump);
   const std::vector<DbIndex> served = served_->NonEmptyDatabases();
   const std::vector<DbIndex> copied = copies_->NonEmptyDatabases();
-  size_t garbage = all;
+  size_t garbage = strong;
   for (size_t i = 0; i < shared_state_->partition_bytes.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (&dataset.Owner(partition) != served_) continue;
     size_t bytes = 0;
     for (const DbIndex db : served) bytes += served_->TableOf(db, partition)->data_bytes();
     for (const DbIndex db : copied) bytes += copies_->TableOf(db, partition)->data_bytes();
-    shared_state_->partition_bytes[i].store(bytes, std::memory_order_relaxed);
+    shared_state_->partition_bytes[i].store(bytes + available_->EvictableBytesOf(partition),
+                                            std::memory_order_relaxed);
     garbage -= std::min(garbage, bytes);
   }
   const auto frees = [this](const Keyspace* keyspace) {

@@ -18,6 +18,8 @@
 
 namespace torc::cluster {
 
+class ShardAvailable;
+
 // Partitions that are evicted together: those of one leader on a node, or of one shard.
 struct Holding {
   uint64_t bytes = 0;
@@ -32,8 +34,12 @@ class SharedEviction {
  public:
   // All must outlive it.
   SharedEviction(Eviction* eviction, const Keyspace* served, const Keyspace* copies,
-                 SharedNodeState* shared_state)
-      : eviction_(eviction), served_(served), copies_(copies), shared_state_(shared_state) {}
+                 ShardAvailable* available, SharedNodeState* shared_state)
+      : eviction_(eviction),
+        served_(served),
+        copies_(copies),
+        available_(available),
+        shared_state_(shared_state) {}
 
   // That node has room for `room_bytes` more of this shard's keys. The limit expires unless
   // renewed.
@@ -56,6 +62,7 @@ class SharedEviction {
   Eviction* eviction_;
   const Keyspace* served_;
   const Keyspace* copies_;
+  ShardAvailable* available_;
   SharedNodeState* shared_state_;
   std::vector<Limit> limits_;
   size_t published_bytes_ = 0;

@@ -143,11 +143,13 @@ bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
   return true;
 }
 
-bool CallRouter::AdmitsRead(Session& session, PartitionId partition) {
+bool CallRouter::AdmitsRead(Session& session, const KeyRef& key) {
+  const PartitionId partition = key.partition;
+  const AvailablePolicy* const policy = state_->cluster_map.policy.get();
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() &&
                         !state_->locks.MayBlockReads(partition) &&
-                        state_->cluster_map.policy == nullptr &&
+                        (policy == nullptr || policy->IsPlainlyStrong(session.db, key.text)) &&
                         (state_->cluster_map.distance_us == 0 || group.tail.empty()) &&
                         (session.forward_round == 0 || !refused_.Has(session)) &&
                         !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);

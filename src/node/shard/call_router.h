@@ -36,12 +36,16 @@ class CallRouter final : public ClusterInterface {
   // --- ClusterInterface
   Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
   std::string_view Redirection(const Session& session, const Route& route) override;
-  bool AdmitsRead(Session& session, PartitionId partition) override;
+  bool AdmitsRead(Session& session, const KeyRef& key) override;
   const Command& AvailableForm(const Command& command) const override {
     return state_->available.FormOf(command);
   }
   int ListAvailable(DbIndex db, int slot, size_t count_goal,
                     std::vector<std::string>* keys) override;
+  void VisitAvailable(DbIndex db, std::optional<PartitionId> partition,
+                      const TableVisitor& visit) const override {
+    state_->available.Visit(db, partition, visit);
+  }
   ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const override {
     return state_->parts.shared_state->changes.Read(place, visit);
   }
@@ -111,6 +115,7 @@ class CallRouter final : public ClusterInterface {
                        std::optional<int64_t> came_us);
   Route JudgeScan(Argv argv, int64_t came_us);
   Route JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us);
+  Route FlushAvailable(Session& session, std::optional<DbIndex> db);
   CopyReads::Verdict JudgeFormerLead(const CopyReads::Read& read);
 
   ShardState* state_;

@@ -61,6 +61,7 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   if (!came_us) {
     client.flush.reset();
     client.flushed.clear();
+    client.flushed_slots = 0;
   }
   // A flush that CLIENT PAUSE holds back begins when the pause ends.
   if (!is_scan &&
@@ -76,8 +77,9 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   } else if (is_scan) {
     route = JudgeScan(argv, since_us);
   } else {
-    const bool is_of_one = command.full_name == "flushdb";
-    route = JudgeFlush(client, is_of_one ? std::optional(session.db) : std::nullopt, since_us);
+    const auto db = command.full_name == "flushdb" ? std::optional(session.db) : std::nullopt;
+    route = JudgeFlush(client, db, since_us);
+    if (route.is_local() && state_->available.Flushes(db)) route = FlushAvailable(session, db);
   }
   if (route.kind == Route::Kind::kRetry) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
   // A local command is routed again once all shards are borrowed.
@@ -159,6 +161,21 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
   client.flush->db = db;
   client.flush->until_us = until_us;
   state_->outgoing.push_back({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
+  return kRetryRoute;
+}
+
+// In slices before the command itself, with a pause in which the other owners hear of each.
+Route CallRouter::FlushAvailable(Session& session, std::optional<DbIndex> db) {
+  constexpr int64_t kPauseUs = 1000;
+  ClusterSession& client = SessionOf(session);
+  const auto is_flushed = [&](PartitionId partition) {
+    return state_->GroupOf(partition).leading || !state_->PrimaryElsewhere(partition) ||
+           client.flushed[partition.value()];
+  };
+  client.flushed_slots =
+      state_->available.Flush(db, is_flushed, client.flushed_slots, session.write_copies);
+  if (client.flushed_slots == kSlotCount) return {};
+  state_->copy_reads.RetryAt(state_->parts.now().value() + kPauseUs);
   return kRetryRoute;
 }
 

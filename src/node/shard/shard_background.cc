@@ -55,6 +55,7 @@ bool ShardGroups::WorkBetweenTurns() {
   owes |= of_copies.process->indexes->Work(of_copies);
   if (eviction.may_evict())
     shared_eviction_.Weigh(*state_.parts.shard->services().process->dataset, now);
+  if (state_.available.in_use()) state_.available.ListenForEvents();
   if (state_.available.survey() && Survey()) return true;
   const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();
   if (!move_slices_.Begin(has_work, state_.last_number, now)) return owes;
@@ -111,6 +112,7 @@ bool ShardGroups::Step() {
 }
 
 void ShardGroups::EveryTick() {
+  state_.available.EveryTick();
   const EngineOptions& options = *state_.parts.options;
   const bool has_tier = state_.parts.shard->keyspace().tier() != nullptr;
   state_.parts.shared_state->settings.Set(

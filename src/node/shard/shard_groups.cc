@@ -58,6 +58,7 @@ ShardGroups::ShardGroups(Parts parts)
 ShardGroups::~ShardGroups() {
   state_.parts.shard->RemoveBackground(this);
   state_.parts.shard->eviction().set_spared(nullptr);
+  state_.parts.shard->eviction().set_others(nullptr);
   state_.parts.shard->services().cluster = nullptr;
   state_.parts.shard->services().lacking_features = nullptr;
   state_.parts.shard->feed().Remove(&proposer_);

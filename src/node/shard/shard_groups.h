@@ -181,7 +181,7 @@ class ShardGroups final : public BackgroundWork {
   bool checkpoint_waits_ = false;  // another shard cannot yet handle its earlier messages
   MoveSlices move_slices_;
   SharedEviction shared_eviction_{&state_.parts.shard->eviction(), &state_.parts.shard->keyspace(),
-                                  &state_.copies(), state_.parts.shared_state};
+                                  &state_.copies(), &state_.available, state_.parts.shared_state};
   CapacityWatch capacity_;  // used by the first shard only
   MonoUs capacity_at_{INT64_MIN};
   uint64_t role_changes_ = 0;

@@ -34,6 +34,7 @@
 
 namespace torc::cluster {
 
+class AvailableNode;
 class Receipts;
 class RemoteListeners;
 class TxnCoordinator;
@@ -142,8 +143,7 @@ struct ShardState {
   ClusterMap cluster_map;
   // Counts the cluster maps that had slots. Other shards read it.
   std::atomic<uint64_t> cluster_map_count = 0;
-  ShardAvailable available{
-      {parts.available, &cluster_map, parts.write_copies, parts.forwards, parts.wake_consensus}};
+  ShardAvailable available{this, &cluster_map};
   // Users and libraries that other nodes changed recently. Only the first shard's map is used.
   std::map<std::string, MonoUs, std::less<>> followed_texts;
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/key_slot.h"
+#include "base/release_feature.h"
 #include "base/text.h"
 #include "command/index_control.h"
 #include "command/scan_args.h"
@@ -75,12 +76,31 @@ void DropIndexes(Stage& stage) {
                   stage.number() == 2 ? std::optional(stage.call().memory[0]) : std::nullopt);
 }
 
+// Before any lock is taken, all nodes remove the available keys that they have, some slots at a time.
+// False when that is done.
+bool FlushesAvailable(Stage& stage) {
+  if (!stage.has_available_keys()) return false;
+  if ((stage.state().cluster_map.lacking_features & kFeatureAvailableSteps) != 0) {
+    stage.Reply(EncodedError("ERR Available keys can be flushed once all nodes run this release"));
+    return true;
+  }
+  if (stage.PassesOnError()) return true;
+  int64_t slot = stage.answers().empty() ? 0 : kSlotCount;
+  for (const std::string& next : stage.answers()) slot = std::min(slot, IntegerOf(next));
+  if (slot == kSlotCount) return false;
+  stage.OnNodes(Stage::Nodes::kAll, Step::Op::kAvailable, {stage.name(), std::to_string(slot)});
+  stage.NoteProgress();
+  --stage.call().stage;
+  return true;
+}
+
 // FLUSHDB, FLUSHALL and SWAPDB.
 void PlanFlush(Stage& stage) {
   if (stage.call().is_last_stage) return stage.Reply(std::move(stage.call().memory[0]));
   if (stage.number() > 0) return DropIndexes(stage);
   stage.call().memory = {stage.ReplyWithoutKeys()};
   if (IsError(stage.call().memory[0])) return stage.Reply(stage.call().memory[0]);
+  if (FlushesAvailable(stage)) return;
   Words args = {Uppercase(stage.name())};
   if (!IsFlush(args[0])) args.insert(args.end(), {stage.call().args[1], stage.call().args[2]});
   for (size_t partition = 0; partition < stage.partition_count(); ++partition) {

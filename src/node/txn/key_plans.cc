@@ -29,6 +29,10 @@ bool SendsWhole(Stage& stage) {
   const PartitionId first = stage.PartitionOf(keys[0].text);
   const auto is_there = [&](const CallKey& key) { return stage.PartitionOf(key.text) == first; };
   if (!std::ranges::all_of(keys, is_there)) return false;
+  const bool has_both_kinds =
+      stage.has_available_keys() && !stage.state().available.AreAllAvailable(
+                                        stage.call().db, *stage.call().command, stage.argv());
+  if (has_both_kinds) return false;
   stage.AskForClient(stage.call().args);
   stage.IsLast();
   return true;
@@ -85,6 +89,7 @@ void PlanSetMany(Stage& stage) {
   if (SendsWhole(stage)) return;
   const bool only_if_absent = stage.name() == "msetnx";
   if (stage.call().is_last_stage) {
+    if (stage.PassesOnError()) return;
     return only_if_absent ? stage.ReplyInteger(1) : stage.Reply(std::string(kOkReply));
   }
   if (only_if_absent && stage.number() == 0) {

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "command/cluster/available_keys.h"
 #include "command/index_control.h"
 #include "command/stats/process_totals.h"
 #include "node/txn/plan.h"
@@ -85,6 +86,11 @@ NodeFigures FiguresOf(const ShardState& state) {
                                    static_cast<uint64_t>(std::max<int64_t>(ttl_ms, 0))});
     }
   }
+  for (uint32_t i = 0; i < DatabasesOfNode(state.parts.options->command); ++i) {
+    const AvailableCounts counts =
+        CountAvailable(state.parts.shard->services().cluster, DbIndex(i));
+    if (counts.keys > 0) figures.databases.push_back({DbIndex(i), counts.keys, counts.expiries, 0});
+  }
   return figures;
 }
 
@@ -112,6 +118,8 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
     case Step::Op::kPublish:
     case Step::Op::kCountReceivers:
       return std::to_string(PublishOrCount(services, step));
+    case Step::Op::kAvailable:
+      return state.available.Serve(step);
     case Step::Op::kPatterns:
       return PatternsOf(services);
     case Step::Op::kFigures:
@@ -127,7 +135,8 @@ bool NodeCallNeedsAll(const TxnMessage& message) {
   return message.kind > TxnMessage::Kind::kEvents ||
          std::ranges::any_of(message.steps, [](const Step& step) {
            if (step.op == Step::Op::kSearch) return !step.args.empty();
-           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
+           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers &&
+                  step.op != Step::Op::kAvailable;
          });
 }
 

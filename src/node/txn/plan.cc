@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/key_slot.h"
 #include "base/text.h"
 #include "resp/reply_scanner.h"
 
@@ -51,6 +52,11 @@ Stage::~Stage() {
   for (size_t i = 0; i < added_.size(); ++i) {
     Added& added = added_[i];
     std::string* const answer = &call_->answers[i];
+    if (added.step.op == Step::Op::kAvailable) {
+      added.step.number = static_cast<uint64_t>(parts_.client->write_copies);
+      // It stays if the node is suspected meanwhile.
+      *answer = "-TRYAGAIN A node with available keys of this command does not answer\r\n";
+    }
     if (added.node.has_value()) {
       parts_.attempt->AddForNode(*added.node, std::move(added.step), added.may_be_silent, answer);
       continue;
@@ -65,6 +71,14 @@ PartitionId Stage::PartitionOf(std::string_view key) const {
   return parts_.state->parts.shard->keyspace().Ref(key).partition;
 }
 
+bool Stage::has_available_keys() {
+  const ShardAvailable& available = parts_.state->available;
+  if (!available.in_use() || call_->is_inside || call_->command == nullptr) return false;
+  if (!has_available_keys_.has_value())
+    has_available_keys_ = !available.AreAllStrong(call_->db, *call_->command, argv_);
+  return *has_available_keys_;
+}
+
 Step& Stage::Ask(DbIndex db, Words args) {
   Added added{.step = {.db = db,
                        .no_touch = call_->no_touch,
@@ -74,6 +88,15 @@ Step& Stage::Ask(DbIndex db, Words args) {
   const std::vector<std::string_view> words = ViewsOf(added.step.args);
   const Command* const command = CommandOf(*parts_.state->parts.commands, words);
   TORC_CHECK(command != nullptr, "a plan asks for commands that exist");
+  const ShardAvailable& available = parts_.state->available;
+  if (has_available_keys() && !available.AreAllStrong(db, *command, words)) {
+    const ClusterMap& cluster_map = parts_.state->cluster_map;
+    const auto owner =
+        available.OwnerElsewhere(KeySlot(KeysOfCall(*command, db, words)[0].text).value());
+    added.node = NodeId(owner ? cluster_map.nodes[*owner].id : cluster_map.own_id);
+    added.step.op = Step::Op::kAvailable;
+    return added_.emplace_back(std::move(added)).step;
+  }
   for (const CallKey& key : KeysOfCall(*command, db, words)) {
     added.partition = PartitionOf(key.text);
     added.locks.keys.emplace_back(key.text, std::max(key.mode, KeyMode()));

@@ -66,10 +66,12 @@ class Stage {
   const Session& client() const { return *parts_.client; }
   Rng& rng() const { return *parts_.rng; }
   PartitionId PartitionOf(std::string_view key) const;
+  bool has_available_keys();
   size_t partition_count() const { return parts_.state->groups.size(); }
 
   // --- Steps. A returned step may be changed until the next is added.
-  // A command whose keys are in one partition, in RESP2.
+  // A command whose keys are in one partition, in RESP2. If they are available ones, it runs at once
+  // on one of their owners, outside the transaction.
   Step& Ask(Words args) { return Ask(call_->db, std::move(args)); }
   Step& Ask(DbIndex db, Words args);
   // The same in the client's protocol, for a reply that is passed on.
@@ -121,6 +123,7 @@ class Stage {
   std::vector<std::string> answers_;
   std::vector<Added> added_;
   bool uses_scratch_ = false;
+  std::optional<bool> has_available_keys_;
 };
 
 // --- Replies, as a partition's leader gives them

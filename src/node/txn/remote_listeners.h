@@ -39,6 +39,7 @@ class RemoteListeners final : public EffectSink {
   bool is_needed() const;
   // A flush is told once for all partitions that a turn has flushed.
   void EndTurn();
+  bool wants_keys() const { return !for_keys_.empty(); }
   bool has_flushed() const { return has_flushed_; }
 
  private:

@@ -5,6 +5,7 @@
 
 #include "base/glob.h"
 #include "base/text.h"
+#include "command/cluster/available_keys.h"
 #include "node/txn/search_plans.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
@@ -181,7 +182,9 @@ size_t Trial::Count(DbIndex db) {
     return key.first == db && OriginalOf(db, key.second) != nullptr;
   });
   return served_->partitions().KeyCount(*source, parts_.partition) - static_cast<size_t>(replaced) +
-         tried;
+         tried +
+         CountAvailable(parts_.state->parts.shard->services().cluster, *source, parts_.partition)
+             .keys;
 }
 
 // The keys of the scratch shard stand in for their originals, and come at the partition's end.
@@ -203,12 +206,14 @@ KeyList Trial::List(const Step& step) {
   const std::optional<DbIndex> source = SourceOf(step.db);
   if (!source.has_value()) list.next = 0;
   for (uint64_t stretches = 1; source.has_value(); ++stretches) {
-    list.next = served_->partitions().ScanPartition(
-        *source, parts_.partition, list.next,
-        [&](const Entry& entry) {
-          if (tried.empty() || !tried.contains({step.db, std::string(entry.key())})) take(entry);
-        },
-        {.reads_values = false});
+    list.next =
+        ScanBothKinds(parts_.state->parts.shard->services().cluster, *served_, *source,
+                      parts_.partition, list.next,
+                      [&](const Entry& entry) {
+                        if (tried.empty() || !tried.contains({step.db, std::string(entry.key())}))
+                          take(entry);
+                      },
+                      {.reads_values = false});
     if (list.next == 0 || list.seen >= count || stretches / kStretchesPerKey >= count) break;
   }
   if (list.next != 0) return list;

@@ -89,7 +89,7 @@ constexpr uint64_t GreatestOf(TxnMessage::Then /*type*/) {
   return static_cast<uint64_t>(TxnMessage::Then::kPrepare);
 }
 constexpr uint64_t GreatestOf(Step::Op /*type*/) {
-  return static_cast<uint64_t>(Step::Op::kDropIndexes);
+  return static_cast<uint64_t>(Step::Op::kAvailable);
 }
 constexpr uint64_t GreatestOf(LockMode /*type*/) {
   return static_cast<uint64_t>(LockMode::kExclusive);

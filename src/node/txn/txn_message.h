@@ -105,6 +105,9 @@ struct Step {
     kSearch,  // args: a set of partitions, a request and its command (search_plans.cc)
     // --- For a node
     kDropIndexes,  // args: FLUSHDB or FLUSHALL
+    // args: a command on available keys, whose reply is the answer; or FLUSHDB or FLUSHALL and a
+    // slot, answered by the slot to go on with. The number is a WriteCopies
+    kAvailable,
   };
   bool is_of_interest() const { return op >= Op::kWatch && op <= Op::kAwait; }
   Op op = Op::kCommand;

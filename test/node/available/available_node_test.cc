@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,8 @@
 #include "node/driver/cluster_map.h"
 #include "persist/sim_disk.h"
 #include "persist/work_queue.h"
+#include "support/fake_clock.h"
+#include "support/test_shard.h"
 
 namespace torc::cluster {
 namespace {
@@ -19,10 +22,12 @@ constexpr NodeId kLone{1};
 struct Lone {
   SimDisk disk{};
   InlineWorkQueue queue{};
-  CommandRegistry commands{};
+  FakeClock clock{};
+  TestShard shard{{}, &clock};
 
   std::unique_ptr<AvailableNode> Start(const std::string& prefix) {
-    auto node = std::make_unique<AvailableNode>(std::vector{prefix}, "shop", commands);
+    auto node = std::make_unique<AvailableNode>(std::vector{prefix}, "shop",
+                                                *shard.shard().services().process);
     status = node->Recover({.disk = &disk, .directory = "available", .boot = 7, .queue = &queue},
                            kLone, 42);
     ClusterMap cluster_map;
@@ -153,6 +158,22 @@ TEST_CASE("a policy that was adopted holds after a restart, whatever the configu
   CHECK_FALSE(node->Survey().has_value());
   REQUIRE(node->Adopt({.version = 3, .rules = policy.rules, .next = AvailableRules()}).ok());
   CHECK(node->Survey().value_or("").starts_with("has the available key 'count:1' in database 0"));
+  node->Close(UnixMs(1));
+}
+
+TEST_CASE("available keys are listed by slot, also after the hash seed has changed") {
+  Lone lone;
+  auto node = lone.Start("cart:");
+  node->Receive(NodeId(2), News(ManyKeys(), std::string(100, 'v')));
+  Turn(node.get());
+  lone.shard.options().keyspace.hash_seed = 77;
+  KeyspaceStats stats;
+  node->Follow(lone.shard.options(), &stats);
+  std::vector<std::string> keys;
+  for (int slot = 0; slot < kSlotCount;) slot = node->List(DbIndex(), slot, 3, UnixMs(1), &keys);
+  CHECK(std::ranges::is_permutation(keys, ManyKeys()));
+  CHECK(node->List(DbIndex(1), 0, 1000, UnixMs(1), &keys) == kSlotCount);
+  CHECK(keys.size() == ManyKeys().size());
   node->Close(UnixMs(1));
 }
 

@@ -88,7 +88,7 @@ class DriverProcess {
   std::vector<std::unique_ptr<Shard>> other_shards_;
   SharedNodeState shared_state_;
   LinkProof link_proof_{"", "torc", &host_};
-  AvailableNode available_{{}, "torc", first_shard_.commands()};
+  AvailableNode available_{{}, "torc", *first_shard_.shard().services().process};
   SnapshotSettings snapshot_settings_;
   InlineWorkQueue snapshot_queue_;
   Snapshots snapshots_;

@@ -1,4 +1,4 @@
-"""A Torc cluster's available keys (conf/manual/AVAILABLE.md). They are in no snapshot and take no RESTORE, so they travel as clients see them."""
+"""A Torc cluster's available keys (conf/manual/AVAILABLE.md). They are in no snapshot, so they travel as clients see them."""
 from __future__ import annotations
 
 from contextlib import closing

@@ -18,14 +18,14 @@ WORDS_APART_S = 10
 
 def make_room(target: Place, replace: bool) -> None:
     """The target has to be empty, unless it may be emptied."""
-    held = sum(keys for keys, _ in count_all(target).values())
-    if held and not replace:
-        raise Refusal(f"the target has {held:,} keys already; --replace deletes them first")
     rules = available_keys.rules_of(target)
     if replace:
         available_keys.delete_all(target, rules)
     elif next(available_keys.scan_available(target, rules), None):
         raise Refusal("the target has available keys already; --replace deletes them first")
+    held = sum(keys for keys, _ in count_all(target).values())
+    if held and not replace:
+        raise Refusal(f"the target has {held:,} keys already; --replace deletes them first")
     for address in target.find().addresses:
         if held:
             with closing(Link(address, target.login)) as link:

@@ -1,0 +1,152 @@
+#!/usr/bin/env python3
+"""Available keys are seen, flushed and evicted like other keys.
+
+available_keys_test.py --server PATH [unittest's arguments]
+"""
+import os
+import sys
+import unittest
+
+import standalone_test
+from standalone_test import StandaloneTest
+from cluster_under_test import Client, ClusterClient, ReplyError
+from server_under_test import take_flags
+
+CARTS = [f"cart:{i}" for i in range(1500)]
+STRONG = [f"user:{i}" for i in range(300)]
+
+
+class AvailableTest(StandaloneTest):
+    """Each node lacks a third of the keys. A write is at the leader when it is acknowledged."""
+
+    lines = ("cluster-partitions 8", "cluster-copies 2", "cluster-balance no",
+             "cluster-available-prefix cart:", "cluster-available-removable yes")
+
+    def write(self, keys):
+        self.assertEqual(self.a.call("MSET", *[word for key in keys for word in (key, key)]), "OK")
+
+    def at_ports(self):
+        links = [Client(node.port, 30) for node in self.cluster.nodes]
+        for link in links:
+            self.addCleanup(link.close)
+        return links
+
+    def configure(self, name, value):
+        for node in self.cluster.nodes:
+            self.addCleanup(node.call, "CONFIG", "SET", *node.call("CONFIG", "GET", name))
+            node.call("CONFIG", "SET", name, value)
+
+    def copies(self):
+        return sum(len(node.call("CLUSTER", "SCANAVAILABLE", 0, "COUNT", 10_000)[1]) for node in self.cluster.running())
+
+
+class Seen(AvailableTest):
+    def test_each_key_is_counted_and_listed_once(self):
+        self.write(CARTS)
+        self.assertIn(self.b.call("RANDOMKEY").decode(), CARTS)
+        self.write(STRONG)
+        self.c.call("EXPIRE", CARTS[0], 1000)
+        every, ports = sorted(CARTS + STRONG), self.at_ports()
+        self.until(lambda: self.b.call("DBSIZE") == len(every))
+        self.assertEqual(sum(link.call("DBSIZE") for link in ports), len(every))
+        self.until(lambda: f"db0:keys={len(every)},expires=1,".encode() in self.a.call("INFO", "keyspace"))
+        for links in ([self.c], ports):
+            self.assertEqual(sorted(key.decode() for link in links for key in link.call("KEYS", "*")), every)
+            self.assertEqual(sorted(key for link in links for key in self.scan([link])[0]), every)
+        self.assertEqual({ports[0].call("RANDOMKEY")[:5] for _ in range(300)}, {b"cart:", b"user:"})
+        slot = ports[0].call("CLUSTER", "KEYSLOT", CARTS[0])
+        self.assertEqual([key for link in ports for key in link.call("CLUSTER", "GETKEYSINSLOT", slot, 10)].count(b"cart:0"), 1)
+        self.assertGreater(self.a.call("MEMORY", "USAGE", CARTS[1]), 12)
+
+    def test_commands_take_keys_of_all_slots(self):
+        carts, strong = CARTS[:50], STRONG[:50]
+        self.write(carts)
+        self.write(strong)
+        self.assertEqual(self.a.call("MGET", *carts, "cart:none", *strong),
+                         [*map(str.encode, carts), None, *map(str.encode, strong)])
+        self.assertEqual(self.a.call("EXISTS", *carts, *carts), 100)
+        self.a.send(*[words for key in carts for words in (("SET", key, 1), ("MGET", key, "cart:none"),
+                                                           ("MSET", key, 2, "cart:other", 2), ("GET", key))])
+        self.assertEqual([self.a.read() for _ in range(200)], ["OK", [b"1", None], "OK", b"2"] * 50)
+        self.assertEqual(self.a.call("DEL", *carts, *strong, carts[0]), 100)
+        self.refused(self.a, "CROSSSLOT", "SUNION", *carts)
+        self.refused(self.at_ports()[0], "CROSSSLOT", "MGET", *carts)
+
+    def test_each_event_comes_once(self):
+        self.configure("notify-keyspace-events", "EA")
+        self.c.call("PSUBSCRIBE", "__keyevent@0__:*")
+        for key in CARTS[:12]:
+            self.a.call("SET", key, 1, "PX", 300)
+        self.b.call("HSETEX", "cart:hash", "PX", 300, "FIELDS", 1, "f", 1)
+        expected = [(event, key) for key in CARTS[:12] for event in ("set", "expire", "expired")]
+        expected += [(event, "cart:hash") for event in ("hset", "hexpire", "hexpired", "del")]
+        told = [self.c.read()[2:] for _ in expected]
+        self.assertCountEqual([(channel.decode().split(":")[1], key.decode()) for channel, key in told], expected)
+        self.until(lambda: self.copies() == 0)
+        self.a.call("SET", "cart:last", 1)
+        self.assertEqual(self.c.read()[3], b"cart:last")
+
+    def test_a_cached_key_is_invalidated_wherever_it_is_written(self):
+        for number, key in enumerate(CARTS[:18]):
+            node = self.cluster.nodes[number % 3]
+            readers = [self.link(node), self.at_ports()[number % 3]]
+            for reader in readers[:]:
+                reader.call("HELLO", 3)
+                reader.call("CLIENT", "TRACKING", "ON")
+                try:
+                    self.assertIsNone(reader.call("GET", key))
+                except ReplyError as error:
+                    self.assertRegex(str(error), "^MOVED")
+                    readers.pop()
+            self.all[number // 6].call("SET", key, "new")
+            for reader in readers:
+                self.assertEqual(reader.read(), [b"invalidate", [key.encode()]])
+
+    def test_conditions_need_their_directive(self):
+        self.refused(self.a, "cluster-available-conditions", "SET", "cart:1", 1, "NX")
+        self.configure("cluster-available-conditions", "yes")
+        self.assertEqual([self.a.call("SET", "cart:1", value, "NX") for value in (1, 2)], ["OK", None])
+        self.refused(self.a, "one would be lost", "ZADD", "cart:2", "INCR", 1, "a")
+        self.refused(self.a, "hand out the same member", "SPOP", "cart:2")
+
+    def test_a_flush_removes_all_copies_if_it_may(self):
+        for links in ([self.b], self.at_ports()):
+            self.write(CARTS)
+            self.until(lambda: self.copies() == 2 * len(CARTS))
+            self.assertEqual({link.call("FLUSHDB") for link in links}, {"OK"})
+            self.until(lambda: self.copies() == 0)
+        self.write(CARTS[:10])
+        self.assertIn("available keys", str(self.transact(self.a, ("FLUSHALL",))))
+        self.refused(self.a, "available key", "EVAL", "return redis.call('FLUSHALL')", 0)
+        self.configure("cluster-available-removable", "no")
+        self.assertEqual([self.a.call("FLUSHALL"), self.a.call("FLUSHALL")], ["OK", "OK"])
+        self.assertEqual(self.a.call("EXISTS", *CARTS[:10]), 10)
+        self.assertEqual(self.cluster.nodes[0].log().count("leave available keys alone"), 1)
+
+
+class Full(AvailableTest):
+    lines = (*AvailableTest.lines, "maxmemory-policy volatile-ttl")
+
+    def test_the_policy_chooses_among_keys_of_both_kinds(self):
+        client = ClusterClient([node.port for node in self.cluster.nodes], 30)
+        self.addCleanup(client.close)
+        lasting, late, early = CARTS[:20], [*CARTS[20:30], *STRONG[:10]], STRONG[10:110]
+        self.write(lasting)
+        for key in late + early:
+            client.call("SET", key, 1, "EX", 9000 if key in late else 1000)
+        limit = max(int(node.figures("INFO")["used_memory"]) for node in self.cluster.nodes) + (24 << 20)
+        self.configure("maxmemory", limit)
+        for i in range(4000):
+            self.assertEqual(client.call("SET", f"cart:large:{i}", b"v" * 20_000, "EX", 5000), "OK")
+        self.assertEqual(self.a.call("EXISTS", *lasting), len(lasting))
+        self.assertGreater(self.a.call("EXISTS", *late), len(late) // 2)
+        self.assertLess(self.a.call("EXISTS", *early), len(early) // 2)
+        self.assertLess(self.a.call("DBSIZE"), 2500)
+        self.assertGreater(self.a.call("DBSIZE"), 200)
+        for node in self.cluster.nodes:
+            self.until(lambda node=node: int(node.figures("INFO")["used_memory"]) <= limit)
+
+
+if __name__ == "__main__":
+    standalone_test.SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [standalone_test.SERVER])[0])
+    unittest.main(verbosity=2)

@@ -1,0 +1,121 @@
+#pragma once
+
+// AvailableValues: a node's available keys as ordinary values in an ordinary keyspace, on which the
+// commands' own handlers run. It follows the coordinator's items, which have the versions.
+//
+// What it shows does not depend on the time: of each item the latest version, and of a key that was
+// given several types apart the first of string, hash, set and sorted set. Expiry is a change of the
+// items (Settle).
+
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
+#include <initializer_list>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "available/coordinator.h"
+#include "engine/shard.h"
+#include "node/available/value_meter.h"
+
+namespace torc::cluster {
+
+using KeyEvents = std::vector<ChangeRecord::Event>;
+
+// Nothing: available keys cannot have this type.
+std::optional<available::Kind> KindOf(const Entry& entry);
+
+// A string, field or member as an item has it.
+struct PartValue {
+  std::string bytes{};
+  UnixMs expires{};
+};
+// Nothing if the entry has no such field or member.
+std::optional<PartValue> PartOf(const Entry& entry, std::string_view field);
+inline UnixMs ExpiryOf(const Entry& entry) {
+  return UnixMs(entry.has_expiry() ? std::max<int64_t>(entry.expiry_ms(), 1) : 0);
+}
+
+class AvailableValues final : public available::ValueStore {
+ public:
+  // Who changes the items just now.
+  enum class Writer : uint8_t {
+    kOther,    // another node, or time
+    kCommand,  // which has events of its own
+    kHandler,  // likewise, and it has changed the values already
+  };
+
+  // All must outlive it. The coordinator has no items yet.
+  AvailableValues(available::Coordinator* coordinator, EngineOptions* options, ValueMeter* meter,
+                  const ProcessServices& process);
+
+  available::Coordinator& coordinator() { return *coordinator_; }
+  Keyspace& keyspace() { return shard_.keyspace(); }
+  const Services& services() { return shard_.services(); }
+  void SetNow(available::Now now);
+  available::Now now() const { return now_; }
+  void set_writer(Writer writer) { writer_ = writer; }
+  // The options have another hash seed.
+  void Rehash();
+
+  // Null if there is no such key. It may be due.
+  const Entry* Peek(available::KeyName key) const;
+  bool Has(available::KeyName key) const;
+  // Removes what is due of the key. False if some is left, because it is more than `items_max`.
+  bool Settle(available::KeyName key, size_t items_max = SIZE_MAX);
+  // A slice of that for all keys. True if there is more to do.
+  bool SettleSome();
+  // On all nodes, as DEL does.
+  void Remove(available::KeyName key);
+  // Makes the value anew from the items, of which none may be lent.
+  void Rebuild(available::KeyName key);
+  // Shows the items of another type, if the key has lost its last one of type `gone`.
+  void Reveal(available::KeyName key, available::Kind gone);
+  // Runs a command on the values alone. The reply lives until the next call.
+  std::string_view Ask(DbIndex db, std::initializer_list<std::string_view> argv);
+
+  // --- Events of expiry, and of other nodes' writes
+  void set_wants_events(bool wants) { wants_events_ = wants; }
+  bool wants_events() const { return wants_events_; }
+  bool has_events() const { return !events_.empty(); }
+  KeyEvents TakeEvents() { return std::exchange(events_, {}); }
+
+  // --- ValueStore
+  bool Borrows(const available::NameParts& name, std::string_view value) const override;
+  std::string Borrowed(const available::NameParts& name) const override;
+  void Prefetch(std::span<const std::string_view> names) const override;
+  void OnChanged(const available::NameParts& name, const available::Item& item) override;
+
+ private:
+  // An item's time is over at its deadline, an entry's a millisecond later.
+  UnixMs due_by() const { return now_.wall + 1; }
+  void Follow(const available::NameParts& name, const available::Item& item);
+  void Show(const available::NameParts& name, const available::Item& item);
+  void ShowField(const available::NameParts& name, const available::Item& item);
+  void ShowDeadline(available::KeyName key);
+  void ShowFrom(available::KeyName key, available::Kind first);
+  void Hide(const available::NameParts& name);
+  void Drop(available::KeyName key);
+  void SettleFields(available::KeyName key, size_t count_max);
+  void NoteExpired(available::KeyName key);
+  void NoteExpired(available::KeyName key, std::vector<std::string> fields);
+  void Note(available::KeyName key, EventClass event_class, std::string_view event,
+            std::vector<std::string> parts = {});
+
+  available::Coordinator* coordinator_;
+  const EngineOptions* options_;
+  ValueMeter* meter_;
+  mutable Shard shard_;
+  Session session_;                                            // of Ask
+  absl::flat_hash_map<std::string, const Command*> commands_;  // likewise
+  available::Now now_{};
+  Writer writer_ = Writer::kOther;
+  bool wants_events_ = false;
+  KeyEvents events_;
+};
+
+}  // namespace torc::cluster
