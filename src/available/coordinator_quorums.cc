@@ -67,6 +67,7 @@ void Coordinator::SendNews(size_t list_index, News* news) {
 }
 
 void Coordinator::Fetch(std::string scope) {
+  if (!Owns(ItemTable::SlotOf(scope))) release_.KeepForReader(scope);
   fetches_.push_back(std::move(scope));
 }
 

@@ -10,6 +10,12 @@ namespace {
 
 constexpr int64_t kAnswerUs = 500'000;
 constexpr size_t kAskedMax = 20'000;
+// Longer than a read waits for its answers.
+constexpr int64_t kReaderUs = 2'000'000;
+
+uint64_t HashOfKey(std::string_view name) {
+  return ItemTable::HashOfName(PartsOf(name).key.text);
+}
 
 }  // namespace
 
@@ -84,7 +90,7 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     if (!entry) continue;
     const bool is_same =
         entry->digest == asked.digest || HasBug(AvailableBug::kChangedWhileHandedBack);
-    if (!is_same || !MayGo(slot, *entry, now)) continue;
+    if (!is_same || !MayGo(slot, *entry, now) || (!is_own && IsRead(asked.name))) continue;
     free.push_back(asked.name);
     if (is_own) forget.summaries.push_back(summary);
     if (!is_own && !entry->item.live(now.wall)) had_now_.insert(summary.name_hash);
@@ -110,7 +116,19 @@ bool Release::HadLately(uint64_t name_hash) const {
   return had_now_.contains(name_hash) || had_before_.contains(name_hash);
 }
 
+void Release::KeepForReader(std::string_view name) {
+  read_now_.insert(HashOfKey(name));
+}
+
+bool Release::IsRead(std::string_view name) const {
+  return read_now_.contains(HashOfKey(name)) || read_before_.contains(HashOfKey(name));
+}
+
 void Release::Tick(Now now) {
+  if (now.mono >= read_period_end_) {
+    read_period_end_ = now.mono + kReaderUs;
+    read_before_ = std::exchange(read_now_, {});
+  }
   if (now.mono < period_end_) return;
   period_end_ = now.mono + retention_.deleted_us;
   had_before_ = std::exchange(had_now_, {});

@@ -51,6 +51,8 @@ class Release {
   // Whether it has handed that item back as a deletion, and frames from when it still had a value may
   // be on their way. Then its absence here confirms nothing.
   bool HadLately(uint64_t name_hash) const;
+  // A client is about to read the key of this name here: its guests stay for a few seconds.
+  void KeepForReader(std::string_view name);
   void Tick(Now now);
 
  private:
@@ -62,6 +64,7 @@ class Release {
     bool is_old_guest = false;
   };
   bool MayGo(Slot slot, const ItemTable::Entry& entry, Now now) const;
+  bool IsRead(std::string_view name) const;
   bool IsKeeper(Slot slot) const;
   // Who has to confirm what leaves the slot here.
   std::vector<NodeId> Witnesses(Slot slot) const;
@@ -76,6 +79,10 @@ class Release {
   std::set<uint64_t> had_now_;
   std::set<uint64_t> had_before_;
   MonoUs period_end_{INT64_MIN};
+  // Hashes of keys, for KeepForReader: likewise of two periods.
+  std::set<uint64_t> read_now_;
+  std::set<uint64_t> read_before_;
+  MonoUs read_period_end_{INT64_MIN};
 };
 
 }  // namespace torc::available

@@ -118,4 +118,17 @@ TEST_CASE("a read of one field of a large key fetches that field alone") {
   CHECK(nodes.Equal());
 }
 
+TEST_CASE("what a node without a copy has fetched stays until its client has read it") {
+  FewNodes nodes(3, 2);
+  nodes.keys(0).Set("cart:1", "apple");
+  nodes.Deliver();
+  for (int reads = 0; reads < 100; ++reads) {
+    nodes.node(2).Fetch(ScopeOfKey({"cart:1"}));
+    nodes.Tick();
+    REQUIRE(nodes.keys(2).Get("cart:1") == "apple");
+  }
+  nodes.Tick(100);
+  CHECK(nodes.node(2).table().item_count() == 0);
+}
+
 }  // namespace torc::available
