@@ -127,6 +127,12 @@ class Seen(AvailableTest):
 class Full(AvailableTest):
     lines = (*AvailableTest.lines, "maxmemory-policy volatile-ttl")
 
+    def test_writes_that_add_nothing_are_not_refused(self):
+        self.configure("maxmemory-policy", "noeviction")
+        self.configure("maxmemory", "60mb")
+        for i in range(400):
+            self.assertEqual(self.b.call("SET", CARTS[i % 8], b"v" * 200_000), "OK")
+
     def test_the_policy_chooses_among_keys_of_both_kinds(self):
         client = ClusterClient([node.port for node in self.cluster.nodes], 30)
         self.addCleanup(client.close)

@@ -35,7 +35,8 @@ void MemoryLedger::Recount() {
 
 size_t MemoryLedger::UsedBytes() {
   const std::lock_guard lock(mutex_);
-  return static_cast<size_t>(Used());
+  // Since the last Recount the shards may have freed what other threads have allocated since.
+  return static_cast<size_t>(std::max<int64_t>(Used(), 0));
 }
 
 void MemoryLedger::Lease(Account* account, size_t limit_bytes, size_t wanted_bytes) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "available/item_codec.h"
+#include "base/memory.h"
 #include "base/parse_hex.h"
 #include "base/text.h"
 #include "command/expiry_args.h"
@@ -180,6 +181,7 @@ void AvailableCall::Write() {
   const bool adds_again = how_.change == ItemChange::kSet && how_.kind > Kind::kHash &&
                           out.data()[reply_from] != '-' && !IsConditional(how_, argv);
   if (changes_.changes == 0 && !adds_again) return;
+  const Unmetered unmetered;  // the consensus thread frees the records and frames
   values_.set_writer(AvailableValues::Writer::kHandler);
   for (const KeyName key : written_) {
     if (how_.change == ItemChange::kIncrement) {
@@ -318,6 +320,7 @@ void AvailableCall::SetVersion() {
   }
   if (!args.Done(context_.reply)) return;
   values_.set_writer(AvailableValues::Writer::kCommand);
+  const Unmetered unmetered;
   Fault fault = WriterOf(key).SetVersion(parts_.cluster, seen, value, until);
   if (fault == Fault::kBadContext) {
     return context_.reply.Error(

@@ -6,6 +6,7 @@
 
 #include "available/read_repair.h"
 #include "base/key_slot.h"
+#include "base/memory.h"
 #include "command/key_extraction.h"
 #include "net/clock.h"
 #include "node/available/available_call.h"
@@ -153,6 +154,7 @@ AvailableNode::Ran AvailableNode::Flush(std::optional<DbIndex> db, IsChosen is_c
   constexpr size_t kItemsGoal = 1000;
   const std::lock_guard lock(mutex_);
   BeginChanges({BootNow(), WallClockNow()});
+  const Unmetered unmetered;  // most of it is allocated or freed by the consensus thread
   coordinator_->Want(copies);
   for (size_t items = 0; *slot < kSlotCount && items < kItemsGoal; ++*slot) {
     const Slot at(static_cast<uint16_t>(*slot));
@@ -203,6 +205,7 @@ AvailableNode::Ran AvailableNode::Evict(std::span<const PartitionId> partitions,
   }
   if (best.entry == nullptr) return {};
   std::string key(best.entry->key());
+  const Unmetered unmetered;
   coordinator_->Want(available::Copies::kOne);
   values_->Remove({key, best.db.value()});
   Ran ran = EndChanges();
