@@ -1,0 +1,18 @@
+'use strict';
+// visit.js HOST PORT [COOKIE]: one visit, with express-session's sessions in the server. Prints the cookie and its visits.
+
+const express = require('express');
+const session = require('express-session');
+const RedisStore = require('connect-redis').default;
+const IoRedis = require('ioredis');
+
+const [host, port, cookie = ''] = process.argv.slice(2);
+const store = new RedisStore({ client: new IoRedis({ host, port }) });
+const app = express();
+app.use(session({ store, secret: 'a secret', resave: false, saveUninitialized: false }));
+app.get('/', (request, response) => response.json(request.session.visits = (request.session.visits ?? 0) + 1));
+const server = app.listen(0, '127.0.0.1', async () => {
+  const response = await fetch(`http://127.0.0.1:${server.address().port}`, { headers: { cookie } });
+  console.log(response.headers.get('set-cookie')?.split(';')[0] ?? cookie, await response.json());
+  process.exit(0);
+});
