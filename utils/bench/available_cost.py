@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 """What writes of available keys cost beside strong ones, and how they fare while the cluster is cut.
 
-utils/bench/available_cost.py SERVER [--rounds 5] [--requests 300000]
+utils/bench/available_cost.py SERVER [--rounds 5] [--requests 300000] [--sizes]
 
 Three nodes, three copies, W majority. First the CPU time of all nodes for a SET: at 30,000 a second over all slots (cluster_load.cc),
 and as fast as 50 clients can write to one slot of each node (redis-benchmark). Then, in network namespaces (which take root), the rate of SETs at two nodes at once, with the network whole and
 with one of the two cut off from the others. Rounds alternate, and the medians count.
+
+--sizes instead gives a node's memory for each of 300,000 strings of 100 bytes and of a million members, and the longest that
+another client waits while one SADD adds those.
 """
 import argparse
 import contextlib
 import os
+import select
 import statistics
 import subprocess
 import sys
@@ -19,7 +23,7 @@ from cluster_cost import cpu_s
 from cluster_loads import load
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
-from cluster_under_test import ADDRESSES, Cluster, Node  # noqa: E402
+from cluster_under_test import ADDRESSES, Client, Cluster, Node  # noqa: E402
 from network_hosts import Hosts, run_in_own_network  # noqa: E402
 from replicas import await_that  # noqa: E402
 
@@ -91,12 +95,50 @@ def measure(cluster: Cluster, hosts: Hosts, options: argparse.Namespace) -> None
         print(f"SETs a second on the side of {side}: whole {whole:,.0f}, cut {cut:,.0f}, ratio {cut / whole:.2f}")
 
 
+def measure_sizes(server: str, prefix: str) -> None:
+    strings, members = 300_000, 1_000_000
+    cluster = Cluster(server, 1, ("cluster-available-prefix cart:",), threads=(1,))
+
+    def used_bytes() -> int:
+        time.sleep(6)  # buffers are given back after a while
+        return int(cluster.nodes[0].figures("INFO")["used_memory"])
+
+    try:
+        cluster.start()
+        cluster.wait_ok()
+        writer, other = (Client(cluster.nodes[0].port, 60) for _ in range(2))
+        used = [used_bytes()]
+        for first in range(0, strings, 1000):
+            writer.send(*(("SET", f"{prefix}{i:07}", "v" * 100) for i in range(first, first + 1000)))
+            for _ in range(1000):
+                writer.read()
+        used.append(used_bytes())
+        writer.send(("SADD", prefix + "set", *(f"item:{i:07}" for i in range(members))))
+        longest_s = 0.0
+        while not select.select([writer.socket], [], [], 0.001)[0]:
+            begun = time.monotonic()
+            other.call("GET", prefix + "0000001")
+            longest_s = max(longest_s, time.monotonic() - begun)
+        writer.read()
+        writer.close()
+        used.append(used_bytes())
+        print(f"{'available' if prefix == 'cart:' else 'strong'}: a string {(used[1] - used[0]) / strings:.0f} bytes, "
+              f"a member {(used[2] - used[1]) / members:.0f} bytes, longest wait {longest_s * 1000:.0f} ms", flush=True)
+    finally:
+        cluster.stop()
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--requests", type=int, default=300_000)
+    parser.add_argument("--sizes", action="store_true")
     options = parser.parse_args()
+    if options.sizes:
+        for prefix in ("user:", "cart:"):
+            measure_sizes(os.path.abspath(options.server), prefix)
+        return
     if not run_in_own_network():
         sys.exit("network namespaces are not permitted: run this as root")
     hosts = Hosts(3)

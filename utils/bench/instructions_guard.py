@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Whether the main commands take more instructions than they did: user space, pipeline 16, counted by callgrind.
 
-utils/bench/instructions_guard.py SERVER [--update | --cluster | --replicated | --scripts | --beside FORMER]
+utils/bench/instructions_guard.py SERVER [--update | --cluster | --available | --replicated | --scripts | --beside FORMER]
 
 Compares with instructions.json beside it, and fails if a command takes 2 % more in the best of three tries.
 A SET over all slots of a cluster of three is counted at its leader and at a follower. It may take 5 % more, since it depends on
 how the threads of three processes meet.
 --update writes the new figures there.
 --cluster compares a GET with that of a cluster's only node instead, which has one partition like the single server.
+--available compares SET and GET on such a node: without available keys, beside them, and on them.
 --replicated compares only that SET.
 --scripts compares a one-key EVAL with 1, 2 and 4 threads instead, with and without a pipeline. It counts all threads.
 --beside compares with another build instead, as a single server and as such a node, and fails at 1 % more.
@@ -230,12 +231,21 @@ def compare_threads(server: str) -> None:
             print(f"pipeline {pipeline:2}, threads {threads}{count:7}{count / counts[1]:7.2f}", flush=True)
 
 
+def compare_available(server: str) -> None:
+    plain = measure(server, ("SET", "GET"), NODE, SLICED_S)
+    for name, prefix in (("strong, beside available keys", "cart:"), ("available", "key:")):
+        counts = measure(server, ("SET", "GET"), (*NODE, "--cluster-available-prefix", prefix), SLICED_S)
+        for command, count in counts.items():
+            print(f"{command}, {name:30}{plain[command]:7}{count:7}{count / plain[command]:7.2f}", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     instead = parser.add_mutually_exclusive_group()
     instead.add_argument("--update", action="store_true")
     instead.add_argument("--cluster", action="store_true")
+    instead.add_argument("--available", action="store_true")
     instead.add_argument("--replicated", action="store_true")
     instead.add_argument("--scripts", action="store_true")
     instead.add_argument("--beside", metavar="FORMER")
@@ -246,6 +256,8 @@ def main() -> None:
             counts = [measure(server, ("SET", "GET"), more, rest_s)["GET"] for _ in range(TRIES)]
             print(f"{name:16}{min(counts):7}, at most {max(counts)}", flush=True)
         return
+    if options.available:
+        return compare_available(server)
     if options.scripts:
         return compare_threads(server)
     if options.beside:
