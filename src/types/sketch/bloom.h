@@ -2,7 +2,8 @@
 
 // A scalable Bloom filter (Almeida et al. 2007): a chain of layers, of which the last takes new items.
 // Each layer has `growth` times the capacity of the one before and half of its error rate, so the sum
-// of the rates stays below what was asked for.
+// of the rates stays below what was asked for. The first has half of that, which costs 15 % more bits
+// at a rate of 1 %. Logs and copies replay BF.RESERVE, so these shares cannot change.
 //
 //   | BloomHead | BloomLayer | bits … | BloomLayer | bits … | …
 //
