@@ -46,7 +46,7 @@ void DelayedFlush::Flush(const std::string& due) {
     client_->Ask({{"FLUSHDB", "ASYNC"}, {"EXEC"}}, [this, due](const std::vector<Reply>& replies) {
       if (replies.empty() || replies.back().text != cluster::kAvailableInTransaction)
         return End(due, replies);
-      // Without the WATCH, a flush_all of the last moment no longer calls it off.
+      // This runs without the WATCH, so a flush_all that comes meanwhile cannot call it off.
       client_->Ask({{"FLUSHDB", "ASYNC"}},
                    [this, due](const std::vector<Reply>& alone) { End(due, alone); });
     });
