@@ -14,7 +14,8 @@
 namespace torc {
 namespace {
 
-int64_t ReadNs(clockid_t id) {
+// Not inlined: its buffer would give each command's look at the counter a stack protector.
+[[gnu::noinline]] int64_t ReadNs(clockid_t id) {
   timespec now{};
   clock_gettime(id, &now);
   return int64_t{now.tv_sec} * 1000000000 + now.tv_nsec;
@@ -70,7 +71,8 @@ int64_t SystemClock::WallUs() {
 int64_t SystemClock::MonoNs() {
   if (ns_per_tick_ == 0) return ReadNs(CLOCK_MONOTONIC);
   return first_ns_ +
-         static_cast<int64_t>(static_cast<double>(ReadTicks() - first_tick_) * ns_per_tick_);
+         static_cast<int64_t>(static_cast<double>(static_cast<int64_t>(ReadTicks() - first_tick_)) *
+                              ns_per_tick_);
 }
 
 uint64_t SystemEntropy::Seed() {
