@@ -66,11 +66,12 @@ class Tier(server_in_folder.FolderTest):
         info = info_of(link)
         self.assertLess(int(info["used_memory"]), 1.3 * MEMORY)
         self.assertEqual(info["tier_read_errors"], "0")
+        self.assertGreater(float(info["tier_disk_hit_ratio"]), 0.5)
         self.stop()
         self.assert_whole(self.serve(*TIER, "--threads", "2", "--save", ""))
         self.assertIn(KEPT, self.told())
         self.stop()
-        self.put(os.path.relpath(self.tier_files("kept-*/tables")[0], self.directory), b"TORCTIER1 and then nonsense")
+        self.put(os.path.relpath(self.tier_files("kept-*/tables")[0], self.directory), b"TORCTIER2 and then nonsense")
         link = self.serve(*TIER, "--save", "")
         self.assertIn("What the disk tier has kept cannot be used", self.told())
         self.assertLess(int(info_of(link)["used_memory"]), 1.5 * MEMORY)
@@ -94,6 +95,24 @@ class Tier(server_in_folder.FolderTest):
             self.assertEqual(wrong_keys(link, KEYS[:500], SIZE, version=1), [])
             self.assertEqual(wrong_keys(link, KEYS[500:], SIZE), list(KEYS[500:600]))
             self.assertEqual(link.call("DBSIZE"), len(KEYS) - 100)
+
+    def test_another_servers_folder_is_not_believed(self):
+        link = self.serve(*TIER, "--dbfilename", "other.rdb", "--tier-dir", "other")
+        fill(link, KEYS, SIZE, version=1)
+        self.stop()
+        self.filled()
+        self.stop()
+        self.assert_whole(self.serve(*TIER, "--tier-dir", "other"))
+        self.assertIn("The disk tier does not have this snapshot's keys", self.told())
+
+    def test_a_collection_larger_than_memory_is_refused_and_named(self):
+        link = self.filled("--save", "")
+        with self.assertRaisesRegex(ReplyError, "^OOM"):
+            for count in KEYS:
+                link.call("RPUSH", "huge", value_of(count, SIZE))
+        self.wait_told("cannot go to the disk tier, such as 'huge'")
+        self.assertEqual(link.call("LLEN", "huge"), count)
+        self.assertEqual(wrong_keys(link, range(0, len(KEYS), 10), SIZE), [])
 
     def test_damaged_files_give_errors_until_a_restart(self):
         link = self.filled()
@@ -149,6 +168,7 @@ class Tier(server_in_folder.FolderTest):
         fill(link, KEYS, SIZE, version=1)
         self.assertEqual(link.call("WAIT", 1, 30_000), 1)
         self.assertLess(int(info_of(copy, "memory")["used_memory"]), 1.5 * MEMORY)
+        self.assertLess(int(info_of(copy, "tier")["tier_blocking_reads"]), len(KEYS) / 10)
         self.assertEqual(wrong_keys(copy, KEYS, SIZE, version=1), [])
 
     def test_encrypted_files_show_no_key_and_no_value(self):

@@ -45,12 +45,13 @@ def set_full(node, is_full):
 class SlowDisks:
     """For nodes that have not been started yet. Needs a C compiler."""
 
-    def __init__(self, nodes, folder):
+    def __init__(self, nodes, folder, slow="/clusterdir/"):
         library = os.path.join(folder, "libslow_disk.so")
         subprocess.run([os.environ.get("CC", "cc"), "-O2", "-shared", "-fPIC", "-o", library, SLOW_SOURCE, "-ldl"], check=True)
         for node in nodes:
             preloaded = " ".join(filter(None, [node.environment.get("LD_PRELOAD"), library]))
             node.environment = {**node.environment, "LD_PRELOAD": preloaded, "TORC_SLOW_DISK": os.path.join(node.folder, "slow"),
+                                "TORC_SLOW_FOLDER": slow,
                                 "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")}
 
     @staticmethod

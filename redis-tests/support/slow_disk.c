@@ -1,5 +1,5 @@
-// Preloaded into a server: each write to a file below clusterdir takes as many more milliseconds as
-// the file named by TORC_SLOW_DISK has bytes.
+// Preloaded into a server: each write to a file whose path has TORC_SLOW_FOLDER in it takes as many
+// more milliseconds as the file named by TORC_SLOW_DISK has bytes.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdio.h>
@@ -16,7 +16,8 @@ static void Linger(int descriptor) {
   char link[64];
   char path[4096] = "";
   snprintf(link, sizeof(link), "/proc/self/fd/%d", descriptor);
-  if (readlink(link, path, sizeof(path) - 1) > 0 && strstr(path, "/clusterdir/") != NULL) {
+  const char* const folder = getenv("TORC_SLOW_FOLDER");
+  if (readlink(link, path, sizeof(path) - 1) > 0 && strstr(path, folder) != NULL) {
     usleep((useconds_t)delay.st_size * 1000);
   }
 }

@@ -178,7 +178,8 @@ bool IsOfCollections(Group group) {
 
 }  // namespace
 
-void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call) {
+void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call,
+                          ReadAhead read_ahead) {
   // Before the command is among those that are searched.
   TORC_CHECK(!spec.parent.empty() || Find(spec.name) == nullptr, "a command is registered once");
   Command& command = commands_.emplace_back();
@@ -187,6 +188,7 @@ void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall 
   command.called = std::string(spec.name);
   command.handler = handler;
   command.flags_of_call = flags_of_call;
+  command.read_ahead = read_ahead;
   command.index = commands_.size() - 1;
   command.acl_categories = AclCategories(spec);
   command.reach = ReachOf(spec);

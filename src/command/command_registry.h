@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/ids.h"
 #include "torc/command.h"
 #include "torc/status.h"
 
@@ -27,6 +28,9 @@ struct Services;
 // one call, made of the spec's. Asked on any shard, before the call has what it needs to run.
 using FlagsOfCall = uint32_t (*)(const Services& services, uint32_t flags,
                                  std::span<const std::string_view> argv);
+// Begins to read from the disk tier what the call will walk over. True if it should wait for that.
+using ReadAhead = bool (*)(const Services& services, DbIndex db,
+                           std::span<const std::string_view> argv);
 
 // What a command may touch, besides its own session: see command/routing.h.
 enum class Reach : uint8_t {
@@ -41,6 +45,7 @@ struct Command {
   CommandSpec spec;
   Handler handler = nullptr;            // null in a pure container
   FlagsOfCall flags_of_call = nullptr;  // null: its spec's
+  ReadAhead read_ahead = nullptr;       // null: it needs only the keys that it names
   std::string full_name;        // "config|get", "get": as error texts and statistics name it
   std::string called;           // what clients call it; empty: it is hidden from them
   size_t index = 0;             // dense, for per-shard statistics
@@ -83,7 +88,8 @@ class CommandRegistry {
 
   // Adds a command; of a container without a handler of its own, the handler is null. Names are
   // unique.
-  void Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call = nullptr);
+  void Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call = nullptr,
+           ReadAhead read_ahead = nullptr);
   // Gives each container without one a HELP subcommand made of its subcommands' specs.
   void AddHelp();
   // rename-command: clients reach the command that they call `name` as `new_name` from now on, or

@@ -12,6 +12,7 @@
 #include "command/dispatcher.h"
 #include "command/index_control.h"
 #include "command/stats/process_totals.h"
+#include "command/tier/readiness.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -208,8 +209,11 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
 Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv argv, Route route,
                               ReplyWriter& reply) {
   if (route.kind == Route::Kind::kAvailable) return route;
-  if (!route.is_local() && session.reads_copy && services_->cluster->ReadCopy(session, argv)) {
-    return {.kind = Route::Kind::kAnswered};
+  if (!route.is_local() && session.reads_copy) {
+    if (services_->keyspace->tier() != nullptr && !session.visiting &&
+        AwaitsNamedKeys(*services_, session, command, argv))
+      return {.kind = Route::Kind::kRetry};
+    if (services_->cluster->ReadCopy(session, argv)) return {.kind = Route::Kind::kAnswered};
   }
   if (route.kind == Route::Kind::kRetry) return route;
   if (services_->forwarder != nullptr && !session.visiting) {

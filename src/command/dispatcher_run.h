@@ -39,7 +39,8 @@ inline int64_t RequestBytes(Argv argv) {
   const Services& services = *services_;
   CommandStats& stats = *services.stats;
   CountCall(stats, context, duration_ns);
-  const bool is_notable = duration_ns >= kNsPerMs || services.slowlog->Wants(duration_ns / 1000) ||
+  const bool is_notable = duration_ns >= kNsPerMs ||
+                          services.slowlog->Wants(static_cast<uint32_t>(duration_ns) / 1000) ||
                           services.large_requests->Wants(RequestBytes(context.argv)) ||
                           services.large_replies->Wants(static_cast<int64_t>(reply_bytes)) ||
                           stats.hot_keys != nullptr || stats.slots != nullptr;
@@ -135,6 +136,21 @@ inline Outcome StandBack(Session& session, const CommandSpec* command_before) {
   return Outcome::kDeferred;
 }
 
+[[gnu::noinline, gnu::flatten]] inline bool IsPlainlyBelowLimit(const Eviction& eviction) {
+  return eviction.PlainlyFits();
+}
+
+[[gnu::always_inline]] inline bool HasRoomPlainly(const Eviction& eviction) {
+  return !eviction.limited() || IsPlainlyBelowLimit(eviction);
+}
+
+template <bool kCalm>
+[[gnu::always_inline]] inline bool MayHaveToWait(const KeyLocks& locks,
+                                                 const PreparedCommand& prepared) {
+  return locks.keys_may_delay() && !(kCalm && prepared.is_in_memory &&
+                                     prepared.command->has_one_key && !locks.keys_are_locked());
+}
+
 // With kCalm the compiler leaves out what IsCalm and PreparedCommand::is_plain have ruled out.
 template <bool kCalm>
 [[gnu::always_inline]] inline Outcome Dispatcher::ExecuteAs(Session& session, Argv argv,
@@ -151,7 +167,7 @@ template <bool kCalm>
   const CommandSpec* const command_before = session.last_command;
   if (kCalm || command != nullptr) session.last_command = &command->spec;
   const bool is_admitted =
-      kCalm ? !services_->eviction->limited() ||
+      kCalm ? __builtin_expect(HasRoomPlainly(*services_->eviction), 1) != 0 ||
                   AdmitToMemory(session, *command, argv, prepared.key, reply)
             : command != nullptr && Admit(session, *command, argv, prepared.key, reply);
   if (!is_admitted) [[unlikely]]
@@ -181,7 +197,7 @@ template <bool kCalm>
     if (route != Route::Kind::kLocal) return OutcomeOf(route);
   }
   // Its keys are this thread's now. A long command may hold some of them, or they are on disk.
-  if (services_->keyspace->locks().keys_may_delay()) [[unlikely]] {
+  if (MayHaveToWait<kCalm>(services_->keyspace->locks(), prepared)) [[unlikely]] {
     const Readiness readiness = ReadinessOf(*services_, session, *command, argv, prepared.key);
     if (readiness == Readiness::kLater) return StandBack(session, command_before);
     if (readiness == Readiness::kUnreadable) {

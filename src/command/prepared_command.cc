@@ -5,6 +5,7 @@
 #include "command/key_extraction.h"
 #include "store/keyspace.h"
 #include "store/part_prefetcher.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -76,6 +77,7 @@ void Fill(const Keyspace& own, const Dataset* others, DbIndex db, const CallShap
   }
   prepared->command = shape.command;
   prepared->is_plain = shape.is_plain;
+  prepared->is_in_memory = false;
   prepared->part = shape.has_part ? shape.command->PartOf(argv) : std::string_view();
   // Field by field: a copy of the whole reads wider than was just written, and waits for that.
   const auto [text, hash, partition] = own.Ref(argv[shape.key_position]);
@@ -125,10 +127,17 @@ PreparedCommand Prepare(const Services& services, const Session& session, Argv a
   }
 }
 
-void Prefetch(const Keyspace& keyspace, std::span<const PreparedCommand> prepared) {
-  EntryTable::Prefetch(prepared.size(), [prepared](size_t i) {
+[[gnu::flatten]] void Prefetch(const Keyspace& keyspace, std::span<PreparedCommand> prepared) {
+  const auto sought = [prepared](size_t i) {
     return EntryTable::Sought{prepared[i].table, prepared[i].key.hash};
-  });
+  };
+  if (keyspace.tier() != nullptr && keyspace.tier()->is_quiet()) {
+    EntryTable::Prefetch(prepared.size(), sought, [prepared](size_t i, const Entry* entry) {
+      prepared[i].is_in_memory = IsSameKey(entry->key(), prepared[i].key.text);
+    });
+  } else {
+    EntryTable::Prefetch(prepared.size(), sought);
+  }
   PartPrefetcher parts(&keyspace);
   for (const PreparedCommand& command : prepared) {
     if (command.part.data() == nullptr || command.table == nullptr) continue;

@@ -22,6 +22,7 @@ struct PreparedCommand {
   std::string_view part = {};         // of its value that will be looked for; null if there is none
   const EntryTable* table = nullptr;  // of the key, or a likely one; null: another shard's
   bool is_plain = false;              // the command is, and has as many arguments as it should
+  bool is_in_memory = false;          // with a disk tier: its first key has just been seen there
 };
 
 // The command that the session means by this first word; null if there is none.
@@ -32,6 +33,6 @@ PreparedCommand Prepare(const Services& services, const Session& session, Argv a
 void Prepare(const Services& services, const Session& session, const RequestBatch& batch,
              size_t first, std::span<PreparedCommand> prepared);
 // Brings their keys' entries into the cache, and the fields and members that they name.
-void Prefetch(const Keyspace& keyspace, std::span<const PreparedCommand> prepared);
+void Prefetch(const Keyspace& keyspace, std::span<PreparedCommand> prepared);
 
 }  // namespace torc

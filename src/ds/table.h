@@ -122,7 +122,12 @@ class Table : private TableCore {
   // Brings the lines that Find will read into the cache, for sought(0) to sought(count - 1).
   // Unlike all else here it reads a byte of the entries itself.
   template <class Fn>
-  static void Prefetch(size_t count, Fn&& sought);
+  static void Prefetch(size_t count, Fn&& sought) {
+    Prefetch(count, sought, [](size_t /*index*/, const Entry* /*entry*/) {});
+  }
+  // The same, and likely(i, entry) for each that probably is there.
+  template <class Fn, class OnLikely>
+  static void Prefetch(size_t count, Fn&& sought, OnLikely&& likely);
   // The same for what Insert will write.
   void PrefetchInsert(uint64_t hash) const {
     const DirectoryWord word = TableCore::Find(hash);

@@ -15,13 +15,14 @@
 namespace torc {
 
 template <class Traits>
-template <class Fn>
-void Table<Traits>::Prefetch(size_t count, Fn&& sought) {
+template <class Fn, class OnLikely>
+void Table<Traits>::Prefetch(size_t count, Fn&& sought, OnLikely&& likely) {
   constexpr size_t kTogether = 128;
   // Entries are rarely smaller than a line and rarely begin with one: two lines are wanted.
-  const auto fetch = [](const void* entry) {
+  const auto fetch = [&](size_t index, const void* entry) {
     TouchLine(entry);
     PrefetchLine(static_cast<const char*>(entry) + sizeof(TableBucket));
+    likely(index, static_cast<const Entry*>(entry));
   };
   std::array<const TableBucket*, kTogether> homes;
   std::array<size_t, kTogether> displaced;
@@ -38,7 +39,7 @@ void Table<Traits>::Prefetch(size_t count, Fn&& sought) {
       if (home == nullptr) continue;
       const uint32_t match = home->Match(TableBucket::Fingerprint(sought(first + i).hash));
       if (match != 0) {
-        fetch(home->entry(static_cast<uint32_t>(std::countr_zero(match))));
+        fetch(first + i, home->entry(static_cast<uint32_t>(std::countr_zero(match))));
       } else if (home->passed() != 0) {
         PrefetchLine(home + 1);
         displaced[displaced_count++] = first + i;
@@ -46,7 +47,7 @@ void Table<Traits>::Prefetch(size_t count, Fn&& sought) {
     }
     for (size_t i = 0; i < displaced_count; ++i) {
       const auto [table, hash] = sought(displaced[i]);
-      if (const Entry* const entry = table->Likely(hash)) fetch(entry);
+      if (const Entry* const entry = table->Likely(hash)) fetch(displaced[i], entry);
     }
   }
 }

@@ -92,9 +92,7 @@ class Shard {
   void Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
                std::vector<PreparedCommand>* prepared) const;
   // Not if a database was flushed since they were prepared.
-  void Prefetch(std::span<const PreparedCommand> prepared) const {
-    torc::Prefetch(keyspace_, prepared);
-  }
+  void Prefetch(std::span<PreparedCommand> prepared) const { torc::Prefetch(keyspace_, prepared); }
   // Before the first Execute of commands that follow each other closely.
   void BeginBatch() { dispatcher_.BeginBatch(); }
   // Runs one prepared command.

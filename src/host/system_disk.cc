@@ -124,7 +124,7 @@ Status SystemDisk::Rename(const std::string& from, const std::string& to) {
 }
 
 Status SystemDisk::Remove(const std::string& path) {
-  if (::unlink(path.c_str()) == 0) return Status::Ok();
+  if (std::remove(path.c_str()) == 0) return Status::Ok();
   return SystemError("removing " + path, errno);
 }
 

@@ -89,9 +89,7 @@ bool HasColdReads(Shard& shard) {
 [[gnu::noinline]] void FetchAhead(Shard& shard, const Session& session,
                                   std::span<const PreparedCommand> commands) {
   if (shard.keyspace().tier() == nullptr || !session.authenticated) return;
-  for (const PreparedCommand& command : commands) {
-    if (command.is_plain) FetchKeyAhead(shard.services(), session.db, command.key);
-  }
+  FetchKeysAhead(shard.services(), session.db, commands);
 }
 
 // tls-auth-clients-user: the client is whom its certificate names.
@@ -204,17 +202,18 @@ bool ShardLoop::Turn() {
 void ShardLoop::BeginTurn() {
   shard_->BeginTurn();
   if (log_.BeginTurn(shard_->now())) ReleaseHeld();
-  if (groups_ != nullptr && groups_->BeginTurn()) ReleaseHeld();
-  if (groups_ != nullptr && groups_->TakeResumed()) {
-    if (pool_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
-    RetryEverywhere();
-  }
-  if (HasColdReads(*shard_)) [[unlikely]] {
+  const bool has_cold_news = HasColdReads(*shard_);
+  if (has_cold_news) [[unlikely]] {
     tick_.NoteActivity();
     ShardSet{shard_->keyspace().tier()->reads().Finish()}.ForEach([this](size_t waiting) {
       if (waiting == shard_->index()) return RetryDeferred();
       router_.Notify(waiting, [loop = pool_->loops[waiting]] { loop->RetryDeferred(); });
     });
+  }
+  if (groups_ != nullptr && groups_->BeginTurn(has_cold_news)) ReleaseHeld();
+  if (groups_ != nullptr && groups_->TakeResumed()) {
+    if (pool_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
+    RetryEverywhere();
   }
   if (pool_ == nullptr) {
     shard_->EndDueWaits();

@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "lsm/lsm_archive.h"
 #include "lsm/reader_pool.h"
 #include "lsm/rocks_encryption.h"
 #include "lsm/rocks_options.h"
@@ -51,7 +52,7 @@ class RocksStore final : public LsmStore {
   explicit RocksStore(LsmOptions options)
       : options_(std::move(options)),
         folder_(options_.directory),
-        env_(options_.keys.empty() ? nullptr : EncryptedRocksEnv(options_.keys)),
+        env_(options_.keys.empty() ? nullptr : EncryptedRocksEnv({options_.keys.front()})),
         pool_(options_.read_threads + 1) {}  // one may be compacting
   ~RocksStore() override { StopThreads(); }
   Status OpenDatabase();
@@ -83,6 +84,7 @@ class RocksStore final : public LsmStore {
   uint64_t Property(const std::string& name) const;
   uint64_t FileBytes() const;
   void Compact(uint64_t live_bytes);
+  void WarnIfSlow();
 
   LsmOptions options_;
   TierFolder folder_;
@@ -100,6 +102,8 @@ class RocksStore final : public LsmStore {
   std::atomic<uint64_t> disk_reads_{0};
   std::atomic<uint64_t> put_bytes_{0};
 
+  std::atomic<int> wait_count_{0};  // calls of AwaitRoom since the last Tidy
+  int64_t slow_ticks_ = 0;  // calls of Tidy in a row with many of those; negative after a warning
   std::atomic<bool> is_tidying_{false};
   int64_t rest_ticks_ = 0;  // calls of Tidy until the next compaction may begin; the tidier's
   ReaderPool pool_;         // last: its work uses the rest
@@ -129,6 +133,18 @@ class RocksStore::Snapshot final : public ColdSnapshot {
     return store_->ScanAt(instant_, from, to, pending_.keys, visit);
   }
 
+  // Not on the pool, where the reads of clients would wait behind these.
+  void ReadTogether(size_t count, const std::function<void(size_t)>& read) override {
+    constexpr size_t kReadsPerThreadMin = 16;
+    std::atomic<size_t> next{0};
+    const auto work = [&] {
+      for (size_t i = next++; i < count; i = next++) read(i);
+    };
+    std::vector<std::jthread> helpers;
+    while (helpers.size() < std::min(store_->options_.read_threads / 2, count / kReadsPerThreadMin))
+      helpers.emplace_back(work);
+    work();
+  }
   // Nothing has been written since the instant, so the database as it is now is what is kept.
   StatusOr<std::string> Keep() override {
     rocksdb::WriteBatch batch;
@@ -142,6 +158,12 @@ class RocksStore::Snapshot final : public ColdSnapshot {
     Thaw();
     if (!kept.ok()) return kept;
     return directory_ = directory;
+  }
+  // A read that fails meanwhile deletes the kept state.
+  Status Archive(const std::string& path, uint64_t id) override {
+    TORC_RETURN_IF_ERROR(MakeLsmArchive(directory_, path, id));
+    return store_->is_damaged_ ? Status::IoError("the tier has failed to read one of them")
+                               : Status::Ok();
   }
   void ReplaceKept() override {
     store_->folder_.RemoveKeptBut(store_->is_damaged_ ? "" : directory_);
@@ -199,22 +221,12 @@ Status RocksStore::GetAt(const rocksdb::Snapshot* instant, std::string_view key,
                          std::string* value) {
   rocksdb::ReadOptions options;
   options.snapshot = instant;
-  options.fill_cache = instant == nullptr;
   const rocksdb::PerfContext& counts = *rocksdb::get_perf_context();
   const uint64_t reads_before = counts.block_read_count + counts.blob_read_count;
-  rocksdb::PinnableSlice found;
-  rocksdb::Status read;
-  {
-    const Unmetered unmetered;  // for the block cache
-    read = db_->Get(options, db_->DefaultColumnFamily(), key, &found);
-  }
-  if (read.ok()) value->assign(found.data(), found.size());
+  const rocksdb::Status read = db_->Get(options, key, value);
   if (instant == nullptr) {
     disk_reads_ += counts.block_read_count + counts.blob_read_count - reads_before;
   }
-  const Unmetered unmetered;
-  found.Reset();
-  std::string().swap(*found.GetSelf());
   return Judged(read);
 }
 
@@ -228,17 +240,10 @@ Status RocksStore::Get(std::string_view key, std::string* value) {
 
 Status RocksStore::ScanAt(const rocksdb::Snapshot* instant, std::string_view from,
                           std::string_view to, const ErasedKeys& hidden, const Visit& visit) {
-  const rocksdb::Slice end(to);
-  rocksdb::ReadOptions options;
-  options.snapshot = instant;
-  options.fill_cache = false;
-  options.iterate_upper_bound = &end;
-  const std::unique_ptr<rocksdb::Iterator> next(db_->NewIterator(options));
-  for (next->Seek(from); next->Valid(); next->Next()) {
-    const std::string_view key = next->key().ToStringView();
-    if (!hidden.contains(key) && !visit(key, next->value().ToStringView())) break;
-  }
-  return Judged(next->status());
+  return Judged(
+      ScanRocks(db_.get(), instant, {from, to}, [&](std::string_view key, std::string_view value) {
+        return hidden.contains(key) || visit(key, value);
+      }));
 }
 
 Status RocksStore::Scan(std::string_view from, std::string_view to, const Visit& visit) {
@@ -309,6 +314,7 @@ void RocksStore::EraseRange(std::string from, std::string to) {
 }
 
 void RocksStore::AwaitRoom() {
+  ++wait_count_;
   std::this_thread::sleep_for(std::chrono::milliseconds(2));
 }
 
@@ -331,8 +337,8 @@ uint64_t RocksStore::FileBytes() const {
 ColdStoreStats RocksStore::stats() {
   using Names = rocksdb::DB::Properties;
   return {.file_bytes = FileBytes(),
-          .memory_bytes = Property(Names::kSizeAllMemTables) + Property(Names::kBlockCacheUsage) +
-                          Property(Names::kEstimateTableReadersMem),
+          .memory_bytes =
+              Property(Names::kSizeAllMemTables) + Property(Names::kEstimateTableReadersMem),
           .disk_reads = disk_reads_,
           .put_bytes = put_bytes_,
           .written_bytes = events_->written_bytes(),
@@ -358,7 +364,20 @@ void RocksStore::Compact(uint64_t live_bytes) {
   rest_ticks_ = is_done && has_helped ? 0 : kRestInVainTicks;
 }
 
+void RocksStore::WarnIfSlow() {
+  constexpr int kSlowWaitsMin = 100;
+  constexpr int64_t kSlowTicksMax = 5;
+  constexpr int64_t kQuietTicks = 600;
+  slow_ticks_ = wait_count_.exchange(0) >= kSlowWaitsMin || slow_ticks_ < 0 ? slow_ticks_ + 1 : 0;
+  if (slow_ticks_ < kSlowTicksMax) return;
+  slow_ticks_ = -kQuietTicks;
+  Log(LogLevel::kWarning,
+      "The disk tier does not keep up with the writes, so writers wait. Write less, raise "
+      "maxmemory, or put tier-dir on a faster disk");
+}
+
 void RocksStore::Tidy(uint64_t live_bytes) {
+  WarnIfSlow();
   if (is_tidying_.exchange(true)) return;
   pool_.Run([this, live_bytes] {
     if (events_->is_failing() && db_->Resume().ok()) events_->NoteRecovered();

@@ -17,7 +17,7 @@
 namespace torc {
 
 struct LsmOptions {
-  // The size of a write buffer; there are three at most, and a block cache of half that.
+  // The size of a write buffer; there are three at most.
   size_t BufferBytes() const;
   // So many of its files are open at most.
   int OpenFilesMax() const;
@@ -26,7 +26,8 @@ struct LsmOptions {
   size_t memory_bytes = 0;  // maxmemory
   uint64_t disk_bytes = 0;  // maxdisk
   size_t read_threads = 1;
-  std::vector<FileKey> keys{};  // empty: the files are plain
+  // Empty: the files are plain. Only the first counts: a file under an older key could stay for ever.
+  std::vector<FileKey> keys{};
 };
 
 class LsmStore : public ColdStore {

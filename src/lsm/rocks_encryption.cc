@@ -17,7 +17,6 @@
 namespace torc {
 namespace {
 
-constexpr std::string_view kCounterMagic = "TORCCTR1";
 constexpr size_t kCounterSaltBytes = 24;
 constexpr size_t kCounterPrefixBytes = kCounterMagic.size() + FileKey::kIdBytes + kCounterSaltBytes;
 constexpr size_t kAesBlockBytes = 16;

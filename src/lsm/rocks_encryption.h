@@ -7,11 +7,14 @@
 #include <rocksdb/env.h>
 
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "crypt/file_key.h"
 
 namespace torc {
+
+inline constexpr std::string_view kCounterMagic = "TORCCTR1";
 
 // New files get the first key; the others open older files.
 std::unique_ptr<rocksdb::Env> EncryptedRocksEnv(std::vector<FileKey> keys);

@@ -1,10 +1,11 @@
 #include "lsm/rocks_options.h"
 
-#include <rocksdb/cache.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 
+#include <sys/resource.h>
+#include <unistd.h>
 #include <algorithm>
 #include <cstdarg>
 #include <utility>
@@ -22,6 +23,13 @@ class NoRocksLog final : public rocksdb::Logger {
   using Logger::Logv;
   void Logv(const char* /*format*/, va_list /*arguments*/) override {}
 };
+
+// RocksDB's threads give way to the shards, but not so far that a busy server starves them.
+void YieldToShards() {
+  constexpr int kRocksNiceness = 5;
+  setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()),
+              getpriority(PRIO_PROCESS, static_cast<id_t>(getpid())) + kRocksNiceness);
+}
 
 }  // namespace
 
@@ -47,13 +55,34 @@ void RocksEvents::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
       error->ToString().c_str());
 }
 
+void RocksEvents::OnCompactionBegin(rocksdb::DB* /*db*/,
+                                    const rocksdb::CompactionJobInfo& /*info*/) {
+  YieldToShards();
+}
+
+void RocksEvents::OnFlushBegin(rocksdb::DB* /*db*/, const rocksdb::FlushJobInfo& /*info*/) {
+  YieldToShards();
+}
+
 void RocksEvents::NoteRecovered() {
   if (is_failing_.exchange(false)) Log(LogLevel::kNotice, "The disk tier can be written again");
 }
 
+rocksdb::Status ScanRocks(rocksdb::DB* db, const rocksdb::Snapshot* instant,
+                          const rocksdb::Range& keys, const ColdReader::Visit& visit) {
+  rocksdb::ReadOptions options;
+  options.snapshot = instant;
+  options.iterate_upper_bound = &keys.limit;
+  const std::unique_ptr<rocksdb::Iterator> next(db->NewIterator(options));
+  next->Seek(keys.start);
+  while (next->Valid() && visit(next->key().ToStringView(), next->value().ToStringView()))
+    next->Next();
+  return next->status();
+}
+
 rocksdb::Options RocksOptionsFor(const LsmOptions& options, rocksdb::Env* env,
                                  std::shared_ptr<RocksEvents> events) {
-  constexpr double kBloomBitsPerKey = 10;
+  constexpr double kBloomBitsPerKey = 20;  // under heavy writes a read passes a dozen files
   const size_t buffer_bytes = options.BufferBytes();
   rocksdb::Options rocks;
   if (env != nullptr) rocks.env = env;
@@ -72,12 +101,16 @@ rocksdb::Options RocksOptionsFor(const LsmOptions& options, rocksdb::Env* env,
 
   rocks.write_buffer_size = buffer_bytes;
   rocks.max_write_buffer_number = 3;
+  rocks.memtable_whole_key_filtering = true;
+  rocks.memtable_prefix_bloom_size_ratio = 0.02;
   rocks.level_compaction_dynamic_level_bytes = true;
-  rocks.max_bytes_for_level_base = 8 * buffer_bytes;
+  // Small, because a buffer of large values leaves little in the tree.
+  rocks.max_bytes_for_level_base = 2 * buffer_bytes;
   rocks.target_file_size_base = std::max<size_t>(buffer_bytes, 8 << 20);
   rocks.compression = rocksdb::kNoCompression;
   rocks.bottommost_compression = rocksdb::kLZ4Compression;
   rocks.ttl = 0;
+  rocks.db_host_id.clear();
   // RocksDB's own collection of blobs would move the oldest quarter at every compaction of so small a
   // tree: LsmStore::Tidy asks for one when there is garbage.
   rocks.enable_blob_files = true;
@@ -87,7 +120,8 @@ rocksdb::Options RocksOptionsFor(const LsmOptions& options, rocksdb::Env* env,
   // Torc's filter answers for keys that are not there, so the last level needs none.
   rocks.optimize_filters_for_hits = true;
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(buffer_bytes / 2);
+  // The keyspace is the cache: the neighbours of a hot key are as cold as any.
+  table.no_block_cache = true;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
   table.optimize_filters_for_memory = true;
   table.index_block_restart_interval = 16;

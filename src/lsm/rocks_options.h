@@ -5,6 +5,7 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 
+#include <rocksdb/db.h>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -16,6 +17,8 @@ namespace torc {
 // Called on RocksDB's threads.
 class RocksEvents final : public rocksdb::EventListener {
  public:
+  void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
+  void OnFlushBegin(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
   void OnTableFileCreated(const rocksdb::TableFileCreationInfo& info) override {
     written_bytes_ += info.file_size;
   }
@@ -32,6 +35,10 @@ class RocksEvents final : public rocksdb::EventListener {
   std::atomic<uint64_t> written_bytes_{0};
   std::atomic<bool> is_failing_{false};
 };
+
+// As ColdReader::Scan. `instant` may be null.
+rocksdb::Status ScanRocks(rocksdb::DB* db, const rocksdb::Snapshot* instant,
+                          const rocksdb::Range& keys, const ColdReader::Visit& visit);
 
 // `env` is null for plain files.
 rocksdb::Options RocksOptionsFor(const LsmOptions& options, rocksdb::Env* env,

@@ -9,7 +9,6 @@
 #include "persist/kept_tier.h"
 
 namespace torc {
-namespace {
 
 namespace fs = std::filesystem;
 
@@ -26,7 +25,10 @@ std::vector<fs::path> PathsIn(const std::string& folder, std::error_code* error)
   return paths;
 }
 
-}  // namespace
+// RocksDB appends to its other files.
+bool IsConstantLsmFile(const fs::path& path) {
+  return path.extension() == ".sst" || path.extension() == ".blob";
+}
 
 std::vector<uint64_t> TierFolder::KeptNumbers() const {
   constexpr std::string_view kPrefix = "kept-";
@@ -41,13 +43,12 @@ std::vector<uint64_t> TierFolder::KeptNumbers() const {
   return numbers;
 }
 
-// RocksDB never changes a table or a blob file, but appends to its other files.
 Status TierFolder::CopyToLive(const std::string& kept) const {
   std::error_code error;
   for (const fs::path& from : PathsIn(kept, &error)) {
     const fs::path to = fs::path(live()) / from.filename();
     if (from.filename() == kKeptTierFile) continue;
-    const bool is_constant = from.extension() == ".sst" || from.extension() == ".blob";
+    const bool is_constant = IsConstantLsmFile(from);
     if (is_constant) fs::create_hard_link(from, to, error);
     if (!is_constant || error) fs::copy_file(from, to, error);
     if (error) break;

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +15,10 @@
 #include "torc/status.h"
 
 namespace torc {
+
+Status StatusOfFiles(const std::error_code& error, const std::string& path);
+std::vector<std::filesystem::path> PathsIn(const std::string& folder, std::error_code* error);
+bool IsConstantLsmFile(const std::filesystem::path& path);
 
 class TierFolder {
  public:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "persist/rdb_format.h"
@@ -12,8 +13,8 @@
 namespace torc {
 namespace {
 
-constexpr size_t kColdPieceBytes = size_t{256} << 10;
-constexpr int kColdPiecesAtOnce = 32;
+constexpr size_t kColdPieceBytes = size_t{1} << 20;
+constexpr int kColdPiecesAtOnce = 8;
 
 void AppendAuxField(std::string_view name, std::string_view value, Buffer* out) {
   RdbWriter writer(out);
@@ -32,10 +33,12 @@ void LogNotKept(const Status& status) {
 
 }  // namespace
 
-ColdExport::ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore::Purpose purpose)
+ColdExport::ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore::Purpose purpose,
+                       std::string archive)
     : disk_(disk),
       tier_(&shards.front()->tier()->shared()),
-      keeps_(purpose == ColdStore::Purpose::kToKeep) {
+      keeps_(purpose == ColdStore::Purpose::kToKeep),
+      archive_(std::move(archive)) {
   const KeyspaceOptions& options = shards.front()->options();
   head_.snapshot_id = tier_->NewSnapshotId();
   head_.hash_seed = options.hash_seed;
@@ -44,13 +47,16 @@ ColdExport::ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore:
     for (const DbIndex db : shard->NonEmptyDatabases()) {
       for (int i = 0; i < options.partition_count; ++i) {
         const PartitionId partition(static_cast<uint16_t>(i));
-        const ColdTable* const cold = shard->TableOf(db, partition)->cold.get();
+        ColdTable* const cold = shard->TableOf(db, partition)->cold.get();
         if (cold == nullptr || cold->filter.size() == 0) continue;
-        tables_.push_back({{db, partition, cold->id}, cold->filter.size()});
+        tables_.push_back({.place = {db, partition, cold->id},
+                           .counts = {cold->filter.size(), cold->row_expiries},
+                           .bytes = cold->row_bytes,
+                           .filter = keeps_ ? cold->filter.TakeImage() : nullptr});
       }
     }
   }
-  std::ranges::sort(tables_, {}, [](const Table& table) { return table.place.table; });
+  std::ranges::sort(tables_, {}, [](const TableOfRows& table) { return table.place.table; });
   snapshot_ = tier_->store().TakeSnapshot(tables_.empty() ? ColdStore::Purpose::kToRead : purpose);
 }
 
@@ -62,9 +68,16 @@ void ColdExport::AppendHeaderField(Buffer* out) const {
 
 void ColdExport::KeepStore() {
   if (!keeps_ || tables_.empty()) return;
-  StatusOr<std::string> directory = snapshot_->Keep();
-  if (!directory.ok()) return LogNotKept(directory.status());
-  kept_directory_ = std::move(*directory);
+  const StatusOr<std::string> directory = snapshot_->Keep();
+  if (directory.ok()) {
+    kept_.emplace(disk_, *directory, head_);
+  } else {
+    LogNotKept(directory.status());
+  }
+  for (TableOfRows& table : tables_) {
+    if (kept_) kept_->AddTable(table);
+    table.filter.reset();
+  }
 }
 
 Status ColdExport::WriteMark(RdbFileWriter* file) {
@@ -72,16 +85,27 @@ Status ColdExport::WriteMark(RdbFileWriter* file) {
   AppendAuxField(kColdKeysField, "", &mark);
   TORC_RETURN_IF_ERROR(file->Append(mark.view()));
   head_.checksum = file->checksum();
-  if (!kept_directory_.empty()) kept_.emplace(disk_, kept_directory_, head_);
   return Status::Ok();
 }
 
-Status ColdExport::AppendRecord(const RowName& name, const ColdRow& head, Buffer* out) {
-  std::optional<ColdRow> row = head;
-  if (head.value.empty()) {
-    TORC_RETURN_IF_ERROR(ReadRow(*snapshot_, name, RowSize::kLarge, &body_));
-    row = ColdRow::Parse(body_);
+Status ColdExport::WriteArchived(RdbFileWriter* file) {
+  std::string listed;
+  ByteWriter list(&listed);
+  list.U64(head_.snapshot_id);
+  for (const TableOfRows& table : tables_) {
+    list.Varint(table.place.db.value());
+    list.Varint(table.place.table);
+    list.Varint(table.counts.keys);
+    key_count_ += table.counts.keys;
   }
+  Buffer field;
+  AppendAuxField(kColdArchiveField, listed, &field);
+  RdbWriter(&field).U8(kColdArchiveStop);
+  return file->Append(field.view());
+}
+
+Status ColdExport::AppendRecord(std::string_view key, const std::optional<ColdRow>& row,
+                                Buffer* out) {
   if (!row || row->value.empty()) return DamagedRow();
   RdbWriter writer(out, {.compress = false});
   if (row->facts.has_expiry()) {
@@ -89,35 +113,53 @@ Status ColdExport::AppendRecord(const RowName& name, const ColdRow& head, Buffer
     writer.MsTime(row->facts.expiry_ms);
   }
   writer.Bytes(row->value.substr(0, 1));  // the type
-  writer.String(name.key);
+  writer.String(key);
   writer.Bytes(row->value.substr(1));
-  if (kept_) kept_->AddRow(name.hash, row->facts);
   ++table_rows_;
   ++key_count_;
   return Status::Ok();
 }
 
+// Each body is a read of its own, anywhere on the disk.
+Status ColdExport::AppendLarge(std::vector<ColdJob::Item> rows, Buffer* out) {
+  snapshot_->ReadTogether(rows.size(), [&](size_t i) {
+    rows[i].status = ReadRow(*snapshot_, rows[i].name(), RowSize::kLarge, &rows[i].bytes);
+  });
+  for (const ColdJob::Item& row : rows) {
+    TORC_RETURN_IF_ERROR(row.status);
+    TORC_RETURN_IF_ERROR(AppendRecord(row.key, ColdRow::Parse(row.bytes), out));
+  }
+  return Status::Ok();
+}
+
 Status ColdExport::AppendRows(Buffer* out) {
-  const Table& table = tables_[current_];
+  const TableOfRows& table = tables_[current_];
   if (table_rows_ == 0) {
     RdbWriter writer(out);
     writer.U8(static_cast<uint8_t>(RdbOpcode::kSelectDb));
     writer.Length(table.place.db.value());
-    if (kept_) kept_->BeginTable(table.place);
   }
   Status appended;
   bool has_more = false;
+  uint64_t bytes = 0;
+  std::vector<ColdJob::Item> large;
   const auto append = [&](const RowName& name, const ColdRow& head) {
     // Rows with the same hash stay together, since the next piece begins at a hash.
-    has_more = out->size() >= kColdPieceBytes && table_rows_ > 0 && name.hash != next_hash_;
+    has_more = bytes >= kColdPieceBytes && name.hash != next_hash_;
     next_hash_ = name.hash;
-    if (!has_more) appended = AppendRecord(name, head, out);
-    return !has_more && appended.ok();
+    if (has_more) return false;
+    bytes += head.facts.bytes();
+    if (head.value.empty()) {
+      large.push_back({.place = table.place, .hash = name.hash, .key = std::string(name.key)});
+    } else {
+      appended = AppendRecord(name.key, head, out);
+    }
+    return appended.ok();
   };
   TORC_RETURN_IF_ERROR(ScanHeads(*snapshot_, table.place.table, {.first = next_hash_}, append));
+  if (appended.ok()) appended = AppendLarge(std::move(large), out);
   if (!appended.ok() || has_more) return appended;
-  if (table_rows_ != table.row_count) return Status::Corruption("the disk tier has lost keys");
-  if (kept_) kept_->EndTable();
+  if (table_rows_ != table.counts.keys) return Status::Corruption("the disk tier has lost keys");
   ++current_;
   next_hash_ = table_rows_ = 0;
   return Status::Ok();
@@ -125,6 +167,17 @@ Status ColdExport::AppendRows(Buffer* out) {
 
 StatusOr<bool> ColdExport::WriteSome(RdbFileWriter* file) {
   if (tables_.empty()) return false;
+  if (kept_ && !archive_.empty()) {
+    const Status archived = snapshot_->Archive(std::exchange(archive_, {}), head_.snapshot_id);
+    if (archived.ok()) {
+      TORC_RETURN_IF_ERROR(WriteArchived(file));
+      return false;
+    }
+    Log(LogLevel::kWarning,
+        "The checkpoint cannot share the disk tier's files, and copies all keys: %s. Check the "
+        "disks of dir and tier-dir",
+        archived.message().c_str());
+  }
   if (!std::exchange(has_mark_, true)) TORC_RETURN_IF_ERROR(WriteMark(file));
   Buffer out;
   for (int i = 0; i < kColdPiecesAtOnce && current_ < tables_.size(); ++i) {
@@ -140,7 +193,8 @@ StatusOr<bool> ColdExport::WriteSome(RdbFileWriter* file) {
 
 void ColdExport::Finish(bool is_saved) {
   if (is_saved && keeps_) {
-    if (const Status kept = kept_ ? kept_->Finish() : Status::Ok(); !kept.ok()) LogNotKept(kept);
+    if (const Status kept = kept_ ? kept_->Finish(head_.checksum) : Status::Ok(); !kept.ok())
+      LogNotKept(kept);
     snapshot_->ReplaceKept();
   }
   kept_.reset();

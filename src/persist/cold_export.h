@@ -6,6 +6,9 @@
 // A snapshot that the next start will load also *keeps* the store's state of that instant. A loader
 // that finds it stops at the mark. Without it, the loader reads on: so the tier's folder can be lost
 // or damaged at any time, and any server can load the file.
+//
+// A cluster's checkpoints are too frequent for that copy. They have an *archive* of the store beside
+// the file instead, and a list of its tables in place of the rows (cold_import.h).
 
 #include <atomic>
 #include <cstdint>
@@ -28,10 +31,17 @@ namespace torc {
 inline constexpr std::string_view kTierIdField = "torc-tier";
 inline constexpr std::string_view kColdKeysField = "torc-cold-keys";
 
+// In place of the mark. A byte follows that is no record, so that whoever does not know the field
+// refuses the file.
+inline constexpr std::string_view kColdArchiveField = "torc-cold-archive";
+inline constexpr uint8_t kColdArchiveStop = 200;
+
 class ColdExport {
  public:
   // Takes the snapshot, on the shards' thread. They must have a tier. The disk must outlive it.
-  ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore::Purpose purpose);
+  // `archive`: its path, with kToKeep; empty: none.
+  ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore::Purpose purpose,
+             std::string archive);
 
   void AppendHeaderField(Buffer* out) const;
   // Any thread.
@@ -46,12 +56,10 @@ class ColdExport {
   void Finish(bool is_saved);
 
  private:
-  struct Table {
-    ColdPlace place;
-    uint64_t row_count = 0;
-  };
   Status WriteMark(RdbFileWriter* file);
-  Status AppendRecord(const RowName& name, const ColdRow& head, Buffer* out);
+  Status WriteArchived(RdbFileWriter* file);
+  Status AppendRecord(std::string_view key, const std::optional<ColdRow>& row, Buffer* out);
+  Status AppendLarge(std::vector<ColdJob::Item> rows, Buffer* out);
   // Goes on with the current table until `out` is full or the table ends.
   Status AppendRows(Buffer* out);
 
@@ -59,15 +67,14 @@ class ColdExport {
   Tier* tier_;
   const bool keeps_;
   KeptTier head_;
-  std::vector<Table> tables_;  // by id
+  std::vector<TableOfRows> tables_;  // by id
   std::unique_ptr<ColdSnapshot> snapshot_;
-  std::string kept_directory_;  // empty: nothing is kept
+  std::string archive_;
   std::optional<KeptTierWriter> kept_;
   bool has_mark_ = false;
   size_t current_ = 0;
   uint64_t next_hash_ = 0;
   uint64_t table_rows_ = 0;  // of the current table, so far
-  std::string body_;
   std::atomic<uint64_t> key_count_{0};
 };
 

@@ -12,20 +12,12 @@
 namespace torc {
 namespace {
 
-constexpr std::string_view kKeptTierMagic = "TORCTIER1";
+constexpr std::string_view kKeptTierMagic = "TORCTIER2";
 constexpr uint8_t kKeptTableFollows = 1;
-constexpr size_t kKeptRowBytes = 5;
-constexpr int kKeptHashShift = 64 - ColdFilter::kHashBits;
-constexpr size_t kKeptRunBytes = kKeptRowBytes << 13;
 
 void ReadKeptRows(RdbReader& reader, ColdFilter* filter) {
   for (std::string_view run = reader.String(); !run.empty(); run = reader.String()) {
-    if (run.size() % kKeptRowBytes != 0) return reader.Fail("a run of rows is cut");
-    for (size_t at = 0; at < run.size(); at += kKeptRowBytes) {
-      uint64_t bits = 0;
-      std::memcpy(&bits, run.data() + at, kKeptRowBytes);
-      filter->Add(bits >> 1 << kKeptHashShift, (bits & 1) != 0 ? RowSize::kLarge : RowSize::kSmall);
-    }
+    if (!filter->AddRun(run)) return reader.Fail("a run of rows is cut");
   }
 }
 
@@ -45,7 +37,8 @@ void ReadKeptTable(RdbReader& reader, Tier* tier, KeptTier* kept) {
   ReadKeptRows(reader, &table.rows->filter);
   table.counts = {.keys = table.rows->filter.size(), .expiries = reader.Length()};
   const auto bytes = static_cast<int64_t>(reader.Length());
-  table.rows->earliest_ms = reader.MsTime();
+  table.rows->row_expiries = table.counts.expiries;
+  table.rows->earliest_ms = 0;  // the first search for due rows finds out
   tier->AddRowBytes(table.rows.get(), bytes);
   tier->AddColdBytes(table.rows.get(), bytes);
   kept->tables.push_back(std::move(table));
@@ -60,13 +53,11 @@ Status ReadKeptTier(Disk* disk, const std::string& path, Tier* tier, KeptTier* k
   RdbReader reader(&source, *size_bytes);
   if (reader.Bytes(kKeptTierMagic.size()) != kKeptTierMagic) reader.Fail("its format is unknown");
   kept->snapshot_id = reader.Length();
-  kept->checksum = reader.Length();
   kept->hash_seed = reader.Length();
   kept->partition_count = static_cast<int>(std::min<uint64_t>(reader.Length(), kSlotCount));
-  uint8_t next = reader.U8();
-  for (; reader.ok() && next == kKeptTableFollows; next = reader.U8()) {
-    ReadKeptTable(reader, tier, kept);
-  }
+  while (reader.ok() && reader.U8() == kKeptTableFollows) ReadKeptTable(reader, tier, kept);
+  kept->checksum = reader.Length();
+  const uint8_t next = reader.U8();
   const uint64_t sum = reader.Checksum();
   if (next != static_cast<uint8_t>(RdbOpcode::kEof) || reader.U64() != sum) {
     reader.Fail("its checksum is wrong");
@@ -83,48 +74,30 @@ KeptTierWriter::KeptTierWriter(Disk* disk, const std::string& directory, const K
   RdbWriter writer(&out_);
   writer.Bytes(kKeptTierMagic);
   writer.Length(head.snapshot_id);
-  writer.Length(head.checksum);
   writer.Length(head.hash_seed);
   writer.Length(static_cast<uint64_t>(head.partition_count));
 }
 
-void KeptTierWriter::BeginTable(const ColdPlace& place) {
-  RdbWriter writer(&out_);
+void KeptTierWriter::AddTable(const TableOfRows& table) {
+  RdbWriter writer(&out_, {.compress = false});
   writer.U8(kKeptTableFollows);
-  writer.Length(place.db.value());
-  writer.Length(place.partition.value());
-  writer.Length(place.table);
-  counts_ = {};
-  bytes_ = 0;
-  earliest_ms_ = kNoColdDeadline;
-}
-
-void KeptTierWriter::AddRow(uint64_t hash, const RowFacts& facts) {
-  const uint64_t bits = hash >> kKeptHashShift << 1 | (facts.size() == RowSize::kLarge ? 1 : 0);
-  run_.append(reinterpret_cast<const char*>(&bits), kKeptRowBytes);
-  counts_.Add({.keys = 1, .expiries = facts.has_expiry() ? 1U : 0U});
-  bytes_ += facts.bytes();
-  earliest_ms_ = std::min(earliest_ms_, facts.deadline_ms);
-  if (run_.size() >= kKeptRunBytes) EndRun();
-}
-
-void KeptTierWriter::EndRun() {
-  RdbWriter(&out_, {.compress = false}).RawString(run_);
-  run_.clear();
-  (void)file_.Append(out_.view()).ok();  // the file remembers an error for Finish
-  out_.Clear();
-}
-
-void KeptTierWriter::EndTable() {
-  if (!run_.empty()) EndRun();
-  RdbWriter writer(&out_);
+  writer.Length(table.place.db.value());
+  writer.Length(table.place.partition.value());
+  writer.Length(table.place.table);
+  for (std::string run = table.filter->TakeRun(); !run.empty(); run = table.filter->TakeRun()) {
+    writer.RawString(run);
+    (void)file_.Append(out_.view()).ok();  // the file remembers an error for Finish
+    out_.Clear();
+  }
   writer.Length(0);
-  writer.Length(counts_.expiries);
-  writer.Length(bytes_);
-  writer.MsTime(earliest_ms_);
+  writer.Length(table.counts.expiries);
+  writer.Length(table.bytes);
 }
 
-Status KeptTierWriter::Finish() {
+Status KeptTierWriter::Finish(uint64_t checksum) {
+  RdbWriter writer(&out_);
+  writer.U8(0);
+  writer.Length(checksum);
   TORC_RETURN_IF_ERROR(file_.Append(out_.view()));
   return file_.Finish();
 }

@@ -18,27 +18,27 @@ namespace torc {
 // Without this file in it, a folder is no kept state.
 inline constexpr std::string_view kKeptTierFile = "tables";
 
+// A table's rows at the instant of a snapshot.
+struct TableOfRows {
+  ColdPlace place;
+  ColdCounts counts;
+  uint64_t bytes = 0;
+  std::shared_ptr<FilterImage> filter{};
+};
+
 class KeptTierWriter {
  public:
-  // `head` has no tables. The disk must outlive the writer.
+  // `head` has no tables and no checksum. The disk must outlive the writer.
   KeptTierWriter(Disk* disk, const std::string& directory, const KeptTier& head);
 
-  // Tables come in ascending order of their ids.
-  void BeginTable(const ColdPlace& place);
-  void AddRow(uint64_t hash, const RowFacts& facts);
-  void EndTable();
+  // In ascending order of their ids.
+  void AddTable(const TableOfRows& table);
   // Returns the first error of any call.
-  Status Finish();
+  Status Finish(uint64_t checksum);
 
  private:
-  void EndRun();
-
   RdbFileWriter file_;
   Buffer out_;
-  std::string run_;  // of rows
-  ColdCounts counts_;
-  uint64_t bytes_ = 0;
-  int64_t earliest_ms_ = kNoColdDeadline;
 };
 
 // Sets `tier->kept()`, and erases the rows of all tables that the file does not name. After an error

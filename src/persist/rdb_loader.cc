@@ -256,6 +256,7 @@ void RdbLoader::ReadField() {
   if (!reader_->ok()) return;
   if (name == kTierIdField) return AdoptKeptTier(value);
   if (name == kColdKeysField) return EndAtColdKeys();
+  if (name == kColdArchiveField) return ReadColdArchive(std::string(value));
   if (name.starts_with("torc-")) ReadRecordField(name, value);
 }
 
@@ -274,7 +275,7 @@ void RdbLoader::ReadRecordField(std::string_view name, std::string_view value) {
 
 // The kept rows serve only the snapshot that they were kept with, in tables that are cut the same way.
 void RdbLoader::AdoptKeptTier(std::string_view snapshot_id) {
-  if (first_shard_->tier() == nullptr) return;
+  if (first_shard_->tier() == nullptr || !options_.takes_kept_tier) return;
   std::optional<KeptTier> kept = std::exchange(first_shard_->tier()->shared().kept(), std::nullopt);
   const auto is_beyond = [&](const KeptTier::Table& table) {
     return int64_t{table.db.value()} >= options_.databases;
@@ -294,6 +295,9 @@ void RdbLoader::AdoptKeptTier(std::string_view snapshot_id) {
     tier.Adopt(std::move(table));
   }
   kept_checksum_ = kept->checksum;
+  stats_.keys_loaded += stats_.keys_kept;
+  Log(LogLevel::kNotice, "%llu keys are still in the disk tier, and need not be loaded",
+      static_cast<unsigned long long>(stats_.keys_kept));
 }
 
 void RdbLoader::EndAtColdKeys() {
@@ -303,10 +307,16 @@ void RdbLoader::EndAtColdKeys() {
     reader_->Fail("RDB CRC error: the checksum of the file is wrong");
   }
   reader_->SkipRest();
-  stats_.keys_loaded += stats_.keys_kept;
   done_ = reader_->ok();
-  Log(LogLevel::kNotice, "%llu keys are still in the disk tier, and need not be loaded",
-      static_cast<unsigned long long>(stats_.keys_kept));
+}
+
+void RdbLoader::ReadColdArchive(std::string listed) {
+  if (reader_->U8() != kColdArchiveStop || options_.cold_archive == nullptr) {
+    return reader_->Fail(
+        "it is a checkpoint of a cluster's node, and lacks the keys of its disk tier. BGSAVE "
+        "writes all keys");
+  }
+  if (!kept_checksum_) *options_.cold_archive = std::move(listed);
 }
 
 void RdbLoader::ReadEnd() {
@@ -344,7 +354,8 @@ uint32_t RdbLoader::Clock() const {
 
 void RdbLoader::ReadRecord(uint8_t byte) {
   // Kept rows that no field has claimed by now are another snapshot's.
-  if (first_shard_->tier() != nullptr) first_shard_->tier()->shared().kept().reset();
+  if (first_shard_->tier() != nullptr && options_.takes_kept_tier)
+    first_shard_->tier()->shared().kept().reset();
   reader_->StringInto(&key_);
   if (!reader_->ok()) return;
   const TypeOps* ops = OpsFor(byte);
@@ -375,6 +386,8 @@ void RdbLoader::ReadRecord(uint8_t byte) {
     pending_.push_back({entry, key, db_});
     ++(expired && !options_.keep_expired ? stats_.keys_expired : stats_.keys_loaded);
     if (pending_.size() == kPendingKeys) InsertPending(kBatchKeys);
+    // So many large values might not fit into memory.
+    if (pending_.size() > 1 && first_shard_->tier() != nullptr) InsertPending(1);
   }
   idle_s_ = -1;
   frequency_ = -1;
@@ -401,6 +414,7 @@ void RdbLoader::InsertPending(size_t count) {
     owner.Adopt(pending.db, pending.key, pending.entry);
     if (owner.tier() != nullptr && pending.db != kSystemDb) [[unlikely]] {
       owner.tier()->spiller().Relieve({pending.db, pending.key.partition, pending.entry});
+      owner.tier()->spiller().WaitForDisk();
     }
   }
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<ptrdiff_t>(at));

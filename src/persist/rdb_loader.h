@@ -56,6 +56,10 @@ class RdbLoader {
     std::function<Status(std::string_view)> add_function = {};
     // Likewise the definition of each index.
     std::function<Status(std::string_view)> add_index = {};
+    // Gets the list of a checkpoint's archive (cold_import.h), unless the disk tier has those keys.
+    // Null: such a file is an error.
+    std::string* cold_archive = nullptr;
+    bool takes_kept_tier = true;  // false on any thread but the shards'
   };
   // Where keys go: the shard that owns a partition.
   using OwnerOf = std::function<Keyspace&(PartitionId)>;
@@ -92,6 +96,7 @@ class RdbLoader {
   void ReadRecordField(std::string_view name, std::string_view value);
   void AdoptKeptTier(std::string_view snapshot_id);
   void EndAtColdKeys();
+  void ReadColdArchive(std::string listed);
   void ReadRecord(uint8_t byte);
   void ReadFunction();
   void NoteCorrection(const std::string& what);

@@ -29,7 +29,8 @@ SnapshotJob::SnapshotJob(std::span<Keyspace* const> shards, Disk* disk, WorkQueu
   if (shards.empty() || shards.front()->tier() == nullptr) return;
   using Purpose = ColdStore::Purpose;
   cold_ = std::make_unique<ColdExport>(shards, disk,
-                                       options.is_for_start ? Purpose::kToKeep : Purpose::kToRead);
+                                       options.is_for_start ? Purpose::kToKeep : Purpose::kToRead,
+                                       std::move(options.cold_archive));
   ++in_flight_;
   queue_->Run([this] { cold_->KeepStore(); }, [this] { --in_flight_; });
   cold_->AppendHeaderField(&gathered_);

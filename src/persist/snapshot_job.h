@@ -34,6 +34,8 @@ class SnapshotJob {
     RdbHeader header;
     RdbFileWriter::Options file;
     bool is_for_start = false;  // the next start loads it, so the disk tier keeps its state for it
+    std::string
+        cold_archive{};  // then: where cold keys go instead of into the file (cold_export.h)
   };
   // Bytes that may wait for the worker: beyond, Step makes no more. A disk that is slower than the
   // shards is not made faster by more.

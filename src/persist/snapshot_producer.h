@@ -67,6 +67,7 @@ class SnapshotProducer final : public SnapshotVisitor {
 
   void Visit(DbIndex db, const Entry& entry) override;
   // Large values have their turn as soon as they are met, so that they are shared only briefly.
+  bool is_behind() const override { return pending_bytes() > size_t{256} << 10; }
   bool full() const override { return work_bytes_ >= work_bytes_max_ || !clones_.empty(); }
 
  private:

@@ -9,8 +9,10 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/user_data.h"
+#include "command/tier/readiness.h"
 #include "host/machine_memory.h"
 #include "resp/resp_text.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -364,6 +366,16 @@ void PrimaryLink::OnLoaded(const Status& status, const RdbLoadStats& stats) {
 
 // --- Changes
 
+bool PrimaryLink::AwaitsTier() {
+  const KeyspaceTier* const tier = parts_.shard->keyspace().tier();
+  if (tier == nullptr || batch_.empty() ||
+      !AwaitsKeysOfBatch(parts_.shard->services(), session_.db, batch_))
+    return false;
+  awaits_tier_ = tier->shared().wake_count();
+  parser_.Reset();
+  return true;
+}
+
 bool PrimaryLink::Apply() {
   const int64_t end_ns = NowNs() + kStepNs;
   ParseLimits limits;
@@ -373,6 +385,7 @@ bool PrimaryLink::Apply() {
     batch_.Clear();
     size_t consumed = 0;
     const auto result = parser_.Take(bytes, kBatchCommands, limits, &batch_, &consumed);
+    if (AwaitsTier()) break;
     prepared_.clear();
     parts_.shard->Prepare(session_, batch_, 0, batch_.commands.size(), &prepared_);
     parts_.shard->Prefetch(prepared_);
@@ -405,7 +418,7 @@ bool PrimaryLink::Apply() {
     if (NowNs() >= end_ns) break;
   }
   if (std::exchange(must_acknowledge_, false)) Acknowledge();
-  return !input_.empty() && parser_.idle();
+  return !input_.empty() && parser_.idle() && !awaits_tier_;
 }
 
 void PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
@@ -458,16 +471,23 @@ void PrimaryLink::Acknowledge() {
 
 // --- Turns and time
 
+bool PrimaryLink::HasStep() const {
+  if (abandoned_) return false;
+  return awaits_tier_ ? awaits_tier_ != parts_.shard->keyspace().tier()->shared().wake_count()
+                      : has_news_;
+}
+
 bool PrimaryLink::Step() {
   if (abandoned_) return false;
   has_news_ = false;
+  awaits_tier_.reset();
   bool more = false;
   if (phase_ == Phase::kGreets) more = ReadAnswers();
   if (phase_ == Phase::kAwaitsCopy || phase_ == Phase::kGetsCopy) more = ReceiveCopy();
   if (phase_ == Phase::kFollows) more = Apply();
   has_news_ |= more;
   // A copy that has come is worth loading.
-  const bool is_busy = more || phase_ == Phase::kLoads ||
+  const bool is_busy = more || awaits_tier_ || phase_ == Phase::kLoads ||
                        (phase_ == Phase::kGetsCopy && receiver_ != nullptr && receiver_->has_all());
   if (!end_.empty() && !is_busy) Lose(std::exchange(end_, {}));
   return more;

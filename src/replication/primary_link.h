@@ -88,7 +88,7 @@ class PrimaryLink final : public StreamHandler {
   // It will not: whoever asked goes on as before.
   bool refused_to_take_over() const { return refused_to_take_over_; }
 
-  bool HasStep() const { return has_news_ && !abandoned_; }
+  bool HasStep() const;
   bool Step();
   void EveryTick();
 
@@ -129,6 +129,7 @@ class PrimaryLink final : public StreamHandler {
   void LoadCopy();
   void OnLoaded(const Status& status, const RdbLoadStats& stats);
   bool Apply();
+  bool AwaitsTier();
   void Run(Argv argv, const PreparedCommand& prepared);
   void Acknowledge();
   void NoteDurable();
@@ -144,7 +145,8 @@ class PrimaryLink final : public StreamHandler {
   bool refused_to_take_over_ = false;
   bool place_is_known_;
   bool has_news_ = false;
-  std::string end_;  // why the connection has ended; empty: it has not
+  std::optional<uint64_t> awaits_tier_;  // the next commands wait until Tier::wake_count is another
+  std::string end_;                      // why the connection has ended; empty: it has not
   Connector connector_;
   Stream stream_;
   Buffer input_;

@@ -5,6 +5,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "command/cluster/cluster_interface.h"
+#include "lsm/tier_folder.h"
 #include "persist/cold_codec.h"
 #include "persist/kept_tier.h"
 #include "store/tier/keyspace_tier.h"
@@ -22,6 +24,9 @@ struct TierTotals {
   void Add(const Keyspace& keyspace) {
     for (const DbIndex db : keyspace.NonEmptyDatabases()) keys += keyspace.KeyCount(db);
     hot_keys += keyspace.usage().key_count();
+    reads.hits += keyspace.stats().hits;
+    reads.cold_hits += keyspace.stats().cold_hits;
+    reads.misses += keyspace.stats().misses;
     const TierStats& own = keyspace.tier()->stats();
     stats.spills += own.spills;
     stats.drops += own.drops;
@@ -32,6 +37,7 @@ struct TierTotals {
 
   uint64_t keys = 0;
   uint64_t hot_keys = 0;
+  KeyspaceStats reads;
   TierStats stats;
 };
 
@@ -44,6 +50,7 @@ DiskTier::DiskTier(ConfigRegistry& config, EngineOptions* engine) : engine_(engi
                 &options_.value_bytes_max);
   config.Integer({.name = "tier-read-threads", .min = 1, .max = 256, .immutable = true},
                  &options_.read_threads);
+  config.Integer({.name = "tier-max-listed-keys", .min = 0}, &options_.listed_keys_max);
   config.Enum({.name = "tier-debug-spill", .hidden = true}, kForcedSpillChoices, &options_.forced);
 }
 
@@ -99,6 +106,7 @@ Status DiskTier::Open(EncryptedDisk* disk, uint64_t seed) {
   if (!store.ok()) return Status(store.status()).WithContext(context);
   store_ = std::move(*store);
   Tier& tier = tier_.emplace(store_.get(), RdbColdCodec(), &options_, seed);
+  tier.SetSpool(disk, TierFolder(directory).live());
   Log(LogLevel::kNotice, "Keys that do not fit into maxmemory go to '%s', up to %s",
       directory.c_str(), HumanBytes(static_cast<uint64_t>(options_.disk_bytes_max)).c_str());
   if (store_->kept_directory().empty()) return Status::Ok();
@@ -127,18 +135,18 @@ void DiskTier::NoteLoaded() {
 void DiskTier::EverySecond() {
   if (!tier_) return;
   store_->Tidy(tier_->row_bytes());
+  tier_->FitInto(MemoryLimitBytes(*engine_));
   // Eviction keeps it just below the limit.
-  const int64_t margin_bytes =
-      was_full_ ? options_.disk_bytes_max / 10 : options_.disk_bytes_max / 100;
+  const int64_t margin_bytes = tier_->limit_bytes() / (was_full_ ? 10 : 100);
   const bool is_full = tier_->excess_bytes() > -margin_bytes;
   if (std::exchange(was_full_, is_full) || !is_full) return;
   const bool evicts = engine_->eviction.policy != EvictionPolicy::kNoEviction;
   Log(evicts ? LogLevel::kNotice : LogLevel::kWarning,
-      "Keys on disk take %s, and maxdisk is %s: beyond it %s",
-      HumanBytes(tier_->cold_bytes()).c_str(),
-      HumanBytes(static_cast<uint64_t>(options_.disk_bytes_max)).c_str(),
+      "Keys on disk take %s, and %s %s: beyond it %s", HumanBytes(tier_->cold_bytes()).c_str(),
+      tier_->limit_bytes() < options_.disk_bytes_max ? "maxmemory can keep track of" : "maxdisk is",
+      HumanBytes(static_cast<uint64_t>(tier_->limit_bytes())).c_str(),
       evicts ? "keys are evicted, as maxmemory-policy says"
-             : "writes get OOM. Raise maxdisk, delete keys, or set a maxmemory-policy");
+             : "writes get OOM. Raise that limit, delete keys, or set a maxmemory-policy");
 }
 
 void DiskTier::StopThreads() {
@@ -151,12 +159,15 @@ void DiskTier::WriteInfo(InfoWriter& out, const ProcessServices& process) const 
     totals.Add(*keyspace);
     if (const Keyspace* const copies = keyspace->partitions().twin()) totals.Add(*copies);
   }
+  if (const ClusterInterface* const cluster = process.shards[0]->cluster)
+    cluster->VisitAllAvailable([&](const Keyspace& values) { totals.Add(values); });
   const ColdStoreStats store = store_->stats();
   out.Field("tier_status", store.is_failing            ? "failing"
                            : tier_->excess_bytes() > 0 ? "full"
                                                        : "ok");
   out.Field("tier_failing", store.is_failing ? 1 : 0);
   out.Field("maxdisk", options_.disk_bytes_max);
+  out.Field("tier_limit_bytes", tier_->limit_bytes());
   out.Field("tier_keys_in_memory", totals.hot_keys);
   out.Field("tier_keys_on_disk", totals.keys - totals.hot_keys);
   out.Field("tier_used_bytes", tier_->cold_bytes());
@@ -171,6 +182,11 @@ void DiskTier::WriteInfo(InfoWriter& out, const ProcessServices& process) const 
   out.Field("tier_write_stalls", totals.stats.stalls);
   out.Field("tier_spilled_bytes", store.put_bytes);
   out.Field("tier_written_bytes", store.written_bytes);
+  const KeyspaceStats& reads = totals.reads;
+  const uint64_t disk_hits = std::min(reads.cold_hits, reads.hits);
+  out.Field("tier_disk_hits", disk_hits);
+  out.Decimal("tier_memory_hit_ratio", Ratio(reads.hits - disk_hits, reads.hits + reads.misses));
+  out.Decimal("tier_disk_hit_ratio", Ratio(disk_hits, reads.hits + reads.misses));
   out.Decimal("tier_reads_per_load", Ratio(store.disk_reads, totals.stats.loads));
   out.Decimal("tier_write_amplification", Ratio(store.written_bytes, store.put_bytes));
 }

@@ -9,8 +9,10 @@
 #include "crypt/encrypted_disk.h"
 #include "crypt/encrypted_file.h"
 #include "host/system_disk.h"
+#include "lsm/lsm_archive.h"
 #include "persist/aof_directory.h"
 #include "persist/rdb_format.h"
+#include "wal/log_folder.h"
 #include "wal/node_folder.h"
 
 namespace torc {
@@ -70,6 +72,11 @@ bool IsDataFile(const std::string& path) {
 }
 
 Status ConvertTree(EncryptedDisk* disk, const std::string& path, EncryptedDisk::Form form) {
+  if (path.ends_with(cluster::LogFolder::kArchiveSuffix)) {
+    TORC_RETURN_IF_ERROR(ConvertLsmArchive(path, disk->keys(), form));
+    std::printf("%s: converted\n", path.c_str());
+    return Status::Ok();
+  }
   if (const auto names = disk->List(path); names.ok()) {
     const std::string prefix = path + "/";
     for (const std::string& name : *names) {

@@ -283,7 +283,7 @@ Status Server::Start() {
   }
   const bool loads = append_log_->loading() || snapshots_->loading();
   if (cluster_ == nullptr && !loads) replication_->Start({});
-  AllowHugePages(loads);
+  AllowHugePages(loads && shard_->keyspace().tier() == nullptr);  // they would stay half empty
   running_ = true;
   GiveBackStartupPages();
   return Status::Ok();

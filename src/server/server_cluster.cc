@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "bus/exposure.h"
+#include "lsm/lsm_archive.h"
 #include "node/admin/cluster_checks.h"
 #include "server/server.h"
 
@@ -118,6 +119,9 @@ Status Server::StartCluster() {
     shard.groups.clock = cluster_clock_.get();
     shard.groups.snapshots = snapshots_.get();
     shard.groups.disk = &disk_;
+    shard.groups.open_archive = [this](const std::string& path, uint64_t id) {
+      return OpenLsmArchive(path, id, disk_.keys());
+    };
     shard.groups.queue = disk_thread_.get();
     shard.groups.run_alone = [this, loop](std::function<void()> work) {
       other_shards_ == nullptr ? work() : loop->RunAlone(std::move(work));

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/ids.h"
 #include "ds/table.h"
@@ -106,6 +107,20 @@ struct KeyRef {
   uint64_t hash = 0;
   PartitionId partition;
 };
+
+// Keys are usually short, so calling memcmp would cost more than the comparison itself.
+inline bool IsSameKey(std::string_view one, std::string_view other) {
+  constexpr size_t kWord = sizeof(uint64_t);
+  if (one.size() != other.size()) return false;
+  if (one.size() < kWord || one.size() > 8 * kWord) return one == other;
+  const auto is_same = [&](size_t at) {
+    return LoadLe<uint64_t>(one.data() + at) == LoadLe<uint64_t>(other.data() + at);
+  };
+  for (size_t at = 0; at < one.size() - kWord; at += kWord) {
+    if (!is_same(at)) return false;
+  }
+  return is_same(one.size() - kWord);
+}
 
 // Where a key was found: its table, slot and entry; all null when it was not.
 struct FoundEntry {

@@ -40,7 +40,7 @@ void Eviction::NoteExceeded(bool exceeded) {
 }
 
 Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
-  behind_ = false;
+  behind_ = is_calm_ = false;
   if (ration_.has_value() && may_evict()) [[unlikely]] {
     const Outcome outcome = MeetRation();
     if (ration_->replaces_budget) {
@@ -54,6 +54,7 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   if (tier->is_twin()) return Outcome::kFits;
   const bool refuses = !suspended_ && tier->spiller().RefusesWrites();
   const Outcome outcome = MeetBudget(wanted_bytes);
+  is_calm_ = is_calm_ && tier->shared().excess_bytes() <= 0;
   if (suspended_ && outcome > Outcome::kBehind) return Outcome::kFits;
   if (refuses) return Outcome::kFull;
   return outcome == Outcome::kFull && IsFullOfBuffers() ? Outcome::kLater : outcome;
@@ -71,6 +72,7 @@ bool Eviction::IsFullOfBuffers() const {
   if (budget_->ExcessBytes(wanted_bytes) == 0 || (suspended_ && keyspace_->tier() == nullptr))
       [[likely]] {
     NoteExceeded(budget_->ExcessBytes() > 0);
+    is_calm_ = peers_ == nullptr && exceeded_since_ns_ == 0 && !(ration_ && may_evict());
     return Outcome::kFits;
   }
   if (peers_ == nullptr) return Work(wanted_bytes);
@@ -158,11 +160,12 @@ bool Eviction::Shed(size_t bytes) {
 }
 
 size_t Eviction::Weigh() const {
-  // With a tier a shard also makes room by spilling its copies.
+  // With a tier a shard also makes room by spilling its copies, and available keys.
   const Keyspace* const twin =
       keyspace_->tier() == nullptr ? nullptr : keyspace_->partitions().twin();
   const size_t copy_bytes = twin == nullptr ? 0 : twin->usage().data_bytes();
-  return keyspace_->usage().data_bytes() + copy_bytes;
+  const size_t other_bytes = twin == nullptr || others_ == nullptr ? 0 : others_->ShareOfBytes();
+  return keyspace_->usage().data_bytes() + copy_bytes + other_bytes;
 }
 
 Eviction::Outcome Eviction::Work(size_t wanted_bytes) {

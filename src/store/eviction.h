@@ -32,6 +32,7 @@
 #include "store/eviction_policy.h"
 #include "store/keyspace.h"
 #include "store/memory_budget.h"
+#include "store/tier/spiller.h"
 #include "torc/env.h"
 
 namespace torc {
@@ -67,6 +68,9 @@ class OtherKeys {
   virtual size_t bytes() const = 0;
   // Evicts one, if it finds one with at least this Eviction::Score.
   virtual bool Evict(uint64_t score_min) = 0;
+  // For the disk tier: this shard's share of all that are in memory, of which it may spill any.
+  virtual size_t ShareOfBytes() const = 0;
+  virtual Spiller::Freed Spill() = 0;
 };
 
 class Eviction {
@@ -92,6 +96,8 @@ class Eviction {
   bool may_make_room() const { return may_evict() || keyspace_->tier() != nullptr; }
   // Evicts until `wanted_bytes` more would fit, or the slice is over.
   Outcome MakeRoom(size_t wanted_bytes);
+  // Whether MakeRoom(0) would do nothing and return kFits. It may say no although it would.
+  bool PlainlyFits() const { return is_calm_ && budget_->ExcessBytes() == 0; }
   // In a cluster the nodes that hold copies of the shard's keys say how many bytes these may take.
   struct KeyRation {
     size_t key_bytes_max = SIZE_MAX;
@@ -100,6 +106,7 @@ class Eviction {
   void Ration(KeyRation ration) { ration_ = ration; }
   // They must outlive the object, or be taken away by null.
   void set_others(OtherKeys* others) { others_ = others; }
+  OtherKeys* others() const { return others_; }
   size_t RationedBytes() const {
     return keyspace_->usage().data_bytes() + (others_ == nullptr ? 0 : others_->bytes());
   }
@@ -123,7 +130,7 @@ class Eviction {
   // Bytes of the shard's keys, as of the last Remind or Shed. Any thread.
   size_t weight_bytes() const { return weight_bytes_.load(std::memory_order_relaxed); }
   // The next slice, if one was cut short; true if there is still more to do.
-  bool Continue() { return behind_ && MakeRoom(0) == Outcome::kBehind; }
+  bool Continue() { return behind_ && (MakeRoom(0) == Outcome::kBehind || behind_); }
   // Let Continue look whether memory is above the limit: that may have shrunk.
   void Remind() {
     behind_ |= budget_->ExcessBytes() > 0;
@@ -131,7 +138,10 @@ class Eviction {
   }
   // While suspended (CLIENT PAUSE, a log that is read or cannot be written) nothing is evicted and
   // everything fits.
-  void Suspend(bool suspended) { suspended_ = suspended; }
+  void Suspend(bool suspended) {
+    suspended_ = suspended;
+    is_calm_ = false;
+  }
   bool is_suspended() const { return suspended_; }
 
   // --- For the disk tier
@@ -206,6 +216,7 @@ class Eviction {
   std::vector<UnixMs> inherited_at_;         // by partition
   const TakeVictim* take_victim_ = nullptr;  // while ShowVictim runs
   bool is_sparing_ = false;
+  bool is_calm_ = false;  // in this turn MakeRoom has found nothing but the budget to matter
   bool behind_ = false;
   bool suspended_ = false;
   int64_t exceeded_since_ns_ = 0;

@@ -179,14 +179,8 @@ const Entry* KeySampler::RandomKey(DbIndex db, UnixMs now) {
   const Database* const database = keyspace_->Get(db);
   for (int tries = 0; database != nullptr && tries < kColdTriesMax; ++tries) {
     if (database->cold_counts.keys == 0) break;
-    uint64_t at = keyspace_->rng_.Below(database->key_count + database->cold_counts.keys);
-    if (at >= database->cold_counts.keys) break;
-    size_t table = 0;
-    for (; at >= database->tables[table].cold_counts.keys; ++table) {
-      at -= database->tables[table].cold_counts.keys;
-    }
-    const Entry* const entry = keyspace_->tier_->LoadRandom(db, Partition(table));
-    if (entry != nullptr && !entry->ExpiredAt(now)) return entry;
+    if (keyspace_->rng_.Below(keyspace_->KeyCount(db)) >= database->cold_counts.keys) break;
+    if (const Entry* const entry = keyspace_->tier_->RandomCold(db, now)) return entry;
   }
   return RandomKeyInMemory(db, now);
 }

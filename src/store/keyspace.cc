@@ -11,20 +11,6 @@
 namespace torc {
 namespace {
 
-// Keys are usually short, so calling memcmp would cost more than the comparison itself.
-inline bool IsSameKey(std::string_view one, std::string_view other) {
-  constexpr size_t kWord = sizeof(uint64_t);
-  if (one.size() != other.size()) return false;
-  if (one.size() < kWord || one.size() > 8 * kWord) return one == other;
-  const auto is_same = [&](size_t at) {
-    return LoadLe<uint64_t>(one.data() + at) == LoadLe<uint64_t>(other.data() + at);
-  };
-  for (size_t at = 0; at < one.size() - kWord; at += kWord) {
-    if (!is_same(at)) return false;
-  }
-  return is_same(one.size() - kWord);
-}
-
 inline FoundEntry FindIn(const EntryTable& table, const KeyRef& key) {
   const auto slot =
       table.Find(key.hash, [&](const Entry* entry) { return IsSameKey(entry->key(), key.text); });
@@ -299,6 +285,8 @@ void Keyspace::NoteWhoIsShownWrites() {
 }
 
 [[gnu::noinline]] void Keyspace::ShowBeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
+  if (undo_log_ == nullptr && twin_ == nullptr && !snapshot_.under_way() && !entry->is_backed())
+    return;
   PartitionTable& table = *TableOf(db, partition);
   if (table.owed_to != nullptr && entry->mark() != table.mark) snapshot_.Show(table, entry);
   if (undo_log_ != nullptr && !undo_log_->Covers(entry)) undo_.ImageOf(db, partition, *entry);

@@ -12,6 +12,7 @@ namespace torc {
 
 struct KeyspaceStats {
   uint64_t hits = 0;
+  uint64_t cold_hits = 0;  // of those: the key came from the disk tier for it
   uint64_t misses = 0;
   uint64_t expired_keys = 0;
   uint64_t expired_by_sweep = 0;

@@ -14,6 +14,8 @@ class SnapshotVisitor {
   virtual void Visit(DbIndex db, const Entry& entry) = 0;
   // Whether the visitor has got enough for now: then AdvanceSnapshot returns.
   virtual bool full() const { return false; }
+  // Whether much of what it has got is still in memory.
+  virtual bool is_behind() const { return false; }
 };
 
 }  // namespace torc

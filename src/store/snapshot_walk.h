@@ -49,6 +49,7 @@ class SnapshotWalk {
   // Stops calling the visitor. Advance must still be called until it returns false.
   void Abandon() { walk_.visitor = nullptr; }
   bool under_way() const { return walk_.under_way; }
+  bool is_behind() const { return walk_.visitor != nullptr && walk_.visitor->is_behind(); }
 
   // For Keyspace and its other components.
   // Visits and marks an entry of a table that is owed to a snapshot of this keyspace or its twin.

@@ -39,6 +39,20 @@ std::optional<uint64_t> NumberOf(std::string_view name, std::string_view stem) {
   return is_whole && Numbered(stem, number) == name ? std::optional(number) : std::nullopt;
 }
 
+std::string WithoutArchiveSuffix(const std::string& name) {
+  constexpr std::string_view kSuffix = LogFolder::kArchiveSuffix;
+  return name.substr(0, name.size() - (name.ends_with(kSuffix) ? kSuffix.size() : 0));
+}
+
+Status RemoveFileOrArchive(Disk* disk, const std::string& path) {
+  if (!path.ends_with(LogFolder::kArchiveSuffix)) return disk->Remove(path);
+  const auto names = disk->List(path);
+  if (!names.ok()) return names.status();
+  const std::string prefix = path + "/";
+  for (const std::string& name : *names) TORC_RETURN_IF_ERROR(disk->Remove(prefix + name));
+  return disk->Remove(path);
+}
+
 }  // namespace
 
 std::string EncodeManifest(const LogManifest& manifest) {
@@ -160,11 +174,12 @@ Status LogFolder::SetAside(std::optional<uint64_t> position) const {
   const auto goes = [&](const std::string& name) {
     if (const auto at = NumberOf(name, kSegmentStem)) return *at >= position.value_or(0);
     return !position.has_value() &&
-           (name == kManifestName || NumberOf(name, kBaseStem) || NumberOf(name, kVotesStem));
+           (name == kManifestName || NumberOf(WithoutArchiveSuffix(name), kBaseStem) ||
+            NumberOf(name, kVotesStem));
   };
   if (std::ranges::none_of(*names, goes)) return Status::Ok();
   for (const std::string& name : *names) {
-    if (name.starts_with(kAsideStem)) TORC_RETURN_IF_ERROR(disk_->Remove(Path(name)));
+    if (name.starts_with(kAsideStem)) TORC_RETURN_IF_ERROR(RemoveFileOrArchive(disk_, Path(name)));
   }
   for (const std::string& name : *names) {
     if (!goes(name)) continue;
@@ -204,12 +219,13 @@ Status LogFolder::Sweep(const LogManifest& manifest, uint64_t end) const {
   for (const std::string& name : *names) {
     const auto segment = NumberOf(name, kSegmentStem);
     const bool is_old = segment.has_value() && (*segment < manifest.states_from || *segment >= end);
-    const bool is_other_base = NumberOf(name, kBaseStem).has_value() &&
-                               (!manifest.base.has_value() || manifest.base->name != name);
+    const std::string base = WithoutArchiveSuffix(name);
+    const bool is_other_base = NumberOf(base, kBaseStem).has_value() &&
+                               (!manifest.base.has_value() || manifest.base->name != base);
     const bool is_other_vote =
         NumberOf(name, kVotesStem).has_value() && name != VotesName(manifest.log_id);
     if (!is_old && !is_other_base && !is_other_vote) continue;
-    TORC_RETURN_IF_ERROR(disk_->Remove(Path(name)));
+    TORC_RETURN_IF_ERROR(RemoveFileOrArchive(disk_, Path(name)));
     removed = true;
   }
   return removed ? disk_->SyncDirectory(directory_) : Status::Ok();

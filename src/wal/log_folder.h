@@ -62,6 +62,8 @@ class LogFolder {
   std::string Path(const std::string& name) const { return directory_ + "/" + name; }
   static std::string SegmentName(uint64_t position);
   static std::string BaseName(uint64_t position);
+  // Behind a base's name: the folder with its keys from the disk tier, if it has one.
+  static constexpr std::string_view kArchiveSuffix = ".cold";
   static std::string VotesName(uint64_t log_id);
 
   // kNotFound: there is none.

@@ -63,6 +63,15 @@ struct Tiered {
     return reply;
   }
   std::string Line(std::string_view line) { return Run(*SplitConfigLine(line)); }
+  // For a SCAN.
+  Reply Ask(const std::string& line) {
+    const std::vector<std::string> words = *SplitConfigLine(line);
+    const std::vector<std::string_view> argv(words.begin(), words.end());
+    const Services& services = engine.shard().services();
+    while (services.process->commands->Find("scan")->read_ahead(services, DbIndex(0), argv))
+      Settle();
+    return engine.Ask(line);
+  }
   void Fill(int count, const std::string& value, const std::string& options_of_set = "") {
     for (int i = 0; i < count; ++i)
       Line("SET key:" + std::to_string(i) + " " + value + options_of_set);
@@ -170,6 +179,7 @@ TEST_CASE("every type comes back from disk as it was, with its encoding") {
       {"ARSET k 5 a"},
       {"JSON.SET k $ [1,2]"},
       {"BF.ADD k a"},
+      {"VADD k VALUES 2 1 0 a", "VADD k VALUES 2 0 1 b SETATTR {}"},
       {"FT.SUGADD k word 1"}};
   Tiered tiered;
   for (const auto& lines : makers) {
@@ -217,6 +227,51 @@ TEST_CASE("a cold key holds up its own client only, and is read once") {
   CHECK(tiered.own().stats().blocking_reads == 1);
 }
 
+TEST_CASE("SCAN and RANDOMKEY hold up their own client only, and KEYS has a limit") {
+  Tiered tiered;
+  tiered.Fill(1500, "v");
+  tiered.Spill();
+  CHECK(tiered.engine.Run("SCAN 0") == "(deferred)");
+  size_t count = 0;
+  std::string cursor = "0";
+  do {
+    const Reply reply = tiered.Ask("SCAN " + cursor);
+    cursor = reply.elements[0].text;
+    count += reply.elements[1].elements.size();
+  } while (cursor != "0");
+  CHECK(count == 1500);
+  CHECK(tiered.own().stats().blocking_reads == 0);
+  for (int i = 0; i < 50; ++i) CHECK(tiered.Line("RANDOMKEY").starts_with("\"key:"));
+  CHECK(tiered.own().stats().blocking_reads == 0);
+  CHECK(tiered.own().stats().loads == 0);
+  tiered.options.listed_keys_max = 1499;
+  CHECK(tiered.Line("KEYS none").starts_with("(error) ERR KEYS would read about 1500 keys"));
+}
+
+TEST_CASE("a scan does not go by rows that it has read ahead once others have come or gone") {
+  Tiered tiered({.partition_count = 1});
+  tiered.Line("MSET stays 1 goes 1");
+  tiered.Spill();
+  CHECK(tiered.engine.Run("SCAN 0") == "(deferred)");
+  tiered.Settle();
+  tiered.Line("RENAME goes comes");
+  tiered.Spill();
+  const std::string reply = tiered.Line("SCAN 0");
+  CHECK(reply.find("comes") != std::string::npos);
+  CHECK(reply.find("goes") == std::string::npos);
+}
+
+TEST_CASE("keys are evicted from the disk when memory cannot keep track of more") {
+  Tiered tiered;
+  tiered.Fill(2000, "v");
+  tiered.Spill();
+  tiered.Limit(1 << 20, EvictionPolicy::kAllkeysLru);
+  tiered.tier.FitInto(10'000);
+  tiered.Tick();
+  CHECK(tiered.engine.keyspace().KeyCount(DbIndex(0)) < 1100);
+  CHECK(tiered.engine.keyspace().KeyCount(DbIndex(0)) > 1000);
+}
+
 TEST_CASE("SCAN returns each key once while keys move between memory and disk") {
   Tiered tiered;
   tiered.Fill(1500, "v");
@@ -226,7 +281,10 @@ TEST_CASE("SCAN returns each key once while keys move between memory and disk") 
   std::string cursor = "0";
   size_t longest = 0;
   do {
-    const Reply reply = tiered.engine.Ask("SCAN " + cursor);
+    // Rows come and go between the read and its use.
+    tiered.Line("SCAN " + cursor);
+    tiered.Line("APPEND key:" + std::to_string(rng.Below(1500)) + " v");
+    const Reply reply = tiered.Ask("SCAN " + cursor);
     cursor = reply.elements[0].text;
     for (const Reply& key : reply.elements[1].elements) ++seen[key.text];
     longest = std::max(longest, reply.elements[1].elements.size());
@@ -391,7 +449,8 @@ TEST_CASE("a disk that cannot be read gives errors, and no snapshot that lacks k
   tiered.Fill(10, "v");
   tiered.Spill();
   tiered.store.read_failure = Status::IoError("bad sector");
-  for (const char* line : {"GET key:1", "SET key:2 w", "KEYS *", "SCAN 0", "OBJECT TIER key:3"}) {
+  for (const char* line :
+       {"GET key:1", "SET key:2 w", "KEYS *", "SCAN 0", "RANDOMKEY", "OBJECT TIER key:3"}) {
     CHECK_MESSAGE(tiered.Line(line).starts_with("(error) IOERR"), line);
   }
   tiered.Line("MULTI");

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/log.h"
+#include "lsm/lsm_archive.h"
 
 namespace torc {
 namespace {
@@ -81,20 +82,47 @@ TEST_CASE("what is kept is the store at one instant, while erasures go on and sh
   CHECK(AllRowsOf(*folder.store) == "b=bbb c=ccc ");
 }
 
-TEST_CASE("a kept store opens with the key that it was encrypted with, and is empty with another") {
+TEST_CASE("a kept store opens while its key is the first, and is empty with another") {
   const auto keys = ParseFileKeys(std::string(64, '1') + "\n" + std::string(64, '2'));
   StoreInFolder folder;
   folder.options.keys = {keys->back()};
   folder.Reopen();
   folder.Put("a", std::string(1000, 'a'));
   folder.Keep(folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep).get());
-  folder.options.keys = *keys;
+  folder.options.keys = {keys->back(), keys->front()};
   folder.Reopen();
   CHECK(AllRowsOf(*folder.store) == "a=aaa ");
-  folder.options.keys = {keys->front()};
+  folder.options.keys = *keys;
   folder.Reopen();
   CHECK(AllRowsOf(*folder.store).empty());
   CHECK(folder.store->kept_directory().empty());
+}
+
+TEST_CASE("an archive outlives its store, knows its id, and changes its key") {
+  const auto keys = ParseFileKeys(std::string(64, '1') + "\n" + std::string(64, '2'));
+  const StoreInFolder other;
+  const std::string path = other.options.directory + "/base.cold";
+  {
+    const StoreInFolder folder;
+    folder.Put("a", std::string(1000, 'a'));
+    const auto snapshot = folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep);
+    REQUIRE(snapshot->Keep().ok());
+    folder.Put("b", "later");
+    REQUIRE(snapshot->Archive(path, 7).ok());
+  }
+  const auto rows_with = [&](std::vector<FileKey> given) {
+    const auto archive = OpenLsmArchive(path, 7, std::move(given));
+    return archive.ok() ? AllRowsOf(**archive) : "refused";
+  };
+  CHECK(rows_with({}) == "a=aaa ");
+  CHECK(OpenLsmArchive(path, 8, {}).status().code() == StatusCode::kCorruption);
+  REQUIRE(ConvertLsmArchive(path, {keys->back()}, EncryptedDisk::Form::kEncrypted).ok());
+  CHECK(rows_with({}) == "refused");
+  CHECK(rows_with(*keys) == "a=aaa ");
+  REQUIRE(ConvertLsmArchive(path, *keys, EncryptedDisk::Form::kEncrypted).ok());
+  CHECK(rows_with({keys->front()}) == "a=aaa ");
+  REQUIRE(ConvertLsmArchive(path, *keys, EncryptedDisk::Form::kPlain).ok());
+  CHECK(rows_with({}) == "a=aaa ");
 }
 
 }  // namespace

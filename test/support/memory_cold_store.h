@@ -14,7 +14,7 @@
 
 namespace torc {
 
-class MemoryColdStore final : public ColdStore {
+class MemoryColdStore : public ColdStore {
  public:
   using Rows = std::map<std::string, std::string, std::less<>>;
 
@@ -46,6 +46,11 @@ class MemoryColdStore final : public ColdStore {
   void Run(std::function<void()> work) override { waiting_.push_back(std::move(work)); }
   ColdStoreStats stats() override { return {}; }
 
+  virtual Status WriteArchive(const Rows& /*archived*/, const std::string& /*path*/,
+                              uint64_t /*id*/) {
+    return Status::IoError("there is no disk");
+  }
+  virtual void ReplaceKept(const Rows& kept) { kept_rows = kept; }
   // False if no work waits.
   bool RunOne() {
     if (waiting_.empty()) return false;
@@ -85,7 +90,10 @@ class MemoryColdStore final : public ColdStore {
       return store_->read_failure.ok() ? ScanOf(rows_, from, to, visit) : store_->read_failure;
     }
     StatusOr<std::string> Keep() override { return std::string("kept"); }
-    void ReplaceKept() override { store_->kept_rows = rows_; }
+    Status Archive(const std::string& path, uint64_t id) override {
+      return store_->WriteArchive(rows_, path, id);
+    }
+    void ReplaceKept() override { store_->ReplaceKept(rows_); }
 
    private:
     MemoryColdStore* store_;

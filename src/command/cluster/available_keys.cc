@@ -8,23 +8,42 @@ AvailableCounts CountAvailable(const ClusterInterface* cluster, DbIndex db,
                                std::optional<PartitionId> partition) {
   AvailableCounts counts;
   if (cluster == nullptr) return counts;
-  cluster->VisitAvailable(db, partition, [&](const PartitionTable& table) {
-    counts.keys += table.size();
-    counts.expiries += table.expiry_count;
+  cluster->VisitAvailable(db, partition, [&](const Keyspace& values, PartitionId each) {
+    const PartitionTable& table = *values.TableOf(db, each);
+    counts.keys += table.key_count();
+    counts.expiries += table.expiry_count + table.cold_counts.expiries;
   });
   return counts;
 }
 
 std::optional<std::string> RandomAvailableKey(const ClusterInterface* cluster, DbIndex db, Rng& rng,
                                               UnixMs now) {
+  constexpr int kTriesMax = 8;
+  constexpr uint64_t kRunKeys = 32;
   std::optional<std::string> key;
-  uint64_t seen = 0;
-  cluster->VisitAvailable(db, {}, [&](const PartitionTable& table) {
-    const Entry* const entry = table.Sample(rng);
-    if (entry == nullptr || entry->ExpiredAt(now)) return;
-    seen += table.size();
-    if (rng.Below(seen) < table.size()) key = entry->key();
-  });
+  for (int tries = 0; tries < kTriesMax && !key; ++tries) {
+    std::optional<PartitionId> chosen;
+    uint64_t total = 0;
+    cluster->VisitAvailable(db, {}, [&](const Keyspace& values, PartitionId each) {
+      const size_t count = values.partitions().KeyCount(db, each);
+      if (count > 0 && rng.Below(total += count) < count) chosen = each;
+    });
+    if (!chosen) break;
+    // One of a run of neighbours, some of which may be on disk.
+    cluster->VisitAvailable(db, chosen, [&](const Keyspace& values, PartitionId each) {
+      const uint64_t run = std::min(kRunKeys, values.partitions().KeyCount(db, each));
+      uint64_t position = run < kRunKeys ? 0 : rng.Below(uint64_t{1} << kTablePositionBits);
+      uint64_t seen = 0;
+      uint64_t alive = 0;
+      const auto look = [&](const Entry& entry) {
+        ++seen;
+        if (!entry.ExpiredAt(now) && rng.Below(++alive) == 0) key = entry.key();
+      };
+      for (int ends = 0; seen < run && ends < 2; ends += position == 0 ? 1 : 0)
+        position =
+            values.partitions().ScanPartition(db, each, position, look, {.reads_values = false});
+    });
+  }
   return key;
 }
 
@@ -36,8 +55,10 @@ uint64_t ScanBothKinds(const ClusterInterface* cluster, const Keyspace& strong, 
   const auto end_of = [](uint64_t next) { return next == 0 ? kEnd : next; };
   uint64_t end = 0;
   if (cluster != nullptr) {
-    cluster->VisitAvailable(db, partition, [&](const PartitionTable& table) {
-      if (table.has_keys()) end = end_of(table.Scan(position, [](Entry*) {}));
+    cluster->VisitAvailable(db, partition, [&](const Keyspace& values, PartitionId /*each*/) {
+      if (values.partitions().KeyCount(db, partition) == 0) return;
+      end = end_of(values.partitions().ScanPartition(
+          db, partition, position, [](const Entry&) {}, walk));
     });
   }
   if (end == 0) return strong.partitions().ScanPartition(db, partition, position, visit, walk);
@@ -47,9 +68,10 @@ uint64_t ScanBothKinds(const ClusterInterface* cluster, const Keyspace& strong, 
   const uint64_t next =
       strong.partitions().ScanPartition(db, partition, position, visit_some, walk);
   end = std::min(end, end_of(next));
-  cluster->VisitAvailable(db, partition, [&](const PartitionTable& table) {
+  cluster->VisitAvailable(db, partition, [&](const Keyspace& values, PartitionId /*each*/) {
     while (position < end)
-      position = end_of(table.Scan(position, [&](Entry* entry) { visit_some(*entry); }));
+      position =
+          end_of(values.partitions().ScanPartition(db, partition, position, visit_some, walk));
   });
   return end % kEnd;
 }

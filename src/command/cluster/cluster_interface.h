@@ -205,7 +205,7 @@ enum class ChangesRead : uint8_t { kOk, kNotKept, kNoCluster, kNoPlace, kGap };
 // What all nodes of a cluster have in common beside their keys.
 enum class ClusterText : uint8_t { kUser, kLibrary, kSetting, kIndex };
 
-using TableVisitor = std::function<void(const PartitionTable&)>;
+using TableVisitor = std::function<void(const Keyspace& values, PartitionId partition)>;
 
 class ClusterInterface {
  public:
@@ -229,6 +229,8 @@ class ClusterInterface {
   // visitor keeps no entry, and calls nothing here.
   virtual void VisitAvailable(DbIndex /*db*/, std::optional<PartitionId> /*partition*/,
                               const TableVisitor& /*visit*/) const {}
+  // Likewise their keyspace, with those that other nodes lead, if there is one.
+  virtual void VisitAllAvailable(const std::function<void(const Keyspace&)>& /*visit*/) const {}
   // Visits changes behind `*place`, "$" for now, of the partitions of which this node has a copy, and
   // moves the place on.
   virtual ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const = 0;

@@ -8,7 +8,9 @@
 #include <string_view>
 
 #include "command/arg_cursor.h"
+#include "command/prepared_command.h"
 #include "command/services.h"
+#include "store/tier/cold_job.h"
 
 namespace torc {
 
@@ -25,10 +27,24 @@ inline constexpr std::string_view kUnreadableKeyError =
 // if it is there.
 Readiness ReadinessOf(const Services& services, const Session& session, const Command& command,
                       Argv argv, const KeyRef& hint);
+inline FetchCause FetchCauseOf(const Command& command) {
+  return command.Has(kReadonly) ? FetchCause::kRead : FetchCause::kOther;
+}
 // The same as kUnreadable, but it begins nothing.
 bool HasUnreadableKey(const Services& services, const Session& session, const Command& command,
                       Argv argv);
-// Begins to read a key that a later command will need, if it is on disk.
-void FetchKeyAhead(const Services& services, DbIndex db, const KeyRef& key);
+// Begins to read the first keys of commands that will run later, as far as they are on disk.
+void FetchKeysAhead(const Services& services, DbIndex db,
+                    std::span<const PreparedCommand> commands);
+
+// These begin to read from the disk tier, which there must be. True: the shard should wait until it is
+// woken, and ask again.
+bool AwaitsNamedKeys(const Services& services, const Session& session, const Command& command,
+                     Argv argv);
+// For a batch of a primary's commands, of which the first runs in `db`.
+bool AwaitsKeysOfBatch(const Services& services, DbIndex db, const RequestBatch& batch);
+// For a walk over about `*count` strong and available keys. Subtracts what the partition has of them.
+bool AwaitsWalk(const Services& services, DbIndex db, PartitionId partition, uint64_t position,
+                uint64_t* count);
 
 }  // namespace torc

@@ -13,6 +13,7 @@
 #include "command/cluster/available_keys.h"
 #include "command/scan_args.h"
 #include "command/stats/slot_figures.h"
+#include "command/tier/readiness.h"
 #include "command/yielder.h"
 #include "features/cluster/cluster_view_commands.h"
 #include "resp/errors.h"
@@ -316,6 +317,18 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
   reply(NextCursor(seed, only_slot ? kSlotCount : end, 0), keys);
 }
 
+bool ReadAheadOfClusterScan(const Services& services, DbIndex db, Argv argv) {
+  const auto cursor = ParseClusterCursor(argv[1], SeedText(*services.keyspace));
+  if (services.cluster == nullptr || !cursor) return false;
+  auto count = static_cast<uint64_t>(ScanOptions().count);
+  for (size_t i = 2; i + 1 < argv.size(); i += 2) {
+    if (EqualsIgnoreCase(argv[i], "COUNT")) count = ParseUint64(argv[i + 1]).value_or(count);
+  }
+  const PartitionId partition = PartitionOf(Slot(static_cast<uint16_t>(cursor->slot)),
+                                            services.process->dataset->partition_count());
+  return AwaitsWalk(services, db, partition, cursor->position, &count);
+}
+
 constexpr CommandSpec kClusterScan = {
     .name = "clusterscan",
     .arity = AtLeast(2),
@@ -332,7 +345,7 @@ constexpr CommandSpec kClusterScan = {
 }  // namespace
 
 void RegisterClusterScan(CommandRegistry& registry) {
-  registry.Add(kClusterScan, ClusterScan);
+  registry.Add(kClusterScan, ClusterScan, nullptr, ReadAheadOfClusterScan);
 }
 
 }  // namespace torc

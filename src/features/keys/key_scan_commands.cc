@@ -19,6 +19,7 @@
 #include "command/tier/readiness.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc {
 namespace {
@@ -140,6 +141,28 @@ void Scan(CommandContext& context, ArgCursor args) {
   for (const std::string& key : met.keys) context.reply.Bulk(key);
 }
 
+bool ReadAheadOfScan(const Services& services, DbIndex db, Argv argv) {
+  constexpr int64_t kKeysMax = 100'000;
+  const int partition_count = services.process->dataset->partition_count();
+  ArgCursor args(argv, 1);
+  const uint64_t cursor = ParseScanCursor(args.Next()).value_or(0);
+  auto count = static_cast<uint64_t>(
+      std::clamp<int64_t>(ParseScanOptions(args, ScanKind::kKeys).count, 0, kKeysMax));
+  NodeCursor at(cursor, partition_count, services.keyspace->now().value() / 1000);
+  if (services.cluster == nullptr) {
+    at.partition = cursor >> kPositionBits;
+    at.position = cursor & kPositionMask;
+  }
+  bool waits = false;
+  for (; count > 0 && at.partition < static_cast<uint64_t>(partition_count); ++at.partition) {
+    const PartitionId id(static_cast<uint16_t>(at.partition));
+    const uint64_t position = std::exchange(at.position, 0);
+    if (services.cluster == nullptr || services.cluster->ScanOf(id, at.began_s).keyspace != nullptr)
+      waits |= AwaitsWalk(services, db, id, position, &count);
+  }
+  return waits;
+}
+
 constexpr CommandSpec kScan = {
     .name = "scan",
     .arity = AtLeast(2),
@@ -152,7 +175,28 @@ constexpr CommandSpec kScan = {
     .summary = "Walks over the keys of the database in steps.",
     .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL"};
 
+// Empty: KEYS may run.
+std::string RefusalOfKeys(const CommandContext& context) {
+  const KeyspaceTier* const tier = context.services.keyspace->tier();
+  if (tier == nullptr) return {};
+  uint64_t count = 0;
+  const auto add = [&](const Keyspace& keyspace, PartitionId partition) {
+    if (const PartitionTable* const table = keyspace.TableOf(context.session.db, partition))
+      count += table->cold_counts.keys;
+  };
+  const Dataset& dataset = *context.services.process->dataset;
+  for (int i = 0; i < dataset.partition_count(); ++i) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    add(dataset.Owner(partition), partition);
+  }
+  if (context.services.cluster != nullptr)
+    context.services.cluster->VisitAvailable(context.session.db, {}, add);
+  return tier->shared().RefusalToList(count);
+}
+
 void Keys(CommandContext& context, ArgCursor args) {
+  if (const std::string refusal = RefusalOfKeys(context); !refusal.empty())
+    return context.reply.Error(refusal);
   const std::string_view pattern = args.Next();
   const bool all = pattern == "*";
   uint64_t count = 0;
@@ -174,9 +218,13 @@ void Keys(CommandContext& context, ArgCursor args) {
     keyspace->ForEach(context.session.db, visit, {.reads_values = false, .failure = &failure});
   }
   if (const ClusterInterface* const cluster = context.services.cluster) {
-    cluster->VisitAvailable(context.session.db, {}, [&](const PartitionTable& table) {
-      table.ForEach([&](const Entry* entry) { visit(*entry); });
-    });
+    cluster->VisitAvailable(
+        context.session.db, {}, [&](const Keyspace& values, PartitionId partition) {
+          const PartitionTable& table = *values.TableOf(context.session.db, partition);
+          table.ForEach([&](const Entry* entry) { visit(*entry); });
+          if (table.cold_counts.keys > 0)
+            values.tier()->ForEachCold(table, visit, {.reads_values = false, .failure = &failure});
+        });
   }
   context.reply.CloseArray(mark, count);
   if (failure.ok()) return;
@@ -195,6 +243,16 @@ constexpr CommandSpec kKeys = {.name = "keys",
                                .summary = "Returns all keys that match a pattern.",
                                .tips = "REQUEST_POLICY:ALL_SHARDS,NONDETERMINISTIC_OUTPUT_ORDER"};
 
+bool ReadAheadOfRandomkey(const Services& services, DbIndex db, Argv /*argv*/) {
+  bool waits = false;
+  for (const Keyspace* keyspace : services.process->dataset->shards()) {
+    if (!keyspace->tier()->AwaitsRandom(db)) continue;
+    keyspace->tier()->reads().NoteWaiter(services.keyspace->shard_index());
+    waits = true;
+  }
+  return waits;
+}
+
 void Randomkey(CommandContext& context, ArgCursor args) {
   (void)args;
   const DbIndex db = context.session.db;
@@ -207,6 +265,8 @@ void Randomkey(CommandContext& context, ArgCursor args) {
     if (const auto key = RandomAvailableKey(context.services.cluster, db, rng, context.now))
       return context.reply.Bulk(*key);
   }
+  const KeyspaceTier* const tier = context.services.keyspace->tier();
+  const uint64_t errors_before = tier == nullptr ? 0 : tier->shared().read_errors();
   const Entry* entry = nullptr;
   if (total > 0) {
     uint64_t at = rng.Below(total);
@@ -218,6 +278,8 @@ void Randomkey(CommandContext& context, ArgCursor args) {
       at -= keyspace->KeyCount(db);
     }
   }
+  if (entry == nullptr && tier != nullptr && tier->shared().read_errors() > errors_before)
+    return context.reply.Error(kUnreadableKeyError);
   if (entry == nullptr) return context.reply.Null();
   context.reply.Bulk(entry->key());
 }
@@ -236,9 +298,9 @@ constexpr CommandSpec kRandomkey = {
 }  // namespace
 
 void RegisterKeyScanCommands(CommandRegistry& registry) {
-  registry.Add(kScan, Scan);
+  registry.Add(kScan, Scan, nullptr, ReadAheadOfScan);
   registry.Add(kKeys, Keys);
-  registry.Add(kRandomkey, Randomkey);
+  registry.Add(kRandomkey, Randomkey, nullptr, ReadAheadOfRandomkey);
 }
 
 }  // namespace torc

@@ -85,6 +85,8 @@ KeyEvents AvailableCall::Run() {
 
 void AvailableCall::SettleKeys() {
   const Command& command = context_.command;
+  if (command.container != nullptr && command.full_name == "object|tier")
+    return;  // it reads no value
   if (const uint32_t at = FirstKeyPosition(command, context_.argv.size());
       command.has_one_key && at != 0) {
     values_.Settle(written_.emplace_back(KeyAt(at)));

@@ -180,11 +180,27 @@ void AvailableNode::Receive(NodeId from, std::string_view payload) {
   inbox_.emplace_back(from, payload);
 }
 
+// The keys of the frames behind the first are read at the same time.
+bool AvailableNode::AwaitsTier() {
+  constexpr size_t kFramesAhead = 16;
+  if (!tier_->Awaits(inbox_.front().second)) {
+    inbox_read_ahead_ -= std::min<size_t>(inbox_read_ahead_, 1);
+    return false;
+  }
+  for (; inbox_read_ahead_ < std::min(inbox_.size(), kFramesAhead) && !tier_->is_crowded();
+       ++inbox_read_ahead_)
+    tier_->Awaits(inbox_[inbox_read_ahead_].second);
+  return true;
+}
+
 void AvailableNode::TakeWhatWaits(available::Now now) {
   if (layout_) coordinator_->SetLayout(*std::exchange(layout_, std::nullopt));
   coordinator_->SetRetention(retention_);
   if (std::exchange(repairs_now_, false)) coordinator_->RepairNow();
+  if (tier_ != nullptr && tier_->Turn()) ++cold_reads_;
+  is_behind_ = false;
   for (; !inbox_.empty() && BootNow() < now.mono + kInboxUs; inbox_.pop_front()) {
+    if (tier_ != nullptr && AwaitsTier()) return;
     inbox_bytes_ -= inbox_.front().second.size();
     coordinator_->Receive(inbox_.front().first, inbox_.front().second, now);
   }
@@ -206,6 +222,7 @@ bool AvailableNode::TakeBatch(UnixMs wall) {
     LogRepair(now.mono);
     coordinator_->Tick(now);
     WeighPartitions();
+    if (tier_ != nullptr) tier_->Tick();
   }
   EndChanges();
   Coordinator::Output output = coordinator_->TakeOutput();
@@ -234,10 +251,10 @@ bool AvailableNode::SendFrames(const Send& send) {
 }
 
 bool AvailableNode::Turn(UnixMs wall, const Send& send) {
-  const uint64_t fetched_before = fetched();
+  const uint64_t fetched_before = fetched() + cold_reads();
   is_behind_ = true;  // unless it gets to what waits
   const bool is_through = (is_in_batch() || TakeBatch(wall)) && WriteDown() && SendFrames(send);
-  bool has_grown = fetched() > fetched_before;
+  bool has_grown = fetched() + cold_reads() > fetched_before;
   if (!is_through) return has_grown;
   Sync();
   const uint64_t safe = disks_.syncs_first ? synced_ : written_;

@@ -35,6 +35,7 @@
 #include "command/stats/info.h"
 #include "node/available/available_commands.h"
 #include "node/available/available_log.h"
+#include "node/available/available_tier.h"
 #include "node/available/available_values.h"
 #include "persist/work_queue.h"
 #include "torc/env.h"
@@ -63,6 +64,8 @@ class AvailableNode {
   }
   // Other nodes have answered all Fetches up to this batch.
   uint64_t fetched() const { return fetched_.load(std::memory_order_acquire); }
+  // Grows whenever reads of the disk tier have ended that a shard has waited for.
+  uint64_t cold_reads() const { return cold_reads_; }
   // INFO's section.
   void Show(InfoWriter& out) const;
   ValueMeter& meter() { return meter_; }
@@ -71,7 +74,7 @@ class AvailableNode {
     if (wants_events_ != wants) wants_events_ = wants;
   }
   // Takes over the settings, and adds the counts since the last call. With all shards.
-  void Follow(const EngineOptions& options, KeyspaceStats* stats);
+  void Follow(const EngineOptions& options, bool is_removable, KeyspaceStats* stats);
   // True at the first call.
   bool TakeFirstWarning() { return !has_warned_ && !has_warned_.exchange(true); }
 
@@ -85,6 +88,9 @@ class AvailableNode {
   Ran Run(const CommandContext& context, available::Copies copies);
   KeyEvents TakeEvents();
   void Prefetch(DbIndex db, std::span<const PreparedCommand> commands);
+  // These two need a disk tier.
+  ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
+  Spiller::Freed Spill();
   // Asks the other copies for what the call will read. Returns the batch.
   uint64_t Fetch(DbIndex db, const Command& command, Argv argv);
   // As ClusterInterface::ListAvailable.
@@ -107,6 +113,7 @@ class AvailableNode {
     bool syncs_first = false;                 // replies wait for the disk
     uint64_t log_bytes_min = 0;               // another file's word of the log's size
     std::optional<AvailablePolicy> policy{};  // the topology's, should the file of it be lost
+    std::function<void()> wake{};             // asks for a Turn, from any thread
   };
   // Before clients and frames. The message of an error is for the operator.
   Status Recover(const Disks& disks, NodeId self, uint64_t seed);
@@ -130,7 +137,7 @@ class AvailableNode {
   bool has_items() const;
   void Receive(NodeId from, std::string_view payload);
   using Send = std::function<void(const available::Frame&)>;
-  // Once a turn. True if kept() or fetched() has grown.
+  // Once a turn. True if kept(), fetched() or cold_reads() has grown.
   bool Turn(UnixMs wall, const Send& send);
   // When the next turn is due.
   MonoUs next_tick() const { return is_behind_ || is_in_batch() ? MonoUs() : next_tick_; }
@@ -163,8 +170,9 @@ class AvailableNode {
   // With the lock.
   void Snapshot();
 
-  // These two as well.
+  // These three as well.
   void TakeWhatWaits(available::Now now);
+  bool AwaitsTier();
   void LogRepair(MonoUs now);
 
   // False if there is nothing to be written in this turn.
@@ -178,13 +186,17 @@ class AvailableNode {
   std::vector<Form> forms_;  // by the commands' index
 
   mutable std::timed_mutex mutex_;
-  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the next four
+  std::unique_ptr<available::Coordinator> coordinator_;  // by the lock, as the rest of this block
   EngineOptions options_;                                // a copy
   std::unique_ptr<AvailableValues> values_;
+  std::unique_ptr<AvailableTier> tier_;  // may be null
+  size_t memory_limit_bytes_ = 0;
+  bool is_removable_ = false;
   std::shared_ptr<const AvailablePolicy> policy_;  // which only the consensus thread changes
   bool is_woken_ = false;                          // that thread, for what has changed
   std::array<std::atomic<uint64_t>, available::kCopiesKinds> kept_{};
   std::atomic<uint64_t> fetched_ = 0;
+  std::atomic<uint64_t> cold_reads_ = 0;
   std::atomic<bool> broken_ = false;
   ValueMeter meter_;
   std::atomic<bool> wants_events_ = false;
@@ -199,6 +211,7 @@ class AvailableNode {
   // For the next turn that gets the lock.
   std::deque<std::pair<NodeId, std::string>> inbox_;
   size_t inbox_bytes_ = 0;
+  size_t inbox_read_ahead_ = 0;  // for so many of its first frames the disk tier has been asked
   std::optional<available::Layout> layout_;
   available::Retention retention_;
   bool repairs_now_ = false;

@@ -100,8 +100,19 @@ Status AvailableNode::Open() {
   auto values = std::make_unique<AvailableValues>(coordinator.get(), &options_, &meter_, process_);
   log_ = std::make_unique<AvailableLog>(disks_.disk, disks_.directory, disks_.boot);
   const available::Now now = {BootNow(), WallClockNow()};
-  const auto found =
-      log_->Recover([&](std::string_view records) { return coordinator->Recover(records, now); });
+  values->SetNow(now);
+  std::unique_ptr<AvailableTier> tier;
+  if (const KeyspaceTier* const of_shard = process_.dataset->shards()[0]->tier()) {
+    tier = std::make_unique<AvailableTier>(values.get(), &of_shard->shared(), disks_.wake);
+    tier->Configure(memory_limit_bytes_, is_removable_);
+  }
+  const auto found = log_->Recover([&](std::string_view records) {
+    if (tier != nullptr) {
+      tier->spiller().Relieve();
+      tier->spiller().WaitForDisk();
+    }
+    return coordinator->Recover(records, now);
+  });
   if (!found.ok()) return found.status();
   const bool is_short = found->bytes < disks_.log_bytes_min;
   if (is_short) {
@@ -119,7 +130,7 @@ Status AvailableNode::Open() {
   TORC_RETURN_IF_ERROR(log_->Begin(coordinator->WriterRecord()));
   coordinator_ = std::move(coordinator);
   values_ = std::move(values);
-  values_->SetNow(now);
+  tier_ = std::move(tier);
   return Status::Ok();
 }
 
@@ -196,9 +207,11 @@ void AvailableNode::Snapshot() {
     broken_ = !log_->Begin(coordinator_->WriterRecord()).ok();
     if (is_broken()) return;
     snapshot_.emplace();
+    if (tier_ != nullptr) return tier_->ReadAhead(*snapshot_, kSnapshotBytes);
   }
   std::string records;
   coordinator_->AppendSnapshot(&*snapshot_, kSnapshotBytes, &records);
+  if (tier_ != nullptr) tier_->ReadAhead(*snapshot_, kSnapshotBytes);
   broken_ = !log_->Append(records).ok();
   if (!is_broken() && snapshot_->slot < kSlotCount) return;
   snapshot_.reset();

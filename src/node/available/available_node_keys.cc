@@ -24,6 +24,10 @@ AvailableNode::Ran AvailableNode::EndChanges() {
   // A large value goes at once: its items have taken longer.
   constexpr size_t kElementsAtOnce = 1000;
   Keyspace& keyspace = values_->keyspace();
+  if (tier_ != nullptr) {
+    tier_->spiller().Relieve();
+    meter_.total_bytes = keyspace.usage().data_bytes();
+  }
   while (keyspace.graveyard().has_garbage()) keyspace.graveyard().Reclaim(kElementsAtOnce);
   has_events_.store(values_->has_events(), std::memory_order_relaxed);
   // What was changed before may be on its way yet.
@@ -33,17 +37,23 @@ AvailableNode::Ran AvailableNode::EndChanges() {
 void AvailableNode::MoveStats(KeyspaceStats* to) {
   KeyspaceStats& own = values_->keyspace().stats();
   to->hits += std::exchange(own.hits, 0);
+  to->cold_hits += std::exchange(own.cold_hits, 0);
   to->misses += std::exchange(own.misses, 0);
+  to->evicted_keys += std::exchange(own.evicted_keys, 0);
   to->expired_keys += std::exchange(own.expired_keys, 0);
   to->expired_parts += std::exchange(own.expired_parts, 0);
 }
 
-void AvailableNode::Follow(const EngineOptions& options, KeyspaceStats* stats) {
+void AvailableNode::Follow(const EngineOptions& options, bool is_removable, KeyspaceStats* stats) {
   // All shards would wait with it, so only a new seed cannot be left to the next call.
   const bool has_new_seed = options.keyspace.hash_seed != options_.keyspace.hash_seed;
   const auto lock =
       has_new_seed ? std::unique_lock(mutex_) : std::unique_lock(mutex_, std::try_to_lock);
   if (!lock) return;
+  memory_limit_bytes_ = MemoryLimitBytes(options);
+  is_removable_ = is_removable;
+  if (tier_ != nullptr) tier_->Configure(memory_limit_bytes_, is_removable_);
+  if (tier_ != nullptr && has_new_seed) tier_->LoadAll();
   options_.keyspace = options.keyspace;
   options_.command = options.command;
   options_.eviction = options.eviction;
@@ -91,6 +101,19 @@ void AvailableNode::Prefetch(DbIndex db, std::span<const PreparedCommand> comman
       coordinator_->table().Prefetch({views.data(), std::exchange(count, 0)});
   }
   coordinator_->table().Prefetch({views.data(), count});
+}
+
+ColdReads::Need AvailableNode::NeedOf(DbIndex db, const Command& command, Argv argv) {
+  const std::lock_guard lock(mutex_);
+  return tier_->NeedOf(db, command, argv);
+}
+
+Spiller::Freed AvailableNode::Spill() {
+  const std::lock_guard lock(mutex_);
+  const Spiller::Freed freed = tier_->spiller().SpillOwn();
+  values_->keyspace().graveyard().Reclaim(SIZE_MAX);
+  meter_.total_bytes = values_->keyspace().usage().data_bytes();
+  return freed;
 }
 
 KeyEvents AvailableNode::TakeEvents() {

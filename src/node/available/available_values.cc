@@ -10,6 +10,7 @@
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "node/txn/call_keys.h"
+#include "store/tier/keyspace_tier.h"
 #include "types/hash/hash.h"
 #include "types/hll/hyperloglog.h"
 #include "types/set/set.h"
@@ -136,6 +137,9 @@ const Entry* AvailableValues::Peek(KeyName key) const {
 }
 
 bool AvailableValues::Has(KeyName key) const {
+  const Keyspace& all = shard_.keyspace();
+  if (all.tier() != nullptr && all.tier()->MayBeCold(DbIndex(key.db), all.Ref(key.text)))
+    return true;
   const Entry* const entry = Peek(key);
   return entry != nullptr && !entry->ExpiredAt(due_by());
 }
@@ -294,6 +298,13 @@ void AvailableValues::Remove(KeyName key) {
   Drop(key);
   available::KeyWriter(coordinator_, now_, key).RemoveAll();
   writer_ = before;
+}
+
+void AvailableValues::Evict(KeyName key) {
+  coordinator_->Want(available::Copies::kOne);
+  Remove(key);
+  ++keyspace().stats().evicted_keys;
+  Note(key, EventClass::kEvicted, "evicted");
 }
 
 // --- Time

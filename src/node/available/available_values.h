@@ -64,6 +64,7 @@ class AvailableValues final : public available::ValueStore {
 
   // Null if there is no such key. It may be due.
   const Entry* Peek(available::KeyName key) const;
+  // A key on disk is not read for it, and counts until its expiry has been seen to.
   bool Has(available::KeyName key) const;
   // Removes what is due of the key. False if some is left, because it is more than `items_max`.
   bool Settle(available::KeyName key, size_t items_max = SIZE_MAX);
@@ -71,6 +72,8 @@ class AvailableValues final : public available::ValueStore {
   bool SettleSome();
   // On all nodes, as DEL does.
   void Remove(available::KeyName key);
+  // The same, counted and with its event.
+  void Evict(available::KeyName key);
   // Makes the value anew from the items, of which none may be lent.
   void Rebuild(available::KeyName key);
   // Shows the items of another type, if the key has lost its last one of type `gone`.

@@ -6,6 +6,7 @@
 #include "base/release_feature.h"
 #include "base/text.h"
 #include "command/key_extraction.h"
+#include "command/tier/readiness.h"
 #include "node/available/available_node.h"
 #include "node/shard/call_slot.h"
 #include "node/shard/shard_state.h"
@@ -95,9 +96,10 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
     return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
   if (cluster_map_.primaries.empty()) return Route::Refused(errors::kClusterDown);
-  const Route route = SlotOfCall(command, argv, hint, slot)
-                          ? JudgeAvailable(session, command, argv, *slot)
-                          : JudgeAcrossSlots(session, command, argv, false);
+  Route route = SlotOfCall(command, argv, hint, slot)
+                    ? JudgeAvailable(session, command, argv, *slot)
+                    : JudgeAcrossSlots(session, command, argv, false);
+  if (route.kind == Route::Kind::kAvailable) route = JudgeTier(session.db, command, argv);
   if (route.kind != Route::Kind::kRetry && route.kind != Route::Kind::kAvailable) {
     session.fetch_batch = 0;
   }
@@ -182,6 +184,19 @@ Route ShardAvailable::JudgeMemory(const Command& command) {
   if (!is_held) return {.kind = Route::Kind::kAvailable};
   state_.copy_reads.RetryAt(state_.parts.now().value() + kHeldRetryUs);
   return kRetryRoute;
+}
+
+Route ShardAvailable::JudgeTier(DbIndex db, const Command& command, Argv argv) {
+  const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
+  if (tier == nullptr) return {.kind = Route::Kind::kAvailable};
+  const ColdReads::Need need = state_.parts.available->NeedOf(db, command, argv);
+  if (need == ColdReads::Need::kWait) return kRetryRoute;
+  if (need == ColdReads::Need::kUnreadable) return Route::Refused(kUnreadableKeyError);
+  // Only strong keys may be evicted, and that has not been enough.
+  const bool is_full = command.Has(kDenyOom) &&
+                       tier->shared().excess_bytes() > tier->shared().limit_bytes() / 16 &&
+                       !MayRemoveKeys();
+  return is_full ? Route::Refused(errors::kOom) : Route{.kind = Route::Kind::kAvailable};
 }
 
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
@@ -308,6 +323,8 @@ void ShardAvailable::Release(const std::function<void(GroupWait)>& met) {
     return true;
   });
   const uint64_t before = std::exchange(fetched_, state_.parts.available->fetched());
+  const uint64_t cold_reads = state_.parts.available->cold_reads();
+  has_fetched_ |= std::exchange(cold_reads_, cold_reads) != cold_reads;
   has_fetched_ |= before < asked_ && before < fetched_;
   TellEvents();
 }

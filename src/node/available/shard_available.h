@@ -60,6 +60,7 @@ class ShardAvailable final : public OtherKeys {
   // --- All keys (shard_available_keys.cc)
   // As ClusterInterface::VisitAvailable.
   void Visit(DbIndex db, std::optional<PartitionId> partition, const TableVisitor& visit) const;
+  void VisitAll(const std::function<void(const Keyspace&)>& visit) const;
   // Whether a flush of that database, or of all, has available keys to remove.
   bool Flushes(std::optional<DbIndex> db) const;
   // A slice of it from `slot` on; returns the next slot. The reply waits for the last one.
@@ -68,7 +69,8 @@ class ShardAvailable final : public OtherKeys {
   // What eviction can free in the partition.
   size_t EvictableBytesOf(PartitionId partition) const;
   // An equal share of all values' bytes.
-  size_t ShareOfBytes() const;
+  size_t ShareOfBytes() const override;
+  Spiller::Freed Spill() override;
   // Looks which partitions the shard leads. Returns by how much that has changed bytes().
   int64_t Recount();
   // OtherKeys: those of these partitions.
@@ -90,7 +92,7 @@ class ShardAvailable final : public OtherKeys {
   void Hold(Awaited awaited, GroupWait wait) { waits_.emplace_back(awaited, wait); }
   // Calls `met` for each wait that the node's progress has ended.
   void Release(const std::function<void(GroupWait)>& met);
-  // Whether reads that waited for other copies should be tried again; tells it once.
+  // Whether reads that waited for other copies or for the disk tier should be tried again; tells it once.
   bool TakeFetched() { return std::exchange(has_fetched_, false); }
 
   // --- A change of the policy
@@ -110,6 +112,7 @@ class ShardAvailable final : public OtherKeys {
   Route JudgeAcrossSlots(Session& session, const Command& command, Argv argv, bool is_mixed);
   // Of a call that runs on this node, if it may.
   Route JudgeMemory(const Command& command);
+  Route JudgeTier(DbIndex db, const Command& command, Argv argv);
   bool MayAskOwners(const Session& session) const;
   Route SendToPrimary(int slot) const;
   Route AwaitCopies(Session& session, const Command& command, Argv argv);
@@ -127,6 +130,7 @@ class ShardAvailable final : public OtherKeys {
   std::vector<std::pair<Awaited, GroupWait>> waits_;
   uint64_t asked_ = 0;    // the last batch that a read here has waited for …
   uint64_t fetched_ = 0;  // … and the last that is known to be answered
+  uint64_t cold_reads_ = 0;
   bool has_fetched_ = false;
   std::string refusal_;
   std::vector<PartitionId> evictable_;  // as of the last Recount

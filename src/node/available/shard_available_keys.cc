@@ -18,12 +18,20 @@ void ShardAvailable::Visit(DbIndex db, std::optional<PartitionId> partition,
     return;
   state_.parts.available->Read([&](const Keyspace& values) {
     if (values.KeyCount(db) == 0) return;
-    if (partition.has_value()) return visit(*values.TableOf(db, *partition));
+    if (partition.has_value()) return visit(values, *partition);
     for (size_t i = 0; i < state_.groups.size(); ++i) {
       const PartitionId each(static_cast<uint16_t>(i));
-      if (state_.GroupOf(each).leading) visit(*values.TableOf(db, each));
+      if (state_.GroupOf(each).leading) visit(values, each);
     }
   });
+}
+
+void ShardAvailable::VisitAll(const std::function<void(const Keyspace&)>& visit) const {
+  if (in_use()) state_.parts.available->Read(visit);
+}
+
+Spiller::Freed ShardAvailable::Spill() {
+  return ShareOfBytes() == 0 ? Spiller::Freed::kNone : state_.parts.available->Spill();
 }
 
 // --- Removals
@@ -134,7 +142,8 @@ void ShardAvailable::TellEvents() {
 void ShardAvailable::EveryTick() {
   if (state_.parts.available == nullptr) return;
   Shard& shard = *state_.parts.shard;
-  state_.parts.available->Follow(*state_.parts.options, &shard.keyspace().stats());
+  state_.parts.available->Follow(*state_.parts.options, state_.parts.live->available_removable,
+                                 &shard.keyspace().stats());
   state_.parts.available->WantEvents(HasListeners());
 }
 

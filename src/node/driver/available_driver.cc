@@ -119,7 +119,8 @@ Status AvailableDriver::Recover(const TopologyState& newest, uint64_t log_bytes_
        .queue = context_->log_queue.get(),
        .syncs_first = DurabilityOf(*context_->options) == Durability::kDisk,
        .log_bytes_min = log_bytes_min,
-       .policy = AvailablePolicyOf(newest)},
+       .policy = AvailablePolicyOf(newest),
+       .wake = [host = context_->host] { host->Wake(); }},
       context_->node->id(), context_->entropy->Seed());
 }
 

@@ -70,6 +70,9 @@ std::string LogCompactor::CheckpointPath() const {
 void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   if (checkpoint_.phase == Checkpointing::Phase::kMade) return AdoptIfCommitted();
   uint64_t limit = std::max(kLogBytesMin, base_bytes_);
+  // Beside the base, a disk tier saves what it knows of its keys, which may be most of the memory.
+  if (context_->settings.has_tier)
+    limit = std::max<uint64_t>(limit, context_->settings.memory_limit_bytes / 2);
   // A move loads the machine enough, and the partitions that leave need not be saved.
   if (context_->node->MovingCount() > 0 || context_->node->has_unwanted()) limit += limit / 2;
   // The shard's answer would wait behind the long unit, and all later writes behind that.
@@ -198,7 +201,12 @@ void LogCompactor::AdoptIfCommitted() {
     if (replica->committed() < checkpoint_.groups[group.value()].index) return;
   }
   // The base's name says where the log after it begins, which was not known when it was started.
-  const Status renamed = context_->disk->Rename(CheckpointPath(), context_->log->NextBasePath());
+  const auto rename = [this](std::string_view suffix) {
+    return context_->disk->Rename(CheckpointPath().append(suffix),
+                                  context_->log->NextBasePath().append(suffix));
+  };
+  Status renamed = rename(LogFolder::kArchiveSuffix);
+  if (renamed.ok() || renamed.code() == StatusCode::kNotFound) renamed = rename("");
   if (!renamed.ok()) return GiveUp(renamed.message());
   checkpoint_.phase = Checkpointing::Phase::kAdopting;
   const uint64_t checksum = LogFolder(context_->disk, context_->folder->directory())

@@ -184,7 +184,7 @@ Status LogRestorer::OnState(GroupId group, std::string_view bytes) {
     recovered_topology_bytes_.append(bytes);
     return Status::Ok();
   }
-  recovered_state_.Add(bytes);
+  recovered_state_.Receive(bytes, context_->settings.store.tier);
   return Status::Ok();
 }
 

@@ -76,11 +76,12 @@ PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
       .groups = &context_->node->groups(),
       .log = context_->log.get(),
       .queue = load_queue_.get(),
-      .load = [shared_state = context_->shared_state,
-               clock = context_->clock](PartitionState state) {
-        return LoadedPartition::Load(std::move(state), shared_state->settings.Get().store,
-                                     UnixMs(clock->WallMs()));
-      }});
+      .load =
+          [shared_state = context_->shared_state, clock = context_->clock](PartitionState state) {
+            return LoadedPartition::Load(std::move(state), shared_state->settings.Get().store,
+                                         UnixMs(clock->WallMs()));
+          },
+      .tier = context_->settings.store.tier});
 }
 
 void PartitionMover::OnTransfer(std::string_view payload) {
@@ -92,10 +93,6 @@ void PartitionMover::OnTransfer(std::string_view payload) {
     return;  // its tables would have another seed than the shards
   const MonoUs now = context_->Mono();
   const size_t limit = context_->settings.memory_limit_bytes;
-  // Earlier ones are still on their way to the disk tier. The sender tries again.
-  if (context_->settings.has_tier && piece->offset == 0 && limit != 0 &&
-      AllocatedBytes() > limit + limit / 4)
-    return;
   // A snapshot that only replaces a voter's older copy is accepted however full the node is.
   const bool is_full = piece->offset == 0 && limit != 0 && !context_->settings.may_evict &&
                        !context_->settings.has_tier &&

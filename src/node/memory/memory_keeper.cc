@@ -250,6 +250,19 @@ void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_h
   }
 }
 
+bool MemoryKeeper::IsTierBehind(int64_t limit_bytes, MonoUs now) {
+  constexpr int64_t kStoppedUs = 10'000'000;
+  uint64_t posted = 0;
+  uint64_t applied = 0;
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    posted += shards_[i].posted_bytes;
+    applied += parts_.shards[i]->to_shard.taken_bytes;
+  }
+  if (std::exchange(applied_bytes_, applied) != applied || posted == applied) applied_at_ = now;
+  return static_cast<int64_t>(posted - applied) > limit_bytes / 16 &&
+         now < applied_at_ + kStoppedUs;
+}
+
 bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
   const bool is_step = limit != 0 && appended_bytes_ >= MemoryAccount::StepBytes(limit);
@@ -270,6 +283,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     verdict = account_.Look(Measure(static_cast<int64_t>(AllocatedBytes()), log_bytes, now), now);
   } else {
     account_ = {};
+    verdict.holds_writers = limit != 0 && parts_.settings->has_tier && IsTierBehind(limit, now);
   }
   if (limit != 0) ReturnFreePages();
   const bool has_dropped = std::exchange(has_arrivals_, false) && rations &&

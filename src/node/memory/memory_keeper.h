@@ -91,6 +91,9 @@ class MemoryKeeper {
   bool TellCommits(MonoUs now);
   bool DropStaleCopies();
   void ReturnFreePages();
+  // Whether entries pile up because the disk tier is slow. Not if it has stopped: one node's disk must
+  // not end the writes of all.
+  bool IsTierBehind(int64_t limit_bytes, MonoUs now);
   MemoryAccount::Figures Measure(int64_t used_bytes, int64_t log_bytes, MonoUs now) const;
   // `room_bytes`: nothing if only the hold has changed.
   void TellPrimaries(std::optional<int64_t> room_bytes, bool tells_hold);
@@ -107,10 +110,12 @@ class MemoryKeeper {
   MonoUs moves_until_{INT64_MIN};
   bool has_arrivals_ = false;  // since the last look
   bool is_purging_ = false;
-  bool holds_ = false;         // this node is above its maxmemory
-  bool is_far_ahead_ = false;  // responsive followers lag so far that the logs exceed their bound
-  bool is_held_ = false;       // writers wait: because of is_far_ahead_, or some node's hold
-  bool was_written_ = false;   // since room was last reported
+  uint64_t applied_bytes_ = 0;  // of entries, by all shards
+  MonoUs applied_at_{};         // when that last grew, or none was waiting
+  bool holds_ = false;          // this node is above its maxmemory
+  bool is_far_ahead_ = false;   // responsive followers lag so far that the logs exceed their bound
+  bool is_held_ = false;        // writers wait: because of is_far_ahead_, or some node's hold
+  bool was_written_ = false;    // since room was last reported
 };
 
 }  // namespace torc::cluster

@@ -10,6 +10,7 @@
 #include "node/available/available_node.h"
 #include "node/driver/messages.h"
 #include "node/driver_bug.h"
+#include "node/shard/copy_applier.h"
 #include "node/txn/receipts.h"
 #include "node/txn/txn_coordinator.h"
 #include "resp/errors.h"
@@ -377,6 +378,7 @@ bool CallRouter::ReadCopy(Session& session, Argv argv) {
   Shard& copies = *state_->Of(partition).copy_shard;
   copies.BeginTurn();
   copies.keyspace().expiry().SuspendExpiry(true);  // hide expired keys; the leader deletes them
+  state_->Of(partition).applier->CatchUp(partition);
   copies.Execute(session, argv);
   return true;
 }

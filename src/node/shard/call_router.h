@@ -42,6 +42,9 @@ class CallRouter final : public ClusterInterface {
   }
   int ListAvailable(DbIndex db, int slot, size_t count_goal,
                     std::vector<std::string>* keys) override;
+  void VisitAllAvailable(const std::function<void(const Keyspace&)>& visit) const override {
+    state_->available.VisitAll(visit);
+  }
   void VisitAvailable(DbIndex db, std::optional<PartitionId> partition,
                       const TableVisitor& visit) const override {
     state_->available.Visit(db, partition, visit);

@@ -8,8 +8,10 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "node/transfer/partition_state.h"
+#include "node/txn/call_keys.h"
 #include "node/txn/txn_store.h"
 #include "store/request_block.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -22,6 +24,7 @@ constexpr size_t kReplayedBytesMax = size_t{64} << 10;
 
 CopyApplier::CopyApplier(ShardState* state) : state_(state) {
   state_->copy_shard->Welcome(replay_session_, ClientId(0));
+  state_->applier = this;
   replay_session_.internal = true;
   replay_session_.standalone = true;  // MOVE and COPY reach all of its databases
   replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // marks it as a copy's session
@@ -92,6 +95,60 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   state_->copies().OfferRequest(nullptr);
   block.reset();
   assembly.Clear();
+}
+
+// A part of a long unit cannot be read by itself: its keys are read on the spot.
+bool CopyApplier::AwaitsKeys(std::string_view payload) {
+  KeyspaceTier& tier = *state_->copies().tier();
+  bool waits = tier.spiller().MustPause();
+  if (tier.shared().cold_bytes() == 0 || !view_.Decode(payload)) return waits;
+  for (const UnitEffect& effect : view_.effects) {
+    const Command* const command = CommandOf(*state_->parts.commands, view_.Args(effect));
+    if (command == nullptr || effect.db == kSystemDb) continue;
+    for (const CallKey& key : KeysOfCall(*command, effect.db, view_.Args(effect)))
+      waits |= tier.reads().Want(key.db, state_->copies().Ref(key.text)) == ColdReads::Need::kWait;
+  }
+  return waits;
+}
+
+void CopyApplier::ApplyWhenRead(PartitionId partition, SharedBytes payload) {
+  if (!AwaitsKeys(payload) && waiting_counts_[partition.value()] == 0)
+    return Apply(partition, std::move(payload));
+  ++waiting_counts_[partition.value()];
+  waiting_bytes_ += payload.size();
+  waiting_.emplace_back(partition, std::move(payload));
+}
+
+void CopyApplier::Resume() {
+  for (; has_waiting() && !AwaitsKeys(waiting_.front().second); waiting_.pop_front()) {
+    auto& [partition, payload] = waiting_.front();
+    --waiting_counts_[partition.value()];
+    waiting_bytes_ -= payload.size();
+    Apply(partition, std::move(payload));
+  }
+}
+
+void CopyApplier::CatchUp(PartitionId partition) {
+  if (std::exchange(waiting_counts_[partition.value()], 0) == 0) return;
+  for (auto& [of, payload] : waiting_) {
+    if (of != partition) continue;
+    waiting_bytes_ -= payload.size();
+    Apply(partition, std::move(payload));
+  }
+  std::erase_if(waiting_, [=](const auto& unit) { return unit.first == partition; });
+  Replay();
+}
+
+bool CopyApplier::HoldsUp(const ToShard& message) const {
+  constexpr size_t kWaitingMax = 1024;
+  constexpr size_t kWaitingBytesMax = size_t{1} << 20;
+  if (message.kind == ToShard::Kind::kApply) {
+    return waiting_.size() >= kWaitingMax || waiting_bytes_ >= kWaitingBytesMax ||
+           state_->copies().tier()->reads().is_crowded();
+  }
+  if (message.kind == ToShard::Kind::kTxn || message.kind == ToShard::Kind::kKeysKept) return false;
+  return message.kind == ToShard::Kind::kCheckpoint ||
+         waiting_counts_[message.partition.value()] > 0;
 }
 
 void CopyApplier::Replay() {

@@ -2,6 +2,8 @@
 
 // CopyApplier: applies committed units to the shard's copies of partitions that other nodes lead.
 
+#include <deque>
+#include <utility>
 #include <vector>
 
 #include "node/shard/shard_state.h"
@@ -19,12 +21,26 @@ class CopyApplier {
   // Units are batched across partitions: call Replay before anything reads the copies.
   void Apply(PartitionId partition, SharedBytes payload);
   void Replay();
+
+  // With a disk tier, in place of Apply. A unit waits here while its keys are read, and so do the later
+  // ones of its partition.
+  void ApplyWhenRead(PartitionId partition, SharedBytes payload);
+  // Applies those whose keys have come.
+  void Resume();
+  // Applies all of the partition's, and blocks for the keys that have not.
+  void CatchUp(PartitionId partition);
+  bool has_waiting() const { return !waiting_.empty(); }
+  // Whether the message must wait for those that do.
+  bool HoldsUp(const ToShard& message) const;
+
   // Replaces the copy with `loaded`, or with an empty one if that is null.
   void Install(PartitionId partition, LoadedPartition* loaded);
   void ReleaseSpareRoom();
 
  private:
   bool has_batched() const { return !batch_.empty() || !records_.empty(); }
+  // Begins to read the unit's keys that are on disk.
+  bool AwaitsKeys(std::string_view payload);
   void Run(DbIndex db, RequestBatch* batch);
   void FlushCopies(PartitionId partition, DbIndex db, bool all);
   // The whole copy was replaced: invalidates the keys that tracking clients have read from it.
@@ -38,6 +54,10 @@ class CopyApplier {
   RequestBatch records_;  // effects in kSystemDb, whose order among the others does not matter
   std::vector<SharedBytes> batch_units_;  // keep alive what the batches point into
   std::vector<PreparedCommand> prepared_;
+  std::deque<std::pair<PartitionId, SharedBytes>> waiting_;
+  std::vector<uint16_t> waiting_counts_ =
+      std::vector<uint16_t>(state_->groups.size());  // by partition
+  size_t waiting_bytes_ = 0;
 };
 
 }  // namespace torc::cluster

@@ -8,6 +8,8 @@
 #include "features/cluster/cluster_capacity.h"
 #include "node/memory/memory_account.h"
 #include "node/shard/shard_groups.h"
+#include "node/shard/warm_copies.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -47,6 +49,10 @@ bool ShardGroups::WorkBetweenTurns() {
   if (now >= release_room_at_) {
     release_room_at_ = now + kReleaseRoomUs;
     ReleaseSpareRoom();
+  }
+  if (now >= warm_at_) {
+    warm_at_ = now + kWarmCopiesUs;
+    TellReadKeys(&state_);
   }
   const Eviction& eviction = state_.parts.shard->eviction();
   bool owes = shared_eviction_.Step(now);
@@ -114,13 +120,16 @@ bool ShardGroups::Step() {
 void ShardGroups::EveryTick() {
   state_.available.EveryTick();
   const EngineOptions& options = *state_.parts.options;
-  const bool has_tier = state_.parts.shard->keyspace().tier() != nullptr;
+  const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
+  const bool has_tier = tier != nullptr;
   state_.parts.shared_state->settings.Set(
       {.cluster = *state_.parts.live,
        .store = {.types = state_.parts.types,
                  .keyspace = options.keyspace,
                  .clock = ClockKindOf(options.eviction.policy),
-                 .databases = DatabasesOfNode(options.command)},
+                 .databases = DatabasesOfNode(options.command),
+                 .tier = has_tier ? &tier->shared() : nullptr,
+                 .memory_limit_bytes = MemoryLimitBytes(options)},
        .memory_limit_bytes = MemoryLimitBytes(options),
        .machine_memory_bytes = options.machine_memory_bytes,
        .may_evict = state_.parts.shard->eviction().may_evict() && !has_tier,

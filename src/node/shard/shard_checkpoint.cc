@@ -7,9 +7,11 @@
 #include "command/services.h"
 #include "features/scripting/scripting.h"
 #include "node/driver/boot_clock.h"
+#include "persist/cold_import.h"
 #include "persist/rdb_file.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
+#include "wal/log_folder.h"
 
 namespace torc::cluster {
 namespace {
@@ -37,6 +39,7 @@ bool ShardCheckpoint::Begin(std::span<Keyspace* const> all, const std::string& p
   options.snapshot.compress = false;
   options.snapshot.with_system = true;
   options.is_for_start = true;
+  options.cold_archive = std::string(path).append(LogFolder::kArchiveSuffix);
   job_ = std::make_unique<SnapshotJob>(all, parts_.disk, parts_.queue, std::move(options));
   parts_.snapshots->set_other_job(job_.get());
   return true;
@@ -61,20 +64,23 @@ std::optional<StatusOr<uint64_t>> ShardCheckpoint::TakeResult() {
 }
 
 Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& services,
-                      const std::function<Keyspace&(PartitionId)>& owner) {
+                      const std::function<Keyspace&(PartitionId)>& owner,
+                      const OpenColdArchive& open_archive) {
   auto file = disk->Open(path, Disk::Mode::kRead);
   if (!file.ok()) return file.status();
   const auto size_bytes = (*file)->Size();
   if (!size_bytes.ok()) return size_bytes.status();
   RdbFileSource source(file->get());
   RdbReader reader(&source, *size_bytes);
+  std::string archived;
   RdbLoader loader(&reader, services.process->types, &owner(PartitionId(0)), owner,
                    {.keep_expired = true,
                     .databases = DatabasesOfNode(*services.process->options),
                     .with_system = true,
                     .now = UnixMs(services.process->clock->WallMs()),
                     .add_function = FunctionAdder(services),
-                    .add_index = IndexAdder(services.process->indexes)});
+                    .add_index = IndexAdder(services.process->indexes),
+                    .cold_archive = &archived});
   const MonoUs began_at = BootNow();
   ProgressLog log;
   while (loader.Step(kKeysAtATime)) {
@@ -82,7 +88,21 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
                                                  .total = *size_bytes,
                                                  .elapsed_ms = (BootNow() - began_at) / 1000});
   }
-  return Status(loader.status()).WithContext(path);
+  if (!loader.status().ok() || archived.empty()) return Status(loader.status()).WithContext(path);
+  const ColdImport cold{.listed = archived,
+                        .path = std::string(path).append(LogFolder::kArchiveSuffix),
+                        .open = open_archive,
+                        .types = services.process->types,
+                        .owner_of = owner,
+                        .databases = DatabasesOfNode(*services.process->options),
+                        .note_progress = [&](uint64_t done, uint64_t total) {
+                          log.Note("Cluster: loading the checkpoint's cold keys",
+                                   {.unit = Progress::Unit::kKeys,
+                                    .done = done,
+                                    .total = total,
+                                    .elapsed_ms = (BootNow() - began_at) / 1000});
+                        }};
+  return ImportColdKeys(cold).WithContext(cold.path);
 }
 
 }  // namespace torc::cluster

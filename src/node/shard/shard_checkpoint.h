@@ -13,6 +13,7 @@
 #include "persist/snapshot_job.h"
 #include "persist/work_queue.h"
 #include "store/keyspace.h"
+#include "store/tier/cold_store.h"
 #include "torc/env.h"
 
 namespace torc::cluster {
@@ -55,6 +56,7 @@ class ShardCheckpoint {
 
 // Loads a checkpoint into the keyspaces that own its partitions, which must be empty. Blocks.
 Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& services,
-                      const std::function<Keyspace&(PartitionId)>& owner);
+                      const std::function<Keyspace&(PartitionId)>& owner,
+                      const OpenColdArchive& open_archive);
 
 }  // namespace torc::cluster

@@ -86,7 +86,12 @@ void ShardGroups::Join(std::vector<ShardGroups*> shards) {
 
 // --- Messages
 
-bool ShardGroups::BeginTurn() {
+bool ShardGroups::BeginTurn(bool has_cold_news) {
+  if (has_cold_news) {
+    has_cold_news_ = true;
+    state_.saver.NoteColdReads();
+    transactions_.participant().NoteColdReads();
+  }
   std::unique_ptr<SlotFigures>& slots = state_.parts.shard->services().stats->slots;
   const bool counts_slots = state_.parts.counts_slots != nullptr && *state_.parts.counts_slots;
   if (counts_slots != (slots != nullptr)) {
@@ -133,23 +138,32 @@ void ShardGroups::Prefetch(const ToShard& message) const {
 void ShardGroups::HandleMessages() {
   if (at_checkpoint_) return;
   RefillMessages();
-  if (messages_.empty()) return;
+  const bool resumes = std::exchange(has_cold_news_, false);
+  if (messages_.empty() && !resumes) return;
   state_.copy_shard->BeginTurn();
   state_.copy_shard->keyspace().expiry().SuspendExpiry(true);
   const MonoUs began = state_.parts.now();
   const MonoUs end = began + MessagesSliceUs();
   uint64_t taken_bytes = 0;
+  const KeyspaceTier* const tier = state_.copies().tier();
+  if (resumes) applier_.Resume();
   while (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) {
     if (handled_ + kMessagesAhead < messages_.size())
       Prefetch(messages_[handled_ + kMessagesAhead]);
     const ToShard::Kind kind = messages_[handled_].kind;
     at_checkpoint_ = kind == ToShard::Kind::kCheckpoint;
     taken_bytes += BacklogBytesOf(messages_[handled_]);
-    if (!at_checkpoint_) Handle(messages_[handled_++]);
+    if (tier != nullptr && kind == ToShard::Kind::kApply) {
+      ToShard& message = messages_[handled_++];
+      applier_.ApplyWhenRead(message.partition, std::move(message.unit));
+    } else if (!at_checkpoint_) {
+      Handle(messages_[handled_++]);
+    }
     const bool is_quick = kind == ToShard::Kind::kApply || kind == ToShard::Kind::kCommitted;
     if ((!is_quick || handled_ % kMessagesPerLook == 0) && state_.parts.now() > end) break;
   }
   applier_.Replay();
+  if (tier != nullptr) tier->reads().Submit();
   state_.parts.port->to_shard.taken_bytes += taken_bytes;
   if (messages_.size() > handled_ + kBacklogMessages)
     state_.parts.shared_state->behind_at_us = began.value();
@@ -279,6 +293,7 @@ void ShardGroups::HandleForNode(ToShard& message) {
       may_publish_ = true;
       return;
     case ToShard::Kind::kKeysKept:
+      transactions_.participant().NoteColdReads();
       return state_.available.Release([this](GroupWait wait) { state_.Met(wait); });
     case ToShard::Kind::kSeed:
       awaits_seed_ = true;
@@ -319,7 +334,10 @@ void ShardGroups::Recover(ToShard message) {
     owner.Handle(message);
     // During recovery nothing else frees the data that the log drops or replaces.
     owner.copies().graveyard().Reclaim(SIZE_MAX);
-    if (KeyspaceTier* const tier = owner.copies().tier()) tier->spiller().Relieve();
+    if (KeyspaceTier* const tier = owner.copies().tier()) {
+      tier->spiller().Relieve();
+      tier->spiller().WaitForDisk();
+    }
     return;
   }
   state_.parts.shared_state->former_leads.Recovered();  // only a member has the seed on disk
@@ -359,7 +377,8 @@ void ShardGroups::AdoptSeed(uint64_t seed) {
 Status ShardGroups::LoadBase(const std::string& path) {
   return LoadCheckpoint(
       state_.parts.disk, path, state_.copy_shard->services(),
-      [this](PartitionId partition) -> Keyspace& { return state_.Of(partition).copies(); });
+      [this](PartitionId partition) -> Keyspace& { return state_.Of(partition).copies(); },
+      state_.parts.open_archive);
 }
 
 void ShardGroups::Commit(PartitionId partition, UnitNumber number) {

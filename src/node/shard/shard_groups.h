@@ -52,7 +52,8 @@ class ShardGroups final : public BackgroundWork {
 
   // --- Called by the loop
   // Handles the replicas' messages. Returns true if held replies may be released.
-  bool BeginTurn();
+  // `has_cold_news`: reads of the disk tier have ended.
+  bool BeginTurn(bool has_cold_news = false);
   // Whether held replies may be released. Resets the flag.
   bool TakeRelease() { return std::exchange(state_.release, false); }
   // Whether all shards should retry the requests that wait for a hand-over, a copy or room. Resets
@@ -184,6 +185,8 @@ class ShardGroups final : public BackgroundWork {
                                   &state_.copies(), &state_.available, state_.parts.shared_state};
   CapacityWatch capacity_;  // used by the first shard only
   MonoUs capacity_at_{INT64_MIN};
+  MonoUs warm_at_{INT64_MIN};
+  bool has_cold_news_ = false;
   uint64_t role_changes_ = 0;
   bool may_publish_ = false;
   bool wants_drive_ = false;

@@ -30,11 +30,13 @@
 #include "node/transfer/partition_saver.h"
 #include "node/txn/lock_table.h"
 #include "node/txn/pending_events.h"
+#include "store/tier/cold_store.h"
 #include "store/undo_log.h"
 
 namespace torc::cluster {
 
 class AvailableNode;
+class CopyApplier;
 class Receipts;
 class RemoteListeners;
 class TxnCoordinator;
@@ -63,6 +65,7 @@ struct ShardGroupsParts {
   Snapshots* snapshots = nullptr;
   Disk* disk = nullptr;
   WorkQueue* queue = nullptr;
+  OpenColdArchive open_archive = {};
   // Runs the function soon, with all other shards borrowed; at once if there is only one shard.
   std::function<void(std::function<void()>)> run_alone = {};
 };
@@ -135,6 +138,7 @@ struct ShardState {
   PausedPartitions paused{groups.size()};
   LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
   PendingEvents events;
+  CopyApplier* applier = nullptr;
   TxnCoordinator* coordinator = nullptr;
   TxnLink* txn_link = nullptr;
   Receipts* receipts = nullptr;

@@ -42,7 +42,7 @@ void ShardGroups::DropTouches() {
 }
 
 bool ShardGroups::MustWait(const ToShard& message) const {
-  if (awaits_seed_) return true;
+  if (awaits_seed_ || (applier_.has_waiting() && applier_.HoldsUp(message))) return true;
   const bool moves =
       message.kind == ToShard::Kind::kSave || message.kind == ToShard::Kind::kSaveSome ||
       message.kind == ToShard::Kind::kPause || message.kind == ToShard::Kind::kFollow;

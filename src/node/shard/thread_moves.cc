@@ -64,8 +64,7 @@ bool ThreadMoves::IsAtRest(ShardGroups& shard) {
   const auto is_busy = [](Keyspace& keyspace) {
     // Garbage may share parts with live values, and these are counted by one thread only.
     keyspace.graveyard().Reclaim(kReclaimedBeforeMove);
-    return keyspace.snapshot().under_way() || keyspace.graveyard().has_garbage() ||
-           (keyspace.tier() != nullptr && keyspace.tier()->reads().has_jobs());
+    return keyspace.snapshot().under_way() || keyspace.graveyard().has_garbage();
   };
   return !shard.transactions_.MustStandStill() && !state.saver.busy() &&
          !state.available.survey() &&
@@ -111,6 +110,7 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   LocalGroup& new_group = to.groups[partition.value()];
   new_group.handed_interests = groups_->transactions_.participant().InterestsToHand(partition);
   to.copies().partitions().PutPartition(partition, groups_->StopServing(partition));
+  if (const KeyspaceTier* const tier = from.copies().tier()) tier->reads().VoidJobs();
   from.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);
   from.touched.EraseIf([=](PartitionId touched) { return touched == partition; });
   std::erase(from.unsettled, partition);

@@ -10,6 +10,7 @@
 #include "persist/rdb_format.h"
 #include "persist/rdb_frame.h"
 #include "persist/snapshot_producer.h"
+#include "store/tier/keyspace_tier.h"
 #include "store/undo_copies.h"
 
 namespace torc::cluster {
@@ -39,6 +40,8 @@ struct PartitionSaver::Save {
         records(keyspace,
                 {.compress = false, .access = access, .with_system = true, .walks = false}) {}
 
+  bool is_paused() const { return waits || awaits_rows; }
+
   PartitionId partition;
   UnitNumber number;
   SnapshotProducer records;
@@ -49,7 +52,8 @@ struct PartitionSaver::Save {
   Buffer made;           // bytes yet to be copied into the state's last piece
   bool is_made = false;  // all records have been produced
   bool in_stretches = false;
-  bool waits = false;  // paused until the next stretch is requested
+  bool waits = false;        // paused until the next stretch is requested
+  bool awaits_rows = false;  // of the disk tier
 };
 
 PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
@@ -66,7 +70,11 @@ const PartitionTable* PartitionSaver::TableOf(DbIndex db, PartitionId partition)
 }
 
 bool PartitionSaver::has_work() const {
-  return !std::ranges::all_of(saves_, &Save::waits);
+  return !std::ranges::all_of(saves_, &Save::is_paused);
+}
+
+void PartitionSaver::NoteColdReads() {
+  for (const auto& save : saves_) save->awaits_rows = false;
 }
 
 void PartitionSaver::Handle(const ToShard& message, EvictionPolicy policy) {
@@ -141,6 +149,9 @@ void PartitionSaver::GiveUp(PartitionId partition) {
 void PartitionSaver::WalkWithTier(Save* save) {
   constexpr int kShift = 64 - kTablePositionBits;
   const DbIndex db = save->left.begin()->first;
+  save->awaits_rows = served_->tier()->reads().AwaitsRows(
+      db, save->partition, {.position = save->hash >> kShift, .with_values = true});
+  if (save->awaits_rows) return;
   const auto& done = save->left.begin()->second;
   const Keyspace& holder =
       served_->partitions().KeyCount(db, save->partition) > 0 ? *served_ : *copies_;
@@ -202,7 +213,7 @@ void PartitionSaver::Copy(Save* save) {
 }
 
 void PartitionSaver::Step() {
-  const auto oldest = std::ranges::find(saves_, false, &Save::waits);
+  const auto oldest = std::ranges::find(saves_, false, &Save::is_paused);
   Save& save = **oldest;
   save.made.empty() ? Make(&save) : Copy(&save);
   if (!save.made.empty()) return;

@@ -35,6 +35,8 @@ class PartitionSaver {
   // Aborts the partition's saves, because it has changed other than by a unit.
   void GiveUp(PartitionId partition);
 
+  // Reads of the disk tier have ended.
+  void NoteColdReads();
   void ReleaseRoom() { room_.Release(); }
 
   bool busy() const { return !saves_.empty(); }

@@ -6,9 +6,12 @@
 #include <thread>
 #include <utility>
 
+#include "base/small_file.h"
 #include "host/scheduling.h"
+#include "persist/rdb_file.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -40,6 +43,43 @@ class PieceSource final : public RdbSource {
 
 }  // namespace
 
+class SpoolFile {
+ public:
+  explicit SpoolFile(Tier* tier)
+      : disk_(tier->spool_disk()),
+        path_(tier->NewSpoolPath()),
+        file_(disk_->Open(path_, Disk::Mode::kReplace)) {}
+  ~SpoolFile() { (void)disk_->Remove(path_); }
+  SpoolFile(const SpoolFile&) = delete;
+  SpoolFile& operator=(const SpoolFile&) = delete;
+
+  void Append(std::string_view bytes) {
+    if (!file_.ok()) return;
+    if (Status written = WriteAll(file_->get(), bytes); !written.ok()) file_ = std::move(written);
+  }
+  // Or the first error.
+  StatusOr<std::unique_ptr<File>> OpenToRead() const {
+    if (!file_.ok()) return file_.status();
+    return disk_->Open(path_, Disk::Mode::kRead);
+  }
+
+ private:
+  Disk* disk_;
+  std::string path_;
+  StatusOr<std::unique_ptr<File>> file_;
+};
+
+void PartitionState::Receive(std::string_view piece, Tier* tier) {
+  constexpr uint64_t kUnspooledBytesMax = uint64_t{256} << 10;
+  Add(piece);
+  if (tier == nullptr) return;
+  const bool is_large =
+      size_bytes > kUnspooledBytesMax || tier->options().forced != TierOptions::Forced::kNone;
+  if (is_large && spool == nullptr) spool = std::make_shared<SpoolFile>(tier);
+  for (; spool != nullptr && !pieces.empty(); pieces.pop_front())
+    spool->Append(pieces.front().view());
+}
+
 void PartitionState::Add(Buffer piece) {
   size_bytes += piece.size();
   if (!piece.empty()) pieces.push_back(std::move(piece));
@@ -55,6 +95,10 @@ void PartitionState::Add(std::string_view piece) {
 LoadedPartition::LoadedPartition(const Settings& settings)
     : options_(settings.keyspace), keyspace_(&options_, settings.types, &feed_) {
   options_.partition_count = 1;
+  if (settings.tier == nullptr) return;
+  KeyspaceTier::Attach(
+      std::make_unique<KeyspaceTier>(&keyspace_, &eviction_, settings.tier, [] {}));
+  keyspace_.tier()->spiller().set_memory_limit_bytes(settings.memory_limit_bytes);
 }
 
 StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState state,
@@ -66,8 +110,13 @@ StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState 
   Keyspace* const keyspace = &loaded->keyspace_;
   keyspace->SetNow(now, settings.clock);
   const uint64_t size_bytes = state.size_bytes;
-  PieceSource source(std::move(state));
-  RdbReader reader(&source, size_bytes);
+  const std::shared_ptr<SpoolFile> spool = std::move(state.spool);
+  const auto file = spool == nullptr ? std::unique_ptr<File>() : spool->OpenToRead();
+  if (!file.ok()) return file.status();
+  RdbFileSource from_file(file->get());
+  PieceSource from_pieces(std::move(state));
+  RdbReader reader(spool == nullptr ? static_cast<RdbSource*>(&from_pieces) : &from_file,
+                   size_bytes);
   // Frames and the log have checksums of their own.
   RdbLoader loader(&reader, settings.types, keyspace,
                    [keyspace](PartitionId) -> Keyspace& { return *keyspace; },
@@ -75,10 +124,13 @@ StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState 
                     .keep_expired = true,
                     .databases = settings.databases,
                     .with_system = true,
-                    .now = now});
+                    .now = now,
+                    .takes_kept_tier = false});
   while (loader.Step(kKeysInStep)) {
   }
   if (!loader.status().ok()) return loader.status();
+  if (settings.tier != nullptr && settings.tier->options().forced != TierOptions::Forced::kNone)
+    keyspace->tier()->spiller().SpillByForce();
   return loaded;
 }
 

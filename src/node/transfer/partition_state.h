@@ -8,17 +8,25 @@
 #include <memory>
 
 #include "base/buffer.h"
+#include "store/eviction.h"
 #include "store/keyspace.h"
+#include "store/tier/tier.h"
 #include "store/type_ops.h"
 #include "torc/status.h"
 
 namespace torc::cluster {
 
+// A temporary file of the disk tier's, deleted with the object.
+class SpoolFile;
+
 // The bytes are kept in pieces, so that nothing large is ever copied or freed at once.
 struct PartitionState {
   void Add(Buffer piece);
   void Add(std::string_view piece);
+  // For a receiver. With a disk tier, which may be null, the bytes of a large state wait in a file.
+  void Receive(std::string_view piece, Tier* tier);
 
+  std::shared_ptr<SpoolFile> spool{};  // has all bytes, if there is one
   std::deque<Buffer> pieces{};
   uint64_t size_bytes = 0;  // total of all pieces ever added
   bool has_more = false;    // the saver is paused until the next stretch is requested
@@ -33,6 +41,9 @@ class LoadedPartition {
     KeyspaceOptions keyspace{};
     ClockKind clock = ClockKind::kLru;
     int64_t databases = 1;
+    // With a disk tier the keys go there as they come, once the process has so much memory.
+    Tier* tier = nullptr;
+    size_t memory_limit_bytes = 0;
   };
   // Blocks for a time proportional to the state's size. A state without bytes has no keys.
   static StatusOr<std::unique_ptr<LoadedPartition>> Load(PartitionState state,
@@ -46,6 +57,10 @@ class LoadedPartition {
   KeyspaceOptions options_;
   EffectFeed feed_;
   Keyspace keyspace_;
+  EvictionOptions eviction_options_;
+  MemoryBudget budget_;
+  Eviction eviction_{&eviction_options_, &keyspace_, &budget_,
+                     nullptr};  // only chooses what is spilled
 };
 
 }  // namespace torc::cluster

@@ -45,7 +45,7 @@ void SnapshotReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
       piece.offset == arrival->state.size_bytes;
   if (!follows) return;
   arrival->heard_at = now;
-  arrival->state.Add(piece.bytes);
+  arrival->state.Receive(piece.bytes, parts_.tier);
   parts_.log->AppendState(piece.group, piece.bytes);
   if (arrival->state.size_bytes != piece.total_bytes) return;
   const auto is_loading = [](const auto& item) { return item.second->is_whole; };

@@ -26,6 +26,7 @@ class SnapshotReceiver {
     WriteAheadLog* log = nullptr;
     WorkQueue* queue = nullptr;
     std::function<Loaded(PartitionState)> load = {};  // called on the queue's thread
+    Tier* tier = nullptr;
   };
   // All parts must outlive it.
   explicit SnapshotReceiver(Parts parts) : parts_(std::move(parts)) {}

@@ -12,6 +12,7 @@
 #include "command/scan_args.h"
 #include "node/txn/plan.h"
 #include "resp/errors.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -32,6 +33,12 @@ void AskForCounts(Stage& stage, size_t first, size_t end) {
   }
 }
 
+uint64_t SumOfCounts(Stage& stage) {
+  uint64_t sum = 0;
+  for (const std::string& count : stage.answers()) sum += NumberOf(count);
+  return sum;
+}
+
 void AskForKeys(Stage& stage, size_t partition, uint64_t position, uint64_t count,
                 const ScanOptions& options) {
   Words args = {std::to_string(position), std::to_string(count), std::string(options.pattern)};
@@ -49,13 +56,18 @@ void PlanDbsize(Stage& stage) {
     AskForCounts(stage, 0, stage.partition_count());
     return stage.IsLast();
   }
-  uint64_t sum = 0;
-  for (const std::string& count : stage.answers()) sum += NumberOf(count);
-  stage.ReplyInteger(static_cast<int64_t>(sum));
+  stage.ReplyInteger(static_cast<int64_t>(SumOfCounts(stage)));
 }
 
+// With a disk tier the keys are counted first.
 void PlanKeys(Stage& stage) {
-  if (stage.number() == 0) {
+  const KeyspaceTier* const tier = stage.state().parts.shard->keyspace().tier();
+  if (tier != nullptr && stage.number() == 0)
+    return AskForCounts(stage, 0, stage.partition_count());
+  if (stage.number() == (tier == nullptr ? 0 : 1)) {
+    const std::string refusal =
+        tier == nullptr ? "" : tier->shared().RefusalToList(SumOfCounts(stage));
+    if (!refusal.empty()) return stage.Reply(EncodedError(refusal));
     for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
       AskForKeys(stage, partition, 0, kAllKeys, {.pattern = stage.argv()[1], .type = {}});
     }

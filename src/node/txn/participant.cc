@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+#include "command/tier/readiness.h"
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 
@@ -113,6 +116,35 @@ bool Participant::MustHoldBack(const TxnMessage& request) {
                   std::ranges::any_of(request.locks.keys, writes));
 }
 
+bool Participant::AwaitsTier(const TxnMessage& request) {
+  const Keyspace& keyspace = state().parts.shard->keyspace();
+  KeyspaceTier* const tier = keyspace.tier();
+  if (tier == nullptr) return false;
+  bool waits = false;
+  ReadSample& sample = tier->reads().sample();
+  const auto want = [&](DbIndex db, std::string_view text, LockMode mode) {
+    const KeyRef key = keyspace.Ref(text);
+    waits |= tier->reads().Want(
+                 db, key, mode == LockMode::kShared ? FetchCause::kRead : FetchCause::kOther) ==
+             ColdReads::Need::kWait;
+    if (mode == LockMode::kShared && sample.TakeCall()) tier->reads().Sample(db, key, &sample);
+  };
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    for (const auto& [key, mode] : request.locks.keys) want(db, key, mode);
+  }
+  for (const Step& step : request.steps) {
+    if (step.is_of_interest() && !step.args.empty()) want(step.db, step.args[0], LockMode::kNone);
+    waits |= step.checks_memory && !IsFull() && tier->spiller().HoldsWriters();
+    if (step.op != Step::Op::kList || step.args.size() < 2) continue;
+    uint64_t count = ParseUint64(step.args[1]).value_or(1);
+    waits |= AwaitsWalk(state().parts.shard->services(), step.db, request.partition,
+                        ParseUint64(step.args[0]).value_or(0), &count);
+  }
+  tier->reads().Submit();
+  if (waits) awaiting_tier_.insert(request.partition);
+  return waits;
+}
+
 // First come, first served among those whose locks conflict.
 void Participant::Grant(PartitionId partition) {
   auto queue = queues_.extract(partition);
@@ -126,7 +158,7 @@ void Participant::Grant(PartitionId partition) {
              Serves(partition) ? TxnMessage::Verdict::kLost : TxnMessage::Verdict::kNotLeader);
       return true;
     }
-    if (MustHoldBack(message)) return false;
+    if (AwaitsTier(message) || MustHoldBack(message)) return false;
     const bool conflicts = state().locks.Conflicts(partition, message.id, request.locks) ||
                            (!is_holder && request.locks.Conflicts(ahead));
     if (!conflicts || IsPlanted(DriverBug::kLocksIgnored)) {

@@ -36,6 +36,8 @@ class Participant {
     return interests_.InterestsToHand(partition);
   }
   void NoteUnlocked(PartitionId partition) { changed_.insert(partition); }
+  // Reads of the disk tier have ended.
+  void NoteColdReads() { changed_.merge(std::exchange(awaiting_tier_, {})); }
   // Expires locks and interests, and repeats what has not been answered.
   void Look();
   bool Serves(PartitionId partition) const;
@@ -81,6 +83,8 @@ class Participant {
   void Grant(PartitionId partition);
   bool IsPaused(bool writes) const;
   bool MustHoldBack(const TxnMessage& request);
+  // Begins to read what the request needs of the disk tier.
+  bool AwaitsTier(const TxnMessage& request);
   bool IsFull();
   void ExpireKeysOf(const TxnMessage& request);
   void Run(const TxnMessage& request, const LockSet& locks);
@@ -115,6 +119,7 @@ class Participant {
   std::map<Name, Hold> holds_;
   std::map<PartitionId, std::list<Request>> queues_;  // in order of arrival; none is empty
   std::set<PartitionId> changed_;                     // their queues are to be looked at
+  std::set<PartitionId> awaiting_tier_;
   std::map<Name, Decision> decisions_;
   MonoUs interests_at_{INT64_MIN};
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "command/routing.h"
+#include "node/shard/warm_copies.h"
 #include "node/txn/node_calls.h"
 #include "node/txn/txn_times.h"
 
@@ -75,9 +76,10 @@ bool ShardTransactions::NeedsAllShards(const TxnMessage& message) const {
 }
 
 bool ShardTransactions::PassOn(TxnMessage* message) {
-  const bool is_for_leader =
-      message->kind < TxnMessage::Kind::kNodeCall || message->kind == TxnMessage::Kind::kLeaseAsk;
-  if (!is_for_leader || message->partition.value() >= state_->groups.size()) return false;
+  const bool is_for_partition = message->kind < TxnMessage::Kind::kNodeCall ||
+                                message->kind == TxnMessage::Kind::kLeaseAsk ||
+                                message->kind == TxnMessage::Kind::kReadKeys;
+  if (!is_for_partition || message->partition.value() >= state_->groups.size()) return false;
   const ShardState& owner = state_->Of(message->partition);
   if (&owner == state_) return false;
   state_->parts.shard->services().router->Notify(
@@ -91,6 +93,8 @@ void ShardTransactions::Deliver(TxnMessage&& message) {
   if (PassOn(&message)) return;
   if (NeedsAllShards(message)) {
     for_all_shards_.push_back(std::move(message));
+  } else if (message.kind == TxnMessage::Kind::kReadKeys) {
+    WarmReadKeys(*state_, message);
   } else if (message.kind >= TxnMessage::Kind::kLeaseAsk) {
     if (message.steps.empty() || message.steps[0].args.empty()) return;
     const bool is_for_leader = message.kind == TxnMessage::Kind::kLeaseAsk ||

@@ -80,7 +80,7 @@ constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
 }
 constexpr uint64_t GreatestOf(TxnMessage::Kind /*type*/) {
-  return static_cast<uint64_t>(TxnMessage::Kind::kLeaseReturn);
+  return static_cast<uint64_t>(TxnMessage::Kind::kReadKeys);
 }
 constexpr uint64_t GreatestOf(TxnMessage::Verdict /*type*/) {
   return static_cast<uint64_t>(TxnMessage::Verdict::kTooLarge);

@@ -156,6 +156,8 @@ struct TxnMessage {
     kLeaseGrant,   // id; serial: of the ask; steps[0].number: microseconds, 0 if refused; answers
     kLeaseRevoke,  // id
     kLeaseReturn,  // id
+    // --- From a leader to a follower
+    kReadKeys,  // steps: databases, with keys as their args (shard/warm_copies.h)
   };
   enum class Verdict : uint8_t {
     kOk,

@@ -12,6 +12,7 @@ namespace {
 
 constexpr size_t kItemBytes = 5;
 constexpr size_t kItemsPerBucket = 96;
+constexpr size_t kRunBytes = kItemBytes << 13;
 constexpr uint32_t kLargeBit = uint32_t{1} << 31;
 
 uint8_t FilterTagOf(uint64_t hash) {
@@ -25,7 +26,63 @@ uint32_t FilterWordOf(uint64_t hash, RowSize size) {
 
 }  // namespace
 
+void FilterImage::Copy(size_t bucket) {
+  if (is_copied_[bucket]) return;
+  is_copied_[bucket] = true;
+  const ColdFilter::Bucket& from = filter_->buckets_[bucket];
+  for (uint32_t at = 0; at < from.count; ++at) {
+    if (runs_.empty() || runs_.back().size() >= kRunBytes) runs_.emplace_back();
+    const uint64_t bits = uint64_t{from.block[at]} << 32 | std::rotl(from.words()[at], 1);
+    runs_.back().append(reinterpret_cast<const char*>(&bits), kItemBytes);
+  }
+}
+
+std::string FilterImage::TakeRun() {
+  const std::lock_guard lock(mutex_);
+  while (runs_.size() < 2 && next_ < is_copied_.size()) Copy(next_++);
+  if (runs_.empty()) return {};
+  std::string run = std::move(runs_.front());
+  runs_.erase(runs_.begin());
+  return run;
+}
+
+std::shared_ptr<FilterImage> ColdFilter::TakeImage() {
+  EndImage();
+  image_ = std::make_shared<FilterImage>();
+  image_->filter_ = this;
+  image_->is_copied_.resize(buckets_.size());
+  return image_;
+}
+
+void ColdFilter::EndImage() {
+  const std::shared_ptr<FilterImage> image = std::move(image_);
+  if (image == nullptr) return;
+  const std::lock_guard lock(image->mutex_);
+  while (image.use_count() > 1 && image->next_ < buckets_.size()) image->Copy(image->next_++);
+}
+
+ColdFilter::Bucket& ColdFilter::BucketToChange(uint32_t word) {
+  const size_t index = IndexOf(word);
+  if (image_.use_count() == 1) EndImage();
+  if (image_ != nullptr) {
+    const std::lock_guard lock(image_->mutex_);
+    image_->Copy(index);
+  }
+  return buckets_[index];
+}
+
+bool ColdFilter::AddRun(std::string_view run) {
+  if (run.size() % kItemBytes != 0) return false;
+  for (size_t at = 0; at < run.size(); at += kItemBytes) {
+    uint64_t bits = 0;
+    std::memcpy(&bits, run.data() + at, kItemBytes);
+    Add(bits >> 1 << (64 - kHashBits), (bits & 1) != 0 ? RowSize::kLarge : RowSize::kSmall);
+  }
+  return true;
+}
+
 ColdFilter::~ColdFilter() {
+  EndImage();
   for (const Bucket& bucket : buckets_) Free(bucket.block);
 }
 
@@ -85,16 +142,28 @@ void ColdFilter::Split() {
   Resize(&old, kept);
 }
 
+// All buckets grow at the same pace, so they leave a size class one by one, and the last ones would
+// keep all of its pages.
+void ColdFilter::CompactSome() {
+  thread_local BlockMover mover;
+  for (size_t i = 0; i < std::min(kItemsPerBucket / 3, buckets_.size()); ++i) {
+    uint8_t*& block = buckets_[compacted_ = (compacted_ + 1) % buckets_.size()].block;
+    block = static_cast<uint8_t*>(mover.Move(block));
+  }
+}
+
 void ColdFilter::Add(uint64_t hash, RowSize size) {
   const uint32_t word = FilterWordOf(hash, size);
-  Append(&buckets_[IndexOf(word)], FilterTagOf(hash), word);
-  if (++size_ > buckets_.size() * kItemsPerBucket) Split();
+  Append(&BucketToChange(word), FilterTagOf(hash), word);
+  if (++size_ <= buckets_.size() * kItemsPerBucket || image_ != nullptr) return;
+  Split();
+  CompactSome();
 }
 
 void ColdFilter::Remove(uint64_t hash, RowSize size) {
   constexpr uint32_t kSlackMin = 16;
   const uint32_t word = FilterWordOf(hash, size);
-  Bucket& bucket = buckets_[IndexOf(word)];
+  Bucket& bucket = BucketToChange(word);
   const uint32_t at = Search(bucket, FilterTagOf(hash), word, ~uint32_t{0});
   TORC_CHECK(at < bucket.count, "the filter knows every row");
   --size_;

@@ -14,11 +14,37 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
+#include <mutex>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
 namespace torc {
 
 enum class RowSize : uint8_t { kSmall, kLarge };
+
+class ColdFilter;
+
+// A filter's rows at one instant, for another thread to take while the filter goes on. A bucket that
+// is about to change is copied first, and none is split meanwhile.
+class FilterImage {
+ public:
+  // Some thousand rows for ColdFilter::AddRun; empty at the end.
+  std::string TakeRun();
+
+ private:
+  friend class ColdFilter;
+  // With the mutex held.
+  void Copy(size_t bucket);
+
+  std::mutex mutex_;
+  const ColdFilter* filter_ = nullptr;
+  std::vector<bool> is_copied_;  // by bucket
+  size_t next_ = 0;              // all before it are
+  std::vector<std::string> runs_;
+};
 
 class ColdFilter {
  public:
@@ -35,10 +61,16 @@ class ColdFilter {
   // Nothing: the key has no row. Else the size of its row, or of another key's.
   std::optional<RowSize> Find(uint64_t hash) const;
 
+  // False if the bytes are no run of an image.
+  bool AddRun(std::string_view run);
+  std::shared_ptr<FilterImage> TakeImage();
+
   size_t size() const { return size_; }
   size_t allocated_bytes() const { return block_bytes_ + buckets_.size() * sizeof(Bucket); }
 
  private:
+  friend class FilterImage;
+
   struct Bucket {
     uint8_t* block = nullptr;  // `capacity` tags, then as many words
     uint32_t count = 0;
@@ -52,10 +84,16 @@ class ColdFilter {
   void Append(Bucket* bucket, uint8_t tag, uint32_t word);
   void Resize(Bucket* bucket, uint32_t count);
   void Split();
+  void CompactSome();
+  Bucket& BucketToChange(uint32_t word);
+  // Gives the image all that it lacks.
+  void EndImage();
 
   std::deque<Bucket> buckets_;
   size_t size_ = 0;
   size_t block_bytes_ = 0;
+  size_t compacted_ = 0;  // the last bucket
+  std::shared_ptr<FilterImage> image_;
 };
 
 }  // namespace torc

@@ -1,4 +1,5 @@
 #include "store/tier/cold_job.h"
+#include "base/memory.h"
 
 #include <algorithm>
 #include <utility>
@@ -53,6 +54,31 @@ Status ListVictims(ColdJob* job, ColdStore* store) {
   return Status::Ok();
 }
 
+// Rows at one position stay together. An item that still needs its body has no bytes.
+Status ListAhead(ColdJob* job, ColdStore* store) {
+  constexpr uint64_t kBytesGoal = uint64_t{1} << 20;
+  uint64_t bytes = 0;
+  Buffer row;
+  const auto take = [&](const RowName& name, const ColdRow& head) {
+    const uint64_t position = name.hash >> kColdPositionShift;
+    const bool has_enough = job->items.size() >= job->rows_goal || bytes >= kBytesGoal;
+    if (has_enough && position != job->items.back().hash >> kColdPositionShift) {
+      job->end_position = position;
+      return false;
+    }
+    ColdJob::Item& item = job->items.emplace_back(ItemOfRow(*job, name));
+    item.likely = head.facts.size();
+    bytes += job->needs_values ? head.facts.bytes() : name.key.size();
+    if (job->needs_values && head.value.empty()) return true;
+    row.Clear();
+    head.AppendHeader(&row);
+    row.Append(head.value);
+    item.bytes = row.view();
+    return true;
+  };
+  return ScanHeads(*store, job->place.table, {.first = job->first_hash}, take);
+}
+
 Status ReadItem(const ColdJob& job, ColdStore* store, ColdJob::Item* item) {
   if (job.needs_values) return ReadRow(*store, item->name(), item->likely, &item->bytes);
   TORC_RETURN_IF_ERROR(store->Get(item->name().Head(), &item->bytes));
@@ -67,10 +93,13 @@ Status ReadItem(const ColdJob& job, ColdStore* store, ColdJob::Item* item) {
 // Each item is work of its own, so that the disk gets them all at once.
 void ReadItems(const std::shared_ptr<ColdJob>& job, ColdStore* store,
                const std::shared_ptr<ColdMailbox>& mailbox) {
-  const size_t count = job->items.size();
-  if (count == 0) return mailbox->Put(job);
-  job->unread = count;
-  for (size_t i = 0; i < count; ++i) {
+  std::vector<size_t> unread;
+  for (size_t i = 0; i < job->items.size(); ++i) {
+    if (job->items[i].bytes.empty()) unread.push_back(i);
+  }
+  if (unread.empty()) return mailbox->Put(job);
+  job->unread = unread.size();
+  for (const size_t i : unread) {
     store->Run([job, store, mailbox, i] {
       job->items[i].status = ReadItem(*job, store, &job->items[i]);
       if (--job->unread == 0) mailbox->Put(job);
@@ -80,7 +109,21 @@ void ReadItems(const std::shared_ptr<ColdJob>& job, ColdStore* store,
 
 }  // namespace
 
+void ColdMailbox::GiveBack(std::shared_ptr<ColdJob> job) {
+  const Unmetered unmetered;
+  const std::lock_guard lock(mutex_);
+  spent_.push_back(std::move(job));
+}
+
+void ColdMailbox::FreeSpent() {
+  const Unmetered unmetered;
+  std::vector<std::shared_ptr<ColdJob>> spent;
+  const std::lock_guard lock(mutex_);
+  spent.swap(spent_);
+}
+
 void ColdMailbox::Put(std::shared_ptr<ColdJob> job) {
+  FreeSpent();
   {
     const std::lock_guard lock(mutex_);
     jobs_.push_back(std::move(job));
@@ -102,6 +145,7 @@ void StartColdJob(std::shared_ptr<ColdJob> job, ColdStore* store,
   store->Run([job = std::move(job), store, mailbox = std::move(mailbox)] {
     if (job->purpose == Purpose::kRoom) store->AwaitRoom();
     if (job->purpose == Purpose::kEviction) job->status = ListVictims(job.get(), store);
+    if (job->purpose == Purpose::kWalk) job->status = ListAhead(job.get(), store);
     if (job->purpose == Purpose::kExpiry) {
       job->status = ListByDeadline(job.get(), store, job->now.value());
     }

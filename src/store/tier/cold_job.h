@@ -12,11 +12,16 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "ds/table.h"
 #include "store/access_clock.h"
 #include "store/tier/cold_row.h"
 #include "store/tier/cold_store.h"
 
 namespace torc {
+
+// A walk's position is the beginning of a hash.
+inline constexpr int kColdPositionShift = 64 - kTablePositionBits;
+inline constexpr uint64_t kColdEndPosition = uint64_t{1} << kTablePositionBits;
 
 struct ColdPlace {
   DbIndex db;
@@ -24,11 +29,18 @@ struct ColdPlace {
   uint64_t table = 0;  // the id of the ColdTable that was there when the job began
 };
 
+enum class FetchCause : uint8_t {
+  kOther,
+  kRead,       // a client's
+  kElsewhere,  // it is in use at another node
+};
+
 struct ColdJob {
   enum class Purpose : uint8_t {
     kCommand,   // the keys that a command names
     kExpiry,    // a table's keys that are due
     kEviction,  // those that it would miss least
+    kWalk,      // the rows ahead of a walk (cold_windows.h)
     kRoom,      // nothing but a wait for the disk
   };
   struct Item {
@@ -38,6 +50,7 @@ struct ColdJob {
     uint64_t hash = 0;
     std::string key{};
     RowSize likely = RowSize::kSmall;
+    FetchCause cause = FetchCause::kOther;
     Status status{};
     std::string bytes{};  // the row's head or body
   };
@@ -46,7 +59,9 @@ struct ColdJob {
   uint64_t began = 0;  // the count of erased rows at that time
   std::vector<Item> items{};
 
-  // For expiry and eviction, which look for their items first.
+  uint64_t likely_bytes = 0;  // of their rows
+
+  // For expiry, eviction and walks, which look for their items first.
   ColdPlace place{};
   bool needs_values = true;  // else a head is enough, unless only parts of its value are due
   int64_t earliest_ms = 0;   // of the table's deadlines; afterwards, of those that are no items
@@ -54,6 +69,8 @@ struct ColdJob {
   EvictionPolicy policy = EvictionPolicy::kNoEviction;
   AccessClockOptions clock{};
   uint64_t first_hash = 0;
+  size_t rows_goal = 0;
+  uint64_t end_position = kColdEndPosition;  // of the first row that a walk's job has not read
   Status status{};
 
   std::atomic<size_t> unread{0};
@@ -66,12 +83,17 @@ class ColdMailbox {
 
   void Put(std::shared_ptr<ColdJob> job);
   std::vector<std::shared_ptr<ColdJob>> Take();
+  // The next Put or FreeSpent frees the job. A block that a shard frees becomes its next entry, so
+  // entries would spread over the arenas of all reading threads, and leave holes in the shard's.
+  void GiveBack(std::shared_ptr<ColdJob> job);
+  void FreeSpent();
   bool has_jobs() const { return has_jobs_.load(std::memory_order_relaxed); }
 
  private:
   std::function<void()> wake_;
   std::mutex mutex_;
   std::vector<std::shared_ptr<ColdJob>> jobs_;
+  std::vector<std::shared_ptr<ColdJob>> spent_;
   std::atomic<bool> has_jobs_{false};
 };
 

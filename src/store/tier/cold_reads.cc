@@ -20,19 +20,33 @@ uint64_t RowMark(uint64_t table, uint64_t hash) {
 ColdReads::ColdReads(KeyspaceTier* tier, Eviction* eviction, std::function<void()> wake)
     : tier_(tier), eviction_(eviction), mailbox_(std::make_shared<ColdMailbox>(std::move(wake))) {}
 
-ColdReads::Need ColdReads::Want(DbIndex db, const KeyRef& key) {
-  if (!tier_->MayBeCold(db, key)) return Need::kNone;
-  const ColdTable& cold = *tier_->keyspace().TableOf(db, key.partition)->cold;
+KeyspaceTier* ColdReads::HolderOf(DbIndex db, PartitionId partition) const {
+  for (const Keyspace* keyspace : {&tier_->keyspace(), tier_->keyspace().partitions().twin()}) {
+    const PartitionTable* const table =
+        keyspace == nullptr ? nullptr : keyspace->TableOf(db, partition);
+    if (table != nullptr && table->cold != nullptr) return keyspace->tier();
+  }
+  return nullptr;
+}
+
+ColdReads::Need ColdReads::Want(DbIndex db, const KeyRef& key, FetchCause cause) {
+  const KeyspaceTier* const holder = HolderOf(db, key.partition);
+  if (holder == nullptr || !holder->MayBeCold(db, key)) return Need::kNone;
+  const ColdTable& cold = *holder->keyspace().TableOf(db, key.partition)->cold;
   const uint64_t mark = RowMark(cold.id, key.hash);
   for (const auto& fetched : fetched_) {
     if (const auto found = fetched.find(mark); found != fetched.end()) return found->second;
   }
   if (!awaited_.insert(mark).second) return Need::kWait;
+  const Unmetered unmetered;  // the store's threads free the job
   if (gathered_ == nullptr) gathered_ = std::make_shared<ColdJob>();
+  gathered_->likely_bytes += cold.row_bytes / cold.filter.size();
+  awaited_bytes_ += cold.row_bytes / cold.filter.size();
   gathered_->items.push_back({.place = {db, key.partition, cold.id},
                               .hash = key.hash,
                               .key = std::string(key.text),
-                              .likely = cold.filter.Find(key.hash).value_or(RowSize::kSmall)});
+                              .likely = cold.filter.Find(key.hash).value_or(RowSize::kSmall),
+                              .cause = cause});
   return Need::kWait;
 }
 
@@ -41,12 +55,59 @@ void ColdReads::Submit() {
 }
 
 bool ColdReads::IsUnreadable(DbIndex db, const KeyRef& key) const {
-  if (!tier_->MayBeCold(db, key)) return false;
-  const uint64_t mark = RowMark(tier_->keyspace().TableOf(db, key.partition)->cold->id, key.hash);
+  const KeyspaceTier* const holder = HolderOf(db, key.partition);
+  if (holder == nullptr || !holder->MayBeCold(db, key)) return false;
+  const uint64_t mark = RowMark(holder->keyspace().TableOf(db, key.partition)->cold->id, key.hash);
   return std::ranges::any_of(fetched_, [mark](const auto& fetched) {
     const auto found = fetched.find(mark);
     return found != fetched.end() && found->second == Need::kUnreadable;
   });
+}
+
+bool ColdReads::WasFetched(DbIndex db, const KeyRef& key) const {
+  const KeyspaceTier* const holder = HolderOf(db, key.partition);
+  if (holder == nullptr) return false;
+  const uint64_t mark = RowMark(holder->keyspace().TableOf(db, key.partition)->cold->id, key.hash);
+  return fetched_[0].contains(mark) || fetched_[1].contains(mark);
+}
+
+void ColdReads::Sample(DbIndex db, const KeyRef& key, ReadSample* sample) const {
+  if (PeekInMemory(tier_->keyspace(), db, key) && !WasFetched(db, key)) sample->Note(db, key);
+}
+
+void ColdReads::Warm(DbIndex db, const KeyRef& key) {
+  constexpr size_t kAwaitedMax = 256;
+  Keyspace& copies = *tier_->keyspace().partitions().twin();
+  if (const FoundEntry found = PeekInMemory(copies, db, key))
+    return copies.access_clock().Touch(found.entry);
+  if (awaited_.size() < kAwaitedMax && !is_crowded()) Want(db, key, FetchCause::kElsewhere);
+}
+
+bool ColdReads::AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& wanted) {
+  constexpr uint64_t kRowsMin = 256;
+  constexpr uint64_t kRowsMax = 16'384;
+  constexpr size_t kJobsMax = 4;
+  const KeyspaceTier* const holder = HolderOf(db, partition);
+  if (holder == nullptr) return false;
+  const PartitionTable& table = *holder->keyspace().TableOf(db, partition);
+  if (table.cold_counts.keys == 0) return false;
+  const ColdWindows::State state = windows_.StateOf(table.cold->id, wanted);
+  if (state == ColdWindows::State::kRead) return false;
+  if (state == ColdWindows::State::kReading || windows_.reading_count() >= kJobsMax) return true;
+  auto job = std::make_shared<ColdJob>();
+  job->purpose = ColdJob::Purpose::kWalk;
+  job->place = {db, partition, table.cold->id};
+  job->needs_values = wanted.with_values;
+  job->first_hash = wanted.position << kColdPositionShift;
+  job->rows_goal = std::clamp(wanted.count, kRowsMin, kRowsMax);
+  windows_.NoteStarted(job);
+  Start(std::move(job));
+  return true;
+}
+
+void ColdReads::VoidJobs() {
+  void_before_ = ++erased_count_;
+  windows_.DropAll();
 }
 
 void ColdReads::Start(std::shared_ptr<ColdJob> job) {
@@ -65,6 +126,7 @@ void ColdReads::AwaitRoom() {
 }
 
 void ColdReads::NoteErased(const RowName& name) {
+  windows_.NoteChanged(name);
   if (has_jobs()) erased_[RowMark(name.table, name.hash)] = ++erased_count_;
 }
 
@@ -77,10 +139,13 @@ PartitionTable* ColdReads::TableAt(const ColdPlace& place) const {
 std::optional<ColdRow> ColdReads::RowOf(const ColdJob& job, ColdJob::Item* item) {
   const auto erased = erased_.find(RowMark(item->place.table, item->hash));
   const KeyRef key{item->key, item->hash, item->place.partition};
-  const bool is_cold = TableAt(item->place) != nullptr &&
-                       (erased == erased_.end() || erased->second <= job.began) &&
-                       item->status.code() != StatusCode::kNotFound &&
-                       !PeekInMemory(tier_->keyspace(), item->place.db, key);
+  const KeyspaceTier* const holder = HolderOf(item->place.db, key.partition);
+  const bool is_cold =
+      holder != nullptr && job.began >= void_before_ &&
+      holder->keyspace().TableOf(item->place.db, key.partition)->cold->id == item->place.table &&
+      (erased == erased_.end() || erased->second <= job.began) &&
+      item->status.code() != StatusCode::kNotFound &&
+      !PeekInMemory(holder->keyspace(), item->place.db, key);
   if (!is_cold) {
     item->status = Status::Ok();
     return std::nullopt;
@@ -91,14 +156,21 @@ std::optional<ColdRow> ColdReads::RowOf(const ColdJob& job, ColdJob::Item* item)
 }
 
 Entry* ColdReads::Install(ColdJob::Item* item, const ColdRow& row) {
+  KeyspaceTier& holder = *HolderOf(item->place.db, item->place.partition);
   const auto installed =
-      tier_->Install(item->place.db, {item->key, item->hash, item->place.partition}, row);
-  if (installed.ok()) return installed->entry;
-  item->status = installed.status();
-  return nullptr;
+      holder.Install(item->place.db, {item->key, item->hash, item->place.partition}, row);
+  if (!installed.ok()) {
+    item->status = installed.status();
+    return nullptr;
+  }
+  if (item->cause == FetchCause::kElsewhere)
+    holder.keyspace().access_clock().Touch(installed->entry);
+  if (item->cause == FetchCause::kRead) ++holder.keyspace().stats().cold_hits;
+  return installed->entry;
 }
 
 void ColdReads::FinishCommand(ColdJob* job) {
+  awaited_bytes_ -= job->likely_bytes;
   for (ColdJob::Item& item : job->items) {
     if (const std::optional<ColdRow> row = RowOf(*job, &item)) Install(&item, *row);
     const uint64_t mark = RowMark(item.place.table, item.hash);
@@ -122,7 +194,7 @@ uint64_t ColdReads::Finish() {
   constexpr size_t kFetchedMax = 1024;
   constexpr size_t kErasedMax = 4096;
   if (fetched_[0].size() > kFetchedMax) Age();
-  for (const std::shared_ptr<ColdJob>& job : mailbox_->Take()) {
+  for (std::shared_ptr<ColdJob>& job : mailbox_->Take()) {
     switch (job->purpose) {
       case ColdJob::Purpose::kCommand:
         FinishCommand(job.get());
@@ -133,17 +205,20 @@ uint64_t ColdReads::Finish() {
       case ColdJob::Purpose::kEviction:
         FinishEviction(job.get());
         break;
+      case ColdJob::Purpose::kWalk:
+        windows_.NoteFinished(*job, tier_->keyspace().now());
+        break;
       case ColdJob::Purpose::kRoom:
         awaits_room_ = false;
         break;
     }
     began_.erase(began_.find(job->began));
+    if (job->purpose == ColdJob::Purpose::kWalk) continue;
     if (!job->status.ok()) tier_->shared().NoteUnreadable(job->status);
-    const Unmetered unmetered;  // the store's threads have allocated the rows
-    for (ColdJob::Item& item : job->items) {
+    for (const ColdJob::Item& item : job->items) {
       if (!item.status.ok()) tier_->shared().NoteUnreadable(item.status);
-      std::string().swap(item.bytes);
     }
+    mailbox_->GiveBack(std::move(job));
   }
   if (began_.empty()) {
     erased_.clear();
@@ -151,6 +226,7 @@ uint64_t ColdReads::Finish() {
     absl::erase_if(erased_, [this](const auto& one) { return one.second <= *began_.begin(); });
   }
   eviction_->Remind();
+  if (waiters_ != 0) tier_->shared().NoteWake();
   return std::exchange(waiters_, 0);
 }
 

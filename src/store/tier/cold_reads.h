@@ -22,6 +22,8 @@
 
 #include "store/database.h"
 #include "store/tier/cold_job.h"
+#include "store/tier/cold_windows.h"
+#include "store/tier/read_sample.h"
 
 namespace torc {
 
@@ -36,9 +38,22 @@ class ColdReads {
   // Both must outlive it.
   ColdReads(KeyspaceTier* tier, Eviction* eviction, std::function<void()> wake);
 
-  // What a command needs for this key. A read joins the job that Submit starts.
-  Need Want(DbIndex db, const KeyRef& key);
+  // What a command needs for this key, in the keyspace or in its twin. A read joins the job that Submit starts.
+  Need Want(DbIndex db, const KeyRef& key, FetchCause cause = FetchCause::kOther);
   void Submit();
+  // So much is on its way that nothing more should be read ahead of its need.
+  bool is_crowded() const { return awaited_bytes_ > kCrowdBytes; }
+  // Another node has seen the key in use: it counts as used here, and comes into memory if that is cheap.
+  void Warm(DbIndex db, const KeyRef& key);
+  bool WasFetched(DbIndex db, const KeyRef& key) const;
+  // Whether a walk should wait until the next job ends. Begins to read the rows if it should.
+  bool AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& wanted);
+  ColdWindows& windows() { return windows_; }
+  ReadSample& sample() { return sample_; }
+  // Notes a read, unless it is the one that brings the key into memory.
+  void Sample(DbIndex db, const KeyRef& key, ReadSample* sample) const;
+  // A table leaves for another shard. Nobody here would know of its changes, should it come back.
+  void VoidJobs();
   bool IsUnreadable(DbIndex db, const KeyRef& key) const;
   bool knows_unreadable() const { return unreadable_counts_[0] + unreadable_counts_[1] > 0; }
   // A client of that shard waits until the next job ends.
@@ -67,8 +82,12 @@ class ColdReads {
   void ForgetFetched();
 
  private:
+  static constexpr uint64_t kCrowdBytes = uint64_t{4} << 20;
+
   void Start(std::shared_ptr<ColdJob> job);
   std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition);
+  // The keyspace's or its twin's, whichever has rows there; null if none has.
+  KeyspaceTier* HolderOf(DbIndex db, PartitionId partition) const;
   // Null if another table has taken its place.
   PartitionTable* TableAt(const ColdPlace& place) const;
   void Age();
@@ -86,6 +105,8 @@ class ColdReads {
   KeyspaceTier* tier_;
   Eviction* eviction_;
   std::shared_ptr<ColdMailbox> mailbox_;
+  ColdWindows windows_{mailbox_.get()};
+  ReadSample sample_;
   std::shared_ptr<ColdJob> gathered_;  // by Want; may be null
 
   // Rows are known here by a mix of their table's id and their hash.
@@ -94,6 +115,8 @@ class ColdReads {
   std::array<size_t, 2> unreadable_counts_{};                   // among those
   absl::flat_hash_map<uint64_t, uint64_t> erased_;              // while jobs are under way
   uint64_t erased_count_ = 0;
+  uint64_t void_before_ = 0;  // jobs that began at a lower count bring nothing
+  uint64_t awaited_bytes_ = 0;
   std::multiset<uint64_t> began_;  // ColdJob::began of those jobs
 
   uint64_t waiters_ = 0;

@@ -35,11 +35,12 @@ std::vector<TableWithRows> TablesWithColdKeys(const Keyspace& keyspace) {
 }
 
 // Keys, since where they are and how many bytes they take there differs from node to node.
-size_t KeysPerPartition(const Keyspace& keyspace) {
+size_t KeysPerPartition(const Keyspace& keyspace, const std::function<bool(PartitionId)>& counts) {
   const std::vector<DbIndex> databases = keyspace.NonEmptyDatabases();
   size_t keys = 0;
   size_t partitions = 0;
   for (int i = 0; i < keyspace.options().partition_count; ++i) {
+    if (!counts(PartitionId(static_cast<uint16_t>(i)))) continue;
     const size_t before = keys;
     for (const DbIndex db : databases) {
       keys += keyspace.partitions().KeyCount(db, PartitionId(static_cast<uint16_t>(i)));
@@ -68,6 +69,8 @@ std::shared_ptr<ColdJob> ColdReads::JobOfTable(ColdJob::Purpose purpose, DbIndex
 
 void ColdReads::Tick(bool expires) {
   Age();
+  windows_.DropOld(tier_->keyspace().now());
+  if (!has_jobs()) mailbox_->FreeSpent();
   expires_ = expires;
   has_no_victims_ = false;
   if (tier_->shared().excess_bytes() > 0) StartEvicting();
@@ -100,7 +103,8 @@ void ColdReads::FinishExpiry(ColdJob* job) {
   const DbIndex db = job->place.db;
   expiring_tables_.erase(job->place.table);
   const PartitionTable* const table = TableAt(job->place);
-  if (table == nullptr || !job->status.ok() || keyspace.expiry().is_suspended()) return;
+  if (table == nullptr || !job->status.ok() || job->began < void_before_) return;
+  if (keyspace.expiry().is_suspended() && !tier_->is_of_available()) return;
   int64_t earliest_ms = job->earliest_ms;
   bool is_stuck = false;
   for (ColdJob::Item& item : job->items) {
@@ -114,7 +118,7 @@ void ColdReads::FinishExpiry(ColdJob* job) {
     } else if (row->value.empty()) {
       earliest_ms = std::min(earliest_ms, row->facts.deadline_ms);
       is_stuck = true;
-    } else if (Install(&item, *row) != nullptr) {
+    } else if (Install(&item, *row) != nullptr && !tier_->is_of_available()) {
       keyspace.Find(db, key, keyspace.now());
       keyspace.usage().EndWrites();
     }
@@ -137,11 +141,21 @@ void ColdReads::FinishExpiry(ColdJob* job) {
 
 // Most of a node's disk holds copies, which only their leaders evict. Their nodes are as full as this
 // one, so the leaders of the largest partitions go first, and all stay level.
+// Of strong and available keys, the kind that takes more of the disk goes.
 bool ColdReads::LeavesEvictionToOthers() const {
-  const Keyspace* const copies = tier_->keyspace().partitions().twin();
+  if (ScopeOf(eviction_->options().policy) == KeyScope::kAll &&
+      tier_->is_of_available() != tier_->shared().is_mostly_available())
+    return true;
+  // Available keys are in one keyspace, whoever leads them.
+  const Keyspace& own = tier_->keyspace();
+  const Keyspace* const copies = tier_->is_of_available() ? &own : own.partitions().twin();
   if (copies == nullptr) return false;
-  const size_t theirs = KeysPerPartition(*copies);
-  return KeysPerPartition(tier_->keyspace()) < theirs - theirs / 32;
+  const auto is_led = [&](PartitionId each) {
+    return copies != &own || eviction_->MayEvictFrom(each);
+  };
+  const size_t theirs =
+      KeysPerPartition(*copies, [&](PartitionId each) { return copies != &own || !is_led(each); });
+  return KeysPerPartition(own, is_led) < theirs - theirs / 32;
 }
 
 bool ColdReads::StartEvicting() {
@@ -149,7 +163,8 @@ bool ColdReads::StartEvicting() {
   if (has_no_victims_ || !eviction_->may_evict() || eviction_->is_suspended()) return false;
   Keyspace& keyspace = tier_->keyspace();
   const EvictionPolicy policy = eviction_->options().policy;
-  const auto weight_of = [policy](const TableWithRows& each) {
+  const auto weight_of = [&](const TableWithRows& each) {
+    if (tier_->is_of_available() && !eviction_->MayEvictFrom(each.partition)) return size_t{0};
     const ColdCounts& counts = each.table->cold_counts;
     return ScopeOf(policy) == KeyScope::kAll ? counts.keys : counts.expiries;
   };
@@ -175,9 +190,7 @@ void ColdReads::FinishEviction(ColdJob* job) {
   Keyspace& keyspace = tier_->keyspace();
   const Tier& shared = tier_->shared();
   // It goes on a little below maxdisk, or each new key would be a job.
-  const auto is_full = [&] {
-    return shared.excess_bytes() > -shared.options().disk_bytes_max / 256;
-  };
+  const auto is_full = [&] { return shared.excess_bytes() > -shared.limit_bytes() / 256; };
   const auto [db, partition, id] = job->place;
   is_evicting_ = false;
   evicted_none_ = true;
@@ -193,7 +206,7 @@ void ColdReads::FinishEviction(ColdJob* job) {
       tier_->RemoveUnread(db, key, row->facts);
       keyspace.sampler().EmitEvicted(db, key.text);
     } else if (Entry* const entry = row->value.empty() ? nullptr : Install(&item, *row)) {
-      keyspace.sampler().Evict({db, partition, entry}, key.hash);
+      tier_->Evict({db, partition, entry}, key);
     } else {
       continue;
     }

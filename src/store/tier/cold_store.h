@@ -31,17 +31,30 @@ class ColdReader {
 // The store as it was at one instant. All functions block.
 class ColdSnapshot : public ColdReader {
  public:
+  // Calls `read` for 0 to count - 1, on several threads if that keeps the disk busier.
+  virtual void ReadTogether(size_t count, const std::function<void(size_t)>& read) {
+    for (size_t i = 0; i < count; ++i) read(i);
+  }
   // Puts that state aside for the next start, in a new folder whose path it returns. Only for a
   // snapshot that was taken with Purpose::kToKeep. The folder goes with the snapshot, unless
   // ReplaceKept is called.
   virtual StatusOr<std::string> Keep() = 0;
+  // After Keep: puts that state into the folder `path` too, in place of what is there, durably and
+  // marked with `id`. The *archive* outlives the store, and shares the files that have not changed
+  // with it or with the archives beside it.
+  virtual Status Archive(const std::string& path, uint64_t id) = 0;
   // Deletes whatever earlier snapshots have kept.
   virtual void ReplaceKept() = 0;
 };
 
+// Opens an archive, with or without a tier. It and its reader return kCorruption if it is missing,
+// damaged or has another id.
+using OpenColdArchive =
+    std::function<StatusOr<std::unique_ptr<ColdReader>>(const std::string& path, uint64_t id)>;
+
 struct ColdStoreStats {
   uint64_t file_bytes = 0;
-  uint64_t memory_bytes = 0;   // write buffers, block cache, indexes and filters of the files
+  uint64_t memory_bytes = 0;   // write buffers, and indexes and filters of the files
   uint64_t disk_reads = 0;     // blocks and values that Get has read from files
   uint64_t put_bytes = 0;      // given to Put
   uint64_t written_bytes = 0;  // to files, by flushes and compactions

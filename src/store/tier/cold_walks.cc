@@ -11,7 +11,8 @@
 namespace torc {
 namespace {
 
-constexpr int kPositionShift = 64 - kTablePositionBits;
+// The first row from a random hash on would favour those after wide gaps; one of a run hardly does.
+constexpr size_t kRandomRun = 32;
 
 bool IsInMemory(const PartitionTable& table, const RowName& name) {
   return static_cast<bool>(
@@ -52,35 +53,53 @@ void KeyspaceTier::EndWalk(const Status& status, const ColdWalk& walk) {
   *walk.failure = status;
 }
 
+Status KeyspaceTier::VisitRows(const ColdTable& cold, const WantedRows& wanted, uint64_t* end,
+                               const VisitHead& visit) {
+  const ColdWindows::Rows ahead = reads_->windows().Use(cold.id, wanted);
+  if (ahead.end == 0) {
+    ++stats_.blocking_reads;
+    const HashRange hashes{wanted.position << kColdPositionShift, (*end << kColdPositionShift) - 1};
+    return ScanHeads(tier_->store(), cold.id, hashes, visit);
+  }
+  *end = std::min(*end, ahead.end);
+  for (const ColdJob::Item& item : ahead.items) {
+    const std::optional<ColdRow> row = ColdRow::Parse(item.bytes);
+    if (!row) return DamagedRow();
+    if (item.hash >> kColdPositionShift >= *end || !visit(item.name(), *row)) break;
+  }
+  return Status::Ok();
+}
+
 // One step of the table in memory says how far to go, unless the disk has many rows before that.
 uint64_t KeyspaceTier::Scan(const PartitionTable& table, uint64_t position, const VisitEntry& visit,
                             const ColdWalk& walk) {
   constexpr size_t kRowsPerStep = 32;
   std::vector<const Entry*> in_memory;
-  uint64_t next = 0;
+  uint64_t end = 0;
   if (!table.empty()) {
-    next = table.Scan(position, [&](const Entry* entry) { in_memory.push_back(entry); });
+    end = table.Scan(position, [&](const Entry* entry) { in_memory.push_back(entry); });
   }
+  if (end == 0) end = kColdEndPosition;
   size_t rows = 0;
   uint64_t last = position;
   Status visited;
-  const HashRange hashes{.first = position << kPositionShift, .last = (next << kPositionShift) - 1};
-  const Status scanned = ScanHeads(tier_->store(), table.cold->id, hashes,
-                                   [&](const RowName& name, const ColdRow& head) {
-                                     const uint64_t at = name.hash >> kPositionShift;
-                                     if (++rows > kRowsPerStep && at != last) {
-                                       next = at;
-                                       return false;
-                                     }
-                                     last = at;
-                                     visited = VisitRow(table, name, head, visit, walk);
-                                     return visited.ok();
-                                   });
+  const auto take = [&](const RowName& name, const ColdRow& head) {
+    const uint64_t at = name.hash >> kColdPositionShift;
+    if (++rows > kRowsPerStep && at != last) {
+      end = at;
+      return false;
+    }
+    last = at;
+    visited = VisitRow(table, name, head, visit, walk);
+    return visited.ok();
+  };
+  const Status scanned =
+      VisitRows(*table.cold, {.position = position, .with_values = walk.reads_values}, &end, take);
   EndWalk(scanned.ok() ? visited : scanned, walk);
   for (const Entry* entry : in_memory) {
-    if (next == 0 || keyspace_->HashOf(entry->key()) >> kPositionShift < next) visit(*entry);
+    if (keyspace_->HashOf(entry->key()) >> kColdPositionShift < end) visit(*entry);
   }
-  return next;
+  return end % kColdEndPosition;
 }
 
 void KeyspaceTier::ForEachCold(const PartitionTable& table, const VisitEntry& visit,
@@ -94,27 +113,53 @@ void KeyspaceTier::ForEachCold(const PartitionTable& table, const VisitEntry& vi
   EndWalk(scanned.ok() ? visited : scanned, walk);
 }
 
-// The first row from a random hash on would favour those after wide gaps; one of a run hardly does.
-const Entry* KeyspaceTier::LoadRandom(DbIndex db, PartitionId partition) {
-  constexpr size_t kRun = 32;
+void KeyspaceTier::Draw(DbIndex db) {
+  const Database& database = *keyspace_->Get(db);
+  const auto keys_of = [&](size_t table) { return database.tables[table].cold_counts.keys; };
+  if (draws_.contains(db) && keys_of(draws_[db].first.value()) > 0) return;
+  uint16_t table = 0;
+  for (uint64_t at = keyspace_->rng().Below(database.cold_counts.keys); at >= keys_of(table);
+       ++table) {
+    at -= keys_of(table);
+  }
+  draws_[db] = {PartitionId(table),
+                keys_of(table) <= kRandomRun ? 0 : keyspace_->rng().Below(kColdEndPosition)};
+}
+
+bool KeyspaceTier::AwaitsRandom(DbIndex db) {
+  const Database* const database = keyspace_->Get(db);
+  if (database == nullptr || database->cold_counts.keys == 0) return false;
+  Draw(db);
+  const auto [partition, position] = draws_[db];
+  const uint64_t gap = kColdEndPosition / database->tables[partition.value()].cold_counts.keys;
+  const bool may_go_round = position + 2 * kRandomRun * gap > kColdEndPosition;
+  const bool waits = reads_->AwaitsRows(db, partition, {.position = position, .count = kRandomRun});
+  return (may_go_round && reads_->AwaitsRows(db, partition, {.count = kRandomRun})) || waits;
+}
+
+const Entry* KeyspaceTier::RandomCold(DbIndex db, UnixMs now) {
+  Draw(db);
+  auto [partition, position] = draws_.extract(db).mapped();
   const PartitionTable& table = *keyspace_->TableOf(db, partition);
-  std::vector<std::string> keys;
-  const auto gather = [&](const RowName& name, const ColdRow& /*head*/) {
-    if (!IsInMemory(table, name)) keys.emplace_back(name.key);
-    return keys.size() < kRun;
+  size_t left = std::min(kRandomRun, table.cold_counts.keys);
+  size_t alive = 0;
+  drawn_.reset();
+  const auto gather = [&](const RowName& name, const ColdRow& head) {
+    if (IsInMemory(table, name)) return true;
+    const bool is_alive = !head.facts.has_expiry() || head.facts.expiry_ms >= now.value();
+    if (is_alive && keyspace_->rng().Below(++alive) == 0) drawn_.reset(Entry::New(name.key, {}));
+    return --left > 0;
   };
-  const uint64_t from = keyspace_->rng().Next() | 1;
-  Status read = ScanHeads(tier_->store(), table.cold->id, {.first = from}, gather);
-  if (read.ok() && keys.size() < kRun) {
-    read = ScanHeads(tier_->store(), table.cold->id, {.last = from - 1}, gather);
+  for (int ends = 0; left > 0 && ends < 2; ends += position == 0 ? 1 : 0) {
+    uint64_t end = kColdEndPosition;
+    if (const Status read = VisitRows(*table.cold, {.position = position}, &end, gather);
+        !read.ok()) {
+      tier_->NoteUnreadable(read);
+      return nullptr;
+    }
+    position = end % kColdEndPosition;
   }
-  if (read.ok() && !keys.empty()) {
-    const auto loaded = Load(db, keyspace_->Ref(keys[keyspace_->rng().Below(keys.size())]));
-    if (loaded.ok()) return loaded->entry;
-    read = loaded.status();
-  }
-  if (!read.ok()) tier_->NoteUnreadable(read);
-  return nullptr;
+  return drawn_.get();
 }
 
 }  // namespace torc

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/memory.h"
 #include "store/flush_key.h"
 #include "store/keyspace.h"
 
@@ -14,7 +15,20 @@ namespace {
 
 // The LSM tree keeps a key for each block of its files in memory.
 constexpr size_t kColdKeyBytesMax = 4096;
+// A vector set's graph is not saved, and a larger one is slow without it.
+constexpr size_t kColdVectorSetBytesMax = size_t{256} << 10;
 constexpr size_t kScratchBytesMax = size_t{64} << 10;
+
+// A block that is freed becomes the next key's. So when the filters grow and fewer keys fit, all pages
+// would stay in use, half empty. A key that leaves trades its blocks there for some in fuller pages.
+Entry* VacateSparsePages(const TypeOps& ops, Entry* entry) {
+  constexpr size_t kMovedItemsMax = 64;
+  thread_local BlockMover mover;
+  entry = static_cast<Entry*>(mover.Move(entry));
+  uint64_t place = 0;
+  if (entry->boxed() && ops.relocate != nullptr) ops.relocate(entry, mover, &place, kMovedItemsMax);
+  return entry;
+}
 
 }  // namespace
 
@@ -36,6 +50,16 @@ void KeyspaceTier::Attach(std::unique_ptr<KeyspaceTier> tier) {
   keyspace->NoteWhoIsShownWrites();
 }
 
+void KeyspaceTier::Evict(const SampledKey& entry, const KeyRef& key) {
+  is_of_available() ? evict_available_(entry.db, key.text)
+                    : keyspace_->sampler().Evict(entry, key.hash);
+}
+
+bool KeyspaceTier::is_quiet() const {
+  return !reads_->awaits_room() && !reads_->evicts() && !reads_->sample().is_open() && !is_twin() &&
+         tier_->options().forced == TierOptions::Forced::kNone;
+}
+
 bool KeyspaceTier::MayBeCold(DbIndex db, const KeyRef& key) const {
   if (PeekInMemory(*keyspace_, db, key)) return false;
   const PartitionTable* const table = keyspace_->TableOf(db, key.partition);
@@ -51,6 +75,7 @@ void KeyspaceTier::CountCold(DbIndex db, PartitionId partition, const RowFacts& 
   }
   ColdTable& cold = *table.cold;
   tier_->AddColdBytes(&cold, static_cast<int64_t>(facts.bytes()) * static_cast<int64_t>(way));
+  tier_->AddResidentBytes(&cold, ResidentBytesOfKey() * static_cast<int64_t>(way));
   if (way == Way::kToMemory) return;
   cold.earliest_ms = std::min(cold.earliest_ms, facts.deadline_ms);
   cold.earliest_new_ms = std::min(cold.earliest_new_ms, facts.deadline_ms);
@@ -134,12 +159,13 @@ void KeyspaceTier::EraseRow(ColdTable& cold, const RowName& name, const RowFacts
   if (facts.deadline_ms != kNoColdDeadline) keys[count++] = name.Deadline(facts.deadline_ms);
   tier_->store().Erase(std::span(keys).first(count));
   cold.filter.Remove(name.hash, facts.size());
+  if (facts.has_expiry()) --cold.row_expiries;
   tier_->AddRowBytes(&cold, -static_cast<int64_t>(facts.bytes()));
   reads_->NoteErased(name);
 }
 
 bool KeyspaceTier::MayRemoveUnread(const PartitionTable& table) const {
-  return keyspace_->undo_log_ == nullptr && table.observer == nullptr;
+  return keyspace_->undo_log_ == nullptr && table.observer == nullptr && !is_of_available();
 }
 
 void KeyspaceTier::RemoveUnread(DbIndex db, const KeyRef& key, const RowFacts& facts) {
@@ -154,6 +180,8 @@ void KeyspaceTier::Adopt(KeptTier::Table kept) {
   TORC_CHECK(!table.has_keys(), "kept rows come before any other key");
   table.cold = std::move(kept.rows);
   table.cold_counts = kept.counts;
+  tier_->AddResidentBytes(table.cold.get(),
+                          ResidentBytesOfKey() * static_cast<int64_t>(kept.counts.keys));
   database.cold_counts.Add(kept.counts);
   table.observer = nullptr;  // an index takes it for another table, and scans it
 }
@@ -161,11 +189,10 @@ void KeyspaceTier::Adopt(KeptTier::Table kept) {
 // --- To disk
 
 bool KeyspaceTier::MaySpill(const Entry& entry) const {
-  if (entry.key() == kFlushKey) return false;
-  // A vector set's graph is not saved, and takes long to build.
-  if (entry.type() == ValueType::kVectorSet || entry.key().size() > kColdKeyBytesMax) return false;
-  return !entry.boxed() || keyspace_->ops(entry).outside_bytes(entry) <=
-                               static_cast<size_t>(tier_->options().value_bytes_max);
+  if (entry.key() == kFlushKey || entry.key().size() > kColdKeyBytesMax) return false;
+  const size_t bytes = entry.boxed() ? keyspace_->ops(entry).outside_bytes(entry) : 0;
+  return bytes <= static_cast<size_t>(tier_->options().value_bytes_max) &&
+         (entry.type() != ValueType::kVectorSet || bytes <= kColdVectorSetBytesMax);
 }
 
 Status KeyspaceTier::WriteRow(PartitionTable& table, const Entry& entry, uint64_t hash,
@@ -202,6 +229,8 @@ Status KeyspaceTier::WriteRow(PartitionTable& table, const Entry& entry, uint64_
   }
   if (!written.ok()) return written;
   table.cold->filter.Add(hash, facts->size());
+  if (facts->has_expiry()) ++table.cold->row_expiries;
+  reads_->windows().NoteChanged(name);
   tier_->AddRowBytes(table.cold.get(), static_cast<int64_t>(facts->bytes()));
   return written;
 }
@@ -229,7 +258,7 @@ KeyspaceTier::Spilled KeyspaceTier::Spill(const SampledKey& key, uint64_t hash) 
   keyspace_->usage_.CountOut(database, table, *entry);
   table.observer = std::move(observer);
   table.Erase(table.Find(hash, [entry](const Entry* other) { return other == entry; }), hash);
-  keyspace_->graveyard_.Discard(entry);
+  keyspace_->graveyard_.Discard(VacateSparsePages(keyspace_->ops(*entry), entry));
   CountCold(key.db, key.partition, facts, Way::kToDisk);
   return Spilled::kDone;
 }

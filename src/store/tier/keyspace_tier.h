@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string_view>
 
@@ -44,6 +45,15 @@ class KeyspaceTier {
   // Its keyspace, which has no keys yet, owns and uses it from now on.
   static void Attach(std::unique_ptr<KeyspaceTier> tier);
 
+  // The keys are available ones, which only their owner removes. Those that are due come into memory
+  // for that, and it is told to `evict` those that must go. Before there are rows.
+  using EvictKey = std::function<void(DbIndex db, std::string_view key)>;
+  void SetAvailable(EvictKey evict) { evict_available_ = std::move(evict); }
+  bool is_of_available() const { return evict_available_ != nullptr; }
+  void Evict(const SampledKey& entry, const KeyRef& key);
+  // Whether a command whose only key is in memory can run without another question.
+  bool is_quiet() const;
+
   // Whether the key is not in memory and may be on disk. Reads nothing.
   bool MayBeCold(DbIndex db, const KeyRef& key) const;
   // For a key that is not in memory: loads it if it is on disk. Blocks.
@@ -73,14 +83,18 @@ class KeyspaceTier {
   // Gives an empty partition the rows that an earlier run has kept.
   void Adopt(KeptTier::Table kept);
 
-  // --- Walks (cold_walks.cc). They block, and bring no key into memory.
+  // --- Walks (cold_walks.cc). They bring no key into memory, and block unless
+  // ColdReads::AwaitsRows has read ahead.
   using VisitEntry = std::function<void(const Entry&)>;
   // As KeyspacePartitions::ScanPartition, for a table with rows.
   uint64_t Scan(const PartitionTable& table, uint64_t position, const VisitEntry& visit,
                 const ColdWalk& walk);
   void ForEachCold(const PartitionTable& table, const VisitEntry& visit, const ColdWalk& walk);
-  // Loads a cold key of the table, at random; null if that fails.
-  const Entry* LoadRandom(DbIndex db, PartitionId partition);
+  // A cold key at random, without its value, until the next call. The database must have some. Null if
+  // it meets only expired ones, or a read fails.
+  const Entry* RandomCold(DbIndex db, UnixMs now);
+  // ColdReads::AwaitsRows for the next such call.
+  bool AwaitsRandom(DbIndex db);
 
   Keyspace& keyspace() const { return *keyspace_; }
   Tier& shared() const { return *tier_; }
@@ -99,6 +113,14 @@ class KeyspaceTier {
   Entry* Decode(std::string_view key, const ColdRow& row) const;
   Status VisitRow(const PartitionTable& table, const RowName& name, const ColdRow& head,
                   const VisitEntry& visit, const ColdWalk& walk);
+  // Visits rows from the wanted position up to `*end`, which it lowers if fewer were read ahead.
+  Status VisitRows(const ColdTable& cold, const WantedRows& wanted, uint64_t* end,
+                   const VisitHead& visit);
+  // Chooses where RandomCold looks next, unless it has.
+  void Draw(DbIndex db);
+  // What a cold key still takes in memory: its place in the filter and in the LSM tree's index, and
+  // for an available one its name and version.
+  int64_t ResidentBytesOfKey() const { return is_of_available() ? 64 : 7; }
   void EndWalk(const Status& status, const ColdWalk& walk);
 
   Keyspace* keyspace_;
@@ -107,6 +129,9 @@ class KeyspaceTier {
   ColdReads* reads_;
   Spiller spiller_;
   TierStats stats_;
+  EvictKey evict_available_;
+  std::map<DbIndex, std::pair<PartitionId, uint64_t>> draws_;
+  std::unique_ptr<Entry, void (*)(Entry*)> drawn_{nullptr, Entry::Delete};
   Buffer value_;  // scratch
   Buffer row_;
 };

@@ -4,12 +4,32 @@
 #include <utility>
 #include <vector>
 
+#include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
+#include "base/user_data.h"
 #include "store/eviction.h"
 #include "store/keyspace.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc {
+
+bool Spiller::AwaitsSnapshot(const SampledKey& key) const {
+  const PartitionTable& table = *tier_->keyspace().TableOf(key.db, key.partition);
+  return table.owed_to != nullptr && key.entry->mark() != table.mark && !key.entry->is_backed() &&
+         table.owed_to->snapshot().is_behind() && !is_waiting_;
+}
+
+void Spiller::NoteStays(const Entry& entry) {
+  constexpr int64_t kQuietMs = 600'000;
+  Keyspace& keyspace = tier_->keyspace();
+  if (keyspace.now() < warn_at_) return;
+  warn_at_ = keyspace.now() + kQuietMs;
+  Log(LogLevel::kWarning,
+      "Memory is full of keys that cannot go to the disk tier, such as '%s' with %s, so "
+      "maxmemory-policy applies. Split them, or raise maxmemory or tier-max-value-size",
+      ShownData(entry.key()).c_str(), HumanBytes(keyspace.usage().EntryBytes(entry)).c_str());
+}
 
 Spiller::Freed Spiller::SpillOwn() {
   // Some keys cannot leave, and where the disk fails only backed ones can.
@@ -17,8 +37,14 @@ Spiller::Freed Spiller::SpillOwn() {
   using Spilled = KeyspaceTier::Spilled;
   for (int i = 0; i < kTriesMax; ++i) {
     Spilled spilled = Spilled::kStays;
-    const bool has_any = eviction_->ShowVictim(
-        [&](const SampledKey& key, uint64_t hash) { spilled = tier_->Spill(key, hash); });
+    const bool has_any = eviction_->ShowVictim([&](const SampledKey& key, uint64_t hash) {
+      // A key that has just come has its old age, until the command that wants it has run.
+      if (i < kTriesMax / 4 && key.entry->is_backed() &&
+          tier_->reads().WasFetched(key.db, {{}, hash, key.partition}))
+        return;
+      spilled = AwaitsSnapshot(key) ? Spilled::kStalled : tier_->Spill(key, hash);
+      if (spilled == Spilled::kStays && i + 1 == kTriesMax) NoteStays(*key.entry);
+    });
     if (!has_any) break;
     if (spilled == Spilled::kDone) return Freed::kOne;
     if (spilled == Spilled::kStalled) return Freed::kStalled;
@@ -26,8 +52,8 @@ Spiller::Freed Spiller::SpillOwn() {
   return Freed::kNone;
 }
 
-// The served keys and the copies get half of the memory each. So a partition that is read has more
-// than a copy, and a copy keeps what was written last.
+// The served keys, the copies and the available keys get equal shares of the memory. So a partition
+// that is read has more than a copy.
 Spiller::Freed Spiller::SpillOne() {
   if (tier_->reads().awaits_room()) return Freed::kStalled;
   Spiller* first = this;
@@ -38,8 +64,13 @@ Spiller::Freed Spiller::SpillOne() {
       std::swap(first, second);
     }
   }
-  Freed freed = first->SpillOwn();
+  OtherKeys* const others = eviction_->others();
+  const bool others_first =
+      others != nullptr && others->ShareOfBytes() > first->tier_->keyspace().usage().data_bytes();
+  Freed freed = others_first ? others->Spill() : Freed::kNone;
+  if (freed == Freed::kNone) freed = first->SpillOwn();
   if (freed == Freed::kNone && second != nullptr) freed = second->SpillOwn();
+  if (freed == Freed::kNone && others != nullptr && !others_first) freed = others->Spill();
   if (freed == Freed::kStalled) tier_->reads().AwaitRoom();
   // Nobody else frees a large value of the twin's in time.
   if (second != nullptr) tier_->keyspace().partitions().twin()->graveyard().Reclaim(64);
@@ -53,6 +84,10 @@ bool Spiller::RefusesWrites() {
   if (tier_->reads().StartEvicting()) return false;
   // Where any key may go and none of this shard's should, another shard or node makes room.
   if (eviction_->may_evict() && ScopeOf(eviction_->options().policy) == KeyScope::kAll)
+    return false;
+  // Their owner is at it, unless the excess grows.
+  if (eviction_->may_evict() && tier_->shared().is_mostly_available() &&
+      excess_bytes < tier_->shared().limit_bytes() / 8)
     return false;
   const MemoryBudget& budget = eviction_->budget();
   const auto is_full = [&] {
@@ -72,7 +107,7 @@ bool Spiller::HoldsWriters() const {
   const MemoryBudget& budget = eviction_->budget();
   if (reads.awaits_room() && budget.ExcessBytes() > budget.limit_bytes() / 32) return true;
   const Tier& shared = tier_->shared();
-  return reads.evicts() && shared.excess_bytes() > shared.options().disk_bytes_max / 64;
+  return reads.evicts() && shared.excess_bytes() > shared.limit_bytes() / 64;
 }
 
 void Spiller::Relieve(const SampledKey& newest) {
@@ -85,10 +120,12 @@ void Spiller::Relieve(const SampledKey& newest) {
   }
   const size_t bytes = keyspace.usage().data_bytes();
   least_bytes_ = std::min(least_bytes_, bytes);
-  if (bytes < least_bytes_ + kStepBytes && ++call_count_ < kCallsMax) return;
+  if (bytes < least_bytes_ + kStepBytes && ++call_count_ < kCallsMax && !is_overwhelmed_) return;
   const MemoryBudget& budget = eviction_->budget();
-  const size_t limit = budget.limit_bytes() + budget.uncounted_bytes();
-  const size_t used = budget.limited() ? AllocatedBytes() : 0;
+  const size_t limit =
+      budget.limited() ? budget.limit_bytes() + budget.uncounted_bytes() : memory_limit_bytes_;
+  const size_t used = limit == 0 ? 0 : AllocatedBytes();
+  is_overwhelmed_ = false;
   is_pressed_ = used > limit - limit / 64;
   // Other keyspaces do their share of what is too much.
   const size_t wanted =
@@ -97,11 +134,23 @@ void Spiller::Relieve(const SampledKey& newest) {
     keyspace.graveyard().Reclaim(kReclaimItems);
     const Freed freed = SpillOwn();
     if (freed == Freed::kOne) continue;
-    if (freed == Freed::kNone || used < limit + limit / 16) break;
-    tier_->shared().store().AwaitRoom();
+    is_overwhelmed_ = freed == Freed::kStalled && used >= limit + limit / 16;
+    break;
   }
-  least_bytes_ = keyspace.usage().data_bytes();
+  if (!is_overwhelmed_) least_bytes_ = keyspace.usage().data_bytes();
   call_count_ = 0;
+}
+
+void Spiller::WaitForDisk() {
+  is_waiting_ = true;
+  for (; is_overwhelmed_; Relieve()) tier_->shared().store().AwaitRoom();
+  is_waiting_ = false;
+}
+
+bool Spiller::MustPause() {
+  if (is_overwhelmed_ && !tier_->reads().awaits_room()) Relieve();
+  if (is_overwhelmed_) tier_->reads().AwaitRoom();
+  return is_overwhelmed_;
 }
 
 void Spiller::SpillByForce() {

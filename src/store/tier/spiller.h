@@ -25,22 +25,31 @@ class Spiller {
   // Both must outlive it.
   Spiller(KeyspaceTier* tier, Eviction* eviction) : tier_(tier), eviction_(eviction) {}
 
-  // Spills a key of this keyspace or of its twin.
+  // Spills a key of this keyspace, of its twin, or an available one.
   Freed SpillOne();
+  Freed SpillOwn();
   // Whether writes are refused, because the disk's share is full and nothing may be evicted.
   bool RefusesWrites();
   // Whether writes wait until a job of ColdReads has ended.
   bool HoldsWriters() const;
 
   // For who adds keys without being admitted as a client is, between two of them: keeps the process
-  // within maxmemory, and blocks if the disk is far behind. `newest`, if given, goes before all others.
+  // within maxmemory. `newest`, if given, goes before all others.
   void Relieve(const SampledKey& newest = {});
+  // The disk may be too far behind for that. Then the caller blocks here, or else adds no keys until
+  // the next job of ColdReads has ended, and asks again.
+  void WaitForDisk();
+  bool MustPause();
+  // In place of the budget's limit, for a keyspace that belongs to no shard.
+  void set_memory_limit_bytes(size_t bytes) { memory_limit_bytes_ = bytes; }
   // For TierOptions::Forced.
   void SpillByForce();
   void NoteCommandRuns() { has_run_ = true; }
 
  private:
-  Freed SpillOwn();
+  // A key that a snapshot has yet to save would only move into its buffer.
+  bool AwaitsSnapshot(const SampledKey& key) const;
+  void NoteStays(const Entry& entry);
 
   KeyspaceTier* tier_;
   Eviction* eviction_;
@@ -48,6 +57,10 @@ class Spiller {
   size_t least_bytes_ = 0;
   size_t call_count_ = 0;
   bool is_pressed_ = false;
+  bool is_overwhelmed_ = false;
+  bool is_waiting_ = false;  // in WaitForDisk, so no snapshot can go on
+  size_t memory_limit_bytes_ = 0;
+  UnixMs warn_at_{};
   bool has_run_ = true;  // a command, since SpillByForce
 };
 

@@ -3,6 +3,7 @@
 // Tier: what the shards of a process share of the disk tier (README.md): the store, the settings and
 // the count of bytes. ColdTable: the rows of one PartitionTable.
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "store/tier/cold_filter.h"
 #include "store/tier/cold_row.h"
 #include "store/tier/cold_store.h"
+#include "torc/env.h"
 #include "torc/status.h"
 
 namespace torc {
@@ -27,6 +29,7 @@ struct TierOptions {
   std::string directory = "tier";
   int64_t value_bytes_max = 4 << 20;  // a value that takes more memory stays there
   int64_t read_threads = 8;
+  int64_t listed_keys_max = 1'000'000;  // KEYS reads no more from the disk
   Forced forced = Forced::kNone;
 };
 
@@ -46,8 +49,10 @@ struct ColdTable {
   Tier* tier = nullptr;
   uint64_t id = 0;  // never used again
   ColdFilter filter{};
+  uint64_t row_expiries = 0;
   uint64_t row_bytes = 0;
-  uint64_t cold_bytes = 0;  // of the rows whose keys are not in memory too
+  uint64_t cold_bytes = 0;      // of the rows whose keys are not in memory too
+  uint64_t resident_bytes = 0;  // about what those keys still take in memory
   // No such row has an earlier deadline.
   int64_t earliest_ms = kNoColdDeadline;
   // The same among those that have left memory since the last search for due rows began.
@@ -88,11 +93,34 @@ class Tier {
   // These change a table's bytes and the sums together.
   void AddRowBytes(ColdTable* table, int64_t bytes);
   void AddColdBytes(ColdTable* table, int64_t bytes);
+  void AddResidentBytes(ColdTable* table, int64_t bytes);
   uint64_t row_bytes() const { return row_bytes_.load(std::memory_order_relaxed); }
   uint64_t cold_bytes() const { return cold_bytes_.load(std::memory_order_relaxed); }
-  // By how much the cold keys exceed maxdisk; negative: they are below it.
-  int64_t excess_bytes() const {
-    return static_cast<int64_t>(cold_bytes()) - options_->disk_bytes_max;
+  // What cold keys may take: maxdisk, or less if memory cannot keep track of so many.
+  int64_t limit_bytes() const {
+    return std::min(options_->disk_bytes_max, indexed_bytes_max_.load());
+  }
+  // Now and then: they may keep three quarters of this memory; 0: any.
+  void FitInto(size_t memory_bytes);
+  // By how much they exceed the limit; negative: they are below it.
+  int64_t excess_bytes() const { return static_cast<int64_t>(cold_bytes()) - limit_bytes(); }
+  // The share of cold_bytes that available keys have, as far as they may be evicted.
+  void NoteAvailableBytes(uint64_t bytes) { available_bytes_ = bytes; }
+  bool is_mostly_available() const { return available_bytes_ > cold_bytes() / 2; }
+  // Grows whenever reads have ended that somebody has waited for.
+  uint64_t wake_count() const { return wake_count_; }
+  void NoteWake() { ++wake_count_; }
+  // The error of a KEYS that would read so many; empty if it may.
+  std::string RefusalToList(uint64_t key_count) const;
+
+  // Where data that is on its way to the tier may wait. Nothing there outlives the process.
+  void SetSpool(Disk* disk, std::string directory) {
+    spool_disk_ = disk;
+    spool_directory_ = std::move(directory);
+  }
+  Disk* spool_disk() const { return spool_disk_; }
+  std::string NewSpoolPath() {
+    return spool_directory_ + "/spool-" + std::to_string(++spool_count_);
   }
 
   // Counts a failed read, and logs the first ones.
@@ -112,7 +140,14 @@ class Tier {
   std::atomic<uint64_t> last_snapshot_id_;
   std::atomic<uint64_t> row_bytes_{0};
   std::atomic<uint64_t> cold_bytes_{0};
+  std::atomic<uint64_t> resident_bytes_{0};
+  std::atomic<int64_t> indexed_bytes_max_{INT64_MAX};
+  std::atomic<uint64_t> available_bytes_{0};
+  std::atomic<uint64_t> wake_count_{0};
   std::atomic<uint64_t> read_errors_{0};
+  Disk* spool_disk_ = nullptr;
+  std::string spool_directory_;
+  std::atomic<uint64_t> spool_count_{0};
   std::optional<KeptTier> kept_;  // last: its tables use the rest
 };
 

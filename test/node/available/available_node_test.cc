@@ -168,7 +168,7 @@ TEST_CASE("available keys are listed by slot, also after the hash seed has chang
   Turn(node.get());
   lone.shard.options().keyspace.hash_seed = 77;
   KeyspaceStats stats;
-  node->Follow(lone.shard.options(), &stats);
+  node->Follow(lone.shard.options(), false, &stats);
   std::vector<std::string> keys;
   for (int slot = 0; slot < kSlotCount;) slot = node->List(DbIndex(), slot, 3, UnixMs(1), &keys);
   CHECK(std::ranges::is_permutation(keys, ManyKeys()));

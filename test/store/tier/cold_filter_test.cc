@@ -48,5 +48,28 @@ TEST_CASE(
   CHECK(!filter.Find(kHash + 1));
 }
 
+TEST_CASE("an image has the rows of its instant, whatever becomes of the filter") {
+  Rng rng(5);
+  std::vector<uint64_t> hashes(40'000);
+  auto filter = std::make_unique<ColdFilter>();
+  for (uint64_t& hash : hashes) {
+    hash = rng.Next();
+    filter->Add(hash, SizeByHash(hash));
+  }
+  const auto image = filter->TakeImage();
+  ColdFilter copy;
+  REQUIRE(copy.AddRun(image->TakeRun()));
+  for (size_t i = 0; i < 100; ++i) {
+    filter->Remove(hashes[i], SizeByHash(hashes[i]));
+    for (int added = 0; added < 3; ++added) filter->Add(rng.Next(), RowSize::kSmall);
+  }
+  filter.reset();
+  for (std::string run = image->TakeRun(); !run.empty(); run = image->TakeRun()) copy.AddRun(run);
+  CHECK(copy.size() == hashes.size());
+  CHECK(std::ranges::all_of(hashes,
+                            [&](uint64_t hash) { return copy.Find(hash) == SizeByHash(hash); }));
+  CHECK(!copy.AddRun("four"));
+}
+
 }  // namespace
 }  // namespace torc

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "store/tier/keyspace_tier.h"
 #include "types/search/index/index_view.h"
 
 namespace torc {
@@ -163,7 +164,12 @@ bool ShardIndexes::IsRefreshed(ShardIndex& index, UnixMs now) {
 
 bool ShardIndexes::WorkOn(ShardIndex& index, const std::function<bool()>& is_over, bool is_full) {
   for (const PartitionId partition : partitions_) {
-    while (!is_full && !IsScanned(index, partition, keyspace_->now())) {
+    while (!is_full && !index.part(partition).is_scanned) {
+      const WantedRows next{.position = index.part(partition).scan_position, .with_values = true};
+      const KeyspaceTier* const tier = keyspace_->tier();
+      if (tier != nullptr && tier->reads().AwaitsRows(index.spec().db, partition, next))
+        return true;
+      IsScanned(index, partition, keyspace_->now());
       if (is_over()) return true;
     }
   }

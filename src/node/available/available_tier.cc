@@ -1,0 +1,127 @@
+#include "node/available/available_tier.h"
+
+#include <absl/container/flat_hash_set.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "available/message.h"
+#include "command/tier/readiness.h"
+#include "node/txn/call_keys.h"
+
+namespace torc::cluster {
+
+AvailableTier::AvailableTier(AvailableValues* values, Tier* tier, std::function<void()> wake)
+    : values_(values) {
+  Eviction* const eviction = values->services().eviction;
+  KeyspaceTier::Attach(
+      std::make_unique<KeyspaceTier>(&values->keyspace(), eviction, tier, std::move(wake)));
+  tier_ = values->keyspace().tier();
+  tier_->SetAvailable([values](DbIndex db, std::string_view key) {
+    values->Evict({key, db.value()});
+  });
+  // As in memory, the leader evicts for all.
+  eviction->set_spared([&layout = values->coordinator().layout()](PartitionId partition) {
+    const size_t i = partition.value();
+    return i >= layout.owners.size() || layout.owners[i].empty() ||
+           layout.owners[i][0] != layout.self;
+  });
+}
+
+void AvailableTier::Configure(size_t memory_limit_bytes, bool is_removable) {
+  spiller().set_memory_limit_bytes(memory_limit_bytes);
+  values_->services().eviction->Suspend(!is_removable);
+}
+
+bool AvailableTier::Turn() {
+  const bool was_awaited = tier_->reads().has_finished() && tier_->reads().Finish() != 0;
+  if (tier_->shared().excess_bytes() > 0) tier_->reads().StartEvicting();
+  return was_awaited;
+}
+
+void AvailableTier::Tick() {
+  const Keyspace& keyspace = values_->keyspace();
+  uint64_t bytes = 0;
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    for (int i = 0; i < keyspace.options().partition_count; ++i) {
+      const ColdTablePtr& cold = keyspace.TableOf(db, PartitionId(static_cast<uint16_t>(i)))->cold;
+      if (cold != nullptr) bytes += cold->cold_bytes;
+    }
+  }
+  tier_->shared().NoteAvailableBytes(values_->services().eviction->is_suspended() ? 0 : bytes);
+  tier_->reads().Tick(true);
+  if (tier_->shared().options().forced == TierOptions::Forced::kNone) return;
+  spiller().NoteCommandRuns();
+  spiller().SpillByForce();
+}
+
+void AvailableTier::LoadAll() {
+  Keyspace& keyspace = values_->keyspace();
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    Words keys;
+    keyspace.ForEach(db, [&](const Entry& entry) { keys.emplace_back(entry.key()); },
+                     {.reads_values = false});
+    for (const std::string& text : keys) {
+      const KeyRef key = keyspace.Ref(text);
+      Entry* const entry = keyspace.Peek(db, key).entry;
+      if (entry->is_backed()) tier_->Unback(*keyspace.TableOf(db, key.partition), entry);
+    }
+  }
+}
+
+ColdReads::Need AvailableTier::NeedOf(DbIndex db, const Command& command, Argv argv) {
+  using Need = ColdReads::Need;
+  if (command.full_name == "object|tier") return Need::kNone;
+  const bool is_held = command.Has(kDenyOom) && (spiller().MustPause() || spiller().HoldsWriters());
+  Need need = is_held ? Need::kWait : Need::kNone;
+  for (const CallKey& key : KeysOfCall(command, db, argv))
+    need = std::max(need, tier_->reads().Want(key.db, values_->keyspace().Ref(key.text),
+                                              FetchCauseOf(command)));
+  tier_->reads().Submit();
+  if (need == Need::kWait) tier_->reads().NoteWaiter(0);
+  return need;
+}
+
+bool AvailableTier::AwaitsValueOf(std::string_view name) {
+  const available::KeyName key = available::PartsOf(name).key;
+  return tier_->reads().Want(DbIndex(key.db), values_->keyspace().Ref(key.text)) ==
+         ColdReads::Need::kWait;
+}
+
+bool AvailableTier::Awaits(std::string_view payload) {
+  using What = available::Message::Kind;
+  if (spiller().MustPause()) return true;
+  const auto message =
+      tier_->shared().cold_bytes() == 0 ? std::nullopt : available::DecodeMessage(payload);
+  if (!message) return false;
+  bool waits = false;
+  for (const auto& [name, item] : message->items) waits |= AwaitsValueOf(name);
+  for (const available::Scope& scope : message->scopes) waits |= AwaitsValueOf(scope.name);
+  // Repair sends what the other node lacks.
+  absl::flat_hash_set<uint64_t> theirs;
+  for (const available::Summary& summary : message->summaries) theirs.insert(summary.digest);
+  const auto look = [&](const available::ItemTable::Entry& entry) {
+    if (entry.is_lent && !theirs.contains(entry.digest)) waits |= AwaitsValueOf(entry.name);
+    return true;
+  };
+  const available::ItemTable& table = values_->coordinator().table();
+  if (message->kind == What::kWant)
+    std::ranges::for_each(table.FindAll(Slot(message->place), message->digests), look);
+  if (message->kind == What::kSummaries)
+    table.ForEachInLeaves(Slot(message->place), message->leaf_count, message->leaves, look);
+  tier_->reads().Submit();
+  return waits;
+}
+
+void AvailableTier::ReadAhead(available::ItemTable::Cursor cursor, size_t bytes_goal) {
+  constexpr size_t kItemsPerWalk = 16;
+  for (size_t bytes = 0; cursor.slot < kSlotCount && bytes < bytes_goal;) {
+    for (const auto& entry : values_->coordinator().table().Walk(&cursor, kItemsPerWalk)) {
+      bytes += entry.name.size() + entry.encoded_bytes;
+      if (entry.is_lent) AwaitsValueOf(entry.name);
+    }
+  }
+  tier_->reads().Submit();
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,44 @@
+// AvailableTier: the values of available keys in the disk tier (store/tier/README.md). Names and
+// versions stay in memory, so comparing with other nodes reads nothing. Under AvailableNode's lock.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "node/available/available_values.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc::cluster {
+
+class AvailableTier {
+ public:
+  // Both must outlive it, and the values have no keys yet. `wake` asks for a Turn, from any thread.
+  AvailableTier(AvailableValues* values, Tier* tier, std::function<void()> wake);
+
+  void Configure(size_t memory_limit_bytes, bool is_removable);
+  Spiller& spiller() { return tier_->spiller(); }
+  bool is_crowded() const { return tier_->reads().is_crowded(); }
+
+  // Acts on reads that have ended. True if a shard has waited for one.
+  bool Turn();
+  // Expiry and eviction.
+  void Tick();
+  // Brings all values into memory and erases their rows, which depend on the hash seed.
+  void LoadAll();
+
+  // --- These begin to read what is needed of the disk
+  ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
+  // True: the frame should wait for a later turn.
+  bool Awaits(std::string_view payload);
+  // The next piece of a snapshot.
+  void ReadAhead(available::ItemTable::Cursor cursor, size_t bytes_goal);
+
+ private:
+  bool AwaitsValueOf(std::string_view name);
+
+  AvailableValues* values_;
+  KeyspaceTier* tier_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,74 @@
+#include "persist/cold_import.h"
+
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "persist/cold_codec.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc {
+namespace {
+
+struct ListedTable {
+  uint64_t db = 0;
+  uint64_t id = 0;
+  uint64_t row_count = 0;
+};
+
+Status ImportRow(const ColdImport& source, ColdReader& archive, DbIndex db, const RowName& name,
+                 const ColdRow& head) {
+  std::string body;
+  std::optional<ColdRow> row = head;
+  if (head.value.empty()) {
+    TORC_RETURN_IF_ERROR(ReadRow(archive, name, RowSize::kLarge, &body));
+    row = ColdRow::Parse(body);
+  }
+  const KeyRef key = source.owner_of(PartitionId(0)).Ref(name.key);
+  Keyspace& owner = source.owner_of(key.partition);
+  const TypeOps* const ops = row ? (*source.types)[static_cast<size_t>(row->type)] : nullptr;
+  if (!row || ops == nullptr || owner.Peek(db, key)) return DamagedRow();
+  Entry* const entry = RdbColdCodec().decode(*ops, name.key, *row, owner.options().limits);
+  if (entry == nullptr) return DamagedRow();
+  owner.Adopt(db, key, entry);
+  if (KeyspaceTier* const tier = owner.tier()) {
+    tier->spiller().Relieve({db, key.partition, entry});
+    tier->spiller().WaitForDisk();
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status ImportColdKeys(const ColdImport& source) {
+  constexpr uint64_t kKeysPerNote = 4096;
+  ByteReader list(source.listed);
+  const uint64_t id = list.U64();
+  std::vector<ListedTable> tables;
+  uint64_t total = 0;
+  while (list.ok() && list.remaining() > 0) {
+    tables.push_back({list.Varint(), list.Varint(), list.Varint()});
+    total += tables.back().row_count;
+    if (tables.back().db >= static_cast<uint64_t>(source.databases))
+      return Status::Corruption("it has a database beyond those that 'databases' allows");
+  }
+  if (!list.ok()) return Status::Corruption("the list of its tables is damaged");
+  const auto archive = source.open(source.path, id);
+  if (!archive.ok()) return archive.status();
+  uint64_t done = 0;
+  for (const ListedTable& table : tables) {
+    const uint64_t end = done + table.row_count;
+    Status imported;
+    const auto take = [&](const RowName& name, const ColdRow& head) {
+      imported = ImportRow(source, **archive, DbIndex(static_cast<uint32_t>(table.db)), name, head);
+      if (++done % kKeysPerNote == 0) source.note_progress(done, total);
+      return imported.ok();
+    };
+    TORC_RETURN_IF_ERROR(ScanHeads(**archive, table.id, {}, take));
+    TORC_RETURN_IF_ERROR(imported);
+    if (done != end) return Status::Corruption("it lacks keys");
+  }
+  return Status::Ok();
+}
+
+}  // namespace torc

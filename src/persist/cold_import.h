@@ -1,0 +1,28 @@
+// Loads the keys that a checkpoint has in an archive (cold_export.h). That is needed only if the disk
+// tier does not have them any more, or is switched off.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "persist/rdb_loader.h"
+#include "store/tier/cold_store.h"
+
+namespace torc {
+
+struct ColdImport {
+  std::string_view listed;  // the value of the checkpoint's field
+  std::string path;
+  OpenColdArchive open;
+  const TypeTable* types = nullptr;
+  RdbLoader::OwnerOf owner_of;
+  int64_t databases = 1;
+  std::function<void(uint64_t done, uint64_t total)> note_progress;
+};
+
+// Blocks. kCorruption: the archive does not have exactly the keys that are listed.
+Status ImportColdKeys(const ColdImport& source);
+
+}  // namespace torc
