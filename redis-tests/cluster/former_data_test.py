@@ -4,6 +4,7 @@
 former_data_test.py --server PATH                  with every folder below former/
 former_data_test.py --server PATH --write NAME     makes such a folder with this server
 former_data_test.py --server PATH --write NAME --available      the same of available keys, below former_available/
+former_data_test.py --server PATH --write NAME --tier           with a base that has an archive, below former_tier/
 
 Whoever changes how a node's files are written adds a folder in the same commit, made by the server of before it.
 """
@@ -23,6 +24,7 @@ from released_test import COMMANDS, LIBRARY, data_of, differences, words_of  # n
 
 FORMER = os.path.join(HERE, "former")
 FORMER_AVAILABLE = os.path.join(HERE, "former_available")
+FORMER_TIER = os.path.join(HERE, "former_tier")
 AVAILABLE_WRITES = ("SET cart:s text EXAT 4000000000", "INCRBY cart:n 7", "HSET cart:h a 1 b 2", "HDEL cart:h a", "SADD cart:m x y",
                     "PEXPIREAT cart:m 4000000000000", "ZADD cart:z 1.5 one")
 AVAILABLE_READS = ("GET cart:s", "EXPIRETIME cart:s", "GET cart:n", "HGETALL cart:h", "SMEMBERS cart:m", "PEXPIRETIME cart:m",
@@ -84,14 +86,16 @@ def fill(link):
             pass  # keys in several slots
 
 
-def write(binary, folder):
-    cluster = cluster_of_one(binary)
+def write(binary, folder, has_tier):
+    cluster = cluster_of_one(binary, *(["maxmemory 100mb", "maxdisk 1gb", "tier-debug-spill all"] if has_tier else []))
     node = cluster.nodes[0]
     try:
         cluster.start()
         cluster.wait_ok()
         link = Link(node.port)
         fill(link)
+        if has_tier:
+            link.ask("CONFIG", "SET", "tier-debug-spill", "no")
         for _ in range(FILLERS):
             link.ask("SET", "filler", "x" * FILLER_BYTES)
         end = time.monotonic() + 60
@@ -100,7 +104,8 @@ def write(binary, folder):
                 sys.exit("the log does not begin anew:\n" + node.log())
             link.ask("SET", "filler", "short")
             time.sleep(0.01)  # one step of a bounded poll
-        fill(link)  # behind the base
+        if not has_tier:  # else its rows would be overwritten
+            fill(link)  # behind the base
         keep(node, data_of(link), folder)
     finally:
         cluster.stop()
@@ -129,14 +134,16 @@ def main():
     parser.add_argument("--server", required=True)
     parser.add_argument("--write", metavar="NAME")
     parser.add_argument("--available", action="store_true")
+    parser.add_argument("--tier", action="store_true")
     options = parser.parse_args()
     binary = os.path.abspath(options.server)
     if options.write:
-        folder = os.path.join(FORMER_AVAILABLE if options.available else FORMER, options.write)
+        folder = os.path.join(FORMER_AVAILABLE if options.available else FORMER_TIER if options.tier else FORMER, options.write)
         os.makedirs(folder)
-        (write_available if options.available else write)(binary, folder)
+        write_available(binary, folder) if options.available else write(binary, folder, options.tier)
         return
-    folders = [os.path.join(parent, name) for parent in (FORMER, FORMER_AVAILABLE) for name in sorted(os.listdir(parent))]
+    folders = [os.path.join(parent, name) for parent in (FORMER, FORMER_AVAILABLE, FORMER_TIER)
+               for name in sorted(os.listdir(parent))]
     wrong = [line for folder in folders for line in compare(binary, folder)]
     if wrong or not folders:
         sys.exit("\n".join(wrong) or "there is nothing to compare with")
