@@ -5,6 +5,7 @@
 
 #include "node/txn/receipts.h"
 #include "sim/driver/sim_net.h"
+#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster::sim {
 DriverProcess::DriverProcess(DriverWorld* world, size_t machine)
@@ -57,6 +58,9 @@ void DriverProcess::MakeShards() {
     side.events = NewSimLoop(world_, machine_, [this, i] { Wake(i); });
     side.loop = std::make_unique<ShardLoop>(side.events.get(), side.shard, &server_options_);
     tables.push_back(&side.loop->clients());
+    if (tier_ == nullptr) continue;
+    KeyspaceTier::Attach(std::make_unique<KeyspaceTier>(
+        &side.shard->keyspace(), &side.shard->eviction(), &tier_->tier(), [this, i] { Wake(i); }));
   }
   for (size_t i = 0; i < sides_.size(); ++i) {
     sides_[i].clients = std::make_unique<AllClients>(tables, i);
@@ -105,6 +109,8 @@ void DriverProcess::MakeGroups() {
         .snapshots = &snapshots_,
         .disk = disk_,
         .queue = &snapshot_queue_,
+        .open_archive = [this](const std::string& path,
+                               uint64_t id) { return tier_->OpenArchive(path, id); },
         .run_alone =
             [this, &side](std::function<void()> work) {
               pool_ == nullptr ? work() : side.loop->RunAlone(std::move(work));
@@ -137,6 +143,7 @@ Status DriverProcess::Start() {
       consensus_->Recover([&first](const std::string& path) { return first.LoadBase(path); },
                           [&first](ToShard message) { first.Recover(std::move(message)); }));
   first.EndRecovery();
+  if (tier_ != nullptr) tier_->tier().kept().reset();
   TORC_RETURN_IF_ERROR(
       consensus_->Start([&first](const SharedChange& change) { first.FollowText(change); }));
   first.AwaitClusterMap();

@@ -16,6 +16,7 @@
 #include "node/shard/shard_groups.h"
 #include "sim/driver/sim_host.h"
 #include "sim/driver/sim_socket.h"
+#include "sim/driver/sim_tier.h"
 #include "support/test_shard.h"
 #include "wal/null_disk.h"
 
@@ -84,6 +85,8 @@ class DriverProcess {
   ClusterClock clock_{&host_, [this] { return host_.Mono(); }};
   NullDisk null_disk_;
   Disk* disk_;
+  std::unique_ptr<SimTier> tier_ =
+      world_->has_tier ? std::make_unique<SimTier>(world_, machine_) : nullptr;
   TestShard first_shard_;
   std::vector<std::unique_ptr<Shard>> other_shards_;
   SharedNodeState shared_state_;

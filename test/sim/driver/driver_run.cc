@@ -1,5 +1,6 @@
 #include "sim/driver/driver_run.h"
 
+#include <array>
 #include <optional>
 
 #include "sim/driver/bulk_writer.h"
@@ -107,7 +108,17 @@ DriverClients::Mix MixOf(Workload workload) {
   return {};
 }
 
+Workload WorkloadWithTier(uint64_t seed) {
+  constexpr uint64_t kSeedsPerLongLog = 20;
+  constexpr std::array kOthers = {
+      Workload::kOneSlot, Workload::kTransactions, Workload::kForwarding, Workload::kElections,
+      Workload::kMembers, Workload::kQueries,      Workload::kHotKeys};
+  return seed % kSeedsPerLongLog == 0 ? Workload::kLongLogs : kOthers[seed % kOthers.size()];
+}
+
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
+  const bool has_tier = workload == Workload::kTier;
+  if (has_tier) workload = WorkloadWithTier(seed);
   const bool queries = workload == Workload::kQueries;
   const bool has_hot_keys = workload == Workload::kHotKeys;
   if (queries || has_hot_keys) workload = Workload::kTransactions;
@@ -115,6 +126,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   if (has_sites) workload = Workload::kForwarding;
   Simulation it(seed, [=](DriverWorld* world) {
     Choose(workload, world);
+    world->has_tier = has_tier;
     if (has_hot_keys) {
       world->reads_by_lease = true;
       world->options.live.hot_key_reads_per_s = 1;

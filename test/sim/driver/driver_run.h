@@ -24,6 +24,7 @@ enum class Workload : uint8_t {
   kQueries,  // as kTransactions, and IndexClients
   kSites,    // as kForwarding, in far zones, with preferred leaders, witnesses and readers
   kHotKeys,  // as kTransactions, and readers that hold leases of a few keys
+  kTier,     // one of the others, by the seed, with a disk tier (sim_tier.h)
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

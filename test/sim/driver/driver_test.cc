@@ -20,6 +20,7 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
     sum.queries_ok += result.queries_ok;
     sum.forwarded += result.forwarded;
     sum.hot_key_hits += result.hot_key_hits;
+    sum.cold_reads += result.cold_reads;
     sum.thread_moves += result.thread_moves;
     sum.breaks += result.breaks;
   }
@@ -59,6 +60,12 @@ TEST_CASE_FIXTURE(Quiet, "nodes in far zones, with witnesses and readers, break 
 
 TEST_CASE_FIXTURE(Quiet, "no read under the lease of a hot key is stale under random faults") {
   CHECK(Play(Workload::kHotKeys, 2).hot_key_hits > 50);
+}
+
+TEST_CASE_FIXTURE(Quiet, "keys in a disk tier break no rule under random faults") {
+  const DriverResult sum = Play(Workload::kTier, 3);
+  CHECK(sum.operations_ok > sum.operations / 3);
+  CHECK(sum.cold_reads > 1000);
 }
 
 TEST_CASE_FIXTURE(Quiet, "lost and late frames, and members that change, break no rule") {

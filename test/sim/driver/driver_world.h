@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -38,6 +39,7 @@ inline size_t MachineAt(std::string_view host) {
 // What outlives a process.
 struct DriverMachine {
   std::unique_ptr<torc::SimDisk> disk = std::make_unique<torc::SimDisk>();
+  std::map<std::string, std::string, std::less<>> kept_rows;  // of the disk tier
   NodeClock clock;
   uint32_t boot = 0;  // counts losses of power
   uint32_t life = 0;  // counts processes that have ended
@@ -123,6 +125,8 @@ class DriverWorld {
   uint64_t thread_moves = 0;     // likewise
   // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
   bool drops_stale_copies = false;
+  bool has_tier = false;
+  uint64_t cold_reads = 0;
   uint64_t dropped_count = 0;
   uint64_t frame_count = 0;    // but for gossip
   int64_t command_cpu_us = 0;  // the CPU time that shards report; no time passes for it

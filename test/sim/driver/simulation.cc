@@ -105,6 +105,7 @@ DriverResult Simulation::Finish(Losses losses) {
   result.violation = world.violation();
   result.trace = world.trace();
   result.forwarded = world.forwarded_count;
+  result.cold_reads = world.cold_reads;
   result.hot_key_hits = world.hot_key_hits;
   result.thread_moves = world.thread_moves;
   result.copies_dropped = world.dropped_count;
