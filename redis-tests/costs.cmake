@@ -10,7 +10,8 @@ torc_full_only(redis_durability_kill_everysec redis_durability_kill_no redis_ans
 # The default check takes vector sets through reloads and the log in redis_differential_newer_log.
 torc_full_only(redis_operations_vector_set)
 # The default check has the engine's tests of the disk tier, redis_tier and redis_differential_tier_random.
-torc_full_only(redis_differential_tier_all redis_durability_kill_tier redis_cluster_faults_tier redis_operations_tier)
+torc_full_only(redis_differential_tier_all redis_durability_kill_tier redis_cluster_faults_tier redis_cluster_kill_tier
+  redis_operations_tier)
 # redis_cluster_operators restarts nodes one after the other too.
 torc_full_only(redis_cluster_rolling_restart)
 # These take minutes. The default check has redis_versions and redis_migrate for the formats, and the other tests of utils/import.
