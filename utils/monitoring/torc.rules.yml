@@ -64,6 +64,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not write or read its disk tier"
 
+      - alert: TorcTierSlow
+        expr: rate(torc_tier_write_stalls_total[5m]) > 50
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk tier of {{ $labels.instance }} does not keep up with the writes"
+
       - alert: TorcMemoryOverLimit
         expr: redis_current_eviction_exceeded_time_ms > 10000
         for: 1m

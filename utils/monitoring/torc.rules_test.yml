@@ -100,7 +100,7 @@ tests:
           - exp_labels: {severity: warning, job: torc, instance: b}
             exp_annotations: {summary: "b has been above maxmemory for more than 10 s: eviction does not keep up"}
 
-  - name: a disk tier that is nearly full, and one that fails
+  - name: a disk tier that is nearly full, one that fails, and one that is slow
     interval: 1m
     input_series:
       - {series: 'redis_memory_used_bytes{job="torc", instance="a"}', values: 100x15}
@@ -110,8 +110,15 @@ tests:
       - {series: 'redis_instance_info{job="torc", instance="a", maxmemory_policy="noeviction"}', values: 1x15}
       - {series: 'torc_tier_read_errors_total{job="torc", instance="a"}', values: 3x15}
       - {series: 'torc_tier_read_errors_total{job="torc", instance="b"}', values: 0x10 1x5}
+      - {series: 'torc_tier_write_stalls_total{job="torc", instance="a"}', values: 0+100x15}
+      - {series: 'torc_tier_write_stalls_total{job="torc", instance="c"}', values: 0+9000x15}
     alert_rule_test:
       - {eval_time: 15m, alertname: TorcMemoryNearLimit}
+      - eval_time: 15m
+        alertname: TorcTierSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: torc, instance: c}
+            exp_annotations: {summary: The disk tier of c does not keep up with the writes}
       - eval_time: 15m
         alertname: TorcTierNearLimit
         exp_alerts:
