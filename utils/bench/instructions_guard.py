@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Whether the main commands take more instructions than they did: user space, pipeline 16, counted by callgrind.
 
-utils/bench/instructions_guard.py SERVER [--update | --cluster | --available | --replicated | --scripts | --beside FORMER]
+utils/bench/instructions_guard.py SERVER [--update | --cluster | --available | --tier | --replicated | --scripts |
+                                          --beside FORMER]
 
 Compares with instructions.json beside it, and fails if a command takes 2 % more in the best of three tries.
 A SET over all slots of a cluster of three is counted at its leader and at a follower. It may take 5 % more, since it depends on
@@ -9,6 +10,7 @@ how the threads of three processes meet.
 --update writes the new figures there.
 --cluster compares a GET with that of a cluster's only node instead, which has one partition like the single server.
 --available compares SET and GET on such a node: without available keys, beside them, and on them.
+--tier compares them on a single server: without a limit, with maxmemory, and with a disk tier too.
 --replicated compares only that SET.
 --scripts compares a one-key EVAL with 1, 2 and 4 threads instead, with and without a pipeline. It counts all threads.
 --beside compares with another build instead, as a single server and as such a node, and fails at 1 % more.
@@ -239,6 +241,13 @@ def compare_available(server: str) -> None:
             print(f"{command}, {name:30}{plain[command]:7}{count:7}{count / plain[command]:7.2f}", flush=True)
 
 
+def compare_tier(server: str) -> None:
+    more: list[str] = []
+    for setting in (("--threads", "1"), ("--maxmemory", "1gb"), ("--maxdisk", "1gb")):
+        more += setting
+        print(f"{' '.join(more):45}", measure(server, ("SET", "GET"), more), flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
@@ -246,6 +255,7 @@ def main() -> None:
     instead.add_argument("--update", action="store_true")
     instead.add_argument("--cluster", action="store_true")
     instead.add_argument("--available", action="store_true")
+    instead.add_argument("--tier", action="store_true")
     instead.add_argument("--replicated", action="store_true")
     instead.add_argument("--scripts", action="store_true")
     instead.add_argument("--beside", metavar="FORMER")
@@ -258,6 +268,8 @@ def main() -> None:
         return
     if options.available:
         return compare_available(server)
+    if options.tier:
+        return compare_tier(server)
     if options.scripts:
         return compare_threads(server)
     if options.beside:
