@@ -1,5 +1,5 @@
 // Loads the keys that a checkpoint has in an archive (cold_export.h). That is needed only if the disk
-// tier does not have them any more, or is switched off.
+// tier lacks them, or is switched off.
 #pragma once
 
 #include <cstdint>
