@@ -265,6 +265,9 @@ class ClusterBackupTest(Backups):
                         ("HPEXPIREAT", "cart:hash", far_ms, "FIELDS", 1, "b"), ("ZADD", "cart:zset", 0.1, "x", "-inf", "y"),
                         ("SET", "cart:gone", 1), ("DEL", "cart:gone")):
             client.call(*command)
+        context = client.call("GETVERSIONS", "cart:text")[0]
+        for value in ("", "b c", "a"):
+            client.call("SETVERSION", "cart:text", context, value, "KEEPTTL")
 
         def seen(ask):
             return [ask("GET", "cart:empty"), ask("GET", "cart:text"), ask("PEXPIRETIME", "cart:text"), ask("GET", "cart:count"),
@@ -278,13 +281,14 @@ class ClusterBackupTest(Backups):
         before = seen(of_cluster)
         self.run_tool("save", place(cluster.nodes[0]), self.file)
         self.assertIn("7 keys in database 0", self.run_tool("check", self.file))
-        self.run_tool("restore", self.file, place(single))
-        self.assertEqual(seen(single.ask), before)
+        self.assertIn("1 keys with concurrent values", self.run_tool("restore", self.file, place(single)))
+        self.assertEqual((seen(single.ask), single.ask("DBSIZE")), (before, 7))
         for command in (("DEL", "strong"), ("SADD", "cart:set", "later"), ("INCR", "cart:count"), ("SET", "cart:gone", 2)):
             client.call(*command)
         self.assertIn("available keys already", self.run_tool("restore", self.file, place(cluster.nodes[1]), status=1))
         self.assertIn("7 keys are restored", self.run_tool("restore", self.file, place(cluster.nodes[1]), "--replace"))
         self.assertEqual(seen(of_cluster), before)
+        self.assertCountEqual(client.call("GETVERSIONS", "cart:text")[1], [b"a", b"", b"b c"])
 
     def test_all_nodes_are_of_one_moment(self):
         cluster, target = self.cluster(), self.node()

@@ -11,11 +11,14 @@ from copying.target import Refusal, Target
 
 MEMBERS_AT_ONCE = 500
 READ_TRIES = 3
+# In each database of a backup: a hash with the concurrent values of strings, in hexadecimal, that of GET first.
+SIBLINGS = b"\0torc-backup:siblings"
 # By type: how a value is written.
 WRITES = {"string": "SET", "set": "SADD", "hash": "HSET", "zset": "ZADD"}
 
 Words = tuple[Any, ...]  # a command whose second word is its key
 Rules = dict[int, tuple[bytes, ...]]  # prefixes, by database
+Siblings = dict[tuple[int, bytes], list[bytes]]  # by database and key
 
 
 class Value(NamedTuple):
@@ -106,7 +109,33 @@ def gather(source: Place, rules: Rules, scratch: Address) -> None:
             keys = [key for key, has in zip(keys, ask(into, db, [("EXISTS", key) for key in keys])) if not has]
             # The node that is read gets what the others have.
             ask(cluster, db, [("QUORUM", key, "R", "strong", "EXISTS", key) for key in keys])
-            write_values(into, db, read_values(cluster, db, keys))
+            values = read_values(cluster, db, keys)
+            write_values(into, db, values)
+            strings = [key for key, value in values.items() if value.kind == "string"]
+            ask(into, db, [("HSET", SIBLINGS, key, " ".join(value.hex() for value in reply[1]))
+                           for key, reply in zip(strings, ask(cluster, db, [("GETVERSIONS", key) for key in strings]))
+                           if not isinstance(reply, ReplyError) and len(reply[1]) > 1])
+
+
+def take_siblings(scratch: Address) -> Siblings:
+    """Out of a server that has loaded a backup, which then has only keys of the user's."""
+    siblings: Siblings = {}
+    with closing(Link(scratch)) as link:
+        for db in databases_of(link):
+            link.ask("SELECT", db)
+            for key, values in pairs(link.ask("HGETALL", SIBLINGS)):
+                siblings[db, key] = [bytes.fromhex(value) for value in values.decode().split(" ")]
+            link.ask("DEL", SIBLINGS)
+    return siblings
+
+
+def write_siblings(cluster: Target, db: int, siblings: dict[bytes, list[bytes]]) -> None:
+    """Values that are written with one context stay side by side, and the last one wins."""
+    replies = ask(cluster, db, [("GETVERSIONS", key) for key in siblings])
+    ask(cluster, db, [("SETVERSION", key, context, value, *(("PXAT", deadline_ms) if deadline_ms > 0 else ()))
+                      for (key, values), (context, _), deadline_ms
+                      in zip(siblings.items(), replies, ask(cluster, db, [("PEXPIRETIME", key) for key in siblings]))
+                      if deadline_ms != -2 for value in reversed(values)])
 
 
 def delete_all(place: Place, rules: Rules) -> None:
@@ -115,8 +144,9 @@ def delete_all(place: Place, rules: Rules) -> None:
             ask(cluster, db, [words for key in keys for words in (("QUORUM", key, "R", "strong", "EXISTS", key), ("DEL", key))])
 
 
-def move_into(scratch: Address, target: Place, rules: Rules) -> int:
-    """Takes out of a server what is available at the target, writes it there and compares it. Returns how many keys."""
+def move_into(scratch: Address, target: Place, rules: Rules, siblings: Siblings) -> int:
+    """Takes out of a server what is available at the target, writes it there and compares it. Returns how many keys.
+    What it has written leaves `siblings`."""
     count = 0
     with closing(Link(scratch)) as link, closing(Target([scratch], Login())) as source, \
             closing(Target(target.known, target.login)) as cluster:
@@ -130,6 +160,7 @@ def move_into(scratch: Address, target: Place, rules: Rules) -> int:
                     wrong = [key for key in wrong if ours.get(key) != theirs.get(key)]
                 if wrong:
                     raise Refusal(f"the available key {wrong[0]!r} is not what it was")
+                write_siblings(cluster, db, {key: siblings.pop((db, key)) for key in values if (db, key) in siblings})
                 ask(source, db, [("DEL", key) for key in values])
                 count += len(values)
     return count

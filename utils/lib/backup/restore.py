@@ -49,7 +49,10 @@ def copy_indexes(source: Link, target: Place) -> None:
 def copy_into(source: Address, target: Place, say: Callable[[str], None]) -> int:
     """How many keys were copied; every one is compared. `say` is told from time to time how far it is."""
     rules = available_keys.rules_of(target)
-    moved = available_keys.move_into(source, target, rules) if rules else 0
+    siblings = available_keys.take_siblings(source)
+    moved = available_keys.move_into(source, target, rules, siblings) if rules else 0
+    if strong := sum(not key.startswith(rules.get(db, ())) for db, key in siblings):
+        say(f"{strong:,} keys with concurrent values are not available keys at the target: each gets the value that GET returned")
     follower = Follower(source, Login(), find_primaries([source], Login()), Target(target.known, target.login))
     copy_functions(follower, target)
     copy_indexes(follower.link, target)
