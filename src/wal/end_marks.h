@@ -21,7 +21,7 @@ struct EndMark {
   uint64_t boot = 0;             // a hash of the machine's run; 0: not known
   uint64_t written = 0;          // a position that the log had reached …
   uint64_t synced = 0;           // … and one up to which it was on the disk
-  uint64_t available_bytes = 0;  // of all segments of the log of available keys
+  uint64_t available_bytes = 0;  // of the log that earlier releases had for available keys
   UnixMs at{};
   bool operator==(const EndMark&) const = default;
 

@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::string_view kManifestName = "manifest";
 constexpr std::string_view kManifestMagic = "TORCWMAN";
-constexpr uint32_t kManifestFormat = 1;
+constexpr uint32_t kManifestFormat = 2;
+constexpr uint32_t kManifestFormatWithoutAvailable = 1;
 constexpr size_t kManifestBytesMax = 4096;
 constexpr size_t kManifestNameBytesMax = 255;
 
@@ -59,7 +60,7 @@ std::string EncodeManifest(const LogManifest& manifest) {
   std::string bytes;
   ByteWriter writer(&bytes);
   writer.Bytes(kManifestMagic);
-  writer.U32(kManifestFormat);
+  writer.U32(manifest.has_available ? kManifestFormat : kManifestFormatWithoutAvailable);
   writer.U64(manifest.log_id);
   writer.Blob(manifest.boot_id);
   writer.U8(static_cast<uint8_t>(manifest.durability));
@@ -87,8 +88,10 @@ StatusOr<LogManifest> DecodeManifest(std::string_view bytes) {
     return Status::Corruption("its checksum does not fit");
   }
   ByteReader reader(content.substr(kManifestMagic.size()));
-  TORC_RETURN_IF_ERROR(CheckFormatVersion(reader.U32(), kManifestFormat));
+  const uint32_t format = reader.U32();
   LogManifest manifest;
+  manifest.has_available = format != kManifestFormatWithoutAvailable;
+  if (manifest.has_available) TORC_RETURN_IF_ERROR(CheckFormatVersion(format, kManifestFormat));
   manifest.log_id = reader.U64();
   manifest.boot_id = reader.Blob(kManifestNameBytesMax);
   const uint8_t durability = reader.U8();

@@ -41,6 +41,8 @@ struct LogManifest {
                              // whose last record came behind `first`
   uint64_t synced = 0;       // all of the log before it was synced
   std::optional<BaseFile> base{};
+  // The log may have records of available keys, which earlier releases would take for damage.
+  bool has_available = false;
   bool operator==(const LogManifest&) const = default;
 };
 std::string EncodeManifest(const LogManifest& manifest);

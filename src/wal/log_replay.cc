@@ -54,6 +54,14 @@ Status LogReplay::TakeRecord(ByteReader* reader, uint64_t position) {
     skipped_preamble_ = skips ? std::optional(reader_->segment_position()) : std::nullopt;
     return Status::Ok();
   }
+  if (kind == RecordKind::kAvailable) {
+    has_available_ = true;
+    const uint64_t boot = reader->U64();
+    const std::string_view records = reader->Blob(reader->remaining());
+    if (reader->ok() && position >= first_ && !sink_->OnAvailable(boot, records))
+      reader->Invalidate();
+    return Status::Ok();
+  }
   const GroupId id = ReadGroup(reader);
   if (!reader->ok()) return Status::Ok();
   const bool counts = position >= first_ && !skipped_preamble_.has_value();

@@ -32,6 +32,7 @@ class LogReplay {
   std::vector<GroupState> TakeGroups();
   // The preamble that goes with the base was there to its end.
   bool has_preamble() const { return has_preamble_; }
+  bool has_available() const { return has_available_; }
   // Which of the states received were not complete at the end, and which must be kept.
   const ReceivedStates& states() const { return states_; }
 
@@ -67,6 +68,7 @@ class LogReplay {
   ReceivedStates states_;
   std::optional<uint64_t> skipped_preamble_;  // of the segment that begins there
   bool has_preamble_ = false;
+  bool has_available_ = false;
   // Where pieces were read last.
   FileWindow piece_file_;
   std::optional<size_t> piece_segment_;

@@ -94,6 +94,16 @@ size_t EntriesForOneRecord(std::span<const LogEntry> entries) {
   return count;
 }
 
+void AppendAvailableRecord(uint64_t boot, std::string_view records, Buffer* out) {
+  {
+    ByteCursor head(out, 1 + sizeof(boot) + kVarintBytesMax);
+    head.U8(static_cast<uint8_t>(RecordKind::kAvailable));
+    head.U64(boot);
+    head.Varint(records.size());
+  }
+  out->Append(records);
+}
+
 void AppendStateRecord(GroupId group, std::string_view bytes, Buffer* out) {
   Cursor to(out, kRecordHeadBytesMax + kVarintBytesMax + bytes.size());
   to.Head(RecordKind::kState, group);

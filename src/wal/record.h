@@ -29,6 +29,7 @@ enum class RecordKind : uint8_t {
   kPreamble = 9,
   kGroup = 10,
   kPreambleEnd = 11,
+  kAvailable = 12,  // records of available keys, which belong to no group
 };
 
 // Writers append to `out`.
@@ -38,6 +39,7 @@ void AppendRecord(const Write& write, Buffer* out);
 // The entries follow (cluster/wire/entry_codec.h): at least one, the first at that index.
 void AppendEntriesHead(GroupId group, LogIndex first, size_t count, Buffer* out);
 void AppendStateRecord(GroupId group, std::string_view bytes, Buffer* out);
+void AppendAvailableRecord(uint64_t boot, std::string_view records, Buffer* out);
 // A record that is nothing but its kind, or that and a group.
 void AppendMark(RecordKind kind, Buffer* out);
 void AppendMark(RecordKind kind, GroupId group, Buffer* out);

@@ -27,6 +27,9 @@ class RecordWriter {
   // Whole records, at most kBatchBytesGoal of them.
   void AddEncoded(std::string_view records) { out_->Append(records); }
   void AddState(GroupId group, std::string_view bytes);
+  void AddAvailable(uint64_t boot, std::string_view records) {
+    AppendAvailableRecord(boot, records, out_);
+  }
   void AddGroup(GroupId group, const Recovered& state);
   void AddMark(RecordKind kind) { AppendMark(kind, out_); }
   void AddMark(RecordKind kind, GroupId group) { AppendMark(kind, group, out_); }

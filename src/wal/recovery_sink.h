@@ -31,6 +31,8 @@ class RecoverySink {
   // A committed entry, of whatever kind, to be applied. Indexes have no gap behind the checkpoint
   // of the base, the last install or the last clear.
   virtual Status OnEntry(GroupId group, LogIndex index, const LogEntry& entry) = 0;
+  // What AppendAvailable was given, in that run of the machine. False if it cannot be read.
+  virtual bool OnAvailable(uint64_t /*boot*/, std::string_view /*records*/) { return true; }
   // After each batch of the log.
   virtual void OnProgress(uint64_t /*read_bytes*/, uint64_t /*total_bytes*/) {}
 };

@@ -81,6 +81,23 @@ bool WriteAheadLog::AppendState(GroupId group, std::string_view bytes) {
   return state_ == State::kWriting && Flush();
 }
 
+bool WriteAheadLog::AppendAvailable(std::string_view records) {
+  TORC_CHECK(file_ != nullptr, "Recover or StartOver comes first");
+  if (state_ == State::kFailed) return false;
+  if (options_.keeps_nothing) return true;
+  if (!std::exchange(manifest_.has_available, true)) {
+    // If this fails, the next manifest says it.
+    Sync(written_, [this, manifest = written_manifest_] {
+      manifest->has_available = true;
+      (void)folder_.WriteManifest(*manifest);
+    });
+  }
+  RecordWriter writer = Writer();
+  writer.AddAvailable(options_.boot, records);
+  EndData(writer.Finish());
+  return Submit(std::span<const KeptWrite>());
+}
+
 void WriteAheadLog::DropState(GroupId group) {
   if (state_ == State::kFailed || options_.keeps_nothing) return;
   states_.Dropped(group);
@@ -182,6 +199,13 @@ void WriteAheadLog::TryAgain() {
 void WriteAheadLog::SyncSoon() {
   StartSync();
   sync_at_ = MonoUs(INT64_MIN);
+}
+
+Status WriteAheadLog::SyncNow() {
+  syncer_.Wait();
+  StartSync();
+  syncer_.Wait();
+  return trouble_;
 }
 
 void WriteAheadLog::StartSync() {

@@ -109,12 +109,17 @@ class WriteAheadLog {
   // The next bytes of a state that `group` receives. They count only with the kInstall that
   // follows; true and false as above. One state at a time for each group.
   bool AppendState(GroupId group, std::string_view bytes);
+  // Records of available keys; true and false as above. No base has them: whoever wants to keep them
+  // appends them again between Rotate and AdoptBase.
+  bool AppendAvailable(std::string_view records);
   // What has come of a state is void: the transfer failed, or another begins.
   void DropState(GroupId group);
   // Every 10 ms to 1 s: starts syncs that are due, tries again what found no room.
   void Tick(MonoUs now);
   // Begins a sync of the log now, whatever the durability; for what should not wait a second.
   void SyncSoon();
+  // Blocks until all that was appended is on the disk.
+  Status SyncNow();
   // After a recovery that was not whole: what was missing is made good. Until then each later
   // recovery says so again.
   void EndLostTail();

@@ -160,6 +160,7 @@ StatusOr<RecoveredLog> WriteAheadLog::Recover(RecoverySink* sink) {
     if (group.state.retired) retired_[group.group] = group.state;
   }
   states_ = replay.states();
+  manifest_.has_available = replay.has_available();
   manifest_.is_whole = result.is_whole;
   TORC_RETURN_IF_ERROR(Begin(std::move(votes)));
   return result;
