@@ -106,8 +106,38 @@ class Seen(AvailableTest):
         self.refused(self.a, "cluster-available-conditions", "SET", "cart:1", 1, "NX")
         self.configure("cluster-available-conditions", "yes")
         self.assertEqual([self.a.call("SET", "cart:1", value, "NX") for value in (1, 2)], ["OK", None])
-        self.refused(self.a, "one would be lost", "ZADD", "cart:2", "INCR", 1, "a")
+        self.refused(self.a, "one would be lost", "APPEND", "cart:2", "a")
+        self.refused(self.a, "would stay behind", "SWAPDB", 0, 1)
         self.refused(self.a, "hand out the same member", "SPOP", "cart:2")
+
+    def test_a_read_of_all_copies_takes_keys_of_all_slots(self):
+        self.write(CARTS[:30])
+        for node in self.cluster.nodes:
+            link = self.link(node)
+            link.call("CLIENT", "QUORUM", "R", "strong")
+            self.assertEqual(link.call("MGET", *CARTS[:30]), [key.encode() for key in CARTS[:30]])
+
+    def test_changes_come_from_each_copy_for_those_who_ask(self):
+        self.configure("cluster-changes-memory", "100kb")
+        places, told = {}, {}
+
+        def read(*options):
+            for node in self.cluster.nodes:
+                try:
+                    places[options], changes = node.call("CHANGES", places.get(options, "$"), *options)
+                except ReplyError as error:
+                    return str(error)
+                told.setdefault(options, []).extend(b" ".join(words).decode() for _, words in changes)
+            return told[options]
+
+        self.until(lambda: read() == read("WITHAVAILABLE") == [])
+        for words in (("INCRBY", "cart:n", 2), ("ZINCRBY", "cart:z", 1.5, "m"), ("DEL", "cart:z"), ("SET", "user:1", "v")):
+            self.b.call(*words)
+        expected = sorted(["SET cart:n 2", "ZADD cart:z 1.5 m", "DEL cart:z"] * 2 + ["SET user:1 v"])
+        self.until(lambda: sorted(read("WITHAVAILABLE")) == expected)
+        self.assertEqual(read(), ["SET user:1 v"])
+        self.b.call("SADD", "cart:many", *range(3000))
+        self.assertRegex(read("WITHAVAILABLE"), "^GAP")
 
     def test_a_flush_removes_all_copies_if_it_may(self):
         for links in ([self.b], self.at_ports()):

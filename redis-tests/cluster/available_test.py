@@ -166,7 +166,7 @@ class Available(ClusterTest):
         self.assertEqual([node.figures()["cluster_stats_elections_won"] for node in self.cluster.nodes], before)
 
     def test_a_log_that_has_grown_is_written_anew(self):
-        folder = os.path.join(self.cluster.nodes[0].folder, "clusterdir", "available")
+        folder = os.path.join(self.cluster.nodes[0].folder, "clusterdir")
         value = b"v" * 500_000
 
         def size():
@@ -208,8 +208,8 @@ class Available(ClusterTest):
             self.assertNotEqual(node.process.returncode, 0)
             return node.log()
 
-        self.assertIn("has available keys, but there is no cluster-available-prefix", start_with(""))
-        self.assertIn("has the available key 'cart:1'", start_with("cluster-available-prefix count:"))
+        self.assertIn("which no cluster-available-prefix begins", start_with(""))
+        self.assertEqual(start_with("cluster-available-prefix count:").count("has the available key 'cart:1'"), 2)
 
 
 class Demo(unittest.TestCase):
@@ -298,6 +298,27 @@ class Cut(ClusterTest):
         self.together(2)
         for link in self.links:
             self.until(lambda link=link: [link.call("SMEMBERS", key) for key in keys] == [[b"meanwhile"]] + [[]] * 49, 30)
+
+    def test_an_eviction_on_one_side_stays_and_so_does_a_write_on_the_other(self):
+        self.cluster.wait_placed()
+        *most, alone = self.links
+        keys = [f"cart:{i}" for i in range(100)]
+        for key in keys:
+            alone.call("QUORUM", key, "W", "all", "HSET", key, "before", b"v" * 300_000)
+        self.apart(2)
+        for key in keys:
+            alone.call("HSET", key, "meanwhile", 1)
+        self.until(lambda: sum(link.call("DBSIZE") for link in most) == len(keys), 30)
+        for node in self.cluster.nodes[:2]:
+            node.call("CONFIG", "SET", "cluster-available-removable", "yes", "maxmemory-policy", "allkeys-lru",
+                      "maxmemory", int(node.figures("INFO")["used_memory"]) - (20 << 20))
+        self.until(lambda: sum(most[0].call("EXISTS", key) for key in keys) < 90, 30)
+        for node in self.cluster.nodes[:2]:
+            node.call("CONFIG", "SET", "maxmemory-policy", "noeviction", "maxmemory", 0)
+        evicted = [key for key in keys if not most[0].call("EXISTS", key)]
+        self.together(2)
+        for link in self.links:
+            self.until(lambda link=link: all(link.call("HKEYS", key) == [b"meanwhile"] for key in evicted), 30)
 
     def test_strong_keys_keep_the_promises_of_the_table(self):
         """That of conf/manual/CONSISTENCY.md; moves_test.py has the writes with W 1 that are undone."""

@@ -32,14 +32,24 @@ def wait_settled(cluster, timeout_s=120):
         time.sleep(0.05)  # one step of a bounded poll
 
 
-def change_all(cluster, binary, seconds, flags=()):
-    """Node after node goes on with another binary, on its own disk."""
+def refuses_its_folder(node, starts):
+    await_that(lambda: node.process.poll() is not None or node.log().count("Ready to accept") > starts, node.log)
+    assert node.process.poll() is None or "format version 2" in node.log(), node.log()
+    return node.process.poll() is not None
+
+
+def change_all(cluster, binary, seconds, flags=(), may_refuse=False):
+    """Node after node goes on with another binary, on its own disk. One that refuses a newer format starts empty."""
     for node in cluster.nodes:
         wait_settled(cluster)
         node.kill(signal.SIGTERM)
+        starts = node.log().count("Ready to accept")
         node.binary, usual = binary, node.options
         node.options = [*usual, *flags]
         node.start()
+        if may_refuse and refuses_its_folder(node, starts):
+            node.wipe()
+            node.start()
         node.options = usual
         wait_settled(cluster)
         print(f"{node.port} runs {binary}", flush=True)
@@ -88,7 +98,7 @@ def main():
         load.start(1)
         try:
             change_all(cluster, server, options.seconds)
-            change_all(cluster, former, options.seconds)
+            change_all(cluster, former, options.seconds, may_refuse=options.available)
             # An operator may bring a new directive along.
             change_all(cluster, server, options.seconds, ("--cluster-on-quorum-loss", "best-copy"))
         finally:

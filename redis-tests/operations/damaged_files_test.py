@@ -117,7 +117,7 @@ class Damage(cluster_test.ClusterTest):
 
 class WithoutBase(Damage):
     def damage_all(self, how):
-        stems = ("log.", "manifest", "node", "available/log.", "available/policy", *HARMLESS)
+        stems = ("log.", "manifest", "node", "available/policy", *HARMLESS)
         self.assertEqual([name for name in files_of(self.victim) if not name.startswith(stems)], [])
         self.damage_each(stems, [how])
 

@@ -16,6 +16,12 @@ namespace {
 constexpr size_t kSweepItems = 2000;
 constexpr int kSweepSlots = 1024;
 
+std::shared_ptr<NodeItems> ItemsOfOneShard() {
+  auto items = std::make_shared<NodeItems>(1);
+  items->Allocate();
+  return items;
+}
+
 bool IsDue(const Item& item, UnixMs now) {
   return std::ranges::any_of(item.versions(),
                              [&](const Version& version) { return version.ExpiredAt(now); });
@@ -23,43 +29,69 @@ bool IsDue(const Item& item, UnixMs now) {
 
 }  // namespace
 
-// --- Memory
-
-void Coordinator::OnWriter(const Dot& last) {
-  writer_ = last.writer;
-  count_ = last.count;
+Coordinator::Coordinator(NodeId self, const Retention& retention)
+    : Coordinator(ItemsOfOneShard(), 0, {}) {
+  retention_ = retention;
+  layout_.self = self;
 }
 
-void Coordinator::Remember(const Item& item) {
-  for (const Dot& dot : item.seen().dots()) {
-    if (dot.writer == writer_) count_ = std::max(count_, dot.count);
+std::vector<size_t> Coordinator::HeldPartitions() const {
+  std::vector<size_t> held;
+  for (size_t i = 0; i < items_->holders.size(); ++i) {
+    if (items_->holders[i] == table_.shard()) held.push_back(i);
   }
-  for (const CounterEntry& counter_entry : item.counter_entries()) {
-    if (counter_entry.begin.writer == writer_) count_ = std::max(count_, counter_entry.count);
+  return held;
+}
+
+void Coordinator::HandOver(PartitionId partition, Coordinator* to) {
+  table_.HandOver(partition, &to->table_);
+  items_->partitions[partition.value()].last_batch = 0;
+  to->release_.Inherit(release_);
+  if (clock_.last() > to->clock_.last()) to->clock_ = clock_;
+  to->figures_.writers_max = std::max(to->figures_.writers_max, figures_.writers_max);
+  ending_.clear();
+}
+
+// --- Memory
+
+void Coordinator::OnWriter(std::optional<PartitionId> partition, const Dot& last) {
+  if (!partition) {
+    for (NodeItems::Partition& each : items_->partitions) each.last_write = last;
+  } else if (partition->value() < items_->partitions.size()) {
+    items_->partitions[partition->value()].last_write = last;
   }
 }
 
 void Coordinator::OnItem(std::string_view name, const Item& item) {
-  Remember(item);
-  const Item* const merged = table_.Change(ItemTable::SlotOf(name), name, recovered_at_,
-                                           [&](Item& own) { return own.Merge(item); });
+  const Slot slot = ItemTable::SlotOf(name);
+  Dot& last = LastWrite(slot);
+  for (const Dot& dot : item.seen().dots()) {
+    if (dot.writer == last.writer) last.count = std::max(last.count, dot.count);
+  }
+  for (const CounterEntry& entry : item.counter_entries()) {
+    if (entry.begin.writer == last.writer) last.count = std::max(last.count, entry.count);
+  }
+  const Item* const merged =
+      table_.Change(slot, name, recovered_at_, [&](Item& own) { return own.Merge(item); });
   if (merged == nullptr) return;
   figures_.writers_max = std::max<uint64_t>(figures_.writers_max, merged->WriterCount());
 }
 
 void Coordinator::BeginWriting(WriterId fresh, bool remembers_all) {
-  if (writer_ == WriterId() || !remembers_all) {
-    writer_ = fresh;
-    count_ = WriteCount();
+  for (const size_t partition : HeldPartitions()) {
+    Dot& last = items_->partitions[partition].last_write;
+    if (last.writer == WriterId() || !remembers_all) last = {fresh, WriteCount()};
+    if (HasBug(AvailableBug::kDotUsedTwice)) last.count = WriteCount();
   }
-  if (HasBug(AvailableBug::kDotUsedTwice)) count_ = WriteCount();
-  stores_.NumberFrom(fresh.value());
-  reads_.NumberFrom(fresh.value());
+  stores_.NumberFrom(fresh.value(), table_.shard());
+  reads_.NumberFrom(fresh.value(), table_.shard());
 }
 
 std::string Coordinator::WriterRecord() const {
   std::string record;
-  PutWriterRecord({writer_, count_}, &record);
+  for (const size_t i : HeldPartitions())
+    PutWriterRecord(PartitionId(static_cast<uint16_t>(i)), items_->partitions[i].last_write,
+                    &record);
   return record;
 }
 
@@ -68,6 +100,7 @@ void Coordinator::AppendSnapshot(ItemTable::Cursor* cursor, size_t bytes_goal,
   constexpr size_t kItemsPerLook = 16;
   const size_t end = out->size() + bytes_goal;
   while (cursor->slot < kSlotCount && out->size() < end) {
+    if (is_busy_ && is_busy_(Slot(static_cast<uint16_t>(cursor->slot)))) return;
     for (const ItemTable::Entry& entry : table_.Walk(cursor, kItemsPerLook)) {
       PutItemRecord(entry.name, table_.Whole(entry), out);
     }
@@ -80,30 +113,44 @@ std::string_view Coordinator::Record(Slot slot, std::string_view name, const Ite
   figures_.siblings_max = std::max<uint64_t>(figures_.siblings_max, item.SiblingCount());
   figures_.writers_max = std::max<uint64_t>(figures_.writers_max, item.WriterCount());
   const std::string_view recorded = PutItemRecord(name, table_.encoded(), &log_);
-  if (!Owns(slot)) hint_bytes_ += recorded.size();
+  EndRecord(items_->IndexOf(slot));
+  if (!Owns(slot)) {
+    hint_bytes_ += recorded.size();
+    items_->hint_bytes += recorded.size();
+  }
   return recorded;
 }
 
-void Coordinator::RenewWriter() {
-  char dot[16];
-  StoreLe(dot, writer_.value());
-  StoreLe(dot + 8, count_.value());
-  writer_ = WriterId(HashBytes({dot, sizeof(dot)}, layout_.self.value()) | 1);
-  count_ = WriteCount();
-  log_ += WriterRecord();
+void Coordinator::EndRecord(size_t partition) {
+  constexpr size_t kPieceBytes = size_t{1} << 20;
+  items_->partitions[partition].last_batch = taken_ + 1;
+  if (log_.size() > (cuts_.empty() ? 0 : cuts_.back()) + kPieceBytes) cuts_.push_back(log_.size());
+}
+
+// All partitions go through the same names, because each name takes a number in every table.
+void Coordinator::RenewWriter(size_t partition) {
+  Dot& last = items_->partitions[partition].last_write;
+  char former[sizeof(uint64_t)];
+  StoreLe(former, last.writer.value());
+  last = {WriterId(HashBytes({former, sizeof(former)}, layout_.self.value()) | 1), WriteCount()};
+  PutWriterRecord(PartitionId(static_cast<uint16_t>(partition)), last, &log_);
+  EndRecord(partition);
 }
 
 void Coordinator::Drop(const std::vector<std::string>& names) {
-  const auto is_mine = [this](const CounterEntry& counter_entry) {
-    return counter_entry.begin.writer == writer_;
-  };
   for (const std::string& name : names) {
+    const Slot slot = ItemTable::SlotOf(name);
+    const auto is_mine = [&](const CounterEntry& entry) {
+      return entry.begin.writer == WriterOf(slot);
+    };
     // What a writer has added to a counter is one sum. When others have that alone, and an old copy of
     // it comes back one day, the writer must not go on with it.
-    const auto guest = Owns(ItemTable::SlotOf(name)) ? std::nullopt : table_.Look(name);
-    if (guest && std::ranges::any_of(guest->item.counter_entries(), is_mine)) RenewWriter();
+    const auto guest = Owns(slot) ? std::nullopt : table_.Look(name);
+    if (guest && std::ranges::any_of(guest->item.counter_entries(), is_mine))
+      RenewWriter(items_->IndexOf(slot));
     table_.Erase(name);
     PutDropRecord(name, &log_);
+    EndRecord(items_->IndexOf(slot));
     ++figures_.items_released;
   }
 }
@@ -121,7 +168,7 @@ size_t Coordinator::DropBefore(UnixMs time) {
   }
   Drop(names);
   // Others may have sums and values of it that it knows nothing of now.
-  RenewWriter();
+  for (const size_t partition : HeldPartitions()) RenewWriter(partition);
   return names.size();
 }
 
@@ -129,7 +176,7 @@ Coordinator::Output Coordinator::TakeOutput() {
   const uint64_t number = batch();
   SendQuestions();
   taken_ = number;
-  Output output = {number, std::exchange(log_, {}), outbox_.Take()};
+  Output output = {number, std::exchange(log_, {}), outbox_.Take(), std::exchange(cuts_, {})};
   // The next turn is much like this one.
   log_.reserve(std::min(output.log.size(), kMessageBytesGoal));
   return output;
@@ -140,7 +187,7 @@ Coordinator::Output Coordinator::TakeOutput() {
 void Coordinator::SetLayout(Layout layout) {
   // They are by the lists of before.
   for (auto& [index, news] : std::exchange(news_, {})) SendNews(index, &news);
-  layout.self = layout_.self;
+  if (layout_.self != NodeId()) layout.self = layout_.self;
   layout_ = std::move(layout);
   preference_.Learn(layout_);
   stores_.PassOverAway();
@@ -154,43 +201,51 @@ void Coordinator::Receive(NodeId from, std::string_view payload, Now now) {
     ++figures_.frames_refused;
     return;
   }
+  Receive(from, *message, now);
+}
+
+void Coordinator::Receive(NodeId from, const Message& message, Now now,
+                          const AnswersMissing& missing) {
   using What = Message::Kind;
-  switch (message->kind) {
+  switch (message.kind) {
     case What::kItems:
-      TakeItems(*message, now);
+      TakeItems(message, now);
       return;
     case What::kStore: {
-      const What answer = TakeItems(*message, now) ? What::kStored : What::kFull;
-      return outbox_.SendReceipt(from, {.kind = answer, .number = message->number});
+      const What answer = TakeItems(message, now) ? What::kStored : What::kFull;
+      outbox_.SendReceipt(from, {.kind = answer, .number = message.number});
+      outbox_.last().missing = missing;
+      return;
     }
     case What::kStored:
     case What::kFull:
-      return stores_.OnAnswer(from, message->number, message->kind == What::kStored);
+      return stores_.OnAnswer(from, message.number, message.kind == What::kStored);
     case What::kFetch:
-      for (std::string& answer : AnswerFetch(table_, *message)) {
+      for (std::string& answer : AnswerFetch(table_, message)) {
         outbox_.Send(from, std::move(answer));
       }
+      outbox_.last().missing = missing;
       return;
     case What::kFetched:
-      return OnFetched(from, std::move(*message), now);
+      return OnFetched(from, message, now);
     case What::kTop:
-      return repair_.OnTop(from, *message);
+      return repair_.OnTop(from, message);
     case What::kGroups:
-      return repair_.OnGroups(from, *message, now.mono);
+      return repair_.OnGroups(from, message, now.mono);
     case What::kSlots:
-      return repair_.OnSlots(from, *message);
+      return repair_.OnSlots(from, message);
     case What::kLeaves:
-      return repair_.OnLeaves(from, *message);
+      return repair_.OnLeaves(from, message);
     case What::kSummaries:
-      return repair_.OnSummaries(from, *message);
+      return repair_.OnSummaries(from, message);
     case What::kWant:
-      return repair_.OnWant(from, *message);
+      return repair_.OnWant(from, message);
     case What::kConfirm:
-      return OnConfirm(from, *message, now);
+      return OnConfirm(from, message, now);
     case What::kConfirmed:
-      return Drop(release_.OnConfirmed(from, *message, now));
+      return Drop(release_.OnConfirmed(from, message, now));
     case What::kForget:
-      return Drop(release_.OnForget(*message, now));
+      return Drop(release_.OnForget(message, now));
   }
 }
 
@@ -225,15 +280,18 @@ void Coordinator::Tick(Now now) {
 }
 
 void Coordinator::CountHints() {
-  hint_bytes_ = 0;
+  const size_t before = std::exchange(hint_bytes_, 0);
   const int count = static_cast<int>(layout_.owners.size());
   for (int i = 0; i < count; ++i) {
     const SlotRun run = SlotsOf(PartitionId(static_cast<uint16_t>(i)), count);
-    if (Owns(Slot(static_cast<uint16_t>(run.first)))) continue;
+    const Slot first(static_cast<uint16_t>(run.first));
+    if (Owns(first) || (count == items_->partition_count() && !table_.Holds(first))) continue;
     for (int slot = run.first; slot < run.end; ++slot) {
-      hint_bytes_ += table_.BytesOf(Slot(static_cast<uint16_t>(slot)));
+      const Slot each(static_cast<uint16_t>(slot));
+      if (table_.Holds(each)) hint_bytes_ += table_.BytesOf(each);
     }
   }
+  items_->hint_bytes += hint_bytes_ - before;
 }
 
 void Coordinator::Sweep(Now now) {
@@ -241,8 +299,12 @@ void Coordinator::Sweep(Now now) {
   for (int i = 0; i < kSweepSlots && count < kSweepItems; ++i) {
     swept_.slot %= kSlotCount;
     const Slot slot(static_cast<uint16_t>(swept_.slot));
-    const bool keeps_live =
-        ending_.empty() && table_.CountOf(slot) > 0 && layout_.Owns(layout_.self, slot);
+    if (table_.CountOf(slot) == 0 || (is_busy_ && is_busy_(slot))) {
+      ++swept_.slot;
+      swept_.name.clear();
+      continue;
+    }
+    const bool keeps_live = ending_.empty() && layout_.Owns(layout_.self, slot);
     std::vector<ItemTable::Entry> items =
         table_.Walk(&swept_, kSweepItems, keeps_live ? std::optional(now.wall) : std::nullopt);
     count += table_.CountOf(slot);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Coordinator: a node's part in the available keys. It changes items for clients, tells the other
+// Coordinator: a shard's part in the available keys. It changes items for clients, tells the other
 // owners, takes in what they tell, and sees to it that all end up with the same. There is no leader
 // and no agreement: every node that can be reached reads and writes, and what was written apart is
 // merged (item.h).
@@ -10,7 +10,9 @@
 // and replies leave. What a turn has changed or asked is a batch, by whose number replies wait.
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,18 +43,21 @@ struct CoordinatorFigures {
   uint64_t read_repairs = 0;   // answers to reads that differed from this node's items
 };
 
-class Coordinator final : private ItemLogReader {
+class Coordinator final : public ItemLogReader {
  public:
   struct Output {
     uint64_t batch = 0;  // this one, or the last if nothing was changed or asked
     std::string log{};   // records
     std::vector<Frame> frames{};
+    std::vector<size_t> cuts{};  // offsets between records, about a megabyte apart
   };
   static constexpr int64_t kTickUs = 100'000;
 
-  explicit Coordinator(NodeId self, const Retention& retention = {}) : retention_(retention) {
-    layout_.self = self;
-  }
+  // The only one of its node.
+  explicit Coordinator(NodeId self, const Retention& retention = {});
+  // One of several. Its first layout says who the node is.
+  Coordinator(std::shared_ptr<NodeItems> items, size_t shard, MonoUs now)
+      : items_(std::move(items)), table_(items_.get(), shard), recovered_at_(now) {}
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
@@ -63,6 +68,10 @@ class Coordinator final : private ItemLogReader {
     recovered_at_ = now.mono;
     return ReadRecords(records, this);
   }
+  // ItemLogReader: the same, record by record.
+  void OnWriter(std::optional<PartitionId> partition, const Dot& last) override;
+  void OnItem(std::string_view name, const Item& item) override;
+  void OnDrop(std::string_view name) override { table_.Erase(name); }
   // `fresh`, random: who writes from now on if the former life's memory is not certain to be whole.
   void BeginWriting(WriterId fresh, bool remembers_all);
 
@@ -70,6 +79,8 @@ class Coordinator final : private ItemLogReader {
   void SetLayout(Layout layout);
   void SetRetention(const Retention& retention) { retention_ = retention; }
   void Receive(NodeId from, std::string_view payload, Now now);
+  void Receive(NodeId from, const Message& message, Now now,
+               const AnswersMissing& missing = nullptr);
   // Every kTickUs.
   void Tick(Now now);
   // Compares with all other owners at the next Tick.
@@ -77,15 +88,21 @@ class Coordinator final : private ItemLogReader {
   // For a node that has missed deletions which all others have forgotten: drops all items but those
   // with a value written since. Returns how many it has dropped.
   size_t DropBefore(UnixMs time);
+  // Both have no open reads, and the partition's last batch is safe.
+  void HandOver(PartitionId partition, Coordinator* to);
+  // Slots that the sweep must not look at just now.
+  void set_busy(std::function<bool(Slot)> is_busy) { is_busy_ = std::move(is_busy); }
+
   bool has_output() const { return !log_.empty() || !fetches_.empty(); }
+  bool has_frames() const { return !outbox_.empty(); }
   Output TakeOutput();
 
   // --- For clients
   // Of the changes that follow.
   void Want(Copies copies) { wanted_ = copies; }
+  Copies wanted() const { return wanted_; }
   // Changes an item (ItemTable::Change). The other owners hear of it.
-  bool Change(std::string_view name, Now now, ItemTable::Edit edit) {
-    const Slot slot = ItemTable::SlotOf(name);
+  bool Change(Slot slot, std::string_view name, Now now, ItemTable::Edit edit) {
     const Item* const item = table_.Change(slot, name, now.mono, edit);
     if (item != nullptr) Tell(slot, Record(slot, name, *item), wanted_);
     return item != nullptr;
@@ -97,8 +114,13 @@ class Coordinator final : private ItemLogReader {
   void Fetch(std::string scope);
   // False if the key is others', and this node keeps as much for others as it may.
   bool HasRoomFor(std::string_view key) const;
-  WriterId writer() const { return writer_; }
-  Dot NextDot() { return {writer_, ++count_}; }
+  bool Owns(Slot slot) const { return preference_.list(preference_.IndexOf(slot))->is_own; }
+  WriterId WriterOf(Slot slot) const { return LastWrite(slot).writer; }
+  Dot NextDot(Slot slot) {
+    Dot& last = LastWrite(slot);
+    ++last.count;
+    return last;
+  }
   Stamp NextStamp(UnixMs wall) { return clock_.Next(wall); }
   // The last one that has a change or a question.
   uint64_t batch() const { return taken_ + (has_output() ? 1 : 0); }
@@ -106,6 +128,7 @@ class Coordinator final : private ItemLogReader {
   // it was no more than `copies`; and up to which they have answered Fetch.
   uint64_t stored(Copies copies) const;
   uint64_t fetched() const;
+  bool has_reads() const { return !fetches_.empty() || fetched() < taken_; }
 
   const ItemTable& table() const { return table_; }
   const Layout& layout() const { return layout_; }
@@ -126,15 +149,12 @@ class Coordinator final : private ItemLogReader {
     Copies wanted = Copies::kOne;
   };
 
-  // --- ItemLogReader
-  void OnWriter(const Dot& last) override;
-  void OnItem(std::string_view name, const Item& item) override;
-  void OnDrop(std::string_view name) override { table_.Erase(name); }
-
-  void Remember(const Item& item);
+  Dot& LastWrite(Slot slot) const { return items_->partitions[items_->IndexOf(slot)].last_write; }
+  std::vector<size_t> HeldPartitions() const;
   // Logs the item that the table has just changed. Returns it as a message has it, until the next.
   std::string_view Record(Slot slot, std::string_view name, const Item& item);
-  void RenewWriter();
+  void RenewWriter(size_t partition);
+  void EndRecord(size_t partition);
   void Drop(const std::vector<std::string>& names);
   void OnConfirm(NodeId from, const Message& message, Now now);
   void Sweep(Now now);
@@ -142,16 +162,16 @@ class Coordinator final : private ItemLogReader {
   void CountHints();
 
   // --- coordinator_quorums.cc
-  bool Owns(Slot slot) const { return preference_.list(preference_.IndexOf(slot))->is_own; }
   size_t CountOf(Copies copies) const;
   void Tell(Slot slot, std::string_view item, Copies wanted);
   void SendNews(size_t list_index, News* news);
   void SendQuestions();
   // False if there was no room for one of them.
   bool TakeItems(const Message& message, Now now);
-  void OnFetched(NodeId from, Message message, Now now);
+  void OnFetched(NodeId from, const Message& message, Now now);
 
   Retention retention_;
+  std::shared_ptr<NodeItems> items_;
   ItemTable table_;
   Layout layout_;
   PeerOutbox outbox_;
@@ -162,15 +182,15 @@ class Coordinator final : private ItemLogReader {
   Release release_{&table_, &layout_, &outbox_, &retention_};
   HybridClock clock_;
   MonoUs recovered_at_;
-  WriterId writer_;
-  WriteCount count_;
+  std::function<bool(Slot)> is_busy_;
   Copies wanted_ = Copies::kOne;
   uint64_t taken_ = 0;  // batches
   // Since the last output.
   std::string log_;
+  std::vector<size_t> cuts_;
   std::map<size_t, News> news_;  // by the index of the list
   std::vector<std::string> fetches_;
-  size_t hint_bytes_ = 0;  // counted at each tick, and estimated in between
+  size_t hint_bytes_ = 0;  // of this shard: counted at each tick, and estimated in between
   ItemTable::Cursor swept_;
   std::string ending_;  // the deadline of the key that the sweep is removing
   CoordinatorFigures figures_;

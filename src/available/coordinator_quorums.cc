@@ -15,8 +15,10 @@ namespace {
 void PrefetchSome(const ItemTable& table, std::span<const NamedItem> items) {
   if (items.size() < 2) return;
   std::array<std::string_view, ItemTable::kPrefetchedMax> names;
-  const size_t count = std::min(items.size(), names.size());
-  for (size_t i = 0; i < count; ++i) names[i] = items[i].name;
+  size_t count = 0;
+  for (const NamedItem& named : items.first(std::min(items.size(), names.size()))) {
+    if (table.Holds(named.slot)) names[count++] = named.name;
+  }
   table.Prefetch({names.data(), count});
   table.PrefetchValues({names.data(), count});
 }
@@ -37,7 +39,7 @@ uint64_t Coordinator::fetched() const {
 }
 
 bool Coordinator::HasRoomFor(std::string_view key) const {
-  return hint_bytes_ < retention_.hint_bytes_max || Owns(KeySlot(key));
+  return items_->hint_bytes < retention_.hint_bytes_max || Owns(KeySlot(key));
 }
 
 // --- Asking
@@ -103,11 +105,12 @@ bool Coordinator::TakeItems(const Message& message, Now now) {
     if (i % ItemTable::kPrefetchedMax == 0)
       PrefetchSome(table_, std::span(message.items).subspan(i));
     const NamedItem& named = message.items[i];
-    const Slot slot = ItemTable::SlotOf(named.name);
+    const Slot slot = named.slot;
+    if (!table_.Holds(slot)) continue;
     if (!Owns(slot) && !table_.Look(named.name)) {
       // Only clients make guests. Else what an owner has just forgotten might find a place to stay.
       if (message.kind == Message::Kind::kItems) continue;
-      if (hint_bytes_ >= retention_.hint_bytes_max) {
+      if (items_->hint_bytes >= retention_.hint_bytes_max) {
         ++figures_.hints_refused;
         has_all = false;
         continue;
@@ -131,14 +134,15 @@ bool Coordinator::TakeItems(const Message& message, Now now) {
   return has_all;
 }
 
-void Coordinator::OnFetched(NodeId from, Message message, Now now) {
+void Coordinator::OnFetched(NodeId from, const Message& message, Now now) {
   TakeItems(message, now);
   figures_.read_repairs += message.scopes.size();
-  std::erase_if(message.scopes, [&](const Scope& scope) {
+  std::vector<Scope> scopes = message.scopes;
+  std::erase_if(scopes, [&](const Scope& scope) {
     return !layout_.Owns(from, ItemTable::SlotOf(scope.name)) ||
            HasBug(AvailableBug::kReadRepairsNot);
   });
-  for (std::string& payload : RepairScopes(table_, message.scopes)) {
+  for (std::string& payload : RepairScopes(table_, scopes)) {
     outbox_.Send(from, std::move(payload));
   }
   reads_.OnAnswer(from, message.number, true);

@@ -36,9 +36,12 @@ void KeepLatest(Versions* versions, size_t count) {
 
 }  // namespace
 
-Item::Item(Version version) {
-  seen_.Add(version.dot);
-  versions_.push_back(std::move(version));
+[[gnu::flatten]] Version& Item::ResetTo(const Dot& dot) {
+  seen_.ResetTo(dot);
+  counter_entries_.clear();
+  if (versions_.size() != 1) versions_.resize(1);
+  versions_[0].dot = dot;
+  return versions_[0];
 }
 
 std::string* Item::BytesOf(const Dot& dot) {
@@ -54,6 +57,11 @@ void Item::ClearCounterEntries() {
 }
 
 void Item::Write(Version version, const VersionVector* context) {
+  if (context == nullptr && versions_.size() == 1 && counter_entries_.empty()) [[likely]] {
+    seen_.Add(version.dot);
+    versions_[0] = std::move(version);
+    return;
+  }
   EraseIf(&versions_,
           [&](const Version& old) { return context == nullptr || context->Covers(old.dot); });
   ClearCounterEntries();
@@ -68,14 +76,21 @@ void Item::Remove() {
   ClearCounterEntries();
 }
 
-void Item::Increment(const Dot& dot, int64_t by) {
-  auto at = std::ranges::lower_bound(counter_entries_, dot, {}, &CounterEntry::begin);
-  if (at == counter_entries_.begin() || std::prev(at)->begin.writer != dot.writer) {
-    at = std::next(counter_entries_.insert(at, CounterEntry{.begin = dot}));
+CounterEntry& Item::EntryFor(const Dot& dot, bool is_real) {
+  const auto end = std::ranges::lower_bound(counter_entries_, dot, {}, &CounterEntry::begin);
+  for (auto at = end; at != counter_entries_.begin() && (--at)->begin.writer == dot.writer;) {
+    if (at->real.has_value() == is_real) return *at;
   }
-  --at;
-  at->count = dot.count;
-  at->sum += static_cast<uint64_t>(by);
+  CounterEntry& added = *counter_entries_.emplace(end);
+  added.begin = dot;
+  if (is_real) added.real.emplace();
+  return added;
+}
+
+void Item::Increment(const Dot& dot, int64_t by) {
+  CounterEntry& entry = EntryFor(dot, false);
+  entry.count = dot.count;
+  entry.sum += static_cast<uint64_t>(by);
 }
 
 void Item::SetExpiry(const Dot& dot, Stamp stamp, UnixMs expires, UnixMs now) {
@@ -110,6 +125,7 @@ bool Item::MergeCounterEntry(const CounterEntry& other) {
   if (is_newer) {
     at->count = other.count;
     at->sum = other.sum;
+    at->real = other.real;
   }
   if (other.cleared > at->cleared && !HasBug(AvailableBug::kClearedForgotten)) {
     at->cleared = other.cleared;
@@ -128,7 +144,7 @@ bool Item::Merge(const Item& other) {
     if (seen_.Covers(version.dot) && !HasBug(AvailableBug::kRemovedComesBack)) continue;
     const auto at = std::ranges::lower_bound(versions_, version.dot, {}, &Version::dot);
     if (at != versions_.end() && at->dot == version.dot) continue;
-    versions_.insert(at, version);
+    at == versions_.end() ? versions_.push_back(version) : (void)versions_.insert(at, version);
     changed = true;
   }
   KeepLatest(&versions_, HasBug(AvailableBug::kLastWriterWins) ? 1 : kVersionsMax);
@@ -185,6 +201,7 @@ std::optional<int64_t> Item::Number(UnixMs now) const {
 }
 
 std::string Item::Text(UnixMs now) const {
+  if (HasRealIncrements()) return RealText(now);
   const bool is_counted = std::ranges::any_of(counter_entries_, &CounterEntry::live);
   const Version* const winner = Winner(now);
   const std::optional<int64_t> number = is_counted ? Number(now) : std::nullopt;

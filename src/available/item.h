@@ -46,17 +46,35 @@ struct Version {
 // One is the rule, and it takes no block of its own.
 using Versions = absl::InlinedVector<Version, 1>;
 
+// What an entry of floating-point increments has besides. Its sums are the bits of doubles.
+struct RealCount {
+  // The sum has the increments behind this one. It begins anew when all of it is cleared, because a
+  // difference of large sums would lose small increments.
+  WriteCount from{};
+  // The value that the last increment has left, as its command computed it. It stands for as long as
+  // the item is as it was then, which `state` is a hash of. So only concurrent increments are summed.
+  uint64_t state = 0;
+  std::string result{};
+
+  bool operator==(const RealCount&) const = default;
+};
+
 struct CounterEntry {
   Dot begin;                 // the first increment: names the counter entry
   WriteCount count{};        // of the last one
   uint64_t sum = 0;          // of all, modulo 2^64
   WriteCount cleared{};      // increments up to this one no longer count …
   uint64_t cleared_sum = 0;  // … and this was their sum
+  std::optional<RealCount> real{};
 
   bool live() const { return count > cleared; }
   int64_t value() const { return static_cast<int64_t>(sum - cleared_sum); }
   bool operator==(const CounterEntry&) const = default;
 };
+
+inline constexpr size_t kRealBytesMax = size_t{5} << 10;
+// False if no increment can stand on this text. Quick, and true for some others too.
+bool MayBeNumber(std::string_view text);
 
 // A time at which nothing has expired.
 inline constexpr UnixMs kBeforeExpiry{};
@@ -69,7 +87,8 @@ class Item {
   static constexpr size_t kWritersGoal = 512;
 
   Item() = default;
-  explicit Item(Version version);
+  // Makes it an item of this one write, in the memory that it has. The caller fills in the rest.
+  Version& ResetTo(const Dot& dot);
 
   // A value in place of all that is here or, with `context`, of all that its reader had seen.
   void Write(Version version, const VersionVector* context = nullptr);
@@ -77,6 +96,7 @@ class Item {
   void Remove();
   // Adds to the writer's counter entry.
   void Increment(const Dot& dot, int64_t by);
+  void IncrementReal(const Dot& dot, double by, std::string_view result, UnixMs now);
   // The same value with another end of its life; it must be live.
   void SetExpiry(const Dot& dot, Stamp stamp, UnixMs expires, UnixMs now);
   // Removes values whose time is over, and what was added to them. True if there were any.
@@ -93,6 +113,9 @@ class Item {
   std::optional<int64_t> Number(UnixMs now) const;
   // The value as text.
   std::string Text(UnixMs now) const;
+  // The same for a member of a sorted set: the bytes of a double.
+  std::string Score(UnixMs now) const;
+  bool HasRealIncrements() const;
   // How many values there are side by side.
   size_t SiblingCount() const { return versions_.size(); }
   size_t WriterCount() const { return std::max(seen_.dots().size(), counter_entries_.size()); }
@@ -109,6 +132,12 @@ class Item {
 
  private:
   void ClearCounterEntries();
+  CounterEntry& EntryFor(const Dot& dot, bool is_real);
+  uint64_t CountedState(UnixMs now) const;
+  // Null unless one increment has seen all others.
+  const std::string* RealResult(UnixMs now) const;
+  double RealSum(double base) const;
+  std::string RealText(UnixMs now) const;
   bool MergeCounterEntry(const CounterEntry& other);
 
   VersionVector seen_;

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/byte_cursor.h"
 #include "base/crc.h"
 #include "base/hash.h"
 
@@ -12,7 +13,7 @@ namespace {
 constexpr uint8_t kContextFormat = 1;
 constexpr uint64_t kContextSeed = 0x636f6e74657874;
 
-void PutDot(const Dot& dot, ByteWriter* out) {
+void PutDot(const Dot& dot, auto* out) {
   out->U64(dot.writer.value());
   out->Varint(dot.count.value());
 }
@@ -32,7 +33,7 @@ size_t GetCount(ByteReader* in, size_t count_max, size_t element_bytes) {
   return 0;
 }
 
-void PutVector(const VersionVector& seen, ByteWriter* out) {
+void PutVector(const VersionVector& seen, auto* out) {
   out->Varint(seen.dots().size());
   for (const Dot& dot : seen.dots()) PutDot(dot, out);
 }
@@ -63,6 +64,13 @@ CounterEntry GetCounterEntry(ByteReader* in) {
   CounterEntry counter_entry;
   counter_entry.begin = GetDot(in);
   counter_entry.count = WriteCount(in->Varint());
+  if (counter_entry.count == WriteCount()) {
+    RealCount& real = counter_entry.real.emplace();
+    real.from = WriteCount(in->Varint());
+    real.state = in->U64();
+    real.result = in->Blob(kRealBytesMax);
+    counter_entry.count = WriteCount(in->Varint());
+  }
   counter_entry.sum = in->U64();
   counter_entry.cleared = WriteCount(in->Varint());
   counter_entry.cleared_sum = in->U64();
@@ -93,9 +101,7 @@ bool IsSound(const Item& item) {
   return true;
 }
 
-}  // namespace
-
-void EncodeItem(const Item& item, ByteWriter* out) {
+void PutItem(const Item& item, auto* out) {
   PutVector(item.seen(), out);
   out->Varint(item.versions().size());
   for (const Version& version : item.versions()) {
@@ -107,6 +113,12 @@ void EncodeItem(const Item& item, ByteWriter* out) {
   out->Varint(item.counter_entries().size());
   for (const CounterEntry& counter_entry : item.counter_entries()) {
     PutDot(counter_entry.begin, out);
+    if (counter_entry.real) {
+      out->Varint(0);
+      out->Varint(counter_entry.real->from.value());
+      out->U64(counter_entry.real->state);
+      out->Blob(counter_entry.real->result);
+    }
     out->Varint(counter_entry.count.value());
     out->U64(counter_entry.sum);
     out->Varint(counter_entry.cleared.value());
@@ -114,7 +126,25 @@ void EncodeItem(const Item& item, ByteWriter* out) {
   }
 }
 
-std::optional<Item> DecodeItem(ByteReader* in) {
+}  // namespace
+
+void EncodeItem(const Item& item, ByteWriter* out) {
+  PutItem(item, out);
+}
+
+[[gnu::flatten]] void EncodeItem(const Item& item, Buffer* out) {
+  constexpr size_t kPartBytesMax = 100;  // of the numbers of a dot, a version or a counter entry
+  size_t bytes_max =
+      (1 + item.seen().dots().size() + item.SiblingCount() + item.counter_entries().size()) *
+      kPartBytesMax;
+  for (const Version& version : item.versions()) bytes_max += version.bytes.size();
+  for (const CounterEntry& entry : item.counter_entries())
+    bytes_max += entry.real ? entry.real->result.size() : 0;
+  ByteCursor cursor(out, bytes_max);
+  PutItem(item, &cursor);
+}
+
+[[gnu::flatten]] std::optional<Item> DecodeItem(ByteReader* in) {
   Item item = GetItem(in, kWritersMax);
   if (!IsSound(item)) in->Invalidate();
   if (!in->ok()) return std::nullopt;

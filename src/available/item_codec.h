@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "available/item.h"
+#include "base/buffer.h"
 #include "base/bytes.h"
 
 namespace torc::available {
@@ -18,6 +19,7 @@ inline constexpr size_t kValueBytesMax = size_t{512} << 10;
 inline constexpr size_t kWritersMax = 1024;
 
 void EncodeItem(const Item& item, ByteWriter* out);
+void EncodeItem(const Item& item, Buffer* out);
 // Nothing if the bytes are no item; the reader has failed then.
 std::optional<Item> DecodeItem(ByteReader* in);
 // What this process has encoded, as it was.

@@ -14,18 +14,23 @@ uint32_t HeadOf(KeyName key) {
 
 }  // namespace
 
+std::string_view WriteName(KeyName key, Kind kind, std::string_view field, std::string* out) {
+  out->resize(kNameFixedBytes + key.text.size() + field.size());
+  StoreLe(out->data(), __builtin_bswap32(HeadOf(key)));
+  char* const at = std::ranges::copy(key.text, out->data() + sizeof(uint32_t)).out;
+  *at = static_cast<char>(kind);
+  std::ranges::copy(field, at + 1);
+  return *out;
+}
+
 std::string NamePrefix(KeyName key, Kind kind) {
-  std::string name;
-  name.reserve(key.text.size() + 24);
-  ByteWriter writer(&name);
-  writer.U32(__builtin_bswap32(HeadOf(key)));
-  writer.Bytes(key.text);
-  writer.U8(static_cast<uint8_t>(kind));
-  return name;
+  return MakeName(key, kind, {});
 }
 
 std::string MakeName(KeyName key, Kind kind, std::string_view field) {
-  return NamePrefix(key, kind).append(field);
+  std::string name(kNameFixedBytes + key.text.size() + field.size(), '\0');
+  WriteName(key, kind, field, &name);
+  return name;
 }
 
 std::optional<NameParts> ParseName(std::string_view name) {
@@ -44,7 +49,7 @@ std::optional<NameParts> ParseName(std::string_view name) {
                    name.substr(kNameFixedBytes + key_bytes)};
 }
 
-NameParts PartsOf(std::string_view name) {
+[[gnu::flatten]] NameParts PartsOf(std::string_view name) {
   const std::optional<NameParts> parts = ParseName(name);
   TORC_CHECK(parts.has_value(), "a name that was checked");
   return *parts;

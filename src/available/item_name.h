@@ -35,6 +35,8 @@ struct KeyName {
 // What the key's names of that kind begin with.
 std::string NamePrefix(KeyName key, Kind kind);
 std::string MakeName(KeyName key, Kind kind, std::string_view field);
+// The same, in the place of what `out` has.
+std::string_view WriteName(KeyName key, Kind kind, std::string_view field, std::string* out);
 
 struct NameParts {
   KeyName key;

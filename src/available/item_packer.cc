@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "available/item_codec.h"
+#include "base/byte_cursor.h"
 #include "base/check.h"
 #include "base/hash.h"
 
@@ -12,8 +13,6 @@ namespace {
 constexpr uint64_t kLentBit = 1;
 constexpr uint64_t kShortBit = 2;
 constexpr int kTimeShift = 14;
-// Numbers are never given back.
-constexpr size_t kNumberedWritersMax = 16'384;
 
 bool HasOneWrite(const Item& item) {
   return item.seen().dots().size() == 1 && item.counter_entries().empty() &&
@@ -21,35 +20,48 @@ bool HasOneWrite(const Item& item) {
          (item.versions().empty() || item.versions()[0].dot == item.seen().dots()[0]);
 }
 
+void PutShortForm(const Item& item, size_t writer_number, ByteCursor* out) {
+  out->Varint(writer_number);
+  out->Varint(item.seen().dots()[0].count.value());
+  for (const Version& version : item.versions()) {
+    out->U64(version.stamp.value());
+    out->Varint(static_cast<uint64_t>(version.expires.value()));
+    out->Bytes(version.bytes);
+  }
+}
+
 }  // namespace
 
-std::string_view ItemPacker::Pack(const TableEntry& entry) {
+size_t ItemPacker::NumberOf(WriterId writer) {
+  if (const auto known = numbers_.find(writer.value()); known != numbers_.end())
+    return known->second;
+  for (uint32_t i = 0; writer != WriterId() && writers_.back() == 0; ++i) {
+    uint64_t there = writers_[i];
+    if ((there == 0 && writers_[i].compare_exchange_strong(there, writer.value())) ||
+        there == writer.value())
+      return numbers_[writer.value()] = i;
+  }
+  return kNumberedWritersMax;
+}
+
+[[gnu::flatten]] std::string_view ItemPacker::Pack(const TableEntry& entry) {
   const Item& item = entry.item;
-  const bool is_short = HasOneWrite(item) && writers_.size() < kNumberedWritersMax;
-  packed_.clear();
-  ByteWriter out(&packed_);
-  out.Varint(static_cast<uint64_t>(entry.changed.value()) >> kTimeShift << 2 |
-             (is_short ? kShortBit : 0) | (entry.is_lent ? kLentBit : 0));
-  if (entry.is_lent) {
-    out.U64(entry.digest);
-    out.Varint(entry.encoded_bytes);
+  const size_t number = HasOneWrite(item) ? NumberOf(item.seen().dots()[0].writer) : SIZE_MAX;
+  const bool is_short = number < kNumberedWritersMax;
+  packed_.Clear();
+  {
+    ByteCursor out(&packed_, 7 * kVarintBytesMax +
+                                 (item.versions().empty() ? 0 : item.versions()[0].bytes.size()));
+    out.Varint(static_cast<uint64_t>(entry.changed.value()) >> kTimeShift << 2 |
+               (is_short ? kShortBit : 0) | (entry.is_lent ? kLentBit : 0));
+    if (entry.is_lent) {
+      out.U64(entry.digest);
+      out.Varint(entry.encoded_bytes);
+    }
+    if (is_short) PutShortForm(item, number, &out);
   }
-  if (!is_short) {
-    EncodeItem(item, &out);
-    return packed_;
-  }
-  const Dot& dot = item.seen().dots()[0];
-  const auto [number, is_new] =
-      numbers_.try_emplace(dot.writer.value(), static_cast<uint32_t>(writers_.size()));
-  if (is_new) writers_.push_back(dot.writer);
-  out.Varint(number->second);
-  out.Varint(dot.count.value());
-  for (const Version& version : item.versions()) {
-    out.U64(version.stamp.value());
-    out.Varint(static_cast<uint64_t>(version.expires.value()));
-    out.Bytes(version.bytes);
-  }
-  return packed_;
+  if (!is_short) EncodeItem(item, &packed_);
+  return packed_.view();
 }
 
 bool ItemPacker::IsPlainlyLive(std::string_view bytes, UnixMs now) {
@@ -81,20 +93,17 @@ void ItemPacker::Unpack(std::string_view bytes, TableEntry* entry) const {
     entry->item = DecodeOwnItem(&in);
     TORC_CHECK(in.done(), "what was packed can be unpacked");
   } else {
-    Version version;
-    version.dot.writer = writers_[in.Varint()];
-    version.dot.count = WriteCount(in.Varint());
+    const WriterId writer(writers_[in.Varint()]);
+    Version& version = entry->item.ResetTo({writer, WriteCount(in.Varint())});
     const bool is_deleted = in.done();
     version.stamp = Stamp(in.U64());
     version.expires = UnixMs(static_cast<int64_t>(in.Varint()));
     version.bytes = in.Bytes(in.remaining());
-    entry->item = Item(std::move(version));
     if (is_deleted) entry->item.Remove();
     if (entry->is_lent) return;
-    encoded_.clear();
-    ByteWriter out(&encoded_);
-    EncodeItem(entry->item, &out);
-    encoded = encoded_;
+    encoded_.Clear();
+    EncodeItem(entry->item, &encoded_);
+    encoded = encoded_.view();
   }
   if (entry->is_lent) return;
   entry->digest = HashBytes(encoded, entry->name_hash);

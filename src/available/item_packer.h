@@ -9,12 +9,14 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "available/item.h"
+#include "base/buffer.h"
 
 namespace torc::available {
 
@@ -29,8 +31,16 @@ struct TableEntry {
   MonoUs changed{};  // here, rounded down by up to 16 ms; not part of the item
 };
 
+// Writers by their numbers, for all shards of a node. 0: the number is free.
+using WriterNumbers = std::vector<std::atomic<uint64_t>>;
+
 class ItemPacker {
  public:
+  // Numbers are never given back.
+  static constexpr size_t kNumberedWritersMax = 16'384;
+
+  explicit ItemPacker(WriterNumbers* writers) : writers_(*writers) {}
+
   // The result lives until the next call.
   std::string_view Pack(const TableEntry& entry);
   // The entry must have its `name_hash`, and gets all else but its name.
@@ -39,10 +49,13 @@ class ItemPacker {
   static bool IsPlainlyLive(std::string_view bytes, UnixMs now);
 
  private:
-  std::vector<WriterId> writers_;
-  absl::flat_hash_map<uint64_t, uint32_t> numbers_;  // of those
-  std::string packed_;
-  mutable std::string encoded_;
+  // kNumberedWritersMax if it cannot have one.
+  size_t NumberOf(WriterId writer);
+
+  WriterNumbers& writers_;
+  absl::flat_hash_map<uint64_t, uint32_t> numbers_;  // of those that this packer has met
+  Buffer packed_;
+  mutable Buffer encoded_;
 };
 
 }  // namespace torc::available

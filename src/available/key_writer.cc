@@ -5,12 +5,13 @@
 
 #include "available/deadline.h"
 #include "available/item_codec.h"
+#include "base/text.h"
 
 namespace torc::available {
 
 Fault KeyWriter::Write(std::string_view name, absl::FunctionRef<void(Item&)> edit) {
-  const bool is_done = at_.Change(name, now_, [&](Item& item) {
-    if (!item.Admits(at_.writer())) return false;
+  const bool is_done = at_.Change(slot_, name, now_, [&](Item& item) {
+    if (!item.Admits(at_.WriterOf(slot_))) return false;
     edit(item);
     return true;
   });
@@ -18,19 +19,39 @@ Fault KeyWriter::Write(std::string_view name, absl::FunctionRef<void(Item&)> edi
 }
 
 Version KeyWriter::NewVersion(std::string_view value, UnixMs expires) {
-  return {at_.NextDot(), at_.NextStamp(now_.wall), expires, std::string(value)};
+  return {at_.NextDot(slot_), at_.NextStamp(now_.wall), expires, std::string(value)};
 }
 
 Fault KeyWriter::Set(Kind kind, std::string_view field, std::string_view value, UnixMs expires) {
   if (kind == Kind::kString) RemoveAll(Kind::kHash);
+  return SetAlone(kind, field, value, expires);
+}
+
+Fault KeyWriter::SetAlone(Kind kind, std::string_view field, std::string_view value,
+                          UnixMs expires) {
   return Write(MakeName(key_, kind, field),
                [&](Item& item) { item.Write(NewVersion(value, expires)); });
 }
 
-Fault KeyWriter::Increment(Kind kind, std::string_view field, int64_t by) {
+Fault KeyWriter::Increment(Kind kind, std::string_view field, int64_t by, std::string_view result) {
   return Write(MakeName(key_, kind, field), [&](Item& item) {
     item.Expire(now_.wall);
-    item.Increment(at_.NextDot(), by);
+    const Dot dot = at_.NextDot(slot_);
+    if (item.HasRealIncrements())
+      return item.IncrementReal(dot, static_cast<double>(by), result, now_.wall);
+    item.Increment(dot, by);
+    if (result.empty() || item.Number(now_.wall) == ParseInt64(result)) return;
+    // The writer's sum, or that of all, is beyond 64 bits.
+    const Version* const winner = item.Winner(now_.wall);
+    item.Write(NewVersion(result, winner == nullptr ? UnixMs() : winner->expires));
+  });
+}
+
+Fault KeyWriter::IncrementReal(Kind kind, std::string_view field, double by,
+                               std::string_view result) {
+  return Write(MakeName(key_, kind, field), [&](Item& item) {
+    item.Expire(now_.wall);
+    item.IncrementReal(at_.NextDot(slot_), by, result, now_.wall);
   });
 }
 
@@ -39,7 +60,8 @@ Fault KeyWriter::SetExpiry(Kind kind, std::string_view field, UnixMs at) {
   std::optional<Item> whole = at_.table().Find(name);
   return Write(name, [&](Item& item) {
     if (whole) item = std::move(*whole);
-    item.SetExpiry(at_.NextDot(), at_.NextStamp(now_.wall), at, now_.wall);
+    item.SetExpiry(at_.NextDot(slot_), at_.NextStamp(now_.wall), at,
+                   item.live(now_.wall) ? now_.wall : kBeforeExpiry);
   });
 }
 
@@ -50,7 +72,7 @@ Fault KeyWriter::SetDeadline(UnixMs at) {
 }
 
 void KeyWriter::Remove(std::string_view name) {
-  at_.Change(name, now_, [](Item& item) {
+  at_.Change(slot_, name, now_, [](Item& item) {
     if (!item.live(kBeforeExpiry)) return false;
     item.Remove();
     return true;
@@ -62,13 +84,25 @@ void KeyWriter::Remove(Kind kind, std::string_view field) {
 }
 
 void KeyWriter::RemoveAll(Kind first) {
-  if (key_.text.size() > kNameBytesMax) return;
-  std::vector<std::string> names;
-  at_.table().ForEachOf(key_, first, [&](const ItemTable::Entry& entry) {
-    if (entry.item.live(kBeforeExpiry)) names.push_back(entry.name);
+  std::string next;
+  RemoveSome(first, &next, SIZE_MAX);
+}
+
+bool KeyWriter::RemoveSome(Kind first, std::string* next, size_t count_max) {
+  if (key_.text.size() > kNameBytesMax) return true;
+  if (at_.table().HasOnlyStrings(slot_)) {
+    if (first == Kind::kString) Remove(first, {});
     return true;
+  }
+  std::vector<std::string> names;
+  const std::string from = next->empty() ? NamePrefix(key_, first) : std::exchange(*next, {});
+  at_.table().ForEachOfFrom(from, [&](const ItemTable::Entry& entry) {
+    if (count_max-- == 0) *next = entry.name;
+    if (entry.item.live(kBeforeExpiry)) names.push_back(entry.name);
+    return next->empty();
   });
   for (const std::string& name : names) Remove(name);
+  return next->empty();
 }
 
 KeyWriter::Versions KeyWriter::GetVersions(uint64_t cluster) const {

@@ -19,12 +19,14 @@ class KeyWriter {
  public:
   // Works at the instant `now`. The coordinator and the key's text must outlive it.
   KeyWriter(Coordinator* coordinator, Now now, KeyName key)
-      : at_(*coordinator), now_(now), key_(key) {}
+      : at_(*coordinator), now_(now), key_(key), slot_(KeySlot(key.text)) {}
 
   // A string replaces a key of any type. A member that is there gets a new dot, too: whoever removes it
   // elsewhere has not seen this write. `expires` 0: never.
   Fault Set(Kind kind, std::string_view field, std::string_view value, UnixMs expires = {});
-  Fault Increment(Kind kind, std::string_view field, int64_t by);
+  // `result`: the value that the command has computed. The item has that afterwards.
+  Fault Increment(Kind kind, std::string_view field, int64_t by, std::string_view result = {});
+  Fault IncrementReal(Kind kind, std::string_view field, double by, std::string_view result);
   // Of a string or a field that is there.
   Fault SetExpiry(Kind kind, std::string_view field, UnixMs at);
   // Of a hash, a set or a sorted set.
@@ -32,6 +34,11 @@ class KeyWriter {
   void Remove(Kind kind, std::string_view field);
   // The key's items of that kind and of those behind it.
   void RemoveAll(Kind first = Kind::kString);
+  // A slice of that, which looks at `count_max` items from `*next` on; empty: from the first. True if
+  // that was all.
+  bool RemoveSome(Kind first, std::string* next, size_t count_max);
+  // As Set, where the key has no other type.
+  Fault SetAlone(Kind kind, std::string_view field, std::string_view value, UnixMs expires);
 
   // --- Strings with their siblings. A context names `cluster`.
   struct Versions {
@@ -52,6 +59,7 @@ class KeyWriter {
   Coordinator& at_;
   Now now_;
   KeyName key_;
+  Slot slot_;
 };
 
 }  // namespace torc::available

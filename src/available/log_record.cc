@@ -9,13 +9,14 @@
 namespace torc::available {
 namespace {
 
-enum class Record : uint8_t { kWriter = 1, kItem = 2, kDrop = 3 };
+enum class Record : uint8_t { kWriter = 1, kItem = 2, kDrop = 3, kPartitionWriter = 4 };
 
 }  // namespace
 
-void PutWriterRecord(const Dot& last, std::string* out) {
+void PutWriterRecord(std::optional<PartitionId> partition, const Dot& last, std::string* out) {
   ByteWriter writer(out);
-  writer.U8(static_cast<uint8_t>(Record::kWriter));
+  writer.U8(static_cast<uint8_t>(partition ? Record::kPartitionWriter : Record::kWriter));
+  if (partition) writer.U16(partition->value());
   writer.U64(last.writer.value());
   writer.Varint(last.count.value());
 }
@@ -46,11 +47,13 @@ bool ReadRecords(std::string_view bytes, ItemLogReader* reader) {
   ByteReader in(bytes);
   while (in.remaining() > 0) {
     const auto record = static_cast<Record>(in.U8());
-    if (record == Record::kWriter) {
+    if (record == Record::kWriter || record == Record::kPartitionWriter) {
+      std::optional<PartitionId> partition;
+      if (record == Record::kPartitionWriter) partition = PartitionId(in.U16());
       const WriterId writer(in.U64());
       const WriteCount count(in.Varint());
       if (!in.ok()) return false;
-      reader->OnWriter({writer, count});
+      reader->OnWriter(partition, {writer, count});
       continue;
     }
     const std::string_view name = in.Blob(kNameBytesMax + kNameFixedBytes);

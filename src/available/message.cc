@@ -45,11 +45,15 @@ void ReadLeaves(ByteReader* in, Message* out) {
 }
 
 void ReadItems(ByteReader* in, Message* out) {
+  const size_t all_bytes = in->remaining();
   while (in->remaining() > 0) {
     const std::string_view name = in->Blob(kNameBytesMax + kNameFixedBytes);
     if (!ParseName(name)) in->Invalidate();
     auto item = DecodeItem(in);
     if (!item) return;
+    // The others are likely to be as long.
+    if (out->items.empty())
+      out->items.reserve(std::min<size_t>(all_bytes / (all_bytes - in->remaining()) + 1, 4096));
     out->items.push_back({std::string(name), std::move(*item)});
   }
 }

@@ -34,6 +34,7 @@ inline constexpr size_t kTurnBytesGoal = size_t{4} << 20;
 struct NamedItem {
   std::string name;
   Item item;
+  Slot slot = ItemTable::SlotOf(name);
   bool operator==(const NamedItem&) const = default;
 };
 

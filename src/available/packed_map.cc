@@ -74,18 +74,21 @@ std::string_view PackedMap::Headed::FirstName() const {
   return {at, size};
 }
 
-void PackedMap::Headed::Renew() const {
-  head_bytes = static_cast<uint8_t>(FirstName().copy(head.data(), head.size()));
+PackedMap::Sought::Sought(std::string_view given) : name(given) {
+  name.copy(reinterpret_cast<char*>(head.data()), sizeof(head));
+  for (uint64_t& word : head) word = __builtin_bswap64(word);
 }
 
-int PackedMap::Headed::Compare(std::string_view name) const {
-  const int order = std::string_view(head.data(), head_bytes).compare(name.substr(0, head.size()));
-  return order != 0 || head_bytes < head.size() ? order : FirstName().compare(name);
+int PackedMap::Headed::Compare(const Sought& sought) const {
+  for (size_t i = 0; i < head.size(); ++i) {
+    if (head[i] != sought.head[i]) return head[i] < sought.head[i] ? -1 : 1;
+  }
+  return FirstName().compare(sought.name);
 }
 
-PackedMap::Blocks::const_iterator PackedMap::Locate(std::string_view name) const {
+[[gnu::flatten]] PackedMap::Blocks::const_iterator PackedMap::Locate(std::string_view name) const {
   if (blocks_.size() <= 1) return blocks_.begin();
-  const auto behind = blocks_.upper_bound(name);
+  const auto behind = blocks_.upper_bound(Sought(name));
   return behind == blocks_.begin() ? behind : std::prev(behind);
 }
 

@@ -24,22 +24,30 @@ class PackedMap {
   using Block = std::string;
 
  private:
-  // A block with the beginning of its first name, so that a search rarely reads others than its own.
+  // The beginning of a name in big-endian words, filled with zeros.
+  using Head = std::array<uint64_t, 4>;
+  struct Sought {
+    explicit Sought(std::string_view given);
+    std::string_view name;
+    Head head{};
+  };
+  // A block with the head of its first name, so that a search rarely reads others than its own.
   struct Headed {
     explicit Headed(std::unique_ptr<Block> given) : block(std::move(given)) { Renew(); }
-    void Renew() const;
+    void Renew() const { head = Sought(FirstName()).head; }
     std::string_view FirstName() const;
-    int Compare(std::string_view name) const;
+    int Compare(const Sought& sought) const;
 
     std::unique_ptr<Block> block;
-    mutable uint8_t head_bytes = 0;
-    mutable std::array<char, 31> head{};
+    mutable Head head{};
   };
   struct ByFirstName {
     using is_transparent = void;
-    bool operator()(const Headed& a, const Headed& b) const { return a.Compare(b.FirstName()) < 0; }
-    bool operator()(const Headed& a, std::string_view b) const { return a.Compare(b) < 0; }
-    bool operator()(std::string_view a, const Headed& b) const { return b.Compare(a) > 0; }
+    bool operator()(const Headed& a, const Headed& b) const {
+      return a.Compare(Sought(b.FirstName())) < 0;
+    }
+    bool operator()(const Headed& a, const Sought& b) const { return a.Compare(b) < 0; }
+    bool operator()(const Sought& a, const Headed& b) const { return b.Compare(a) > 0; }
   };
   using Blocks = absl::btree_set<Headed, ByFirstName>;
 

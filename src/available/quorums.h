@@ -17,6 +17,7 @@
 
 #include "available/outbox.h"
 #include "available/preference.h"
+#include "available/shard_routes.h"
 
 namespace torc::available {
 
@@ -28,7 +29,7 @@ class Quorums {
   // Both must outlive it.
   Quorums(Preference* preference, PeerOutbox* out) : preference_(*preference), out_(*out) {}
   // Before the first question. Random, so that no answer to an earlier process fits.
-  void NumberFrom(uint64_t first) { first_ = (first >> 1) + 1; }
+  void NumberFrom(uint64_t random, size_t shard) { first_ = FirstQuestionOf(shard, random); }
 
   uint64_t next_number() const { return first_ + open_.size(); }
   // `payload` is a message with the next number; `wanted` counts this node in. All owners within

@@ -29,6 +29,7 @@ std::vector<std::string> MessagesOfDiffering(const ItemTable& table,
                                              const Message& head) {
   std::vector<std::string> messages;
   for (const Scope& scope : theirs) {
+    if (!table.Holds(ItemTable::SlotOf(scope.name))) continue;
     if (DigestOfScope(table, scope.name) == scope.digest) continue;
     ForEachInScope(table, scope.name, [&](const ItemTable::Entry& entry) {
       if (messages.empty() || messages.back().size() > kMessageBytesGoal) {
@@ -61,6 +62,7 @@ std::vector<std::string> AnswerFetch(const ItemTable& table, const Message& fetc
       MessagesOfDiffering(table, fetch.scopes, {.kind = Message::Kind::kFetched});
   Message last = {.kind = Message::Kind::kFetched, .number = fetch.number};
   for (const Scope& scope : fetch.scopes) {
+    if (!table.Holds(ItemTable::SlotOf(scope.name))) continue;
     const uint64_t digest = DigestOfScope(table, scope.name);
     if (digest != scope.digest) last.scopes.push_back({scope.name, digest});
   }

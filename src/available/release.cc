@@ -86,7 +86,8 @@ std::vector<std::string> Release::OnConfirmed(NodeId from, const Message& messag
     const Asked asked = std::move(at->second);
     asked_.erase(at);
     // It may have changed since, and the layout as well.
-    const auto entry = table_.Look(asked.name);
+    const auto entry =
+        ItemTable::SlotOf(asked.name) == slot ? table_.Look(asked.name) : std::nullopt;
     if (!entry) continue;
     const bool is_same =
         entry->digest == asked.digest || HasBug(AvailableBug::kChangedWhileHandedBack);
@@ -122,6 +123,13 @@ void Release::KeepForReader(std::string_view name) {
 
 bool Release::IsRead(std::string_view name) const {
   return read_now_.contains(HashOfKey(name)) || read_before_.contains(HashOfKey(name));
+}
+
+void Release::Inherit(const Release& other) {
+  for (const auto* had : {&other.had_now_, &other.had_before_})
+    had_now_.insert(had->begin(), had->end());
+  for (const auto* read : {&other.read_now_, &other.read_before_})
+    read_now_.insert(read->begin(), read->end());
 }
 
 void Release::Tick(Now now) {

@@ -34,6 +34,8 @@ struct Retention {
   int64_t hint_us = 3'600'000'000;
   // Beyond it no further guests are taken.
   size_t hint_bytes_max = size_t{256} << 20;
+
+  bool operator==(const Retention&) const = default;
 };
 
 class Release {
@@ -54,6 +56,8 @@ class Release {
   // A client is about to read the key of this name here: its guests stay for a few seconds.
   void KeepForReader(std::string_view name);
   void Tick(Now now);
+  // Some slots of `other` are this one's from now on.
+  void Inherit(const Release& other);
 
  private:
   struct Asked {

@@ -69,7 +69,8 @@ void Repair::Tick(MonoUs now) {
   std::erase_if(backlogs_, [now](const auto& of) { return of.second.seen + 2 * kPeriodUs < now; });
   const std::set<NodeId> asked = std::exchange(asked_, {});
   for (const NodeId peer : layout_.Peers()) {
-    if (!asked.contains(peer) && (peer < layout_.self || next_[peer] > now)) continue;
+    const bool is_due = table_.shard() == 0 && peer > layout_.self && next_[peer] <= now;
+    if (!is_due && !asked.contains(peer)) continue;
     next_[peer] = now + kPeriodUs;
     ++figures_.comparisons;
     out_.Send(peer, {.kind = Message::Kind::kTop, .digests = {TopDigest(peer)}});
@@ -78,7 +79,7 @@ void Repair::Tick(MonoUs now) {
 
 bool Repair::MaySend(NodeId to, size_t bytes) {
   size_t& sent = sent_bytes_[to];
-  if (sent > kTickBytesMax) return false;
+  if (sent > kTickBytesMax / table_.shard_count()) return false;
   sent += bytes;
   return true;
 }
@@ -136,7 +137,7 @@ void Repair::OnSlots(NodeId from, const Message& message) {
   for (size_t i = 0; i < kGroupSlots; ++i) {
     if (own[i] == message.digests[i]) continue;
     const Slot slot(static_cast<uint16_t>(message.place * kGroupSlots + i));
-    if (!layout_.Share(from, slot)) continue;
+    if (!layout_.Share(from, slot) || !table_.Holds(slot)) continue;
     const size_t count = table_.CountOf(slot);
     if (count <= kItemsPerLeaf) {
       SendSummaries(from, slot, 1, {0});

@@ -5,6 +5,8 @@
 // the next level is sent: 128 groups, their 128 slots each, up to 1024 leaves of a slot, the items of
 // a leaf. So the cost follows the difference.
 //
+// The node's first shard compares the levels above the slots, for all shards.
+//
 // No state is kept about a comparison: each message is answered from what the table has at that
 // moment. What is lost, or does not fit the pace, is found again by the next one.
 

@@ -33,9 +33,10 @@ void AddPlace(uint64_t place, std::vector<uint64_t>* places) {
 // A command changes the store before the table. So the table keeps what it may need then: a number,
 // on which increments stand, and the value of an item that may refuse the write.
 bool MayLend(const Item& item) {
-  constexpr size_t kNumberBytesMax = 20;
-  return item.SiblingCount() == 1 && item.versions()[0].bytes.size() > kNumberBytesMax &&
-         item.live(kBeforeExpiry) && item.WriterCount() < Item::kWritersGoal;
+  constexpr size_t kKeptBytesMax = 20;
+  return item.SiblingCount() == 1 && item.versions()[0].bytes.size() > kKeptBytesMax &&
+         !MayBeNumber(item.versions()[0].bytes) && item.live(kBeforeExpiry) &&
+         item.WriterCount() < Item::kWritersGoal;
 }
 
 constexpr auto kAnyName = [](uint64_t /*name_hash*/) { return true; };
@@ -88,7 +89,8 @@ void ItemTable::Prefetch(std::span<const std::string_view> names) const {
 // --- Changes
 
 void ItemTable::Count(SlotItems* of_slot, std::string_view name, const Entry& entry, int sign) {
-  of_slot->digest ^= entry.digest;
+  constexpr auto kRelaxed = std::memory_order_relaxed;
+  of_slot->digest.store(of_slot->digest.load(kRelaxed) ^ entry.digest, kRelaxed);
   if (of_slot->leaves != nullptr)
     (*of_slot->leaves)[LeafOf(entry.name_hash, kLeavesMax)].digest ^= entry.digest;
   const size_t bytes = (name.size() + entry.encoded_bytes) * static_cast<size_t>(sign);
@@ -112,13 +114,13 @@ void ItemTable::Put(SlotItems* of_slot, const PackedMap::Place& place, std::stri
 }
 
 void ItemTable::MakeLeaves(SlotItems* of_slot) {
-  of_slot->leaves = std::make_unique<std::array<Leaf, kLeavesMax>>();
+  of_slot->leaves = std::make_unique<std::array<SlotItems::Leaf, kLeavesMax>>();
   Entry entry;
   of_slot->items.ForEachFrom(
       {}, 0, [&](std::string_view name, std::string_view value, const PackedMap::Block& block) {
         entry.name_hash = HashOfName(name);
         packer_.Unpack(value, &entry);
-        Leaf& leaf = (*of_slot->leaves)[LeafOf(entry.name_hash, kLeavesMax)];
+        SlotItems::Leaf& leaf = (*of_slot->leaves)[LeafOf(entry.name_hash, kLeavesMax)];
         leaf.digest ^= entry.digest;
         AddPlace(PlaceOf(entry.name_hash, &block), &leaf.places);
         return true;
@@ -126,6 +128,7 @@ void ItemTable::MakeLeaves(SlotItems* of_slot) {
 }
 
 const Item* ItemTable::Change(Slot slot, std::string_view name, MonoUs now, Edit edit) {
+  TORC_DCHECK(Holds(slot), "a shard changes only its own items");
   SlotItems& of_slot = slots_[slot.value()];
   const PackedMap::Place place = of_slot.items.Find(name);
   Item& item = changed_.item;
@@ -140,13 +143,13 @@ const Item* ItemTable::Change(Slot slot, std::string_view name, MonoUs now, Edit
   }
   if (!edit(item)) return nullptr;
   const NameParts parts = PartsOf(name);
+  of_slot.has_only_strings &= parts.kind == Kind::kString;
   if (std::string* const bytes = lent ? item.BytesOf(*lent) : nullptr)
     *bytes = values_->Borrowed(parts);
   if (place.is_found) Count(&of_slot, name, changed_, -1);
-  encoded_.clear();
-  ByteWriter writer(&encoded_);
-  EncodeItem(item, &writer);
-  changed_.digest = HashBytes(encoded_, changed_.name_hash);
+  encoded_.Clear();
+  EncodeItem(item, &encoded_);
+  changed_.digest = HashBytes(encoded_.view(), changed_.name_hash);
   changed_.encoded_bytes = encoded_.size();
   changed_.changed = now;
   changed_.is_lent =
@@ -175,7 +178,10 @@ void ItemTable::Erase(std::string_view name) {
     if (places.size() < places.capacity() / 4) places.shrink_to_fit();
   }
   of_slot.items.Erase(place, name);
-  if (of_slot.items.size() == 0) of_slot = {};
+  if (of_slot.items.size() == 0) {
+    of_slot.leaves.reset();
+    of_slot.has_only_strings = true;
+  }
   if (values_ != nullptr && entry.item.live(kBeforeExpiry)) values_->OnChanged(PartsOf(name), {});
 }
 
@@ -193,6 +199,18 @@ void ItemTable::TakeBack(KeyName key, Kind kind) {
     entry.is_lent = false;
     Put(&of_slot, of_slot.items.Find(entry.name), entry.name, entry);
   }
+}
+
+void ItemTable::HandOver(PartitionId partition, ItemTable* to) {
+  const SlotRun run = SlotsOf(partition, items_.partition_count());
+  for (int slot = run.first; slot < run.end; ++slot) {
+    const SlotItems& moved = slots_[static_cast<size_t>(slot)];
+    item_count_ -= moved.items.size();
+    size_bytes_ -= moved.size_bytes;
+    to->item_count_ += moved.items.size();
+    to->size_bytes_ += moved.size_bytes;
+  }
+  items_.Assign(partition, to->shard_);
 }
 
 // --- Walks
@@ -213,19 +231,20 @@ void ItemTable::ForEach(Slot slot, Visit visit) const {
   slots_[slot.value()].items.ForEachFrom({}, 0, Unpacking(kAnyName, visit, &entry));
 }
 
-void ItemTable::ForEachOf(KeyName key, Kind first, Visit visit) const {
-  const std::string name = NamePrefix(key, first);
+void ItemTable::ForEachOfFrom(std::string_view name, Visit visit) const {
+  const KeyName key = PartsOf(name).key;
   Entry entry;
-  slots_[KeySlot(key.text).value()].items.ForEachFrom(name, name.size() - 1,
+  slots_[KeySlot(key.text).value()].items.ForEachFrom(name, kNameFixedBytes - 1 + key.text.size(),
                                                       Unpacking(kAnyName, visit, &entry));
 }
 
 std::vector<ItemTable::Entry> ItemTable::Walk(Cursor* cursor, size_t count_max,
                                               std::optional<UnixMs> quiet_at) const {
-  const PackedMap& items = slots_[static_cast<size_t>(cursor->slot++)].items;
+  const Slot slot(static_cast<uint16_t>(cursor->slot++));
+  const PackedMap& items = slots_[slot.value()].items;
   const std::string first = std::exchange(cursor->name, {});
   std::vector<Entry> found;
-  if (items.size() == 0) return found;
+  if (CountOf(slot) == 0) return found;
   items.ForEachFrom(first, 0,
                     [&](std::string_view name, std::string_view value, const PackedMap::Block&) {
                       if (count_max-- == 0) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Table: all items that a node holds, by slot, and what it takes to compare them with another node's.
+// Table: all items that a shard holds, by slot, and what it takes to compare them with another node's.
 //
 // Each slot has a digest: the XOR of its items' hashes, kept up to date with every change. Two nodes
 // compare the digests of all slots in three steps (repair.h), and then those of a slot's leaves. A
@@ -21,6 +21,7 @@
 
 #include "available/item_name.h"
 #include "available/item_packer.h"
+#include "available/node_items.h"
 #include "available/packed_map.h"
 #include "base/ids.h"
 #include "base/key_slot.h"
@@ -53,9 +54,15 @@ class ItemTable {
     int slot = 0;
     std::string name{};
   };
-  static constexpr size_t kLeavesMax = 1024;
+  static constexpr size_t kLeavesMax = SlotItems::kLeavesMax;
 
-  ItemTable() : slots_(kSlotCount) {}
+  // `items` must outlive it. Names and slots below must be held here, unless a comment says otherwise.
+  ItemTable(NodeItems* items, size_t shard) : items_(*items), shard_(shard) {}
+  size_t shard() const { return shard_; }
+  size_t shard_count() const { return items_.shard_count; }
+  bool Holds(Slot slot) const { return items_.HolderOf(slot) == shard_; }
+  // Copies no item.
+  void HandOver(PartitionId partition, ItemTable* to);
   // Before there are items. It must outlive the table's last use.
   void set_values(ValueStore* values) { values_ = values; }
 
@@ -73,15 +80,19 @@ class ItemTable {
   // One that is not there begins empty. `slot` is the name's.
   const Item* Change(Slot slot, std::string_view name, MonoUs now, Edit edit);
   // The bytes of the item that was changed last.
-  std::string_view encoded() const { return encoded_; }
+  std::string_view encoded() const { return encoded_.view(); }
   void Erase(std::string_view name);
   // Keeps the key's lent values of that kind itself again.
   void TakeBack(KeyName key, Kind kind);
 
-  // In the order of their names.
+  // In the order of their names. This and Walk pass over the slots of other shards.
   void ForEach(Slot slot, Visit visit) const;
-  // The key's items of that kind and of those behind it.
-  void ForEachOf(KeyName key, Kind first, Visit visit) const;
+  // The key, which must fit a name: its items of that kind and of those behind it.
+  void ForEachOf(KeyName key, Kind first, Visit visit) const {
+    ForEachOfFrom(NamePrefix(key, first), visit);
+  }
+  // Those of its key from this name on.
+  void ForEachOfFrom(std::string_view name, Visit visit) const;
   // The next items, up to `count_max` and of one slot. Moves the cursor behind them; at the end its
   // slot is kSlotCount.
   // With `quiet_at` it may pass over those that have a value then, and are no deadline.
@@ -97,8 +108,12 @@ class ItemTable {
   // Those whose names have one of the hashes.
   std::vector<Entry> FindAll(Slot slot, std::span<const uint64_t> name_hashes) const;
 
-  uint64_t DigestOf(Slot slot) const { return slots_[slot.value()].digest; }
-  size_t CountOf(Slot slot) const { return slots_[slot.value()].items.size(); }
+  // These two take any slot.
+  uint64_t DigestOf(Slot slot) const {
+    return slots_[slot.value()].digest.load(std::memory_order_relaxed);
+  }
+  size_t CountOf(Slot slot) const { return Holds(slot) ? slots_[slot.value()].items.size() : 0; }
+  bool HasOnlyStrings(Slot slot) const { return slots_[slot.value()].has_only_strings; }
   size_t item_count() const { return item_count_; }
   // What the items take in a log. That is about their memory, the store's included.
   size_t BytesOf(Slot slot) const { return slots_[slot.value()].size_bytes; }
@@ -108,17 +123,6 @@ class ItemTable {
   static Slot SlotOf(std::string_view name);
 
  private:
-  struct Leaf {
-    uint64_t digest = 0;
-    // For each item the address of its block, and above it the low 16 bits of its name's hash.
-    std::vector<uint64_t> places{};
-  };
-  struct SlotItems {
-    PackedMap items;
-    std::unique_ptr<std::array<Leaf, kLeavesMax>> leaves;  // null: it has been small so far
-    uint64_t digest = 0;
-    size_t size_bytes = 0;
-  };
   // `wanted` gets a name's hash.
   using Wanted = absl::FunctionRef<bool(uint64_t)>;
   // Returns a PackedMap::Visit that unpacks the wanted records for `visit`.
@@ -131,13 +135,15 @@ class ItemTable {
   void Count(SlotItems* of_slot, std::string_view name, const Entry& entry, int sign);
   void MakeLeaves(SlotItems* of_slot);
 
-  std::vector<SlotItems> slots_;
+  NodeItems& items_;
+  const size_t shard_;
+  std::span<SlotItems> slots_{items_.slots};
   ValueStore* values_ = nullptr;
-  ItemPacker packer_;
+  ItemPacker packer_{&items_.writers};
   size_t item_count_ = 0;
   size_t size_bytes_ = 0;
   Entry changed_;
-  std::string encoded_;
+  Buffer encoded_;
 };
 
 }  // namespace torc::available

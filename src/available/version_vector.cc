@@ -10,6 +10,7 @@ bool VersionVector::Covers(const Dot& dot) const {
 }
 
 void VersionVector::Add(const Dot& dot) {
+  if (dots_.empty()) return dots_.push_back(dot);
   const auto at = std::ranges::lower_bound(dots_, dot.writer, {}, &Dot::writer);
   if (at == dots_.end() || at->writer != dot.writer) {
     dots_.insert(at, dot);

@@ -16,6 +16,10 @@ class VersionVector {
   bool Covers(const Dot& dot) const;
   // Ok to call with what is covered.
   void Add(const Dot& dot);
+  void ResetTo(const Dot& dot) {
+    if (dots_.size() != 1) dots_.resize(1);
+    dots_[0] = dot;
+  }
   void Merge(const VersionVector& other);
 
   // One for each writer, in their order.

@@ -35,8 +35,9 @@ class ByteCursor {
   }
   void Blob(std::string_view bytes) {
     Varint(bytes.size());
-    at_ += bytes.copy(at_, bytes.size());
+    Bytes(bytes);
   }
+  void Bytes(std::string_view bytes) { at_ += bytes.copy(at_, bytes.size()); }
 
  private:
   Buffer* out_;

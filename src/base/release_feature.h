@@ -7,16 +7,17 @@
 
 namespace torc {
 
-enum ReleaseFeature : uint8_t {
+enum ReleaseFeature : uint16_t {
   kFeatureSketches = 4,
   kFeatureJson = 8,
   kFeatureIndexes = 16,
   kFeatureItems = 32,
   kFeatureSites = 64,  // roles, leader zones, extended leases and nearest reads
   kFeatureAvailableSteps = 128,
+  kFeatureVnodes = 256,  // available keys: increments of reals, and frames between shards
 };
-inline constexpr uint8_t kAllReleaseFeatures = kFeatureSketches | kFeatureJson | kFeatureIndexes |
-                                               kFeatureItems | kFeatureSites |
-                                               kFeatureAvailableSteps;
+inline constexpr uint16_t kAllReleaseFeatures = kFeatureSketches | kFeatureJson | kFeatureIndexes |
+                                                kFeatureItems | kFeatureSites |
+                                                kFeatureAvailableSteps | kFeatureVnodes;
 
 }  // namespace torc

@@ -51,11 +51,12 @@ struct Command {
   size_t index = 0;             // dense, for per-shard statistics
   uint32_t acl_categories = 0;  // declared and implied
   Reach reach = Reach::kProcess;
-  bool has_one_key = false;       // always exactly one, its first
-  bool reads_collection = false;  // that key's value is one, if it has the type it should have
-  bool reads_one_key = false;     // and changes nothing
-  bool is_plain = false;          // it touches its keys and nothing else, and never waits
-  bool waits_for_keys = false;    // it would be plain, but may block
+  bool has_one_key = false;           // always exactly one, its first
+  bool reads_collection = false;      // that key's value is one, if it has the type it should have
+  bool reads_one_key = false;         // and changes nothing
+  bool is_plain = false;              // it touches its keys and nothing else, and never waits
+  bool waits_for_keys = false;        // it would be plain, but may block
+  bool is_on_available_keys = false;  // it is a ClusterInterface::AvailableForm
   const Command* container = nullptr;
   std::vector<const Command*> subcommands;
 

@@ -100,6 +100,7 @@ class CommandContext {
   }
   // It must outlive the context.
   void set_key_hint(const KeyRef& hint) { hint_ = &hint; }
+  void ShareKeyHint(const CommandContext& outer) { hint_ = outer.hint_; }
   // Whoever asks for data has seen some.
   Keyspace& Owner(const KeyRef& key) const {
     TellsData();

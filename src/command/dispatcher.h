@@ -153,7 +153,8 @@ class Dispatcher final : public NewKeyListener {
   void Account(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
   static void CountCall(CommandStats& stats, const CommandContext& context, int64_t duration_ns);
   template <bool kCalm>
-  bool NeedsRoute(Session& session, const Command& command, const KeyRef& key);
+  bool NeedsRoute(Session& session, const Command& command, const KeyRef& key,
+                  const Services** of_keys);
   void NoteNotable(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) const;
   // Of a command whose wait has ended.
   void AccountWaited(const CommandContext& context, int64_t duration_ns);

@@ -106,15 +106,17 @@ template <bool kCalm>
 }
 
 // In a cluster every command needs a route, except plain reads at the leader. With kCalm the
-// command has its key, and the session is a client's.
+// command has its key, and the session is a client's. `*of_keys` is set for such a read.
 template <bool kCalm>
 [[gnu::always_inline]] inline bool Dispatcher::NeedsRoute(Session& session, const Command& command,
-                                                          const KeyRef& key) {
+                                                          const KeyRef& key,
+                                                          const Services** of_keys) {
   if (services_->cluster == nullptr) [[likely]]
     return false;
   const bool is_read =
       command.reads_one_key && (kCalm || (key.text.data() != nullptr && !session.internal));
-  return !is_read || !services_->cluster->AdmitsRead(session, key);
+  if (is_read) *of_keys = services_->cluster->AdmitsRead(session, key, kCalm ? &command : nullptr);
+  return *of_keys == nullptr;
 }
 
 // How the command that begins now is answered.
@@ -157,9 +159,8 @@ template <bool kCalm>
                                                             const PreparedCommand& prepared,
                                                             UnixMs now) {
   TORC_DCHECK(!kCalm || (prepared.is_plain && IsCalm(session)), "no plain command ends the calm");
-  Buffer& out = session.replies.bytes();
-  ReplyWriter reply(&out, session.protocol);
-  const size_t reply_from = out.size();
+  ReplyWriter reply(&session.replies.bytes(), session.protocol);
+  const size_t reply_from = reply.out()->size();
   const ReplyMode mode = kCalm ? ReplyMode::kOn : BeginReply(session);
   session.last_used_unix_ms = now.value();
   const Command* command =
@@ -172,7 +173,8 @@ template <bool kCalm>
             : command != nullptr && Admit(session, *command, argv, prepared.key, reply);
   if (!is_admitted) [[unlikely]]
     return Finish(session, reply_from, nullptr, mode);
-  if (NeedsRoute<kCalm>(session, *command, prepared.key)) [[unlikely]] {
+  const Services* of_keys = nullptr;
+  if (NeedsRoute<kCalm>(session, *command, prepared.key, &of_keys)) [[unlikely]] {
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Route::Kind route = RouteInCluster(session, *command, argv, prepared.key, reply).kind;
     if (route == Route::Kind::kCoordinated) return Coordinate(session, *command, argv, now);
@@ -209,7 +211,8 @@ template <bool kCalm>
       !services_->process->indexes->Advance(*services_, session, *command, argv)) [[unlikely]]
     return Outcome::kUnfinished;
   Session* const before = services_->outbox->BeginExecuting(&session);
-  CommandContext context(*command, argv, session, reply, now, *services_, &changes_);
+  CommandContext context(*command, argv, session, reply, now,
+                         of_keys == nullptr ? *services_ : *of_keys, &changes_);
   RunAs<kCalm>(context, prepared.key, reply_from);
   const bool waits = session.blocked != nullptr;
   if (!waits) [[likely]]

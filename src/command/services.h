@@ -263,7 +263,7 @@ struct Services {
   ClusterInterface* cluster = nullptr;  // null: this is no cluster's node
   Forwarder* forwarder = nullptr;       // null: other nodes' calls are not forwarded
   // The ReleaseFeature bits that some member of the cluster lacks. Null: this is no cluster's node.
-  const uint8_t* lacking_features = nullptr;
+  const uint16_t* lacking_features = nullptr;
 };
 
 }  // namespace torc

@@ -68,8 +68,7 @@ struct Session {
   bool takes_attributes = false;   // CLIENT CAPA attributes
   bool asking = false;
   ReadLevel reads;
-  bool reads_copy = false;   // the command in hand may read a copy of what another node leads
-  uint64_t fetch_batch = 0;  // in which other nodes are asked for the available keys that it reads
+  bool reads_copy = false;  // the command in hand may read a copy of what another node leads
   WriteCopies write_copies = WriteCopies::kConfigured;
   bool encrypted = false;   // its client speaks TLS
   bool ipv6 = false;        // in a cluster: it has come that way

@@ -17,7 +17,7 @@ inline bool RefuseOtherType(CommandContext& context, const Entry* entry, ValueTy
 
 // Whether a member of the cluster lacks the feature: then an error has been replied.
 inline bool RefuseUntilUpgraded(CommandContext& context, ReleaseFeature feature) {
-  const uint8_t* const lacking = context.services.lacking_features;
+  const uint16_t* const lacking = context.services.lacking_features;
   if (lacking == nullptr || (*lacking & feature) == 0 || context.session.internal) return false;
   const char* const name = feature == kFeatureSketches ? "filters and sketches"
                            : feature == kFeatureJson   ? "JSON"

@@ -54,6 +54,7 @@ class RemoteBatch {
     ClientId client;
     DbIndex db;
     uint8_t protocol = 2;
+    bool takes_attributes = false;
     bool no_touch = false;
     bool reads_copy = false;  // a copy of what another node leads will do
     WriteCopies write_copies = WriteCopies::kConfigured;

@@ -65,12 +65,9 @@ void CommandBatch::PrefetchAhead(Shard& shard) {
 }
 
 void CommandBatch::Prefetch(cluster::ShardAvailable& available) const {
-  if (!available.in_use()) return;
-  for (const Work& work : works_) {
-    if (work.command_count < 2) continue;
-    available.Prefetch(work.connection->session().db,
-                       std::span(prepared_).subspan(work.first_command, work.command_count));
-  }
+  if (command_count() > 1 && available.TakeUsed())
+    available.vnode().Prefetch(works_[0].connection->session().db,
+                               std::span(prepared_).first(command_count()));
 }
 
 Buffer* CommandBatch::BlockOf(const Work& work) {

@@ -52,6 +52,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->db = session.db;
   request->protocol = static_cast<uint8_t>(session.protocol);
   request->no_touch = session.no_touch;
+  request->takes_attributes = session.takes_attributes;
   request->reads_copy = session.reads_copy;
   request->write_copies = session.write_copies;
   request->encrypted = session.encrypted;
@@ -248,8 +249,11 @@ void RemoteRequests::Flush() {
 bool RemoteRequests::BeginSleep() {
   // What is late runs as soon as no key is locked any more, and none waits for another node.
   const KeyspaceTier* const tier = shard_->keyspace().tier();
+  const bool reads_disk =
+      tier != nullptr && (tier->reads().has_jobs() ||
+                          (groups_ != nullptr && groups_->router().available().reads_disk()));
   const bool late_may_run = !shard_->keyspace().locks().keys_are_locked() &&
-                            !(late_awaits_keys_ && tier != nullptr && tier->reads().has_jobs()) &&
+                            !(late_awaits_keys_ && reads_disk) &&
                             (groups_ == nullptr || (!groups_->pausing() && !groups_->has_locks()));
   if (has_late() && !borrower_->wants_all() && late_may_run) return false;
   borrower_->BeginSleep();
@@ -270,12 +274,14 @@ bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
 
 bool RemoteRequests::AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const {
   visitor.db = request.db;
+  if (request.command->is_on_available_keys)
+    return groups_->router().available().MustWait(request.db, *request.command, request.args);
   return ReadinessOf(shard_->services(), visitor, *request.command, request.args, request.key) ==
          Readiness::kLater;
 }
 
 bool RemoteRequests::AwaitsCluster(const RemoteBatch::Request& request) const {
-  if (groups_ == nullptr) return false;
+  if (groups_ == nullptr || request.command->is_on_available_keys) return false;
   if (groups_->has_locks() && groups_->router().AwaitsLock(*request.command, request.args))
     return true;
   if (!groups_->pausing()) return false;

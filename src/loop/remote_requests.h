@@ -82,6 +82,7 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.id = request.client;
     visitor.protocol = request.protocol;
     visitor.no_touch = request.no_touch;
+    visitor.takes_attributes = request.takes_attributes;
     visitor.reads_copy = request.reads_copy;
     visitor.write_copies = request.write_copies;
     visitor.encrypted = request.encrypted;
@@ -111,7 +112,8 @@ class RemoteRequests final : private Exchange::Handler {
   bool MustBeLate(const RemoteBatch::Request& request) {
     return (!late_clients_.empty() || shard_->keyspace().locks().keys_may_delay() ||
             request.command->Has(kMayYield) ||
-            (groups_ != nullptr && (groups_->pausing() || groups_->has_locks()))) &&
+            (groups_ != nullptr && (groups_->pausing() || groups_->has_locks() ||
+                                    request.command->is_on_available_keys))) &&
            MustBeLateNow(request);
   }
   bool MustBeLateNow(const RemoteBatch::Request& request);

@@ -234,6 +234,7 @@ void ShardLoop::EndTurn() {
       ReleaseHeld();
       ExecuteReady();
     }
+    if (groups_->router().available().has_output()) groups_->Drive();
   }
   if (background_work_) background_work_ = shard_->Tick();
   const TurnSlices::Background background = slices_.EndTurn();

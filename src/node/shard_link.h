@@ -75,7 +75,6 @@ struct ToShard {
     kTextKept,    // number: of a metadata change made here, which is now committed
     kTextFailed,  // number: of a metadata change made here, whose outcome is unknown
     kClusterMap,  // cluster_map
-    kKeysKept,    // more batches of available keys are safe, or have been answered
     kMayPublish,  // SharedNodeState::messages_out has room again
     kMayWrite,    // SharedNodeState::window has room again
     kRoom,        // term: a node id; number, signed: its room for our keys (shared_eviction.h)
@@ -168,6 +167,11 @@ class Mailbox {
     }
     messages->clear();
     return was_empty;
+  }
+  bool Put(Message message) {
+    const std::lock_guard lock(mutex_);
+    messages_.push_back(std::move(message));
+    return messages_.size() == 1;
   }
   // `messages` must be empty.
   void Take(std::vector<Message>* messages) {

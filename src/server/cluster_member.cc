@@ -10,15 +10,13 @@ ClusterMember::ClusterMember(Parts parts)
     : parts_(std::move(parts)),
       shared_state_(static_cast<size_t>(parts_.options->partitions)),
       link_proof_(parts_.options->secret, parts_.options->name, parts_.entropy),
-      available_(parts_.options->available_prefixes, parts_.options->name,
-                 *parts_.shards[0].groups.shard->services().process),
+      available_(parts_.options->name, *parts_.shards[0].groups.shard->services().process),
       ports_(parts_.shards.size()),
       consensus_(PartsOfConsensus(), parts_.fail) {
   std::vector<cluster::ShardGroups*> all;
   for (size_t i = 0; i < ports_.size(); ++i) {
     cluster::ShardGroups::Parts groups = parts_.shards[i].groups;
     groups.port = ports_[i].get();
-    groups.wake_consensus = [this] { consensus_.Wake(); };
     groups.shared_state = &shared_state_;
     groups.link_proof = &link_proof_;
     groups.available = &available_;

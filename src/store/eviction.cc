@@ -164,7 +164,7 @@ size_t Eviction::Weigh() const {
   const Keyspace* const twin =
       keyspace_->tier() == nullptr ? nullptr : keyspace_->partitions().twin();
   const size_t copy_bytes = twin == nullptr ? 0 : twin->usage().data_bytes();
-  const size_t other_bytes = twin == nullptr || others_ == nullptr ? 0 : others_->ShareOfBytes();
+  const size_t other_bytes = twin == nullptr || others_ == nullptr ? 0 : others_->ResidentBytes();
   return keyspace_->usage().data_bytes() + copy_bytes + other_bytes;
 }
 

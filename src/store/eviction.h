@@ -68,8 +68,8 @@ class OtherKeys {
   virtual size_t bytes() const = 0;
   // Evicts one, if it finds one with at least this Eviction::Score.
   virtual bool Evict(uint64_t score_min) = 0;
-  // For the disk tier: this shard's share of all that are in memory, of which it may spill any.
-  virtual size_t ShareOfBytes() const = 0;
+  // For the disk tier: all that this shard has in memory, of which it may spill any.
+  virtual size_t ResidentBytes() const = 0;
   virtual Spiller::Freed Spill() = 0;
 };
 

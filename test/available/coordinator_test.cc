@@ -143,9 +143,9 @@ TEST_CASE("a node that has missed forgotten deletions keeps only what was writte
   pair.Pass(1'000'000);
   const UnixMs since = pair.now().wall;
   pair.keys(0).Set("cart:new", "apple");
-  const WriterId before = pair.node(0).writer();
+  const WriterId before = pair.node(0).WriterOf({});
   CHECK(pair.node(0).DropBefore(since) == 2);
-  CHECK(pair.node(0).writer() != before);
+  CHECK(pair.node(0).WriterOf({}) != before);
   Coordinator again(NodeId(1));
   REQUIRE(again.Recover(pair.node(0).TakeOutput().log, pair.now()));
   CHECK(again.table().item_count() == 1);
@@ -187,11 +187,11 @@ TEST_CASE("a node goes on from its log, and from a snapshot written while things
       REQUIRE(again.table().DigestOf(at) == node.table().DigestOf(at));
     }
     again.BeginWriting(WriterId(99), true);
-    const Dot next = again.NextDot();
+    const Dot next = again.NextDot({});
     CHECK(next.writer == WriterId(1));
     CHECK(next.count > WriteCount(500));
     again.BeginWriting(WriterId(99), false);
-    CHECK(again.NextDot() == Dot{WriterId(99), WriteCount(1)});
+    CHECK(again.NextDot({}) == Dot{WriterId(99), WriteCount(1)});
   }
   Coordinator damaged(NodeId(1));
   CHECK_FALSE(damaged.Recover(std::string_view(log).substr(0, log.size() - 3), pair.now()));

@@ -27,7 +27,7 @@ std::string CounterKey(uint64_t n) {
 class NameReader final : public ItemLogReader {
  public:
   explicit NameReader(std::set<std::string>* names) : names_(names) {}
-  void OnWriter(const Dot& /*last*/) override {}
+  void OnWriter(std::optional<PartitionId> /*partition*/, const Dot& /*last*/) override {}
   void OnItem(std::string_view name, const Item& /*item*/) override { names_->emplace(name); }
   void OnDrop(std::string_view /*name*/) override {}
 

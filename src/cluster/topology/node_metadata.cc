@@ -28,24 +28,14 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.Blob(node_metadata.client_ipv6);
   writer.U16(node_metadata.client_port);
   writer.U16(node_metadata.client_tls_port);
-  // Groups of fields at the end that are all 0 are left out.
-  size_t needed_bytes = command.bytes.size();
-  const auto end_group = [&] {
-    if (command.bytes.find_first_not_of('\0', needed_bytes) != std::string::npos)
-      needed_bytes = command.bytes.size();
-  };
   writer.U16(node_metadata.replica_port);
   writer.U16(node_metadata.replica_tls_port);
-  end_group();
   writer.U16(node_metadata.standalone_port);
   writer.U16(node_metadata.standalone_tls_port);
-  end_group();
   writer.U8(static_cast<uint8_t>(node_metadata.role));
   writer.U8(node_metadata.lead_priority);
-  end_group();
   writer.Blob(node_metadata.moved);
-  end_group();
-  command.bytes.resize(needed_bytes);
+  writer.U8(static_cast<uint8_t>((kAllReleaseFeatures ^ node_metadata.lacking_features) >> 8));
   return command;
 }
 
@@ -56,7 +46,7 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   const uint8_t flags = reader.U8();
   node_metadata.rests = (flags & kRests) != 0;
   node_metadata.lacks_transactions = (flags & kKnowsTransactions) == 0;
-  node_metadata.lacking_features = static_cast<uint8_t>(kAllReleaseFeatures & ~flags);
+  node_metadata.lacking_features = static_cast<uint16_t>(kAllReleaseFeatures & ~flags);
   node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);
@@ -76,6 +66,7 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   node_metadata.role = role;
   node_metadata.lead_priority = reader.U8();
   node_metadata.moved = reader.Blob(kMovedPartitionBytes * kSlotCount);
+  node_metadata.lacking_features &= static_cast<uint16_t>(~(reader.U8() << 8));
   return node_metadata;
 }
 

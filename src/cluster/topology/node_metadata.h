@@ -38,7 +38,7 @@ struct NodeMetadata {
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
   bool lacks_transactions = false;  // written by a release without standalone-port
-  uint8_t lacking_features = 0;     // ReleaseFeature bits
+  uint16_t lacking_features = 0;    // ReleaseFeature bits
   NodeRole role = NodeRole::kFull;
   uint8_t lead_priority = 0;  // of a partition's owners, one with the highest leads
   std::string moved{};        // MovedPartitions. It stays encoded, because few readers need it

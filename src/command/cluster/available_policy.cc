@@ -46,8 +46,8 @@ const AvailableRule* RuleOf(const AvailableRules& rules, DbIndex db, std::string
 }
 
 KeyMode AvailablePolicy::ModeOf(DbIndex db, std::string_view key) const {
-  const bool is_available = RuleOf(rules, db, key) != nullptr;
-  if (next && is_available != (RuleOf(*next, db, key) != nullptr)) return KeyMode::kChanging;
+  const bool is_available = HasRule(rules, db, key);
+  if (next && is_available != HasRule(*next, db, key)) return KeyMode::kChanging;
   return is_available ? KeyMode::kAvailable : KeyMode::kStrong;
 }
 

@@ -28,6 +28,16 @@ using AvailableRules = std::vector<AvailableRule>;
 // The one with the longest prefix; null: the key is strong.
 const AvailableRule* RuleOf(const AvailableRules& rules, DbIndex db, std::string_view key);
 
+// Whether there is one. Without a call: most reads ask.
+[[gnu::always_inline]] inline bool HasRule(const AvailableRules& rules, DbIndex db,
+                                           std::string_view key) {
+  for (const AvailableRule& rule : rules) {
+    if (std::ranges::mismatch(rule.prefix, key).in1 == rule.prefix.end() && rule.db == db)
+      return true;
+  }
+  return false;
+}
+
 enum class KeyMode : uint8_t { kStrong, kAvailable, kChanging };
 
 struct AvailablePolicy {
@@ -41,14 +51,6 @@ struct AvailablePolicy {
   std::string objection{};               // why the last one was refused; empty: it was not
 
   KeyMode ModeOf(DbIndex db, std::string_view key) const;
-  // Whether it is strong, and stays so. Without a call: most reads ask.
-  bool IsPlainlyStrong(DbIndex db, std::string_view key) const {
-    for (const AvailableRule& rule : rules) {
-      if (std::ranges::mismatch(rule.prefix, key).in1 == rule.prefix.end() && rule.db == db)
-        return false;
-    }
-    return !next;
-  }
   bool operator==(const AvailablePolicy&) const = default;
 };
 

@@ -28,6 +28,7 @@ namespace torc {
 struct ClusterHealth;
 class Keyspace;
 struct Command;
+struct Services;
 struct Session;
 
 // A slot's number, if `args` is still ok then.
@@ -96,7 +97,7 @@ struct ClusterMap {
   uint64_t own_id = 0;
   std::string own_zone;
   bool lacks_transactions = false;  // some member does
-  uint8_t lacking_features = 0;     // ReleaseFeature bits that some member lacks
+  uint16_t lacking_features = 0;    // ReleaseFeature bits that some member lacks
   int64_t distance_us = 0;          // of the farthest live node
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
@@ -215,9 +216,14 @@ class ClusterInterface {
                         const KeyRef& hint) = 0;
   // The error for a route of kRedirect: "MOVED 42 10.0.0.1:6379". Valid until the next call.
   virtual std::string_view Redirection(const Session& session, const Route& route) = 0;
-  // The quick way for most calls, which read one key: true if the route is local,
-  // and RouteOf need not be asked.
-  virtual bool AdmitsRead(Session& /*session*/, const KeyRef& /*key*/) { return false; }
+  // The quick way for most calls, which read one key: the services that have it, if the route is local.
+  // Null: RouteOf must be asked. `unobserved` is the command, unless anything may observe the client.
+  virtual const Services* AdmitsRead(Session& /*session*/, const KeyRef& /*key*/,
+                                     const Command* /*unobserved*/) {
+    return nullptr;
+  }
+  // CONFIG SET has run. With all shards.
+  virtual void NoteSettings() {}
   // Whether the command that runs may read a key of this partition that it has not named, as SORT does.
   virtual bool AdmitsLookup(PartitionId /*partition*/) { return true; }
   virtual const Command& AvailableForm(const Command& command) const { return command; }
@@ -225,15 +231,16 @@ class ClusterInterface {
   // Returns the next slot, kSlotCount at the end.
   virtual int ListAvailable(DbIndex db, int slot, size_t count_goal,
                             std::vector<std::string>* keys) = 0;
-  // Visits the tables of available keys: the partition's, or those of all that this node leads. The
-  // visitor keeps no entry, and calls nothing here.
+  // Visits the tables of available keys: the partition's, or those of all that this node leads. With
+  // their shards.
   virtual void VisitAvailable(DbIndex /*db*/, std::optional<PartitionId> /*partition*/,
                               const TableVisitor& /*visit*/) const {}
-  // Likewise their keyspace, with those that other nodes lead, if there is one.
+  // Likewise their keyspaces, with those that other nodes lead.
   virtual void VisitAllAvailable(const std::function<void(const Keyspace&)>& /*visit*/) const {}
   // Visits changes behind `*place`, "$" for now, of the partitions of which this node has a copy, and
   // moves the place on.
-  virtual ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const = 0;
+  virtual ChangesRead ReadChanges(std::string* place, bool with_available,
+                                  const ChangeVisitor& visit) const = 0;
   // Reads a copy of what another node leads, where RouteOf has set Session::reads_copy; false if the copy is not here.
   virtual bool ReadCopy(Session& session, Argv argv) = 0;
   // Where a SCAN that began at this Unix time finds the keys of a partition.

@@ -83,6 +83,9 @@ struct ClusterSession {
   // Of the flush that waits: what was asked for last, and all partitions that were asked for.
   std::shared_ptr<RemoteFlush> flush;
   std::vector<bool> flushed;
+  // Its read of several copies of available keys, if any, and the Session::commands before it.
+  uint64_t fetch = 0;
+  uint64_t fetch_command = 0;
   int flushed_slots = 0;  // whose available keys it has removed
   // A command that was blocked when its slot moved. It runs again before the client's next one.
   std::vector<std::string> again;

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/tracking.h"
 #include "features/admin/access.h"
@@ -72,6 +73,7 @@ void ConfigSet(CommandContext& context, ArgCursor args) {
                                                           : ProtectedConfigs::kRefuse);
   if (!status.ok()) return context.reply.Error("ERR " + status.message());
   context.services.process->tracking->TrimTable();  // its limit may be another one now
+  if (context.services.cluster != nullptr) context.services.cluster->NoteSettings();
   context.reply.Ok();
 }
 

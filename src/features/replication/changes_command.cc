@@ -35,6 +35,7 @@ constexpr int64_t kCountMax = 100'000;
 struct ChangesQuery {
   std::vector<std::string_view> prefixes;  // none: all keys
   int64_t count = 1000;
+  bool with_available = false;
   int64_t deadline_ns = -1;  // -1: it does not wait; 0: without end
 };
 
@@ -154,6 +155,8 @@ ChangesQuery ParseQuery(CommandContext& context, ArgCursor& args) {
       query.count = args.IntegerIn(1, kCountMax, "ERR COUNT must be between 1 and 100000");
     } else if (args.TakeWith("PREFIX", 1)) {
       query.prefixes.push_back(args.Next());
+    } else if (args.Take("WITHAVAILABLE")) {
+      query.with_available = true;
     } else if (args.TakeWith("BLOCK", 1)) {
       const int64_t ms = args.IntegerIn(0, INT32_MAX, "ERR timeout is out of range");
       query.deadline_ns = ms == 0 ? 0 : context.services.process->clock->MonoNs() + ms * kNsPerMs;
@@ -188,12 +191,13 @@ ChangesRead ReadOfServer(CommandContext& context, const ChangesQuery& query, std
 
 ChangesRead ReadOfCluster(CommandContext& context, const ChangesQuery& query, std::string* place,
                           std::vector<Change>* changes) {
-  return context.services.cluster->ReadChanges(place, [&](DbIndex db, Argv words) {
-    if (IsWanted(*context.services.process->commands, query, words)) {
-      changes->push_back({db.value(), {words.begin(), words.end()}});
-    }
-    return static_cast<int64_t>(changes->size()) < query.count;
-  });
+  return context.services.cluster->ReadChanges(
+      place, query.with_available, [&](DbIndex db, Argv words) {
+        if (IsWanted(*context.services.process->commands, query, words)) {
+          changes->push_back({db.value(), {words.begin(), words.end()}});
+        }
+        return static_cast<int64_t>(changes->size()) < query.count;
+      });
 }
 
 std::string_view ChangesError(ChangesRead result) {
@@ -253,7 +257,9 @@ constexpr CommandSpec kChanges = {
     .group = Group::kServer,
     .since = "7.2.0",
     .flags = kAdmin | kNoScript | kBlocking,
-    .syntax = "<place | $> [COUNT count] [PREFIX prefix [PREFIX prefix ...]] [BLOCK milliseconds]",
+    .syntax =
+        "<place | $> [COUNT count] [PREFIX prefix [PREFIX prefix ...]] [BLOCK milliseconds] "
+        "[WITHAVAILABLE]",
     .complexity = "O(N) with N the bytes of the changes behind the place",
     .summary = "Returns what changed since a place, and where to go on."};
 

@@ -1,17 +1,16 @@
 #include "node/available/available_call.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "available/item_codec.h"
-#include "base/memory.h"
 #include "base/parse_hex.h"
 #include "base/text.h"
 #include "command/expiry_args.h"
 #include "command/key_extraction.h"
 #include "node/txn/plan.h"
 #include "resp/errors.h"
-#include "types/hll/hyperloglog.h"
 #include "types/string/string.h"
 
 namespace torc::cluster {
@@ -62,7 +61,9 @@ AvailableCall::AvailableCall(const Parts& parts, const CommandContext& outer)
       how_(*parts.how),
       outer_feed_(*outer.services.feed),
       context_(*parts.command, outer.argv, outer.session, outer.reply, outer.now,
-               values_.services(), &changes_) {}
+               values_.services(), &changes_) {
+  context_.ShareKeyHint(outer);
+}
 
 KeyEvents AvailableCall::Run() {
   SettleKeys();
@@ -77,10 +78,17 @@ KeyEvents AvailableCall::Run() {
       context_.reply.Error(refusal);
     } else {
       how_.change == ItemChange::kSetVersion ? SetVersion() : Write();
-      values_.set_writer(AvailableValues::Writer::kOther);
+      values_.SetWriter(AvailableValues::Writer::kOther);
     }
   }
   return std::move(changes_.events);
+}
+
+void AvailableCall::Settle(KeyName key) {
+  // Only a caller that cannot wait finds it busy.
+  if (values_.copier().IsBusy(key)) values_.copier().Finish();
+  if (values_.MayHaveDue(DbIndex(key.db), context_.Key(key.text).partition, context_.now))
+    values_.Settle(key);
 }
 
 void AvailableCall::SettleKeys() {
@@ -89,12 +97,12 @@ void AvailableCall::SettleKeys() {
     return;  // it reads no value
   if (const uint32_t at = FirstKeyPosition(command, context_.argv.size());
       command.has_one_key && at != 0) {
-    values_.Settle(written_.emplace_back(KeyAt(at)));
+    Settle(written_.emplace_back(KeyAt(at)));
     return;
   }
   for (const KeyArgument& key :
        KeysOf(command, context_.argv).value_or(std::vector<KeyArgument>())) {
-    values_.Settle(KeyAt(key.position));
+    Settle(KeyAt(key.position));
     if ((key.use & kKeyReadOnly) == 0) written_.push_back(KeyAt(key.position));
   }
 }
@@ -119,7 +127,7 @@ bool AvailableCall::AdmitsWriter(KeyName key) const {
     return true;
   bool admits = true;
   const auto look = [&](const ItemTable::Entry& entry) {
-    admits = admits && entry.item.Admits(coordinator.writer());
+    admits = admits && entry.item.Admits(coordinator.WriterOf(KeySlot(key.text)));
     return admits;
   };
   const auto look_up = [&](Kind kind, std::string_view part) {
@@ -144,11 +152,8 @@ void AvailableCall::RunHandler() {
     feed.set_announce_new_keys(outer_feed_.announce_new_keys());
     feed.set_new_keys(this);
   }
-  // Else the reply would wait for the log of strong keys.
-  const bool told_data = context_.session.tells_data;
   const Command& command = context_.command;
   command.handler(context_, ArgCursor(context_.argv, command.container == nullptr ? 1 : 2));
-  context_.session.tells_data = told_data;
   values_.keyspace().usage().EndWrites();
   if (!gathers) return;
   feed.Remove(this);
@@ -172,26 +177,29 @@ void AvailableCall::Write() {
         values_.coordinator().TakeBack(key, kind);
     } else if (how_.kind != Kind::kString && values_.Peek(key) == nullptr) {
       // That of a former key of this name, whose last member was removed.
-      const bool adds = how_.change == ItemChange::kSet || how_.change == ItemChange::kIncrement;
+      const bool adds = how_.change != ItemChange::kRemove && how_.change != ItemChange::kExpiry;
       if (adds) WriterOf(key).SetDeadline({});
     }
   }
   Buffer& out = *context_.reply.out();
   const size_t reply_from = out.size();
   RunHandler();
+  const bool counts = how_.change == ItemChange::kIncrement || IncrementsReal(how_, argv);
   // To add a member that is here is a write too: it outlasts a removal elsewhere.
-  const bool adds_again = how_.change == ItemChange::kSet && how_.kind > Kind::kHash &&
+  const bool adds_again = how_.change == ItemChange::kSet && how_.kind > Kind::kHash && !counts &&
                           out.data()[reply_from] != '-' && !IsConditional(how_, argv);
   if (changes_.changes == 0 && !adds_again) return;
-  const Unmetered unmetered;  // the consensus thread frees the records and frames
-  values_.set_writer(AvailableValues::Writer::kHandler);
+  values_.SetWriter(AvailableValues::Writer::kHandler);
+  using What = ItemCopier::What;
+  What what = how_.change == ItemChange::kExpiry ? What::kExpiry : What::kValue;
+  if (how_.kind == Kind::kZset && IsConditional(how_, argv)) what = What::kChangedScore;
   for (const KeyName key : written_) {
-    if (how_.change == ItemChange::kIncrement) {
+    if (counts) {
       Increment(key);
     } else if (how_.parts != PartWords::kNone) {
-      CopyParts(key, how_.kind, named_);
+      values_.copier().CopyParts(key, how_.kind, named_, what);
     } else if (how_.change != ItemChange::kReplace) {
-      CopyKey(key);
+      values_.copier().CopyKey(key, what);
     } else if (const std::string_view refusal = Replace(key); !refusal.empty()) {
       values_.Rebuild(key);
       changes_.Clear();
@@ -201,63 +209,26 @@ void AvailableCall::Write() {
   }
 }
 
-void AvailableCall::CopyKey(KeyName key) {
-  available::KeyWriter writer = WriterOf(key);
-  const Entry* const entry = values_.Peek(key);
-  if (entry == nullptr) return writer.RemoveAll();
-  if (entry->type() != ValueType::kString) {
-    writer.SetDeadline(ExpiryOf(*entry));
-    return;
-  }
-  const StringView value(*entry);
-  // A HyperLogLog may be the union of siblings, of which the item would keep one.
-  if (how_.change == ItemChange::kExpiry && !IsHyperLogLog(value.text())) {
-    writer.SetExpiry(Kind::kString, {}, ExpiryOf(*entry));
-  } else {
-    writer.Set(Kind::kString, {}, value.text(), ExpiryOf(*entry));
-  }
-}
-
-void AvailableCall::CopyParts(KeyName key, Kind kind, Names names) {
-  available::KeyWriter writer = WriterOf(key);
-  const Entry* const entry = values_.Peek(key);
-  // What a condition has passed over must not get a later version, which would win over others'.
-  const bool may_pass_over = how_.change == ItemChange::kExpiry ||
-                             (kind == Kind::kZset && IsConditional(how_, context_.argv));
-  const auto is_as_before = [&](std::string_view name, const PartValue& part) {
-    const auto old = values_.coordinator().table().Look(MakeName(key, kind, name));
-    const available::Version* const winner = old ? old->item.Winner(context_.now) : nullptr;
-    if (kind == Kind::kZset) return winner != nullptr && winner->bytes == part.bytes;
-    return (winner == nullptr ? UnixMs() : winner->expires) == part.expires;
-  };
-  for (const std::string_view name : names) {
-    const std::optional<PartValue> part = entry == nullptr ? std::nullopt : PartOf(*entry, name);
-    if (!part) {
-      writer.Remove(kind, name);
-    } else if (may_pass_over && is_as_before(name, *part)) {
-      continue;
-    } else if (how_.change == ItemChange::kExpiry) {
-      writer.SetExpiry(kind, name, part->expires);
-    } else {
-      writer.Set(kind, name, part->bytes, part->expires);
-    }
-  }
-  if (entry == nullptr) values_.Reveal(key, kind);
-}
-
 void AvailableCall::Increment(KeyName key) {
   const Argv argv = context_.argv;
-  const int64_t by = argv.size() == 2 ? 1 : ParseInt64(argv.back()).value_or(0);
-  // The sum over all writers is shown anew: it may be beyond what a value can hold.
-  values_.set_writer(AvailableValues::Writer::kCommand);
-  WriterOf(key).Increment(how_.kind, named_.empty() ? std::string_view() : named_[0],
-                          how_.name.starts_with("decr") ? -by : by);
+  const std::string_view field = named_.empty() ? std::string_view() : named_[0];
+  const std::string_view by =
+      argv.size() == 2 ? "1" : argv[argv.size() - (how_.kind == Kind::kZset ? 2 : 1)];
+  const std::string result = PartOf(*values_.Peek(key), field).value_or(PartValue()).bytes;
+  if (how_.change == ItemChange::kIncrement) {
+    const int64_t number = ParseInt64(by).value_or(0);
+    WriterOf(key).Increment(how_.kind, field, how_.name.starts_with("decr") ? -number : number,
+                            result);
+  } else {
+    WriterOf(key).IncrementReal(how_.kind, field, std::strtod(std::string(by).c_str(), nullptr),
+                                result);
+  }
 }
 
 std::string_view AvailableCall::Replace(KeyName key) {
   const Entry* const entry = values_.Peek(key);
   if (entry == nullptr) {
-    WriterOf(key).RemoveAll();
+    values_.copier().RemoveItems(key, Kind::kString);
     return {};
   }
   const std::optional<Kind> kind = KindOf(*entry);
@@ -268,9 +239,11 @@ std::string_view AvailableCall::Replace(KeyName key) {
   for (const std::string& name : names) {
     if (!FitsName(key, name) || !FitsValue(PartOf(*entry, name)->bytes)) return kItemTooLarge;
   }
-  WriterOf(key).RemoveAll();
-  CopyParts(key, *kind, ViewsOf(names));
-  if (kind != Kind::kString) WriterOf(key).SetDeadline(ExpiryOf(*entry));
+  values_.changes().NoteRemoved(key);
+  values_.copier().RemoveItems(key, Kind::kString);
+  if (kind != Kind::kString)
+    values_.copier().CopyParts(key, *kind, ViewsOf(names), ItemCopier::What::kValue);
+  values_.copier().CopyKey(key, ItemCopier::What::kValue);
   return {};
 }
 
@@ -321,8 +294,7 @@ void AvailableCall::SetVersion() {
     until = ExpiryOf(*entry);
   }
   if (!args.Done(context_.reply)) return;
-  values_.set_writer(AvailableValues::Writer::kCommand);
-  const Unmetered unmetered;
+  values_.SetWriter(AvailableValues::Writer::kCommand);
   Fault fault = WriterOf(key).SetVersion(parts_.cluster, seen, value, until);
   if (fault == Fault::kBadContext) {
     return context_.reply.Error(

@@ -27,23 +27,20 @@ class AvailableCall final : private EffectSink, private NewKeyListener {
     const Command* command = nullptr;
     const AvailableCommand* how = nullptr;
   };
-  // `outer` is the call on its client's shard.
+  // `outer` is the call as the dispatcher has it.
   AvailableCall(const Parts& parts, const CommandContext& outer);
 
   // Replies. Returns the events, if they are wanted.
   KeyEvents Run();
 
  private:
-  using Names = std::span<const std::string_view>;
-
+  void Settle(available::KeyName key);
   void SettleKeys();
   // Empty: the write may run.
   std::string_view Refusal() const;
   bool AdmitsWriter(available::KeyName key) const;
   void RunHandler();
   void Write();
-  void CopyKey(available::KeyName key);
-  void CopyParts(available::KeyName key, available::Kind kind, Names names);
   void Increment(available::KeyName key);
   // Returns why the key's new value cannot be an available one.
   std::string_view Replace(available::KeyName key);
@@ -58,9 +55,7 @@ class AvailableCall final : private EffectSink, private NewKeyListener {
   available::KeyName KeyAt(size_t position) const {
     return {context_.argv[position], context_.session.db.value()};
   }
-  available::KeyWriter WriterOf(available::KeyName key) const {
-    return {&values_.coordinator(), values_.now(), key};
-  }
+  available::KeyWriter WriterOf(available::KeyName key) const { return values_.WriterOf(key); }
 
   // Handlers gather events only for a feed that has a sink.
   void OnEffect(const Effect& /*effect*/) override {}

@@ -39,6 +39,7 @@ constexpr AvailableCommand kAvailableCommands[] = {
     {"decr", ItemChange::kIncrement},
     {"incrby", ItemChange::kIncrement},
     {"decrby", ItemChange::kIncrement},
+    {"incrbyfloat", ItemChange::kIncrementReal},
     {"getex", ItemChange::kExpiry},
     {"getversions", ItemChange::kGetVersions},
     {"setversion", ItemChange::kSetVersion},
@@ -59,6 +60,7 @@ constexpr AvailableCommand kAvailableCommands[] = {
     {"hsetex", ItemChange::kSet, Kind::kHash, PartWords::kCountedPairs, 2},
     Conditional({"hsetnx", ItemChange::kSet, Kind::kHash, PartWords::kFirst}),
     {"hincrby", ItemChange::kIncrement, Kind::kHash, PartWords::kFirst},
+    {"hincrbyfloat", ItemChange::kIncrementReal, Kind::kHash, PartWords::kFirst},
     {"hdel", ItemChange::kRemove, Kind::kHash, PartWords::kEach},
     Conditional({"hgetdel", ItemChange::kRemove, Kind::kHash, PartWords::kCounted}),
     {"hgetex", ItemChange::kExpiry, Kind::kHash, PartWords::kCounted},
@@ -76,6 +78,7 @@ constexpr AvailableCommand kAvailableCommands[] = {
     {"sdiffstore", ItemChange::kReplace},
 
     {"zadd", ItemChange::kSet, Kind::kZset, PartWords::kScored, 2},
+    {"zincrby", ItemChange::kIncrementReal, Kind::kZset, PartWords::kLast},
     {"geoadd", ItemChange::kSet, Kind::kZset, PartWords::kPlaces, 2},
     {"zrem", ItemChange::kRemove, Kind::kZset, PartWords::kEach},
     RangeRemoval("zremrangebyrank", "zrange"),
@@ -177,6 +180,11 @@ bool HasOption(const AvailableCommand& command, Argv argv,
   return false;
 }
 
+bool IncrementsReal(const AvailableCommand& command, Argv argv) {
+  return command.change == ItemChange::kIncrementReal ||
+         (command.parts == PartWords::kScored && HasOption(command, argv, {"INCR"}));
+}
+
 bool IsConditional(const AvailableCommand& command, Argv argv) {
   return command.is_conditional ||
          HasOption(command, argv,
@@ -186,6 +194,7 @@ bool IsConditional(const AvailableCommand& command, Argv argv) {
 std::vector<std::string_view> PartsNamedBy(PartWords parts, Argv argv) {
   const PartRun run = PartRunOf(parts, argv);
   std::vector<std::string_view> named;
+  named.reserve(run.end / run.step);
   for (size_t i = run.first + run.offset; i < run.end; i += run.step) named.push_back(argv[i]);
   return named;
 }

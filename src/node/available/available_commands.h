@@ -35,6 +35,7 @@ struct AvailableCommand {
     kRemove,  // the parts go
     kExpiry,  // they keep their values and increments
     kIncrement,
+    kIncrementReal,
     kReplace,  // the key has another value, of any type
     kGetVersions,
     kSetVersion,
@@ -55,6 +56,7 @@ const AvailableCommand* FindAvailableCommand(const Command& command);
 std::string_view WhyNotAvailable(const Command& command);
 bool HasOption(const AvailableCommand& command, Argv argv,
                std::initializer_list<std::string_view> words);
+bool IncrementsReal(const AvailableCommand& command, Argv argv);
 // Whether it promises something about the key's value before it.
 bool IsConditional(const AvailableCommand& command, Argv argv);
 // Whatever the arguments; if the handler takes them, these are the ones that it means.

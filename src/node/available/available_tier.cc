@@ -48,7 +48,8 @@ void AvailableTier::Tick() {
       if (cold != nullptr) bytes += cold->cold_bytes;
     }
   }
-  tier_->shared().NoteAvailableBytes(values_->services().eviction->is_suspended() ? 0 : bytes);
+  if (values_->services().eviction->is_suspended()) bytes = 0;
+  tier_->shared().AddAvailableBytes(bytes - std::exchange(noted_bytes_, bytes));
   tier_->reads().Tick(true);
   if (tier_->shared().options().forced == TierOptions::Forced::kNone) return;
   spiller().NoteCommandRuns();
@@ -88,40 +89,40 @@ bool AvailableTier::AwaitsValueOf(std::string_view name) {
          ColdReads::Need::kWait;
 }
 
-bool AvailableTier::Awaits(std::string_view payload) {
+bool AvailableTier::Awaits(const available::Message& message) {
   using What = available::Message::Kind;
-  if (spiller().MustPause()) return true;
-  const auto message =
-      tier_->shared().cold_bytes() == 0 ? std::nullopt : available::DecodeMessage(payload);
-  if (!message) return false;
+  if (!message.items.empty() && spiller().MustPause()) return true;
+  if (tier_->shared().cold_bytes() == 0) return false;
   bool waits = false;
-  for (const auto& [name, item] : message->items) waits |= AwaitsValueOf(name);
-  for (const available::Scope& scope : message->scopes) waits |= AwaitsValueOf(scope.name);
+  for (const available::NamedItem& named : message.items) waits |= AwaitsValueOf(named.name);
+  for (const available::Scope& scope : message.scopes) waits |= AwaitsValueOf(scope.name);
   // Repair sends what the other node lacks.
   absl::flat_hash_set<uint64_t> theirs;
-  for (const available::Summary& summary : message->summaries) theirs.insert(summary.digest);
+  for (const available::Summary& summary : message.summaries) theirs.insert(summary.digest);
   const auto look = [&](const available::ItemTable::Entry& entry) {
     if (entry.is_lent && !theirs.contains(entry.digest)) waits |= AwaitsValueOf(entry.name);
     return true;
   };
   const available::ItemTable& table = values_->coordinator().table();
-  if (message->kind == What::kWant)
-    std::ranges::for_each(table.FindAll(Slot(message->place), message->digests), look);
-  if (message->kind == What::kSummaries)
-    table.ForEachInLeaves(Slot(message->place), message->leaf_count, message->leaves, look);
+  if (message.kind == What::kWant)
+    std::ranges::for_each(table.FindAll(Slot(message.place), message.digests), look);
+  if (message.kind == What::kSummaries)
+    table.ForEachInLeaves(Slot(message.place), message.leaf_count, message.leaves, look);
   tier_->reads().Submit();
   return waits;
 }
 
-void AvailableTier::ReadAhead(available::ItemTable::Cursor cursor, size_t bytes_goal) {
+bool AvailableTier::AwaitsSnapshot(available::ItemTable::Cursor cursor, size_t bytes_goal) {
   constexpr size_t kItemsPerWalk = 16;
+  bool waits = false;
   for (size_t bytes = 0; cursor.slot < kSlotCount && bytes < bytes_goal;) {
     for (const auto& entry : values_->coordinator().table().Walk(&cursor, kItemsPerWalk)) {
       bytes += entry.name.size() + entry.encoded_bytes;
-      if (entry.is_lent) AwaitsValueOf(entry.name);
+      if (entry.is_lent) waits |= AwaitsValueOf(entry.name);
     }
   }
   tier_->reads().Submit();
+  return waits;
 }
 
 }  // namespace torc::cluster

@@ -1,6 +1,7 @@
-// AvailableTier: the values of available keys in the disk tier (store/tier/README.md). Names and
-// versions stay in memory, so comparing with other nodes reads nothing. Under AvailableNode's lock.
 #pragma once
+
+// AvailableTier: the values of available keys in the disk tier (store/tier/README.md). Names and
+// versions stay in memory, so comparing with other nodes reads nothing.
 
 #include <cstdint>
 #include <functional>
@@ -20,6 +21,8 @@ class AvailableTier {
   Spiller& spiller() { return tier_->spiller(); }
   bool is_crowded() const { return tier_->reads().is_crowded(); }
 
+  bool has_news() const { return tier_->reads().has_finished(); }
+  bool is_reading() const { return tier_->reads().has_jobs(); }
   // Acts on reads that have ended. True if a shard has waited for one.
   bool Turn();
   // Expiry and eviction.
@@ -30,15 +33,16 @@ class AvailableTier {
   // --- These begin to read what is needed of the disk
   ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
   // True: the frame should wait for a later turn.
-  bool Awaits(std::string_view payload);
+  bool Awaits(const available::Message& message);
   // The next piece of a snapshot.
-  void ReadAhead(available::ItemTable::Cursor cursor, size_t bytes_goal);
+  bool AwaitsSnapshot(available::ItemTable::Cursor cursor, size_t bytes_goal);
 
  private:
   bool AwaitsValueOf(std::string_view name);
 
   AvailableValues* values_;
   KeyspaceTier* tier_;
+  uint64_t noted_bytes_ = 0;  // of Tier::AddAvailableBytes
 };
 
 }  // namespace torc::cluster

@@ -101,14 +101,14 @@ std::optional<PartValue> PartOf(const Entry& entry, std::string_view field) {
 }
 
 AvailableValues::AvailableValues(available::Coordinator* coordinator, EngineOptions* options,
-                                 ValueMeter* meter, const ProcessServices& process)
+                                 const ProcessServices& process)
     : coordinator_(coordinator),
       options_(options),
-      meter_(meter),
       shard_(options, process.commands, process.types, process.config, process.clock) {
   keyspace().expiry().SuspendExpiry(true);
   session_.internal = true;
   coordinator->set_values(this);
+  coordinator->set_busy([this](Slot slot) { return copier_.IsBusy(slot); });
 }
 
 void AvailableValues::SetNow(available::Now now) {
@@ -184,9 +184,33 @@ void AvailableValues::Prefetch(std::span<const std::string_view> names) const {
 }
 
 void AvailableValues::OnChanged(const NameParts& name, const Item& item) {
-  if (writer_ != Writer::kHandler) Follow(name, item);
-  if (const size_t bytes = keyspace().usage().data_bytes(); bytes != meter_->total_bytes)
-    meter_->Note(PartitionOf(KeySlot(name.key.text), options_->keyspace.partition_count), bytes);
+  writer_ == Writer::kHandler ? changes_.Note(name) : Follow(name, item);
+  NoteBytes(name.key);
+}
+
+void AvailableValues::NoteBytes(KeyName key) {
+  if (is_counted_.empty()) return;
+  const size_t before = std::exchange(seen_bytes_, keyspace().usage().data_bytes());
+  if (before != seen_bytes_ &&
+      is_counted_[PartitionOf(KeySlot(key.text), options_->keyspace.partition_count).value()])
+    counted_bytes_ += static_cast<int64_t>(seen_bytes_ - before);
+}
+
+size_t AvailableValues::BytesOf(PartitionId partition) const {
+  size_t bytes = 0;
+  for (const DbIndex db : shard_.keyspace().NonEmptyDatabases())
+    bytes += shard_.keyspace().TableOf(db, partition)->data_bytes();
+  return bytes;
+}
+
+void AvailableValues::Count(std::span<const PartitionId> partitions) {
+  is_counted_.assign(static_cast<size_t>(options_->keyspace.partition_count), false);
+  seen_bytes_ = keyspace().usage().data_bytes();
+  counted_bytes_ = 0;
+  for (const PartitionId partition : partitions) {
+    is_counted_[partition.value()] = true;
+    counted_bytes_ += static_cast<int64_t>(BytesOf(partition));
+  }
 }
 
 void AvailableValues::Follow(const NameParts& name, const Item& item) {
@@ -209,18 +233,22 @@ void AvailableValues::Show(const NameParts& name, const Item& item) {
     if (shown < name.kind) return;
     coordinator_->TakeBack(name.key, *shown);
     keyspace().Remove(db, key, std::exchange(found, {}));
+    changes_.NoteRemoved(name.key);
   }
   if (name.kind != Kind::kString) {
     ShowField(name, item);
+    changes_.Note(name);
     if (!found) ShowDeadline(name.key);
     return;
   }
   if (found) keyspace().access_clock().TouchWritten(found.entry);
+  has_arrived_due_ |= !item.live(now_.wall);
   const bool is_plain = item.SiblingCount() == 1 && item.counter_entries().empty();
   const std::string merged = is_plain ? std::string() : ShownString(item);
   SetString({&keyspace(), db, key, found}, is_plain ? item.versions()[0].bytes : merged,
             ShownDeadlineMs(item));
   keyspace().usage().EndWrites();
+  changes_.Note(name);
 }
 
 void AvailableValues::ShowField(const NameParts& name, const Item& item) {
@@ -229,7 +257,7 @@ void AvailableValues::ShowField(const NameParts& name, const Item& item) {
   if (name.kind == Kind::kSet) {
     Ask(db, {"sadd", key, name.field});
   } else if (name.kind == Kind::kZset) {
-    Ask(db, {"zadd", key, ShownScore(item.Text(kBeforeExpiry)), name.field});
+    Ask(db, {"zadd", key, ShownScore(item.Score(kBeforeExpiry)), name.field});
   } else {
     Ask(db, {"hset", key, name.field, item.Text(kBeforeExpiry)});
     if (const int64_t at_ms = ShownDeadlineMs(item); at_ms != Entry::kNoExpiry)
@@ -245,6 +273,7 @@ void AvailableValues::ShowDeadline(KeyName key) {
   const UnixMs at = item ? DeadlineOf(*item, kBeforeExpiry) : UnixMs();
   keyspace().SetExpiry(DbIndex(key.db), ref, found, ShownDeadlineMs(at));
   keyspace().usage().EndWrites();
+  if (item) changes_.Note({key, Kind::kDeadline, {}});
 }
 
 void AvailableValues::Hide(const NameParts& name) {
@@ -257,9 +286,8 @@ void AvailableValues::Hide(const NameParts& name) {
   if (name.kind == Kind::kString) {
     Drop(name.key);
   } else {
-    constexpr std::string_view kRemovals[] = {"", "hdel", "srem", "zrem"};
-    Ask(DbIndex(name.key.db),
-        {kRemovals[static_cast<size_t>(name.kind)], name.key.text, name.field});
+    Ask(DbIndex(name.key.db), {RemovalOf(name.kind), name.key.text, name.field});
+    changes_.Note(name);
   }
   if (has_expired) {
     if (Peek(name.key) == nullptr) NoteExpired(name.key);
@@ -273,6 +301,7 @@ void AvailableValues::Drop(KeyName key) {
   const KeyRef ref = keyspace().Ref(key.text);
   if (const Keyspace::Found found = keyspace().Peek(DbIndex(key.db), ref))
     keyspace().Remove(DbIndex(key.db), ref, found);
+  changes_.NoteRemoved(key);
 }
 
 void AvailableValues::ShowFrom(KeyName key, Kind first) {
@@ -294,15 +323,19 @@ void AvailableValues::Rebuild(KeyName key) {
 }
 
 void AvailableValues::Remove(KeyName key) {
+  if (copier_.IsBusy(key)) copier_.Finish();
   const Writer before = std::exchange(writer_, Writer::kHandler);
   Drop(key);
-  available::KeyWriter(coordinator_, now_, key).RemoveAll();
+  copier_.RemoveItems(key, Kind::kString);
   writer_ = before;
 }
 
 void AvailableValues::Evict(KeyName key) {
   coordinator_->Want(available::Copies::kOne);
   Remove(key);
+  // Eviction goes on until it sees the memory.
+  keyspace().graveyard().Reclaim(SIZE_MAX);
+  NoteBytes(key);
   ++keyspace().stats().evicted_keys;
   Note(key, EventClass::kEvicted, "evicted");
 }
@@ -310,6 +343,7 @@ void AvailableValues::Evict(KeyName key) {
 // --- Time
 
 bool AvailableValues::Settle(KeyName key, size_t items_max) {
+  if (copier_.IsBusy(key)) return false;
   // What ends may uncover another type.
   for (size_t i = 0; i < available::kKinds; ++i) {
     const Entry* const entry = Peek(key);

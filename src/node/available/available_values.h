@@ -1,6 +1,6 @@
 #pragma once
 
-// AvailableValues: a node's available keys as ordinary values in an ordinary keyspace, on which the
+// AvailableValues: a shard's available keys as ordinary values in an ordinary keyspace, on which the
 // commands' own handlers run. It follows the coordinator's items, which have the versions.
 //
 // What it shows does not depend on the time: of each item the latest version, and of a key that was
@@ -20,7 +20,8 @@
 
 #include "available/coordinator.h"
 #include "engine/shard.h"
-#include "node/available/value_meter.h"
+#include "node/available/item_copier.h"
+#include "node/available/value_changes.h"
 
 namespace torc::cluster {
 
@@ -28,6 +29,12 @@ using KeyEvents = std::vector<ChangeRecord::Event>;
 
 // Nothing: available keys cannot have this type.
 std::optional<available::Kind> KindOf(const Entry& entry);
+
+// The command that removes a part of such a value.
+inline std::string_view RemovalOf(available::Kind kind) {
+  if (kind == available::Kind::kHash) return "HDEL";
+  return kind == available::Kind::kSet ? "SREM" : "ZREM";
+}
 
 // A string, field or member as an item has it.
 struct PartValue {
@@ -50,7 +57,7 @@ class AvailableValues final : public available::ValueStore {
   };
 
   // All must outlive it. The coordinator has no items yet.
-  AvailableValues(available::Coordinator* coordinator, EngineOptions* options, ValueMeter* meter,
+  AvailableValues(available::Coordinator* coordinator, EngineOptions* options,
                   const ProcessServices& process);
 
   available::Coordinator& coordinator() { return *coordinator_; }
@@ -58,7 +65,16 @@ class AvailableValues final : public available::ValueStore {
   const Services& services() { return shard_.services(); }
   void SetNow(available::Now now);
   available::Now now() const { return now_; }
-  void set_writer(Writer writer) { writer_ = writer; }
+  // Returns the former one.
+  Writer SetWriter(Writer writer) { return std::exchange(writer_, writer); }
+  available::KeyWriter WriterOf(available::KeyName key) { return {coordinator_, now_, key}; }
+  ItemCopier& copier() { return copier_; }
+  const ItemCopier& copier() const { return copier_; }
+  ValueChanges& changes() { return changes_; }
+  size_t BytesOf(PartitionId partition) const;
+  // From now on counted_bytes() is what these take.
+  void Count(std::span<const PartitionId> partitions);
+  size_t counted_bytes() const { return static_cast<size_t>(std::max<int64_t>(counted_bytes_, 0)); }
   // The options have another hash seed.
   void Rehash();
 
@@ -66,10 +82,19 @@ class AvailableValues final : public available::ValueStore {
   const Entry* Peek(available::KeyName key) const;
   // A key on disk is not read for it, and counts until its expiry has been seen to.
   bool Has(available::KeyName key) const;
-  // Removes what is due of the key. False if some is left, because it is more than `items_max`.
+  // False if no key of the partition needs Settle.
+  bool MayHaveDue(DbIndex db, PartitionId partition, UnixMs now) const {
+    const Keyspace& all = shard_.keyspace();
+    const PartitionTable* const table = all.TableOf(db, partition);
+    return all.tier() != nullptr ||
+           (table != nullptr && table->least_rank() <= static_cast<uint64_t>(now.value()));
+  }
+  // Removes what is due of the key. False if some is left, because it is more than `items_max`, or busy.
   bool Settle(available::KeyName key, size_t items_max = SIZE_MAX);
   // A slice of that for all keys. True if there is more to do.
   bool SettleSome();
+  // Whether a string that is due has come from another node since the last call.
+  bool TakeArrivedDue() { return std::exchange(has_arrived_due_, false); }
   // On all nodes, as DEL does.
   void Remove(available::KeyName key);
   // The same, counted and with its event.
@@ -104,6 +129,7 @@ class AvailableValues final : public available::ValueStore {
   void Hide(const available::NameParts& name);
   void Drop(available::KeyName key);
   void SettleFields(available::KeyName key, size_t count_max);
+  void NoteBytes(available::KeyName key);
   void NoteExpired(available::KeyName key);
   void NoteExpired(available::KeyName key, std::vector<std::string> fields);
   void Note(available::KeyName key, EventClass event_class, std::string_view event,
@@ -111,14 +137,19 @@ class AvailableValues final : public available::ValueStore {
 
   available::Coordinator* coordinator_;
   const EngineOptions* options_;
-  ValueMeter* meter_;
   mutable Shard shard_;
   Session session_;                                            // of Ask
   absl::flat_hash_map<std::string, const Command*> commands_;  // likewise
   available::Now now_{};
   Writer writer_ = Writer::kOther;
   bool wants_events_ = false;
+  bool has_arrived_due_ = false;
   KeyEvents events_;
+  ItemCopier copier_{this};
+  ValueChanges changes_{this};
+  std::vector<bool> is_counted_;  // by partition; empty: none is
+  int64_t counted_bytes_ = 0;
+  size_t seen_bytes_ = 0;  // of all values, at the last change
 };
 
 }  // namespace torc::cluster

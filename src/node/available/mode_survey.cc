@@ -6,6 +6,7 @@
 #include "resp/errors.h"
 
 namespace torc::cluster {
+namespace {
 
 std::string ObjectionTo(std::string_view mode, DbIndex db, std::string_view key) {
   constexpr size_t kShownBytes = 128;
@@ -14,37 +15,48 @@ std::string ObjectionTo(std::string_view mode, DbIndex db, std::string_view key)
          std::to_string(db.value()) + ". Keys do not change their mode: delete all such keys first";
 }
 
-ModeSurvey::ModeSurvey(std::shared_ptr<const AvailablePolicy> policy, size_t first, size_t stride)
-    : policy_(std::move(policy)), first_(first), stride_(stride), partition_(first) {
-  for (const AvailableRule& rule : *policy_->next) {
-    const bool adds_keys = RuleOf(policy_->rules, rule.db, rule.prefix) == nullptr;
-    if (adds_keys && std::ranges::count(dbs_, rule.db) == 0) dbs_.push_back(rule.db);
-  }
+}  // namespace
+
+ModeSurvey::ModeSurvey(std::shared_ptr<const AvailablePolicy> policy) : policy_(std::move(policy)) {
+  const auto add = [this](const AvailableRules& rules, const AvailableRules& others, KeyMode mode) {
+    for (const AvailableRule& rule : rules) {
+      if (RuleOf(others, rule.db, rule.prefix) == nullptr &&
+          std::ranges::count(dbs_, std::pair(rule.db, mode)) == 0)
+        dbs_.emplace_back(rule.db, mode);
+    }
+  };
+  add(*policy_->next, policy_->rules, KeyMode::kStrong);
+  add(policy_->rules, *policy_->next, KeyMode::kAvailable);
 }
 
-std::optional<std::string> ModeSurvey::Step(const Keyspace& led, const Keyspace& copies) {
+std::optional<std::string> ModeSurvey::Step(const Keyspace& led, const Keyspace& copies,
+                                            const Keyspace& available) {
   constexpr size_t kEntriesPerStep = 2000;
   std::string objection;
   for (size_t entries = 0; entries < kEntriesPerStep; ++entries) {
     if (dbs_.empty() || !objection.empty()) return objection;
     if (partition_ >= static_cast<size_t>(led.options().partition_count)) {
       dbs_.pop_back();
-      partition_ = first_;
+      partition_ = 0;
       continue;
     }
-    const DbIndex db = dbs_.back();
+    const DbIndex db = dbs_.back().first;
+    const bool is_strong = dbs_.back().second == KeyMode::kStrong;
     const PartitionId partition(static_cast<uint16_t>(partition_));
-    const Keyspace& holder = led.partitions().KeyCount(db, partition) > 0 ? led : copies;
-    position_ = holder.partitions().ScanPartition(
-        db, partition, position_,
-        [&](const torc::Entry& entry) {
-          ++entries;
-          if (entry.ExpiredAt(led.now()) || policy_->ModeOf(db, entry.key()) != KeyMode::kChanging)
-            return;
-          objection = ObjectionTo("strong", db, entry.key());
-        },
-        {.reads_values = false});
-    if (position_ == 0) partition_ += stride_;
+    const Keyspace& strong = led.partitions().KeyCount(db, partition) > 0 ? led : copies;
+    position_ = (is_strong ? strong : available)
+                    .partitions()
+                    .ScanPartition(db, partition, position_,
+                                   [&](const torc::Entry& entry) {
+                                     ++entries;
+                                     if (entry.ExpiredAt(led.now()) ||
+                                         policy_->ModeOf(db, entry.key()) != KeyMode::kChanging)
+                                       return;
+                                     objection = ObjectionTo(is_strong ? "strong" : "available", db,
+                                                             entry.key());
+                                   },
+                                   {.reads_values = false});
+    if (position_ == 0) ++partition_;
   }
   return objection.empty() ? std::nullopt : std::optional(objection);
 }

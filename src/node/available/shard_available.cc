@@ -30,13 +30,6 @@ constexpr std::string_view kNotWritten =
 constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
 constexpr int64_t kHeldRetryUs = 2000;
 
-// What read-copies says is for strong keys: here only a client asks for more than one copy.
-bool ReadsSeveral(const Session& session, const Command& command) {
-  const ReadLevel& level = session.reads;
-  const bool takes_any = IsEventual(level.copies) && level.age_ms_max == ReadLevel::kAnyAge;
-  return command.Has(kReadonly) && level.copies != ReadCopies::kConfigured && !takes_any;
-}
-
 // They do to each of their keys what they would do to it alone.
 bool SplitsByKey(const Command& command) {
   constexpr std::string_view kNames[] = {"mget", "mset", "del", "unlink", "exists", "touch"};
@@ -47,15 +40,20 @@ std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db) {
   return command.full_name == "flushdb" ? std::optional(db) : std::nullopt;
 }
 
-}  // namespace
+// Without the directive it leaves them alone, as in earlier releases.
+bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv argv) {
+  if (command.full_name != "swapdb" || !state.parts.live->available_removable) return false;
+  return std::ranges::any_of(state.cluster_map.policy->rules, [&](const AvailableRule& rule) {
+    return (ParseUint64(argv[1]) == rule.db.value()) != (ParseUint64(argv[2]) == rule.db.value());
+  });
+}
 
-// --- Whether a call runs here
-
-std::optional<KeyMode> ShardAvailable::ModeOf(DbIndex db, const Command& command, Argv argv,
-                                              const KeyRef& hint) const {
+// Nothing if some keys are strong and some available.
+std::optional<KeyMode> ModeOfCall(const AvailablePolicy& policy, DbIndex db, const Command& command,
+                                  Argv argv, const KeyRef& hint) {
   if ((command.spec.keys[0].use & kKeyNotKey) != 0) return KeyMode::kStrong;
-  const AvailablePolicy& policy = *cluster_map_.policy;
-  const DbIndex target = command.Has(kWrite) ? TargetDb(db, command, argv) : db;
+  const DbIndex target =
+      command.spec.group == torc::Group::kGeneric ? TargetDb(db, command, argv) : db;
   if (command.has_one_key && hint.text.data() != nullptr && target == db) {
     return policy.ModeOf(db, hint.text);
   }
@@ -71,42 +69,125 @@ std::optional<KeyMode> ShardAvailable::ModeOf(DbIndex db, const Command& command
   return mode;
 }
 
+bool MayAskOwners(const ShardState& state, const Session& session) {
+  return (session.standalone || (state.parts.crosses_slots && session.tracking == nullptr)) &&
+         session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
+         !state.cluster_map.primaries.empty() &&
+         (state.cluster_map.lacking_features & kFeatureAvailableSteps) == 0;
+}
+
+// A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
+// nothing, as long as another can.
+Route SendToPrimary(const ClusterMap& cluster_map, int slot) {
+  const PartitionId partition =
+      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map.partition_count);
+  const uint16_t place = cluster_map.primaries[partition.value()];
+  if (place == ClusterMap::kNobody || cluster_map.nodes[place].myself ||
+      cluster_map.nodes[place].failed) {
+    return Route::Refused(kNotWritten);
+  }
+  return Route::Redirect(place);
+}
+
+}  // namespace
+
+// What read-copies says is for strong keys: here only a client asks for more than one copy.
+bool ReadsSeveral(const Session& session, const Command& command) {
+  const ReadLevel& level = session.reads;
+  const bool takes_any = IsEventual(level.copies) && level.age_ms_max == ReadLevel::kAnyAge;
+  return command.Has(kReadonly) && level.copies != ReadCopies::kConfigured && !takes_any;
+}
+
+available::Copies CopiesFor(WriteCopies wanted, const ShardState& state) {
+  if (wanted == WriteCopies::kConfigured) wanted = *state.parts.write_copies;
+  if (wanted == WriteCopies::kOne) return available::Copies::kOne;
+  return wanted == WriteCopies::kAll ? available::Copies::kAll : available::Copies::kMost;
+}
+
+// --- Whether a call runs here
+
 bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv) const {
   if (command.Has(kAllPartitions) && IsFlush(command.full_name))
     return !Flushes(FlushedBy(command, db));
-  return ModeOf(db, command, argv, {}) == KeyMode::kStrong;
+  if (SwapsAvailableKeys(state_, command, argv)) return false;
+  return ModeOfCall(*cluster_map_.policy, db, command, argv, {}) == KeyMode::kStrong;
 }
 
 bool ShardAvailable::AreAllAvailable(DbIndex db, const Command& command, Argv argv) const {
-  return ModeOf(db, command, argv, {}) == KeyMode::kAvailable;
+  return ModeOfCall(*cluster_map_.policy, db, command, argv, {}) == KeyMode::kAvailable;
 }
 
-Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint,
-                            int* slot) {
-  const std::optional<KeyMode> mode = ModeOf(session.db, command, argv, hint);
-  if (mode == KeyMode::kStrong) return JudgeStrong(session, command);
+bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
+  using enum AvailableCommand::Change;
+  const AvailableCommand& how = *state_.parts.available->FormOf(command).how;
+  const bool is_blind =
+      how.change == kRemove ? how.parts != PartWords::kRange : how.name != "bitop";
+  return how.change <= kExpiry && is_blind && !IsConditional(how, argv) &&
+         !IncrementsReal(how, argv);
+}
+
+[[gnu::noinline]] const Services* ShardAvailable::AdmitsRead(const Session& session,
+                                                             const Command& command,
+                                                             const KeyRef& key) {
+  if (&state_.Of(key.partition) != &state_ || is_owned_[key.partition.value()] == 0) return nullptr;
+  const AvailableNode& node = *state_.parts.available;
+  const AvailableCommand* const how = node.FormOf(command).how;
+  AvailableValues& values = vnode_->values();
+  const bool is_plain = how != nullptr && how->change == AvailableCommand::Change::kNone &&
+                        session.reads.copies == ReadCopies::kConfigured &&
+                        !session.takes_attributes && !node.is_broken() &&
+                        !state_.parts.options->notifications.any() && !values.copier().is_busy() &&
+                        !values.MayHaveDue(session.db, key.partition, state_.parts.shard->now()) &&
+                        !cluster_map_.policy->next && !session.forwards;
+  if (!is_plain) return nullptr;
+  is_used_ = true;
+  if (awaited_.empty() || awaited_[0].at != this) Await({this});
+  return &values.services();
+}
+
+Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
+                            const KeyRef& hint) {
+  const std::optional<KeyMode> mode =
+      ModeOfCall(*cluster_map_.policy, session.db, command, argv, hint);
+  if (mode == KeyMode::kStrong)
+    return command.has_one_key ? Route() : JudgeStrong(session, command, argv);
   if (!mode) return JudgeAcrossSlots(session, command, argv, true);
   // A visitor's shard has taken the key for a strong one.
   if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
-  *slot = kNoSlot;
+  state_.slot = kNoSlot;
   if (session.transaction != nullptr) return Route::Refused(kAvailableInTransaction);
-  const AvailableCommand* const how = state_.parts.available->HowOf(command);
-  if (how == nullptr || (how->parts == PartWords::kScored && HasOption(*how, argv, {"INCR"})))
+  const AvailableCommand* const how = state_.parts.available->FormOf(command).how;
+  if (how == nullptr)
     return Refuse(command, std::string(kNotOnTheseKeys).append(WhyNotAvailable(command)));
   if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
     return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
   if (cluster_map_.primaries.empty()) return Route::Refused(errors::kClusterDown);
-  Route route = SlotOfCall(command, argv, hint, slot)
-                    ? JudgeAvailable(session, command, argv, *slot)
+  if ((cluster_map_.lacking_features & kFeatureVnodes) != 0 && IncrementsReal(*how, argv))
+    return Refuse(command, " works on available keys once all nodes run this release");
+  Route route = SlotOfCall(command, argv, hint, &state_.slot)
+                    ? JudgeAvailable(session, command, argv)
                     : JudgeAcrossSlots(session, command, argv, false);
-  if (route.kind == Route::Kind::kAvailable) route = JudgeTier(session.db, command, argv);
-  if (route.kind != Route::Kind::kRetry && route.kind != Route::Kind::kAvailable) {
-    session.fetch_batch = 0;
+  if (route.kind == Route::Kind::kAvailable) route = JudgeAtShard(session.db, command, argv);
+  if (route.kind == Route::Kind::kRefused || route.kind == Route::Kind::kRedirect) {
+    if (session.cluster != nullptr) session.cluster->fetch = 0;
   }
   return route;
 }
 
-Route ShardAvailable::JudgeStrong(const Session& session, const Command& command) {
+// The policy may have changed while it was on its way.
+Route ShardAvailable::JudgeVisitor(const Session& session, const Command& command, Argv argv,
+                                   const KeyRef& hint) {
+  state_.slot = kNoSlot;
+  SlotOfCall(command, argv, hint, &state_.slot);
+  vnode().FollowOrders();
+  if (ModeOfCall(*vnode_->policy(), session.db, command, argv, hint) != KeyMode::kAvailable)
+    return Route::Refused(kModeChanges);
+  return NeedOf(session.db, command, argv) == ColdReads::Need::kUnreadable
+             ? Route::Refused(kUnreadableKeyError)
+             : Route();
+}
+
+Route ShardAvailable::JudgeStrong(const Session& session, const Command& command, Argv argv) {
   if (command.Has(kRunsQueue) && session.transaction != nullptr) {
     // The policy may have changed since they were queued.
     std::vector<std::string_view> views;
@@ -116,6 +197,9 @@ Route ShardAvailable::JudgeStrong(const Session& session, const Command& command
         return Route::Refused(kAvailableInTransaction);
     }
   }
+  if (SwapsAvailableKeys(state_, command, argv))
+    return Refuse(command, std::string(kNotOnTheseKeys)
+                               .append("what another node writes meanwhile would stay behind"));
   if (!command.Has(kAllPartitions) || !IsFlush(command.full_name)) return {};
   if (state_.parts.available->is_broken() && Flushes(FlushedBy(command, session.db)))
     return Route::Refused(kNotWritten);
@@ -134,39 +218,42 @@ Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
   return Route::Refused(refusal_ += why);
 }
 
-Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv,
-                                     int slot) {
-  if (state_.parts.available->is_broken()) return SendToPrimary(slot);
+Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv) {
+  const int slot = state_.slot;
+  if (state_.parts.available->is_broken()) return SendToPrimary(cluster_map_, slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
   const auto owner = reads_several && state_.parts.forwards ? std::nullopt : OwnerElsewhere(slot);
-  if (!owner) return reads_several ? AwaitCopies(session, command, argv) : JudgeMemory(command);
+  if (!owner)
+    return reads_several && !fetches_.HasFetched(session, command, argv) ? kRetryRoute
+                                                                         : JudgeMemory(command);
   // A forwarded read would not be tracked.
   const bool is_tracked = session.tracking != nullptr && command.Has(kReadonly) &&
-                          command.spec.group != torc::Group::kCluster && MayAskOwners(session);
+                          command.spec.group != torc::Group::kCluster &&
+                          MayAskOwners(state_, session);
   return is_tracked ? Route{.kind = Route::Kind::kCoordinated} : Route::Redirect(*owner);
-}
-
-bool ShardAvailable::MayAskOwners(const Session& session) const {
-  return (session.standalone || (state_.parts.crosses_slots && session.tracking == nullptr)) &&
-         session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
-         !cluster_map_.primaries.empty() &&
-         (cluster_map_.lacking_features & kFeatureAvailableSteps) == 0;
 }
 
 Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command, Argv argv,
                                        bool is_mixed) {
   // An MSET of strong keys is all or nothing.
-  if (!SplitsByKey(command) || !MayAskOwners(session) || (is_mixed && command.Has(kDenyOom)))
+  if (!SplitsByKey(command) || !MayAskOwners(state_, session) ||
+      (is_mixed && command.Has(kDenyOom)))
     return Route::Refused(is_mixed ? kMixed : errors::kCrossSlot);
   if (!is_mixed && state_.parts.available->is_broken()) return Route::Refused(kNotWritten);
-  if (ReadsSeveral(session, command))
-    return is_mixed ? Route::Refused(kMixed) : AwaitCopies(session, command, argv);
-  const auto is_elsewhere = [&](const KeyArgument& key) {
-    return OwnerElsewhere(KeySlot(argv[key.position]).value()).has_value();
+  const bool reads_several = ReadsSeveral(session, command);
+  if (is_mixed)
+    return reads_several ? Route::Refused(kMixed) : Route{.kind = Route::Kind::kCoordinated};
+  if (reads_several && !fetches_.HasFetched(session, command, argv)) return kRetryRoute;
+  const ShardState& first = state_.Of(state_.PartitionOfSlot(state_.slot));
+  const auto is_elsewhere = [&](const CallKey& key) {
+    const int slot = KeySlot(key.text).value();
+    return &state_.Of(state_.PartitionOfSlot(slot)) != &first ||
+           (!reads_several && OwnerElsewhere(slot).has_value());
   };
-  const bool asks_others = is_mixed || std::ranges::any_of(*KeysOf(command, argv), is_elsewhere);
-  return asks_others ? Route{.kind = Route::Kind::kCoordinated} : JudgeMemory(command);
+  const bool splits = first.available.moving_ >= 0 ||
+                      std::ranges::any_of(KeysOfCall(command, session.db, argv), is_elsewhere);
+  return splits ? Route{.kind = Route::Kind::kCoordinated} : JudgeMemory(command);
 }
 
 // The dispatcher leaves that to the shard of the key's partition, and counts on others to make room.
@@ -186,12 +273,27 @@ Route ShardAvailable::JudgeMemory(const Command& command) {
   return kRetryRoute;
 }
 
-Route ShardAvailable::JudgeTier(DbIndex db, const Command& command, Argv argv) {
-  const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
-  if (tier == nullptr) return {.kind = Route::Kind::kAvailable};
-  const ColdReads::Need need = state_.parts.available->NeedOf(db, command, argv);
+ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv argv) {
+  const ItemCopier& copier = vnode().values().copier();
+  const auto is_busy = [&](const CallKey& key) {
+    return copier.IsBusy({key.text, key.db.value()});
+  };
+  if (copier.is_busy() && std::ranges::any_of(KeysOfCall(command, db, argv), is_busy))
+    return ColdReads::Need::kWait;
+  return vnode_->tier() == nullptr ? ColdReads::Need::kNone
+                                   : vnode_->tier()->NeedOf(db, command, argv);
+}
+
+Route ShardAvailable::JudgeAtShard(DbIndex db, const Command& command, Argv argv) {
+  const PartitionId partition = state_.PartitionOfSlot(state_.slot);
+  ShardAvailable& owner = state_.Of(partition).available;
+  if (owner.moving_ == partition.value()) return kRetryRoute;
+  const ColdReads::Need need =
+      state_.Holds(partition) ? owner.NeedOf(db, command, argv) : ColdReads::Need::kNone;
   if (need == ColdReads::Need::kWait) return kRetryRoute;
   if (need == ColdReads::Need::kUnreadable) return Route::Refused(kUnreadableKeyError);
+  const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
+  if (tier == nullptr) return {.kind = Route::Kind::kAvailable};
   // Only strong keys may be evicted, and that has not been enough.
   const bool is_full = command.Has(kDenyOom) &&
                        tier->shared().excess_bytes() > tier->shared().limit_bytes() / 16 &&
@@ -199,86 +301,37 @@ Route ShardAvailable::JudgeTier(DbIndex db, const Command& command, Argv argv) {
   return is_full ? Route::Refused(errors::kOom) : Route{.kind = Route::Kind::kAvailable};
 }
 
-// A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
-// nothing, as long as another can.
-Route ShardAvailable::SendToPrimary(int slot) const {
-  const PartitionId partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map_.partition_count);
-  const uint16_t place = cluster_map_.primaries[partition.value()];
-  if (place == ClusterMap::kNobody || cluster_map_.nodes[place].myself ||
-      cluster_map_.nodes[place].failed) {
-    return Route::Refused(kNotWritten);
-  }
-  return Route::Redirect(place);
-}
-
 // One that can be reached. If there is none this node takes the owners' place, until they are back.
 std::optional<uint16_t> ShardAvailable::OwnerElsewhere(int slot) const {
-  const size_t partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map_.partition_count).value();
-  std::optional<uint16_t> target;
-  const auto is_here = [&](uint16_t place) {
-    if (place == ClusterMap::kNobody) return false;
-    const ClusterNodeView& node = cluster_map_.nodes[place];
-    if (!target && !node.failed && !node.suspect) target = place;
-    return node.myself;
+  const size_t partition = state_.PartitionOfSlot(slot).value();
+  if (is_owned_[partition] != 0) return std::nullopt;
+  const auto is_up = [this](uint16_t at) {
+    return at != ClusterMap::kNobody && !cluster_map_.nodes[at].failed &&
+           !cluster_map_.nodes[at].suspect;
   };
-  const bool is_own = is_here(cluster_map_.primaries[partition]) ||
-                      std::ranges::any_of(cluster_map_.replicas[partition], is_here);
-  return is_own ? std::nullopt : target;
-}
-
-Route ShardAvailable::AwaitCopies(Session& session, const Command& command, Argv argv) {
-  if (session.fetch_batch == 0) {
-    session.fetch_batch = state_.parts.available->Fetch(session.db, command, argv);
-    state_.parts.wake_consensus();
-  }
-  if (session.fetch_batch <= state_.parts.available->fetched())
-    return {.kind = Route::Kind::kAvailable};
-  asked_ = std::max(asked_, session.fetch_batch);
-  return kRetryRoute;
+  if (is_up(cluster_map_.primaries[partition])) return cluster_map_.primaries[partition];
+  const auto replica = std::ranges::find_if(cluster_map_.replicas[partition], is_up);
+  return replica == cluster_map_.replicas[partition].end() ? std::nullopt : std::optional(*replica);
 }
 
 // --- Running it
 
-void ShardAvailable::Prefetch(DbIndex db, std::span<const PreparedCommand> commands) {
-  const auto is_strong = [&](const PreparedCommand& each) {
-    return each.command == nullptr || cluster_map_.policy->IsPlainlyStrong(db, each.key.text);
-  };
-  if (!std::ranges::all_of(commands, is_strong)) state_.parts.available->Prefetch(db, commands);
-}
-
-const Command& ShardAvailable::FormOf(const Command& command) const {
-  return *state_.parts.available->FormOf(command);
-}
-
-available::Copies ShardAvailable::CopiesFor(WriteCopies wanted) const {
-  if (wanted == WriteCopies::kConfigured) wanted = *state_.parts.write_copies;
-  if (wanted == WriteCopies::kOne) return available::Copies::kOne;
-  return wanted == WriteCopies::kAll ? available::Copies::kAll : available::Copies::kMost;
-}
-
-void ShardAvailable::Await(uint64_t batch, available::Copies copies) {
-  awaited_ = {std::max(awaited_.batch, batch), std::max(awaited_.copies, copies)};
-}
-
 void ShardAvailable::Run(CommandContext& context) {
-  Session& session = context.session;
-  session.fetch_batch = 0;
-  ListenForEvents();
-  // Before the read: another thread may change the key right after it.
-  if (session.tracking != nullptr && context.command.Has(kReadonly)) {
-    TellEvents();
-    context.services.process->tracking->RememberKeys(session, context.command, context.argv);
-  }
-  const available::Copies copies =
-      context.command.Has(kWrite) ? CopiesFor(session.write_copies) : available::Copies::kOne;
-  AvailableNode::Ran ran = state_.parts.available->Run(context, copies);
-  Await(ran.batch, copies);
-  if (ran.wakes) state_.parts.wake_consensus();
-  if (!HasListeners()) return;
-  TellEvents();
-  Emit(std::move(ran.events), session.id);
+  const PartitionId partition = state_.PartitionOfSlot(state_.slot);
+  TORC_CHECK(state_.Holds(partition), "a command runs with the shard of its keys");
+  ShardAvailable& owner = state_.Of(partition).available;
+  AvailableValues& values = owner.vnode().values();
+  const available::Copies copies = context.command.Has(kWrite)
+                                       ? CopiesFor(context.session.write_copies, state_)
+                                       : available::Copies::kOne;
+  is_used_ = true;
+  values.set_wants_events(HasKeyListeners(state_));
+  const uint64_t jobs = values.copier().begun_count();
+  KeyEvents events = owner.vnode_->Run(context, copies);
+  Await({&owner, copies, values.copier().begun_count() > jobs ? values.copier().begun_count() : 0});
+  if (!values.wants_events()) return;
+  TellEvents(values);
+  Emit(std::move(events), context.session.id);
 }
 
 std::string ShardAvailable::Serve(const Step& step) {
@@ -292,11 +345,17 @@ std::string ShardAvailable::Serve(const Step& step) {
     const auto any = [](PartitionId /*partition*/) { return true; };
     return EncodedInteger(Flush(FlushedBy(*command, step.db), any, static_cast<int>(slot), copies));
   }
-  if (state_.parts.available->FormOf(*command) == nullptr ||
+  if (state_.parts.available->FormOf(*command).how == nullptr ||
       !AreAllAvailable(step.db, *command, argv))
     return EncodedError(kModeChanges);
   if (const Route route = JudgeMemory(*command); route.kind == Route::Kind::kRefused)
     return EncodedError(route.error);
+  const std::vector<CallKey> keys = KeysOfCall(*command, step.db, argv);
+  state_.slot = KeySlot(keys[0].text).value();
+  const auto is_apart = [this](const CallKey& key) {
+    return state_.PartitionOfSlot(KeySlot(key.text).value()) != state_.PartitionOfSlot(state_.slot);
+  };
+  if (std::ranges::any_of(keys, is_apart)) return EncodedError(errors::kCrossSlot);
   // It stands in for the client, whose rights were checked where it is connected.
   Session proxy;
   proxy.id = ClientId(step.client);
@@ -305,37 +364,9 @@ std::string ShardAvailable::Serve(const Step& step) {
   proxy.no_touch = step.no_touch;
   proxy.write_copies = copies;
   Shard& shard = *state_.parts.shard;
-  RunHandler(shard.services(), proxy, FormOf(*command), argv, shard.now());
+  RunHandler(shard.services(), proxy, *state_.parts.available->FormOf(*command).form, argv,
+             shard.now());
   return std::string(proxy.replies.bytes().view());
-}
-
-ShardAvailable::Awaited ShardAvailable::TakeAwaited() {
-  const Awaited awaited = Exchange({});
-  return awaited.batch != 0 && awaited.batch > state_.parts.available->kept(awaited.copies)
-             ? awaited
-             : Awaited();
-}
-
-void ShardAvailable::Release(const std::function<void(GroupWait)>& met) {
-  std::erase_if(waits_, [&](const auto& wait) {
-    if (wait.first.batch > state_.parts.available->kept(wait.first.copies)) return false;
-    met(wait.second);
-    return true;
-  });
-  const uint64_t before = std::exchange(fetched_, state_.parts.available->fetched());
-  const uint64_t cold_reads = state_.parts.available->cold_reads();
-  has_fetched_ |= std::exchange(cold_reads_, cold_reads) != cold_reads;
-  has_fetched_ |= before < asked_ && before < fetched_;
-  TellEvents();
-}
-
-void ShardAvailable::NotePolicy(size_t index, size_t count) {
-  const auto& policy = cluster_map_.policy;
-  if (policy != nullptr) state_.parts.shard->eviction().set_others(this);
-  if (policy == nullptr || policy->version == policy_version()) return;
-  policy_version_.store(policy->version, std::memory_order_release);
-  survey_.reset();
-  if (policy->next) survey_.emplace(policy, index, count);
 }
 
 }  // namespace torc::cluster

@@ -16,22 +16,47 @@ void ShardAvailable::Visit(DbIndex db, std::optional<PartitionId> partition,
                            const TableVisitor& visit) const {
   if (!in_use() || std::ranges::count(cluster_map_.policy->rules, db, &AvailableRule::db) == 0)
     return;
-  state_.parts.available->Read([&](const Keyspace& values) {
-    if (values.KeyCount(db) == 0) return;
-    if (partition.has_value()) return visit(values, *partition);
-    for (size_t i = 0; i < state_.groups.size(); ++i) {
-      const PartitionId each(static_cast<uint16_t>(i));
-      if (state_.GroupOf(each).leading) visit(values, each);
-    }
-  });
+  const auto look = [&](PartitionId each) {
+    TORC_DCHECK(state_.parts.shard->exclusive() || state_.Holds(each),
+                "available keys are read with their shard");
+    const Keyspace& values = state_.Of(each).available.vnode().values().keyspace();
+    if (values.KeyCount(db) > 0) visit(values, each);
+  };
+  if (partition.has_value()) return look(*partition);
+  for (size_t i = 0; i < state_.groups.size(); ++i) {
+    const PartitionId each(static_cast<uint16_t>(i));
+    if (state_.GroupOf(each).leading) look(each);
+  }
 }
 
 void ShardAvailable::VisitAll(const std::function<void(const Keyspace&)>& visit) const {
-  if (in_use()) state_.parts.available->Read(visit);
+  if (!in_use()) return;
+  for (ShardState* shard : state_.shards) visit(shard->available.vnode().values().keyspace());
+}
+
+int ShardAvailable::List(DbIndex db, int slot, size_t count_goal, std::vector<std::string>* keys) {
+  constexpr size_t kItemsMax = 10'000;
+  for (size_t items = 0; slot < kSlotCount && items < std::min(count_goal, kItemsMax); ++slot) {
+    const Slot at(static_cast<uint16_t>(slot));
+    Vnode& holder = state_.Of(state_.PartitionOfSlot(slot)).available.vnode();
+    items += holder.coordinator().table().CountOf(at);
+    holder.values().SetNow({holder.values().now().mono, state_.parts.shard->now()});
+    for (auto& [of, key] : holder.KeysIn(at)) {
+      if (of == db.value() && holder.values().Has({key, of})) keys->push_back(std::move(key));
+    }
+  }
+  return slot;
+}
+
+size_t ShardAvailable::ResidentBytes() const {
+  return vnode_ == nullptr ? 0 : vnode_->values().keyspace().usage().data_bytes();
 }
 
 Spiller::Freed ShardAvailable::Spill() {
-  return ShareOfBytes() == 0 ? Spiller::Freed::kNone : state_.parts.available->Spill();
+  if (ResidentBytes() == 0) return Spiller::Freed::kNone;
+  const Spiller::Freed freed = vnode_->tier()->spiller().SpillOwn();
+  vnode_->values().keyspace().graveyard().Reclaim(SIZE_MAX);
+  return freed;
 }
 
 // --- Removals
@@ -54,68 +79,64 @@ bool ShardAvailable::Flushes(std::optional<DbIndex> db) const {
 int ShardAvailable::Flush(std::optional<DbIndex> db,
                           const std::function<bool(PartitionId)>& is_chosen, int slot,
                           WriteCopies copies) {
-  const AvailableNode::Ran ran =
-      state_.parts.available->Flush(db, is_chosen, &slot, CopiesFor(copies));
-  Await(ran.batch, CopiesFor(copies));
-  if (ran.wakes) state_.parts.wake_consensus();
+  constexpr size_t kItemsGoal = 1000;
+  for (size_t items = 0; slot < kSlotCount && items < kItemsGoal; ++slot) {
+    const Slot at(static_cast<uint16_t>(slot));
+    Vnode& holder = state_.Of(state_.PartitionOfSlot(slot)).available.vnode();
+    const size_t count = holder.coordinator().table().CountOf(at);
+    if (count == 0 || !is_chosen(state_.PartitionOfSlot(slot))) continue;
+    if (holder.values().copier().IsBusy(at)) break;
+    items += count;
+    holder.coordinator().Want(CopiesFor(copies, state_));
+    for (const auto& [of, key] : holder.KeysIn(at)) {
+      if (!db || of == db->value()) holder.values().Remove({key, of});
+    }
+  }
+  for (ShardState* shard : state_.shards)
+    Await({&shard->available, CopiesFor(copies, state_),
+           shard->available.vnode().values().copier().begun_count()});
   return slot;
 }
 
-size_t ShardAvailable::ShareOfBytes() const {
-  return in_use() ? state_.parts.available->meter().total_bytes / state_.shards.size() : 0;
-}
-
 size_t ShardAvailable::EvictableBytesOf(PartitionId partition) const {
-  const bool may_evict = in_use() && state_.parts.live->available_removable;
-  return may_evict ? state_.parts.available->meter().partitions[partition.value()].bytes.load() : 0;
+  return vnode_ != nullptr && state_.parts.live->available_removable
+             ? vnode_->values().BytesOf(partition)
+             : 0;
 }
 
 // Cluster clients read at the leader, so only it knows which keys are in use.
 int64_t ShardAvailable::Recount() {
-  if (!in_use()) return 0;
-  ValueMeter& meter = state_.parts.available->meter();
-  const size_t shard = state_.parts.shard->index();
+  if (vnode_ == nullptr) return 0;
   evictable_.clear();
-  int64_t sum = 0;
   for (size_t i = 0; i < state_.groups.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
-    if (&state_.Of(partition) != &state_) continue;
-    const size_t bytes = state_.groups[i].leading ? EvictableBytesOf(partition) : 0;
-    meter.partitions[i].evicting_shard = bytes > 0 ? shard : ValueMeter::kNobody;
-    if (bytes > 0) evictable_.push_back(partition);
-    sum += static_cast<int64_t>(bytes);
+    if (state_.groups[i].leading && EvictableBytesOf(partition) > 0)
+      evictable_.push_back(partition);
   }
-  return sum - std::max<int64_t>(meter.shard_bytes[shard].exchange(sum), 0);
-}
-
-size_t ShardAvailable::bytes() const {
-  const int64_t sum = state_.parts.available->meter().shard_bytes[state_.parts.shard->index()];
-  return static_cast<size_t>(std::max<int64_t>(sum, 0));
+  const size_t before = bytes();
+  vnode_->values().Count(evictable_);
+  return static_cast<int64_t>(bytes() - before);
 }
 
 bool ShardAvailable::Evict(uint64_t score_min) {
-  if (ShareOfBytes() == 0 || !MayRemoveKeys()) return false;
+  if (ResidentBytes() == 0 || !MayRemoveKeys()) return false;
   if (evictable_.empty() || state_.parts.available->is_broken()) return false;
-  AvailableNode::Ran ran = state_.parts.available->Evict(evictable_, score_min, state_.parts.shard);
-  if (ran.events.empty()) return false;
-  ++state_.parts.shard->keyspace().stats().evicted_keys;
-  if (ran.wakes) state_.parts.wake_consensus();
-  Emit(std::move(ran.events), {});
+  if (!vnode_->Evict(evictable_, score_min, state_.parts.shard)) return false;
+  TellEvents(vnode_->values());
   return true;
 }
 
 // --- Events
 
-// The feed itself always wants events, for the log of strong keys.
-bool ShardAvailable::HasListeners() const {
-  return state_.parts.options->notifications.any() ||
-         state_.parts.shard->services().process->tracking->client_count() > 0 ||
-         (state_.listeners != nullptr && state_.listeners->wants_keys());
+bool HasKeyListeners(const ShardState& state) {
+  return state.parts.options->notifications.any() ||
+         state.parts.shard->services().process->tracking->client_count() > 0 ||
+         (state.listeners != nullptr && state.listeners->wants_keys());
 }
 
 void ShardAvailable::Emit(KeyEvents events, ClientId client) {
   EffectFeed& feed = state_.parts.shard->feed();
-  if (events.empty() || !HasListeners()) return;
+  if (events.empty()) return;
   ChangeRecord record;
   record.events = std::move(events);
   std::vector<std::string_view> parts;
@@ -125,26 +146,15 @@ void ShardAvailable::Emit(KeyEvents events, ClientId client) {
   feed.EndUnit();
 }
 
-void ShardAvailable::ListenForEvents() {
-  if (HasListeners()) state_.parts.available->WantEvents(true);
-}
-
-void ShardAvailable::TellEvents() {
-  KeyEvents events = state_.parts.available->TakeEvents();
+void ShardAvailable::TellEvents(AvailableValues& values) {
+  if (!values.has_events()) return;
+  KeyEvents events = values.TakeEvents();
   for (ChangeRecord::Event& event : events) {
     // A key expires on each of its owners.
     if (state_.PrimaryElsewhere(state_.parts.shard->keyspace().Ref(event.key).partition))
       event.event_class = EventClass::kUnannounced;
   }
   Emit(std::move(events), {});
-}
-
-void ShardAvailable::EveryTick() {
-  if (state_.parts.available == nullptr) return;
-  Shard& shard = *state_.parts.shard;
-  state_.parts.available->Follow(*state_.parts.options, state_.parts.live->available_removable,
-                                 &shard.keyspace().stats());
-  state_.parts.available->WantEvents(HasListeners());
 }
 
 }  // namespace torc::cluster

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "available/shard_routes.h"
 #include "base/log.h"
 #include "node/available/absent_nodes.h"
+#include "node/driver/cluster_map.h"
 #include "node/driver/messages.h"
 
 namespace torc::cluster {
@@ -18,31 +20,55 @@ constexpr int64_t kNoticeMs = 5'000;
 }  // namespace
 
 void AvailableDriver::Turn() {
-  AvailableNode& available = *context_->available;
-  if (available.policy() == nullptr) return;
-  std::vector<NodeView> nodes;
-  const UnixMs now(context_->clock->WallMs());
-  const bool has_grown = available.Turn(now, [&](const available::Frame& frame) {
-    if (nodes.empty()) nodes = context_->node->Nodes();
+  if (!context_->available->is_open()) return;
+  context_->available->to_bus().Take(&taken_);
+  std::ranges::move(taken_, std::back_inserter(unsent_));
+  taken_.clear();
+  if (unsent_.empty()) return;
+  const std::vector<NodeView> nodes = context_->node->Nodes();
+  for (size_t bytes = 0; !unsent_.empty(); unsent_.pop_front()) {
+    if (bytes >= available::kTurnBytesGoal) return context_->host->Wake();
+    available::Frame& frame = unsent_.front();
+    bytes += frame.payload.size();
     const auto to = std::ranges::find(nodes, frame.to, &NodeView::id);
-    if (to == nodes.end() || to->state >= MemberState::kDead) return;
+    if (to == nodes.end() || to->state >= MemberState::kDead || !JoinAnswer(&frame)) continue;
     context_->bus->Send(frame.to, to->address, FrameKind::kForward, EncodeAvailable(frame.payload),
                         Lane::kBulk);
+  }
+}
+
+void AvailableDriver::Learn() {
+  const ClusterMap& cluster_map = context_->cluster_map;
+  if (cluster_map.policy == nullptr) return;
+  available::Layout layout{context_->node->id()};
+  layout.owners.assign(std::max<size_t>(cluster_map.primaries.size(), 1), {});
+  layout.copies = static_cast<size_t>(cluster_map.copies);
+  layout.is_whole = !keeps_deletions_;
+  std::vector<NodeId>& nodes = layout.nodes;
+  for (const ClusterNodeView& node : cluster_map.nodes) {
+    nodes.push_back(*IdOf(node.name));
+    if (node.failed) layout.failed.push_back(nodes.back());
+    layout.is_whole &= node.member && !node.suspect && !node.failed;
+  }
+  for (size_t i = 0; i < cluster_map.primaries.size(); ++i) {
+    if (cluster_map.primaries[i] != ClusterMap::kNobody) {
+      layout.owners[i].push_back(nodes[cluster_map.primaries[i]]);
+    }
+    for (const uint16_t place : cluster_map.replicas[i]) layout.owners[i].push_back(nodes[place]);
+  }
+  context_->available->Order([&](VnodeOrders& orders) {
+    orders.layout = std::make_shared<const available::Layout>(std::move(layout));
   });
-  context_->TickBy(available.next_tick());
-  if (!has_grown) return;
-  for (size_t shard = 0; shard < context_->shards.size(); ++shard)
-    context_->Note(shard, {ToShard::Kind::kKeysKept});
 }
 
 void AvailableDriver::AdoptPolicy() {
   AvailableNode& available = *context_->available;
   const std::optional<AvailablePolicy> policy = AvailablePolicyOf(context_->node->topology());
-  if (!policy ||
-      (available.policy() != nullptr && available.policy()->version >= policy->version)) {
+  if (!policy || (available.orders().policy != nullptr &&
+                  available.orders().policy->version >= policy->version)) {
     return;
   }
-  const Status adopted = available.Adopt(*policy);
+  const Status adopted = context_->available_files.Adopt(*policy);
   context_->routes_changed |= adopted.ok();
   if (std::exchange(policy_said_, policy->version) == policy->version) return;
   if (!adopted.ok()) {
@@ -58,13 +84,10 @@ void AvailableDriver::AdoptPolicy() {
 bool AvailableDriver::LookAtPolicy(GossipNow now) {
   AdoptPolicy();
   AvailableNode& available = *context_->available;
-  if (available.policy() == nullptr) return false;
-  const AvailablePolicy& policy = *available.policy();
+  if (available.orders().policy == nullptr) return false;
+  const AvailablePolicy& policy = *available.orders().policy;
   std::vector<TopologyCommand> proposals = LookAtAbsentNodes();
   if (policy.next) {
-    if (auto objection = available.Survey()) {
-      policy_change_.OnSurveyed(policy.version, std::move(*objection));
-    }
     PolicyChange::Seen seen{.self = context_->node->id(),
                             .lacks_copies = !context_->shared_state->move.Get().sources.empty(),
                             .now = now.mono};
@@ -91,37 +114,43 @@ std::vector<TopologyCommand> AvailableDriver::LookAtAbsentNodes() {
                      UnixMs(context_->clock->WallMs()), live.tombstone_grace_s * 1000);
   context_->routes_changed |=
       std::exchange(keeps_deletions_, absences.keeps_deletions) != keeps_deletions_;
-  context_->available->Configure({.hint_us = live.hint_age_s * 1'000'000,
-                                  .hint_bytes_max = static_cast<size_t>(live.hint_memory_bytes)},
-                                 std::move(absences.given_up));
+  AvailableNode& available = *context_->available;
+  available.Order([&](VnodeOrders& orders) {
+    orders.retention = {.hint_us = live.hint_age_s * 1'000'000,
+                        .hint_bytes_max = static_cast<size_t>(live.hint_memory_bytes)};
+    // Nothing evicts them.
+    if (const size_t limit = context_->settings.memory_limit_bytes;
+        limit != 0 && !context_->settings.has_tier)
+      orders.retention.hint_bytes_max = std::min(orders.retention.hint_bytes_max, limit / 4);
+    orders.ignored = std::move(absences.given_up);
+  });
   if (!absences.own) return absences.proposals;
-  const UnixMs dead_since = absences.own->dead_since;
-  if (std::exchange(dropped_for_, dead_since) != dead_since) {
-    const size_t count = context_->available->DropBefore(
-        dead_since - (context_->options->replace_after_s * 1000 + kNoticeMs));
+  const UnixMs left =
+      absences.own->dead_since - (context_->options->replace_after_s * 1000 + kNoticeMs);
+  if (available.orders().drop_before != left) {
+    available.Order([&](VnodeOrders& orders) { orders.drop_before = left; });
     Log(LogLevel::kWarning,
         "Cluster: this node was away for longer than cluster-tombstone-grace, and has missed "
-        "deletions that the others have forgotten. It has dropped %zu items of available keys, and "
-        "gets what still exists from the others",
-        count);
-  } else if (!context_->available->is_broken()) {
-    // The log has had a turn to take the drops.
-    absences.proposals.push_back(std::move(absences.own->proposal));
+        "deletions that the others have forgotten. It drops its older available keys, and "
+        "gets what still exists from the others");
   }
+  if (available.HasLoggedOrders()) absences.proposals.push_back(std::move(absences.own->proposal));
   return absences.proposals;
 }
 
 Status AvailableDriver::Recover(const TopologyState& newest, uint64_t log_bytes_min) {
-  return context_->available->Recover(
+  const uint64_t seed = context_->entropy->Seed();
+  context_->shared_state->changes.NameProcess(context_->node->id(), seed);
+  return context_->available_files.Start(
       {.disk = context_->disk,
        .directory = context_->folder->directory() + "/available",
-       .boot = context_->boot,
-       .queue = context_->log_queue.get(),
-       .syncs_first = DurabilityOf(*context_->options) == Durability::kDisk,
-       .log_bytes_min = log_bytes_min,
+       .log = context_->log.get(),
+       .boot = context_->damage->exists() ? 0 : context_->boot,
+       .former_bytes_min = log_bytes_min,
+       .prefixes = context_->options->available_prefixes,
        .policy = AvailablePolicyOf(newest),
-       .wake = [host = context_->host] { host->Wake(); }},
-      context_->node->id(), context_->entropy->Seed());
+       .seed = seed,
+       .now = {context_->Mono(), UnixMs(context_->clock->WallMs())}});
 }
 
 }  // namespace torc::cluster

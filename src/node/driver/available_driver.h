@@ -3,6 +3,7 @@
 // AvailableDriver: the consensus thread's work for available keys: it carries their frames, and keeps
 // their policy and the records of absent nodes in step with the topology.
 
+#include <deque>
 #include <map>
 #include <string>
 #include <vector>
@@ -15,19 +16,20 @@ namespace torc::cluster {
 class AvailableDriver {
  public:
   explicit AvailableDriver(DriverContext* context)
-      : context_(context), policy_change_(context->shards.size() + 1) {}
+      : context_(context), policy_change_(context->shards.size()) {}
 
-  // `log_bytes_min`: what the log of available keys is known to have had.
+  // `log_bytes_min`: what the log of an earlier release is known to have had.
   Status Recover(const TopologyState& newest, uint64_t log_bytes_min);
+  // Sends the frames that take no stream between shards.
   void Turn();
+  // Tells the vnodes of the context's cluster map.
+  void Learn();
   // Returns whether it has proposed a change of the topology.
   bool LookAtPolicy(GossipNow now);
   // A shard has looked for keys that the next policy would change.
   void OnSurveyed(uint64_t version, std::string objection) {
     policy_change_.OnSurveyed(version, std::move(objection));
   }
-  // Deletions are kept for a node that was declared dead.
-  bool keeps_deletions() const { return keeps_deletions_; }
 
  private:
   void AdoptPolicy();
@@ -38,9 +40,9 @@ class AvailableDriver {
   uint64_t policy_said_ = 0;  // the last version of the policy that was logged
   // By record: a record is not proposed again before this time.
   std::map<std::string, MonoUs> proposed_until_;
-  bool keeps_deletions_ = false;
-  // The last absence after which this node dropped its available keys.
-  UnixMs dropped_for_;
+  bool keeps_deletions_ = false;         // for a node that was declared dead
+  std::vector<available::Frame> taken_;  // scratch space
+  std::deque<available::Frame> unsent_;
 };
 
 }  // namespace torc::cluster

@@ -49,7 +49,6 @@ MonoUs Consensus::Turn() {
 
 bool Consensus::IsDue(MonoUs now) {
   return context_.wants_turn || drivers_.has_stale_peers() ||
-         mover_->memory().IsStep(context_.available->changed_bytes()) ||
          now >= std::min({context_.tick_at, log_tick_at_, leases_at_});
 }
 
@@ -78,7 +77,6 @@ void Consensus::RunNode() {
   Drain();
   if (mover_->receiver().Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
-  mover_->memory().NoteAppended(std::exchange(context_.available->changed_bytes(), 0));
   if (mover_->memory().Look(compactor_.may_compact(), now.mono)) Drain();
   context_.TickBy(mover_->memory().due_at());
   checks_->set_read_by(context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
@@ -314,7 +312,7 @@ void Consensus::PublishClusterMap() {
 void Consensus::Publish(ClusterMap cluster_map) {
   cluster_map.endpoint_type = context_.settings.cluster.endpoint_type;
   cluster_map.master_names = context_.settings.cluster.master_names;
-  cluster_map.policy = context_.available->policy();
+  cluster_map.policy = context_.available->orders().policy;
   if (!cluster_map.founded) cluster_map.claims = claims_;
   for (const std::string& news : NewsOf(context_.cluster_map, cluster_map)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
@@ -340,8 +338,7 @@ void Consensus::Publish(ClusterMap cluster_map) {
       cluster_map.SlotsWithoutPrimary() != context_.cluster_map.SlotsWithoutPrimary();
   context_.cluster_map = std::move(cluster_map);
   if (changes_health) PublishHealth();
-  if (context_.cluster_map.policy != nullptr)
-    context_.available->Learn(context_.cluster_map, available_.keeps_deletions());
+  available_.Learn();
 }
 
 // --- BusHandler

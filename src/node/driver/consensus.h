@@ -162,7 +162,7 @@ class Consensus final : private BusHandler {
 
   // Health.
   bool in_doubt_ = false;  // some replica may lack what it has acknowledged
-  // The size that the log of available keys is known to have reached.
+  // The size that an earlier release's log of available keys is known to have reached.
   uint64_t available_bytes_min_ = 0;
   // Since when this node cannot reach a node that others reach.
   std::optional<MonoUs> cut_since_;

@@ -45,7 +45,7 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
 bool Consensus::PassToShards(NodeId from, std::string_view payload) {
   if (txn_post_.Receive(from, payload)) return true;
   if (const auto keys = DecodeAvailable(payload)) {
-    if (context_.available->policy() != nullptr) context_.available->Receive(from, *keys);
+    context_.available->Receive(from, *keys);
     return true;
   }
   const auto published = DecodeMessage(payload);

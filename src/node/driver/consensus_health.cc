@@ -19,9 +19,7 @@ constexpr int64_t kCutLinkUs = 1'500'000;
 
 Ailment Consensus::OwnAilment(MonoUs now) const {
   if (context_.log->state() == WriteAheadLog::State::kFailed) return Ailment::kFailedDisk;
-  if (context_.log->state() == WriteAheadLog::State::kFull || context_.available->is_broken()) {
-    return Ailment::kFullDisk;
-  }
+  if (context_.log->state() == WriteAheadLog::State::kFull) return Ailment::kFullDisk;
   if (context_.disk_watch.IsSlow(now)) return Ailment::kSlowDisk;
   const bool is_cut = cut_since_.has_value() && now >= *cut_since_ + kCutLinkUs;
   return is_cut ? Ailment::kCutLink : Ailment::kNone;
@@ -98,7 +96,6 @@ EndMark Consensus::PresentEnd() const {
           .boot = context_.boot,
           .written = context_.log->written_position(),
           .synced = context_.log->synced_position(),
-          .available_bytes = context_.available->log_bytes(),
           .at = context_.Now().wall};
 }
 

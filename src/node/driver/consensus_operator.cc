@@ -58,7 +58,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
   mover_->PublishProgress(now.mono);
   KeepChanges();
   // Its available keys go to their new owners by themselves.
-  if (has_left_ && !said_left_ && !context_.available->has_items()) {
+  if (has_left_ && !said_left_ && context_.available->size_bytes() == 0) {
     said_left_ = true;
     Log(LogLevel::kNotice,
         "Cluster: this node was drained and has left the cluster: it may be stopped. It stays out "
@@ -132,8 +132,7 @@ void Consensus::Do(const AdminRequest& request) {
     case AdminRequest::Kind::kPolicy:
       return context_.node->Request(ProposalFor(request.policy), context_.Now());
     case AdminRequest::Kind::kRepair:
-      if (context_.available->policy() != nullptr) context_.available->RepairNow();
-      return;
+      return context_.available->Order([](VnodeOrders& orders) { ++orders.repairs; });
     case AdminRequest::Kind::kRecover:
       return ConfirmRecovery(request.token);
     case AdminRequest::Kind::kUnclaim:

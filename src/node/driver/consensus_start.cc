@@ -19,6 +19,7 @@ constexpr int64_t kJoinFirstUs = 3'000'000;
 }  // namespace
 
 Status Consensus::Recover(const LogRestorer::LoadBase& load, const LogRestorer::Restore& restore) {
+  context_.available->Attach(context_.shards);
   context_.log_queue = context_.NewQueue(DurabilityOf(*context_.options) == Durability::kDisk);
   context_.vote_queue = context_.NewQueue(true);
   const std::string folder = context_.directory + "/" + kDataFolder;
@@ -167,7 +168,6 @@ Status Consensus::MakeGroupParts() {
 
 void Consensus::Stop() {
   drivers_.HoldAll();
-  context_.available->Close(UnixMs(context_.clock->WallMs()));
   const Status closed = context_.log->Close();
   marks_->NoteLast(PresentEnd());
   if (!closed.ok()) {

@@ -25,12 +25,12 @@ class HoldingQueue final : public WorkQueue {
   std::unique_ptr<WorkQueue> queue_;
 };
 
-template <typename Writes>
-bool TimeAppend(DriverContext* context, const Writes& writes) {
+template <typename Append>
+bool TimeAppend(DriverContext* context, const Append& append) {
   const std::lock_guard lock(context->log_mutex);
   const MonoUs began = context->Mono();
   const uint64_t position = context->log->position();
-  if (!context->log->Append(writes)) return false;
+  if (!append()) return false;
   context->disk_watch.NoteAppend(context->log->position() - position, began, context->Mono());
   return true;
 }
@@ -55,11 +55,22 @@ std::unique_ptr<WorkQueue> DriverContext::NewQueue(bool is_awaited) {
 }
 
 bool DriverContext::Append(const EntryBatch& entries) {
-  return TimeAppend(this, entries);
+  return TimeAppend(this, [&] { return log->Append(entries); });
 }
 
 bool DriverContext::Append(const std::vector<Write>& writes) {
-  return TimeAppend(this, std::span(WithPlantedDelay(writes, node->id(), started_at, Mono())));
+  return TimeAppend(
+      this, [&] { return log->Append(WithPlantedDelay(writes, node->id(), started_at, Mono())); });
+}
+
+uint64_t DriverContext::AppendAvailable(std::string_view records) {
+  uint64_t position = UINT64_MAX;
+  TimeAppend(this, [&] {
+    const bool is_written = log->AppendAvailable(records);
+    if (log->state() != WriteAheadLog::State::kFailed) position = log->position();
+    return is_written;
+  });
+  return position;
 }
 
 void DriverContext::Forward(std::string_view payload, Lane lane) const {

@@ -16,6 +16,7 @@
 #include "cluster/node.h"
 #include "node/admin/cluster_options.h"
 #include "node/admin/user_edits.h"
+#include "node/available/available_files.h"
 #include "node/available/available_node.h"
 #include "node/driver/cluster_clock.h"
 #include "node/driver/disk_watch.h"
@@ -70,6 +71,8 @@ struct DriverContext : ConsensusParts {
   // As WriteAheadLog::Append. Shards may call them at the same time.
   bool Append(const EntryBatch& entries);
   bool Append(const std::vector<Write>& writes);
+  // Returns the position that the log has to reach for them.
+  uint64_t AppendAvailable(std::string_view records);
   // The next turn comes at that time at the latest.
   void TickBy(MonoUs at) { tick_at = std::min(tick_at, at); }
   // A frame outside of any group (messages.h) to every other node that is up, or to one of them.
@@ -93,6 +96,8 @@ struct DriverContext : ConsensusParts {
   DiskWatch disk_watch;
   std::string boot_id;  // of this run of the machine
   uint64_t boot = 0;    // its hash; 0: not known
+
+  AvailableFiles available_files{available};
 
   // Made by Consensus::Recover. Each may use those before it.
   std::unique_ptr<WorkQueue> log_queue;

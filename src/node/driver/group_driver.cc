@@ -112,7 +112,7 @@ void GroupDriver::Tell(std::span<GroupDriver> drivers, const Output& output, Out
 
 void GroupDriver::OnLost(const LostEntry& lost) {
   // Entries that a snapshot replaces at a follower are usually in that snapshot, so they are not lost.
-  if (lost.replaced || !context_->Tracker(lost.group).settled())
+  if (lost.replaced || context_->Tracker(lost.group).has_own_tail())
     parts_.lost->Add(lost.entry.payload);
 }
 

@@ -54,6 +54,7 @@ class alignas(64) GroupDriver {
   // Counts the memory of entries that went to the log.
   void NoteWritten(GroupId group, size_t bytes);
   size_t appended_bytes() const { return appended_bytes_; }
+  void NoteAppended(size_t bytes) { appended_bytes_ += bytes; }
   size_t TakeAppendedBytes() { return std::exchange(appended_bytes_, 0); }
   void OnRead(const RequestOutcome& outcome, Output* out);
 

@@ -67,12 +67,24 @@ std::string LogCompactor::CheckpointPath() const {
   return context_->folder->directory() + "/next-base";
 }
 
+// A node that is cut off goes on writing available keys, so its log cannot wait for the others.
+void LogCompactor::TakeBackUncommitted() {
+  if (!context_->available->is_open()) return;
+  for (const auto& [group, replica] : context_->node->groups().replicas()) {
+    if (group != kTopologyGroup)
+      context_->Tracker(group).TakeBackUncommitted(*replica,
+                                                   context_->Messages(PartitionOfGroup(group)));
+  }
+}
+
 void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   if (checkpoint_.phase == Checkpointing::Phase::kMade) return AdoptIfCommitted();
+  if (checkpoint_.phase == Checkpointing::Phase::kLoggingItems) return AdoptIfLogged();
   uint64_t limit = std::max(kLogBytesMin, base_bytes_);
   // Beside the base, a disk tier saves what it knows of its keys, which may be most of the memory.
   if (context_->settings.has_tier)
     limit = std::max<uint64_t>(limit, context_->settings.memory_limit_bytes / 2);
+  limit += 2 * context_->available->size_bytes();
   // A move loads the machine enough, and the partitions that leave need not be saved.
   if (context_->node->MovingCount() > 0 || context_->node->has_unwanted()) limit += limit / 2;
   // The shard's answer would wait behind the long unit, and all later writes behind that.
@@ -89,6 +101,7 @@ void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   if (context_->log->log_bytes() <
       limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes()))
     return;
+  TakeBackUncommitted();
   checkpoint_ = {.phase = Checkpointing::Phase::kAsked, .number = checkpoint_.number + 1};
   for (const ProposalTracker& tracker : context_->trackers) {
     checkpoint_.groups.push_back({tracker.whole_index(), tracker.leading(), tracker.term()});
@@ -198,8 +211,21 @@ void LogCompactor::AdoptIfCommitted() {
   if (checkpoint_.is_void) return GiveUp("entries in it were given up");
   for (const auto& [group, replica] : context_->node->groups().replicas()) {
     if (group == kTopologyGroup) continue;
-    if (replica->committed() < checkpoint_.groups[group.value()].index) return;
+    if (replica->committed() >= checkpoint_.groups[group.value()].index) continue;
+    const bool may_take_long =
+        checkpoint_.groups[group.value()].leading && !context_->Tracker(group).leading();
+    if (may_take_long && context_->available->is_open()) GiveUp("a partition has lost its leader");
+    return;
   }
+  checkpoint_.phase = Checkpointing::Phase::kLoggingItems;
+  if (context_->available->is_open())
+    context_->available->Order([](VnodeOrders& orders) { ++orders.snapshots; });
+  AdoptIfLogged();
+}
+
+void LogCompactor::AdoptIfLogged() {
+  if (checkpoint_.is_void) return GiveUp("entries in it were given up");
+  if (!context_->available->HasLoggedOrders()) return;
   // The base's name says where the log after it begins, which was not known when it was started.
   const auto rename = [this](std::string_view suffix) {
     return context_->disk->Rename(CheckpointPath().append(suffix),

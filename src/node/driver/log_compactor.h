@@ -10,6 +10,8 @@
 //
 // A partition that is served may hold units that the group has not committed. So the base counts
 // only when all of its entries are committed.
+//
+// Available keys are in no base: their vnodes log all items anew before the former log is dropped.
 
 #include <string>
 #include <vector>
@@ -49,7 +51,7 @@ class LogCompactor {
  private:
   // A new base of the log, on its way.
   struct Checkpointing {
-    enum class Phase : uint8_t { kNone, kAsked, kMaking, kMade, kAdopting };
+    enum class Phase : uint8_t { kNone, kAsked, kMaking, kMade, kLoggingItems, kAdopting };
     struct Place {
       LogIndex index;
       bool leading = false;
@@ -70,7 +72,9 @@ class LogCompactor {
   // Records the last index that the base has of each partition that the shard leads. False if one
   // has changed its leader.
   bool PlaceServed(size_t shard);
+  void TakeBackUncommitted();
   void AdoptIfCommitted();
+  void AdoptIfLogged();
   void GiveUp(const std::string& why);
 
   DriverContext* context_;

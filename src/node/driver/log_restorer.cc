@@ -98,6 +98,7 @@ Status LogRestorer::SetLogAside(const Status& why) {
       "HEALTH says safe. Check its disk",
       why.message().c_str(), context_->folder->directory().c_str());
   context_->log.reset();
+  context_->available->Close();
   for (const ProposalTracker& tracker : std::exchange(context_->trackers, {})) {
     context_->trackers.emplace_back(tracker.partition(), tracker.shard());
     TORC_RETURN_IF_ERROR(OnClear(GroupId(tracker.partition().value())));
@@ -224,6 +225,11 @@ Status LogRestorer::OnEntry(GroupId group, LogIndex index, const LogEntry& entry
               .unit = entry.payload});
   }
   return Status::Ok();
+}
+
+bool LogRestorer::OnAvailable(uint64_t boot, std::string_view records) {
+  return context_->available_files.Replay(boot, records,
+                                          {context_->Mono(), UnixMs(context_->clock->WallMs())});
 }
 
 void LogRestorer::OnProgress(uint64_t read_bytes, uint64_t total_bytes) {

@@ -37,6 +37,7 @@ class LogRestorer final : private RecoverySink {
   Status OnState(GroupId group, std::string_view bytes) override;
   Status OnInstall(GroupId group, const Checkpoint& checkpoint) override;
   Status OnEntry(GroupId group, LogIndex index, const LogEntry& entry) override;
+  bool OnAvailable(uint64_t boot, std::string_view records) override;
   void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override;
 
   bool HasOtherCopies() const;

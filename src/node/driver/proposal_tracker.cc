@@ -18,6 +18,7 @@ void ProposalTracker::Lost(LogIndex index) {
   while (!units_.empty() && units_.back().index >= index) units_.pop_back();
   store_index_ = std::min(store_index_, index - 1);
   due_index_ = std::min(due_index_, index - 1);
+  taken_back_ = std::min(taken_back_, index - 1);
 }
 
 void ProposalTracker::Followed(LogIndex index, const LogEntry& entry) {
@@ -37,13 +38,13 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
       units_.clear();
       is_whole_ = false;
       is_dropped_ = replica != nullptr && replica->state().is_dropped;
-      store_index_ = due_index_ = LogIndex(0);
+      store_index_ = due_index_ = taken_back_ = LogIndex(0);
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kClear}, out);
     case Kind::kInstall:
       units_.clear();
       is_dropped_ = false;
-      store_index_ = due_index_ = step.checkpoint.index;
+      store_index_ = due_index_ = taken_back_ = step.checkpoint.index;
       has_parts_ = false;
       return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
     case Kind::kReload:
@@ -120,6 +121,19 @@ void ProposalTracker::Yield(std::vector<ToShard>* out) {
   awaited_by_all_.clear();
   Send({.kind = ToShard::Kind::kFollow}, out);
   stopping_ = true;
+}
+
+void ProposalTracker::TakeBackUncommitted(const Replica& replica, std::vector<ToShard>* out) {
+  if (leading_ || stopping_ || settled() || replica.role() == Role::kPrimary) return;
+  const LogIndex first = units_.front().index;
+  // The beginning of a long unit may be committed, and gone from the log.
+  if (first <= replica.committed() || !replica.log().Has(first) ||
+      IsLaterPart(replica.log().At(first).payload))
+    return;
+  units_.clear();
+  taken_back_ = std::exchange(store_index_, replica.committed());
+  due_index_ = std::max(due_index_, taken_back_);
+  Send({.kind = ToShard::Kind::kUndoAfter}, out);
 }
 
 void ProposalTracker::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {

@@ -45,6 +45,9 @@ class alignas(64) ProposalTracker {
   void Pause(bool pause, std::vector<ToShard>* out);
   // The replica has stepped down.
   void Yield(std::vector<ToShard>* out);
+  // A deposed leader's shard undoes its uncommitted units, so that its data can go into a base. They stay
+  // in the log, and are applied like inherited entries should they be committed after all.
+  void TakeBackUncommitted(const Replica& replica, std::vector<ToShard>* out);
   // A copy may be read once it is a voter's, or a learner's that has got as far as its own admission.
   void NoteMembers(const Replica& replica, std::vector<ToShard>* out);
   // Tells the shard that its copy, with what was sent so far, has every write acknowledged before
@@ -82,6 +85,8 @@ class alignas(64) ProposalTracker {
   bool is_told_all() const { return !stopping_; }
   // All units are committed, or given up.
   bool settled() const { return units_.empty(); }
+  // The log ends with units of this node whose fate is unknown.
+  bool has_own_tail() const { return !settled() || store_index_ < taken_back_; }
   // Entries wait for ApplyCommitted.
   bool is_behind() const { return store_index_ < due_index_; }
   Term term() const { return term_; }
@@ -116,6 +121,7 @@ class alignas(64) ProposalTracker {
   LeanDeque<Unit> awaited_by_all_;
   std::vector<ToShard> waiting_;
   uint64_t pause_count_ = 0;
+  LogIndex taken_back_;  // the last entry of TakeBackUncommitted
 };
 
 }  // namespace torc::cluster

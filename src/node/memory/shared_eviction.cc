@@ -79,7 +79,7 @@ bool SharedEviction::Step(MonoUs now) {
 void SharedEviction::Weigh(const Dataset& dataset, MonoUs now) {
   constexpr int64_t kWeighUs = 50'000;
   const size_t strong = served_->usage().data_bytes() + copies_->usage().data_bytes();
-  const size_t all = strong + available_->ShareOfBytes();
+  const size_t all = strong + available_->ResidentBytes();
   if (all != published_bytes_)
     shared_state_->data_bytes += all - std::exchange(published_bytes_, all);
   const size_t change = std::max(all, weighed_bytes_) - std::min(all, weighed_bytes_);

@@ -57,6 +57,7 @@ Status ShardConsensus::OpenStreams(const FrameIdentity& identity) {
   if (!streams.ok()) return streams.status();
   streams_ = std::move(streams).value();
   outbox_ = std::make_unique<ShardOutbox>(streams_.get());
+  vnode_writer_ = std::make_unique<VnodeWriter>(context_, outbox_.get(), shard_);
   output_.message_sink = outbox_.get();
   if (!IsPlanted(DriverBug::kLogHeldBack)) output_.entry_sink = &entries_;
   port_->driver = this;
@@ -68,14 +69,16 @@ Status ShardConsensus::OpenStreams(const FrameIdentity& identity) {
 bool ShardConsensus::Drive(bool has_messages) {
   shard_turns_.store(shard_turns_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   wants_poll_ |= streams_->TakeInputNotice();
-  wants_turn_ |= has_messages;
+  wants_turn_ |= has_messages || vnode_writer_->has_work();
   if (!wants_poll_ && !wants_turn_) return false;
   const bool has_entered = lock_.TryEnter();
   // Input that stays unread would keep the shard's loop from sleeping.
   streams_->WakeShardOnInput(has_entered);
   if (!has_entered) return false;
   wants_turn_ = false;
+  caller_ = shard_;
   Work(wants_poll_);
+  groups_->NoteAppended(vnode_writer_->Work(std::exchange(caller_, AvailableNode::kNoShard)));
   groups_->PostMessages();
   // A leader that has stepped down must revoke its lease before a frame says so.
   if (output_.empty()) Send();
@@ -84,7 +87,7 @@ bool ShardConsensus::Drive(bool has_messages) {
   const bool wakes_node = awaits_node_ || context_->follows_groups;
   lock_.Leave(awaits_node_);
   if (wakes_node) context_->AskForTurn();
-  return wants_poll_;
+  return wants_poll_ || vnode_writer_->has_work();
 }
 
 void ShardConsensus::Hold() {
@@ -97,6 +100,7 @@ void ShardConsensus::PostMessages() {
 
 void ShardConsensus::Release() {
   if (!is_held_) return;
+  groups_->NoteAppended(vnode_writer_->Work(caller_));
   PostMessages();
   Send();
   if (needs_poll_ || awaits_node_) context_->AskForTurn();
@@ -179,6 +183,9 @@ void ShardConsensus::NoteHeard(NodeId from, size_t payload_bytes) {
 
 void ShardConsensus::OnBatch(NodeId from, std::string_view payload) {
   NoteHeard(from, payload.size());
+  if (payload.starts_with(VnodeWriter::kStreamMark))
+    return context_->available->Receive(from, payload.substr(VnodeWriter::kStreamMark.size()),
+                                        caller_);
   const MonoUs now = context_->Mono();
   ShardBatchReader reader(from, context_->node->id(), payload);
   for (size_t count = arrived_.size(); count == arrived_.size();) {

@@ -14,11 +14,13 @@ void ShardOutbox::SetPeers(std::span<const StreamPeer> peers) {
     const auto kept = std::ranges::find(former, listed.node, &Peer::node);
     if (kept != former.end() && kept->link == listed.link) {
       kept->moved = listed.moved;
+      kept->is_near = listed.tuning.distance_us == 0;
       peers_.push_back(std::move(*kept));
       continue;
     }
     Peer& peer = peers_.emplace_back(Peer{listed.node, listed.link});
     peer.moved = listed.moved;
+    peer.is_near = listed.tuning.distance_us == 0;
     for (size_t shard = 0; shard < listed.shard_count; ++shard)
       peer.batches.push_back({listed.node, shard});
   }
@@ -57,6 +59,15 @@ bool ShardOutbox::AddAppend(const RaftMessage& append, const ReplicatedLog& log,
   Batch* const batch = BatchFor(append);
   if (batch != nullptr) AppendToShardBatch(append, log, count, &batch->bytes);
   return batch != nullptr;
+}
+
+bool ShardOutbox::SendIfNear(NodeId node, size_t shard, std::string_view payload) {
+  const auto peer = std::ranges::lower_bound(peers_, node, {}, &Peer::node);
+  if (peer == peers_.end() || peer->node != node || !peer->is_near) return false;
+  shard %= peer->batches.size();
+  if (!streams_->Reach(node, shard)) return false;
+  streams_->Send(node, shard, payload);
+  return true;
 }
 
 void ShardOutbox::Flush(MonoUs now) {

@@ -27,6 +27,9 @@ class ShardOutbox final : public MessageSink {
   // These refuse a message whose receiver has no stream from here.
   bool Add(const RaftMessage& message) override;
   bool AddAppend(const RaftMessage& append, const ReplicatedLog& log, size_t count) override;
+  // For a frame of another kind. False unless the node is near, and that shard of it, modulo their
+  // number, is connected.
+  bool SendIfNear(NodeId node, size_t shard, std::string_view payload);
   // Gives the batches to the streams.
   void Flush(MonoUs now);
   void ReleaseRoom();
@@ -44,6 +47,7 @@ class ShardOutbox final : public MessageSink {
     uint64_t link = 0;
     std::vector<Batch> batches{};  // by its shards
     MovedPartitions moved{};
+    bool is_near = false;
   };
   // Null if there is no stream for the message.
   Batch* BatchFor(const RaftMessage& message);

@@ -73,7 +73,7 @@ CallRouter::CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinato
 }
 
 void CallRouter::Coordinate(Session& session, const Command& command, Argv argv) {
-  SessionOf(session);
+  SessionOf(session).fetch = 0;
   const bool may_write = command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command);
   if (may_write) NoteWrite(session, std::nullopt, WriteCopies::kMost, state_->parts);
   coordinator_->Begin(session, command, argv);
@@ -144,22 +144,24 @@ bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
   return true;
 }
 
-bool CallRouter::AdmitsRead(Session& session, const KeyRef& key) {
+const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
+                                       const Command* unobserved) {
+  if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
+    return unobserved == nullptr ? nullptr
+                                 : state_->available.AdmitsRead(session, *unobserved, key);
   const PartitionId partition = key.partition;
-  const AvailablePolicy* const policy = state_->cluster_map.policy.get();
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() &&
                         !state_->locks.MayBlockReads(partition) &&
-                        (policy == nullptr || policy->IsPlainlyStrong(session.db, key.text)) &&
                         (state_->cluster_map.distance_us == 0 || group.tail.empty()) &&
                         (session.forward_round == 0 || !refused_.Has(session)) &&
                         !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
-  if (!is_usual) return false;
+  if (!is_usual) return nullptr;
   session.reads_copy = false;
   if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
   state_->slot = group.first_slot;
   state_->touched.Add(partition);
-  return true;
+  return &state_->parts.shard->services();
 }
 
 bool CallRouter::AdmitsLookup(PartitionId partition) {
@@ -206,8 +208,10 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   session.reads_copy &= session.visiting;
   std::optional<int64_t> came_us;
   if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
+  if (command.is_on_available_keys) [[unlikely]]
+    return state_->available.JudgeVisitor(session, command, argv, hint);
   if (state_->available.in_use()) [[unlikely]] {
-    const Route route = state_->available.Judge(session, command, argv, hint, &state_->slot);
+    const Route route = state_->available.Judge(session, command, argv, hint);
     if (!route.is_local() && command.Has(kWrite) && !session.visiting) {
       for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
     }
@@ -366,7 +370,7 @@ std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command,
 int CallRouter::ListAvailable(DbIndex db, int slot, size_t count_goal,
                               std::vector<std::string>* keys) {
   if (!state_->available.in_use()) return kSlotCount;
-  return state_->parts.available->List(db, slot, count_goal, state_->parts.shard->now(), keys);
+  return state_->available.List(db, slot, count_goal, keys);
 }
 
 bool CallRouter::ReadCopy(Session& session, Argv argv) {

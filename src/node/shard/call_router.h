@@ -36,9 +36,11 @@ class CallRouter final : public ClusterInterface {
   // --- ClusterInterface
   Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
   std::string_view Redirection(const Session& session, const Route& route) override;
-  bool AdmitsRead(Session& session, const KeyRef& key) override;
+  const Services* AdmitsRead(Session& session, const KeyRef& key,
+                             const Command* unobserved) override;
+  void NoteSettings() override { state_->available.FollowSettings(); }
   const Command& AvailableForm(const Command& command) const override {
-    return state_->available.FormOf(command);
+    return *state_->parts.available->FormOf(command).form;
   }
   int ListAvailable(DbIndex db, int slot, size_t count_goal,
                     std::vector<std::string>* keys) override;
@@ -49,8 +51,9 @@ class CallRouter final : public ClusterInterface {
                       const TableVisitor& visit) const override {
     state_->available.Visit(db, partition, visit);
   }
-  ChangesRead ReadChanges(std::string* place, const ChangeVisitor& visit) const override {
-    return state_->parts.shared_state->changes.Read(place, visit);
+  ChangesRead ReadChanges(std::string* place, bool with_available,
+                          const ChangeVisitor& visit) const override {
+    return state_->parts.shared_state->changes.Read(place, visit, with_available);
   }
   bool ReadCopy(Session& session, Argv argv) override;
   Scanned ScanOf(PartitionId partition, int64_t began_s) const override;

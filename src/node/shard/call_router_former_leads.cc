@@ -79,7 +79,8 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   } else {
     const auto db = command.full_name == "flushdb" ? std::optional(session.db) : std::nullopt;
     route = JudgeFlush(client, db, since_us);
-    if (route.is_local() && state_->available.Flushes(db)) route = FlushAvailable(session, db);
+    if (route.is_local() && state_->parts.shard->exclusive() && state_->available.Flushes(db))
+      route = FlushAvailable(session, db);
   }
   if (route.kind == Route::Kind::kRetry) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
   // A local command is routed again once all shards are borrowed.

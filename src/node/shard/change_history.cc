@@ -19,6 +19,7 @@ constexpr size_t kKeptUnitBytes = 64;
 // Units per partition and call, so that other partitions get their turn and the lock is held
 // briefly.
 constexpr size_t kUnitsAtOnce = 1000;
+constexpr size_t kAvailableUnitsAtOnce = 10'000;
 // A call ends after examining this many bytes, whether or not the client wanted them.
 constexpr size_t kReadBytesMax = size_t{8} << 20;
 
@@ -33,9 +34,28 @@ void ChangeHistory::Configure(uint64_t cluster_id, size_t bytes_max) {
   bytes_max_ = bytes_max;
   Trim();
   if (is_on() == partitions_.empty()) {
-    partitions_ = std::vector<Partition>(is_on() ? partition_count_ : 0);
+    partitions_ = std::vector<Partition>(is_on() ? partition_count_ + 1 : 0);
     order_.clear();
+    ++life_;
   }
+}
+
+void ChangeHistory::NameProcess(NodeId node, uint64_t life) {
+  const std::lock_guard lock(mutex_);
+  node_ = node;
+  life_ = Term(life >> 1);
+}
+
+void ChangeHistory::AddAvailable(std::span<const SharedBytes> units) {
+  const std::lock_guard lock(mutex_);
+  if (!is_on()) return;
+  Partition& own = partitions_.back();
+  for (const SharedBytes& unit : units) {
+    size_bytes_ += unit.size() + kKeptUnitBytes;
+    own.units.push_back({{++own.seen, life_}, unit});
+    order_.emplace_back(static_cast<uint16_t>(partition_count_));
+  }
+  Trim();
 }
 
 void ChangeHistory::Restart(Partition* partition, Mark from) {
@@ -142,6 +162,20 @@ bool ChangeHistory::Collect(const Partition& partition, std::optional<Mark>* mar
   return true;
 }
 
+bool ChangeHistory::CollectAvailable(Place* place, std::vector<Unit>* units) const {
+  const Partition& own = partitions_.back();
+  const Mark mark = place->nodes.try_emplace(node_, Mark{own.seen, life_}).first->second;
+  if (mark.term != life_ || mark.index > own.seen || own.seen - mark.index > own.units.size())
+    return false;
+  size_t bytes = 0;
+  for (auto at = own.units.end() - static_cast<ptrdiff_t>(own.seen - mark.index);
+       at != own.units.end() && units->size() < kAvailableUnitsAtOnce && bytes < kReadBytesMax;
+       ++at) {
+    bytes += units->emplace_back(*at).bytes.size();
+  }
+  return true;
+}
+
 // One Read call's pass over the collected units.
 class ChangeHistory::Reading {
  public:
@@ -235,12 +269,16 @@ class ChangeHistory::Reading {
   bool wants_more_ = true;
 };
 
-ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit) const {
+ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit,
+                                bool with_available) const {
   std::unique_lock lock(mutex_);
   if (!is_on()) return ChangesRead::kNotKept;
   if (cluster_id_ == 0) return ChangesRead::kNoCluster;
   std::optional<Place> place = Decode(*text);
   if (!place) return ChangesRead::kNoPlace;
+  std::vector<Unit> available;
+  if (with_available && !CollectAvailable(&*place, &available)) return ChangesRead::kGap;
+  const NodeId node = node_;
   Reading reading(&*place, &visit);
   for (size_t i = 0; i < partition_count_ && reading.wants_more() && is_on(); ++i) {
     const PartitionId id(static_cast<uint16_t>(place->first));
@@ -255,13 +293,22 @@ ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit) c
   }
   lock.unlock();
   reading.Finish();
+  // At least one, so that busy strong keys do not keep them out.
+  UnitView view;
+  bool wants_more = reading.wants_more();
+  for (const Unit& unit : available) {
+    if (view.Decode(unit.bytes))
+      wants_more &= visit(view.effects[0].db, view.Args(view.effects[0]));
+    place->nodes[node] = unit.mark;
+    if (!wants_more) break;
+  }
   lock.lock();
   *text = Encode(*place);
   return ChangesRead::kOk;
 }
 
 // In hexadecimal: u64 cluster · varint first · for each partition varint index + 1, or 0 if it has
-// no mark, and then varint term · u32 CRC32C.
+// no mark, and then varint term · for each node u64 id, u64 term, varint index · u32 CRC32C.
 std::string ChangeHistory::Encode(const Place& place) const {
   std::string bytes;
   ByteWriter out(&bytes);
@@ -270,6 +317,11 @@ std::string ChangeHistory::Encode(const Place& place) const {
   for (const std::optional<Mark>& mark : place.marks) {
     out.Varint(mark ? mark->index.value() + 1 : 0);
     if (mark) out.Varint(mark->term.value());
+  }
+  for (const auto& [node, mark] : place.nodes) {
+    out.U64(node.value());
+    out.U64(mark.term.value());
+    out.Varint(mark.index.value());
   }
   out.U32(Crc32c(0, bytes));
   return Hex(bytes);
@@ -284,6 +336,11 @@ std::optional<ChangeHistory::Place> ChangeHistory::Decode(std::string_view text)
   place.first = in.Varint() % partition_count_;
   for (std::optional<Mark>& mark : place.marks) {
     if (const uint64_t behind = in.Varint()) mark = Mark{LogIndex(behind - 1), Term(in.Varint())};
+  }
+  while (in.ok() && in.remaining() > sizeof(uint32_t)) {
+    Mark& mark = place.nodes[NodeId(in.U64())];
+    mark.term = Term(in.U64());
+    mark.index = LogIndex(in.Varint());
   }
   const uint32_t crc = Crc32c(0, std::string_view(bytes).substr(0, bytes.size() - in.remaining()));
   return in.U32() == crc && in.done() ? std::optional(std::move(place)) : std::nullopt;

@@ -9,6 +9,9 @@
 // Their own units report nothing, and wait until the place has passed the decision. So each slot's
 // changes stay in order. These waits follow real time, so they are deadlock-free.
 //
+// Changes of available keys have no common order. Each process numbers its own, and a place has a mark
+// for each node that it has been at.
+//
 // Whoever drives a group adds its units, and any shard reads them. The oldest unit is dropped first,
 // whatever its partition.
 
@@ -16,6 +19,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -43,9 +47,13 @@ class ChangeHistory {
   void Recover(PartitionId partition, LogIndex index, const LogEntry& entry);
 
   // --- Any thread
+  // Before the first Read. `life` is random.
+  void NameProcess(NodeId node, uint64_t life);
+  void AddAvailable(std::span<const SharedBytes> units);
   bool is_on() const { return bytes_max_ > 0; }
   // As ClusterInterface::ReadChanges.
-  ChangesRead Read(std::string* place, const ChangeVisitor& visit) const;
+  ChangesRead Read(std::string* place, const ChangeVisitor& visit,
+                   bool with_available = false) const;
   size_t size_bytes() const;
 
  private:
@@ -75,6 +83,7 @@ class ChangeHistory {
   struct Place {
     size_t first = 0;  // the partition that the next call begins with
     std::vector<std::optional<Mark>> marks{};
+    std::map<NodeId, Mark> nodes{};  // of available keys; the term names the process
   };
 
   class Reading;
@@ -85,6 +94,7 @@ class ChangeHistory {
   // Appends some of the units after `*mark`; initializes an unset mark. Returns false at a gap.
   static bool Collect(const Partition& partition, std::optional<Mark>* mark,
                       std::vector<Unit>* units);
+  bool CollectAvailable(Place* place, std::vector<Unit>* units) const;
   std::string Encode(const Place& place) const;
   std::optional<Place> Decode(std::string_view text) const;
 
@@ -94,7 +104,9 @@ class ChangeHistory {
   uint64_t cluster_id_ = 0;
   std::atomic<size_t> bytes_max_ = 0;
   size_t size_bytes_ = 0;
-  std::vector<Partition> partitions_;  // empty while the history is off
+  NodeId node_;
+  Term life_;
+  std::vector<Partition> partitions_;  // and one for available keys; empty while it is off
   std::deque<PartitionId> order_;      // the partition of each unit, oldest first
 };
 

@@ -24,7 +24,7 @@ class ShardGroups::PutAside {
   int slot_ = kNoSlot;
   WriteCopies write_copies_ = WriteCopies::kMost;
   PartitionId last_changed_;
-  ShardAvailable::Awaited awaited_;
+  std::vector<ShardAvailable::Awaited> awaited_;
 };
 
 }  // namespace torc::cluster

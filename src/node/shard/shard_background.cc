@@ -35,7 +35,7 @@ bool ShardGroups::TakeResumed() {
   if (!state_.paused.empty()) state_.paused.ResumeLate(state_.parts.now());
   if (state_.copy_reads.waiting()) state_.copy_reads.NoteTime(state_.parts.now().value());
   const bool has_news = state_.copy_reads.TakeNews();
-  const bool has_fetched = state_.available.TakeFetched();
+  const bool has_fetched = state_.available.TakeResumed();
   const bool may_publish = std::exchange(may_publish_, false);
   const bool may_write = state_.window.TakeOpened();
   const bool is_unlocked = state_.locks.TakeResumed();
@@ -61,7 +61,6 @@ bool ShardGroups::WorkBetweenTurns() {
   owes |= of_copies.process->indexes->Work(of_copies);
   if (eviction.may_evict())
     shared_eviction_.Weigh(*state_.parts.shard->services().process->dataset, now);
-  if (state_.available.in_use()) state_.available.ListenForEvents();
   if (state_.available.survey() && Survey()) return true;
   const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();
   if (!move_slices_.Begin(has_work, state_.last_number, now)) return owes;
@@ -86,8 +85,9 @@ bool ShardGroups::Survey() {
   const bool is_known = std::ranges::all_of(shards_, [&](const ShardGroups* shard) {
     return shard->state_.available.policy_version() >= survey->version();
   });
-  const auto objection =
-      is_known ? survey->Step(state_.parts.shard->keyspace(), state_.copies()) : std::nullopt;
+  const auto objection = is_known ? survey->Step(state_.parts.shard->keyspace(), state_.copies(),
+                                                 state_.available.vnode().values().keyspace())
+                                  : std::nullopt;
   if (!objection) return true;
   state_.outgoing.push_back(
       {.kind = ToConsensus::Kind::kSurveyed, .number = survey->version(), .payload = *objection});
@@ -118,7 +118,7 @@ bool ShardGroups::Step() {
 }
 
 void ShardGroups::EveryTick() {
-  state_.available.EveryTick();
+  state_.available.FollowSettings();
   const EngineOptions& options = *state_.parts.options;
   const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
   const bool has_tier = tier != nullptr;

@@ -98,6 +98,7 @@ bool ShardGroups::BeginTurn(bool has_cold_news) {
     slots = counts_slots ? std::make_unique<SlotFigures>() : nullptr;
   }
   HandleMessages();
+  if (state_.available.Work()) transactions_.participant().NoteColdReads();
   transactions_.Work();
   thread_moves_.Work();
   if (std::exchange(checkpoint_waits_, false))
@@ -106,8 +107,10 @@ bool ShardGroups::BeginTurn(bool has_cold_news) {
 }
 
 void ShardGroups::Drive() {
+  state_.available.HandOver();
   state_.HandOver();
   wants_drive_ = state_.parts.port->driver->Drive(std::exchange(state_.has_handed_over, false));
+  state_.available.NoteDriven();
   RefillMessages();
 }
 
@@ -292,9 +295,6 @@ void ShardGroups::HandleForNode(ToShard& message) {
     case ToShard::Kind::kMayPublish:
       may_publish_ = true;
       return;
-    case ToShard::Kind::kKeysKept:
-      transactions_.participant().NoteColdReads();
-      return state_.available.Release([this](GroupWait wait) { state_.Met(wait); });
     case ToShard::Kind::kSeed:
       awaits_seed_ = true;
       return state_.parts.run_alone([this, seed = message.number] { AdoptSeed(seed); });
@@ -309,7 +309,7 @@ void ShardGroups::HandleForNode(ToShard& message) {
       if (!state_.cluster_map.primaries.empty()) ++state_.cluster_map_count;
       state_.copy_reads.SetDistance(state_.cluster_map.distance_us);
       if (state_.copy_reads.waiting()) state_.copy_reads.NoteNews();
-      state_.available.NotePolicy(state_.parts.shard->index(), shards_.size());
+      state_.available.NoteClusterMap();
       ++role_changes_;
       state_.paused.ResumeIf([this](PartitionId of) {
         return !state_.GroupOf(of).leading && state_.PrimaryElsewhere(of);
@@ -392,6 +392,7 @@ void ShardGroups::Commit(PartitionId partition, UnitNumber number) {
 // --- Several shards
 
 void ShardGroups::EndBorrow() {
+  state_.available.EndBorrow();
   state_.touched.EraseIf(
       [this](PartitionId partition) { return &state_.Of(partition) != &state_; });
   state_.ForEachHeld([](ShardState& shard) {
@@ -439,14 +440,12 @@ uint64_t ShardGroups::EndRun(bool is_told) {
                                          IsPlanted(DriverBug::kReplyBeforeCommit));
     return !group.leading || group.proposed <= group.committed || is_enough;
   });
-  const ShardAvailable::Awaited awaited = state_.available.TakeAwaited();
-  const bool awaits_batch = awaited.batch != 0;
   const size_t missing = state_.touched.list().size() + unproven.size() +
-                         metadata_.unawaited_count() + (awaits_batch ? 1 : 0);
+                         metadata_.unawaited_count() + state_.available.CountAwaited();
   if (missing == 0) return 0;
   const uint64_t ticket = state_.waits.Open(static_cast<uint32_t>(missing));
   const GroupWait wait{state_.parts.shard->index(), ticket};
-  if (awaits_batch) state_.available.Hold(awaited, wait);
+  state_.available.Hold(wait);
   for (const PartitionId partition : state_.touched.list()) {
     state_.AwaitGroup(partition, state_.touched.awaited(partition), wait);
   }

@@ -73,13 +73,15 @@ class ShardGroups final : public BackgroundWork {
   void HandOver() { state_.HandOver(); }
   // Hands them over, and makes a turn of the replicas: they write, send and commit.
   void Drive();
-  bool wants_drive() const { return wants_drive_ || state_.has_handed_over; }
+  bool wants_drive() const {
+    return wants_drive_ || state_.has_handed_over || state_.available.has_output();
+  }
   // Call it before borrowed shards are given back.
   void EndBorrow();
   // Whether messages, or work that they asked for, are ready to be handled.
   bool HasMessages() const {
     return (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) ||
-           checkpoint_waits_ || transactions_.has_work() ||
+           checkpoint_waits_ || transactions_.has_work() || state_.available.has_work() ||
            (state_.saver.busy() && !move_slices_.is_spread() &&
             !state_.parts.shard->keyspace().locks().locks_keys());
   }
@@ -89,7 +91,9 @@ class ShardGroups final : public BackgroundWork {
   bool has_locks() const { return !state_.locks.empty(); }
   ThreadMoves& thread_moves() { return thread_moves_; }
   // When the next turn is due, by ShardGroupsParts::now.
-  MonoUs due() const { return std::min(transactions_.due(), thread_moves_.due()); }
+  MonoUs due() const {
+    return std::min({transactions_.due(), thread_moves_.due(), state_.available.due()});
+  }
   LoadMeter& load() { return load_; }
   CommitWaits& waits() { return state_.waits; }
   Keyspace& copies() { return state_.copies(); }  // partitions that others lead

@@ -56,7 +56,6 @@ struct ShardGroupsParts {
   uint16_t standalone_port = 0;
   Clock* clock = nullptr;
   ShardPort* port = nullptr;
-  std::function<void()> wake_consensus = {};
   SharedNodeState* shared_state = nullptr;
   const LinkProof* link_proof = nullptr;
   AvailableNode* available = nullptr;

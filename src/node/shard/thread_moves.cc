@@ -27,6 +27,7 @@ void ThreadMoves::GiveUp(PartitionId partition) {
 }
 
 void ThreadMoves::End() {
+  groups_->state_.available.set_moving(std::nullopt);
   if (attempt_.has_paused) {
     groups_->transactions_.key_leases().Reopen(moves_.front().partition);
     groups_->state_.paused.Resume(moves_.front().partition);
@@ -90,11 +91,14 @@ void ThreadMoves::Step() {
   if (!IsAtRest(*groups_) || !IsAtRest(target)) return;
   if (!std::exchange(attempt_.has_paused, true)) {
     attempt_.until = MonoUs(INT64_MAX);
+    state.available.set_moving(partition);
     state.paused.Pause(partition, MonoUs(INT64_MAX));
     groups_->transactions_.key_leases().Close(partition, [this] { attempt_.has_leases = false; });
   }
   state.txn_link->Release();
-  if (!IsSettled(partition) || !state.parts.port->reassign(partition, to)) return;
+  if (!IsSettled(partition) || !state.available.MayGive(partition, &target.state_.available) ||
+      !state.parts.port->reassign(partition, to))
+    return;
   Switch(partition, target);
   ++state.parts.shared_state->thread_moves;
   End();
@@ -114,6 +118,7 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   from.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);
   from.touched.EraseIf([=](PartitionId touched) { return touched == partition; });
   std::erase(from.unsettled, partition);
+  from.available.Give(partition, &to.available);
   old_group.listed = false;
   old_group.leading = false;
   Keyspace& served = from.parts.shard->keyspace();

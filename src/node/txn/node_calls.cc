@@ -135,8 +135,7 @@ bool NodeCallNeedsAll(const TxnMessage& message) {
   return message.kind > TxnMessage::Kind::kEvents ||
          std::ranges::any_of(message.steps, [](const Step& step) {
            if (step.op == Step::Op::kSearch) return !step.args.empty();
-           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers &&
-                  step.op != Step::Op::kAvailable;
+           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
          });
 }
 

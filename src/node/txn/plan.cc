@@ -93,7 +93,9 @@ Step& Stage::Ask(DbIndex db, Words args) {
     const ClusterMap& cluster_map = parts_.state->cluster_map;
     const auto owner =
         available.OwnerElsewhere(KeySlot(KeysOfCall(*command, db, words)[0].text).value());
-    added.node = NodeId(owner ? cluster_map.nodes[*owner].id : cluster_map.own_id);
+    // After a read of several copies it is this node that has what they have.
+    const bool has_fetched = ReadsSeveral(*parts_.client, *command);
+    added.node = NodeId(owner && !has_fetched ? cluster_map.nodes[*owner].id : cluster_map.own_id);
     added.step.op = Step::Op::kAvailable;
     return added_.emplace_back(std::move(added)).step;
   }

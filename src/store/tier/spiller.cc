@@ -66,7 +66,7 @@ Spiller::Freed Spiller::SpillOne() {
   }
   OtherKeys* const others = eviction_->others();
   const bool others_first =
-      others != nullptr && others->ShareOfBytes() > first->tier_->keyspace().usage().data_bytes();
+      others != nullptr && others->ResidentBytes() > first->tier_->keyspace().usage().data_bytes();
   Freed freed = others_first ? others->Spill() : Freed::kNone;
   if (freed == Freed::kNone) freed = first->SpillOwn();
   if (freed == Freed::kNone && second != nullptr) freed = second->SpillOwn();

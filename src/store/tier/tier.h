@@ -105,7 +105,7 @@ class Tier {
   // By how much they exceed the limit; negative: they are below it.
   int64_t excess_bytes() const { return static_cast<int64_t>(cold_bytes()) - limit_bytes(); }
   // The share of cold_bytes that available keys have, as far as they may be evicted.
-  void NoteAvailableBytes(uint64_t bytes) { available_bytes_ = bytes; }
+  void AddAvailableBytes(uint64_t bytes) { available_bytes_ += bytes; }  // modulo 2^64
   bool is_mostly_available() const { return available_bytes_ > cold_bytes() / 2; }
   // Grows whenever reads have ended that somebody has waited for.
   uint64_t wake_count() const { return wake_count_; }

@@ -32,7 +32,7 @@ constexpr CommandSpec kMcGet = {.name = "mc.get",
 // Whether a read may change an item's header here. Where it may not, no write is taken either.
 bool MayMark(const CommandContext& context) {
   const CommandGate& gate = context.services.process->gate;
-  const uint8_t* const lacking = context.services.lacking_features;
+  const uint16_t* const lacking = context.services.lacking_features;
   return !context.session.reads_copy && gate.replication_refusal.empty() &&
          gate.log_failure.empty() && (lacking == nullptr || (*lacking & kFeatureItems) == 0);
 }

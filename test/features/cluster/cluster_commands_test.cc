@@ -43,7 +43,7 @@ class FakeCluster final : public ClusterInterface {
   bool ReadCopy(Session&, Argv) override { return false; }
   std::string_view RefusalInScript(DbIndex, const Command&, Argv) override { return {}; }
   int ListAvailable(DbIndex, int, size_t, std::vector<std::string>*) override { return kSlotCount; }
-  ChangesRead ReadChanges(std::string*, const ChangeVisitor&) const override {
+  ChangesRead ReadChanges(std::string*, bool, const ChangeVisitor&) const override {
     return ChangesRead::kNotKept;
   }
   void Publish(std::string_view channel, std::string_view message) override {

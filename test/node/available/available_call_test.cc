@@ -27,8 +27,7 @@ struct ThreeOwners {
   ThreeOwners() {
     for (size_t i = 0; i < kCount; ++i) {
       options.emplace_back().keyspace = plain.options().keyspace;
-      values.emplace_back(&nodes.node(i), &options.back(), &meter,
-                          *plain.shard().services().process);
+      values.emplace_back(&nodes.node(i), &options.back(), *plain.shard().services().process);
     }
     Pass(0);
   }
@@ -45,6 +44,7 @@ struct ThreeOwners {
                                plain.shard().services(), nullptr);
     Pass(0);
     AvailableCall({&values[node], &rules, 0, &command, FindAvailableCommand(command)}, outer).Run();
+    if (finishes) values[node].copier().Finish();
     return std::string(session.replies.bytes().view());
   }
   std::string RunPlain(const Words& words) {
@@ -64,11 +64,11 @@ struct ThreeOwners {
     for (size_t i = 0; i < kCount; ++i) CHECK(Run(i, words) == reply);
   }
 
+  bool finishes = true;
   FakeClock clock;
   TestShard plain{{}, &clock};
   available::FewNodes nodes{kCount, kCount};
   AvailableRules rules{{}};
-  ValueMeter meter{static_cast<size_t>(plain.options().keyspace.partition_count)};
   std::deque<EngineOptions> options;
   std::deque<AvailableValues> values;
 };
@@ -93,9 +93,7 @@ class AcceptedCalls {
         if (word == "b" || word == "x") word.resize(word == "b" ? 30 : 70, '.');
       }
       const std::vector<std::string_view> argv = ViewsOf(words);
-      if (CommandOf(registry_, argv) == command_ &&
-          !HasOption(*FindAvailableCommand(*command_), argv, {"INCR"}))
-        return words;
+      if (CommandOf(registry_, argv) == command_) return words;
     }
   }
   const Command& command() const { return *command_; }
@@ -137,10 +135,31 @@ void CheckAgainstItems(ThreeOwners& owners, size_t node, const std::string& key)
     ++count;
     const std::optional<PartValue> part = PartOf(*entry, field);
     REQUIRE(part.has_value());
-    REQUIRE(part->bytes == item.Text(model.now()));
+    REQUIRE(part->bytes ==
+            (kind == available::Kind::kZset ? item.Score(model.now()) : item.Text(model.now())));
     if (kind == available::Kind::kHash) REQUIRE(part->expires == model.FieldExpiry(key, field));
   });
   REQUIRE(values.keyspace().ops(*entry).length(*entry) == count);
+}
+
+// The ordinary shard follows what the first owner reports, at a time when nothing has expired.
+void CheckChanges(ThreeOwners& owners, const Words& keys) {
+  const auto run = [&](Argv argv) {
+    Session session;
+    RunHandler(owners.plain.shard().services(), session, *CommandOf(owners.plain.commands(), argv),
+               argv, UnixMs(1));
+  };
+  UnitView unit;
+  for (const SharedBytes& bytes : owners.values[0].changes().Take()) {
+    REQUIRE(unit.Decode(bytes));
+    run(unit.args);
+  }
+  // It keeps its estimate in the value.
+  for (const std::string& key : keys) {
+    run(ViewsOf({"PFCOUNT", key}));
+    owners.values[0].Ask({}, {"PFCOUNT", key});
+  }
+  REQUIRE(owners.values[0].keyspace().Digest() == owners.plain.shard().keyspace().Digest());
 }
 
 // The digest was taken before the value was lent.
@@ -192,6 +211,7 @@ TEST_CASE("with writers on both sides of cuts, available keys show what their it
     ThreeOwners owners;
     AcceptedCalls calls(seed, owners.plain.commands(), keys);
     Rng& rng = calls.rng();
+    owners.values[0].changes().set_on(true);
     for (int i = 0; i < 2500; ++i) {
       const Words words = calls.Next();
       INFO("seed ", seed, ", call ", i, ": ", LineOfCall(words));
@@ -205,6 +225,7 @@ TEST_CASE("with writers on both sides of cuts, available keys show what their it
       const std::string& key = keys[rng.Below(keys.size())];
       CheckLentValues(owners.nodes.node(node).table(), key);
       CheckAgainstItems(owners, node, key);
+      CheckChanges(owners, keys);
     }
     owners.Heal();
   }
@@ -245,7 +266,8 @@ TEST_CASE("a refused write leaves an available key as it was") {
 TEST_CASE("an available key with too many writers refuses a new one before it changes") {
   ThreeOwners owners;
   owners.nodes.node(0).Change(
-      MakeName({"k"}, available::Kind::kString, {}), owners.nodes.now(), [](available::Item& item) {
+      KeySlot("k"), MakeName({"k"}, available::Kind::kString, {}), owners.nodes.now(),
+      [](available::Item& item) {
         for (uint64_t i = 0; i < available::Item::kWritersGoal; ++i)
           item.Increment({available::WriterId(100 + i), available::WriteCount(1)}, 1);
         return true;
@@ -272,6 +294,38 @@ TEST_CASE("what two nodes do apart to an available key is merged") {
     owners.Run(2, {"EXPIRE", "k", "100"});
     owners.Heal();
     owners.CheckAll({"PFCOUNT", "k"}, ":4\r\n");
+  }
+  SUBCASE("one writer's increments may add up to more than 64 bits hold") {
+    owners.Run(0, {"SET", "k", std::to_string(INT64_MAX)});
+    for (int i = 0; i < 2; ++i) owners.Run(0, {"DECRBY", "k", std::to_string(INT64_MAX)});
+    owners.Heal();
+    owners.CheckAll({"GET", "k"}, "$20\r\n-9223372036854775807\r\n");
+  }
+  SUBCASE("increments of reals add up, also with integers") {
+    owners.Run(0, {"SET", "k", "1.000000000000000000000000"});
+    owners.Run(0, {"ZADD", "z", "1", "m"});
+    owners.Heal();
+    for (size_t i = 0; i < ThreeOwners::kCount; ++i) {
+      owners.Run(i, {"INCRBYFLOAT", "k", "0.1"});
+      owners.Run(i,
+                 i == 0 ? Words{"ZADD", "z", "INCR", "0.5", "m"} : Words{"ZINCRBY", "z", "2", "m"});
+      owners.Run(i,
+                 i == 0 ? Words{"HINCRBY", "h", "f", "4"} : Words{"HINCRBYFLOAT", "h", "f", "0.2"});
+    }
+    owners.Heal();
+    owners.CheckAll({"GET", "k"}, "$3\r\n1.3\r\n");
+    owners.CheckAll({"ZSCORE", "z", "m"}, "$3\r\n5.5\r\n");
+    owners.CheckAll({"HGET", "h", "f"}, "$3\r\n4.4\r\n");
+  }
+  SUBCASE("a new score replaces the increments that it has seen, however large") {
+    owners.Run(0, {"ZINCRBY", "z", "inf", "m"});
+    owners.Run(0, {"ZREM", "z", "m"});
+    owners.Run(0, {"ZINCRBY", "z", "7", "m"});
+    owners.Heal();
+    owners.Run(0, {"ZINCRBY", "z", "0.5", "m"});
+    owners.Run(1, {"ZADD", "z", "2", "m"});
+    owners.Heal();
+    owners.CheckAll({"ZSCORE", "z", "m"}, "$3\r\n2.5\r\n");
   }
   SUBCASE("a member that was added again outlasts an eviction") {
     owners.Run(0, {"SADD", "k", "a", "b"});
@@ -314,6 +368,30 @@ TEST_CASE("available keys expire in slices without being read, each with one eve
   CHECK(values.keyspace().KeyCount({}) == 0);
   CHECK(std::ranges::count(values.TakeEvents(), "expired", &ChangeRecord::Event::name) ==
         kStrings + 1);
+}
+
+TEST_CASE("a write of many parts is copied to the items in slices, while other keys are used") {
+  ThreeOwners owners;
+  owners.finishes = false;
+  Words fields = {"HSET", "k"};
+  Words members = {"SADD", "s"};
+  for (int i = 0; i < 3000; ++i) {
+    fields.insert(fields.end(), {std::to_string(i), std::string(30, 'v')});
+    members.push_back(std::to_string(i));
+  }
+  for (const Words& words :
+       {members, fields, {"SUNIONSTORE", "k", "s"}, {"DEL", "k"}, fields, {"SET", "k", "v"}}) {
+    CHECK(owners.Run(0, words) == owners.RunPlain(words));
+    int slices = 0;
+    for (; owners.values[0].copier().IsBusy({words[1]}); ++slices) {
+      CHECK(owners.Run(0, {"INCR", "n"}) == owners.RunPlain({"INCR", "n"}));
+      owners.values[0].copier().Continue();
+    }
+    CHECK(slices >= 4);
+    owners.nodes.Deliver();
+    CheckLentValues(owners.nodes.node(0).table(), "k");
+    CHECK(owners.values[1].keyspace().Digest() == owners.plain.shard().keyspace().Digest());
+  }
 }
 
 TEST_CASE("a word counts as a condition on an available key only where it is an option") {

@@ -42,7 +42,6 @@ class MemberShard {
     parts.live = &live_;
     parts.clock = clock;
     parts.port = &port_;
-    parts.wake_consensus = [] {};
     parts.shared_state = &shared_state_;
     parts.snapshots = &snapshots_;
     parts.disk = &disk_;

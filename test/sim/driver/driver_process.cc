@@ -96,7 +96,6 @@ void DriverProcess::MakeGroups() {
         .standalone_port = world_->options.standalone_port,
         .clock = &clock_,
         .port = &side.port,
-        .wake_consensus = [this] { host_.Wake(); },
         .shared_state = &shared_state_,
         .link_proof = &link_proof_,
         .available = &available_,

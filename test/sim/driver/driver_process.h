@@ -48,6 +48,7 @@ class DriverProcess {
   std::optional<uint64_t> DigestOf(const std::string& key);
   // Whether a lock, an intent or a decision is left here.
   bool HasTransactions();
+  size_t hint_bytes() { return available_.items().hint_bytes; }
   const SharedNodeState& shared_state() const { return shared_state_; }
   std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }
 
@@ -91,7 +92,7 @@ class DriverProcess {
   std::vector<std::unique_ptr<Shard>> other_shards_;
   SharedNodeState shared_state_;
   LinkProof link_proof_{"", "torc", &host_};
-  AvailableNode available_{{}, "torc", *first_shard_.shard().services().process};
+  AvailableNode available_{"torc", *first_shard_.shard().services().process};
   SnapshotSettings snapshot_settings_;
   InlineWorkQueue snapshot_queue_;
   Snapshots snapshots_;

@@ -139,7 +139,7 @@ TEST_CASE("nothing is marked while a member of the cluster lacks items") {
   EngineHarness engine;
   engine.Run("SET k v");
   engine.TakeEffects();
-  const uint8_t lacking_features = kFeatureItems;
+  const uint16_t lacking_features = kFeatureItems;
   engine.shard().services().lacking_features = &lacking_features;
   for (const std::string_view write : {"MC.SET k F1 v", "MC.MARK k 1 0 0", "MC.VIVIFY other N0"}) {
     CHECK(engine.Run(write).find("upgrade all nodes first") != std::string::npos);

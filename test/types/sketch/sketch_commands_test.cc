@@ -212,7 +212,7 @@ TEST_CASE("no sketch is made while a member of the cluster could not apply it") 
   EngineHarness engine;
   engine.Run("BF.ADD b a");
   const std::string payload = engine.Ask("DUMP b").text;
-  const uint8_t lacking_features = kFeatureSketches;
+  const uint16_t lacking_features = kFeatureSketches;
   engine.shard().services().lacking_features = &lacking_features;
   for (const std::string& reply : {engine.Run("CF.ADD k a"), engine.Run("TOPK.RESERVE k 3"),
                                    engine.RunArgs({"RESTORE", "k", "0", payload})}) {
