@@ -208,7 +208,7 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
 
 Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv argv, Route route,
                               ReplyWriter& reply) {
-  if (route.kind == Route::Kind::kAvailable) return route;
+  if (route.kind == Route::Kind::kAvailable && !session.forwards) return route;
   if (!route.is_local() && session.reads_copy) {
     if (services_->keyspace->tier() != nullptr && !session.visiting &&
         AwaitsNamedKeys(*services_, session, command, argv))

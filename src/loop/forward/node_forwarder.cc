@@ -227,6 +227,12 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (route.kind == Route::Kind::kCoordinated) {
     return session.replies.awaited() > 0 ? AwaitReplies(connection) : route;
   }
+  if (route.kind == Route::Kind::kAvailable) {
+    // An earlier command for its slot may be on its way to an owner that has failed since.
+    const bool may_overtake =
+        (connection.forwarded.slot_bits & BitOfSlot(route.slot)) == 0 && command.has_one_key;
+    return may_overtake || connection.forwarded.awaited == 0 ? route : AwaitReplies(connection);
+  }
   if (!parts_.access.for_all_clients && !session.standalone) return route;
   if (connection.forwarded.blocks) return AwaitReplies(connection);
   const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
@@ -243,11 +249,18 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
     return {.kind = Route::Kind::kAnswered};
   // A client that watches keys on another node would need a second dedicated link to block.
   if (command.Has(kBlocking) && connection.forwarded.watches) return route;
+  const cluster::ShardAvailable& available = parts_.groups->router().available();
+  const bool is_available =
+      available.in_use() && available.AreAllAvailable(session.db, command, argv);
   const Call call = {
       .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
       .hash_slot = route.slot,
       .only_reads = command.Has(kReadonly),
       .goes_to_nearest = cluster::CallRouter::MayReadCopy(command),
+      // An owner whose disk is full sends it to the leader.
+      .goes_to_any_owner = is_available && available.OwnerElsewhere(route.slot).has_value(),
+      // Available keys keep no receipts.
+      .may_be_repeated = !is_available || available.IsIdempotent(command, argv),
   };
   if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
     return {.kind = Route::Kind::kWait};
@@ -333,7 +346,7 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   Session& session = connection.session();
   ForwardedCalls& calls = connection.forwarded;
   call.is_stamped = session.standalone && !call.only_reads && call.hash_slot != kNoSlot &&
-                    call.use != NodeLink::Use::kUsesWatch;
+                    call.use != NodeLink::Use::kUsesWatch && call.may_be_repeated;
   if (call.is_stamped && FollowsRead(calls, call.hash_slot)) return AwaitReplies(connection);
   call.client = &connection;
   call.caller = CallerOf(session, session.write_copies);

@@ -12,8 +12,18 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   ForwardedCalls& calls = call.client->forwarded;
   const bool is_shared = call.use == NodeLink::Use::kShares;
   if (!is_shared && calls.own != nullptr) return calls.own;
-  const uint16_t place = call.goes_to_nearest ? parts_.groups->NearestCopyOf(call.hash_slot)
-                                              : parts_.groups->PrimaryOf(call.hash_slot);
+  uint16_t place = call.goes_to_nearest ? parts_.groups->NearestCopyOf(call.hash_slot)
+                                        : parts_.groups->PrimaryOf(call.hash_slot);
+  if (call.goes_to_any_owner && (!call.goes_to_nearest || place == ClusterMap::kNobody)) {
+    // If none is left, this node stands in.
+    const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
+    const auto self = std::ranges::find_if(nodes, &ClusterNodeView::myself);
+    place =
+        parts_.groups->router()
+            .available()
+            .OwnerElsewhere(call.hash_slot)
+            .value_or(self == nodes.end() ? place : static_cast<uint16_t>(self - nodes.begin()));
+  }
   if (place == ClusterMap::kNobody) return nullptr;
   NodeLink* const link = LinkTo(place, is_shared);
   if (link == nullptr || link->settling()) return nullptr;

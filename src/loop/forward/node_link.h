@@ -53,11 +53,13 @@ class NodeLink final : private StreamHandler {
     uint32_t reply_slot = 0;
     uint32_t reply_count = 1;  // more for MULTI … EXEC; the client gets the last
     bool wants_reply = true;
-    bool only_reads = false;       // read-only, so safe to run twice
-    bool goes_to_nearest = false;  // to the nearest copy, not to the leader
-    bool is_stamped = false;       // it has room for a stamp, and may be sent twice
-    int64_t give_up_ns = 0;        // deadline for retries; set when the call is first parked
-    int64_t sent_ns = 0;           // set for stamped and for blocking commands
+    bool only_reads = false;         // read-only, so safe to run twice
+    bool goes_to_nearest = false;    // to the nearest copy, not to the leader
+    bool goes_to_any_owner = false;  // its keys are available ones
+    bool may_be_repeated = true;     // else it gets no stamp
+    bool is_stamped = false;         // it has room for a stamp, and may be sent twice
+    int64_t give_up_ns = 0;          // deadline for retries; set when the call is first parked
+    int64_t sent_ns = 0;             // set for stamped and for blocking commands
     LanePlace place{};
   };
   enum class Fate : uint8_t { kAnswered, kNotRun, kUnknown };
