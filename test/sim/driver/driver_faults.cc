@@ -169,6 +169,7 @@ void DriverFaults::LoseStorage(size_t machine) {
   // Whoever finds its log shorter than it was cannot tell what an only copy has lost.
   if (!is_wiped && !is_kept && !IsDiskless(options) && options.copies < 3) return;
   if (!is_kept && !(IsDiskless(options) ? MayKill() : MayForget())) return;
+  if (!is_kept) world_->forgotten_at = world_->now();
   cluster_->Tell(machine, is_wiped ? "loses its disk" : "loses power");
   cluster_->Lose(is_wiped ? DriverCluster::Loss::kDisk : DriverCluster::Loss::kPower, machine,
                  Duration());

@@ -3,6 +3,7 @@
 #include <array>
 #include <optional>
 
+#include "sim/driver/available_clients.h"
 #include "sim/driver/bulk_writer.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_faults.h"
@@ -116,6 +117,38 @@ Workload WorkloadWithTier(uint64_t seed) {
   return seed % kSeedsPerLongLog == 0 ? Workload::kLongLogs : kOthers[seed % kOthers.size()];
 }
 
+// Some seeds have a disk tier, new bases, or the time in which deletions are forgotten.
+DriverResult RunAvailable(uint64_t seed) {
+  Simulation it(seed, [=](DriverWorld* world) {
+    Choose(Workload::kOneSlot, world);
+    world->options.standalone_port = kSimClientPort + 1;
+    world->options.available_prefixes = {AvailableClients::kPrefix};
+    world->has_tier = seed % 10 == 2;
+  });
+  DriverFaults faults(&it, Workload::kOneSlot, std::nullopt);
+  BulkWriter bulk_writer(&it.world);
+  AvailableClients clients(&it.world);
+  it.Found();
+  clients.Start();
+  it.clients.Start(1, {.think_us_max = 240'000});
+  if (seed % 3 == 0) MoveBetweenThreads(&it);
+  if (seed % 200 == 0) bulk_writer.Start(0.7);
+  faults.Run();
+  bulk_writer.Stop();
+  it.clients.Stop();
+  clients.Finish();
+  if (seed % 50 == 25) it.world.RunFor(70'000'000);
+  if (seed % 25 == 0) {
+    for (size_t i = 0; i < it.cluster.size(); ++i) {
+      if (it.cluster.process(i) != nullptr) it.cluster.Kill(i, 1000);
+    }
+    clients.Finish();
+  }
+  DriverResult result = it.Finish();
+  result.operations = result.operations_ok = clients.acknowledged_count();
+  return result;
+}
+
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   const bool has_tier = workload == Workload::kTier;
   if (has_tier) workload = WorkloadWithTier(seed);
@@ -166,7 +199,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
 }  // namespace
 
 DriverResult RunDriver(uint64_t seed, Workload workload) {
-  return Run(seed, workload, std::nullopt);
+  return workload == Workload::kAvailable ? RunAvailable(seed) : Run(seed, workload, std::nullopt);
 }
 
 DriverResult RunDriver(uint64_t seed, Ambush ambush) {

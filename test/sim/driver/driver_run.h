@@ -20,11 +20,12 @@ enum class Workload : uint8_t {
   kRecovery,    // most nodes are lost, and an operator confirms CLUSTER RECOVER
   kOperators,   // a rollout with empty disks, or a damaged file
   kMembers,  // up to ten nodes join, are drained and are lost; in the end all is as the topology wants it
-  kSchemes,  // faults of several steps (driver_schemes.h)
-  kQueries,  // as kTransactions, and IndexClients
-  kSites,    // as kForwarding, in far zones, with preferred leaders, witnesses and readers
-  kHotKeys,  // as kTransactions, and readers that hold leases of a few keys
-  kTier,     // one of the others, by the seed, with a disk tier (sim_tier.h)
+  kSchemes,    // faults of several steps (driver_schemes.h)
+  kQueries,    // as kTransactions, and IndexClients
+  kSites,      // as kForwarding, in far zones, with preferred leaders, witnesses and readers
+  kHotKeys,    // as kTransactions, and readers that hold leases of a few keys
+  kTier,       // one of the others, by the seed, with a disk tier (sim_tier.h)
+  kAvailable,  // AvailableClients, beside a few others
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

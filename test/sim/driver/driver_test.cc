@@ -68,6 +68,12 @@ TEST_CASE_FIXTURE(Quiet, "keys in a disk tier break no rule under random faults"
   CHECK(sum.cold_reads > 1000);
 }
 
+TEST_CASE_FIXTURE(Quiet, "available keys lose no write and converge under random faults") {
+  const DriverResult sum = Play(Workload::kAvailable, 3);
+  CHECK(sum.operations_ok > 100);
+  CHECK(sum.thread_moves > 0);
+}
+
 TEST_CASE_FIXTURE(Quiet, "lost and late frames, and members that change, break no rule") {
   CHECK(Play(Workload::kElections, 2).operations_ok > 0);
 }

@@ -126,6 +126,7 @@ class DriverWorld {
   // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
   bool drops_stale_copies = false;
   bool has_tier = false;
+  SimTime forgotten_at{0};  // when a disk has last lost what was acknowledged
   uint64_t cold_reads = 0;
   uint64_t dropped_count = 0;
   uint64_t frame_count = 0;    // but for gossip

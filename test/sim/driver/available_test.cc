@@ -1,0 +1,131 @@
+// Available keys in scripted situations. The workload `available` has the random ones.
+#include <doctest/doctest.h>
+
+#include "sim/driver/client_call.h"
+#include "sim/driver/cluster_truth.h"
+#include "sim/driver/quiet.h"
+#include "sim/driver/simulation.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+// Nodes of one, two and three shards.
+struct Shop : Simulation {
+  using Words = std::vector<std::string>;
+  using Answer = std::shared_ptr<std::optional<Replies>>;
+
+  explicit Shop(size_t machines = 3)
+      : Simulation(1, [=](DriverWorld* made) {
+          Shape{.machines = machines}(made);
+          made->options.forwards = machines > 3;
+          made->options.standalone_port = kSimClientPort + 1;
+          made->options.available_prefixes = {"cart:"};
+          for (size_t i = 0; i < 3; ++i) made->machines[i].shard_count = i + 1;
+        }) {
+    Found();
+    AwaitSettled();
+  }
+  Answer Send(size_t machine, std::vector<Words> commands) {
+    auto answer = std::make_shared<std::optional<Replies>>();
+    REQUIRE(Call(&world, machine, {std::move(commands), [answer](Replies replies) {
+                                     *answer = std::move(replies);
+                                   }}));
+    return answer;
+  }
+  Replies Await(const Answer& answer) {
+    REQUIRE(world.RunUntil([&] { return answer->has_value(); }));
+    return answer->value_or(Replies());
+  }
+  testing::RespValue Ask(size_t machine, Words words) {
+    return Await(Send(machine, {std::move(words)})).at(0);
+  }
+  // Nothing comes back from the others.
+  void RestartAlone(size_t machine, int64_t for_us) {
+    cluster.Isolate(machine, for_us);
+    cluster.Kill(machine, 1000);
+    world.RunFor(1'000'000);
+  }
+  static Words SixteenMegabytes() {
+    Words words = {"HSET", "cart:large"};
+    for (int i = 0; i < 40; ++i)
+      words.insert(words.end(), {std::to_string(i), std::string(400'000, 'v')});
+    return words;
+  }
+};
+
+TEST_CASE_FIXTURE(
+    Quiet, "a disk that fills within a large write holds its reply back, and loses nothing") {
+  Shop it;
+  it.world.machines[1].disk->room_bytes = 5'000'000;
+  const Shop::Answer answer = it.Send(1, {Shop::SixteenMegabytes()});
+  it.world.RunFor(5'000'000);
+  CHECK_FALSE(answer->has_value());
+  CHECK(it.Ask(1, {"HLEN", "cart:large"}).IsError());
+  CHECK(it.Ask(0, {"HLEN", "cart:large"}).text == "0");
+  std::string forwarded;
+  Call(&it.world, 1,
+       {{{"INCR", "cart:n"}},
+        [&](const Replies& replies) { forwarded = replies.at(0).text; },
+        true});
+  it.world.RunFor(1'000'000);
+  CHECK(forwarded == "1");
+  it.world.machines[1].disk->room_bytes = UINT64_MAX;
+  CHECK(it.Await(answer).at(0).text == "40");
+  it.RestartAlone(1, 3'000'000);
+  CHECK(it.Ask(1, {"HLEN", "cart:large"}).text == "40");
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(Quiet,
+                  "a write of several shards' keys is acknowledged when all of them have it") {
+  Shop it;
+  std::vector<Shop::Words> writes = {{"CLIENT", "QUORUM", "W", "all"}};
+  for (int i = 0; i < 20; ++i) writes.push_back({"SET", "cart:" + std::to_string(i), "v"});
+  it.cluster.process(2)->HoldUp(1, 200'000);
+  const Shop::Answer answer = it.Send(0, writes);
+  it.world.RunFor(150'000);
+  CHECK_FALSE(answer->has_value());
+  it.world.RunFor(100'000);
+  CHECK(answer->has_value());
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(
+    Quiet, "on the smaller side of a cut, a command is forwarded to an owner that does not lead") {
+  Shop it(5);
+  it.cluster.Split([](size_t machine) { return machine < 2; }, 30'000'000);
+  it.world.RunFor(10'000'000);
+  for (size_t i = 0; i < 40; ++i)
+    CHECK(it.Ask(i % 2, {"INCR", "cart:" + std::to_string(i)}).text == "1");
+  Shop::Words all = {"DEL"};
+  for (size_t i = 0; i < 40; ++i) all.push_back("cart:" + std::to_string(i));
+  std::string deleted;
+  Call(&it.world, 1, {{all}, [&](const Replies& replies) { deleted = replies.at(0).text; }, true});
+  it.world.RunFor(1'000'000);
+  CHECK(deleted == "40");
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(Quiet, "a node that is cut off with uncommitted writes keeps its log short") {
+  Shop it;
+  it.Ask(1, {"SET", "cart:first", "stays"});
+  it.clients.Start(6, {});
+  it.world.RunFor(500'000);
+  it.cluster.Isolate(1, 20'000'000);
+  for (int i = 0; i < 20; ++i) it.Send(1, {{"SET", std::to_string(i), "in doubt"}});
+  it.world.RunFor(6'000'000);
+  it.clients.Stop();
+  for (int i = 0; i < 7; ++i) CHECK_FALSE(it.Ask(1, Shop::SixteenMegabytes()).IsError());
+  it.world.RunFor(7'000'000);
+  size_t bytes = 0;
+  const torc::SimDisk& disk = *it.world.machines[1].disk;
+  for (const std::string& path : disk.Paths()) bytes += disk.Content(path).size();
+  CHECK(bytes < 60'000'000);
+  it.RestartAlone(1, 3'000'000);
+  CHECK(it.Ask(1, {"GET", "cart:first"}).text == "stays");
+  CHECK(it.Ask(1, {"HLEN", "cart:large"}).text == "40");
+  CHECK(it.Finish().violation == "");
+}
+
+}  // namespace
+}  // namespace torc::cluster::sim
