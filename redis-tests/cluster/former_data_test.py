@@ -9,6 +9,7 @@ former_data_test.py --server PATH --write NAME --tier           with a base that
 Whoever changes how a node's files are written adds a folder in the same commit, made by the server of before it.
 """
 import argparse
+import contextlib
 import json
 import os
 import shutil
@@ -62,6 +63,8 @@ def write_available(binary, folder):
             link.ask("SELECT", db)
             for line in AVAILABLE_WRITES:
                 link.ask(*line.split())
+            with contextlib.suppress(RuntimeError):  # earlier releases refuse it
+                link.ask("ZINCRBY", "cart:z", 0.25, "one")
         keep(cluster.nodes[0], shown_available(link, dbs), folder)
     finally:
         cluster.stop()
@@ -122,8 +125,12 @@ def compare(binary, folder):
         cluster.start()
         cluster.wait_ok()
         if is_available:
-            shown = shown_available(Link(node.port), held)
-            return [] if shown == held else [f"{folder}: {shown} instead of {held}"]
+            shown = [shown_available(Link(node.port), held)]
+            node.kill()  # once more, from what the start has converted
+            node.start()
+            cluster.wait_ok()
+            shown.append(shown_available(Link(node.port), held))
+            return [] if shown == [held, held] else [f"{folder}: {shown} instead of {held}"]
         return differences(os.path.basename(folder), held, data_of(Link(node.port)))
     finally:
         cluster.stop()
