@@ -326,7 +326,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   set_tests_properties(redis_cluster_upgrade redis_cluster_rolling_restart redis_cluster_former_data PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster_members COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/members_test.py --server $<TARGET_FILE:torc-server>)
-  foreach(what moves quorum trouble policy changes texts available_keys)
+  foreach(what moves quorum trouble policy changes texts available_keys available_away)
     add_test(NAME redis_cluster_${what} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${what}_test.py --server $<TARGET_FILE:torc-server>)
     set_tests_properties(redis_cluster_${what} PROPERTIES TIMEOUT 300)
@@ -358,6 +358,10 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server>
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 10000 --epoch 5000
     --groups ${torc_differential_groups},set,hash)
+  add_test(NAME redis_cluster_available_differential COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server> --available
+    --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 5000
+    --groups generic,string,bitmap,hyperloglog,hash,set,zset,geo)
   add_test(NAME redis_cluster_standalone_differential_restarts COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server> --restarts
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 100000
@@ -375,6 +379,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_cluster_standalone_large COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_traps.py --server $<TARGET_FILE:torc-server> --large BadInput)
   set_tests_properties(redis_cluster_standalone redis_cluster_standalone_faults redis_cluster_standalone_differential
+    redis_cluster_available_differential
     redis_cluster_standalone_traps redis_cluster_standalone_differential_acl redis_cluster_standalone_differential_restarts
     PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
   set_tests_properties(redis_cluster_standalone_ecosystem redis_cluster_standalone_ecosystem_kills

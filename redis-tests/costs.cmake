@@ -26,6 +26,8 @@ torc_full_only(redis_cluster_standalone_faults redis_operations_damaged_files re
 torc_full_only(redis_memcached_protocol redis_memcached_cluster redis_memcached_differential_cluster redis_memcached_faults)
 # The default check has the simulator's tests of balancing and draining.
 torc_full_only(redis_cluster_balance redis_cluster_scale)
+# The default check fills memory with available keys in redis_cluster_available_keys.
+torc_full_only(redis_cluster_available_away)
 # Sweeps over all commands.
 torc_full_only(redis_operations_key_access redis_operations_secrets)
 

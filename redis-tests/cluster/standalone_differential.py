@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """The differential test against three nodes behind HAProxy, so that each connection is at another node.
 
-standalone_differential.py --server PATH --differential PATH [--restarts] [differential's flags, --peer among them]
+standalone_differential.py --server PATH --differential PATH [--restarts | --available] [differential's flags, --peer among them]
 
 With --restarts a fourth node, which has no clients, is stopped and started all the time, so leads keep moving.
+With --available all keys are available ones, and all connections are at one node.
 """
 import argparse
 import os
@@ -13,6 +14,15 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from standalone_cluster import StandaloneCluster, find_haproxy  # noqa: E402
+
+AVAILABLE = ("cluster-available-removable yes", "cluster-available-conditions yes", "write-copies all", "cluster-databases 16")
+
+
+def make_available(cluster):
+    """Returns the port of a node with several threads."""
+    for db in range(16):
+        cluster.nodes[1].call("CLUSTER", "POLICY", "DB", db, "AVAILABLE")
+    return cluster.nodes[1].standalone_port
 
 
 def main():
@@ -25,10 +35,12 @@ def main():
         print("skipped: haproxy is not installed")
         return 77
     cluster = StandaloneCluster(os.path.abspath(options.server), 4 if options.restarts else 3,
-                                ("cluster-partitions 64", "enable-debug-command yes"))
+                                ("cluster-partitions 64", "enable-debug-command yes",
+                                 *(AVAILABLE if "--available" in flags else ())))
     try:
         cluster.start_placed()
-        flags += ["--ours", str(cluster.start_proxy()), "--no-places", "--no-encodings"]
+        port = make_available(cluster) if "--available" in flags else cluster.start_proxy()
+        flags += ["--ours", str(port), "--no-places", "--no-encodings"]
         with subprocess.Popen([options.differential, *flags]) as test:
             while options.restarts and test.poll() is None:
                 cluster.nodes[3].kill(signal.SIGTERM)

@@ -94,7 +94,9 @@ std::optional<Difference> Duel::Run(std::span<const Command> commands) {
       ++begin;  // what follows it up expects replies and nothing else
       continue;
     }
-    if (IsSolo(commands[begin].check) && !in_transaction) {
+    if (options_.available && commands[begin].client != control_client()) {
+      difference = RunIfAccepted(commands[begin++]);
+    } else if (IsSolo(commands[begin].check) && !in_transaction) {
       difference = FollowUp(this, commands[begin]).Run();
       ++begin;
     } else {
@@ -172,6 +174,27 @@ std::optional<Difference> Duel::RunPipeline(std::span<const Command> commands) {
   ours.DropFrames(answered.size());
   peer.DropFrames(answered.size());
   return std::nullopt;
+}
+
+std::optional<Difference> Duel::RunIfAccepted(Command command) {
+  // Most keys share a slot, so that commands can name several.
+  for (std::string& arg : command.args) {
+    if (arg.size() == 2 && arg[0] >= 'a' && arg[0] <= 'z' && arg[1] >= '0' && arg[1] <= '6')
+      arg += "{t}";
+  }
+  if (command.check > Check::kAlone && command.check < Check::kPop)
+    return FollowUp(this, command).Run();
+  const RespValue ours = ours_.connections[command.client].Call(command.args);
+  if (IsRefusedOnAvailableKeys(ours) || (ours.IsError() && ours.text.starts_with("CROSSSLOT"))) {
+    --commands_run_;
+    return std::nullopt;
+  }
+  const RespValue peer = peer_.connections[command.client].Call(command.args);
+  if (SameValue(command, ours, peer) || IsKnown(command, ours, peer)) return std::nullopt;
+  return Difference{.command = command,
+                    .what = "the replies differ",
+                    .ours = Shortened(ours.Print()),
+                    .peer = Shortened(peer.Print())};
 }
 
 std::optional<Difference> Duel::Await(uint16_t client, size_t reply_count) {

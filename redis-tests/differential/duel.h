@@ -34,6 +34,10 @@ struct Difference {
   std::vector<Command> prelude = {};
 };
 
+inline bool IsRefusedOnAvailableKeys(const testing::RespValue& reply) {
+  return reply.IsError() && reply.text.find("(cluster-available-prefix)") != std::string::npos;
+}
+
 enum class Protocols : uint8_t { kResp2, kResp3, kBoth };
 
 struct DuelOptions {
@@ -45,6 +49,8 @@ struct DuelOptions {
   bool message_places = true;
   // Whether OBJECT ENCODING is compared. A value that has moved between nodes has that of a RESTORE.
   bool encodings = true;
+  // All of our keys are available ones. The peer gets only the commands that those accept.
+  bool available = false;
 };
 
 class Duel {
@@ -92,6 +98,7 @@ class Duel {
 
   Status Connect(Side* side);
   std::optional<Difference> RunPipeline(std::span<const Command> commands);
+  std::optional<Difference> RunIfAccepted(Command command);
   // --- duel_listeners.cc
   // Whether the client may get messages before or by these commands.
   bool Listens(std::span<const Command> commands);

@@ -34,8 +34,9 @@ std::string WatchOne(const Ask& ask, const std::vector<std::vector<std::string>>
   ask({"FLUSHALL"});
   const int64_t begin_ms = testing::SteadyMs();
   for (const auto& command : commands) {
-    if (const auto reply = ask(command); reply.IsError())
-      return CliLine(command) + ": " + reply.Print();
+    const auto reply = ask(command);
+    if (IsRefusedOnAvailableKeys(reply)) return "";
+    if (reply.IsError()) return CliLine(command) + ": " + reply.Print();
   }
   const auto pttl = ask({"PTTL", "k"});
   const bool in_time = testing::SteadyMs() - begin_ms < kTtlMs;

@@ -35,6 +35,7 @@ constexpr const char* kUsage =
     "  --patience S        seconds that a reply may take (as a busy machine needs)\n"
     "  --no-places         do not compare where messages come among replies (several shards)\n"
     "  --no-encodings      do not compare which encoding a value has (several nodes)\n"
+    "  --available         our keys are available ones: what they refuse is left out\n"
     "  --no-minimise       only report the first difference\n"
     "  --list-groups       the names of all groups\n"
     "  --print N           print N commands of the stream instead of running it\n";
@@ -119,6 +120,8 @@ std::optional<Flags> ParseFlags(int argc, char** argv) {
       flags.duel.message_places = false;
     } else if (name == "--no-encodings") {
       flags.duel.encodings = false;
+    } else if (name == "--available") {
+      flags.duel.available = true;
     } else if (name == "--log") {
       KeepLog(&flags);
     } else if (name == "--list-groups") {
