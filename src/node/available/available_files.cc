@@ -54,11 +54,13 @@ void AvailableFiles::OnDrop(std::string_view name) {
 
 Status AvailableFiles::Start(Parts parts) {
   parts_ = std::move(parts);
+  // A conversion removes segments only when the write-ahead log has all of their keys.
+  const bool has_begun_conversion = node_.is_open();
   const auto former =
       ReadFormerLog(parts_.disk, parts_.directory,
                     [this](std::string_view records) { return Replay(0, records, parts_.now); });
   if (!former.ok()) return former.status();
-  if (!former->paths.empty() && former->bytes < parts_.former_bytes_min) {
+  if (!has_begun_conversion && former->bytes < parts_.former_bytes_min) {
     Log(LogLevel::kWarning,
         "Cluster: clusterdir is damaged: a log in %s is missing, cut or old. What this node had of "
         "available keys comes back from the others, as far as they have it. Check its disk",

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/log.h"
 #include "base/small_file.h"
 #include "node/available/former_segment.h"
 #include "node/available/mode_survey.h"
@@ -22,14 +23,16 @@ using KeySet = std::set<std::string>;
 
 // One process, up to its first turn.
 struct LoneStart final : RecoverySink {
-  LoneStart(SimDisk* disk, const std::string& prefix, uint64_t boot = 7, uint64_t seed = 41)
+  LoneStart(SimDisk* disk, const std::string& prefix, uint64_t boot = 7, uint64_t seed = 41,
+            uint64_t former_bytes = 0)
       : log(disk, &queue, &queue, {.directory = "d", .boot_id = {}, .boot = boot},
             [](auto, auto) {}) {
     port.wake = [] {};
     node.Attach(std::array{&port});
     status = log.Open();
     if (status.ok()) status = log.Recover(this).status();
-    if (status.ok()) status = files.Start({disk, "d/available", &log, boot, 0, {prefix}, {}, seed});
+    if (status.ok())
+      status = files.Start({disk, "d/available", &log, boot, former_bytes, {prefix}, {}, seed});
   }
   Vnode& vnode() { return node.VnodeOf(0, {}); }
   KeySet Keys() {
@@ -104,6 +107,23 @@ TEST_CASE("the log of an earlier release is converted, wherever that is interrup
     REQUIRE(LoneStart(&disk, "cart:").Keys() == KeySet{"cart:1", "cart:2"});
     REQUIRE(LogFolder(&disk, "d").ReadManifest()->has_available);
   }
+}
+
+TEST_CASE("a missing log of an earlier release is reported, unless it was converted") {
+  const auto is_reported = [](SimDisk* disk) {
+    std::string logged;
+    SetLogSink([&](LogLevel, std::string_view text) { logged += text; });
+    CHECK(LoneStart(disk, "cart:", 7, 41, 100).status.ok());
+    SetLogSink(nullptr);
+    return logged.find("clusterdir is damaged") != std::string::npos;
+  };
+  SimDisk empty;
+  CHECK(is_reported(&empty));
+  SimDisk disk;
+  WriteFormerFolder(&disk);
+  CHECK_FALSE(is_reported(&disk));
+  REQUIRE(ReplaceWholeFile(&disk, "d/available", "log.11", FormerSegment({})).ok());
+  CHECK_FALSE(is_reported(&disk));
 }
 
 TEST_CASE("a node writes on under its name, unless the machine has restarted") {
