@@ -28,7 +28,6 @@ class Preference {
   Preference() { Learn({}); }
   void Learn(const Layout& layout);
 
-  size_t list_count() const { return lists_.size(); }
   size_t IndexOf(Slot slot) const {
     return indexes_[PartitionOf(slot, static_cast<int>(indexes_.size())).value()];
   }

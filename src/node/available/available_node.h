@@ -127,8 +127,6 @@ class AvailableNode {
   bool TakeFirstWarning() { return !has_warned_ && !has_warned_.exchange(true); }
 
   // --- Whoever has the shard
-  // Null if it has none yet.
-  Vnode* FindVnode(size_t shard) const { return vnodes_[shard].get(); }
   // Once the node is open.
   Vnode& VnodeOf(size_t shard, available::Now now);
 

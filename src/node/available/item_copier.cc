@@ -120,7 +120,10 @@ void ItemCopier::CopyParts(KeyName key, Kind kind, std::span<const std::string_v
     CopySome(key, kind, names, what);
     return values_.Reveal(key, kind);
   }
+  size_t bytes = 0;
+  for (const std::string_view name : names) bytes += name.size() + 2;
   std::string kept;
+  kept.reserve(bytes);
   for (const std::string_view name : names) ByteWriter(&kept).Blob(name);
   Begin(key, [=, this, kept = std::move(kept), done = size_t{0}](KeyName of) mutable {
     ByteReader left(std::string_view(kept).substr(done));

@@ -24,7 +24,8 @@ size_t VnodeWriter::Append() {
 }
 
 size_t VnodeWriter::Work(size_t caller) {
-  if (batches_.empty() && !has_work() && caller == shard_) [[likely]]
+  if (batches_.empty() && !has_work() && (caller == shard_ || !context_.available->is_open()))
+      [[likely]]
     return 0;
   const size_t bytes = Append();
   std::unique_lock lock(context_.log_mutex);
