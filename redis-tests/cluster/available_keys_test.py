@@ -58,6 +58,13 @@ class Seen(AvailableTest):
         self.assertEqual([key for link in ports for key in link.call("CLUSTER", "GETKEYSINSLOT", slot, 10)].count(b"cart:0"), 1)
         self.assertGreater(self.a.call("MEMORY", "USAGE", CARTS[1]), 12)
 
+    def test_the_average_time_to_live_is_shown(self):
+        for key in CARTS[:100]:
+            self.a.call("SET", key, 1, "EX", 1000)
+        for link in (self.a, self.at_ports()[0]):
+            average_ms = int(link.call("INFO", "keyspace").split(b"avg_ttl=")[1].split()[0])
+            self.assertAlmostEqual(average_ms, 950_000, delta=51_000)
+
     def test_commands_take_keys_of_all_slots(self):
         carts, strong = CARTS[:50], STRONG[:50]
         self.write(carts)
@@ -162,6 +169,18 @@ class Full(AvailableTest):
         self.configure("maxmemory", "60mb")
         for i in range(400):
             self.assertEqual(self.b.call("SET", CARTS[i % 8], b"v" * 200_000), "OK")
+
+    def test_a_forwarded_write_is_told_that_memory_is_full(self):
+        self.configure("maxmemory-policy", "noeviction")
+        self.configure("maxmemory", "1mb")
+        self.cluster.nodes[0].call("CONFIG", "SET", "maxmemory", 0)
+        errors = set()
+        for key in CARTS[:12]:
+            try:
+                self.a.call("SET", key, "v")
+            except ReplyError as error:
+                errors.add(str(error).split()[0])
+        self.assertEqual(errors, {"OOM"})
 
     def test_the_policy_chooses_among_keys_of_both_kinds(self):
         client = ClusterClient([node.port for node in self.cluster.nodes], 30)

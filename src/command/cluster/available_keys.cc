@@ -16,6 +16,25 @@ AvailableCounts CountAvailable(const ClusterInterface* cluster, DbIndex db,
   return counts;
 }
 
+int64_t AvailableAverageTtlMs(const ClusterInterface* cluster, DbIndex db, UnixMs now) {
+  constexpr size_t kPartitionSamples = 8;
+  constexpr int64_t kSamplesGoal = 64;
+  if (cluster == nullptr) return 0;
+  Rng rng(static_cast<uint64_t>(now.value()));
+  __extension__ __int128 sum_ms = 0;
+  int64_t count = 0;
+  cluster->VisitAvailable(db, {}, [&](const Keyspace& values, PartitionId each) {
+    const PartitionTable& table = *values.TableOf(db, each);
+    if (table.expiry_count == 0 || count >= kSamplesGoal) return;
+    table.SampleRanked(rng, kPartitionSamples, [&](const Entry* entry) {
+      if (!entry->has_expiry() || entry->ExpiredAt(now)) return true;
+      sum_ms += entry->expiry_ms() - now.value();
+      return ++count < kSamplesGoal;
+    });
+  });
+  return count == 0 ? 0 : static_cast<int64_t>(sum_ms / count);
+}
+
 std::optional<std::string> RandomAvailableKey(const ClusterInterface* cluster, DbIndex db, Rng& rng,
                                               UnixMs now) {
   constexpr int kTriesMax = 8;

@@ -20,6 +20,8 @@ struct AvailableCounts {
 // In the partition, or in all that the node leads.
 AvailableCounts CountAvailable(const ClusterInterface* cluster, DbIndex db,
                                std::optional<PartitionId> partition = {});
+// As KeySampler::AverageTtlMs, over the partitions that the node leads.
+int64_t AvailableAverageTtlMs(const ClusterInterface* cluster, DbIndex db, UnixMs now);
 // A random one of a partition that the node leads; nothing if it finds none alive.
 std::optional<std::string> RandomAvailableKey(const ClusterInterface* cluster, DbIndex db, Rng& rng,
                                               UnixMs now);

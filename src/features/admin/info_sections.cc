@@ -271,7 +271,7 @@ void KeyspaceSection(InfoWriter& out, const Services& services) {
     const size_t expires = available.expiries + Sum(services, [&](const Keyspace& k) {
                              return k.usage().ExpiryCount(db);
                            });
-    int64_t average_ttl_ms = 0;
+    int64_t average_ttl_ms = AvailableAverageTtlMs(services.cluster, db, now);
     for (Keyspace* keyspace : services.process->dataset->shards()) {
       average_ttl_ms = std::max(average_ttl_ms, keyspace->sampler().AverageTtlMs(db, now));
     }

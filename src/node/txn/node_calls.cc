@@ -89,7 +89,11 @@ NodeFigures FiguresOf(const ShardState& state) {
   for (uint32_t i = 0; i < DatabasesOfNode(state.parts.options->command); ++i) {
     const AvailableCounts counts =
         CountAvailable(state.parts.shard->services().cluster, DbIndex(i));
-    if (counts.keys > 0) figures.databases.push_back({DbIndex(i), counts.keys, counts.expiries, 0});
+    if (counts.keys == 0) continue;
+    const int64_t ttl_ms = AvailableAverageTtlMs(state.parts.shard->services().cluster, DbIndex(i),
+                                                 state.parts.shard->now());
+    figures.databases.push_back(
+        {DbIndex(i), counts.keys, counts.expiries, static_cast<uint64_t>(ttl_ms)});
   }
   return figures;
 }
