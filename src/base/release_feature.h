@@ -14,10 +14,11 @@ enum ReleaseFeature : uint16_t {
   kFeatureItems = 32,
   kFeatureSites = 64,  // roles, leader zones, extended leases and nearest reads
   kFeatureAvailableSteps = 128,
-  kFeatureVnodes = 256,  // available keys: increments of reals, and frames between shards
+  kFeatureVnodes = 256,      // available keys: increments of reals, and frames between shards
+  kFeatureLongRounds = 512,  // a link changes its caller within a round
 };
-inline constexpr uint16_t kAllReleaseFeatures = kFeatureSketches | kFeatureJson | kFeatureIndexes |
-                                                kFeatureItems | kFeatureSites |
-                                                kFeatureAvailableSteps | kFeatureVnodes;
+inline constexpr uint16_t kAllReleaseFeatures =
+    kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems | kFeatureSites |
+    kFeatureAvailableSteps | kFeatureVnodes | kFeatureLongRounds;
 
 }  // namespace torc

@@ -250,7 +250,7 @@ void Dispatcher::ReplyNotRun(Session& session, const Command& command, const Rou
   std::string_view error = route.error;
   if (route.kind == Route::Kind::kRedirect) error = services_->cluster->Redirection(session, route);
   if (route.kind == Route::Kind::kNoLeader) error = errors::kSlotNotServed;
-  if (session.forward_round == 0) {
+  if (session.forward_round == 0 || !route.asks_for_repeat()) {
     reply.Error(error);
   } else {
     reply.Error(std::string(errors::kNotRun).append(error));

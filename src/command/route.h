@@ -28,15 +28,21 @@ struct Route {
   static constexpr Route Refused(std::string_view error) {
     return {.kind = Kind::kRefused, .error = error};
   }
+  // The same, but a node that has forwarded the command tries again.
+  static constexpr Route RefusedForNow(std::string_view error) {
+    return {.kind = Kind::kRefused, .is_temporary = true, .error = error};
+  }
   static constexpr Route Redirect(uint16_t node) { return {.kind = Kind::kRedirect, .node = node}; }
 
   bool is_local() const { return kind == Kind::kLocal; }
   bool is_for_another_node() const { return kind == Kind::kRedirect || kind == Kind::kNoLeader; }
+  bool asks_for_repeat() const { return is_for_another_node() || is_temporary; }
 
   Kind kind = Kind::kLocal;
-  uint16_t node = 0;         // of kRedirect: an index into the cluster map's nodes
-  int slot = kNoSlot;        // of the command's keys
-  std::string_view error{};  // of kRefused; valid until the next command is routed
+  bool is_temporary = false;  // of kRefused
+  uint16_t node = 0;          // of kRedirect: an index into the cluster map's nodes
+  int slot = kNoSlot;         // of the command's keys
+  std::string_view error{};   // of kRefused; valid until the next command is routed
 };
 
 inline constexpr Route kRetryRoute{.kind = Route::Kind::kRetry};

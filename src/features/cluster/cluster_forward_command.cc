@@ -38,6 +38,7 @@ void ServeFor(CommandContext& context, ArgCursor args) {
     reads = {ReadCopies::kNearest, static_cast<int32_t>(args.IntegerIn(
                                        ReadLevel::kAnyAge, INT32_MAX, "ERR no such age"))};
   }
+  const bool begins_round = !args.Take("SAMEROUND");
   const AclUser* const user = context.services.process->access->users.Find(name);
   // What follows would run as somebody else.
   session.close_after_reply = true;
@@ -51,7 +52,7 @@ void ServeFor(CommandContext& context, ArgCursor args) {
   session.write_copies = static_cast<WriteCopies>(write_copies);
   session.no_touch = no_touch == 1;
   session.reads = reads;
-  if (++session.forward_round == 0) session.forward_round = 1;
+  if (begins_round && ++session.forward_round == 0) session.forward_round = 1;
   context.reply.Ok();
 }
 

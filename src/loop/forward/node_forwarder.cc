@@ -236,6 +236,9 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (!parts_.access.for_all_clients && !session.standalone) return route;
   if (connection.forwarded.blocks) return AwaitReplies(connection);
   const bool is_elsewhere = route.is_for_another_node() && MayForward(session, command);
+  // Another shard may have just lost the lead, and be sending earlier commands back.
+  if (is_elsewhere && route.kind == Route::Kind::kNoLeader && session.replies.awaited() > 0)
+    return AwaitReplies(connection);
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
     return is_elsewhere ? Route() : route;  // queued here; EXEC routes the whole queue
   }

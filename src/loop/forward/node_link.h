@@ -111,6 +111,7 @@ class NodeLink final : private StreamHandler {
 
   Connection* holder = nullptr;  // the client that the link is dedicated to, if any
   bool is_shared = false;
+  bool has_long_rounds = false;  // the other node has kFeatureLongRounds
   int64_t began_ns = 0;
   StampLane* lane = nullptr;
 

@@ -84,7 +84,7 @@ Route SendToPrimary(const ClusterMap& cluster_map, int slot) {
   const uint16_t place = cluster_map.primaries[partition.value()];
   if (place == ClusterMap::kNobody || cluster_map.nodes[place].myself ||
       cluster_map.nodes[place].failed) {
-    return Route::Refused(kNotWritten);
+    return Route::RefusedForNow(kNotWritten);
   }
   return Route::Redirect(place);
 }
@@ -161,7 +161,7 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
     return Refuse(command, std::string(kNotOnTheseKeys).append(WhyNotAvailable(command)));
   if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
     return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
-  if (cluster_map_.primaries.empty()) return Route::Refused(errors::kClusterDown);
+  if (cluster_map_.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
   if ((cluster_map_.lacking_features & kFeatureVnodes) != 0 && IncrementsReal(*how, argv))
     return Refuse(command, " works on available keys once all nodes run this release");
   Route route = SlotOfCall(command, argv, hint, &state_.slot)

@@ -99,6 +99,7 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
   }
   Receipts::Recalled recalled =
       state_->Of(partition).receipts->Recall(partition, stamp, &state_->parts.shard->feed());
+  RouterOf(partition).stamped_.Note(link);
   if (recalled.kind == Kind::kNew) return {};
   if (recalled.kind == Kind::kVoid) {
     refused_.Note(link);
@@ -147,8 +148,9 @@ bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
 const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
                                        const Command* unobserved) {
   if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
-    return unobserved == nullptr ? nullptr
-                                 : state_->available.AdmitsRead(session, *unobserved, key);
+    return unobserved == nullptr || (session.forward_round != 0 && available_refused_.Has(session))
+               ? nullptr
+               : state_->available.AdmitsRead(session, *unobserved, key);
   const PartitionId partition = key.partition;
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() &&
@@ -202,6 +204,19 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   return is_early ? WriteCopies::kOne : WriteCopies::kMost;
 }
 
+Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv argv,
+                                 const KeyRef& hint) {
+  const Route route = state_->available.Judge(session, command, argv, hint);
+  if (route.is_local() || session.visiting) return route;
+  if (command.Has(kWrite)) {
+    for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
+  }
+  if (session.forward_round == 0) return route;
+  if (available_refused_.Has(session)) return Route::RefusedForNow(kBehindRefused);
+  if (route.asks_for_repeat()) available_refused_.Note(session);
+  return route;
+}
+
 [[gnu::always_inline]] inline Route CallRouter::Judge(Session& session, const Command& command,
                                                       Argv argv, const KeyRef& hint) {
   // For a command from another shard, its client's shard has decided whether it reads a copy.
@@ -211,10 +226,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   if (command.is_on_available_keys) [[unlikely]]
     return state_->available.JudgeVisitor(session, command, argv, hint);
   if (state_->available.in_use()) [[unlikely]] {
-    const Route route = state_->available.Judge(session, command, argv, hint);
-    if (!route.is_local() && command.Has(kWrite) && !session.visiting) {
-      for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
-    }
+    const Route route = JudgeAvailable(session, command, argv, hint);
     if (!route.is_local()) return route;
   }
   if (session.standalone) [[unlikely]] {
@@ -234,9 +246,9 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
                              : session.write_copies;
   if (!fits) return Route::Refused(errors::kCrossSlot);
   if (slot == kNoSlot) return JudgeWithoutSlot(session, command, argv, came_us);
-  if (session.forward_round != 0 && refused_.Has(session)) [[unlikely]]
-    return Route::Refused(kBehindRefused);
   const PartitionId partition = state_->PartitionOfSlot(slot);
+  if (session.forward_round != 0 && IsRoundRefused(session, partition)) [[unlikely]]
+    return Route::RefusedForNow(kBehindRefused);
   if (state_->Of(partition).paused.Has(partition)) {
     // A read from a copy needs no leader.
     if (state_->GroupOf(partition).leading || session.forward_round != 0) return kRetryRoute;
@@ -257,8 +269,11 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
     }
     // A command for another shard's partition is routed again there, or once that is borrowed.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
-    if (state_->Holds(partition))
+    if (state_->Holds(partition)) {
       state_->touched.Add(partition, AwaitedBy(command, hint, partition));
+    } else if (state_->PrimaryElsewhere(partition)) [[unlikely]] {
+      ++state_->role_changes;  // its shard is ahead of this one's cluster map, or lags
+    }
     return {};
   }
   if (!state_->PrimaryElsewhere(partition) &&
@@ -313,7 +328,7 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
       level.copies != ReadCopies::kMost && MayReadCopy(command) && session.transaction == nullptr;
   if (session.visiting || ((session.forward_round != 0 || session.standalone) && !takes_copy)) {
     // A read of a copy has no place in its client's order, so later commands may overtake it.
-    if (session.forward_round != 0 && !session.reads_copy) refused_.Note(session);
+    if (!session.reads_copy) NoteRefused(session);
     return Elsewhere(partition);
   }
   if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
@@ -388,7 +403,7 @@ bool CallRouter::ReadCopy(Session& session, Argv argv) {
 }
 
 Route CallRouter::Elsewhere(PartitionId partition) const {
-  if (state_->cluster_map.primaries.empty()) return Route::Refused(errors::kClusterDown);
+  if (state_->cluster_map.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
   return state_->PrimaryElsewhere(partition) ? Route::Redirect(state_->PrimaryOf(partition))
                                              : Route{.kind = Route::Kind::kNoLeader};
 }

@@ -78,10 +78,23 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   if (!is_stuck || state_->slot == kNoSlot || (!holds_up_others && !session.standalone)) {
     return kRetryRoute;
   }
+  NoteRefused(session);
+  return SendBack();
+}
+
+CallRouter& CallRouter::RouterOf(PartitionId partition) const {
+  return *static_cast<CallRouter*>(state_->Of(partition).parts.shard->services().cluster);
+}
+
+// A shard that is borrowed now may have refused the commands that were sent to it.
+bool CallRouter::IsRoundRefused(const Session& link, PartitionId partition) const {
+  return refused_.Has(link) || (state_->Holds(partition) && RouterOf(partition).refused_.Has(link));
+}
+
+void CallRouter::NoteRefused(const Session& session) {
   const bool is_forwarded =
       state_->parts.forwards || (session.id.value() & kStandaloneClientBit) != 0;
   if (session.forward_round != 0 || (session.visiting && is_forwarded)) refused_.Note(session);
-  return SendBack();
 }
 
 Route CallRouter::SendBack() const {

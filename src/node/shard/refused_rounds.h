@@ -4,7 +4,8 @@
 //
 // By then the sender, another node or another shard, has more commands in flight, and none of them
 // may run before the refused one. So each command carries its sender's round number, the rest of
-// the round is refused too, and the sender starts a new round when it learns of the refusal.
+// the round is refused too, and the sender starts a new round when it learns of the refusal. A link
+// that only changes the user or settings of its commands stays in its round.
 
 #include <absl/container/flat_hash_map.h>
 

@@ -310,7 +310,7 @@ void ShardGroups::HandleForNode(ToShard& message) {
       state_.copy_reads.SetDistance(state_.cluster_map.distance_us);
       if (state_.copy_reads.waiting()) state_.copy_reads.NoteNews();
       state_.available.NoteClusterMap();
-      ++role_changes_;
+      ++state_.role_changes;
       state_.paused.ResumeIf([this](PartitionId of) {
         return !state_.GroupOf(of).leading && state_.PrimaryElsewhere(of);
       });

@@ -106,7 +106,7 @@ class ShardGroups final : public BackgroundWork {
   uint16_t NearestCopyOf(int slot) const {
     return state_.cluster_map.NearestCopy(state_.PartitionOfSlot(slot));
   }
-  uint64_t role_changes() const { return role_changes_; }  // counts changes in who leads what
+  uint64_t role_changes() const { return state_.role_changes; }
 
   // --- Recovery, before clients connect: committed units and snapshots go into the copies. Called
   // on the first shard, for all shards.
@@ -191,7 +191,6 @@ class ShardGroups final : public BackgroundWork {
   MonoUs capacity_at_{INT64_MIN};
   MonoUs warm_at_{INT64_MIN};
   bool has_cold_news_ = false;
-  uint64_t role_changes_ = 0;
   bool may_publish_ = false;
   bool wants_drive_ = false;
 };

@@ -45,7 +45,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   shared_eviction_.NoteServed(static_cast<int64_t>(served.usage().data_bytes() - before_bytes));
   state_.parts.shard->eviction().NoteInherited(partition);
   group.leading = true;
-  ++role_changes_;
+  ++state_.role_changes;
   group.term = term;
   group.committed_index = LogIndex(0);
   group.first_slot = SlotsOf(partition, static_cast<int>(state_.groups.size())).first;
@@ -86,13 +86,14 @@ void ShardGroups::Follow(PartitionId partition) {
     state_.copy_shard->keyspace().partitions().PutPartition(partition, std::move(data));
     state_.copy_reads.SetCurrent(partition, CopyReads::kAgeUnknown);
     group.leading = false;
-    ++role_changes_;
+    ++state_.role_changes;
     // After a hand-over there will be a new leader, however long it takes to make its vote durable.
     const Loss loss = state_.paused.Has(partition) ? Loss::kHandedOver : Loss::kDeposed;
     state_.paused.Pause(
         partition,
         EndOfPause(state_, loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
     state_.parts.run_alone([this, partition, loss] { EndListening(partition, loss); });
+    if (!group.tail.empty()) router_.RefuseStampedRounds();
     group.tail.FailAll([this](GroupWait wait) {
       IsPlanted(DriverBug::kDoubtTakenForSuccess) ? state_.Met(wait) : state_.Failed(wait);
     });

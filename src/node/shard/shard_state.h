@@ -146,6 +146,8 @@ struct ShardState {
   ClusterMap cluster_map;
   // Counts the cluster maps that had slots. Other shards read it.
   std::atomic<uint64_t> cluster_map_count = 0;
+  // Counts changes in who leads what. Across one, two commands for a key may take different ways.
+  uint64_t role_changes = 0;
   ShardAvailable available{this, &cluster_map};
   // Users and libraries that other nodes changed recently. Only the first shard's map is used.
   std::map<std::string, MonoUs, std::less<>> followed_texts;

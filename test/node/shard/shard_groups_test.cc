@@ -584,6 +584,23 @@ TEST_CASE("requests wait for a while when their primary is lost") {
   }
 }
 
+TEST_CASE("a command from another shard does not overtake one that was sent back") {
+  FakeClock clock;
+  MemberShard one(&clock);
+  ToShard told = ClusterMapOfOther();
+  told.cluster_map->nodes.push_back({.name = "b", .host = "10.0.0.2", .port = 6379});
+  told.cluster_map->nodes.back().myself = true;
+  one.Tell(std::move(told));
+  one.session().visiting = true;
+  one.session().id = ClientId(kStandaloneClientBit | 1);
+  CHECK(one.Run({"INCR", "k"}).starts_with("-MOVED"));
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.Tell({.kind = ToShard::Kind::kLead, .partition = partition, .term = Term(1)});
+  CHECK(one.Run({"INCR", "k"}).starts_with("-MOVED"));
+  ++one.session().visit_round;
+  CHECK(one.Run({"INCR", "k"}) == ":1\r\n");
+}
+
 TEST_CASE("a partition stays while a command that yields uses its keys") {
   FakeClock clock;
   MemberShard one(&clock);

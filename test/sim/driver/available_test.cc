@@ -76,6 +76,48 @@ TEST_CASE_FIXTURE(
   CHECK(it.Finish().violation == "");
 }
 
+TEST_CASE_FIXTURE(Quiet, "a read of all copies does not wait for a disk that fills meanwhile") {
+  Shop it;
+  it.cluster.Suspend(2, 100'000);
+  const Shop::Answer read = it.Send(1, {{"QUORUM", "cart:1", "R", "strong", "GET", "cart:1"}});
+  it.world.RunFor(10'000);
+  REQUIRE_FALSE(read->has_value());
+  it.world.machines[1].disk->room_bytes = 0;
+  it.Send(1, {Shop::SixteenMegabytes()});
+  it.world.RunFor(1'000'000);
+  REQUIRE(read->has_value());
+  CHECK(it.Await(read).at(0).IsError());
+  it.world.machines[1].disk->room_bytes = UINT64_MAX;
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(Quiet, "a forwarded command does not overtake one that has to be sent again") {
+  Shop it(5);
+  const std::string challenge = it.Ask(0, {"CLUSTER", "FORWARD", "HELLO"}).text;
+  std::vector<Shop::Words> commands = {
+      {"CLUSTER", "FORWARD", "PROOF", challenge.substr(challenge.find('@'))}};
+  for (int i = 0; i < 40; ++i) commands.push_back({"INCR", "cart:" + std::to_string(i)});
+  const Replies replies = it.Await(it.Send(0, commands));
+  const auto has_run = [](const auto& reply) { return !reply.text.starts_with("NOTRUN"); };
+  REQUIRE(replies.size() == commands.size());
+  CHECK_FALSE(has_run(replies.back()));
+  CHECK(std::ranges::is_partitioned(replies, has_run));
+
+  // But it does not wait for strong keys, of which the node leads only some.
+  const auto is_owned = [&](const Shop::Words& words) {
+    return has_run(it.Await(it.Send(0, {commands[0], words})).at(1));
+  };
+  const auto owned = std::find_if(commands.begin() + 1, commands.end(), is_owned);
+  REQUIRE(owned != commands.end());
+  std::vector<Shop::Words> mixed = {commands[0]};
+  for (int i = 0; i < 20; ++i) mixed.push_back({"INCR", std::to_string(i)});
+  mixed.push_back(*owned);
+  const Replies later = it.Await(it.Send(0, mixed));
+  CHECK_FALSE(has_run(later.at(20)));
+  CHECK(has_run(later.at(21)));
+  CHECK(it.Finish().violation == "");
+}
+
 TEST_CASE_FIXTURE(Quiet,
                   "a write of several shards' keys is acknowledged when all of them have it") {
   Shop it;

@@ -1,5 +1,6 @@
 #include "sim/driver/client_call.h"
 
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -38,17 +39,19 @@ bool Call(DriverWorld* world, size_t machine, ClientCall call) {
   if (process == nullptr) return false;
   auto [near, far] = SimSocket::Connect(world, SimSocket::kClient, machine);
   process->Accept(std::move(far), call.is_standalone);
-  std::string at_once;
-  std::string later;
+  std::map<int64_t, std::string> pieces;  // by when they are sent
+  int64_t in_us = 0;
   for (const std::vector<std::string>& command : call.commands) {
-    const bool waits = call.think_us > 0 && (command[0] == "MULTI" || !later.empty());
-    testing::AppendCommand(command, waits ? &later : &at_once);
+    if (command[0] == "MULTI") in_us += call.think_us;
+    testing::AppendCommand(command, &pieces[in_us]);
+    in_us += call.between_us;
   }
   const auto open = std::make_shared<OpenCall>(OpenCall{world, std::move(near), std::move(call)});
   open->socket.OnNews([open = open.get()] { open->Read(); });
-  open->socket.Send(at_once);
-  if (!later.empty()) {
-    world->After(open->call.think_us, [open, later] {
+  open->socket.Send(pieces[0]);
+  pieces.erase(0);
+  for (auto& piece : pieces) {
+    world->After(piece.first, [open, later = std::move(piece.second)] {
       if (open->call.answer != nullptr) open->socket.Send(later);
     });
   }

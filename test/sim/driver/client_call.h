@@ -19,6 +19,7 @@ struct ClientCall {
   std::function<void(Replies)> answer = [](const Replies& /*replies*/) {};
   bool is_standalone = false;  // it goes to standalone-port
   int64_t think_us = 0;        // before MULTI is sent
+  int64_t between_us = 0;      // from each command to the next
   int64_t patience_us = 10'000'000;
 };
 
