@@ -43,12 +43,14 @@ bool FitsValue(std::string_view value) {
 Words AllPartsOf(const TypeOps& ops, const Entry& entry) {
   if (entry.type() == ValueType::kString) return {""};
   Words names;
+  std::vector<std::string_view> scratch;
   ops.rebuild(entry, [&](Argv argv) {
     PartWords parts = PartWords::kNone;
     if (argv[0] == "HSET") parts = PartWords::kPairs;
     if (argv[0] == "SADD") parts = PartWords::kEach;
     if (argv[0] == "ZADD") parts = PartWords::kScored;
-    for (const std::string_view name : PartsNamedBy(parts, argv)) names.emplace_back(name);
+    for (const std::string_view name : PartsNamedBy(parts, argv, &scratch))
+      names.emplace_back(name);
   });
   return names;
 }
@@ -73,7 +75,7 @@ KeyEvents AvailableCall::Run() {
   } else if (how_.change == ItemChange::kGetVersions) {
     GetVersions();
   } else {
-    named_ = PartsNamedBy(how_.parts, context_.argv);
+    named_ = PartsNamedBy(how_.parts, context_.argv, &scratch_);
     if (const std::string_view refusal = Refusal(); !refusal.empty()) {
       context_.reply.Error(refusal);
     } else {
@@ -168,7 +170,8 @@ void AvailableCall::Write() {
   std::string range;
   if (how_.parts == PartWords::kRange) {
     range = values_.Ask(context_.session.db, {how_.read, argv[1], argv[2], argv[3]});
-    for (const std::string_view member : ElementsOf(range)) named_.push_back(TextOf(member));
+    for (const std::string_view member : ElementsOf(range)) scratch_.push_back(TextOf(member));
+    named_ = scratch_;
   }
   for (const KeyName key : written_) {
     if (how_.change == ItemChange::kReplace) {

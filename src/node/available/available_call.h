@@ -71,7 +71,8 @@ class AvailableCall final : private EffectSink, private NewKeyListener {
   ChangeRecord changes_;
   CommandContext context_;
   absl::InlinedVector<available::KeyName, 1> written_;
-  std::vector<std::string_view> named_;
+  Argv named_;
+  std::vector<std::string_view> scratch_;  // which that may view
 };
 
 }  // namespace torc::cluster

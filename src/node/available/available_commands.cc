@@ -191,12 +191,13 @@ bool IsConditional(const AvailableCommand& command, Argv argv) {
                    {"NX", "XX", "GT", "LT", "GET", "FNX", "FXX", "IFEQ", "IFNE", "IFDEQ", "IFDNE"});
 }
 
-std::vector<std::string_view> PartsNamedBy(PartWords parts, Argv argv) {
+Argv PartsNamedBy(PartWords parts, Argv argv, std::vector<std::string_view>* scratch) {
   const PartRun run = PartRunOf(parts, argv);
-  std::vector<std::string_view> named;
-  named.reserve(run.end / run.step);
-  for (size_t i = run.first + run.offset; i < run.end; i += run.step) named.push_back(argv[i]);
-  return named;
+  if (run.step == 1) return argv.first(run.end).subspan(run.first);
+  scratch->clear();
+  scratch->reserve(run.end / run.step);
+  for (size_t i = run.first + run.offset; i < run.end; i += run.step) scratch->push_back(argv[i]);
+  return *scratch;
 }
 
 }  // namespace torc::cluster

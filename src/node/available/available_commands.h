@@ -59,7 +59,8 @@ bool HasOption(const AvailableCommand& command, Argv argv,
 bool IncrementsReal(const AvailableCommand& command, Argv argv);
 // Whether it promises something about the key's value before it.
 bool IsConditional(const AvailableCommand& command, Argv argv);
-// Whatever the arguments; if the handler takes them, these are the ones that it means.
-std::vector<std::string_view> PartsNamedBy(PartWords parts, Argv argv);
+// Whatever the arguments; if the handler takes them, these are the ones that it means. A view of
+// `argv`, or of `scratch` if other words lie between them.
+Argv PartsNamedBy(PartWords parts, Argv argv, std::vector<std::string_view>* scratch);
 
 }  // namespace torc::cluster
