@@ -4,6 +4,7 @@
 #include <map>
 
 #include "sim/driver/client_call.h"
+#include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"
 #include "sim/seed_count.h"
@@ -58,6 +59,13 @@ struct Pipelines : Simulation {
     }
   }
 
+  size_t CountLedByFirst() const {
+    size_t count = 0;
+    for (uint16_t i = 0; i < world.options.partitions; ++i)
+      count += LeaderOf(world, GroupId(i)) == 0U ? 1 : 0;
+    return count;
+  }
+
   size_t client_count = 0;
   size_t answered_count = 0;
 };
@@ -69,6 +77,7 @@ TEST_CASE_FIXTURE(Quiet, "a client's commands on one key keep their order while 
   for (const uint64_t seed : seeds) {
     CAPTURE(seed);
     Pipelines it(seed);
+    const size_t led_count = it.CountLedByFirst();
     if (seed % 2 == 1) {
       Call(&it.world, 0, {{{"CLUSTER", "DRAIN", "FOR", "restart"}}});
       it.RunBusyFor(400'000);
@@ -77,6 +86,7 @@ TEST_CASE_FIXTURE(Quiet, "a client's commands on one key keep their order while 
       it.cluster.Suspend(0, 1'500'000);
       it.world.RunFor(1'400'000);
     }
+    CHECK(it.CountLedByFirst() < led_count);
     it.RunBusyFor(600'000);
     it.world.RunFor(2'000'000);
     CHECK(it.answered_count > it.client_count * 30);
