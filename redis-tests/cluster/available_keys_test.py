@@ -4,6 +4,7 @@
 available_keys_test.py --server PATH [unittest's arguments]
 """
 import os
+import signal
 import sys
 import unittest
 
@@ -159,6 +160,27 @@ class Seen(AvailableTest):
         self.assertEqual([self.a.call("FLUSHALL"), self.a.call("FLUSHALL")], ["OK", "OK"])
         self.assertEqual(self.a.call("EXISTS", *CARTS[:10]), 10)
         self.assertEqual(self.cluster.nodes[0].log().count("leave available keys alone"), 1)
+
+
+class Stalled(AvailableTest):
+    def test_a_write_that_was_sent_again_does_not_undo_later_ones(self):
+        keys, stalled = CARTS[:100], self.cluster.nodes[2]
+
+        def set_all(value):
+            for link in (self.a, self.b):
+                link.send(*(("SET", key, value) for key in keys))
+            self.assertEqual({link.read() for link in (self.a, self.b) for _ in keys}, {"OK"})
+
+        set_all("first")
+        stalled.process.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, stalled.process.pid, os.WSTOPPED)
+            set_all("stale")
+            set_all("last")
+        finally:
+            stalled.process.send_signal(signal.SIGCONT)
+        self.until(lambda: all(node.figures("INFO")["available_all_nodes_reached"] == "1" for node in self.cluster.nodes))
+        self.until(lambda: set(self.c.call("MGET", *keys)) == {b"last"})
 
 
 class Full(AvailableTest):

@@ -19,6 +19,7 @@
 #include "node/shard/change_history.h"
 #include "node/shard/former_leads.h"
 #include "node/shard/shared_load.h"
+#include "node/shard/stalls.h"
 #include "node/transfer/partition_state.h"
 
 namespace torc::cluster {
@@ -113,6 +114,7 @@ class SharedNodeState {
   ChangeHistory changes;
   FormerLeads former_leads;
   SharedLoad load;
+  Stalls stalls;
   MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
   MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped
 

@@ -13,6 +13,8 @@ namespace torc {
 void Dispatcher::RunStamped(CommandContext& context, const KeyRef& hint, size_t reply_from) {
   Session& session = context.session;
   const Stamp& stamp = *std::exchange(session.stamp, nullptr);
+  // Any owner takes such a write, which is idempotent. Only the leader has receipts.
+  if (context.command.is_on_available_keys) return Run(context, hint);
   if (const std::string known = services_->cluster->Recall(session, stamp); !known.empty()) {
     if (context.command.Has(kRunsQueue)) session.transaction.reset();
     return context.reply.Raw(known);

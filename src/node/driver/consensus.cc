@@ -36,6 +36,7 @@ MonoUs Consensus::Turn() {
   const auto take = [this](ToConsensus& note, size_t shard) { TakeForNode(note, shard); };
   drivers_.TakeNotes(take);
   const MonoUs now = context_.Mono();
+  context_.shared_state->stalls.NoteTurn(now);
   // A shard's turn must not overtake the node's output.
   if (context_.holds_shards) Drain();
   if (drivers_.StandIn(now) || IsDue(now) || context_.holds_shards) RunNode();

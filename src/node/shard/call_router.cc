@@ -99,10 +99,10 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
   }
   Receipts::Recalled recalled =
       state_->Of(partition).receipts->Recall(partition, stamp, &state_->parts.shard->feed());
-  RouterOf(partition).stamped_.Note(link);
+  state_->Of(partition).stamped.Note(link);
   if (recalled.kind == Kind::kNew) return {};
   if (recalled.kind == Kind::kVoid) {
-    refused_.Note(link);
+    state_->refused.Note(link);
     return EncodedError(std::string(errors::kNotRun) + "its round is over");
   }
   if (recalled.reply.empty()) return std::string(kReplyLost);
@@ -148,7 +148,8 @@ bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
 const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
                                        const Command* unobserved) {
   if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
-    return unobserved == nullptr || (session.forward_round != 0 && available_refused_.Has(session))
+    return unobserved == nullptr ||
+                   (session.forward_round != 0 && state_->available_refused.Has(session))
                ? nullptr
                : state_->available.AdmitsRead(session, *unobserved, key);
   const PartitionId partition = key.partition;
@@ -156,7 +157,7 @@ const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
   const bool is_usual = group.leading && state_->paused.empty() &&
                         !state_->locks.MayBlockReads(partition) &&
                         (state_->cluster_map.distance_us == 0 || group.tail.empty()) &&
-                        (session.forward_round == 0 || !refused_.Has(session)) &&
+                        (session.forward_round == 0 || !state_->refused.Has(session)) &&
                         !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return nullptr;
   session.reads_copy = false;
@@ -211,9 +212,23 @@ Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv 
   if (command.Has(kWrite)) {
     for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
   }
+  return JudgeAvailableRound(session, command, route);
+}
+
+Route CallRouter::JudgeAvailableRound(const Session& session, const Command& command, Route route) {
   if (session.forward_round == 0) return route;
-  if (available_refused_.Has(session)) return Route::RefusedForNow(kBehindRefused);
-  if (route.asks_for_repeat()) available_refused_.Note(session);
+  if (state_->available_refused.Has(session)) return Route::RefusedForNow(kBehindRefused);
+  if (route.is_local() || route.kind == Route::Kind::kAvailable) {
+    const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+    if (state_->Holds(partition) && state_->Of(partition).available_refused.Has(session)) {
+      route = Route::RefusedForNow(kBehindRefused);
+    } else if (command.Has(kWrite) &&
+               stale_links_.Take(session.id, state_->parts.shared_state->stalls,
+                                 state_->parts.now())) {
+      route = Route::RefusedForNow("TRYAGAIN the node has stood still");
+    }
+  }
+  if (route.asks_for_repeat()) state_->available_refused.Note(session);
   return route;
 }
 
@@ -224,7 +239,8 @@ Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv 
   std::optional<int64_t> came_us;
   if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
   if (command.is_on_available_keys) [[unlikely]]
-    return state_->available.JudgeVisitor(session, command, argv, hint);
+    return JudgeAvailableRound(session, command,
+                               state_->available.JudgeVisitor(session, command, argv, hint));
   if (state_->available.in_use()) [[unlikely]] {
     const Route route = JudgeAvailable(session, command, argv, hint);
     if (!route.is_local()) return route;
@@ -255,7 +271,7 @@ Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv 
     const Route route = JudgeElsewhere(session, command, came_us);
     return session.reads_copy ? route : kRetryRoute;
   }
-  if (session.visiting && refused_.Has(session)) [[unlikely]]
+  if (session.visiting && state_->refused.Has(session)) [[unlikely]]
     return SendBack();
   // A command from another shard was admitted by its client's shard.
   if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {

@@ -6,10 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
-#include "node/shard/refused_rounds.h"
 #include "node/shard/shard_metadata.h"
 #include "node/shard/shard_state.h"
 
@@ -21,7 +19,6 @@ class CallRouter final : public ClusterInterface {
  public:
   CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator);
 
-  RefusedRounds& refused() { return refused_; }
   ShardAvailable& available() { return state_->available; }
 
   // What the session has chosen, or else the directives. Links between nodes and clients of
@@ -92,9 +89,6 @@ class CallRouter final : public ClusterInterface {
   bool AdmitLink(const Session& session, std::string_view answer, bool is_local) const override {
     return state_->parts.link_proof->Admits(session.id, answer, is_local);
   }
-  // A term has ended. Its last stamped writes may be lost and sent again, so no command that follows them
-  // on their links may run in the next term.
-  void RefuseStampedRounds() { refused_.Merge(std::exchange(stamped_, {})); }
 
  private:
   bool SlotOfQueue(const Session& session, int* slot) const;
@@ -119,13 +113,13 @@ class CallRouter final : public ClusterInterface {
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
   // The route that returns a command to its client's forwarder, which sends it here again.
   Route SendBack() const;
-  // Of the partition's shard, which the caller must hold.
-  CallRouter& RouterOf(PartitionId partition) const;
   bool IsRoundRefused(const Session& link, PartitionId partition) const;
   // If the command will be sent again, refuses the rest of its round too.
   void NoteRefused(const Session& session);
   // As ShardAvailable::Judge.
   Route JudgeAvailable(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  // Returns `route`, that of a call on available keys, unless the call's round has to be sent again.
+  Route JudgeAvailableRound(const Session& session, const Command& command, Route route);
 
   // --- call_router_former_leads.cc. The Judge functions return a local route if the call may run.
   Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
@@ -139,9 +133,7 @@ class CallRouter final : public ClusterInterface {
   ShardMetadata* metadata_;
   TxnCoordinator* coordinator_;
   std::string redirect_;
-  RefusedRounds stamped_;  // those that have written here since a term last ended
-  RefusedRounds refused_;
-  RefusedRounds available_refused_;  // apart, because available keys do not wait for strong ones
+  StaleLinks stale_links_;
 };
 
 }  // namespace torc::cluster

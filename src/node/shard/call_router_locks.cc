@@ -82,19 +82,17 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   return SendBack();
 }
 
-CallRouter& CallRouter::RouterOf(PartitionId partition) const {
-  return *static_cast<CallRouter*>(state_->Of(partition).parts.shard->services().cluster);
-}
-
 // A shard that is borrowed now may have refused the commands that were sent to it.
 bool CallRouter::IsRoundRefused(const Session& link, PartitionId partition) const {
-  return refused_.Has(link) || (state_->Holds(partition) && RouterOf(partition).refused_.Has(link));
+  return state_->refused.Has(link) ||
+         (state_->Holds(partition) && state_->Of(partition).refused.Has(link));
 }
 
 void CallRouter::NoteRefused(const Session& session) {
   const bool is_forwarded =
       state_->parts.forwards || (session.id.value() & kStandaloneClientBit) != 0;
-  if (session.forward_round != 0 || (session.visiting && is_forwarded)) refused_.Note(session);
+  if (session.forward_round != 0 || (session.visiting && is_forwarded))
+    state_->refused.Note(session);
 }
 
 Route CallRouter::SendBack() const {

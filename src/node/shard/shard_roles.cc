@@ -93,7 +93,8 @@ void ShardGroups::Follow(PartitionId partition) {
         partition,
         EndOfPause(state_, loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
     state_.parts.run_alone([this, partition, loss] { EndListening(partition, loss); });
-    if (!group.tail.empty()) router_.RefuseStampedRounds();
+    // The term's last stamped writes may be lost and sent again: nothing behind them may run first.
+    if (!group.tail.empty()) state_.refused.Merge(std::exchange(state_.stamped, {}));
     group.tail.FailAll([this](GroupWait wait) {
       IsPlanted(DriverBug::kDoubtTakenForSuccess) ? state_.Met(wait) : state_.Failed(wait);
     });

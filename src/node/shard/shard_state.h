@@ -22,6 +22,7 @@
 #include "node/shard/copy_reads.h"
 #include "node/shard/group_tail.h"
 #include "node/shard/paused_partitions.h"
+#include "node/shard/refused_rounds.h"
 #include "node/shard/shard_checkpoint.h"
 #include "node/shard/touched_partitions.h"
 #include "node/shard/unit_codec.h"
@@ -148,6 +149,9 @@ struct ShardState {
   std::atomic<uint64_t> cluster_map_count = 0;
   // Counts changes in who leads what. Across one, two commands for a key may take different ways.
   uint64_t role_changes = 0;
+  RefusedRounds refused;
+  RefusedRounds available_refused;  // apart, because available keys do not wait for strong ones
+  RefusedRounds stamped;            // those that have written here since a term last ended
   ShardAvailable available{this, &cluster_map};
   // Users and libraries that other nodes changed recently. Only the first shard's map is used.
   std::map<std::string, MonoUs, std::less<>> followed_texts;

@@ -130,7 +130,8 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   process.dataset->SetOwner(partition, &to.parts.shard->keyspace());
   // The partition's tracker compares the numbers of its units.
   to.last_number = std::max(to.last_number, from.last_number);
-  target.router_.refused().Merge(groups_->router_.refused());
+  to.refused.Merge(from.refused);
+  to.available_refused.Merge(from.available_refused);
   target.Lead(partition, old_group.term);
   new_group.served = true;
   new_group.committed_index = old_group.committed_index;

@@ -14,9 +14,9 @@ struct Shop : Simulation {
   using Words = std::vector<std::string>;
   using Answer = std::shared_ptr<std::optional<Replies>>;
 
-  explicit Shop(size_t machines = 3)
+  explicit Shop(size_t machines = 3, int64_t partitions = 8)
       : Simulation(1, [=](DriverWorld* made) {
-          Shape{.machines = machines}(made);
+          Shape{.machines = machines, .partitions = partitions}(made);
           made->options.forwards = machines > 3;
           made->options.standalone_port = kSimClientPort + 1;
           made->options.available_prefixes = {"cart:"};
@@ -25,11 +25,11 @@ struct Shop : Simulation {
     Found();
     AwaitSettled();
   }
-  Answer Send(size_t machine, std::vector<Words> commands) {
+  Answer Send(size_t machine, std::vector<Words> commands, bool is_standalone = false) {
     auto answer = std::make_shared<std::optional<Replies>>();
-    REQUIRE(Call(&world, machine, {std::move(commands), [answer](Replies replies) {
-                                     *answer = std::move(replies);
-                                   }}));
+    REQUIRE(Call(&world, machine,
+                 {std::move(commands), [answer](Replies replies) { *answer = std::move(replies); },
+                  is_standalone}));
     return answer;
   }
   Replies Await(const Answer& answer) {
@@ -115,6 +115,45 @@ TEST_CASE_FIXTURE(Quiet, "a forwarded command does not overtake one that has to 
   const Replies later = it.Await(it.Send(0, mixed));
   CHECK_FALSE(has_run(later.at(20)));
   CHECK(has_run(later.at(21)));
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(Quiet,
+                  "a forwarded write that waits at a stalled node does not undo later ones") {
+  Shop it(5, 32);
+  int64_t stall_us = 3'000'000;
+  bool waits_between_shards = false;
+  SUBCASE("in its socket") {}
+  SUBCASE("between its shards") {
+    waits_between_shards = true;
+  }
+  SUBCASE("whose senders still wait") {
+    stall_us = 350'000;
+  }
+  const auto for_all_keys = [&](size_t machine, Shop::Words words) {
+    std::vector<Shop::Words> commands;
+    for (int i = 0; i < 60; ++i) {
+      words[1] = "cart:" + std::to_string(i);
+      commands.push_back(words);
+    }
+    return it.Send(machine, std::move(commands), true);
+  };
+  const auto all_are = [&](const Shop::Answer& answer, const std::string& text) {
+    return std::ranges::count(it.Await(answer), text, &testing::RespValue::text) == 60;
+  };
+  for (const size_t sender : {0, 1, 3, 4}) {
+    CAPTURE(sender);
+    REQUIRE(all_are(for_all_keys(sender, {"SET", "", "first"}), "OK"));
+    if (waits_between_shards) it.cluster.process(2)->HoldUp(sender % 3, stall_us);
+    const Shop::Answer stale = for_all_keys(sender, {"SET", "", "stale"});
+    if (waits_between_shards) it.world.RunFor(10'000);
+    it.cluster.Suspend(2, stall_us);
+    REQUIRE(all_are(stale, "OK"));
+    REQUIRE(all_are(for_all_keys(sender, {"SET", "", "last"}), "OK"));
+    it.world.RunFor(8'000'000);
+    it.AwaitSettled();
+    CHECK(all_are(for_all_keys(sender, {"GET", ""}), "last"));
+  }
   CHECK(it.Finish().violation == "");
 }
 
