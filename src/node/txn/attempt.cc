@@ -58,12 +58,12 @@ uint64_t Attempt::Add(PartitionId partition, Step step, const LockRequest& locks
   return number;
 }
 
-void Attempt::AddForNode(NodeId node, Step step, bool may_be_silent, std::string* answer) {
+void Attempt::AddForNode(NodeId node, Step step, Wait wait, std::string* answer) {
   if (BytesOfWords(step.args) > kTxnBytesMax) {
     bytes_ = SIZE_MAX / 2;
     return;
   }
-  node_calls_[++last_serial_] = {node, may_be_silent, answer, parts_.link->now()};
+  node_calls_[++last_serial_] = {node, wait, answer, parts_.link->now()};
   const auto shard = static_cast<uint32_t>(parts_.link->state().parts.shard->index());
   TxnMessage call{.kind = TxnMessage::Kind::kNodeCall, .id = parts_.id, .serial = last_serial_};
   call.steps.push_back(std::move(step));
@@ -366,9 +366,10 @@ void Attempt::LookAtNodes(MonoUs now) {
   const size_t ended = std::erase_if(node_calls_, [&](const auto& numbered) {
     const NodeCall& call = numbered.second;
     const auto node = std::ranges::find(nodes, call.node.value(), &ClusterNodeView::id);
-    if (node == nodes.end() || node->failed || node->suspect) return true;
+    if (node == nodes.end() || node->failed) return true;
+    if (node->suspect && call.wait != Wait::kUntilFailed) return true;
     const bool is_silent = now >= call.sent_at + kNodeSilenceUs;
-    lacks_answer |= is_silent && !call.may_be_silent;
+    lacks_answer |= is_silent && call.wait != Wait::kUntilSilent;
     return is_silent;
   });
   if (lacks_answer) return Fail(State::kNodeSilent);

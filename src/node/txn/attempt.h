@@ -42,6 +42,8 @@ class Attempt {
     kTooLarge,
     kNodeSilent,
   };
+  // For a node's answer.
+  enum class Wait : uint8_t { kUntilSilent, kUntilSuspected, kUntilFailed };
   struct Parts {
     TxnLink* link = nullptr;
     TxnId id;
@@ -62,8 +64,8 @@ class Attempt {
   // --- While it is idle. `answer` is filled in when it is idle again, and must live until then.
   // Returns the number of the step's effects.
   uint64_t Add(PartitionId partition, Step step, const LockRequest& locks, std::string* answer);
-  // The answer stays empty if the node has failed, or is silent and `may_be_silent`.
-  void AddForNode(NodeId node, Step step, bool may_be_silent, std::string* answer);
+  // The answer stays as it is if the wait ends first. Any other silence fails the attempt.
+  void AddForNode(NodeId node, Step step, Wait wait, std::string* answer);
   // The step's effects do not count.
   void Void(PartitionId partition, uint64_t number);
   // It is long but not stuck, so the client's patience begins anew.
@@ -97,7 +99,7 @@ class Attempt {
   };
   struct NodeCall {
     NodeId node;
-    bool may_be_silent;
+    Wait wait;
     std::string* answer;
     MonoUs sent_at;
   };

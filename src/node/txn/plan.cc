@@ -54,11 +54,11 @@ Stage::~Stage() {
     std::string* const answer = &call_->answers[i];
     if (added.step.op == Step::Op::kAvailable) {
       added.step.number = static_cast<uint64_t>(parts_.client->write_copies);
-      // It stays if the node is suspected meanwhile.
+      // It stays if the wait for the node ends.
       *answer = "-TRYAGAIN A node with available keys of this command does not answer\r\n";
     }
     if (added.node.has_value()) {
-      parts_.attempt->AddForNode(*added.node, std::move(added.step), added.may_be_silent, answer);
+      parts_.attempt->AddForNode(*added.node, std::move(added.step), added.wait, answer);
       continue;
     }
     call_->numbers.emplace_back(
@@ -128,16 +128,19 @@ void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
   const ClusterMap& cluster_map = parts_.state->cluster_map;
   const Step step{
       .op = op, .db = call_->db, .client = parts_.client->id.value(), .args = std::move(args)};
+  using enum Attempt::Wait;
+  Attempt::Wait wait = nodes == Nodes::kAllThatAnswer ? kUntilSilent : kUntilSuspected;
+  // A flush that ran after its reply would remove later writes.
+  if (op == Step::Op::kAvailable) wait = kUntilFailed;
   added_.push_back({.step = step, .node = NodeId(cluster_map.own_id)});
   for (const ClusterNodeView& node : cluster_map.nodes) {
     if (nodes == Nodes::kThis || node.myself || node.failed || node.lacks_transactions) continue;
-    if (node.suspect) {
+    if (node.suspect && wait != kUntilFailed) {
       TxnMessage unawaited{.kind = TxnMessage::Kind::kNodeCall, .steps = {step}};
       PostTxnMessage(parts_.state, {NodeId(node.id), 0}, std::move(unawaited));
       continue;
     }
-    added_.push_back(
-        {.step = step, .node = NodeId(node.id), .may_be_silent = nodes == Nodes::kAllThatAnswer});
+    added_.push_back({.step = step, .node = NodeId(node.id), .wait = wait});
   }
 }
 

@@ -111,7 +111,7 @@ class Stage {
     LockRequest locks{};
     PartitionId partition{};
     std::optional<NodeId> node{};
-    bool may_be_silent = false;
+    Attempt::Wait wait = Attempt::Wait::kUntilSuspected;
   };
   LockMode KeyMode() const {
     return call_->locks_exclusively ? LockMode::kExclusive : LockMode::kShared;

@@ -20,6 +20,7 @@ struct Shop : Simulation {
           made->options.forwards = machines > 3;
           made->options.standalone_port = kSimClientPort + 1;
           made->options.available_prefixes = {"cart:"};
+          made->options.live.available_removable = true;
           for (size_t i = 0; i < 3; ++i) made->machines[i].shard_count = i + 1;
         }) {
     Found();
@@ -153,6 +154,31 @@ TEST_CASE_FIXTURE(Quiet,
     it.world.RunFor(8'000'000);
     it.AwaitSettled();
     CHECK(all_are(for_all_keys(sender, {"GET", ""}), "last"));
+  }
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(Quiet, "a flush waits for a node that is only suspected") {
+  Shop it;
+  const auto await_suspicion = [&] {
+    REQUIRE(it.world.RunUntil([&] {
+      return std::ranges::count(NodeAt(it.world, 0)->Nodes(), MemberState::kSuspect,
+                                &NodeView::state) > 0;
+    }));
+  };
+  REQUIRE(it.Ask(2, {"SET", "cart:1", "v"}).text == "OK");
+  SUBCASE("and succeeds if that wakes") {
+    it.cluster.Suspend(2, 450'000);
+    const Shop::Answer flush = it.Send(0, {{"FLUSHALL"}}, true);
+    await_suspicion();
+    CHECK(it.Await(flush).at(0).text == "OK");
+    CHECK(it.Ask(2, {"EXISTS", "cart:1"}).text == "0");
+  }
+  SUBCASE("and fails with it, because it may still run there") {
+    it.cluster.Suspend(2, 4'000'000);
+    await_suspicion();
+    it.world.RunFor(100'000);
+    CHECK(it.Await(it.Send(0, {{"FLUSHALL"}}, true)).at(0).text.starts_with("TRYAGAIN"));
   }
   CHECK(it.Finish().violation == "");
 }
