@@ -197,7 +197,7 @@ class Full(AvailableTest):
         self.configure("maxmemory", "1mb")
         self.cluster.nodes[0].call("CONFIG", "SET", "maxmemory", 0)
         errors = set()
-        for key in CARTS[:12]:
+        for key in CARTS[36:44]:  # one in each partition
             try:
                 self.a.call("SET", key, "v")
             except ReplyError as error:
