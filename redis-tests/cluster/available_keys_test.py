@@ -164,12 +164,13 @@ class Seen(AvailableTest):
 
 class Stalled(AvailableTest):
     def test_a_write_that_was_sent_again_does_not_undo_later_ones(self):
-        keys, stalled = CARTS[:100], self.cluster.nodes[2]
+        keys, stalled, together = CARTS[:100], self.cluster.nodes[2], self.link(self.cluster.nodes[0])
 
         def set_all(value):
+            together.send(("MSET", *(word for key in keys for word in (key, value))))
             for link in (self.a, self.b):
                 link.send(*(("SET", key, value) for key in keys))
-            self.assertEqual({link.read() for link in (self.a, self.b) for _ in keys}, {"OK"})
+            self.assertEqual({together.read(), *(link.read() for link in (self.a, self.b) for _ in keys)}, {"OK"})
 
         set_all("first")
         stalled.process.send_signal(signal.SIGSTOP)

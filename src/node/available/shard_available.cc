@@ -339,7 +339,7 @@ std::string ShardAvailable::Serve(const Step& step) {
   const Command* const command = CommandOf(*state_.parts.commands, argv);
   if (command == nullptr || !in_use()) return EncodedError(kModeChanges);
   if (state_.parts.available->is_broken()) return EncodedError(kNotWritten);
-  const auto copies = static_cast<WriteCopies>(step.number);
+  const WriteCopies copies = step.copies();
   if (IsFlush(command->full_name)) {
     const auto slot = std::clamp<int64_t>(ParseInt64(argv.back()).value_or(0), 0, kSlotCount);
     const auto any = [](PartitionId /*partition*/) { return true; };

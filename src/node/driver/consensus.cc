@@ -26,6 +26,14 @@ constexpr int64_t kLeaveLookUs = 5'000;
 // After that it keeps redirecting clients, until none has come for this long.
 constexpr int64_t kStayUs = 200'000;
 
+bool HasLostTouch(const ClusterMap& before, const ClusterMap& after) {
+  return std::ranges::any_of(after.nodes, [&](const ClusterNodeView& node) {
+    if (!node.suspect && !node.failed) return false;
+    const auto was = std::ranges::find(before.nodes, node.id, &ClusterNodeView::id);
+    return was != before.nodes.end() && !was->suspect && !was->failed;
+  });
+}
+
 }  // namespace
 
 Consensus::Consensus(ConsensusParts parts) : context_(std::move(parts)) {
@@ -315,6 +323,8 @@ void Consensus::Publish(ClusterMap cluster_map) {
   cluster_map.master_names = context_.settings.cluster.master_names;
   cluster_map.policy = context_.available->orders().policy;
   if (!cluster_map.founded) cluster_map.claims = claims_;
+  if (HasLostTouch(context_.cluster_map, cluster_map))
+    context_.shared_state->stalls.NoteCut(context_.Mono());
   for (const std::string& news : NewsOf(context_.cluster_map, cluster_map)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
   }

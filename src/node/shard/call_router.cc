@@ -225,7 +225,7 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     } else if (command.Has(kWrite) &&
                stale_links_.Take(session.id, state_->parts.shared_state->stalls,
                                  state_->parts.now())) {
-      route = Route::RefusedForNow("TRYAGAIN the node has stood still");
+      route = Route::RefusedForNow("TRYAGAIN the node has been out of touch");
     }
   }
   if (route.asks_for_repeat()) state_->available_refused.Note(session);

@@ -1,11 +1,13 @@
 #pragma once
 
-// What a node finds in its sockets after a stall may be stale: the senders may have taken it for failed,
-// and have gone on with other nodes. Terms fence such a write of a strong key. One of an available key
-// would undo later writes, so each link is refused once. A sender that still waits sends it again.
+// What waits at a node while that is stalled or cut off may be stale: the senders may have taken it for
+// failed, and have gone on with other nodes. Terms fence such a write of a strong key. One of an available
+// key would undo later writes, so each link is refused once, and so is each step of a coordinator that
+// has not heard of the stall (node/txn/node_calls.cc). A sender that still waits sends it again.
 
 #include <absl/container/flat_hash_set.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 
@@ -24,10 +26,18 @@ class Stalls {
     began_.store(LastBegan(now), std::memory_order_relaxed);
     turned_.store(now, std::memory_order_release);
   }
+  // The node has lost touch with another. If it is cut off, that comes before others declare it dead.
+  void NoteCut(MonoUs now) { began_.store(now, std::memory_order_relaxed); }
   // Any thread, also one that wakes before the node's.
   MonoUs LastBegan(MonoUs now) const {
     const MonoUs turned = turned_.load(std::memory_order_acquire);
-    return now >= turned + kStallUs ? turned : began_.load(std::memory_order_relaxed);
+    const MonoUs began = began_.load(std::memory_order_relaxed);
+    return now >= turned + kStallUs ? std::max(turned, began) : began;
+  }
+  // For other nodes: a number of at most 56 bits, above kUnknown.
+  static constexpr uint64_t kUnknown = 1;
+  uint64_t NameOfLast(MonoUs now) const {
+    return static_cast<uint64_t>(LastBegan(now).value()) % (uint64_t{1} << 55) + kUnknown + 1;
   }
 
  private:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
 
@@ -59,15 +60,37 @@ uint64_t Attempt::Add(PartitionId partition, Step step, const LockRequest& locks
 }
 
 void Attempt::AddForNode(NodeId node, Step step, Wait wait, std::string* answer) {
-  if (BytesOfWords(step.args) > kTxnBytesMax) {
+  CallNode({node, wait, answer, std::move(step)});
+}
+
+void Attempt::AddForOwner(int slot, Step step, std::string* answer) {
+  // A node that is only suspected might run it after the next one, and after later writes.
+  CallNode({OwnerOf(slot), Wait::kUntilFailed, answer, std::move(step), slot});
+}
+
+NodeId Attempt::OwnerOf(int slot) const {
+  const ShardState& state = parts_.link->state();
+  const std::optional<uint16_t> owner = state.available.OwnerElsewhere(slot);
+  return NodeId(owner ? state.cluster_map.nodes[*owner].id : state.cluster_map.own_id);
+}
+
+void Attempt::CallNode(NodeCall call) {
+  if (BytesOfWords(call.step.args) > kTxnBytesMax) {
     bytes_ = SIZE_MAX / 2;
     return;
   }
-  node_calls_[++last_serial_] = {node, wait, answer, parts_.link->now()};
-  const auto shard = static_cast<uint32_t>(parts_.link->state().parts.shard->index());
-  TxnMessage call{.kind = TxnMessage::Kind::kNodeCall, .id = parts_.id, .serial = last_serial_};
-  call.steps.push_back(std::move(step));
-  parts_.link->Send({node, shard}, std::move(call));
+  const ShardState& state = parts_.link->state();
+  const ShardAddress to{call.node, static_cast<uint32_t>(state.parts.shard->index())};
+  TxnMessage message{
+      .kind = TxnMessage::Kind::kNodeCall, .id = parts_.id, .serial = ++last_serial_};
+  if (call.step.op == Step::Op::kAvailable && call.node.value() != state.cluster_map.own_id) {
+    message.steps.emplace_back(call.step).set_stall(parts_.link->LastStallOf(call.node));
+  } else {
+    message.steps.push_back(std::exchange(call.step, {}));
+  }
+  call.sent_at = parts_.link->now();
+  node_calls_.emplace(last_serial_, std::move(call));
+  parts_.link->Send(to, std::move(message));
 }
 
 void Attempt::Void(PartitionId partition, uint64_t number) {
@@ -181,17 +204,30 @@ void Attempt::LockNext() {
 void Attempt::Receive(TxnMessage&& message) {
   if (state_ == State::kDeciding) return TakeDecision(message);
   if (state_ != State::kRunning) return;
-  if (message.kind == TxnMessage::Kind::kNodeAnswer) {
-    const auto call = node_calls_.extract(message.serial);
-    if (call.empty()) return;
-    if (!message.answers.empty()) *call.mapped().answer = std::move(message.answers[0]);
-    return EndRound();
-  }
+  if (message.kind == TxnMessage::Kind::kNodeAnswer) return TakeNodeAnswer(&message);
   const auto found = parties_.find(message.partition);
   if (found == parties_.end() || found->second.awaited == 0) return;
   found->second.heard_at = parts_.link->now();
   if (message.kind == TxnMessage::Kind::kAnswer && message.serial == found->second.awaited) {
     TakeAnswer(&message, &found->second);
+  }
+}
+
+void Attempt::TakeNodeAnswer(TxnMessage* message) {
+  auto call = node_calls_.find(message->serial);
+  if (call == node_calls_.end()) return;
+  if (message->verdict != TxnMessage::Verdict::kLost || message->answers.empty()) {
+    if (!message->answers.empty()) *call->second.answer = std::move(message->answers[0]);
+    node_calls_.erase(call);
+    return EndRound();
+  }
+  // It has refused the later steps too, which must stay in their order.
+  const NodeId node = call->second.node;
+  parts_.link->LastStallOf(node) = ParseUint64(message->answers[0]).value_or(Stalls::kUnknown);
+  for (const uint64_t last = last_serial_; call != node_calls_.end() && call->first <= last;) {
+    const auto each = call++;
+    if (each->second.node == node && each->second.step.op == Step::Op::kAvailable)
+      CallNode(std::move(node_calls_.extract(each).mapped()));
   }
 }
 
@@ -363,16 +399,25 @@ void Attempt::Look() {
 void Attempt::LookAtNodes(MonoUs now) {
   const std::vector<ClusterNodeView>& nodes = parts_.link->state().cluster_map.nodes;
   bool lacks_answer = false;
-  const size_t ended = std::erase_if(node_calls_, [&](const auto& numbered) {
-    const NodeCall& call = numbered.second;
+  std::vector<NodeCall> for_others;
+  size_t ended = 0;
+  for (auto next = node_calls_.begin(); next != node_calls_.end();) {
+    NodeCall& call = next->second;
     const auto node = std::ranges::find(nodes, call.node.value(), &ClusterNodeView::id);
-    if (node == nodes.end() || node->failed) return true;
-    if (node->suspect && call.wait != Wait::kUntilFailed) return true;
-    const bool is_silent = now >= call.sent_at + kNodeSilenceUs;
-    lacks_answer |= is_silent && call.wait != Wait::kUntilSilent;
-    return is_silent;
-  });
+    const bool is_gone =
+        node == nodes.end() || node->failed || (node->suspect && call.wait != Wait::kUntilFailed);
+    if (!is_gone && now < call.sent_at + kNodeSilenceUs) {
+      ++next;
+      continue;
+    }
+    lacks_answer |= !is_gone && call.wait != Wait::kUntilSilent;
+    if (call.slot != kNoSlot && call.step.op == Step::Op::kAvailable)
+      for_others.push_back(std::move(call));
+    next = node_calls_.erase(next);
+    ++ended;
+  }
   if (lacks_answer) return Fail(State::kNodeSilent);
+  for (NodeCall& call : for_others) AddForOwner(call.slot, std::move(call.step), call.answer);
   if (ended > 0) EndRound();
 }
 

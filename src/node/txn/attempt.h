@@ -42,7 +42,7 @@ class Attempt {
     kTooLarge,
     kNodeSilent,
   };
-  // For a node's answer.
+  // What ends the wait for a node's answer. Each includes those behind it.
   enum class Wait : uint8_t { kUntilSilent, kUntilSuspected, kUntilFailed };
   struct Parts {
     TxnLink* link = nullptr;
@@ -66,6 +66,8 @@ class Attempt {
   uint64_t Add(PartitionId partition, Step step, const LockRequest& locks, std::string* answer);
   // The answer stays as it is if the wait ends first. Any other silence fails the attempt.
   void AddForNode(NodeId node, Step step, Wait wait, std::string* answer);
+  // An idempotent step on available keys of that slot. If its node fails, another owner gets it.
+  void AddForOwner(int slot, Step step, std::string* answer);
   // The step's effects do not count.
   void Void(PartitionId partition, uint64_t number);
   // It is long but not stuck, so the client's patience begins anew.
@@ -101,7 +103,9 @@ class Attempt {
     NodeId node;
     Wait wait;
     std::string* answer;
-    MonoUs sent_at;
+    Step step;
+    int slot = kNoSlot;  // any owner of which may answer
+    MonoUs sent_at{};
   };
 
   // False if the attempt has failed.
@@ -111,6 +115,9 @@ class Attempt {
   std::optional<PartitionId> ChooseSecondary() const;
   void RequestSecondary();
   void LockNext();
+  NodeId OwnerOf(int slot) const;
+  void CallNode(NodeCall call);
+  void TakeNodeAnswer(TxnMessage* message);
   void TakeAnswer(TxnMessage* message, Party* party);
   void EndRound();
   void Decide();

@@ -100,7 +100,9 @@ bool FlushesAvailable(Stage& stage) {
   int64_t slot = stage.answers().empty() ? 0 : kSlotCount;
   for (const std::string& next : stage.answers()) slot = std::min(slot, IntegerOf(next));
   if (slot == kSlotCount) return false;
-  stage.OnNodes(Stage::Nodes::kAll, Step::Op::kAvailable, {stage.name(), std::to_string(slot)});
+  // A suspected node that ran it after the reply would remove later writes.
+  stage.OnNodes(Stage::Nodes::kAllButFailed, Step::Op::kAvailable,
+                {stage.name(), std::to_string(slot)});
   stage.NoteProgress();
   --stage.call().stage;
   return true;

@@ -133,6 +133,20 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
   }
 }
 
+// Whether the step was sent before this node's last stall. If its sender still waits, it sends it again.
+bool RefusesAsStale(TxnLink* link, const TxnMessage& call) {
+  const Step& step = call.steps[0];
+  if (step.op != Step::Op::kAvailable || step.stall() == 0) return false;
+  const uint64_t stall = link->state().parts.shared_state->stalls.NameOfLast(link->now());
+  if (step.stall() == stall) return false;
+  link->Send(call.from, {.kind = TxnMessage::Kind::kNodeAnswer,
+                         .id = call.id,
+                         .serial = call.serial,
+                         .verdict = TxnMessage::Verdict::kLost,
+                         .answers = {std::to_string(stall)}});
+  return true;
+}
+
 }  // namespace
 
 bool NodeCallNeedsAll(const TxnMessage& message) {
@@ -151,7 +165,7 @@ void ServeNodeCall(TxnLink* link, const TxnMessage& message) {
                  Audience::kStandalone);
   }
   if (message.kind > TxnMessage::Kind::kEvents) link->state().listeners->Receive(message);
-  if (message.steps.empty()) return;
+  if (message.steps.empty() || RefusesAsStale(link, message)) return;
   if (message.steps[0].op == Step::Op::kListen)
     link->state().listeners->Listen(message.from.node, message.steps[0]);
   std::string answer = AnswerToNodeStep(link->state(), message.steps[0]);

@@ -57,13 +57,15 @@ Stage::~Stage() {
       // It stays if the wait for the node ends.
       *answer = "-TRYAGAIN A node with available keys of this command does not answer\r\n";
     }
-    if (added.node.has_value()) {
+    if (added.available_slot != kNoSlot) {
+      parts_.attempt->AddForOwner(added.available_slot, std::move(added.step), answer);
+    } else if (added.node.has_value()) {
       parts_.attempt->AddForNode(*added.node, std::move(added.step), added.wait, answer);
-      continue;
+    } else {
+      call_->numbers.emplace_back(
+          added.partition,
+          parts_.attempt->Add(added.partition, std::move(added.step), added.locks, answer));
     }
-    call_->numbers.emplace_back(
-        added.partition,
-        parts_.attempt->Add(added.partition, std::move(added.step), added.locks, answer));
   }
 }
 
@@ -90,12 +92,12 @@ Step& Stage::Ask(DbIndex db, Words args) {
   TORC_CHECK(command != nullptr, "a plan asks for commands that exist");
   const ShardAvailable& available = parts_.state->available;
   if (has_available_keys() && !available.AreAllStrong(db, *command, words)) {
-    const ClusterMap& cluster_map = parts_.state->cluster_map;
-    const auto owner =
-        available.OwnerElsewhere(KeySlot(KeysOfCall(*command, db, words)[0].text).value());
     // After a read of several copies it is this node that has what they have.
-    const bool has_fetched = ReadsSeveral(*parts_.client, *command);
-    added.node = NodeId(owner && !has_fetched ? cluster_map.nodes[*owner].id : cluster_map.own_id);
+    if (ReadsSeveral(*parts_.client, *command)) {
+      added.node = NodeId(parts_.state->cluster_map.own_id);
+    } else {
+      added.available_slot = KeySlot(KeysOfCall(*command, db, words)[0].text).value();
+    }
     added.step.op = Step::Op::kAvailable;
     return added_.emplace_back(std::move(added)).step;
   }
@@ -130,8 +132,7 @@ void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
       .op = op, .db = call_->db, .client = parts_.client->id.value(), .args = std::move(args)};
   using enum Attempt::Wait;
   Attempt::Wait wait = nodes == Nodes::kAllThatAnswer ? kUntilSilent : kUntilSuspected;
-  // A flush that ran after its reply would remove later writes.
-  if (op == Step::Op::kAvailable) wait = kUntilFailed;
+  if (nodes == Nodes::kAllButFailed) wait = kUntilFailed;
   added_.push_back({.step = step, .node = NodeId(cluster_map.own_id)});
   for (const ClusterNodeView& node : cluster_map.nodes) {
     if (nodes == Nodes::kThis || node.myself || node.failed || node.lacks_transactions) continue;

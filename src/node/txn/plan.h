@@ -78,7 +78,8 @@ class Stage {
   void AskForClient(Words args) { Ask(std::move(args)).protocol = call_->protocol; }
   void OnKey(Step::Op op, DbIndex db, Words args);
   void OnPartition(Step::Op op, size_t partition, Words args);
-  enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer };
+  // kAll does not wait for a suspected node.
+  enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllButFailed };
   void OnNodes(Nodes nodes, Step::Op op, Words args);
   // No step follows those of this stage.
   void IsLast() { call_->is_last_stage = true; }
@@ -111,6 +112,7 @@ class Stage {
     LockRequest locks{};
     PartitionId partition{};
     std::optional<NodeId> node{};
+    int available_slot = kNoSlot;  // for any owner of it
     Attempt::Wait wait = Attempt::Wait::kUntilSuspected;
   };
   LockMode KeyMode() const {

@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "node/shard/shard_state.h"
+#include "node/shard/stalls.h"
 #include "node/txn/txn_message.h"
 
 namespace torc::cluster {
@@ -40,6 +42,11 @@ class TxnLink {
   // What the reply to a client's commands since the last call has to wait for.
   uint64_t EndRun() { return end_run_(); }
 
+  // That node's Stalls::NameOfLast, as it has last told it.
+  uint64_t& LastStallOf(NodeId node) {
+    return last_stalls_.try_emplace(node, Stalls::kUnknown).first->second;
+  }
+
   bool is_idle() const { return inbox_.empty() && held_.empty(); }
   std::vector<TxnMessage>& inbox() { return inbox_; }
   const std::vector<TxnMessage>& inbox() const { return inbox_; }
@@ -58,6 +65,7 @@ class TxnLink {
   std::function<uint64_t()> end_run_;
   std::vector<Held> held_;
   std::vector<TxnMessage> inbox_;
+  std::map<NodeId, uint64_t> last_stalls_;
 };
 
 // The same as TxnLink::Send, always by way of the consensus thread, which wakes the receiver: for a

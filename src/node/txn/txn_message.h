@@ -106,10 +106,14 @@ struct Step {
     // --- For a node
     kDropIndexes,  // args: FLUSHDB or FLUSHALL
     // args: a command on available keys, whose reply is the answer; or FLUSHDB or FLUSHALL and a
-    // slot, answered by the slot to go on with. The number is a WriteCopies
+    // slot, answered by the slot to go on with. The number has `copies` and `stall`
     kAvailable,
   };
   bool is_of_interest() const { return op >= Op::kWatch && op <= Op::kAwait; }
+  WriteCopies copies() const { return static_cast<WriteCopies>(number & UINT8_MAX); }
+  // The receiver's last stall as far as the sender knows (node/shard/stalls.h). 0: it is not checked.
+  uint64_t stall() const { return number >> 8; }
+  void set_stall(uint64_t name) { number = name << 8 | (number & UINT8_MAX); }
   Op op = Op::kCommand;
   DbIndex db{};
   uint8_t protocol = 2;
@@ -148,7 +152,7 @@ struct TxnMessage {
     kRedirected,  // serial: a client; answers: the keys of an invalidation for it
     // --- To the coordinator
     kAnswer,      // to kRun, kPrepare and kDecide
-    kNodeAnswer,  // serial: of the kNodeCall
+    kNodeAnswer,  // serial: of the kNodeCall. kLost: it has not run; answers: Step::stall
     kWaiting,     // to kKeep: the request waits for locks
     kWake,        // id: an interest whose key has changed. If it is unknown, the answer is kDrop
     // --- About the lease of a hot key (node/leases/). steps[0]: its database, and the key as args[0]

@@ -27,5 +27,17 @@ TEST_CASE("each link is stale once after a stall, whichever thread wakes first")
   CHECK_FALSE(take(3));
 }
 
+TEST_CASE("a cut counts as a stall, also in a turn that is long itself") {
+  Stalls stalls;
+  StaleLinks links;
+  const MonoUs turn(5'000'000);
+  stalls.NoteTurn(turn);
+  stalls.NoteCut(turn + 10);
+  CHECK(stalls.LastBegan(turn + 20) == turn + 10);
+  CHECK(stalls.LastBegan(turn + Stalls::kStallUs) == turn + 10);
+  CHECK(links.Take(ClientId(1), stalls, turn + 20));
+  CHECK_FALSE(links.Take(ClientId(1), stalls, turn + 30));
+}
+
 }  // namespace
 }  // namespace torc::cluster

@@ -13,6 +13,7 @@ namespace {
 struct Shop : Simulation {
   using Words = std::vector<std::string>;
   using Answer = std::shared_ptr<std::optional<Replies>>;
+  static constexpr int kKeys = 60;
 
   explicit Shop(size_t machines = 3, int64_t partitions = 8)
       : Simulation(1, [=](DriverWorld* made) {
@@ -39,6 +40,25 @@ struct Shop : Simulation {
   }
   testing::RespValue Ask(size_t machine, Words words) {
     return Await(Send(machine, {std::move(words)})).at(0);
+  }
+  // On the standalone port, with each key in the place of the second word.
+  Answer ForAllKeys(size_t machine, Words words) {
+    std::vector<Words> commands;
+    for (int i = 0; i < kKeys; ++i) {
+      words[1] = "cart:" + std::to_string(i);
+      commands.push_back(words);
+    }
+    return Send(machine, std::move(commands), true);
+  }
+  bool AllAre(const Answer& answer, const std::string& text) {
+    return std::ranges::count(Await(answer), text, &testing::RespValue::text) == kKeys;
+  }
+  // Whether a write of all keys is what they show when the faults are over.
+  bool KeepsNextWrite(size_t machine) {
+    REQUIRE(AllAre(ForAllKeys(machine, {"SET", "", "last"}), "OK"));
+    world.RunFor(8'000'000);
+    AwaitSettled();
+    return AllAre(ForAllKeys(machine, {"GET", ""}), "last");
   }
   // Nothing comes back from the others.
   void RestartAlone(size_t machine, int64_t for_us) {
@@ -131,30 +151,68 @@ TEST_CASE_FIXTURE(Quiet,
   SUBCASE("whose senders still wait") {
     stall_us = 350'000;
   }
-  const auto for_all_keys = [&](size_t machine, Shop::Words words) {
-    std::vector<Shop::Words> commands;
-    for (int i = 0; i < 60; ++i) {
-      words[1] = "cart:" + std::to_string(i);
-      commands.push_back(words);
-    }
-    return it.Send(machine, std::move(commands), true);
-  };
-  const auto all_are = [&](const Shop::Answer& answer, const std::string& text) {
-    return std::ranges::count(it.Await(answer), text, &testing::RespValue::text) == 60;
-  };
   for (const size_t sender : {0, 1, 3, 4}) {
     CAPTURE(sender);
-    REQUIRE(all_are(for_all_keys(sender, {"SET", "", "first"}), "OK"));
+    REQUIRE(it.AllAre(it.ForAllKeys(sender, {"SET", "", "first"}), "OK"));
     if (waits_between_shards) it.cluster.process(2)->HoldUp(sender % 3, stall_us);
-    const Shop::Answer stale = for_all_keys(sender, {"SET", "", "stale"});
+    const Shop::Answer stale = it.ForAllKeys(sender, {"SET", "", "stale"});
     if (waits_between_shards) it.world.RunFor(10'000);
     it.cluster.Suspend(2, stall_us);
-    REQUIRE(all_are(stale, "OK"));
-    REQUIRE(all_are(for_all_keys(sender, {"SET", "", "last"}), "OK"));
-    it.world.RunFor(8'000'000);
-    it.AwaitSettled();
-    CHECK(all_are(for_all_keys(sender, {"GET", ""}), "last"));
+    REQUIRE(it.AllAre(stale, "OK"));
+    CHECK(it.KeepsNextWrite(sender));
   }
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(
+    Quiet, "a forwarded write that waits at a node that is cut off does not undo later ones") {
+  Shop it(5, 32);
+  int64_t cut_us = 2'000'000;
+  bool is_paused = true;
+  SUBCASE("until the cut is over") {}
+  SUBCASE("while the cut lasts") {
+    cut_us = 5'000'000;
+  }
+  SUBCASE("for a busy shard") {
+    is_paused = false;
+  }
+  for (const size_t sender : {0, 1, 3, 4}) {
+    CAPTURE(sender);
+    REQUIRE(it.AllAre(it.ForAllKeys(sender, {"SET", "", "first"}), "OK"));
+    if (is_paused) REQUIRE(it.Ask(2, {"CLIENT", "PAUSE", "3000", "WRITE"}).text == "OK");
+    if (!is_paused) it.cluster.process(2)->HoldUp(sender % 3, 3'000'000);
+    const Shop::Answer stale = it.ForAllKeys(sender, {"SET", "", "stale"});
+    it.world.RunFor(10'000);
+    it.cluster.Isolate(2, cut_us);
+    REQUIRE(it.AllAre(stale, "OK"));
+    CHECK(it.KeepsNextWrite(sender));
+  }
+  CHECK(it.Finish().violation == "");
+}
+
+TEST_CASE_FIXTURE(Quiet, "a command over several slots goes on when an owner fails") {
+  Shop it(5, 32);
+  Shop::Words set = {"MSET"};
+  Shop::Words get = {"MGET"};
+  for (int i = 0; i < Shop::kKeys; ++i) {
+    get.push_back("cart:" + std::to_string(i));
+    set.insert(set.end(), {get.back(), "overwritten", get.back(), "stale"});
+  }
+  REQUIRE(it.Await(it.Send(0, {set}, true)).at(0).text == "OK");
+  it.cluster.Suspend(2, 3'000'000);
+  SUBCASE("MSET") {
+    CHECK(it.Await(it.Send(0, {set}, true)).at(0).text == "OK");
+    CHECK(it.AllAre(it.ForAllKeys(0, {"GET", ""}), "stale"));
+  }
+  SUBCASE("MGET") {
+    const testing::RespValue values = it.Await(it.Send(0, {get}, true)).at(0);
+    CHECK(std::ranges::count(values.items, "stale", &testing::RespValue::text) == Shop::kKeys);
+  }
+  SUBCASE("DEL") {
+    get[0] = "DEL";
+    CHECK(it.Await(it.Send(0, {get}, true)).at(0).integer == Shop::kKeys);
+  }
+  CHECK(it.KeepsNextWrite(0));
   CHECK(it.Finish().violation == "");
 }
 
@@ -174,7 +232,7 @@ TEST_CASE_FIXTURE(Quiet, "a flush waits for a node that is only suspected") {
     CHECK(it.Await(flush).at(0).text == "OK");
     CHECK(it.Ask(2, {"EXISTS", "cart:1"}).text == "0");
   }
-  SUBCASE("and fails with it, because it may still run there") {
+  SUBCASE("and fails with it") {
     it.cluster.Suspend(2, 4'000'000);
     await_suspicion();
     it.world.RunFor(100'000);
