@@ -105,12 +105,13 @@ void CoordinatedCommand::BeginAttempt() {
                                                       .holds_locks = !only_looks,
                                                       .copies = copies_,
                                                       .silence_us = silence_us_});
-  program_ = std::make_unique<TxnProgram>(TxnProgram::Parts{
-      .stage = {&parts_->link->state(), parts_->scratch, attempt_.get(), client_, parts_->rng},
-      .link = parts_->link,
-      .table = parts_->table,
-      .guesses = parts_->guesses,
-      .request = &request_});
+  program_ = std::make_unique<TxnProgram>(
+      TxnProgram::Parts{.stage = {&parts_->link->state(), parts_->scratch, attempt_.get(), client_,
+                                  parts_->rng, &removed_},
+                        .link = parts_->link,
+                        .table = parts_->table,
+                        .guesses = parts_->guesses,
+                        .request = &request_});
 }
 
 void CoordinatedCommand::EndAttempt() {

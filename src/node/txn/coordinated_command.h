@@ -75,6 +75,7 @@ class CoordinatedCommand {
   WriteCopies copies_;
   TxnRequest request_;
   KnownLocks known_;
+  std::optional<int64_t> removed_;    // Stage::removed
   std::unique_ptr<Attempt> attempt_;  // null: the next begins at `due_`
   std::unique_ptr<TxnProgram> program_;
   bool has_conflicted_ = false;

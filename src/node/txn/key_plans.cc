@@ -2,6 +2,7 @@
 // and their kin are split by key. Any other runs on the coordinator, over copies of its values.
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "base/text.h"
@@ -67,13 +68,33 @@ void PlanGetMany(Stage& stage) {
   stage.Reply(std::move(reply));
 }
 
+// False if the call has no key of that mode.
+bool AskForKeysThatAre(KeyMode mode, Stage& stage) {
+  const Call& call = stage.call();
+  bool has_asked = false;
+  for (const std::string_view key : stage.argv().subspan(1)) {
+    const std::array<std::string_view, 2> one = {call.args[0], key};
+    const bool is_strong = stage.state().available.AreAllStrong(call.db, *call.command, one);
+    if (is_strong != (mode == KeyMode::kStrong)) continue;
+    stage.AskForClient({one.begin(), one.end()});
+    has_asked = true;
+  }
+  return has_asked;
+}
+
 void PlanSum(Stage& stage) {
-  if (SendsWhole(stage)) return;
-  if (stage.number() == 0) return AskForEachKey(stage);
-  if (stage.PassesOnError()) return;
+  if (SendsWhole(stage) || stage.PassesOnError()) return;
   int64_t sum = 0;
   for (const std::string& one : stage.answers()) sum += IntegerOf(one);
-  stage.ReplyInteger(sum);
+  std::optional<int64_t>& removed = stage.removed();
+  if (stage.call().is_last_stage) return stage.ReplyInteger(sum + removed.value_or(0));
+  if (!stage.call().command->Has(kWrite) || !(removed || stage.has_available_keys()))
+    return AskForEachKey(stage);
+  // Available keys stay removed if the attempt fails. So they come before any lock, and only once.
+  if (stage.number() > 0) removed = sum;
+  if (!removed && AskForKeysThatAre(KeyMode::kAvailable, stage)) return;
+  AskForKeysThatAre(KeyMode::kStrong, stage) ? EndsWith(stage, {})
+                                             : stage.ReplyInteger(removed.value_or(0));
 }
 
 void AskToSetEach(Stage& stage) {

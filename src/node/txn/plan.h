@@ -49,6 +49,7 @@ class Stage {
     Attempt* attempt = nullptr;
     const Session* client = nullptr;
     Rng* rng = nullptr;
+    std::optional<int64_t>* removed = nullptr;
   };
   Stage(const Parts& parts, Call* call);
   // Hands the steps to the attempt.
@@ -67,6 +68,8 @@ class Stage {
   Rng& rng() const { return *parts_.rng; }
   PartitionId PartitionOf(std::string_view key) const;
   bool has_available_keys();
+  // How many available keys the command has removed, in this attempt or an earlier one.
+  std::optional<int64_t>& removed() const { return *parts_.removed; }
   size_t partition_count() const { return parts_.state->groups.size(); }
 
   // --- Steps. A returned step may be changed until the next is added.

@@ -216,6 +216,23 @@ TEST_CASE_FIXTURE(Quiet, "a command over several slots goes on when an owner fai
   CHECK(it.Finish().violation == "");
 }
 
+TEST_CASE_FIXTURE(Quiet, "a DEL that waits for the locks of strong keys counts all keys") {
+  Shop it;
+  Shop::Words set = {"MSET"};
+  Shop::Words remove = {"DEL"};
+  for (int i = 0; i < Shop::kKeys; ++i) {
+    set.insert(set.end(), {std::to_string(i), "v"});
+    remove.insert(remove.end(), {std::to_string(i), "cart:" + std::to_string(i)});
+  }
+  REQUIRE(it.AllAre(it.ForAllKeys(0, {"SET", "", "v"}), "OK"));
+  const Shop::Answer others = it.Send(1, std::vector(30, set), true);
+  REQUIRE(it.Await(it.Send(2, {set}, true)).at(0).text == "OK");
+  CHECK(it.Await(it.Send(0, {remove}, true)).at(0).integer == 2 * Shop::kKeys);
+  CHECK(it.cluster.process(0)->shared_state().transaction_conflicts > 0);
+  it.Await(others);
+  CHECK(it.Finish().violation == "");
+}
+
 TEST_CASE_FIXTURE(Quiet, "a flush waits for a node that is only suspected") {
   Shop it;
   const auto await_suspicion = [&] {
