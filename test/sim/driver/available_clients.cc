@@ -10,6 +10,8 @@ namespace {
 constexpr int64_t kBetweenAvailableCallsUsMax = 70'000;
 constexpr size_t kCounterDigits = 24;  // of two bits each
 constexpr uint64_t kKeysOfKind = 4;
+// More than the nodes' wall clocks differ, which choose among concurrent values.
+constexpr int64_t kBetweenSetsUs = 450'000;
 
 bool IsHashKey(const std::string& key) {
   return key.starts_with("cart:hash");
@@ -30,6 +32,7 @@ void AvailableClients::Start() {
     if (choice == 4) Remove();
     if (choice == 5 || choice == 6) Disturb();
     if (choice > 6) Increment();
+    if (choice % 2 == 0) SetTwice();
     Start();
   });
 }
@@ -54,6 +57,28 @@ void AvailableClients::Send(Words words, Attempt* attempt) {
             },
         .is_standalone = attempt->may_be_forwarded,
         .patience_us = 3'000'000});
+}
+
+void AvailableClients::Set(const std::string& key, const char* value,
+                           std::function<void(Attempt)> then) {
+  Rng& rng = world_->rng;
+  Words words = {"SET", key, value};
+  if (rng.Chance(0.4)) words = {"MSET", key, value, "cart:text0", value};
+  const auto answer = [then = std::move(then), began = world_->now()](const Replies& replies) {
+    if (!replies.empty() && replies[0].text == "OK")
+      then({.began = began, .is_acknowledged = true});
+  };
+  Call(world_, rng.Below(world_->machines.size()),
+       {.commands = {std::move(words)}, .answer = answer, .is_standalone = true});
+}
+
+void AvailableClients::SetTwice() {
+  const std::string key = "cart:twice" + std::to_string(++serial_);
+  Set(key, "first", [this, key](Attempt /*first*/) {
+    world_->After(kBetweenSetsUs, [this, key] {
+      if (!is_stopped_) Set(key, "second", [this, key](Attempt it) { second_writes_[key] = it; });
+    });
+  });
 }
 
 // Now and then with so many others before it that the key is busy for some turns.
@@ -124,6 +149,9 @@ std::string AvailableClients::Check(const Words& read, const testing::RespValue&
                std::to_string(times) + " times";
     }
   }
+  if (const auto second = second_writes_.find(read[1]);
+      second != second_writes_.end() && IsOwed(second->second) && reply.text != "second")
+    return "the value of " + std::to_string(second->second.began.value()) + " us is lost";
   const auto collection = collections_.find(read[1]);
   if (collection == collections_.end()) return "";
   std::set<std::string> found;
@@ -143,6 +171,7 @@ std::string AvailableClients::CheckCopies() {
   for (const auto& [key, members] : collections_)
     reads.push_back({IsHashKey(key) ? "HVALS" : "SMEMBERS", key});
   for (const auto& [read, digits] : counters_) reads.push_back(read);
+  for (const auto& [key, second] : second_writes_) reads.push_back({"GET", key});
   for (uint64_t i = 0; i < kKeysOfKind; ++i)
     reads.push_back({"GET", "cart:text" + std::to_string(i)});
   const auto answers = std::make_shared<std::vector<Replies>>();

@@ -3,8 +3,10 @@
 // AvailableClients: write available keys at any node. Each addition has a member of its own, and each
 // increment a digit of its own, so that the end shows what has become of it. Then all copies must be
 // equal, with every acknowledged write once, and no node may keep anything for others. Only a disk that
-// forgets excuses a loss: quorums are sloppy, so it may have had the only copy.
+// forgets excuses a loss: quorums are sloppy, so it may have had the only copy. And a string that is set
+// twice must keep its second value, however often the first was forwarded.
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -37,6 +39,9 @@ class AvailableClients {
     Attempt removal;
   };
 
+  void SetTwice();
+  // `then` gets the write if it is acknowledged.
+  void Set(const std::string& key, const char* value, std::function<void(Attempt)> then);
   void Add();
   void Remove();
   void Increment();
@@ -50,6 +55,7 @@ class AvailableClients {
   DriverWorld* world_;
   std::map<std::string, std::map<std::string, Member>> collections_;
   std::map<Words, std::map<int, Attempt>> counters_;  // by the command that reads them; by digit
+  std::map<std::string, Attempt> second_writes_;
   uint64_t serial_ = 0;
   uint64_t acknowledged_count_ = 0;
   bool is_stopped_ = false;
