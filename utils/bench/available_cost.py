@@ -95,7 +95,8 @@ def measure(cluster: Cluster, hosts: Hosts, options: argparse.Namespace) -> None
         print(f"SETs a second on the side of {side}: whole {whole:,.0f}, cut {cut:,.0f}, ratio {cut / whole:.2f}")
 
 
-def measure_sizes(server: str, prefix: str) -> None:
+def sizes(server: str, prefix: str) -> list[float]:
+    """Bytes of a string, bytes of a member, and the longest wait in seconds."""
     strings, members = 300_000, 1_000_000
     cluster = Cluster(server, 1, ("cluster-available-prefix cart:",), threads=(1,))
 
@@ -122,10 +123,17 @@ def measure_sizes(server: str, prefix: str) -> None:
         writer.read()
         writer.close()
         used.append(used_bytes())
-        print(f"{'available' if prefix == 'cart:' else 'strong'}: a string {(used[1] - used[0]) / strings:.0f} bytes, "
-              f"a member {(used[2] - used[1]) / members:.0f} bytes, longest wait {longest_s * 1000:.0f} ms", flush=True)
+        return [(used[1] - used[0]) / strings, (used[2] - used[1]) / members, longest_s]
     finally:
         cluster.stop()
+
+
+def measure_sizes(server: str, round_count: int) -> None:
+    rounds = [[sizes(server, prefix) for prefix in ("user:", "cart:")] for _ in range(round_count)]
+    for kind, of_kind in zip(("strong", "available"), zip(*rounds)):
+        strings, members, waits_s = zip(*of_kind)
+        print(f"{kind}: a string {statistics.median(strings):.0f} bytes, a member {statistics.median(members):.0f} bytes, "
+              f"longest wait {statistics.median(waits_s):.2f} s ({min(waits_s):.2f} to {max(waits_s):.2f})")
 
 
 def main() -> None:
@@ -136,8 +144,7 @@ def main() -> None:
     parser.add_argument("--sizes", action="store_true")
     options = parser.parse_args()
     if options.sizes:
-        for prefix in ("user:", "cart:"):
-            measure_sizes(os.path.abspath(options.server), prefix)
+        measure_sizes(os.path.abspath(options.server), options.rounds)
         return
     if not run_in_own_network():
         sys.exit("network namespaces are not permitted: run this as root")
