@@ -86,6 +86,7 @@ struct ToShard {
     kTxn,          // number: the sending node; payloads[0]: its message (txn/txn_message.h)
   };
   Kind kind{};
+  bool with_open_unit = false;  // kSave, kSaveSome: also the parts of a unit that is not complete
   PartitionId partition{};
   Term term{};
   UnitNumber number = 0;

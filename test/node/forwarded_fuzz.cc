@@ -9,6 +9,7 @@
 #include "cluster/topology/node_metadata.h"
 #include "command/cluster/available_policy.h"
 #include "node/driver/messages.h"
+#include "node/transfer/partition_state.h"
 #include "node/transfer/snapshot_transfer.h"
 #include "node/txn/txn_message.h"
 
@@ -55,6 +56,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
     EncodeTransferPiece(*piece, &again);
     const auto read = DecodeTransferPiece(again);
     TORC_CHECK(read.has_value() && read->bytes == piece->bytes, "a piece comes back");
+  }
+  torc::RdbReader state(bytes);
+  if (UnitAssembly units; ReadOpenUnit(&state, &units).ok()) {
+    const std::string_view first = units.ReadOpen(0);
+    TORC_CHECK(bytes.substr(state.offset() - units.OpenBytes()).starts_with(first),
+               "an open unit comes back");
   }
   return 0;
 }

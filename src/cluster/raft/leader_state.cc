@@ -274,9 +274,9 @@ void LeaderState::SendAppends(MonoUs now, Output* out) {
     if (needs_state) {
       // A snapshot is sent only to a member that replies: a new one may not exist yet.
       if (peer.round == Round(0) || !Reachable(peer.member, now)) continue;
+      out->snapshot_sends.push_back({state_->group, state_->self, peer.member, state_->term,
+                                     state_->checkpoint, peer.wants_state});
       peer.BeginSnapshot(state_->checkpoint.index, now);
-      out->snapshot_sends.push_back(
-          {state_->group, state_->self, peer.member, state_->term, state_->checkpoint});
       continue;
     }
     if (peer.stride >= state_->options.append_entries_max) peer.stride = 0;

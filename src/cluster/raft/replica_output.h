@@ -71,6 +71,7 @@ struct SnapshotSend {
   Member to;
   Term term;
   Checkpoint checkpoint;
+  bool is_dropped = false;  // the receiver has dropped its copy, and kept its log
 };
 
 // An entry this replica held and gives up: to lost-and-found, because it may have been acknowledged

@@ -176,6 +176,7 @@ Status LogRestorer::OnClear(GroupId group) {
         Format("the data in %s has more than %zu partitions: set cluster-partitions as it was",
                context_->directory.c_str(), context_->trackers.size()));
   }
+  context_->Tracker(group).Replaced(nullptr);
   restore_({.kind = ToShard::Kind::kClear, .partition = PartitionOfGroup(group)});
   return Status::Ok();
 }
@@ -201,6 +202,7 @@ Status LogRestorer::OnInstall(GroupId group, const Checkpoint& /*checkpoint*/) {
   auto loaded = LoadedPartition::Load(std::exchange(recovered_state_, {}), context_->settings.store,
                                       UnixMs(context_->clock->WallMs()));
   if (!loaded.ok()) return Status(loaded.status()).WithContext("a partition in the cluster's log");
+  context_->Tracker(group).Replaced(loaded->get());
   restore_({.kind = ToShard::Kind::kInstall,
             .partition = PartitionOfGroup(group),
             .loaded = std::move(*loaded)});
@@ -208,21 +210,18 @@ Status LogRestorer::OnInstall(GroupId group, const Checkpoint& /*checkpoint*/) {
 }
 
 Status LogRestorer::OnEntry(GroupId group, LogIndex index, const LogEntry& entry) {
-  if (group != kTopologyGroup) {
-    context_->Tracker(group).Followed(index, entry);
-    context_->shared_state->changes.Recover(PartitionOfGroup(group), index, entry);
-  }
-  if (entry.kind != LogEntry::Kind::kEffects) return Status::Ok();
   if (group == kTopologyGroup) {
+    if (entry.kind != LogEntry::Kind::kEffects) return Status::Ok();
     const auto command = DecodeTopologyCommand(entry.payload);
     if (!command.has_value()) return Status::Corruption("an entry of the topology is unreadable");
     recovered_topology_.Apply(*command);
     return Status::Ok();
   }
+  context_->shared_state->changes.Recover(PartitionOfGroup(group), index, entry);
+  const SharedBytes unit = context_->Tracker(group).Followed(index, entry);
+  if (unit.empty()) return Status::Ok();
   for (int times = IsPlanted(DriverBug::kReplayedTwice) ? 2 : 1; times > 0; --times) {
-    restore_({.kind = ToShard::Kind::kApply,
-              .partition = PartitionOfGroup(group),
-              .unit = entry.payload});
+    restore_({.kind = ToShard::Kind::kApply, .partition = PartitionOfGroup(group), .unit = unit});
   }
   return Status::Ok();
 }

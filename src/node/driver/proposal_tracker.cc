@@ -21,12 +21,21 @@ void ProposalTracker::Lost(LogIndex index) {
   taken_back_ = std::min(taken_back_, index - 1);
 }
 
-void ProposalTracker::Followed(LogIndex index, const LogEntry& entry) {
-  // A unit whose primary was deposed never ends: a new term says so.
-  if (entry.kind == LogEntry::Kind::kMembership) return;
-  const bool has_more = entry.kind == LogEntry::Kind::kEffects && HasMoreParts(entry.payload);
+SharedBytes ProposalTracker::Followed(LogIndex index, const LogEntry& entry) {
+  if (entry.kind == LogEntry::Kind::kMembership) return {};
+  // A unit whose primary was deposed never ends: a new term says so. Any unit frees its parts.
+  if (entry.kind == LogEntry::Kind::kNoOp)
+    return std::exchange(has_parts_, false) ? kUnitWithoutEffects : "";
+  const bool has_more = HasMoreParts(entry.payload);
   if (has_more && !has_parts_) whole_index_ = index - 1;
   has_parts_ = has_more;
+  return entry.payload;
+}
+
+void ProposalTracker::Replaced(LoadedPartition* loaded) {
+  units_.clear();
+  has_parts_ = loaded != nullptr && loaded->units().OpenBytes() > 0;
+  whole_index_ = LogIndex(0);
 }
 
 void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* replica,
@@ -35,17 +44,15 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
   using Kind = cluster::StoreStep::Kind;
   switch (step.kind) {
     case Kind::kClear:
-      units_.clear();
+      Replaced(nullptr);
       is_whole_ = false;
       is_dropped_ = replica != nullptr && replica->state().is_dropped;
       store_index_ = due_index_ = taken_back_ = LogIndex(0);
-      has_parts_ = false;
       return Send({.kind = ToShard::Kind::kClear}, out);
     case Kind::kInstall:
-      units_.clear();
+      Replaced(loaded.get());
       is_dropped_ = false;
       store_index_ = due_index_ = taken_back_ = step.checkpoint.index;
-      has_parts_ = false;
       return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
     case Kind::kReload:
       if (IsPlanted(DriverBug::kAppliedAgainAfterUndo)) store_index_ = step.checkpoint.index;
@@ -81,11 +88,8 @@ void ProposalTracker::ApplyCommitted(const Replica& replica, std::vector<ToShard
   const LogIndex last = LastToApply(replica);
   for (LogIndex i = store_index_ + 1; i <= last; ++i) {
     if (!replica.log().Has(i)) continue;
-    const LogEntry& entry = replica.log().At(i);
-    Followed(i, entry);
-    if (entry.kind == LogEntry::Kind::kEffects) {
-      Send({.kind = ToShard::Kind::kApply, .unit = entry.payload}, out);
-    }
+    SharedBytes unit = Followed(i, replica.log().At(i));
+    if (!unit.empty()) Send({.kind = ToShard::Kind::kApply, .unit = std::move(unit)}, out);
   }
   store_index_ = std::max(store_index_, last);
 }

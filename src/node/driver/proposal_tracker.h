@@ -29,8 +29,11 @@ class alignas(64) ProposalTracker {
 
   // After a restart: the shard's store has all entries up to this index.
   void Restored(LogIndex index) { store_index_ = index; }
-  // During the replay before Restored: each entry that the store is given, in order.
-  void Followed(LogIndex index, const LogEntry& entry);
+  // During the replay before Restored: each committed entry, in order. Returns what the store must
+  // apply for it, which may be nothing.
+  SharedBytes Followed(LogIndex index, const LogEntry& entry);
+  // Likewise: the store is replaced by a snapshot, or by nothing.
+  void Replaced(LoadedPartition* loaded);
 
   // --- What the replica said, in the order of Output's fields; messages go to `out`
   void Lost(LogIndex index);
@@ -93,6 +96,7 @@ class alignas(64) ProposalTracker {
   // The last index that the shard's store has, once it has read its messages.
   LogIndex store_index() const { return store_index_; }
   // Like store_index, but without the parts of an incomplete unit: no checkpoint contains those.
+  // 0 if the parts came with a snapshot.
   LogIndex whole_index() const { return has_parts_ ? whole_index_ : store_index_; }
 
  private:

@@ -40,7 +40,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   TORC_CHECK(!group.leading, "only copies are replaced");
   // Uncommitted units are dropped together with the data they changed.
   group.tail.Commit(UINT64_MAX, &copies);
-  group.units.Clear();
+  group.units = loaded == nullptr ? UnitAssembly() : std::move(loaded->units());
   group.handed_interests = std::string();
   copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
   if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
@@ -54,7 +54,7 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   if (!group.handed_interests.empty()) std::string().swap(group.handed_interests);
   UnitAssembly& assembly = group.units;
   const std::optional<std::string_view> unit = assembly.Add(payload);
-  if (!unit.has_value()) return;
+  if (!unit.has_value() || *unit == kUnitWithoutEffects) return;
   std::optional<RequestBlock> block;
   if (assembly.block() != nullptr) {
     Replay();

@@ -260,7 +260,7 @@ void ShardGroups::Handle(ToShard& message) {
     case ToShard::Kind::kSave:
     case ToShard::Kind::kSaveSome:
     case ToShard::Kind::kSaveNoMore:
-      return state_.saver.Handle(message, state_.parts.options->eviction.policy);
+      return state_.saver.Handle(message, group.units, state_.parts.options->eviction.policy);
     case ToShard::Kind::kCurrent:
       return state_.copy_reads.SetCurrent(partition, message.number == 0
                                                          ? CopyReads::kAgeUnknown

@@ -16,6 +16,8 @@ constexpr size_t kSpareBytesMax = size_t{64} << 10;
 constexpr uint8_t kFirstPart = 2;
 constexpr uint8_t kNextPart = 3;
 constexpr uint8_t kLastPart = 4;
+// Starts like a request, and is as long as a value's header.
+constexpr std::string_view kAssemblyHead = "*               ";
 
 char* WriteVarint(char* to, uint64_t value) {
   for (; value >= 0x80; value >>= 7) *to++ = static_cast<char>(value | 0x80);
@@ -150,15 +152,13 @@ bool IsLaterPart(std::string_view payload) {
 }
 
 std::optional<std::string_view> UnitAssembly::Add(const SharedBytes& payload) {
-  // Starts like a request, and is as long as a value's header.
-  constexpr std::string_view kHead = "*               ";
   const bool goes_on = IsLaterPart(payload);
   if (!goes_on || !is_open_) Clear();
   if (!goes_on && !HasMoreParts(payload)) return payload;
   const std::string_view bytes = payload.view().substr(1);
   if (whole_.empty()) {
-    whole_.ReserveLast(kHead.size() + ForetoldBytes(bytes));
-    whole_.Append(kHead);
+    whole_.ReserveLast(kAssemblyHead.size() + ForetoldBytes(bytes));
+    whole_.Append(kAssemblyHead);
   }
   if (parts_.empty() && bytes.size() <= whole_.free_bytes()) {
     whole_.Append(bytes);
@@ -172,7 +172,28 @@ std::optional<std::string_view> UnitAssembly::Add(const SharedBytes& payload) {
   whole_.ReserveLast(size_bytes);
   for (SharedBytes& part : parts_) whole_.Append(std::exchange(part, {}).view().substr(1));
   parts_.clear();
-  return whole_.view().substr(kHead.size());
+  return whole_.view().substr(kAssemblyHead.size());
+}
+
+size_t UnitAssembly::OpenBytes() const {
+  if (!is_open_) return 0;
+  size_t size_bytes = whole_.size() - kAssemblyHead.size();
+  for (const SharedBytes& part : parts_) size_bytes += part.size() - 1;
+  return size_bytes;
+}
+
+std::string_view UnitAssembly::ReadOpen(size_t offset) const {
+  if (!is_open_) return {};
+  std::string_view bytes = whole_.view().substr(kAssemblyHead.size());
+  for (auto part = parts_.begin(); part != parts_.end() && offset >= bytes.size(); ++part) {
+    offset -= bytes.size();
+    bytes = part->view().substr(1);
+  }
+  return bytes.substr(offset);
+}
+
+void UnitAssembly::AddOpen(std::string_view bytes) {
+  Add(std::string(1, static_cast<char>(is_open_ ? kNextPart : kFirstPart)).append(bytes));
 }
 
 bool UnitView::Decode(std::string_view payload) {

@@ -30,6 +30,7 @@
 namespace torc::cluster {
 
 inline constexpr uint8_t kUnitFormat = 1;
+inline constexpr std::string_view kUnitWithoutEffects = "\1";
 // A unit longer than the first of these sizes is cut into parts of the second.
 inline constexpr size_t kWholeUnitBytesMax = size_t{1} << 20;
 inline constexpr size_t kUnitPartBytes = size_t{256} << 10;
@@ -40,7 +41,7 @@ bool HasMoreParts(std::string_view payload);
 bool IsLaterPart(std::string_view payload);
 
 // Reassembles a unit from its parts. A unit whose last part never arrives, because its leader was
-// deposed, is dropped when the next unit begins.
+// deposed, is dropped when the next unit begins. Until either happens the unit is *open*.
 class UnitAssembly {
  public:
   // Returns the unit that this payload completes, or nothing if more parts follow. The view points
@@ -48,6 +49,12 @@ class UnitAssembly {
   std::optional<std::string_view> Add(const SharedBytes& payload);
   // The buffer of the unit just reassembled, which a value may adopt (RequestBlock); else null.
   Buffer* block() { return whole_.empty() ? nullptr : &whole_; }
+  // The bytes that have come of the open unit; 0 if there is none.
+  size_t OpenBytes() const;
+  // Some of those bytes, from `offset` on; empty at their end. Valid until the assembly changes.
+  std::string_view ReadOpen(size_t offset) const;
+  // Adds bytes that ReadOpen has returned elsewhere.
+  void AddOpen(std::string_view bytes);
   void Clear() {
     if (parts_.capacity() > 0) parts_ = std::vector<SharedBytes>();
     whole_.Release();

@@ -41,11 +41,28 @@ struct PartitionSaver::Save {
                 {.compress = false, .access = access, .with_system = true, .walks = false}) {}
 
   bool is_paused() const { return waits || awaits_rows; }
+  void BeginOpenUnit(const UnitAssembly& units) {
+    Buffer bytes;
+    bytes.Append(kOpenUnitMagic);
+    RdbWriter(&bytes, {.compress = false}).Length(units.OpenBytes());
+    state->Add(std::move(bytes));
+    open_unit = &units;
+  }
+  void CopyOpenUnit() {
+    const std::string_view bytes = open_unit->ReadOpen(open_offset).substr(0, kSavedPieceBytes);
+    open_offset += bytes.size();
+    if (!bytes.empty()) return state->Add(bytes);
+    open_unit = nullptr;
+    state->Add(std::move(head));
+  }
 
   PartitionId partition;
   UnitNumber number;
   SnapshotProducer records;
   std::unique_ptr<PartitionState> state = std::make_unique<PartitionState>();  // null: aborted
+  const UnitAssembly* open_unit = nullptr;  // while that is being copied
+  size_t open_offset = 0;
+  Buffer head;  // of the RDB file, which follows the open unit
   // The remaining databases, each with the keys that the walk must skip.
   std::map<DbIndex, std::set<std::string, std::less<>>> left;
   uint64_t hash = 0;     // in the first remaining database, all keys below this hash are saved
@@ -77,8 +94,9 @@ void PartitionSaver::NoteColdReads() {
   for (const auto& save : saves_) save->awaits_rows = false;
 }
 
-void PartitionSaver::Handle(const ToShard& message, EvictionPolicy policy) {
-  if (message.number > last_number_) return Begin(message, policy);
+void PartitionSaver::Handle(const ToShard& message, const UnitAssembly& units,
+                            EvictionPolicy policy) {
+  if (message.number > last_number_) return Begin(message, units, policy);
   const auto save = std::ranges::find(saves_, message.number, &Save::number);
   if (save == saves_.end()) return;
   (*save)->waits = false;
@@ -87,15 +105,15 @@ void PartitionSaver::Handle(const ToShard& message, EvictionPolicy policy) {
   saves_.erase(save);
 }
 
-void PartitionSaver::Begin(const ToShard& message, EvictionPolicy policy) {
+void PartitionSaver::Begin(const ToShard& message, const UnitAssembly& units,
+                           EvictionPolicy policy) {
   const PartitionId partition = message.partition;
   const UnitNumber number = last_number_ = message.number;
   Save& save =
       *saves_.emplace_back(std::make_unique<Save>(served_, partition, number, AccessOf(policy)));
   save.in_stretches = message.kind == ToShard::Kind::kSaveSome;
-  Buffer head;
-  WriteRdbHeader({}, {}, &head);
-  RdbWriter writer(&head, {.compress = false});
+  WriteRdbHeader({}, {}, &save.head);
+  RdbWriter writer(&save.head, {.compress = false});
   for (const Keyspace* keyspace : {served_, copies_}) {
     std::vector<DbIndex> databases = keyspace->NonEmptyDatabases();
     if (keyspace->KeyCount(kSystemDb) > 0) databases.push_back(kSystemDb);
@@ -110,7 +128,11 @@ void PartitionSaver::Begin(const ToShard& message, EvictionPolicy policy) {
       writer.Length(table.expiry_count + table.cold_counts.expiries);
     }
   }
-  save.state->Add(std::move(head));
+  if (message.with_open_unit) {
+    save.BeginOpenUnit(units);
+  } else {
+    save.state->Add(std::move(save.head));
+  }
   out_->push_back(
       {.kind = ToConsensus::Kind::kSaveBegan, .partition = partition, .number = number});
 }
@@ -139,6 +161,7 @@ void PartitionSaver::GiveUp(PartitionId partition) {
     if (save->partition != partition) continue;
     save->records.Abandon();
     save->state.reset();
+    save->open_unit = nullptr;
     save->left.clear();
     save->made.Clear();
     save->waits = false;
@@ -193,6 +216,7 @@ void PartitionSaver::Walk(Save* save) {
 }
 
 void PartitionSaver::Make(Save* save) {
+  if (save->open_unit != nullptr) return save->CopyOpenUnit();
   if (room_.capacity() > 0) save->records.GiveRoom(std::exchange(room_, {}));
   const bool had_clones = save->records.Step(kClonedStepBytes);
   save->is_made = !had_clones && save->left.empty();

@@ -28,8 +28,9 @@ class PartitionSaver {
   PartitionSaver& operator=(const PartitionSaver&) = delete;
 
   // Handles a kSave, kSaveSome or kSaveNoMore. A new number starts a save as of now, and sends
-  // kSaveBegan. Each request for data gets one kSaved.
-  void Handle(const ToShard& message, EvictionPolicy policy);
+  // kSaveBegan. Each request for data gets one kSaved. `units` is the partition's: whoever changes
+  // its open unit calls GiveUp.
+  void Handle(const ToShard& message, const UnitAssembly& units, EvictionPolicy policy);
   // A unit has changed the partition. A flush or a SWAPDB aborts its saves.
   void NoteUnit(PartitionId partition, std::span<const UndoImage> images);
   // Aborts the partition's saves, because it has changed other than by a unit.
@@ -47,7 +48,7 @@ class PartitionSaver {
 
  private:
   struct Save;
-  void Begin(const ToShard& message, EvictionPolicy policy);
+  void Begin(const ToShard& message, const UnitAssembly& units, EvictionPolicy policy);
   const PartitionTable* TableOf(DbIndex db, PartitionId partition) const;
   void Walk(Save* save);
   void WalkWithTier(Save* save);

@@ -43,6 +43,17 @@ class PieceSource final : public RdbSource {
 
 }  // namespace
 
+Status ReadOpenUnit(RdbReader* reader, UnitAssembly* units) {
+  if (reader->Peek(kOpenUnitMagic.size()) != kOpenUnitMagic) return Status::Ok();
+  reader->Skip(kOpenUnitMagic.size());
+  for (uint64_t left = reader->Count(); left > 0 && reader->ok();) {
+    const std::string_view bytes = reader->Bytes(std::min<uint64_t>(left, kUnitPartBytes));
+    units->AddOpen(bytes);
+    left -= bytes.size();
+  }
+  return reader->status();
+}
+
 class SpoolFile {
  public:
   explicit SpoolFile(Tier* tier)
@@ -118,6 +129,8 @@ StatusOr<std::unique_ptr<LoadedPartition>> LoadedPartition::Load(PartitionState 
   RdbReader reader(spool == nullptr ? static_cast<RdbSource*>(&from_pieces) : &from_file,
                    size_bytes);
   // Frames and the log have checksums of their own.
+  reader.DisableChecksum();
+  TORC_RETURN_IF_ERROR(ReadOpenUnit(&reader, &loaded->units_));
   RdbLoader loader(&reader, settings.types, keyspace,
                    [keyspace](PartitionId) -> Keyspace& { return *keyspace; },
                    {.verify_checksum = false,

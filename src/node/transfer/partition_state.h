@@ -1,13 +1,17 @@
 #pragma once
 
 // A partition's data on its way to another node: an RDB file of its keys alone. It is made in
-// slices between commands (partition_saver.h), and loaded on a thread that serves no client.
+// slices between commands (partition_saver.h), and loaded on a thread that serves no client. The parts
+// of an open unit may precede the file (../FORMAT.md).
 
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <string_view>
 
 #include "base/buffer.h"
+#include "node/shard/unit_codec.h"
+#include "persist/rdb_reader.h"
 #include "store/eviction.h"
 #include "store/keyspace.h"
 #include "store/tier/tier.h"
@@ -15,6 +19,10 @@
 #include "torc/status.h"
 
 namespace torc::cluster {
+
+inline constexpr std::string_view kOpenUnitMagic = "TORCPRT1";
+// Reads the open unit at the beginning of a state, if it has one.
+Status ReadOpenUnit(RdbReader* reader, UnitAssembly* units);
 
 // A temporary file of the disk tier's, deleted with the object.
 class SpoolFile;
@@ -50,10 +58,13 @@ class LoadedPartition {
                                                          const Settings& settings, UnixMs now);
   // O(databases). What is not taken is freed with the object.
   PartitionData Take() { return keyspace_.partitions().TakePartition(PartitionId(0)); }
+  // Has an open unit if the snapshot ends within one.
+  UnitAssembly& units() { return units_; }
 
  private:
   explicit LoadedPartition(const Settings& settings);
 
+  UnitAssembly units_;
   KeyspaceOptions options_;
   EffectFeed feed_;
   Keyspace keyspace_;

@@ -21,7 +21,10 @@ constexpr int64_t kSenderPatienceUs = 5'000'000;
 }  // namespace
 
 void SnapshotSender::Tell(const Job& job, ToShard::Kind kind) const {
-  parts_.tell({.kind = kind, .partition = PartitionOfGroup(job.send.group), .number = job.number});
+  parts_.tell({.kind = kind,
+               .with_open_unit = job.with_open_unit,
+               .partition = PartitionOfGroup(job.send.group),
+               .number = job.number});
 }
 
 template <typename IsOver>
@@ -101,6 +104,16 @@ Replica* SnapshotSender::SenderOf(const Job& job, MonoUs now) const {
   return replica;
 }
 
+void SnapshotSender::PlaceInCopy(const ProposalTracker& tracker, Job* job) const {
+  const Replica* const replica = parts_.groups->Find(job->send.group);
+  if (replica == nullptr) return;
+  // A dropped copy goes on with its own log, which may begin within the unit.
+  const bool may_lack_parts =
+      job->send.is_dropped || tracker.whole_index() < replica->log().base_index();
+  job->index = may_lack_parts ? tracker.store_index() : tracker.whole_index();
+  job->with_open_unit = job->index != tracker.whole_index();
+}
+
 void SnapshotSender::BeginNext(const Limits& limits) {
   // A snapshot's size is unknown until it is saved, so only a few are saved at a time.
   constexpr size_t kSavingMax = 4;
@@ -120,7 +133,7 @@ void SnapshotSender::BeginNext(const Limits& limits) {
     job.phase = tracker.is_told_all() ? Phase::kSaving : Phase::kFailed;
     if (job.phase == Phase::kFailed) continue;
     job.number = ++saves_;
-    if (!tracker.leading()) job.index = tracker.whole_index();
+    if (!tracker.leading()) PlaceInCopy(tracker, &job);
     const bool streams = parts_.takes_streams(job.send.to.node);
     Tell(job, streams ? ToShard::Kind::kSaveSome : ToShard::Kind::kSave);
   }

@@ -12,6 +12,10 @@
 // A new leader may be unable to commit anything until followers get a snapshot: say, one was down
 // for long and another has lost its disk. Then the snapshot is sent before the commit, to a voter
 // that forms a majority with this node: what both have is committed (MaySendState).
+//
+// Such a leader may have applied only some parts of a long unit. Its snapshot ends before that unit if
+// the log can supply the parts. But logs drop them, so that a large value is in memory once: then the
+// snapshot carries them. Earlier releases refuse that form.
 
 #include <cstdint>
 #include <functional>
@@ -69,6 +73,7 @@ class SnapshotSender {
     LogIndex index{};  // the snapshot's, 0 if unknown; in kCatchingUp, what the receiver must reach
     std::unique_ptr<PartitionState> state{};
     uint64_t offset = 0;
+    bool with_open_unit = false;
     bool has_asked = false;  // the next stretch has been requested
     MonoUs give_up_at{INT64_MAX};
   };
@@ -76,6 +81,8 @@ class SnapshotSender {
   template <typename IsOver>
   void EndIf(const IsOver& is_over);
   Replica* SenderOf(const Job& job, MonoUs now) const;
+  // Chooses the snapshot's last entry, for a shard that does not serve the partition yet.
+  void PlaceInCopy(const ProposalTracker& tracker, Job* job) const;
   void BeginNext(const Limits& limits);
   bool Advance(Job* job, MonoUs now);
   bool SendPieces(const Limits& limits, MonoUs now);

@@ -134,6 +134,23 @@ TEST_CASE("what another primary replaced is taken back") {
   CHECK(Text(out) == "lead follow undo>11 undo>10 committed10");
 }
 
+TEST_CASE("a new term or a snapshot ends an open unit") {
+  const LogEntry part{Term(1), LogEntry::Kind::kEffects, {}, "\2first"};
+  const LogEntry no_op{Term(2), LogEntry::Kind::kNoOp, {}, {}};
+  ProposalTracker tracker(PartitionId(0));
+  tracker.Followed(LogIndex(5), part);
+  CHECK(tracker.whole_index() == LogIndex(4));
+  SUBCASE("term") {
+    CHECK(tracker.Followed(LogIndex(6), no_op).view() == kUnitWithoutEffects);
+  }
+  SUBCASE("snapshot") {
+    tracker.Replaced(nullptr);
+  }
+  tracker.Restored(LogIndex(6));
+  CHECK(tracker.whole_index() == LogIndex(6));
+  CHECK(tracker.Followed(LogIndex(7), no_op).empty());
+}
+
 TEST_CASE("an entry that the shard has not executed reaches it only once it is committed") {
   TinyCluster cluster(3);
   const uint64_t node = cluster.RunUntilAnyPrimary();

@@ -394,10 +394,33 @@ TEST_CASE("a state that is cut short is refused") {
   FakeClock clock;
   MemberShard one(&clock);
   PartitionState state;
-  state.Add("REDIS0010\xfe");
+  SUBCASE("in its keys") {
+    state.Add("REDIS0010\xfe");
+  }
+  SUBCASE("in its open unit") {
+    state.Add("TORCPRT1\x20\1");
+  }
   CHECK_FALSE(
       LoadedPartition::Load(std::move(state), one.shared_state().settings.Get().store, UnixMs(0))
           .ok());
+}
+
+// Logs keep such states, so later releases must read these very bytes.
+TEST_CASE("a stored state with an open unit is completed by the unit's last part") {
+  using std::string_view_literals::operator""sv;
+  FakeClock clock;
+  MemberShard one(&clock);
+  MemberShard two(&clock);
+  PartitionState state;
+  state.Add("TORCPRT1\x0c\1\0\3\3SET\1k\5vaREDIS0010\xff\0\0\0\0\0\0\0\0"sv);
+  auto loaded =
+      LoadedPartition::Load(std::move(state), one.shared_state().settings.Get().store, UnixMs(0));
+  REQUIRE(loaded.ok());
+  const PartitionId partition = one.shard().keyspace().Ref("k").partition;
+  one.Tell({.kind = ToShard::Kind::kInstall, .partition = partition, .loaded = std::move(*loaded)});
+  one.Tell({.kind = ToShard::Kind::kApply, .partition = partition, .unit = "\4lue"});
+  const FakeConsensus consensus(&one, &two);
+  CHECK(one.Run({"GET", "k"}) == "$5\r\nvalue\r\n");
 }
 
 TEST_CASE("a write's reply waits until the group has agreed, a later read's as well") {

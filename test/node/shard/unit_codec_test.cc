@@ -91,6 +91,29 @@ TEST_CASE("a long unit travels in parts, and one that never ends is forgotten") 
   CHECK(assembly.Add(parts.back()) == unit);
 }
 
+TEST_CASE("an open unit goes on in another assembly, after any of its parts") {
+  // The first value is copied as it comes, and the second stays in its parts.
+  const std::string first(2 * kUnitPartBytes, 'a');
+  const std::string second(kWholeUnitBytesMax, 'b');
+  const std::vector<std::string_view> words = {"MSET", "k", first, "l", second};
+  UnitEncoder encoder;
+  encoder.Add(DbIndex(0), words);
+  const std::vector<SharedBytes> parts = PayloadsOf(&encoder);
+  UnitAssembly sender;
+  for (size_t sent = 0; sent < parts.size(); sender.Add(parts[sent++])) {
+    CHECK(sender.OpenBytes() == sent * kUnitPartBytes);
+    UnitAssembly receiver;
+    while (!sender.ReadOpen(receiver.OpenBytes()).empty())
+      receiver.AddOpen(sender.ReadOpen(receiver.OpenBytes()).substr(0, 100'000));
+    std::optional<std::string_view> unit;
+    for (size_t i = sent; i < parts.size(); ++i) unit = receiver.Add(parts[i]);
+    UnitView view;
+    REQUIRE(view.Decode(unit.value_or("")));
+    CHECK((view.args == words));
+  }
+  CHECK(sender.OpenBytes() == 0);
+}
+
 TEST_CASE("a unit is cut when it is longer than the limit, wherever its effects end") {
   for (const size_t first_bytes : {size_t{0}, kUnitPartBytes, kWholeUnitBytesMax - 100}) {
     for (size_t more = 0; more < 40; ++more) {
