@@ -78,6 +78,8 @@ void GroupDriver::Propose(ToConsensus& message, Replica* replica, MonoUs now, Ou
     tracker.Yield(out_);
     return;
   }
+  if (IsUnitPart(message.unit)) [[unlikely]]
+    tracker.NotePart(message.unit, *replica);
   replica->Propose(std::move(message.unit), now, out);
   if (!timer_->is_timing()) timer_->Time(replica->group(), replica->log().last_index(), now);
   tracker.Appended(message.number, replica->log().last_index());

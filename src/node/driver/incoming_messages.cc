@@ -18,7 +18,7 @@ size_t CarriedBytes(const ToConsensus& message) {
 }
 
 bool IsPart(const ToConsensus& message) {
-  return message.uncut != nullptr || HasMoreParts(message.unit) || IsLaterPart(message.unit);
+  return message.uncut != nullptr || IsUnitPart(message.unit);
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ SharedBytes ProposalTracker::Followed(LogIndex index, const LogEntry& entry) {
 
 void ProposalTracker::Replaced(LoadedPartition* loaded) {
   units_.clear();
+  long_units_.clear();
   has_parts_ = loaded != nullptr && loaded->units().OpenBytes() > 0;
   whole_index_ = LogIndex(0);
 }
@@ -56,10 +57,7 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
       return Send({.kind = ToShard::Kind::kInstall, .loaded = std::move(loaded)}, out);
     case Kind::kReload:
       if (IsPlanted(DriverBug::kAppliedAgainAfterUndo)) store_index_ = step.checkpoint.index;
-      // Not from the checkpoint: what was given up is taken back, and the rest is still there.
-      return Send(
-          {.kind = ToShard::Kind::kUndoAfter, .number = units_.empty() ? 0 : units_.back().number},
-          out);
+      return UndoLost(step.first, replica, out);
     case Kind::kApply:
       break;
   }
@@ -67,6 +65,33 @@ void ProposalTracker::StoreStep(const cluster::StoreStep& step, const Replica* r
   // The log may have been cut since the step.
   due_index_ = std::min(step.last, replica->state().applied);
   ApplyCommitted(*replica, out);
+}
+
+// Until another leader's entry at `first` is committed, a third leader may bring ours back, or
+// overwrite earlier ones too (Ongaro 2014, figure 3.7). The replica reports only this first loss.
+void ProposalTracker::UndoLost(LogIndex first, const Replica* replica, std::vector<ToShard>* out) {
+  if (replica != nullptr && (replica->committed() < first || replica->log().Matches(first, term_)))
+    return TakeBack(*replica, out);
+  long_units_.clear();
+  Send({.kind = ToShard::Kind::kUndoAfter, .number = units_.empty() ? 0 : units_.back().number},
+       out);
+}
+
+void ProposalTracker::TakeBack(const Replica& replica, std::vector<ToShard>* out) {
+  Committed(replica.committed(), out);
+  units_.clear();
+  taken_back_ = std::max(taken_back_, store_index_);
+  due_index_ = std::max(due_index_, taken_back_);
+  store_index_ = std::min(store_index_, replica.committed());
+  ToShard undo{.kind = ToShard::Kind::kUndoAfter};
+  for (const std::vector<LogIndex>& parts : std::exchange(long_units_, {})) {
+    if (store_index_ < parts.front() || store_index_ >= parts.back()) continue;
+    has_parts_ = true;
+    whole_index_ = parts.front() - 1;
+    undo.committed_parts =
+        static_cast<uint32_t>(std::ranges::upper_bound(parts, store_index_) - parts.begin());
+  }
+  Send(std::move(undo), out);
 }
 
 // Only committed entries are applied, with one exception. A leader that is elected again while its
@@ -134,10 +159,7 @@ void ProposalTracker::TakeBackUncommitted(const Replica& replica, std::vector<To
   if (first <= replica.committed() || !replica.log().Has(first) ||
       IsLaterPart(replica.log().At(first).payload))
     return;
-  units_.clear();
-  taken_back_ = std::exchange(store_index_, replica.committed());
-  due_index_ = std::max(due_index_, taken_back_);
-  Send({.kind = ToShard::Kind::kUndoAfter}, out);
+  TakeBack(replica, out);
 }
 
 void ProposalTracker::NoteMembers(const Replica& replica, std::vector<ToShard>* out) {
@@ -180,6 +202,16 @@ void ProposalTracker::KeptByAll(LogIndex index, std::vector<ToShard>* out) {
     number = awaited_by_all_.front().number;
   }
   if (number > 0) Send({.kind = ToShard::Kind::kKeptByAll, .number = number}, out);
+}
+
+void ProposalTracker::NotePart(std::string_view payload, const Replica& replica) {
+  if (!IsLaterPart(payload)) {
+    std::erase_if(long_units_,
+                  [&](const auto& parts) { return parts.back() <= replica.committed(); });
+    long_units_.emplace_back();
+  }
+  TORC_CHECK(!long_units_.empty(), "a long unit begins with its first part");
+  long_units_.back().push_back(replica.log().last_index() + 1);
 }
 
 void ProposalTracker::Appended(UnitNumber number, LogIndex index) {

@@ -68,6 +68,8 @@ class alignas(64) ProposalTracker {
   bool Accepts(Term term) const { return leading_ && !stopping_ && term == term_; }
   // After an earlier pause the shard has served again.
   bool IsLastPause(uint64_t number) const { return number == pause_count_; }
+  // Before the replica appends a part of a long unit.
+  void NotePart(std::string_view payload, const Replica& replica);
   void Appended(UnitNumber number, LogIndex index);
   void Stopped(std::vector<ToShard>* out);
   // The shard wants to be told when all copies have the unit.
@@ -104,6 +106,9 @@ class alignas(64) ProposalTracker {
     UnitNumber number;
     LogIndex index;
   };
+  void UndoLost(LogIndex first, const Replica* replica, std::vector<ToShard>* out);
+  // Leaves the shard with what a follower has at the commit index.
+  void TakeBack(const Replica& replica, std::vector<ToShard>* out);
   LogIndex LastToApply(const Replica& replica) const;
   // Holds the message back until the shard has confirmed the end of the former term.
   void Send(ToShard message, std::vector<ToShard>* out);
@@ -125,7 +130,9 @@ class alignas(64) ProposalTracker {
   LeanDeque<Unit> awaited_by_all_;
   std::vector<ToShard> waiting_;
   uint64_t pause_count_ = 0;
-  LogIndex taken_back_;  // the last entry of TakeBackUncommitted
+  LogIndex taken_back_;  // the last entry of TakeBack
+  // The entries of each long unit of this node's, at least of those that are not committed.
+  std::vector<std::vector<LogIndex>> long_units_;
 };
 
 }  // namespace torc::cluster

@@ -29,8 +29,7 @@ int64_t MemoryOf(const ReplicatedLog& log) {
 // Whether the log begins with a part of a long unit, which may exceed any bound.
 bool BeginsWithPart(const ReplicatedLog& log) {
   const LogEntry& first = log.At(log.base_index() + 1);
-  return first.kind == LogEntry::Kind::kEffects &&
-         (HasMoreParts(first.payload) || IsLaterPart(first.payload));
+  return first.kind == LogEntry::Kind::kEffects && IsUnitPart(first.payload);
 }
 
 }  // namespace

@@ -5,6 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -35,6 +37,15 @@ class GroupTail {
     units_.push_back({number, std::move(images), leaving_bytes, written_bytes});
     budget_->AddLeavingBytes(leaving_bytes);
     if (written_bytes > 0) window_->Add(written_bytes);
+  }
+  // The unit just added is long. The log drops its parts as they are committed.
+  void KeepParts(std::vector<UnitEncoder::Part> parts) {
+    units_.back().parts = std::make_unique<std::vector<UnitEncoder::Part>>(std::move(parts));
+  }
+  // Those of the oldest unit, if it is long.
+  std::span<const UnitEncoder::Part> OldestParts() const {
+    if (units_.empty() || units_.front().parts == nullptr) return {};
+    return *units_.front().parts;
   }
   // All units up to `number` are committed. `keyspace` frees their images.
   void Commit(UnitNumber number, Keyspace* keyspace) {
@@ -110,6 +121,7 @@ class GroupTail {
     std::vector<UndoImage> images;
     int64_t leaving_bytes;
     size_t written_bytes;
+    std::unique_ptr<std::vector<UnitEncoder::Part>> parts{};
   };
   struct Waiting {
     UnitNumber number;

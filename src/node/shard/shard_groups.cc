@@ -249,6 +249,8 @@ void ShardGroups::Handle(ToShard& message) {
       TORC_CHECK(!group.leading, "nothing is taken back while the shard leads");
       state_.saver.GiveUp(partition);
       if (IsPlanted(DriverBug::kUndoSkipped)) return group.tail.Commit(UINT64_MAX, &copies);
+      if (message.committed_parts > 0)
+        group.units = AssembleFirst(group.tail.OldestParts(), message.committed_parts);
       return group.tail.UndoAfter(message.number, &copies);
     case ToShard::Kind::kCommitted:
       group.committed_index = message.index;

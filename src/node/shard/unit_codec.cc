@@ -89,7 +89,7 @@ void UnitEncoder::Add(DbIndex db, std::span<const std::string_view> args,
         continue;
       }
       CutDownTo(0);
-      parts_.push_back({.uncut = std::make_unique<UncutValue>(kept, arg.size())});
+      parts_.push_back({.uncut = UncutValue(kept, arg.size())});
       parts_bytes_ += arg.size();
     }
     return;
@@ -154,6 +154,8 @@ bool IsLaterPart(std::string_view payload) {
 std::optional<std::string_view> UnitAssembly::Add(const SharedBytes& payload) {
   const bool goes_on = IsLaterPart(payload);
   if (!goes_on || !is_open_) Clear();
+  // A leader that was deposed before it had appended all parts keeps none of them.
+  if (goes_on && !is_open_ && HasMoreParts(payload)) return std::nullopt;
   if (!goes_on && !HasMoreParts(payload)) return payload;
   const std::string_view bytes = payload.view().substr(1);
   if (whole_.empty()) {
@@ -194,6 +196,17 @@ std::string_view UnitAssembly::ReadOpen(size_t offset) const {
 
 void UnitAssembly::AddOpen(std::string_view bytes) {
   Add(std::string(1, static_cast<char>(is_open_ ? kNextPart : kFirstPart)).append(bytes));
+}
+
+UnitAssembly AssembleFirst(std::span<const UnitEncoder::Part> parts, size_t entry_count) {
+  UnitAssembly assembly;
+  for (UnitEncoder::Part part : parts) {
+    do {
+      if (entry_count-- == 0) return assembly;
+      assembly.Add(part.uncut.has_value() ? part.uncut->Cut() : part.payload);
+    } while (part.uncut.has_value() && !part.uncut->empty());
+  }
+  return assembly;
 }
 
 bool UnitView::Decode(std::string_view payload) {

@@ -39,6 +39,9 @@ inline constexpr size_t kUnitPartBytes = size_t{256} << 10;
 bool HasMoreParts(std::string_view payload);
 // Whether the payload is a part that is not the first.
 bool IsLaterPart(std::string_view payload);
+inline bool IsUnitPart(std::string_view payload) {
+  return HasMoreParts(payload) || IsLaterPart(payload);
+}
 
 // Reassembles a unit from its parts. A unit whose last part never arrives, because its leader was
 // deposed, is dropped when the next unit begins. Until either happens the unit is *open*.
@@ -94,7 +97,7 @@ class UnitEncoder {
   // Exactly one of the two fields is set.
   struct Part {
     SharedBytes payload{};
-    std::unique_ptr<UncutValue> uncut{};
+    std::optional<UncutValue> uncut{};
   };
 
   // `kept`: shared ownership of an argument longer than kWholeUnitBytesMax, which is then not
@@ -118,6 +121,9 @@ class UnitEncoder {
   size_t parts_bytes_ = 0;
   std::string bytes_;  // the unit's bytes after `parts_`
 };
+
+// The assembly of a follower that has got the first `entry_count` entries of these parts.
+UnitAssembly AssembleFirst(std::span<const UnitEncoder::Part> parts, size_t entry_count);
 
 // One effect of a unit: views into the payload.
 struct UnitEffect {

@@ -134,12 +134,14 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
         {ToConsensus::Kind::kPropose, partition, group.term, group.proposed, std::move(payload)});
   };
   const size_t unit_bytes = unit->size_bytes();
+  std::vector<UnitEncoder::Part> parts;
   if (unit_bytes <= kWholeUnitBytesMax) [[likely]] {
     propose(unit->bytes());
   } else {
-    for (UnitEncoder::Part& part : unit->TakeParts()) {
-      propose(std::move(part.payload));
-      shard.outgoing.back().uncut = std::move(part.uncut);
+    parts = unit->TakeParts();
+    for (const UnitEncoder::Part& part : parts) {
+      propose(part.payload);
+      if (part.uncut) shard.outgoing.back().uncut = std::make_unique<UncutValue>(*part.uncut);
     }
   }
   if (state_->events.has_new())
@@ -151,6 +153,7 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
           : 0;
   group.tail.Add(group.proposed, std::move(images), leaving_bytes,
                  unit_cause_ == Cause::kCommand ? unit_bytes : 0);
+  if (!parts.empty()) group.tail.KeepParts(std::move(parts));
   if (!std::exchange(group.listed, true)) shard.unsettled.push_back(partition);
   state_->last_changed = partition;
   // No reply waits for an expiry or eviction as such: a command that sees it has touched the

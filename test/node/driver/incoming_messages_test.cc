@@ -25,7 +25,7 @@ std::vector<std::vector<UnitNumber>> TurnsBehindLongUnit(std::vector<ToConsensus
   for (UnitEncoder::Part& part : encoder.TakeParts()) {
     messages.push_back({.partition = kOfLongUnit,
                         .unit = std::move(part.payload),
-                        .uncut = std::move(part.uncut)});
+                        .uncut = part.uncut ? std::make_unique<UncutValue>(*part.uncut) : nullptr});
   }
   for (ToConsensus& message : behind) messages.push_back(std::move(message));
   Mailbox<ToConsensus> mailbox;

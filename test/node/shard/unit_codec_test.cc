@@ -45,8 +45,8 @@ TEST_CASE("what is cut short or continued is no unit") {
 std::vector<SharedBytes> PayloadsOf(UnitEncoder* encoder) {
   std::vector<SharedBytes> payloads;
   for (UnitEncoder::Part& part : encoder->TakeParts()) {
-    if (part.uncut == nullptr) payloads.push_back(std::move(part.payload));
-    while (part.uncut != nullptr && !part.uncut->empty()) payloads.push_back(part.uncut->Cut());
+    if (!part.uncut) payloads.push_back(std::move(part.payload));
+    while (part.uncut && !part.uncut->empty()) payloads.push_back(part.uncut->Cut());
   }
   return payloads;
 }
@@ -86,6 +86,8 @@ TEST_CASE("a long unit travels in parts, and one that never ends is forgotten") 
   CHECK(assembly.Add(parts.back()) == unit);
   feed(2);
   CHECK(assembly.Add("\1short") == "\1short");
+  CHECK_FALSE(assembly.Add(parts[2]).has_value());
+  CHECK(assembly.OpenBytes() == 0);
   feed(1);
   feed(parts.size() - 1);
   CHECK(assembly.Add(parts.back()) == unit);

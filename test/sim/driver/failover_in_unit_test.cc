@@ -1,5 +1,5 @@
 // Leaders that fail while a write is half replicated: a long unit of which only some parts are
-// committed.
+// committed, or a tail that successive leaders overwrite.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -9,6 +9,7 @@
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"
+#include "sim/seed_count.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -18,9 +19,9 @@ namespace {
 struct OneGroup : Simulation {
   static constexpr size_t kParts = 64;  // more than a log keeps in memory
 
-  explicit OneGroup(size_t copies)
+  explicit OneGroup(size_t copies, uint64_t seed = 1)
       : Simulation(
-            1,
+            seed,
             Shape{.machines = copies, .partitions = 64, .copies = static_cast<int64_t>(copies)}) {
     Found();
     AwaitSettled();
@@ -49,13 +50,14 @@ struct OneGroup : Simulation {
     Cut(some, others);
     Cut(others, some);
   }
+  void IsolateFirstLeader() { Split("a", std::string_view("bcde", cluster.size() - 1)); }
   void Heal() { world.severed = world.cuts = {}; }
 
   // Stops at the very microsecond, so that no frame has told anybody yet.
-  bool StepUntil(const std::function<bool()>& holds) {
+  bool StepUntil(const std::function<bool()>& holds, int64_t limit_us = 20'000'000) {
     bool has_held = holds();
     world.after_turn = [&](size_t /*machine*/) { has_held = has_held || holds(); };
-    const SimTime end = world.now() + 20'000'000;
+    const SimTime end = world.now() + limit_us;
     while (!has_held && world.now() < end) world.RunFor(1);
     world.after_turn = nullptr;
     return has_held;
@@ -79,6 +81,23 @@ struct OneGroup : Simulation {
     REQUIRE(world.RunUntil([&] { return replies.has_value(); }));
     REQUIRE(replies->size() == 1);
     return replies->front().text;
+  }
+
+  // `b` is elected by `d` and `e`, and its first entry reaches only `a`, whose log it cuts.
+  void OverwriteOnlyAtFirstLeader() {
+    const Term term = At('a').term();
+    Heal();
+    Split("c", "abde");
+    Split("a", "de");
+    Cut("a", "b");
+    REQUIRE(StepUntil([&] { return At('b').role() == Role::kPrimary; }));
+    Heal();
+    Split("ab", "cde");
+    Split("c", "de");
+    REQUIRE(StepUntil([&] { return At('a').log().last_term() > term; }));
+    Kill('b');
+    Heal();
+    Split("a", "cde");
   }
 
   void CheckCopies() {
@@ -154,6 +173,106 @@ TEST_CASE_FIXTURE(Quiet, "a dropped copy whose log begins within a long unit is 
   REQUIRE(it.StepUntil([&] { return it.At('c').state().is_dropped; }));
   REQUIRE(it.world.RunUntil([&] { return it.Leads('b') || it.Leads('c'); }));
   it.CheckCopies();
+}
+
+// Ongaro 2014, figure 3.7.
+TEST_CASE_FIXTURE(Quiet, "a deposed leader applies its long unit if the overwritten parts return") {
+  std::string command;
+  SUBCASE("the parts are cut from the key's value") {
+    command = "SET";
+  }
+  SUBCASE("the parts are copies") {
+    command = "APPEND";
+  }
+  OneGroup it(5);
+  it.Send({command, "{0}key", it.value});
+  REQUIRE(it.StepUntil([&] { return it.At('a').log().base_index() > it.start; }));
+  it.Split("a", "de");
+  const LogIndex others = std::max(it.At('d').log().last_index(), it.At('e').log().last_index());
+  REQUIRE(it.StepUntil([&] { return it.At('b').log().last_index() > others; }));
+  it.Split("a", "b");
+  REQUIRE(it.StepUntil([&] { return it.HasLastPart('c'); }));
+  REQUIRE_FALSE(it.HasLastPart('b'));
+  it.OverwriteOnlyAtFirstLeader();
+  REQUIRE(it.StepUntil([&] { return it.At('c').role() == Role::kPrimary; }));
+  it.Heal();
+  CHECK(it.world.RunUntil(
+      [&] { return it.cluster.process(it.Machine('a'))->DigestOf("{0}key").has_value(); }));
+  it.CheckCopies();
+}
+
+TEST_CASE_FIXTURE(Quiet, "a deposed leader undoes a tail that is overwritten in two steps") {
+  OneGroup it(5);
+  it.Split("a", "cde");
+  it.Send({"SET", "{0}key", "1"});
+  REQUIRE(it.StepUntil([&] { return it.At('b').log().last_index() > it.start; }));
+  it.Split("a", "b");
+  it.Send({"SET", "{0}later", "1"});
+  REQUIRE(it.StepUntil([&] { return it.At('a').log().last_index() > it.start + 1; }));
+  it.OverwriteOnlyAtFirstLeader();
+  REQUIRE(it.world.RunUntil([&] { return it.Leads('c') || it.Leads('d') || it.Leads('e'); }));
+  it.Heal();
+  REQUIRE(it.StepUntil([&] { return it.At('a').committed() > it.start; }));
+  it.world.RunFor(10'000);
+  REQUIRE_FALSE(it.cluster.process(it.Machine('a'))->DigestOf("{0}key").has_value());
+  it.CheckCopies();
+}
+
+// Leaves some random links cut, and may restart a node.
+void CutAtRandom(OneGroup* it) {
+  Rng& rng = it->world.rng;
+  const auto any = [&] { return static_cast<char>('a' + rng.Below(it->cluster.size())); };
+  if (rng.Chance(0.5)) it->Heal();
+  for (size_t left = rng.Below(2 * it->cluster.size()); left > 0; --left) {
+    const std::string from(1, any());
+    const std::string to(1, any());
+    if (from != to) it->Cut(from, to);
+  }
+  if (rng.Chance(0.2)) it->Restart(any());
+}
+
+// Faults strike within a long write, and then just after elections.
+void WriteUnderFaults(OneGroup* it, size_t leader) {
+  Rng& rng = it->world.rng;
+  it->first_leader = leader;
+  const LogIndex before = it->At('a').log().last_index();
+  const std::string text = it->value.substr(rng.Below(100), rng.Between(5, 40) * kUnitPartBytes);
+  it->Send({rng.Chance(0.7) ? "SET" : "APPEND", "{0}key", text});
+  it->Send({"INCR", "{0}later"});
+  it->StepUntil([&] { return it->At('a').committed() > before; });
+  for (int i = 0; i < 2; ++i) {
+    CutAtRandom(it);
+    it->world.RunFor(rng.Between(0, 1000));
+  }
+  for (int i = 0; i < 3; ++i) {
+    const Term term = it->At('a').term();
+    it->IsolateFirstLeader();
+    it->StepUntil([&] { return std::max(it->At('b').term(), it->At('c').term()) > term; },
+                  2'000'000);
+    it->world.RunFor(rng.Between(0, 2000));
+    CutAtRandom(it);
+    it->world.RunFor(rng.Between(0, 200'000));
+  }
+  it->Heal();
+}
+
+TEST_CASE_FIXTURE(Quiet, "any majority goes on after random faults within long units") {
+  for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {
+    CAPTURE(seed);
+    OneGroup it(seed % 2 == 0 ? 5 : 3, seed);
+    it.world.drops_stale_copies = seed % 3 == 0;
+    for (int round = 0; round < 3; ++round) {
+      WriteUnderFaults(&it, LeaderOf(it.world, it.group).value());
+      // Dropped copies are of no help without the node that has the last one.
+      if (!it.world.drops_stale_copies) it.IsolateFirstLeader();
+      it.world.RunFor(2'000'000);
+      REQUIRE(it.world.RunUntil([&] { return LeaderOf(it.world, it.group).has_value(); }));
+      it.Heal();
+      it.AwaitSettled();
+      REQUIRE(it.world.RunUntil([&] { return it.cluster.AreCopiesEqual({"{0}key", "{0}later"}); }));
+    }
+    it.CheckCopies();
+  }
 }
 
 }  // namespace
