@@ -257,7 +257,7 @@ void WriteUnderFaults(OneGroup* it, size_t leader) {
 }
 
 TEST_CASE_FIXTURE(Quiet, "any majority goes on after random faults within long units") {
-  for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {
+  for (uint64_t seed = 1; seed <= SeedCount(6); ++seed) {
     CAPTURE(seed);
     OneGroup it(seed % 2 == 0 ? 5 : 3, seed);
     it.world.drops_stale_copies = seed % 3 == 0;
