@@ -88,8 +88,8 @@ struct ToShard {
   Kind kind{};
   bool with_open_unit = false;  // kSave, kSaveSome: also the parts of a unit that is not complete
   PartitionId partition{};
-  uint32_t committed_parts =
-      0;  // kUndoAfter: entries of the oldest unit, which become an open unit
+  // kUndoAfter: so many entries of the oldest unit are committed. They become an open unit.
+  uint32_t committed_parts = 0;
   Term term{};
   UnitNumber number = 0;
   LogIndex index{};

@@ -37,7 +37,7 @@ size_t WindowOf(const ReplicaState& state) {
 
 void LeaderState::Begin(MonoUs now, Output* out) {
   transfer_ = {};
-  round_wanted_ = false;
+  round_wanted_ = resigns_ = false;
   noticed_ = LogIndex(0);
   lease_.Begin();
   peers_.Clear();
@@ -100,6 +100,15 @@ bool LeaderState::Reachable(const Member& member, MonoUs now) const {
   const PeerProgress* peer = peers_.Find(member);
   return peer != nullptr &&
          (state_->quiescent || now < peer->heard_at + state_->options.election_us);
+}
+
+size_t LeaderState::VotersLacking(MonoUs now) const {
+  size_t count = state_->IsVoter() ? 1 : 0;
+  for (const PeerProgress& peer : peers_) {
+    const bool follows = peer.flow != PeerProgress::Flow::kSnapshot && Reachable(peer.member, now);
+    count += peer.is_voter && follows ? 1 : 0;
+  }
+  return std::max(state_->log.majority(), count) - count;
 }
 
 LogIndex LeaderState::OwnMatch() const {

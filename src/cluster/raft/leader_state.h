@@ -54,12 +54,18 @@ class LeaderState {
   Result Transfer(const Member& to, MonoUs now);
   void PausedForHandOver() { transfer_.is_paused = true; }
 
+  // The replica steps down at its next tick, as it does when it hears from no quorum.
+  void Resign() { resigns_ = true; }
+  bool resigns() const { return resigns_; }
+
   // --- What is known of the members
   std::optional<LogIndex> MatchOf(const Member& member) const;
   bool Reachable(const Member& member, MonoUs now) const;
   // For so long a member's reply counts as proof that it is there, when voters change.
   int64_t FreshUs() const;
   bool QuorumHeard(MonoUs now) const;
+  // How many voters a majority lacks, without those that are out of reach or wait for a snapshot.
+  size_t VotersLacking(MonoUs now) const;
   // The index, at most `index`, up to which all reachable members have the log.
   LogIndex NeededFrom(LogIndex index, MonoUs now) const;
   // The index, at most the commit index, up to which all members have the log, reachable or not.
@@ -110,6 +116,7 @@ class LeaderState {
   LogIndex start_;
   LogIndex noticed_;              // the index of the last commit notices
   bool round_wanted_ = false;     // by a read, or because a member does not follow
+  bool resigns_ = false;          // see Resign
   MonoUs busy_at_;                // last request
   LeanDeque<WaitingRead> reads_;  // as they came
   HandingOver transfer_;

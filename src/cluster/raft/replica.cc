@@ -133,7 +133,7 @@ MonoUs Replica::Tick(MonoUs now, bool heartbeat_due, Output* out) {
   }
   if (IsPrimary()) {
     Prefetch(Role::kPrimary);
-    if (!leader_state_.QuorumHeard(now)) {
+    if (leader_state_.resigns() || !leader_state_.QuorumHeard(now)) {
       BecomeFollower(std::nullopt, now, out);
     } else if (heartbeat_due) {
       leader_state_.OnHeartbeatDue(now, out);

@@ -48,8 +48,10 @@ class alignas(64) ProposalTracker {
   void Pause(bool pause, std::vector<ToShard>* out);
   // The replica has stepped down.
   void Yield(std::vector<ToShard>* out);
-  // A deposed leader's shard undoes its uncommitted units, so that its data can go into a base. They stay
-  // in the log, and are applied like inherited entries should they be committed after all.
+  // A shard that does not lead undoes its uncommitted units, and has what a follower has. They stay in
+  // the log, and are applied like inherited entries should they be committed after all.
+  void TakeBack(const Replica& replica, std::vector<ToShard>* out);
+  // The same, if that lets a deposed leader's data go into a base.
   void TakeBackUncommitted(const Replica& replica, std::vector<ToShard>* out);
   // A copy may be read once it is a voter's, or a learner's that has got as far as its own admission.
   void NoteMembers(const Replica& replica, std::vector<ToShard>* out);
@@ -107,8 +109,6 @@ class alignas(64) ProposalTracker {
     LogIndex index;
   };
   void UndoLost(LogIndex first, const Replica* replica, std::vector<ToShard>* out);
-  // Leaves the shard with what a follower has at the commit index.
-  void TakeBack(const Replica& replica, std::vector<ToShard>* out);
   LogIndex LastToApply(const Replica& replica) const;
   // Holds the message back until the shard has confirmed the end of the former term.
   void Send(ToShard message, std::vector<ToShard>* out);

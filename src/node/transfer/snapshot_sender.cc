@@ -139,15 +139,27 @@ void SnapshotSender::BeginNext(const Limits& limits) {
   }
 }
 
+// Locks and leases of keys last for a term, so a leader that has served ends its term first.
+void SnapshotSender::ReturnToCommitted(Replica* replica) const {
+  if (replica->Established()) return replica->leader_state().Resign();
+  std::vector<ToShard> messages;
+  parts_.trackers[replica->group().value()].TakeBack(*replica, &messages);
+  for (ToShard& message : messages) parts_.tell(std::move(message));
+}
+
 // Returns false if the job is over.
 bool SnapshotSender::Advance(Job* job, MonoUs now) {
-  const Replica* const replica = SenderOf(*job, now);
+  Replica* const replica = SenderOf(*job, now);
   if (replica == nullptr) return false;
   const ReplicatedLog& log = replica->log();
   if (job->phase == Phase::kSaved && MaySendState(*replica, job->send.to, job->index)) {
     job->send.checkpoint = {job->index, log.TermAt(job->index), log.MembershipAt(job->index)};
     job->phase = Phase::kSending;
     job->give_up_at = MonoUs(INT64_MAX);
+  } else if (job->phase == Phase::kSaved && replica->leader_state().VotersLacking(now) > 1) {
+    replica->SnapshotFailed(job->send.to, now, parts_.groups->output());
+    ReturnToCommitted(replica);
+    return false;
   }
   const LogIndex match = replica->leader_state().MatchOf(job->send.to).value_or(LogIndex(0));
   if (job->phase == Phase::kSent && match >= job->index) {

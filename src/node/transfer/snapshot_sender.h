@@ -11,9 +11,10 @@
 //
 // A new leader may be unable to commit anything until followers get a snapshot: say, one was down
 // for long and another has lost its disk. Then the snapshot is sent before the commit, to a voter
-// that forms a majority with this node: what both have is committed (MaySendState).
+// that forms a majority with this node: what both have is committed (MaySendState). If it takes two
+// snapshots to make a majority, the leader goes back to its committed state and sends that.
 //
-// Such a leader may have applied only some parts of a long unit. Its snapshot ends before that unit if
+// A new leader may have applied only some parts of a long unit. Its snapshot ends before that unit if
 // the log can supply the parts. But logs drop them, so that a large value is in memory once: then the
 // snapshot carries them. Earlier releases refuse that form.
 
@@ -35,7 +36,7 @@ class SnapshotSender {
  public:
   struct Parts {
     GroupTable* groups = nullptr;
-    std::span<const ProposalTracker> trackers{};              // by partition
+    std::span<ProposalTracker> trackers{};                    // by partition
     std::function<void(ToShard)> tell = {};                   // sends to the partition's shard
     std::function<size_t(NodeId)> waiting_bytes = {};         // on the connection to that node
     std::function<bool(NodeId)> takes_streams = {};           // false: save the snapshot in one go
@@ -84,6 +85,7 @@ class SnapshotSender {
   // Chooses the snapshot's last entry, for a shard that does not serve the partition yet.
   void PlaceInCopy(const ProposalTracker& tracker, Job* job) const;
   void BeginNext(const Limits& limits);
+  void ReturnToCommitted(Replica* replica) const;
   bool Advance(Job* job, MonoUs now);
   bool SendPieces(const Limits& limits, MonoUs now);
 

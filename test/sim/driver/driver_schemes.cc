@@ -84,8 +84,8 @@ void DriverSchemes::OrphanLearner() {
   cluster_->Start(learner);
   world_->Await("no leader is elected", [this] { return killed_successor_.has_value(); });
   world_->RunFor(kOrphanCutUs);
-  world_->Await("a partition with a majority has no leader",
-                [this] { return AreLeadersKnown(*world_); });
+  if (!world_->RunUntil([this] { return AreLeadersKnown(*world_); }))
+    world_->Violate("a partition with a majority has no leader\n" + DescribeUnsettled(*world_));
   simulation_->AwaitServed();
   if (killed_successor_.has_value()) cluster_->Start(*killed_successor_);
 }

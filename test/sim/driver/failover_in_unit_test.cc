@@ -1,5 +1,5 @@
 // Leaders that fail while a write is half replicated: a long unit of which only some parts are
-// committed, or a tail that successive leaders overwrite.
+// committed, a tail that successive leaders overwrite, or one that no majority can take.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -50,7 +50,6 @@ struct OneGroup : Simulation {
     Cut(some, others);
     Cut(others, some);
   }
-  void IsolateFirstLeader() { Split("a", std::string_view("bcde", cluster.size() - 1)); }
   void Heal() { world.severed = world.cuts = {}; }
 
   // Stops at the very microsecond, so that no frame has told anybody yet.
@@ -63,6 +62,9 @@ struct OneGroup : Simulation {
     return has_held;
   }
   bool Leads(char name) const { return LeaderOf(world, group) == Machine(name); }
+  bool Has(char name, const std::string& key) {
+    return cluster.process(Machine(name))->DigestOf(key).has_value();
+  }
   bool HasLastPart(char name) const {
     const ReplicatedLog& log = At(name).log();
     if (!log.Has(log.last_index())) return false;
@@ -152,7 +154,7 @@ TEST_CASE_FIXTURE(Quiet, "the first parts of a long unit survive restarts, also 
   REQUIRE(it.At('c').log().base_index() > it.start);
   REQUIRE(it.world.RunUntil([&] { return it.Leads('b') || it.Leads('c'); }));
   it.world.RunFor(3'000'000);
-  CHECK(it.cluster.process(it.Machine('c'))->DigestOf("{0}key").has_value());
+  CHECK(it.Has('c', "{0}key"));
   it.CheckCopies();
 }
 
@@ -196,8 +198,7 @@ TEST_CASE_FIXTURE(Quiet, "a deposed leader applies its long unit if the overwrit
   it.OverwriteOnlyAtFirstLeader();
   REQUIRE(it.StepUntil([&] { return it.At('c').role() == Role::kPrimary; }));
   it.Heal();
-  CHECK(it.world.RunUntil(
-      [&] { return it.cluster.process(it.Machine('a'))->DigestOf("{0}key").has_value(); }));
+  CHECK(it.world.RunUntil([&] { return it.Has('a', "{0}key"); }));
   it.CheckCopies();
 }
 
@@ -214,7 +215,31 @@ TEST_CASE_FIXTURE(Quiet, "a deposed leader undoes a tail that is overwritten in 
   it.Heal();
   REQUIRE(it.StepUntil([&] { return it.At('a').committed() > it.start; }));
   it.world.RunFor(10'000);
-  REQUIRE_FALSE(it.cluster.process(it.Machine('a'))->DigestOf("{0}key").has_value());
+  REQUIRE_FALSE(it.Has('a', "{0}key"));
+  it.CheckCopies();
+}
+
+TEST_CASE_FIXTURE(Quiet, "a leader with an uncommitted write gets a majority by two snapshots") {
+  OneGroup it(5);
+  it.Split("de", "abc");
+  it.world.RunFor(3'000'000);
+  REQUIRE(it.Ask('a', {"SET", "{0}key", it.value}) == "OK");
+  const LogIndex before = it.At('a').log().last_index();
+  it.Send({"SET", "{0}later", it.value});
+  REQUIRE(it.StepUntil([&] { return it.HasLastPart('a') && it.At('a').committed() > before; }));
+  it.Split("a", "bc");
+  it.Kill('b');
+  it.Kill('c');
+  REQUIRE(it.At('a').log().base_index() > it.start);
+  SUBCASE("it goes on leading") {}
+  SUBCASE("it is elected again") {
+    REQUIRE(it.world.RunUntil([&] { return !it.Leads('a'); }));
+  }
+  it.Heal();
+  const SimTime healed_at = it.world.now();
+  for (const char name : {'d', 'e', 'a'})
+    REQUIRE(it.world.RunUntil([&] { return it.Has(name, "{0}later"); }));
+  CHECK(it.world.now() - healed_at < 6'000'000);
   it.CheckCopies();
 }
 
@@ -246,7 +271,7 @@ void WriteUnderFaults(OneGroup* it, size_t leader) {
   }
   for (int i = 0; i < 3; ++i) {
     const Term term = it->At('a').term();
-    it->IsolateFirstLeader();
+    it->Split("a", std::string_view("bcde", it->cluster.size() - 1));
     it->StepUntil([&] { return std::max(it->At('b').term(), it->At('c').term()) > term; },
                   2'000'000);
     it->world.RunFor(rng.Between(0, 2000));
@@ -254,6 +279,12 @@ void WriteUnderFaults(OneGroup* it, size_t leader) {
     it->world.RunFor(rng.Between(0, 200'000));
   }
   it->Heal();
+}
+
+void IsolateMinority(OneGroup* it) {
+  std::string names("abcde", it->cluster.size());
+  std::ranges::rotate(names, names.begin() + it->world.rng.Between(0, std::ssize(names) - 1));
+  it->Split(names.substr(0, names.size() / 2), names.substr(names.size() / 2));
 }
 
 TEST_CASE_FIXTURE(Quiet, "any majority goes on after random faults within long units") {
@@ -264,7 +295,7 @@ TEST_CASE_FIXTURE(Quiet, "any majority goes on after random faults within long u
     for (int round = 0; round < 3; ++round) {
       WriteUnderFaults(&it, LeaderOf(it.world, it.group).value());
       // Dropped copies are of no help without the node that has the last one.
-      if (!it.world.drops_stale_copies) it.IsolateFirstLeader();
+      if (!it.world.drops_stale_copies) IsolateMinority(&it);
       it.world.RunFor(2'000'000);
       REQUIRE(it.world.RunUntil([&] { return LeaderOf(it.world, it.group).has_value(); }));
       it.Heal();
