@@ -289,6 +289,9 @@ class ClusterInterface {
   // Without a secret only processes of this machine are believed.
   virtual bool AdmitLink(const Session& session, std::string_view answer, bool is_local) const = 0;
   virtual const ClusterMap& cluster_map() const = 0;
+  // The term in which this node serves the partition, if it does. Unlike the cluster map, this is exact
+  // during a hand-over. With the partition's shard.
+  virtual std::optional<uint64_t> ServingTerm(PartitionId /*partition*/) const { return {}; }
   virtual ClusterFigures figures() const = 0;
   virtual std::vector<ClusterLinkView> links() const = 0;
 };

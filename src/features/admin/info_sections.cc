@@ -280,6 +280,17 @@ void KeyspaceSection(InfoWriter& out, const Services& services) {
   }
 }
 
+// The partitions that a snapshot would hold if it began now.
+void LeadsSection(InfoWriter& out, const Services& services) {
+  if (services.cluster == nullptr) return;
+  const int count = services.process->dataset->partition_count();
+  out.Field("partitions", count);
+  for (int i = 0; i < count; ++i) {
+    const auto term = services.cluster->ServingTerm(PartitionId(static_cast<uint16_t>(i)));
+    if (term.has_value()) out.Field(Format("partition%d", i), "term=" + std::to_string(*term));
+  }
+}
+
 void ModulesSection(InfoWriter& out) {
   for (const std::string_view name : kBuiltInModules) {
     out.Field("module", "name=" + std::string(name) +
@@ -315,6 +326,7 @@ void RegisterAdminInfo(InfoSections& info, const Services* services) {
     out.Field("cluster_enabled", of.cluster == nullptr ? 0 : 1);
     if (of.cluster != nullptr) out.Field("transactions_prepared", of.cluster->figures().intents);
   });
+  add("leads", Shown::kOnlyByName, LeadsSection);
   add("keyspace", Shown::kByDefault, KeyspaceSection);
   RegisterHotkeysInfo(info, services);
 }

@@ -82,6 +82,10 @@ class CallRouter final : public ClusterInterface {
   std::vector<ClusterLinkView> links() const override {
     return state_->parts.shared_state->links.Get();
   }
+  std::optional<uint64_t> ServingTerm(PartitionId partition) const override {
+    const LocalGroup& group = state_->GroupOf(partition);
+    return group.leading ? std::optional<uint64_t>(group.term.value()) : std::nullopt;
+  }
   ClusterFigures figures() const override;
   std::string LinkChallenge(const Session& session) const override {
     return state_->parts.link_proof->Challenge(session.id);

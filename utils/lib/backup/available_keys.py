@@ -6,7 +6,7 @@ from typing import Any, Iterator, NamedTuple, Sequence
 
 from copying.compare import DEADLINE, QUESTIONS, pairs
 from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
-from copying.primaries import Place
+from copying.primaries import SLOT_COUNT, Place
 from copying.target import Refusal, Target
 
 MEMBERS_AT_ONCE = 500
@@ -39,12 +39,28 @@ def rules_of(place: Place) -> Rules:
 
 
 def scan_available(place: Place, rules: Rules) -> Iterator[tuple[int, list[bytes]]]:
-    """Keys with their database, some at a time; each as often as it has copies."""
-    for address in place.find().addresses:
-        with closing(Link(address, place.login)) as link:
-            for db in rules:
-                for keys in scan(link, db, ("CLUSTER", "SCANAVAILABLE")):
-                    yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
+    """Keys with their database, some at a time; each as often as it has copies. A slot that moves meanwhile is scanned again: it
+    may have gone to a node that was scanned before."""
+    primaries, slots = place.find_all_led(), list(range(SLOT_COUNT))
+    while slots:
+        for address in primaries.addresses:
+            with closing(Link(address, place.login)) as link:
+                for db in rules:
+                    for keys in scan_slots(link, db, slots):
+                        yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
+        before, primaries = primaries, place.find_all_led()
+        slots = [slot for slot in slots if primaries.leaders[slot] != before.leaders[slot]]
+
+
+def scan_slots(link: Link, db: int, slots: Sequence[int]) -> Iterator[list[bytes]]:
+    """A node's keys of these slots, which ascend, and some others. The cursor is a slot."""
+    link.ask("SELECT", db)
+    unseen = 0
+    for slot in slots:
+        if slot >= unseen:
+            cursor, keys = link.ask("CLUSTER", "SCANAVAILABLE", slot, "COUNT", SCAN_KEYS)
+            unseen = int(cursor) or SLOT_COUNT
+            yield keys
 
 
 def ask(server: Target, db: int, commands: Sequence[Words]) -> list[Reply]:

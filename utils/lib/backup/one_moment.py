@@ -8,7 +8,8 @@ from contextlib import ExitStack, closing, contextmanager
 from typing import Iterator, Sequence
 
 from backup.rdb_stream import BadBackup, expect_line, open_for_copy, read_copy
-from copying.link import Address, Link, Login, pack
+from copying.link import Address, Link, pack
+from copying.primaries import Place, Primaries
 
 PAUSE_MS = 500  # then writes go on by themselves
 POLL_S = 0.001
@@ -17,16 +18,40 @@ RETRY_S = 3  # a node begins a snapshot when its last one has ended
 
 
 @contextmanager
-def copies_of_one_moment(addresses: Sequence[Address], login: Login) -> Iterator[list[Iterator[bytes]]]:
+def copies_of_one_moment(source: Place) -> Iterator[list[Iterator[bytes]]]:
+    """A snapshot has what its node led when it began, so leads may move once all have begun."""
     for _ in range(TRIES):
+        primaries = source.find_all_led()
+        addresses = primaries.addresses
         with ExitStack() as stack:
-            controls = [stack.enter_context(closing(Link(address, login))) for address in addresses]
-            links = [stack.enter_context(closing(open_for_copy(address, login))) for address in addresses]
-            if _begin(controls, links, addresses):
+            controls = [stack.enter_context(closing(Link(address, source.login))) for address in addresses]
+            links = [stack.enter_context(closing(open_for_copy(address, source.login))) for address in addresses]
+            leads = _leads_of(controls)
+            if (leads is None or _is_each_led_once(leads)) and _begin(controls, links, addresses) and _leads_of(controls) == leads:
                 yield [read_copy(link, address) for link, address in zip(links, addresses)]
+                if leads is None:
+                    refuse_if_moved(source, primaries)
                 return
         time.sleep(RETRY_S)
     raise BadBackup("the nodes are busy with other snapshots or with a failover, and do not begin theirs together: take it again")
+
+
+def refuse_if_moved(source: Place, before: Primaries) -> None:
+    """For servers that do not say which slots a snapshot has."""
+    if source.find().leaders != before.leaders:
+        raise BadBackup("slots have moved from node to node meanwhile, so keys may be missing: take it again")
+
+
+def _leads_of(controls: list[Link]) -> list[bytes] | None:
+    """Each node's partitions and terms; None if one runs a release without `INFO leads`. The slot map will not do: during a
+    hand-over it names a node that has stopped serving."""
+    leads = [control.ask("INFO", "leads") for control in controls]
+    return leads if all(leads) else None
+
+
+def _is_each_led_once(leads: list[bytes]) -> bool:
+    count = int(re.findall(rb"^partitions:(\d+)", leads[0], re.M)[0])
+    return sorted(map(int, re.findall(rb"^partition(\d+):", b"".join(leads), re.M))) == list(range(count))
 
 
 def _has_prepared(control: Link) -> bool:

@@ -1,6 +1,7 @@
 """Who leads which keys: a single server leads all, a node of a cluster its slots."""
 from __future__ import annotations
 
+import time
 from binascii import crc_hqx
 from dataclasses import dataclass
 from typing import Iterable
@@ -9,6 +10,8 @@ from copying.link import Address, Link, Login, ReplyError
 
 SLOT_COUNT = 16384
 ANSWER_S = 3  # then another one is asked
+FAILOVER_S = 5
+POLL_S = 0.1
 
 
 def slot_of(key: bytes) -> int:
@@ -43,6 +46,15 @@ class Place:
         found = find_primaries(self.known, self.login)
         # First those that answer: others may hang, and each costs time.
         self.known = list(dict.fromkeys([found.told_by, *found.addresses, *self.known]))
+        return found
+
+    def find_all_led(self) -> Primaries:
+        """The same, once every slot has a leader."""
+        end = time.monotonic() + FAILOVER_S
+        while None in (found := self.find()).leaders:
+            if time.monotonic() > end:
+                raise ConnectionError(f"{found.leaders.count(None):,} slots have no leader: see CLUSTER HEALTH")
+            time.sleep(POLL_S)
         return found
 
 
