@@ -5,27 +5,32 @@ former_data_test.py --server PATH                  with every folder below forme
 former_data_test.py --server PATH --write NAME     makes such a folder with this server
 former_data_test.py --server PATH --write NAME --available      the same of available keys, below former_available/
 former_data_test.py --server PATH --write NAME --tier           with a base that has an archive, below former_tier/
+former_data_test.py --server PATH --write NAME --open-unit      with a partition that came in mid-write, below former_open_unit/
 
 Whoever changes how a node's files are written adds a folder in the same commit, made by the server of before it.
 """
 import argparse
 import contextlib
+import glob
 import json
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "support"), os.path.join(HERE, "..", "released")]
-from cluster_under_test import Cluster  # noqa: E402
+from cluster_under_test import Client, Cluster, ClusterClient  # noqa: E402
 from link import Link  # noqa: E402
 from released_test import COMMANDS, LIBRARY, data_of, differences, words_of  # noqa: E402
+from replicas import await_that  # noqa: E402
 
 FORMER = os.path.join(HERE, "former")
 FORMER_AVAILABLE = os.path.join(HERE, "former_available")
 FORMER_TIER = os.path.join(HERE, "former_tier")
+FORMER_OPEN_UNIT = os.path.join(HERE, "former_open_unit")
 AVAILABLE_WRITES = ("SET cart:s text EXAT 4000000000", "INCRBY cart:n 7", "HSET cart:h a 1 b 2", "HDEL cart:h a", "SADD cart:m x y",
                     "PEXPIREAT cart:m 4000000000000", "ZADD cart:z 1.5 one")
 AVAILABLE_READS = ("GET cart:s", "EXPIRETIME cart:s", "GET cart:n", "HGETALL cart:h", "SMEMBERS cart:m", "PEXPIRETIME cart:m",
@@ -114,6 +119,48 @@ def write(binary, folder, has_tier):
         cluster.stop()
 
 
+def write_open_unit(binary, folder):
+    """Of a node that lagged when the leader was killed within a large write, and was the only one left later. It is compressed."""
+    cluster = Cluster(binary, 3, ["cluster-partitions 16", "cluster-databases 8"], threads=[1])
+    leader, successor, lagging = cluster.nodes
+
+    def logs_of(node):
+        return glob.glob(os.path.join(node.folder, "clusterdir", "log.*"))
+    try:
+        cluster.start()
+        cluster.wait_placed()
+        for node in (successor, lagging):
+            node.call("CLUSTER", "DRAIN", "FOR", "restart")
+        await_that(lambda: leader.call("INFO", "leads").count(b"term=") == 16, cluster.logs)
+        link = Link(leader.port)
+        fill(link)
+        lagging.kill()
+        link.ask("SELECT", 0)
+        link.ask("SET", "{large}missed", "only in the snapshot")
+        held = data_of(link)
+        writer = Client(leader.port, 60)
+        writer.send(("SET", "large", b"x" * (200 << 20)))
+        await_that(lambda: sum(map(os.path.getsize, logs_of(successor))) > 20 << 20, cluster.logs)
+        leader.kill()
+        lagging.start()
+        cluster.wait_ok()
+        client = ClusterClient([successor.port], 60)
+        client.call("SET", "large", "needs the lagging node's copy")
+        client.call("DEL", "large")
+        cluster.stop(keep=True)
+        lagging.start("--unsafe-recover")
+        await_that(lambda: lagging.log().count("has left the cluster") == 2, cluster.logs)
+        lagging.kill(signal.SIGTERM)  # then its log says that they have left, and it does not call them when it is read
+        lagging.start()
+        cluster.wait_ok()
+        subprocess.check_call(["grep", "-q", "TORCPRT1", *logs_of(lagging)])
+        keep(lagging, held, folder)
+        shutil.make_archive(os.path.join(folder, "clusterdir"), "xztar", folder, "clusterdir")
+        shutil.rmtree(os.path.join(folder, "clusterdir"))
+    finally:
+        cluster.stop()
+
+
 def compare(binary, folder):
     with open(os.path.join(folder, "holds.json"), encoding="utf-8") as file:
         held = json.load(file)
@@ -121,7 +168,10 @@ def compare(binary, folder):
     cluster = cluster_of_one(binary, *(["cluster-available-prefix cart:"] if is_available else []))
     node = cluster.nodes[0]
     try:
-        shutil.copytree(os.path.join(folder, "clusterdir"), os.path.join(node.folder, "clusterdir"))
+        if os.path.dirname(folder) == FORMER_OPEN_UNIT:
+            shutil.unpack_archive(os.path.join(folder, "clusterdir.tar.xz"), node.folder)
+        else:
+            shutil.copytree(os.path.join(folder, "clusterdir"), os.path.join(node.folder, "clusterdir"))
         cluster.start()
         cluster.wait_ok()
         if is_available:
@@ -142,14 +192,18 @@ def main():
     parser.add_argument("--write", metavar="NAME")
     parser.add_argument("--available", action="store_true")
     parser.add_argument("--tier", action="store_true")
+    parser.add_argument("--open-unit", action="store_true")
     options = parser.parse_args()
     binary = os.path.abspath(options.server)
+    if options.write and options.open_unit:
+        write_open_unit(binary, os.path.join(FORMER_OPEN_UNIT, options.write))
+        return
     if options.write:
         folder = os.path.join(FORMER_AVAILABLE if options.available else FORMER_TIER if options.tier else FORMER, options.write)
         os.makedirs(folder)
         write_available(binary, folder) if options.available else write(binary, folder, options.tier)
         return
-    folders = [os.path.join(parent, name) for parent in (FORMER, FORMER_AVAILABLE, FORMER_TIER)
+    folders = [os.path.join(parent, name) for parent in (FORMER, FORMER_AVAILABLE, FORMER_TIER, FORMER_OPEN_UNIT)
                for name in sorted(os.listdir(parent))]
     wrong = [line for folder in folders for line in compare(binary, folder)]
     if wrong or not folders:
