@@ -14,7 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 UTILS = os.path.join(HERE, "..", "..", "utils")
 sys.path[:0] = [os.path.join(HERE, "..", "cluster"), os.path.join(UTILS, "lib")]
 import cluster_test  # noqa: E402
-from backup import available_keys, one_moment  # noqa: E402
+from backup import one_moment  # noqa: E402
 from backup.rdb_stream import BadBackup  # noqa: E402
 from copying.link import Address, Login  # noqa: E402
 from copying.primaries import Place  # noqa: E402
@@ -41,6 +41,17 @@ class Filled(MovingLeads):
         for key in STRONG + AVAILABLE:
             client.call("SET", key, 1)
 
+    def save_and_check(self, meanwhile):
+        """What the tool says."""
+        self.nodes[0].call("SET", self.key_of(self.nodes[0]), random.Random(1).randbytes(300_000))  # more than a pipe holds
+        with subprocess.Popen(tool("save", str(self.address), "-"), stdout=subprocess.PIPE, stderr=subprocess.PIPE) as saving:
+            data = saving.stdout.read(1000)
+            meanwhile()
+            self.assertIsNone(saving.poll())
+            data += saving.stdout.read()
+            told = saving.stderr.read()
+        return told + subprocess.run(tool("check", "-"), input=data, stderr=subprocess.PIPE, timeout=60, check=False).stderr
+
 
 class Leads(Filled):
     def assert_copied_once(self):
@@ -49,15 +60,7 @@ class Leads(Filled):
         self.assertEqual([key for key in STRONG if data.count(key) != 1], [])
 
     def test_they_may_move_once_the_snapshots_have_begun(self):
-        self.nodes[0].call("SET", self.key_of(self.nodes[0]), random.Random(1).randbytes(300_000))  # more than a pipe holds
-        with subprocess.Popen(tool("save", str(self.address), "-"), stdout=subprocess.PIPE, stderr=subprocess.PIPE) as saving:
-            data = saving.stdout.read(1000)
-            self.rest(self.nodes[2])
-            self.assertIsNone(saving.poll())
-            data += saving.stdout.read()
-            self.assertEqual(saving.wait(), 0, saving.stderr.read())
-        checked = subprocess.run(tool("check", "-"), input=data, stderr=subprocess.PIPE, timeout=60, check=True)
-        self.assertIn(b": 201 keys in database 0", checked.stderr)
+        self.assertIn(b"complete: 201 keys in database 0", self.save_and_check(lambda: self.rest(self.nodes[2])))
 
         with mock.patch.object(one_moment, "_leads_of", return_value=None), self.assertRaisesRegex(BadBackup, "have moved"):
             with one_moment.copies_of_one_moment(self.place):  # as of an earlier release
@@ -98,13 +101,11 @@ class FourNodes(Filled):
 class OneCopy(Filled):
     lines = (*Filled.lines, "cluster-copies 1")
 
-    def test_available_keys_are_found_at_a_node_that_was_scanned_before(self):
-        scan = available_keys.scan_available(self.place, {0: (b"cart:",)})
-        seen = set(next(scan)[1])
-        self.nodes[2].call("CLUSTER", "DRAIN")
-        self.until(lambda: self.nodes[2].call("CLUSTER", "SCANAVAILABLE", 0, "COUNT", 1000) == [b"0", []]
-                   and len(self.place.find().addresses) == 2, 60, self.cluster.logs)
-        self.assertCountEqual(seen.union(*(keys for _, keys in scan)), AVAILABLE)
+    def test_it_fails_if_available_keys_go_to_other_nodes(self):
+        def drain():
+            self.nodes[2].call("CLUSTER", "DRAIN")
+            self.until(lambda: "was drained" in self.nodes[2].log(), 60, self.cluster.logs)
+        self.assertRegex(self.save_and_check(drain), b"slots have moved.*\n.*cut off")
 
 
 if __name__ == "__main__":

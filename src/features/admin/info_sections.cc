@@ -291,6 +291,21 @@ void LeadsSection(InfoWriter& out, const Services& services) {
   }
 }
 
+// The partitions whose available keys belong on this node. A change of leader does not change them.
+void CopiesSection(InfoWriter& out, const Services& services) {
+  if (services.cluster == nullptr) return;
+  const ClusterMap& cluster_map = services.cluster->cluster_map();
+  const auto is_here = [&](uint16_t place) {
+    return place != ClusterMap::kNobody && cluster_map.nodes[place].myself;
+  };
+  std::string held;
+  for (size_t i = 0; i < cluster_map.primaries.size(); ++i) {
+    if (is_here(cluster_map.primaries[i]) || std::ranges::any_of(cluster_map.replicas[i], is_here))
+      held += (held.empty() ? "" : ",") + std::to_string(i);
+  }
+  out.Field("partitions_held", held);
+}
+
 void ModulesSection(InfoWriter& out) {
   for (const std::string_view name : kBuiltInModules) {
     out.Field("module", "name=" + std::string(name) +
@@ -327,6 +342,7 @@ void RegisterAdminInfo(InfoSections& info, const Services* services) {
     if (of.cluster != nullptr) out.Field("transactions_prepared", of.cluster->figures().intents);
   });
   add("leads", Shown::kOnlyByName, LeadsSection);
+  add("copies", Shown::kOnlyByName, CopiesSection);
   add("keyspace", Shown::kByDefault, KeyspaceSection);
   RegisterHotkeysInfo(info, services);
 }

@@ -1,12 +1,13 @@
 """A Torc cluster's available keys (conf/manual/AVAILABLE.md). They are in no snapshot, so they travel as clients see them."""
 from __future__ import annotations
 
-from contextlib import closing
+from contextlib import closing, contextmanager
 from typing import Any, Iterator, NamedTuple, Sequence
 
+from backup.one_moment import refuse_if_moved
 from copying.compare import DEADLINE, QUESTIONS, pairs
 from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
-from copying.primaries import SLOT_COUNT, Place
+from copying.primaries import Place
 from copying.target import Refusal, Target
 
 MEMBERS_AT_ONCE = 500
@@ -38,29 +39,27 @@ def rules_of(place: Place) -> Rules:
         return rules
 
 
+@contextmanager
+def staying(place: Place) -> Iterator[None]:
+    """Fails at its end if they may have been missed: they follow their slot to a new node only bit by bit. Leads may move among
+    the nodes that have a copy."""
+    def copies_of(address: Address) -> bytes:
+        with closing(Link(address, place.login)) as link:
+            return bytes(link.ask("INFO", "copies"))  # empty from earlier releases
+    primaries = place.find_all_led()
+    before = list(map(copies_of, primaries.addresses))
+    yield
+    if not all(before) or before != list(map(copies_of, primaries.addresses)):
+        refuse_if_moved(place, primaries)
+
+
 def scan_available(place: Place, rules: Rules) -> Iterator[tuple[int, list[bytes]]]:
-    """Keys with their database, some at a time; each as often as it has copies. A slot that moves meanwhile is scanned again: it
-    may have gone to a node that was scanned before."""
-    primaries, slots = place.find_all_led(), list(range(SLOT_COUNT))
-    while slots:
-        for address in primaries.addresses:
-            with closing(Link(address, place.login)) as link:
-                for db in rules:
-                    for keys in scan_slots(link, db, slots):
-                        yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
-        before, primaries = primaries, place.find_all_led()
-        slots = [slot for slot in slots if primaries.leaders[slot] != before.leaders[slot]]
-
-
-def scan_slots(link: Link, db: int, slots: Sequence[int]) -> Iterator[list[bytes]]:
-    """A node's keys of these slots, which ascend, and some others. The cursor is a slot."""
-    link.ask("SELECT", db)
-    unseen = 0
-    for slot in slots:
-        if slot >= unseen:
-            cursor, keys = link.ask("CLUSTER", "SCANAVAILABLE", slot, "COUNT", SCAN_KEYS)
-            unseen = int(cursor) or SLOT_COUNT
-            yield keys
+    """Keys with their database, some at a time; each as often as it has copies."""
+    for address in place.find().addresses:
+        with closing(Link(address, place.login)) as link:
+            for db in rules:
+                for keys in scan(link, db, ("CLUSTER", "SCANAVAILABLE")):
+                    yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
 
 
 def ask(server: Target, db: int, commands: Sequence[Words]) -> list[Reply]:

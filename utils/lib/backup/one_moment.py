@@ -37,7 +37,7 @@ def copies_of_one_moment(source: Place) -> Iterator[list[Iterator[bytes]]]:
 
 
 def refuse_if_moved(source: Place, before: Primaries) -> None:
-    """For servers that do not say which slots a snapshot has."""
+    """Keys of a slot that has moved may have been on no node when that was read."""
     if source.find().leaders != before.leaders:
         raise BadBackup("slots have moved from node to node meanwhile, so keys may be missing: take it again")
 

@@ -182,10 +182,10 @@ def databases_of(link: Link) -> set[int]:
     return {int(db) for db in re.findall(rb"^db(\d+):", link.ask("INFO", "keyspace"), re.M)}
 
 
-def scan(link: Link, db: int) -> Iterator[list[bytes]]:
+def scan(link: Link, db: int, command: tuple[str, ...] = ("SCAN",)) -> Iterator[list[bytes]]:
     """All keys of a database, some at a time."""
     link.ask("SELECT", db)
     cursor = b""
     while cursor != b"0":
-        cursor, keys = link.ask("SCAN", cursor or 0, "COUNT", SCAN_KEYS)
+        cursor, keys = link.ask(*command, cursor or 0, "COUNT", SCAN_KEYS)
         yield keys
