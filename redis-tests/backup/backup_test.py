@@ -8,6 +8,7 @@ import os
 import random
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -216,6 +217,17 @@ class SingleBackupTest(Backups):
             self.run_tool("save", place(source), self.file)
             self.run_tool("restore", self.file, place(target))
             self.assertEqual(*(node.ask("HPEXPIRETIME", "hash", "FIELDS", 1, "a") for node in (source, target)))
+
+    def test_a_copy_that_was_begun_for_another_is_not_taken(self):
+        source = self.node()
+        source.ask("DEBUG", "POPULATE", 500000)
+        other, ours = (socket.create_connection(("127.0.0.1", source.port), 60) for _ in range(2))
+        with other, ours, other.makefile("rb") as others_lines, ours.makefile("rb") as lines:
+            other.sendall(b"PSYNC ? -1\r\n")
+            next(line for line in others_lines if line.startswith(b"+FULLRESYNC"))
+            ours.sendall(b"SET written-before 1\r\nREPLCONF rdb-only 1\r\nSYNC\r\n")
+            size = next(int(line[1:]) for line in lines if line.startswith(b"$"))
+            self.assertEqual(lines.read(size).count(b"written-before"), 1)
 
     def test_a_log_up_to_a_chosen_second(self):
         source, target = self.node(None, "--appendonly", "yes", "--aof-timestamp-enabled", "yes"), self.node()

@@ -52,7 +52,9 @@ void ReplicaService::Serve(Session& session, const Services& home,
   if (!is_kept && request.position > 0) ++refused_;
   replica.phase = Phase::kAwaitsCopy;
   awaits_copy_ = true;
-  if (copy_ != nullptr && MayHave(session, *copy_)) GiveCopy(session);
+  // A copy under way is older than this request. Only the stream behind it makes up for that.
+  if (copy_ != nullptr && replica.wants == Wants::kAll && MayHave(session, *copy_))
+    GiveCopy(session);
 }
 
 // Whether all that it lacks is still there: then it gets that, and no copy.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import time
+from collections import deque
 from contextlib import ExitStack, closing, contextmanager
 from typing import Iterator, Sequence
 
@@ -27,11 +28,17 @@ def copies_of_one_moment(source: Place) -> Iterator[list[Iterator[bytes]]]:
             controls = [stack.enter_context(closing(Link(address, source.login))) for address in addresses]
             links = [stack.enter_context(closing(open_for_copy(address, source.login))) for address in addresses]
             leads = _leads_of(controls)
-            if (leads is None or _is_each_led_once(leads)) and _begin(controls, links, addresses) and _leads_of(controls) == leads:
-                yield [read_copy(link, address) for link, address in zip(links, addresses)]
-                if leads is None:
-                    refuse_if_moved(source, primaries)
-                return
+            end = time.monotonic() + PAUSE_MS / 1000
+            began = _begin(controls, links, addresses, end) if leads is None or _is_each_led_once(leads) else None
+            if began is not None:
+                copies = [read_copy(link, address) for link, address in zip(links, addresses)]
+                if began < end and _leads_of(controls) == leads:
+                    yield copies
+                    if leads is None:
+                        refuse_if_moved(source, primaries)
+                    return
+                for copy in copies:  # else the next try would wait for these snapshots, or get them from an earlier release
+                    deque(copy, maxlen=0)
         time.sleep(RETRY_S)
     raise BadBackup("the nodes are busy with other snapshots or with a failover, and do not begin theirs together: take it again")
 
@@ -58,8 +65,8 @@ def _has_prepared(control: Link) -> bool:
     return re.search(rb"transactions_prepared:[1-9]", control.ask("INFO", "cluster")) is not None
 
 
-def _begin(controls: list[Link], links: list[Link], addresses: Sequence[Address]) -> bool:
-    end = time.monotonic() + PAUSE_MS / 1000
+def _begin(controls: list[Link], links: list[Link], addresses: Sequence[Address], end: float) -> float | None:
+    """The time by which all snapshots had begun; None if none was asked for. The pause runs out after `end`."""
     try:
         for control in controls:
             control.ask("CLIENT", "PAUSE", PAUSE_MS, "WRITE")
@@ -67,13 +74,13 @@ def _begin(controls: list[Link], links: list[Link], addresses: Sequence[Address]
         for control in controls:
             while _has_prepared(control):
                 if time.monotonic() >= end:
-                    return False
+                    return None
                 time.sleep(POLL_S)
         for link in links:
             link.send(pack("PSYNC", "?", -1))
         for link, address in zip(links, addresses):
             expect_line(link, b"+FULLRESYNC", address)
-        return time.monotonic() < end
+        return time.monotonic()
     finally:
         for control in controls:
             control.ask("CLIENT", "UNPAUSE")
