@@ -39,7 +39,7 @@ struct Version {
   UnixMs expires{};  // 0: never
   std::string bytes{};
 
-  bool ExpiredAt(UnixMs now) const { return expires != UnixMs() && expires <= now; }
+  bool ExpiredAt(UnixMs now) const { return expires != UnixMs() && expires < now; }
   bool operator==(const Version&) const = default;
 };
 

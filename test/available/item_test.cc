@@ -111,10 +111,10 @@ TEST_CASE("an item's time ends at all nodes in the same state") {
   a.SetExpiry({WriterId(1), WriteCount(2)}, Stamp(2), kNow + 10, kNow);
   CHECK(a.Number(kNow) == 7);
   Item b = a;
-  CHECK_FALSE(a.Expire(kNow));
-  CHECK_FALSE(a.live(kNow + 10));
-  CHECK(a.Expire(kNow + 10));
-  CHECK(b.Expire(kNow + 11));
+  CHECK_FALSE(a.Expire(kNow + 10));
+  CHECK_FALSE(a.live(kNow + 11));
+  CHECK(a.Expire(kNow + 11));
+  CHECK(b.Expire(kNow + 12));
   CHECK(a == b);
   CHECK_FALSE(a.live(kNow));
   a.Increment({WriterId(1), WriteCount(3)}, 1);

@@ -86,7 +86,7 @@ TEST_CASE("keys of each type expire, and what comes after them does not") {
     CHECK(pair.keys(0).SetExpiry("k", end) == Fault::kNone);
     pair.Deliver();
     CHECK(pair.keys(1).ExpiryOf("k") == end);
-    pair.Pass(999'000);
+    pair.Pass(1'000'000);
     CHECK(pair.keys(1).TypeOf("k") == kind);
     pair.Pass(1'000);
     CHECK_FALSE(pair.keys(1).TypeOf("k").has_value());
@@ -96,7 +96,7 @@ TEST_CASE("keys of each type expire, and what comes after them does not") {
     for (int i = 0; i < 20; ++i) pair.Tick();
     CHECK(pair.Equal());
     CHECK(pair.keys(0).TypeOf("k") == kind);
-    CHECK(pair.keys(0).SetExpiry("k", pair.now().wall) == Fault::kNone);
+    CHECK(pair.keys(0).SetExpiry("k", pair.now().wall - 1) == Fault::kNone);
     CHECK_FALSE(pair.keys(0).TypeOf("k").has_value());
   }
 }
@@ -151,7 +151,7 @@ TEST_CASE("counters of a rate limiter count on under their end") {
   pair.Deliver();
   CHECK(pair.keys(0).Increment("hits", 1, &number) == Fault::kNone);
   CHECK(number == 3);
-  pair.Pass(1'000'000);
+  pair.Pass(1'001'000);
   CHECK(pair.keys(0).Increment("hits", 1, &number) == Fault::kNone);
   CHECK(number == 1);
 }

@@ -113,7 +113,7 @@ class Keys {
   }
   bool IsOver(std::string_view key) const {
     const UnixMs at = DeadlineOf(Find(key, Kind::kDeadline), now());
-    return at != UnixMs() && at <= now();
+    return at != UnixMs() && at < now();
   }
   Fault Add(std::string_view key, Kind kind, std::string_view field, int64_t by, int64_t* result) {
     const Fault fault = Made(key).Increment(kind, field, by);

@@ -141,7 +141,7 @@ bool AvailableValues::Has(KeyName key) const {
   if (all.tier() != nullptr && all.tier()->MayBeCold(DbIndex(key.db), all.Ref(key.text)))
     return true;
   const Entry* const entry = Peek(key);
-  return entry != nullptr && !entry->ExpiredAt(due_by());
+  return entry != nullptr && !entry->ExpiredAt(now_.wall);
 }
 
 std::string_view AvailableValues::Ask(DbIndex db, std::initializer_list<std::string_view> argv) {
@@ -279,8 +279,8 @@ void AvailableValues::ShowDeadline(KeyName key) {
 void AvailableValues::Hide(const NameParts& name) {
   const Entry* const entry = Peek(name.key);
   if (entry == nullptr || KindOf(*entry) != name.kind) return;
-  const bool has_expired = entry->ExpiredAt(due_by());
-  const UnixMs field_until = entry->PartsDueAt(due_by())
+  const bool has_expired = entry->ExpiredAt(now_.wall);
+  const UnixMs field_until = entry->PartsDueAt(now_.wall)
                                  ? PartOf(*entry, name.field).value_or(PartValue()).expires
                                  : UnixMs();
   if (name.kind == Kind::kString) {
@@ -291,7 +291,7 @@ void AvailableValues::Hide(const NameParts& name) {
   }
   if (has_expired) {
     if (Peek(name.key) == nullptr) NoteExpired(name.key);
-  } else if (field_until != UnixMs() && field_until < due_by()) {
+  } else if (field_until != UnixMs() && field_until < now_.wall) {
     NoteExpired(name.key, {std::string(name.field)});
   }
   Reveal(name.key, name.kind);
@@ -348,8 +348,8 @@ bool AvailableValues::Settle(KeyName key, size_t items_max) {
   for (size_t i = 0; i < available::kKinds; ++i) {
     const Entry* const entry = Peek(key);
     if (entry == nullptr) return true;
-    if (!entry->ExpiredAt(due_by())) {
-      if (!entry->PartsDueAt(due_by())) return true;
+    if (!entry->ExpiredAt(now_.wall)) {
+      if (!entry->PartsDueAt(now_.wall)) return true;
       SettleFields(key, items_max);
     } else if (entry->type() == ValueType::kString) {
       coordinator_->Expire(NamePrefix(key, Kind::kString), false, now_);
@@ -370,7 +370,7 @@ void AvailableValues::SettleFields(KeyName key, size_t count_max) {
   Entry* const entry = keyspace().Peek(DbIndex(key.db), ref).entry;
   std::vector<std::string> fields;
   keyspace().BeforeWrite(DbIndex(key.db), ref.partition, entry);
-  kHashType.take_due_parts(entry, due_by(), count_max,
+  kHashType.take_due_parts(entry, now_.wall, count_max,
                            [&](std::string_view field) { fields.emplace_back(field); });
   if (kHashType.length(*entry) == 0) Drop(key);
   keyspace().usage().EndWrites();
@@ -388,7 +388,7 @@ bool AvailableValues::SettleSome() {
   size_t work = 0;
   std::vector<std::string> due;
   const auto collect = [&](const Entry* entry) {
-    if (entry->ExpiredAt(due_by()) || entry->PartsDueAt(due_by())) {
+    if (entry->ExpiredAt(now_.wall) || entry->PartsDueAt(now_.wall)) {
       if (work < kSliceWork) due.emplace_back(entry->key());
       const size_t length = keyspace().ops(*entry).length(*entry);
       work += length < kKeyItemsMax ? length : 0;
@@ -400,7 +400,7 @@ bool AvailableValues::SettleSome() {
     for (int i = 0; i < options_->keyspace.partition_count; ++i) {
       PartitionTable& table = *keyspace().TableOf(db, PartitionId(static_cast<uint16_t>(i)));
       bool goes_on = true;
-      while (goes_on && table.least_rank() < static_cast<uint64_t>(due_by().value())) {
+      while (goes_on && table.least_rank() < static_cast<uint64_t>(now_.wall.value())) {
         if (work >= kSliceWork) return has_settled;
         const size_t visited = table.VisitLowest(SIZE_MAX, collect, [](Entry*) {});
         work += 1 + visited / 16;

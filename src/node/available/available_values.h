@@ -87,7 +87,7 @@ class AvailableValues final : public available::ValueStore {
     const Keyspace& all = shard_.keyspace();
     const PartitionTable* const table = all.TableOf(db, partition);
     return all.tier() != nullptr ||
-           (table != nullptr && table->least_rank() <= static_cast<uint64_t>(now.value()));
+           (table != nullptr && table->least_rank() < static_cast<uint64_t>(now.value()));
   }
   // Removes what is due of the key. False if some is left, because it is more than `items_max`, or busy.
   bool Settle(available::KeyName key, size_t items_max = SIZE_MAX);
@@ -119,8 +119,6 @@ class AvailableValues final : public available::ValueStore {
   void OnChanged(const available::NameParts& name, const available::Item& item) override;
 
  private:
-  // An item's time is over at its deadline, an entry's a millisecond later.
-  UnixMs due_by() const { return now_.wall + 1; }
   void Follow(const available::NameParts& name, const available::Item& item);
   void Show(const available::NameParts& name, const available::Item& item);
   void ShowField(const available::NameParts& name, const available::Item& item);

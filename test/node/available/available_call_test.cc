@@ -193,8 +193,8 @@ TEST_CASE("with one writer, available keys reply as others do, and all owners ho
       if (name != "object|idletime" && name != "memory|usage") REQUIRE(reply == expected);
       owners.nodes.Deliver();
       if (name == "pfcount") owners.Run(1, words);  // it keeps its estimate in the value
-      // No deadline is met exactly, which is where the two kinds are a millisecond apart.
-      if (calls.rng().Below(30) == 0) owners.Pass(1009);
+      // Whole seconds meet deadlines exactly.
+      if (calls.rng().Below(30) == 0) owners.Pass(1000);
       for (const std::string& key : keys) {
         const std::string type = owners.RunPlain({"TYPE", key});
         for (const size_t node : {size_t{0}, size_t{1}})
@@ -342,6 +342,8 @@ TEST_CASE("what two nodes do apart to an available key is merged") {
     owners.Heal();
     owners.CheckAll({"TYPE", "k"}, "+string\r\n");
     owners.Pass(100'000);
+    owners.CheckAll({"PTTL", "k"}, ":0\r\n");
+    owners.Pass(1);
     owners.CheckAll({"HSTRLEN", "k", "f"}, ":100\r\n");
   }
 }
@@ -356,7 +358,7 @@ TEST_CASE("available keys expire in slices without being read, each with one eve
   owners.Run(0, {"EXPIRE", "large", "2"});
   AvailableValues& values = owners.values[0];
   values.set_wants_events(true);
-  owners.Pass(1000);
+  owners.Pass(1001);
   CHECK(values.SettleSome());
   CHECK(values.keyspace().KeyCount({}) > kStrings / 2);
   while (values.SettleSome()) {
