@@ -136,7 +136,7 @@ class Tier(server_in_folder.FolderTest):
         with self.assertRaisesRegex(ReplyError, "^OOM"):
             for count in range(len(KEYS), 3 * len(KEYS)):
                 link.call("SET", f"key:{count}", value_of(count, SIZE))
-        self.assertIn("The disk tier cannot be written", self.told())
+        self.wait_told("The disk tier cannot be written")
         self.assertEqual(link.call("DEL", "key:0"), 1)
         self.assertEqual(wrong_keys(link, range(0, count, 10), SIZE), [0])
         resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
