@@ -4,7 +4,9 @@
 full_cache_test.py --server PATH [unittest's arguments]
 """
 import os
+import signal
 import sys
+import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cache_case  # noqa: E402
@@ -13,6 +15,7 @@ from cluster_under_test import Client  # noqa: E402
 
 LIMIT = 48 * MB
 VALUE_BYTES = 30_000
+STALL_S = 2.4  # long enough for the memory to look like a burst that comes again
 
 
 class Full(cache_case.CacheTest):
@@ -61,6 +64,26 @@ class Full(cache_case.CacheTest):
         self.wait_whole()
         self.assertGreaterEqual(key_count(self.cluster), 0.98 * count)
         self.wait(lambda: used_bytes(last) > count * VALUE_BYTES)
+
+    def test_keys_stay_when_the_snapshot_for_a_returning_node_stalls(self):
+        self.begin("cluster-move-rate 10mb")
+        *others, last = self.nodes
+        last.kill()
+        self.wait(lambda: all(map(self.cluster.is_ok, others)))
+        self.assertEqual(self.write(1.1, prefix="{one}"), {"OK"})
+        self.wait_within(LIMIT, LIMIT)
+        before = key_count(self.cluster)
+        last.start()
+        self.cluster.wait_up()
+        self.wait(lambda: used_bytes(last) > LIMIT / 2)
+        for node in others:
+            node.call("CONFIG", "SET", "cluster-move-rate", 0)
+            node.process.send_signal(signal.SIGSTOP)
+        time.sleep(STALL_S)  # the fault itself
+        for node in others:
+            node.process.send_signal(signal.SIGCONT)
+        self.wait_whole()
+        self.assertGreaterEqual(key_count(self.cluster), 0.98 * before)
 
     def test_a_restart_loads_no_keys_that_were_evicted(self):
         self.begin("cluster-partitions 1024")

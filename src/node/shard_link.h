@@ -101,9 +101,12 @@ struct ToShard {
   std::optional<DbIndex> db{};  // nothing: all
 };
 
-// The memory that a message holds until the shard handles it. Only kApply counts: it can pile up.
+// The memory that a message holds until the shard handles it. kApply counts because it can pile up,
+// and kInstall, without its keys, so that the sender can tell when it has been handled.
 inline uint64_t BacklogBytesOf(const ToShard& message) {
-  return message.kind == ToShard::Kind::kApply ? sizeof(ToShard) + message.unit.size() : 0;
+  const bool counts =
+      message.kind == ToShard::Kind::kApply || message.kind == ToShard::Kind::kInstall;
+  return counts ? sizeof(ToShard) + message.unit.size() : 0;
 }
 
 struct ToConsensus {

@@ -19,6 +19,7 @@ constexpr uint8_t kRoomLeft = 18;
 constexpr uint8_t kHold = 19;
 constexpr char kLoadQuestion = 21;
 constexpr uint8_t kLoadDetail = 22;
+constexpr char kHoldQuestion = 23;
 
 }  // namespace
 
@@ -76,6 +77,10 @@ std::string EncodeHold(bool holds) {
 std::optional<bool> DecodeHold(std::string_view bytes) {
   if (bytes.size() != 2 || bytes[0] != kHold) return std::nullopt;
   return bytes[1] != 0;
+}
+
+std::string EncodeHoldQuestion() {
+  return {kHoldQuestion};
 }
 
 std::string EncodeTime(const TimeWord& word) {

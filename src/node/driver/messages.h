@@ -34,6 +34,8 @@ std::optional<int64_t> DecodeRoom(std::string_view bytes);
 // A node above its maxmemory asks the leaders to hold writers back, or to let them go on.
 std::string EncodeHold(bool holds);
 std::optional<bool> DecodeHold(std::string_view bytes);
+// Asks for that message, by which a node shows that it accepts streamed snapshots.
+std::string EncodeHoldQuestion();
 
 // A node that has just started asks for the cluster's time, by which keys expire; or the answer.
 struct TimeWord {

@@ -55,23 +55,13 @@ PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
       .trackers = context_->trackers,
       .tell = [this](ToShard message) { context_->Tell(std::move(message)); },
       .waiting_bytes = [this](NodeId to) { return context_->bus->WaitingBytes(to); },
-      .takes_streams = [this](NodeId to) { return memory_->TakesStreams(to); },
+      .takes_streams = [this](NodeId to) { return memory_->TakesStreams(to, context_->Mono()); },
       .send =
           [this](NodeId to, std::string_view payload) {
             context_->bus->Send(to, context_->node->AddressOf(to).value_or(NodeAddress()),
                                 FrameKind::kTransfer, payload);
           }});
   load_queue_ = context_->NewQueue(false);
-  memory_ =
-      std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{.groups = &context_->node->groups(),
-                                                         .trackers = context_->trackers,
-                                                         .shared_state = context_->shared_state,
-                                                         .settings = &context_->settings,
-                                                         .sender = sender_.get(),
-                                                         .queue = load_queue_.get(),
-                                                         .shards = context_->shards,
-                                                         .messages = context_->messages,
-                                                         .send = std::move(forward)});
   receiver_ = std::make_unique<SnapshotReceiver>(SnapshotReceiver::Parts{
       .groups = &context_->node->groups(),
       .log = context_->log.get(),
@@ -82,6 +72,17 @@ PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
                                          UnixMs(clock->WallMs()));
           },
       .tier = context_->settings.store.tier});
+  memory_ =
+      std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{.groups = &context_->node->groups(),
+                                                         .trackers = context_->trackers,
+                                                         .shared_state = context_->shared_state,
+                                                         .settings = &context_->settings,
+                                                         .sender = sender_.get(),
+                                                         .receiver = receiver_.get(),
+                                                         .queue = load_queue_.get(),
+                                                         .shards = context_->shards,
+                                                         .messages = context_->messages,
+                                                         .send = std::move(forward)});
 }
 
 void PartitionMover::OnTransfer(std::string_view payload) {

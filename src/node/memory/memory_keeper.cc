@@ -41,11 +41,22 @@ size_t LogMemoryBound(const LiveSettings& settings) {
 }
 
 void MemoryKeeper::NotePosted(size_t shard, std::span<const ToShard> messages) {
-  for (const ToShard& message : messages) shards_[shard].posted_bytes += BacklogBytesOf(message);
+  Shard& to = shards_[shard];
+  for (const ToShard& message : messages) {
+    to.posted_bytes += BacklogBytesOf(message);
+    if (message.kind == ToShard::Kind::kInstall) to.install_bytes = to.posted_bytes;
+  }
+}
+
+bool MemoryKeeper::HoldsSnapshot() const {
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    if (parts_.shards[i]->to_shard.taken_bytes < shards_[i].install_bytes) return true;
+  }
+  return parts_.sender->busy() || parts_.receiver->holds_snapshot();
 }
 
 void MemoryKeeper::NoteMove(MonoUs now) {
-  constexpr int64_t kFreedWithinUs = 1'000'000;
+  constexpr int64_t kFreedWithinUs = kReleaseRoomUs + 500'000;
   moves_until_ = now + kFreedWithinUs;
 }
 
@@ -55,17 +66,29 @@ void MemoryKeeper::NoteArrived(size_t bytes, MonoUs now) {
   has_arrivals_ = true;
 }
 
-// Earlier releases never send hold messages, so sending one tells the peer that this release is
-// newer.
 void MemoryKeeper::NoteHeard(NodeId node) {
   Peer& peer = peers_[node];
   peer.is_heard = true;
-  if (!std::exchange(peer.is_greeted, true)) parts_.send(node, EncodeHold(false));
+  if (std::exchange(peer.is_greeted, true)) return;
+  Greet(node);
+  // A peer that has itself closed the connection has seen no reset, and would not greet again.
+  if (peer.was_reset) parts_.send(node, EncodeHoldQuestion());
 }
 
-bool MemoryKeeper::TakesStreams(NodeId node) const {
+// It may come back with an earlier release, so its greeting lasts only until it can have renewed it.
+void MemoryKeeper::NoteGone(NodeId node, MonoUs now) {
+  constexpr int64_t kRenewalUs = 2'000'000;
+  Peer& peer = peers_[node];
+  peer = {.was_reset = true, .streams_until = std::min(peer.streams_until, now + kRenewalUs)};
+}
+
+void MemoryKeeper::Greet(NodeId node) const {
+  parts_.send(node, EncodeHold(false));
+}
+
+bool MemoryKeeper::TakesStreams(NodeId node, MonoUs now) const {
   const auto peer = peers_.find(node);
-  return peer != peers_.end() && peer->second.has_greeted;
+  return peer != peers_.end() && now < peer->second.streams_until;
 }
 
 void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
@@ -85,7 +108,7 @@ void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
 }
 
 void MemoryKeeper::OnHold(NodeId from, bool holds, MonoUs now) {
-  peers_[from].has_greeted = true;
+  peers_[from].streams_until = MonoUs(INT64_MAX);
   peers_[from].holds_until = holds ? now + kSilenceUs : MonoUs(INT64_MIN);
   SetWindow(now);
 }
@@ -273,6 +296,8 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   for (auto& [node, peer] : peers_) {
     if (std::exchange(peer.is_heard, false)) peer.heard_at = now;
   }
+  // Else it would count as writes in flight, and keys would be evicted to keep that much free.
+  if (HoldsSnapshot()) NoteMove(now);
   const auto used = limit == 0 ? 0 : static_cast<int64_t>(AllocatedBytes());
   const int64_t log_bytes = LimitLogs(used, may_cut, now);
   const bool rations = limit != 0 && parts_.settings->may_evict;

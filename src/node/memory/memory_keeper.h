@@ -16,6 +16,7 @@
 #include "node/memory/memory_account.h"
 #include "node/shard_link.h"
 #include "node/shared_node_state.h"
+#include "node/transfer/snapshot_receiver.h"
 #include "node/transfer/snapshot_sender.h"
 #include "persist/work_queue.h"
 
@@ -32,6 +33,7 @@ class MemoryKeeper {
     SharedNodeState* shared_state = nullptr;
     const LiveSettings* settings = nullptr;
     const SnapshotSender* sender = nullptr;
+    const SnapshotReceiver* receiver = nullptr;
     WorkQueue* queue = nullptr;
     std::span<ShardPort* const> shards{};
     std::span<std::vector<ToShard>> messages{};               // by shard
@@ -50,12 +52,14 @@ class MemoryKeeper {
   // Records messages that are about to be sent to the shard.
   void NotePosted(size_t shard, std::span<const ToShard> messages);
   void NoteHeard(NodeId node);
-  void NoteGone(NodeId node) { peers_.erase(node); }
+  void NoteGone(NodeId node, MonoUs now);
+  // Earlier releases never send hold messages, so one tells the peer that this release is newer.
+  void Greet(NodeId node) const;
   // A partition is sent or received.
   void NoteMove(MonoUs now);
   void NoteArrived(size_t bytes, MonoUs now);
   // Whether that node's release accepts a snapshot whose length is not known yet.
-  bool TakesStreams(NodeId node) const;
+  bool TakesStreams(NodeId node, MonoUs now) const;
 
   // Handle the reports of a node that has copies of partitions led here.
   void OnRoom(NodeId from, int64_t room_bytes);
@@ -77,14 +81,18 @@ class MemoryKeeper {
   struct Peer {
     bool is_heard = false;  // since the last look
     bool is_greeted = false;
-    bool has_greeted = false;
+    bool was_reset = false;
+    MonoUs streams_until{INT64_MIN};
     MonoUs heard_at{INT64_MIN / 2};
     MonoUs holds_until{INT64_MIN};
   };
   struct Shard {
     uint64_t posted_bytes = 0;   // total of all units sent to be applied
     uint64_t awaited_bytes = 0;  // posted_bytes at the last periodic report
+    uint64_t install_bytes = 0;  // posted_bytes after the last kInstall
   };
+  // Whether a snapshot takes memory that no shard counts as keys.
+  bool HoldsSnapshot() const;
   Need NeedOf(const Replica& replica, MonoUs now) const;
   // Returns the memory that the logs use afterwards.
   int64_t LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now);

@@ -66,7 +66,9 @@ void SnapshotReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
 void SnapshotReceiver::Drop(const std::shared_ptr<Arrival>& arrival) {
   parts_.log->DropState(arrival->first.group);
   // Freeing the keys takes as long as loading them.
-  parts_.queue->Run([arrival] { arrival->loaded = std::unique_ptr<LoadedPartition>(); }, [] {});
+  ++freeing_count_;
+  parts_.queue->Run([arrival] { arrival->loaded = std::unique_ptr<LoadedPartition>(); },
+                    [this] { --freeing_count_; });
 }
 
 // Returns false if the snapshot is not used.

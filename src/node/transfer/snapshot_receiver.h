@@ -39,6 +39,8 @@ class SnapshotReceiver {
   bool Deliver(MonoUs now);
   // Returns the snapshot for the replica's StoreStep::kInstall; null if none has arrived.
   std::unique_ptr<LoadedPartition> Take(GroupId group);
+  // Whether a snapshot is arriving, being loaded or being freed.
+  bool holds_snapshot() const { return !arrivals_.empty() || freeing_count_ > 0; }
 
  private:
   struct Arrival {
@@ -55,6 +57,7 @@ class SnapshotReceiver {
   Parts parts_;
   std::map<GroupId, std::shared_ptr<Arrival>> arrivals_;
   std::map<GroupId, std::unique_ptr<LoadedPartition>> installed_;
+  size_t freeing_count_ = 0;
   uint64_t unsynced_bytes_ = 0;  // an upper bound of the snapshot bytes not synced
 };
 
