@@ -18,8 +18,7 @@ UnixMs DeadlineOf(const Item& item, UnixMs now) {
 
 bool IsDeadlineOver(std::string_view name, const Item& item, UnixMs now) {
   if (PartsOf(name).kind != Kind::kDeadline) return false;
-  const UnixMs at = DeadlineOf(item, now);
-  return at != UnixMs() && at < now;
+  return HasPassed(DeadlineOf(item, now), now);
 }
 
 bool IsUnderDeadline(std::string_view name, std::string_view deadline) {

@@ -33,13 +33,18 @@
 
 namespace torc::available {
 
+// Like any key, an item lives through the millisecond of its deadline. 0: there is none.
+inline bool HasPassed(UnixMs deadline, UnixMs now) {
+  return deadline != UnixMs() && deadline < now;
+}
+
 struct Version {
   Dot dot;
   Stamp stamp;
   UnixMs expires{};  // 0: never
   std::string bytes{};
 
-  bool ExpiredAt(UnixMs now) const { return expires != UnixMs() && expires < now; }
+  bool ExpiredAt(UnixMs now) const { return HasPassed(expires, now); }
   bool operator==(const Version&) const = default;
 };
 

@@ -76,7 +76,7 @@ bool ItemPacker::IsPlainlyLive(std::string_view bytes, UnixMs now) {
   in.Varint();
   in.U64();
   const UnixMs expires(static_cast<int64_t>(in.Varint()));
-  return in.ok() && (expires == UnixMs() || expires >= now);
+  return in.ok() && !HasPassed(expires, now);
 }
 
 void ItemPacker::Unpack(std::string_view bytes, TableEntry* entry) const {

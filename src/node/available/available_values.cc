@@ -291,7 +291,7 @@ void AvailableValues::Hide(const NameParts& name) {
   }
   if (has_expired) {
     if (Peek(name.key) == nullptr) NoteExpired(name.key);
-  } else if (field_until != UnixMs() && field_until < now_.wall) {
+  } else if (available::HasPassed(field_until, now_.wall)) {
     NoteExpired(name.key, {std::string(name.field)});
   }
   Reveal(name.key, name.kind);
