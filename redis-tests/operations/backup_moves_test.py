@@ -14,7 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 UTILS = os.path.join(HERE, "..", "..", "utils")
 sys.path[:0] = [os.path.join(HERE, "..", "cluster"), os.path.join(UTILS, "lib")]
 import cluster_test  # noqa: E402
-from backup import one_moment  # noqa: E402
+from backup import available_keys, one_moment  # noqa: E402
 from backup.rdb_stream import BadBackup  # noqa: E402
 from copying.link import Address, Login  # noqa: E402
 from copying.primaries import Place  # noqa: E402
@@ -41,7 +41,7 @@ class Filled(MovingLeads):
         for key in STRONG + AVAILABLE:
             client.call("SET", key, 1)
 
-    def save_and_check(self, meanwhile):
+    def save_and_check(self, meanwhile, status=0):
         """What the tool says."""
         self.nodes[0].call("SET", self.key_of(self.nodes[0]), random.Random(1).randbytes(300_000))  # more than a pipe holds
         with subprocess.Popen(tool("save", str(self.address), "-"), stdout=subprocess.PIPE, stderr=subprocess.PIPE) as saving:
@@ -50,7 +50,9 @@ class Filled(MovingLeads):
             self.assertIsNone(saving.poll())
             data += saving.stdout.read()
             told = saving.stderr.read()
-        return told + subprocess.run(tool("check", "-"), input=data, stderr=subprocess.PIPE, timeout=60, check=False).stderr
+        checked = subprocess.run(tool("check", "-"), input=data, stderr=subprocess.PIPE, timeout=60, check=False)
+        self.assertEqual((saving.returncode, checked.returncode), (status, status), told + checked.stderr)
+        return told + checked.stderr
 
 
 class Leads(Filled):
@@ -76,7 +78,7 @@ class Leads(Filled):
                 self.resume(self.nodes[2])
             return begin(controls, *others)
 
-        with mock.patch.object(one_moment, "_begin", begin_late):
+        with mock.patch.object(one_moment, "_begin", begin_late), mock.patch.object(one_moment, "PAUSE_MS", 120_000):
             self.assert_copied_once()
         with mock.patch.object(self.place, "find", lambda: outdated.pop() if outdated else find()):
             self.assert_copied_once()
@@ -105,7 +107,27 @@ class OneCopy(Filled):
         def drain():
             self.nodes[2].call("CLUSTER", "DRAIN")
             self.until(lambda: "was drained" in self.nodes[2].log(), 60, self.cluster.logs)
-        self.assertRegex(self.save_and_check(drain), b"slots have moved.*\n.*cut off")
+        self.assertRegex(self.save_and_check(drain, status=1), b"slots have moved.*\n.*cut off")
+
+    def test_it_waits_for_available_keys_that_have_not_followed_their_slots_yet(self):
+        leaving = self.nodes[2]
+        tag = self.key_of(leaving)
+        self.replies(self.link(leaving.port), *(("SET", f"cart:{{{tag}}}{i}", 1) for i in range(10_000)))
+        leaving.call("CLUSTER", "DRAIN")
+        self.until(lambda: all(leaving.port not in self.leader_ports(node).values() for node in self.nodes),
+                   60, self.cluster.logs)
+        self.assertEqual(available_keys.wait_for_hints(self.place), 0)
+        found = available_keys.scan_available(self.place, {0: (b"cart:",)})
+        self.assertEqual(len({key for _, keys in found for key in keys}), 10_100)
+
+    def test_it_fails_if_their_only_copy_stays_on_another_node(self):
+        tag = self.key_of(self.nodes[2])
+        self.nodes[2].kill()
+        self.assertEqual(self.client().call("SET", f"cart:{{{tag}}}", 1), "OK")
+        self.until(lambda: any(int(node.figures("INFO")["available_hint_bytes"]) for node in self.nodes[:2]),
+                   60, self.cluster.logs)
+        with mock.patch.object(available_keys, "HINTS_PATIENCE_S", 0.5), self.assertRaisesRegex(BadBackup, "have not reached"):
+            available_keys.wait_for_hints(self.place)
 
 
 if __name__ == "__main__":

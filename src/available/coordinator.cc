@@ -276,22 +276,25 @@ void Coordinator::Tick(Now now) {
   repair_.Tick(now.mono);
   release_.Tick(now);
   Sweep(now);
-  CountHints();
+  const size_t before = std::exchange(hint_bytes_, HintBytesUnder(layout_));
+  items_->hint_bytes += hint_bytes_ - before;
 }
 
-void Coordinator::CountHints() {
-  const size_t before = std::exchange(hint_bytes_, 0);
-  const int count = static_cast<int>(layout_.owners.size());
+size_t Coordinator::HintBytesUnder(const Layout& layout) const {
+  size_t bytes = 0;
+  const int count = static_cast<int>(layout.owners.size());
   for (int i = 0; i < count; ++i) {
     const SlotRun run = SlotsOf(PartitionId(static_cast<uint16_t>(i)), count);
     const Slot first(static_cast<uint16_t>(run.first));
-    if (Owns(first) || (count == items_->partition_count() && !table_.Holds(first))) continue;
+    if (layout.Owns(layout_.self, first) ||
+        (count == items_->partition_count() && !table_.Holds(first)))
+      continue;
     for (int slot = run.first; slot < run.end; ++slot) {
       const Slot each(static_cast<uint16_t>(slot));
-      if (table_.Holds(each)) hint_bytes_ += table_.BytesOf(each);
+      if (table_.Holds(each)) bytes += table_.BytesOf(each);
     }
   }
-  items_->hint_bytes += hint_bytes_ - before;
+  return bytes;
 }
 
 void Coordinator::Sweep(Now now) {

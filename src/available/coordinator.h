@@ -134,6 +134,8 @@ class Coordinator final : public ItemLogReader {
   const Layout& layout() const { return layout_; }
   const CoordinatorFigures& figures() const { return figures_; }
   size_t hint_bytes() const { return hint_bytes_; }
+  // The same, counted now and by these owners, which may be newer than those of `layout()`.
+  size_t HintBytesUnder(const Layout& layout) const;
   uint64_t quorums_missed() const { return stores_.fallen_short() + reads_.fallen_short(); }
   std::optional<Progress> RepairProgress(MonoUs now) const { return repair_.ProgressAt(now); }
   const RepairFigures& repair_figures() const { return repair_.figures(); }
@@ -159,7 +161,6 @@ class Coordinator final : public ItemLogReader {
   void OnConfirm(NodeId from, const Message& message, Now now);
   void Sweep(Now now);
   void ExpireSwept(Slot slot, const std::vector<ItemTable::Entry>& items, Now now);
-  void CountHints();
 
   // --- coordinator_quorums.cc
   size_t CountOf(Copies copies) const;

@@ -166,7 +166,10 @@ void AvailableNode::Show(InfoWriter& out) const {
   show("available_comparisons", [](auto& it) { return it.repair_figures().comparisons; });
   show("available_read_repairs", [](auto& it) { return it.figures().read_repairs; });
   show("available_quorums_missed", [](auto& it) { return it.quorums_missed(); });
-  show("available_hint_bytes", [](auto& it) { return it.hint_bytes(); });
+  // A backup waits for 0, so this must not lag behind the slot map.
+  show("available_hint_bytes", [&](auto& it) {
+    return it.HintBytesUnder(orders.layout != nullptr ? *orders.layout : it.layout());
+  });
   show("available_hints_refused", [](auto& it) { return it.figures().hints_refused; });
   show("available_siblings_made", [](auto& it) { return it.figures().siblings_made; });
   show("available_siblings_max", [](auto& it) { return it.figures().siblings_max; });

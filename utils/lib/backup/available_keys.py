@@ -1,17 +1,20 @@
 """A Torc cluster's available keys (conf/manual/AVAILABLE.md). They are in no snapshot, so they travel as clients see them."""
 from __future__ import annotations
 
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from typing import Any, Iterator, NamedTuple, Sequence
 
 from backup.one_moment import refuse_if_moved
+from backup.rdb_stream import BadBackup
 from copying.compare import DEADLINE, QUESTIONS, pairs
 from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
 from copying.primaries import Place
 from copying.target import Refusal, Target
+from operating.node import Node, polls
 
 MEMBERS_AT_ONCE = 500
 READ_TRIES = 3
+HINTS_PATIENCE_S = 10
 # In each database of a backup: a hash with the concurrent values of strings, in hexadecimal, that of GET first.
 SIBLINGS = b"\0torc-backup:siblings"
 # By type: how a value is written.
@@ -51,6 +54,29 @@ def staying(place: Place) -> Iterator[None]:
     yield
     if not all(before) or before != list(map(copies_of, primaries.addresses)):
         refuse_if_moved(place, primaries)
+
+
+def wait_for_hints(place: Place) -> int:
+    """Waits while nodes hand over what they keep for others, as after a move. Returns the bytes that stay, as they do while an
+    owner is down; fails if a slot has no other owner that could have them."""
+    primaries = place.find()
+    asked, addresses = Node(primaries.told_by, place.login), primaries.addresses
+    with suppress(ReplyError):  # the user may lack the right
+        addresses = [node.address for node in asked.listed().values()]
+
+    def hint_bytes() -> int:
+        total = 0
+        for address in addresses:
+            with suppress(ConnectionError):
+                total += int(Node(address, place.login).fields("INFO", "available").get("available_hint_bytes", 0))
+        return total
+    left = hint_bytes()
+    while left > 0 and any((now := hint_bytes()) < left for _ in polls(HINTS_PATIENCE_S)):
+        left = now
+    with suppress(ReplyError):
+        if left > 0 and asked.fields("CLUSTER", "INFO")["cluster_copies"] == "1":
+            raise BadBackup(f"{left:,} bytes of available keys have not reached their node yet: take it again")
+    return left
 
 
 def scan_available(place: Place, rules: Rules) -> Iterator[tuple[int, list[bytes]]]:
