@@ -1,4 +1,5 @@
 {{- $s := include "torc.settings" . | fromYaml -}}
+{{- $replicas := include "torc.replicas" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,15 +8,13 @@ metadata:
     {{- include "torc.labels" . | nindent 4 }}
   annotations:
     {{- include "torc.fixed" . | nindent 4 }}
+    {{- if not $replicas }}
+    torc/replicas: autoscaler
+    {{- end }}
 spec:
   serviceName: {{ $s.name }}-nodes
-  {{- if not .Values.autoscaling.enabled }}
-  replicas: {{ $s.replicas }}
-  {{- else }}
-  {{- /* An upgrade that dropped the field would scale down to one pod. */}}
-  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $s.name }}
-  replicas: {{ .spec.replicas }}
-  {{- end }}
+  {{- with $replicas }}
+  replicas: {{ . }}
   {{- end }}
   # The nodes of a new cluster are ready only together.
   podManagementPolicy: Parallel
