@@ -13,6 +13,8 @@ COPY --from=build /torc/build/package/torc_*.deb /tmp/
 RUN apt-get update && \
     apt-get install -y --no-install-recommends /tmp/torc_*.deb python3 && \
     rm -rf /tmp/torc_*.deb /var/lib/apt/lists/*
+# The package lets only torc read its configuration, but a pod may run as any user.
+RUN chmod 755 /etc/torc && chmod 644 /etc/torc/torc.conf
 USER 637:637
 WORKDIR /var/lib/torc
 VOLUME /var/lib/torc
@@ -21,4 +23,4 @@ COPY utils/package/container/healthy /usr/bin/torc-healthy
 COPY utils/package/container/pod /usr/bin/torc-pod
 HEALTHCHECK --interval=10s --timeout=3s --start-period=60s CMD ["torc-healthy"]
 # The server is the container's first process: it takes SIGTERM itself, saves and ends.
-ENTRYPOINT ["torc-server", "/etc/torc/torc.conf", "--logfile", "", "--bind", "*"]
+ENTRYPOINT ["torc-server", "/etc/torc/torc.conf", "--logfile", "", "--bind", "*", "-::*"]
