@@ -15,7 +15,7 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
 from certificates import Certificates  # noqa: E402
-from image import ROOT  # noqa: E402
+from image import ROOT, dockerfile  # noqa: E402
 from local_kubernetes import call  # noqa: E402
 from sandbox import read, write  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
@@ -28,7 +28,10 @@ KEDA = "autoscaling.enabled=true,autoscaling.by=keda,autoscaling.prometheusAddre
 SETUPS = ["mode=cluster", "mode=cache", "mode=single", "mode=single,volume.enabled=false", "mode=single,durability=disk",
           "durability=disk,copies=5,replicas=5", "mode=cache,copies=1", TLS, f"mode=single,{TLS}",
           f"{MONITORED},{TLS},tls.authClients=true", "autoscaling.enabled=true", "maxmemory=1500mb",
-          "spread.hosts=none,spread.zones=none", f"{MONITORED},{KEDA}", "autoscaling.enabled=true,autoscaling.by=external"]
+          "spread.hosts=none,spread.zones=none", f"{MONITORED},{KEDA}", "autoscaling.enabled=true,autoscaling.by=external",
+          "assignedUser=true", "config.maxdisk=5gb,config.tier-dir=/var/lib/torc/cold", "mode=cache,config.maxdisk=80gb",
+          f"{TLS},config.memcached-port=11211,config.memcached-tls-port=11212", "mode=single,config.memcached-port=6380",
+          "resources.limits.cpu=1000m,resources.requests.memory=2147483648", "resources.requests=null"]
 REFUSALS = {
     "replicas=2": "replicas is 2, but copies is 3",
     "replicas=2,mode=cache": "replicas is 2, but mode cache needs 3",
@@ -59,7 +62,27 @@ REFUSALS = {
     "config.port=7000": "config.port is set by the chart",
     "config.cluster-zone=a": "config.cluster-zone is set by the chart",
     "mode=single,replicas=2,copies=2": "(?s)replicas is 2.*copies is 2",
+    "resources.limits.memory=512Mi": "resources.requests.memory is 2Gi, but resources.limits.memory is 512Mi",
+    "resources.limits.memory=2G": "resources.requests.memory is 2Gi, but resources.limits.memory is 2G",
+    "resources.limits.cpu=500m": "resources.requests.cpu is 1, but resources.limits.cpu is 500m",
+    "resources.limits.cpu=2,resources.requests.cpu=2.5": "resources.requests.cpu is 2.5, but resources.limits.cpu is 2",
+    "config.maxdisk=80gb": "config.maxdisk is 80gb, but volume.size is 10Gi: it takes 240Gi",
+    "mode=single,config.maxdisk=20000000000": "config.maxdisk is .*, but volume.size is 10Gi",
+    "config.maxdisk=80Gi": "config.maxdisk is 80Gi, which is no size",
+    "config.tier-dir=/mnt/ssd": "config.tier-dir is /mnt/ssd, but a pod can write only",
+    "config.logfile=/var/log/torc/torc.log": "config.logfile is /var/log/torc/torc.log, but a pod can write only",
+    "config.memcached-port=8080": "config.memcached-port is 8080, which is taken",
+    "config.memcached-port=70000": "config.memcached-port is 70000, which is no port",
+    f"{TLS},config.memcached-port=11211,config.memcached-tls-port=11211": "config.memcached-tls-port is 11211, which is taken",
+    "config.memcached-tls-port=11212": "config.memcached-tls-port is set, but tls.enabled is false",
+    "assignedUser=true,podSecurityContext.fsGroup=5": "podSecurityContext.fsGroup is set, but assignedUser is true",
+    "podSecurityContext.runAsUser=0": "podSecurityContext.runAsUser is 0, but runAsNonRoot is true",
+    "enabled=false": "enabled is false",
+    "fullnameOverride=Shop": "the name Shop must",
     # By the schema.
+    "maxmemoryPolicy=allkeys-ttl": "maxmemoryPolicy",
+    "volume.size=0Gi": "size",
+    "podSecurityContext.enabled=false": "enabled",
     "mode=sentinel": "mode",
     "replica=5": "replica",
     "replicas=0": "replicas",
@@ -75,6 +98,10 @@ def render(values, *flags, release="torc"):
 
 def config_of(rendered):
     return re.sub(r"(?m)^    ", "", re.search(r"torc.conf: \|\n((?:    .*\n)+)", rendered)[1])
+
+
+def user_of(rendered):
+    return dict(re.findall(r"(runAsUser|runAsGroup|fsGroup): (\S+)", rendered))
 
 
 class ChartTest(unittest.TestCase):
@@ -145,6 +172,49 @@ class ChartTest(unittest.TestCase):
         names = set(re.findall(r"(?m)^  name: (.*)", rendered))
         self.assertEqual(names, {"shop-torc", "shop-torc-nodes", "shop-torc-standalone"})
         self.assertNotRegex(rendered, r"app: torc\b|[ .]torc-(nodes|\d)|secretName: .?torc|stop, torc")
+
+    def test_it_is_a_subchart_that_can_be_switched_off_or_taken_twice(self):
+        shutil.copytree(CHART, f"{self.folder}/charts/torc")
+        write(f"{self.folder}/Chart.yaml", json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
+            {"name": "torc", "version": "*", "alias": alias, "condition": f"{alias}.enabled"} for alias in ("pages", "carts")]}))
+
+        def stateful_sets(values):
+            rendered = call("helm", "template", "shop", self.folder, f"--set=global.domain=shop,{values}")
+            return sorted(re.findall(r"kind: StatefulSet\nmetadata:\n  name: (.*)", rendered))
+        self.assertEqual(stateful_sets("pages.enabled=true,carts.enabled=false"), ["shop-torc"])
+        self.assertEqual(stateful_sets("pages.enabled=false,carts.enabled=false"), [])
+        self.assertEqual(stateful_sets("pages.mode=cache,carts.fullnameOverride=carts"), ["carts", "shop-torc"])
+
+    def test_the_user_can_be_chosen_or_left_to_the_platform(self):
+        default = {"runAsUser": "637", "runAsGroup": "637", "fsGroup": "637"}
+        # helm upgrade --reuse-values may bring neither value.
+        for values in ("mode=cluster", "podSecurityContext=null,assignedUser=null"):
+            self.assertEqual(user_of(render(values)), default)
+        chosen = write(f"{self.folder}/values.yaml", "podSecurityContext: {runAsUser: 1000680000, runAsGroup: 0}")
+        self.assertEqual(user_of(render("mode=cluster", f"--values={chosen}")),
+                         {**default, "runAsUser": "1000680000", "runAsGroup": "0"})
+        self.assertEqual(user_of(render("assignedUser=true")), {})
+        self.assertIn("runAsNonRoot: true", render("assignedUser=true"))
+
+    def test_memcached_has_a_service_that_is_not_exposed_with_the_standalone_one(self):
+        def service(values):
+            found = [text for text in render(values).split("---") if "name: torc-memcached\n" in text]
+            return "".join(found)
+        both = service(f"{TLS},config.memcached-port=11211,config.memcached-tls-port=11212,standaloneService.type=LoadBalancer")
+        self.assertEqual(re.findall(r"port: (\d+)", both), ["11211", "11212"])
+        self.assertNotIn("LoadBalancer", both)
+        self.assertEqual(service("config.memcached-port=0"), "")
+
+    def test_the_hook_has_the_secret_as_it_was_when_its_container_started(self):
+        path = re.search(r'SECRET_AT_START = "(.*)"', read(f"{ROOT}/utils/package/container/pod"))[1]
+        self.assertIn(f"{{name: secret, mountPath: {path}, subPath: secret.conf}}", render("mode=cluster"))
+
+    def test_the_chart_and_the_image_listen_on_ipv6_where_there_is_any(self):
+        entrypoint = json.loads(re.search(r"(?m)^ENTRYPOINT (.*)", dockerfile())[1])
+        self.assertEqual(entrypoint[entrypoint.index("--bind") + 1:], ["*", "-::*"])
+        call(SERVER, "--check-config", write(f"{self.folder}/torc.conf", ""), *entrypoint[2:])
+        for mode in ("cluster", "cache", "single"):
+            self.assertIn("\nbind * -::*\n", config_of(render(f"mode={mode}")))
 
     @unittest.skipUnless(shutil.which("promtool"), "no promtool")
     def test_the_alerts_fire_for_the_job_of_their_release_and_for_no_other(self):

@@ -3,6 +3,7 @@
 
 pods_test.py --server PATH [unittest's arguments]
 """
+import base64
 import json
 import os
 import subprocess
@@ -151,6 +152,19 @@ class Cluster(PodsCase):
         self.helm(*values)
         self.assertEqual(self.get("statefulset", "torc")["spec"]["replicas"], 5)
         self.assertLess(pods.items(), self.pods().items())
+        self.assert_nothing_is_lost()
+
+    def test_as_another_user_it_drains_after_the_secret_has_got_a_new_password(self):
+        self.start(4, "copies=1", *(f"podSecurityContext.{field}=1000680000" for field in ("runAsUser", "runAsGroup", "fsGroup")))
+        secret = base64.b64decode(self.get("secret", "torc")["data"]["secret.conf"]).decode().replace(PASSWORD, "the next one")
+        self.kubectl("patch", "secret", "torc", "-p", json.dumps({"stringData": {"secret.conf": secret}}))
+        # A change of the pod makes the kubelet update its volumes at once.
+        self.kubectl("annotate", "pod", "torc-3", "secret=changed")
+        self.wait(lambda: "1" in self.kubectl("exec", "torc-3", "--", "bash", "-c",
+                                              "grep -c 'the next one' /etc/torc/secret/secret.conf || true"))
+        self.assertIn("safe", self.kubectl("exec", "torc-3", "--", "torc-pod", "status"))
+        self.scale(3)
+        self.wait_cluster(3)
         self.assert_nothing_is_lost()
 
     def test_with_client_certificates_it_is_probed_and_drained(self):

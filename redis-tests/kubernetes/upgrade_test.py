@@ -106,6 +106,11 @@ class ServerSide(Release, unittest.TestCase):
         self.roll_back()
         self.assertEqual(self.replicas(), 4)
 
+    def test_a_release_whose_volumes_may_have_been_enlarged_is_warned_and_not_refused(self):
+        self.assertRaisesRegex(AssertionError, "config.maxdisk is 80gb", self.helm, "config.maxdisk=80gb")
+        self.assertNotIn("maxdisk", self.helm("config.maxdisk=3gb"))
+        self.assertIn("240Gi", self.helm("config.maxdisk=80gb"))
+
 
 if __name__ == "__main__":
     if missing := [name for name in PROGRAMS if not shutil.which(name)]:

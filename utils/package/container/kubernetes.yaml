@@ -49,7 +49,7 @@ data:
     standalone-port 6380
     port 6379
     http-port 8080
-    bind *
+    bind * -::*
     dir /var/lib/torc
     maxmemory 60%
     maxmemory-policy allkeys-lru
@@ -160,7 +160,7 @@ spec:
         app.kubernetes.io/name: torc
         app.kubernetes.io/instance: "torc"
       annotations:
-        checksum/config: 58f268ba60937b2745cdff8af0ad102925abd761c72169d366dfd1aa6f2c75de
+        checksum/config: 09046e0ea9cecdc1843431df6bc72850d02bbf32583015d1734a3a58a20cfed0
         kubectl.kubernetes.io/default-container: torc
         prometheus.io/port: "8080"
         prometheus.io/scrape: "true"
@@ -170,11 +170,12 @@ spec:
       serviceAccountName: torc
       automountServiceAccountToken: true
       securityContext:
+        fsGroup: 637
+        runAsGroup: 637
         runAsNonRoot: true
         runAsUser: 637
-        runAsGroup: 637
-        fsGroup: 637
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -293,6 +294,8 @@ spec:
             - {name: data, mountPath: /var/lib/torc}
             - {name: config, mountPath: /etc/torc/torc.conf, subPath: torc.conf}
             - {name: secret, mountPath: /etc/torc/secret}
+            # A subPath is not updated while the container runs, so the hook keeps the password that its server has.
+            - {name: secret, mountPath: /etc/torc/secret-at-start.conf, subPath: secret.conf}
       volumes:
         - name: config
           configMap: {name: torc}

@@ -1,5 +1,10 @@
 # conf/manual/KUBERNETES.md explains the chart. A value that is null follows the mode.
 
+# As a subchart, the value `enabled` can be the dependency's condition. It has no default, which would overrule the parent's tags.
+
+# The name of the StatefulSet, and the beginning of all other names. Empty: RELEASE-torc, or RELEASE if that contains "torc".
+fullnameOverride: ""
+
 # cluster: three copies of each key, on volumes. cache: two copies, no volumes; evicts keys and heals itself. single: one server.
 mode: cluster
 # Pods. null: 1 for a single server, else 3. With autoscaling it is the least number.
@@ -28,6 +33,7 @@ maxmemoryPolicy: null
 # They are stored in a ConfigMap: put passwords into the Secret.
 config: {}
 
+# A request may not be above its limit.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
@@ -87,6 +93,12 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
+
+# Fields that replace those of the pods' securityContext, which has runAsUser, runAsGroup and fsGroup 637, runAsNonRoot, and the
+# runtime's default seccompProfile.
+podSecurityContext: {}
+# true: the pods name no user and no groups, for a platform that assigns them, as OpenShift does.
+assignedUser: false
 
 podLabels: {}
 podAnnotations: {}

@@ -35,7 +35,7 @@ tls-cluster yes
 port 6379
 {{- end }}
 http-port 8080
-bind *
+bind * -::*
 dir /var/lib/torc
 maxmemory {{ .Values.maxmemory }}
 maxmemory-policy {{ $s.policy }}
@@ -66,4 +66,10 @@ maxmemory-policy {{ $s.policy }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Takes the chart and a directive. The value that it has in torc.conf, without quotes, or nothing. */}}
+{{- define "torc.configured" -}}
+{{- $lines := regexFindAll (printf "(?m)^%s .*" (last .)) (include "torc.config" (first .)) -1 }}
+{{- last $lines | default "" | trimPrefix (last .) | trim | trimAll `"'` }}
 {{- end }}

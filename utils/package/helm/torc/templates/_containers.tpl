@@ -11,6 +11,18 @@ securityContext:
     drop: [ALL]
 {{- end }}
 
+{{/* The defaults are here and not in values.yaml, which helm upgrade --reuse-values does not read. */}}
+{{- define "torc.podSecurityContext" -}}
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not .Values.assignedUser }}
+  {{- $context = merge $context (dict "runAsUser" 637 "runAsGroup" 637 "fsGroup" 637) }}
+{{- end }}
+{{- range $field, $value := .Values.podSecurityContext }}
+  {{- $_ := set $context $field $value }}
+{{- end }}
+{{- toYaml $context }}
+{{- end }}
+
 {{- define "torc.podEnv" -}}
 - name: POD
   valueFrom:

@@ -1,6 +1,6 @@
 {{/* The name of the StatefulSet, and the beginning of all other names. */}}
 {{- define "torc.name" -}}
-{{ ternary .Release.Name (printf "%s-torc" .Release.Name) (contains "torc" .Release.Name) }}
+{{ .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-torc" .Release.Name) (contains "torc" .Release.Name)) }}
 {{- end }}
 
 {{/* The values that follow the mode, and what follows from them, as YAML. */}}

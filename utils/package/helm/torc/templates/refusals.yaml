@@ -2,10 +2,16 @@
 {{- $s := include "torc.settings" . | fromYaml }}
 {{- $v := .Values }}
 {{- $causes := list }}
+{{- /* `lookup` finds nothing in `helm template`. */}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $s.name | dig "metadata" "annotations" dict }}
+
+{{- if eq (toString $v.enabled) "false" }}
+  {{- $causes = append $causes "enabled is false, but the chart is rendered: it takes a parent chart whose dependency has this value as its condition" }}
+{{- end }}
 
 {{- /* Kubernetes appends 11 characters to make a label of at most 63. */}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" $s.name) }}
-  {{- $causes = append $causes (printf "the name %s must begin with a letter, and have no dot and at most 52 characters: choose another release name" $s.name) }}
+  {{- $causes = append $causes (printf "the name %s must begin with a letter, and have no dot and at most 52 characters: choose another release name, or fullnameOverride" $s.name) }}
 {{- end }}
 
 {{- if $s.clustered }}
@@ -45,18 +51,33 @@
 {{- end }}
 
 {{- $limit := dig "limits" "memory" "" $v.resources }}
-{{- $amount := regexFind "^[0-9]+" $v.maxmemory | float64 }}
 {{- if hasSuffix "%" $v.maxmemory }}
   {{- if not $limit }}
     {{- $causes = append $causes (printf "maxmemory is %s, but resources.limits.memory is not set: each pod would take that share of its machine" $v.maxmemory) }}
-  {{- else if gt $amount 75.0 }}
+  {{- else if gt (trimSuffix "%" $v.maxmemory | atoi) 75 }}
     {{- $causes = append $causes (printf "maxmemory is %s of resources.limits.memory, but the server needs a third more than maxmemory: at most 75%%" $v.maxmemory) }}
   {{- end }}
 {{- else if $limit }}
-  {{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "mb" 1048576 "gb" 1073741824 }}
-  {{- $needed := mulf $amount (regexFind "[a-z]+$" $v.maxmemory | get $units) 1.33 | addf 2e7 }}
-  {{- if gt $needed (mulf (regexFind "^[0-9.]+" $limit) (regexFind "[A-Za-z]+$" $limit | get $units)) }}
+  {{- $needed := include "torc.bytes" $v.maxmemory | mulf 1.33 | addf 2e7 }}
+  {{- if gt $needed (include "torc.quantity" $limit | float64) }}
     {{- $causes = append $causes (printf "maxmemory is %s, but resources.limits.memory is %s: it takes %vMi" $v.maxmemory $limit (divf $needed 1048576 | ceil | int64)) }}
+  {{- end }}
+{{- end }}
+
+{{- range $resource, $most := $v.resources.limits }}
+  {{- $request := get ($v.resources.requests | default dict) $resource }}
+  {{- if and $most $request (gt (include "torc.quantity" $request | float64) (include "torc.quantity" $most | float64)) }}
+    {{- $causes = append $causes (printf "resources.requests.%s is %v, but resources.limits.%s is %v: lower the request too" $resource $request $resource $most) }}
+  {{- end }}
+{{- end }}
+
+{{- $context := include "torc.podSecurityContext" . | fromYaml }}
+{{- if and $context.runAsNonRoot (eq (toString $context.runAsUser) "0") }}
+  {{- $causes = append $causes "podSecurityContext.runAsUser is 0, but runAsNonRoot is true" }}
+{{- end }}
+{{- if $v.assignedUser }}
+  {{- range $field, $_ := pick $context "runAsUser" "runAsGroup" "fsGroup" }}
+    {{- $causes = append $causes (printf "podSecurityContext.%s is set, but assignedUser is true" $field) }}
   {{- end }}
 {{- end }}
 
@@ -112,8 +133,39 @@
   {{- end }}
 {{- end }}
 
-{{- /* `lookup` finds nothing in `helm template`. */}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $s.name | dig "metadata" "annotations" dict }}
+{{- $taken := ternary (list 6379 6380 8080 16379) (list 6379 8080) $s.clustered }}
+{{- range $directive := list "memcached-port" "memcached-tls-port" "cluster-replica-port" "cluster-replica-tls-port" }}
+  {{- $port := include "torc.configured" (list $ $directive) | default "0" }}
+  {{- if or (not (regexMatch "^[0-9]+$" $port)) (gt (atoi $port) 65535) }}
+    {{- $causes = append $causes (printf "config.%s is %s, which is no port" $directive $port) }}
+  {{- else if has (atoi $port) $taken }}
+    {{- $causes = append $causes (printf "config.%s is %s, which is taken by another of the pod's ports" $directive $port) }}
+  {{- else if atoi $port }}
+    {{- $taken = append $taken (atoi $port) }}
+    {{- if and (contains "-tls-" $directive) (not $v.tls.enabled) }}
+      {{- $causes = append $causes (printf "config.%s is set, but tls.enabled is false" $directive) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- $maxdisk := include "torc.configured" (list . "maxdisk") | default "0" }}
+{{- if not (include "torc.bytes" $maxdisk) }}
+  {{- $causes = append $causes (printf "config.maxdisk is %s, which is no size of torc.conf, such as 80gb" $maxdisk) }}
+{{- end }}
+
+{{- /* The volumes of a release that is installed may have been enlarged, or others added. */}}
+{{- if not $installed }}
+  {{- if and $s.volume (gt (include "torc.bytes" $maxdisk | float64) (include "torc.quantity" $v.volume.size | float64)) }}
+    {{- $causes = append $causes (include "torc.tierShortage" .) }}
+  {{- end }}
+  {{- range $directive := list "tier-dir" "logfile" "unixsocket" }}
+    {{- $path := include "torc.configured" (list $ $directive) }}
+    {{- if and (isAbs $path) (not (regexMatch "^/(var/lib/torc|dev|proc)(/|$)" $path)) }}
+      {{- $causes = append $causes (printf "config.%s is %s, but a pod can write only in /var/lib/torc" $directive $path) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- range $key, $value := include "torc.fixed" . | fromYaml }}
   {{- if and (hasKey $installed $key) (ne (get $installed $key) $value) }}
     {{- $causes = append $causes (printf "%s is %s, but was installed as %s and cannot be changed pod by pod: install a second release, and import the data" (trimPrefix "torc/" $key) $value (get $installed $key)) }}

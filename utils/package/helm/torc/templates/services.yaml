@@ -52,3 +52,27 @@ spec:
     {{- include "torc.selector" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: {{ ternary 6380 6379 $s.clustered }}}
+{{- $memcached := dict }}
+{{- range list "memcached" "memcached-tls" }}
+{{- $port := include "torc.configured" (list $ (print . "-port")) | int }}
+{{- if $port }}
+{{- $_ := set $memcached . $port }}
+{{- end }}
+{{- end }}
+{{- if $memcached }}
+---
+# For memcached's clients. It is a Service of its own so that exposing the standalone one does not expose these ports.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $s.name }}-memcached
+  labels:
+    {{- include "torc.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "torc.selector" . | nindent 4 }}
+  ports:
+    {{- range $name, $port := $memcached }}
+    - {name: {{ $name }}, port: {{ $port }}}
+    {{- end }}
+{{- end }}

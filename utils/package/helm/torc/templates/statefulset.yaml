@@ -47,11 +47,7 @@ spec:
       {{- end }}
       automountServiceAccountToken: {{ $s.clustered }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 637
-        runAsGroup: 637
-        fsGroup: 637
-        seccompProfile: {type: RuntimeDefault}
+        {{- include "torc.podSecurityContext" . | nindent 8 }}
       {{- if and $s.clustered (without (values .Values.spread) "none") }}
       topologySpreadConstraints:
         {{- range $what, $key := dict "hosts" "kubernetes.io/hostname" "zones" "topology.kubernetes.io/zone" }}
@@ -153,6 +149,10 @@ spec:
             - {name: data, mountPath: /var/lib/torc}
             - {name: config, mountPath: /etc/torc/torc.conf, subPath: torc.conf}
             - {name: secret, mountPath: /etc/torc/secret}
+            {{- if $s.clustered }}
+            # A subPath is not updated while the container runs, so the hook keeps the password that its server has.
+            - {name: secret, mountPath: /etc/torc/secret-at-start.conf, subPath: secret.conf}
+            {{- end }}
             {{- if .Values.tls.enabled }}
             - {name: tls, mountPath: /etc/torc/tls}
             {{- end }}
