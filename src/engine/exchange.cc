@@ -121,6 +121,17 @@ void Exchange::SendServed(uint64_t durable_position, CommitWaits* commits) {
     batch->kind = RemoteBatch::Kind::kReplies;
     Send(batch->sender, batch);
   }
+  // Only on a full or broken disk does a batch wait for less than one before it. Reads go on then,
+  // past the writes that wait for room.
+  if (served_.empty() || served_.back()->log_position > durable_position) return;
+  const auto free = std::stable_partition(served_.begin(), served_.end(), [&](RemoteBatch* batch) {
+    return batch->log_position > durable_position || !batch->tickets.empty();
+  });
+  for (auto next = free; next != served_.end(); ++next) {
+    (*next)->kind = RemoteBatch::Kind::kReplies;
+    Send((*next)->sender, *next);
+  }
+  served_.erase(free, served_.end());
 }
 
 bool Exchange::SendNotices() {
@@ -154,6 +165,7 @@ bool Exchange::ServeNext(Lane& lane, Handler& handler) {
   const size_t before = batch->served;
   const bool all = handler.Serve(*batch);
   figures_.requests_served += batch->served - before;
+  batch->log_position = std::max(batch->log_position, log_position_);
   if (!all) {
     if (batch->replies.size() < RemoteBatch::kRepliesMax) return false;
     behind_ = true;
@@ -167,7 +179,7 @@ bool Exchange::ServeNext(Lane& lane, Handler& handler) {
 }
 
 void Exchange::SendBack(RemoteBatch* batch) {
-  batch->log_position = log_position_;
+  batch->log_position = std::max(batch->log_position, log_position_);
   served_.push_back(batch);
 }
 

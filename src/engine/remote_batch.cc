@@ -85,6 +85,7 @@ std::unique_ptr<RemoteBatch> RemoteBatch::TakePart() {
   auto part = std::make_unique<RemoteBatch>();
   part->sender = sender;
   part->whole = this;
+  part->log_position = log_position;
   part->told = std::exchange(told, served);
   part->served = served;
   part->replies.Swap(replies);

@@ -244,6 +244,40 @@ TEST_CASE("replies are told once the log is durable up to what they show") {
   CHECK(pair.exchanges[0]->Receive(handler));
 }
 
+TEST_CASE("while a write waits for a full disk, replies that wait for nothing pass it") {
+  Pair pair;
+  Echo handler;
+  for (const auto& [text, position] : {std::pair{"write", 7}, {"read", 0}}) {
+    pair.Add(0, text);
+    pair.exchanges[0]->Flush(0);
+    pair.exchanges[1]->set_log_position(position);
+    pair.exchanges[1]->Receive(handler);
+  }
+  pair.exchanges[1]->Flush(6);
+  pair.exchanges[0]->Receive(handler);
+  CHECK(handler.replies == std::vector<std::string>{"echoread"});
+  pair.exchanges[1]->Flush(7);
+  pair.exchanges[0]->Receive(handler);
+  CHECK(handler.replies == std::vector<std::string>{"echoread", "echowrite"});
+}
+
+TEST_CASE("a batch that was begun before the disk was full still waits for it") {
+  Pair pair;
+  Echo handler;
+  handler.serve_at_most = 1;
+  for (const char* text : {"write", "read"}) pair.Add(0, text);
+  pair.exchanges[0]->Flush(0);
+  pair.exchanges[1]->set_log_position(7);
+  pair.exchanges[1]->Receive(handler);
+  handler.serve_at_most = SIZE_MAX;
+  pair.exchanges[1]->set_log_position(0);
+  pair.exchanges[1]->Receive(handler);
+  pair.exchanges[1]->Flush(6);
+  CHECK(pair.exchanges[0]->idle());
+  pair.exchanges[1]->Flush(7);
+  CHECK_FALSE(pair.exchanges[1]->holds_replies());
+}
+
 TEST_CASE("replies are told once the groups have agreed, and what nobody knows is said so") {
   for (const bool agree : {true, false}) {
     CAPTURE(agree);
