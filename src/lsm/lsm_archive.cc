@@ -50,6 +50,7 @@ Status ArchiveFile(const fs::path& from, const fs::path& to, const std::vector<f
 
 Status StatusOfArchive(const rocksdb::Status& status) {
   if (status.ok()) return Status::Ok();
+  if (LacksResources(status)) return Status::ResourceExhausted(status.ToString());
   const bool may_pass = status.IsIOError() && !status.IsPathNotFound();
   return may_pass ? Status::IoError(status.ToString()) : Status::Corruption(status.ToString());
 }
@@ -120,6 +121,11 @@ StatusOr<std::unique_ptr<ColdReader>> OpenLsmArchive(const std::string& path, ui
   uint64_t found = 0;
   if (!(std::ifstream(fs::path(path) / kArchiveIdFile) >> found) || found != id)
     return Status::Corruption("it is missing, or belongs to another checkpoint");
+  return OpenLsmFiles(path, std::move(keys));
+}
+
+StatusOr<std::unique_ptr<ColdReader>> OpenLsmFiles(const std::string& path,
+                                                   std::vector<FileKey> keys) {
   auto reader = std::make_unique<ArchiveReader>();
   TORC_RETURN_IF_ERROR(reader->Open(path, std::move(keys)));
   return std::unique_ptr<ColdReader>(std::move(reader));

@@ -18,6 +18,9 @@ Status MakeLsmArchive(const std::string& kept, const std::string& path, uint64_t
 // As OpenColdArchive. No keys: the files are plain.
 StatusOr<std::unique_ptr<ColdReader>> OpenLsmArchive(const std::string& path, uint64_t id,
                                                      std::vector<FileKey> keys);
+// The same for any folder with the files of a store that is not open.
+StatusOr<std::unique_ptr<ColdReader>> OpenLsmFiles(const std::string& path,
+                                                   std::vector<FileKey> keys);
 // Replaces each file by a plain one, or by one under the first key. It may be interrupted and repeated.
 Status ConvertLsmArchive(const std::string& path, std::vector<FileKey> keys,
                          EncryptedDisk::Form form);

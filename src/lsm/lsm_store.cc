@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "lsm/kept_scrub.h"
 #include "lsm/lsm_archive.h"
 #include "lsm/reader_pool.h"
 #include "lsm/rocks_encryption.h"
@@ -53,8 +54,12 @@ class RocksStore final : public LsmStore {
       : options_(std::move(options)),
         folder_(options_.directory),
         env_(options_.keys.empty() ? nullptr : EncryptedRocksEnv({options_.keys.front()})),
+        scrub_(options_.keys),
         pool_(options_.read_threads + 1) {}  // one may be compacting
-  ~RocksStore() override { StopThreads(); }
+  ~RocksStore() override {
+    StopThreads();
+    db_.reset();  // its threads may report damage until then
+  }
   Status OpenDatabase();
 
   const std::string& kept_directory() const override { return kept_directory_; }
@@ -78,20 +83,25 @@ class RocksStore final : public LsmStore {
   Status ScanAt(const rocksdb::Snapshot* instant, std::string_view from, std::string_view to,
                 const ErasedKeys& hidden, const Visit& visit);
   Status Judged(const rocksdb::Status& read);
+  void NoteDamage();
   Status Write(rocksdb::WriteBatch* batch, Stall stall);
+  // Returns when all rows are in files.
+  Status FlushBuffers();
   // Writes the pending erasures.
   Status CatchUp();
   uint64_t Property(const std::string& name) const;
   uint64_t FileBytes() const;
   void Compact(uint64_t live_bytes);
   void WarnIfSlow();
+  void ScrubKept();
 
   LsmOptions options_;
   TierFolder folder_;
   std::string kept_directory_;
   std::unique_ptr<rocksdb::Env> env_;
-  std::shared_ptr<RocksEvents> events_ = std::make_shared<RocksEvents>();
+  std::shared_ptr<RocksEvents> events_ = std::make_shared<RocksEvents>([this] { NoteDamage(); });
   std::unique_ptr<rocksdb::DB> db_;
+  KeptScrub scrub_;
 
   std::mutex pending_mutex_;
   Erasures pending_;
@@ -116,7 +126,7 @@ class RocksStore::Snapshot final : public ColdSnapshot {
     const std::lock_guard lock(store_->pending_mutex_);
     if (is_freezing_) ++store_->freeze_count_;
     ++store_->snapshot_count_;
-    pending_ = store_->pending_;
+    if (purpose != Purpose::kToUndo) pending_ = store_->pending_;
     instant_ = store_->db_->GetSnapshot();
   }
   ~Snapshot() override {
@@ -150,6 +160,7 @@ class RocksStore::Snapshot final : public ColdSnapshot {
     rocksdb::WriteBatch batch;
     pending_.AddTo(&batch);
     Status kept = batch.Count() == 0 ? Status::Ok() : store_->Write(&batch, Stall::kWait);
+    if (kept.ok()) kept = store_->FlushBuffers();
     rocksdb::Checkpoint* made = nullptr;
     if (kept.ok()) kept = StatusOfRocks(rocksdb::Checkpoint::Create(store_->db_.get(), &made));
     const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
@@ -166,7 +177,9 @@ class RocksStore::Snapshot final : public ColdSnapshot {
                                : Status::Ok();
   }
   void ReplaceKept() override {
-    store_->folder_.RemoveKeptBut(store_->is_damaged_ ? "" : directory_);
+    if (store_->is_damaged_) directory_.clear();
+    store_->scrub_.SetDirectory(directory_);
+    store_->folder_.RemoveKeptBut(directory_);
     directory_.clear();
   }
 
@@ -194,7 +207,10 @@ Status RocksStore::OpenDatabase() {
   const auto kept = folder_.Prepare();
   if (kept.ok()) kept_directory_ = kept->value_or("");
   Status opened = kept.ok() ? open_live() : kept.status();
-  if (opened.ok()) return opened;
+  if (opened.ok()) {
+    scrub_.SetDirectory(kept_directory_);
+    return opened;
+  }
   kept_directory_.clear();
   TORC_RETURN_IF_ERROR(folder_.Clear());
   TORC_RETURN_IF_ERROR(open_live());
@@ -211,9 +227,16 @@ void RocksStore::StopThreads() {
 // --- Reading
 
 // A kept state shares its files with this one, and the next start must not meet the same damage.
+void RocksStore::NoteDamage() {
+  if (is_damaged_.exchange(true)) return;
+  scrub_.SetDirectory("");
+  folder_.RemoveKeptBut("");
+}
+
 Status RocksStore::Judged(const rocksdb::Status& read) {
   if (read.ok() || read.IsNotFound()) return StatusOfRocks(read);
-  if (!is_damaged_.exchange(true)) folder_.RemoveKeptBut("");
+  if (LacksResources(read)) return Status::ResourceExhausted(read.ToString());
+  NoteDamage();
   return Status::IoError(read.ToString());
 }
 
@@ -263,6 +286,19 @@ Status RocksStore::Write(rocksdb::WriteBatch* batch, Stall stall) {
   options.disableWAL = true;
   options.no_slowdown = stall == Stall::kRefuse;
   return StatusOfRocks(db_->Write(options, batch));
+}
+
+// Once RocksDB 7.8 has recovered from a failed write, its Flush reports success without waiting.
+Status RocksStore::FlushBuffers() {
+  using Names = rocksdb::DB::Properties;
+  TORC_RETURN_IF_ERROR(StatusOfRocks(db_->Flush({})));
+  while (Property(Names::kNumImmutableMemTable) > 0) {
+    if (events_->is_failing()) return Status::IoError("its newest keys cannot be written");
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  return Property(Names::kNumEntriesActiveMemTable) == 0
+             ? Status::Ok()
+             : Status::IoError("its newest keys have not been written");
 }
 
 Status RocksStore::CatchUp() {
@@ -342,7 +378,8 @@ ColdStoreStats RocksStore::stats() {
           .disk_reads = disk_reads_,
           .put_bytes = put_bytes_,
           .written_bytes = events_->written_bytes(),
-          .is_failing = events_->is_failing()};
+          .is_failing = events_->is_failing(),
+          .is_damaged = is_damaged_};
 }
 
 // The oldest blob files hold the most garbage. Cleaning a third of them when the files are 1.8 times
@@ -376,12 +413,23 @@ void RocksStore::WarnIfSlow() {
       "maxmemory, or put tier-dir on a faster disk");
 }
 
+void RocksStore::ScrubKept() {
+  const Status scrubbed = scrub_.Step();
+  if (scrubbed.ok()) return;
+  Log(LogLevel::kWarning,
+      "What the disk tier has kept for the next start is damaged, and is deleted: %s. Check the "
+      "disk of tier-dir",
+      scrubbed.message().c_str());
+  NoteDamage();
+}
+
 void RocksStore::Tidy(uint64_t live_bytes) {
   WarnIfSlow();
   if (is_tidying_.exchange(true)) return;
   pool_.Run([this, live_bytes] {
     if (events_->is_failing() && db_->Resume().ok()) events_->NoteRecovered();
     if (!events_->is_failing() && CatchUp().ok()) Compact(live_bytes);
+    ScrubKept();
     is_tidying_ = false;
   });
 }

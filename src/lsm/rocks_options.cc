@@ -7,7 +7,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 #include <algorithm>
+#include <cerrno>
 #include <cstdarg>
+#include <cstring>
+#include <string>
 #include <utility>
 
 #include "base/log.h"
@@ -47,7 +50,15 @@ void RocksEvents::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
   if (error->IsIOError() && error->severity() > rocksdb::Status::kHardError) {
     *error = rocksdb::Status(*error, rocksdb::Status::kHardError);
   }
+  if (error->IsCorruption()) on_damage_();
   if (is_failing_.exchange(true)) return;
+  if (error->IsCorruption()) {
+    return Log(LogLevel::kWarning,
+               "A file of the disk tier is damaged: %s. No more keys go to disk, so "
+               "maxmemory-policy evicts keys or refuses writes. Check the disk of tier-dir, and "
+               "restart: that builds the tier anew from the snapshot or log",
+               error->ToString().c_str());
+  }
   Log(LogLevel::kWarning,
       "The disk tier cannot be written: %s. Keys on disk can still be read, but no more go there, "
       "so "
@@ -66,6 +77,14 @@ void RocksEvents::OnFlushBegin(rocksdb::DB* /*db*/, const rocksdb::FlushJobInfo&
 
 void RocksEvents::NoteRecovered() {
   if (is_failing_.exchange(false)) Log(LogLevel::kNotice, "The disk tier can be written again");
+}
+
+// RocksDB keeps only the text of an errno.
+bool LacksResources(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  return std::ranges::any_of(std::initializer_list<int>{EMFILE, ENFILE, ENOMEM}, [&](int error) {
+    return status.IsIOError() && text.ends_with(std::strerror(error));
+  });
 }
 
 rocksdb::Status ScanRocks(rocksdb::DB* db, const rocksdb::Snapshot* instant,

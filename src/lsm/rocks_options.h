@@ -8,7 +8,9 @@
 #include <rocksdb/db.h>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <utility>
 
 #include "lsm/lsm_store.h"
 
@@ -17,6 +19,9 @@ namespace torc {
 // Called on RocksDB's threads.
 class RocksEvents final : public rocksdb::EventListener {
  public:
+  explicit RocksEvents(std::function<void()> on_damage = [] {})
+      : on_damage_(std::move(on_damage)) {}
+
   void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
   void OnFlushBegin(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
   void OnTableFileCreated(const rocksdb::TableFileCreationInfo& info) override {
@@ -32,9 +37,13 @@ class RocksEvents final : public rocksdb::EventListener {
   bool is_failing() const { return is_failing_; }
 
  private:
+  std::function<void()> on_damage_;  // a flush or a compaction has met some
   std::atomic<uint64_t> written_bytes_{0};
   std::atomic<bool> is_failing_{false};
 };
+
+// As IsPassingFailure.
+bool LacksResources(const rocksdb::Status& status);
 
 // As ColdReader::Scan. `instant` may be null.
 rocksdb::Status ScanRocks(rocksdb::DB* db, const rocksdb::Snapshot* instant,

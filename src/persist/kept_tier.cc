@@ -12,7 +12,8 @@
 namespace torc {
 namespace {
 
-constexpr std::string_view kKeptTierMagic = "TORCTIER2";
+// A state marked TORCTIER2 may lack its newest rows, so the start loads all keys instead.
+constexpr std::string_view kKeptTierMagic = "TORCTIER3";
 constexpr uint8_t kKeptTableFollows = 1;
 
 void ReadKeptRows(RdbReader& reader, ColdFilter* filter) {
@@ -51,7 +52,8 @@ Status ReadKeptTier(Disk* disk, const std::string& path, Tier* tier, KeptTier* k
   if (!size_bytes.ok()) return size_bytes.status();
   RdbFileSource source(file->get());
   RdbReader reader(&source, *size_bytes);
-  if (reader.Bytes(kKeptTierMagic.size()) != kKeptTierMagic) reader.Fail("its format is unknown");
+  if (reader.Bytes(kKeptTierMagic.size()) != kKeptTierMagic)
+    reader.Fail("it is of another release");
   kept->snapshot_id = reader.Length();
   kept->hash_seed = reader.Length();
   kept->partition_count = static_cast<int>(std::min<uint64_t>(reader.Length(), kSlotCount));

@@ -184,7 +184,8 @@ Status Server::PrepareProcess() {
 void Server::RaiseFileLimit() {
   const int64_t per_shard = cluster_options_.enabled ? kReservedPerClusterShard : kReservedPerShard;
   const int64_t reserved = kReservedDescriptors + per_shard * static_cast<int64_t>(thread_count_) +
-                           tier_.descriptor_count();
+                           tier_.descriptor_count() +
+                           (options_.http_port == 0 ? 0 : int64_t{HttpPort::kConnectionsMax});
   const auto wanted = static_cast<rlim_t>(options_.clients_max + reserved);
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;

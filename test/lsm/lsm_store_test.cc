@@ -98,6 +98,22 @@ TEST_CASE("a kept store opens while its key is the first, and is empty with anot
   CHECK(folder.store->kept_directory().empty());
 }
 
+TEST_CASE("damage in a kept state is found without a read, and the next start does not meet it") {
+  StoreInFolder folder;
+  folder.Put(std::string(8, '\0') + "key", std::string(100, 'a'));
+  folder.Keep(folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep).get());
+  for (const auto& file :
+       std::filesystem::directory_iterator(folder.options.directory + "/kept-1")) {
+    if (file.path().extension() == ".sst") std::fstream(file.path()).seekp(10) << "damage";
+  }
+  folder.store->StopThreads();
+  CHECK(!folder.store->stats().is_damaged);
+  folder.store->Tidy(0);
+  CHECK(folder.store->stats().is_damaged);
+  folder.Reopen();
+  CHECK(folder.store->kept_directory().empty());
+}
+
 TEST_CASE("an archive outlives its store, knows its id, and changes its key") {
   const auto keys = ParseFileKeys(std::string(64, '1') + "\n" + std::string(64, '2'));
   const StoreInFolder other;

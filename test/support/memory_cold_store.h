@@ -64,30 +64,37 @@ class MemoryColdStore : public ColdStore {
   Rows kept_rows;  // in the folder "kept"
   Status read_failure;
   Status put_failure;
+  // As a damaged block: keys from the first to the second cannot be read, and a scan ends there.
+  std::pair<std::string, std::string> damaged;
   size_t get_count = 0;
 
  private:
-  static Status GetFrom(const Rows& all, std::string_view key, std::string* value) {
+  Status GetFrom(const Rows& all, std::string_view key, std::string* value) const {
+    if (key >= damaged.first && key <= damaged.second) return Status::IoError("bad block");
     const auto found = all.find(key);
     if (found == all.end()) return Status::NotFound({});
     *value = found->second;
     return Status::Ok();
   }
-  static Status ScanOf(const Rows& all, std::string_view from, std::string_view to,
-                       const Visit& visit) {
-    auto next = all.lower_bound(from);
-    while (next != all.end() && next->first < to && visit(next->first, next->second)) ++next;
-    return Status::Ok();
+  Status ScanOf(const Rows& all, std::string_view from, std::string_view to,
+                const Visit& visit) const {
+    const bool meets_damage = from <= damaged.second && damaged.first < to;
+    if (meets_damage) to = damaged.first;
+    for (auto next = all.lower_bound(from); next != all.end() && next->first < to; ++next) {
+      if (!visit(next->first, next->second)) return Status::Ok();
+    }
+    return meets_damage ? Status::IoError("bad block") : Status::Ok();
   }
 
   class Snapshot final : public ColdSnapshot {
    public:
     explicit Snapshot(MemoryColdStore* store) : store_(store), rows_(store->rows) {}
     Status Get(std::string_view key, std::string* value) override {
-      return GetFrom(rows_, key, value);
+      return store_->GetFrom(rows_, key, value);
     }
     Status Scan(std::string_view from, std::string_view to, const Visit& visit) override {
-      return store_->read_failure.ok() ? ScanOf(rows_, from, to, visit) : store_->read_failure;
+      return store_->read_failure.ok() ? store_->ScanOf(rows_, from, to, visit)
+                                       : store_->read_failure;
     }
     StatusOr<std::string> Keep() override { return std::string("kept"); }
     Status Archive(const std::string& path, uint64_t id) override {

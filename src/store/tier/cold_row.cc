@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "base/bytes.h"
 
@@ -41,6 +42,26 @@ int64_t DeadlineOfExpiry(int64_t expiry_ms) {
 RowName NameInRest(uint64_t table, ByteReader* rest) {
   const uint64_t hash = __builtin_bswap64(rest->U64());
   return {.table = table, .hash = hash, .key = rest->Bytes(rest->remaining())};
+}
+
+// The scan has failed behind `hashes.first`. Finds where the damage ends, by doubling and halving.
+std::optional<uint64_t> EndOfDamage(ColdReader& reader, uint64_t table, HashRange hashes) {
+  const auto is_readable = [&](uint64_t hash) {
+    const auto stop = [](const RowName& /*name*/, const ColdRow& /*head*/) { return false; };
+    return ScanHeads(reader, table, {hash, hashes.last}, stop).ok();
+  };
+  uint64_t bad = hashes.first;
+  uint64_t good = bad;
+  for (uint64_t step = 1; good == bad; step *= 2) {
+    if (bad == hashes.last) return std::nullopt;
+    good = bad + std::min(step, hashes.last - bad);
+    if (!is_readable(good)) bad = good;
+  }
+  while (good - bad > 1) {
+    const uint64_t middle = bad + (good - bad) / 2;
+    (is_readable(middle) ? good : bad) = middle;
+  }
+  return good;
 }
 
 }  // namespace
@@ -151,6 +172,22 @@ Status ScanHeads(ColdReader& reader, uint64_t table, HashRange hashes, const Vis
   };
   TORC_RETURN_IF_ERROR(reader.Scan(RowPrefix(table, kHeadKind, hashes.first), to, parse));
   return is_sound ? Status::Ok() : DamagedRow();
+}
+
+Status ScanReadableHeads(ColdReader& reader, uint64_t table, HashRange hashes,
+                         const VisitHead& visit, Status* damage) {
+  while (true) {
+    Status scanned =
+        ScanHeads(reader, table, hashes, [&](const RowName& name, const ColdRow& head) {
+          hashes.first = name.hash;
+          return visit(name, head);
+        });
+    if (scanned.ok() || IsPassingFailure(scanned)) return scanned;
+    *damage = std::move(scanned);
+    const std::optional<uint64_t> end = EndOfDamage(reader, table, hashes);
+    if (!end) return Status::Ok();
+    hashes.first = *end;
+  }
 }
 
 Status ScanDeadlines(ColdReader& reader, uint64_t table, int64_t from_ms,

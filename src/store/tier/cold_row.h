@@ -82,6 +82,11 @@ struct HashRange {
 using VisitHead = std::function<bool(const RowName& name, const ColdRow& head)>;
 Status ScanHeads(ColdReader& reader, uint64_t table, HashRange hashes, const VisitHead& visit);
 
+// The same, but it goes on behind what cannot be read, and leaves that error in `*damage`. It returns
+// only a passing failure.
+Status ScanReadableHeads(ColdReader& reader, uint64_t table, HashRange hashes,
+                         const VisitHead& visit, Status* damage);
+
 // Visits the rows of a table that have deadlines from `from_ms` on, the earliest first.
 using VisitDeadline = std::function<bool(const RowName& name, int64_t deadline_ms)>;
 Status ScanDeadlines(ColdReader& reader, uint64_t table, int64_t from_ms,

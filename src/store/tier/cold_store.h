@@ -15,6 +15,11 @@
 
 namespace torc {
 
+// Whether a read has failed for want of descriptors or memory. Any other failure is damage.
+inline bool IsPassingFailure(const Status& read) {
+  return read.code() == StatusCode::kResourceExhausted;
+}
+
 // Both functions block while the disk is read.
 class ColdReader {
  public:
@@ -58,7 +63,8 @@ struct ColdStoreStats {
   uint64_t disk_reads = 0;     // blocks and values that Get has read from files
   uint64_t put_bytes = 0;      // given to Put
   uint64_t written_bytes = 0;  // to files, by flushes and compactions
-  bool is_failing = false;     // the disk refuses writes
+  bool is_failing = false;     // it takes no writes
+  bool is_damaged = false;     // a file has been found damaged, so no state is kept or archived
 };
 
 class ColdStore : public ColdReader {
@@ -76,7 +82,8 @@ class ColdStore : public ColdReader {
   virtual void AwaitRoom() = 0;
 
   // While no other thread writes. With kToKeep, Put is refused until the snapshot is kept or destroyed.
-  enum class Purpose : uint8_t { kToRead, kToKeep };
+  // With kToUndo other threads may write, and only keys that are there at the time may be read.
+  enum class Purpose : uint8_t { kToRead, kToKeep, kToUndo };
   virtual std::unique_ptr<ColdSnapshot> TakeSnapshot(Purpose purpose) = 0;
 
   // Runs `work` on one of the threads that wait for the disk on the shards' behalf, in no order.
