@@ -3,6 +3,7 @@
 
 tier_test.py --server PATH [unittest's arguments]
 """
+import contextlib
 import glob
 import os
 import resource
@@ -71,7 +72,7 @@ class Tier(server_in_folder.FolderTest):
         self.assert_whole(self.serve(*TIER, "--threads", "2", "--save", ""))
         self.assertIn(KEPT, self.told())
         self.stop()
-        self.put(os.path.relpath(self.tier_files("kept-*/tables")[0], self.directory), b"TORCTIER2 and then nonsense")
+        self.put(os.path.relpath(self.tier_files("kept-*/tables")[0], self.directory), b"TORCTIER3 and then nonsense")
         link = self.serve(*TIER, "--save", "")
         self.assertIn("What the disk tier has kept cannot be used", self.told())
         self.assertLess(int(info_of(link)["used_memory"]), 1.5 * MEMORY)
@@ -129,6 +130,63 @@ class Tier(server_in_folder.FolderTest):
         self.stop(signal.SIGKILL)
         self.assert_whole(self.serve(*TIER))
 
+    def test_damage_that_a_compaction_meets_is_named_and_gone_after_a_restart(self):
+        small = ("--maxmemory", "10mb", "--maxdisk", "1gb", "--threads", "1", "--save", "", "--maxmemory-policy", "allkeys-lru")
+        link = self.serve(*small)
+        fill(link, range(30_000), 400)
+        link.call("SAVE")
+        for first in range(30_000, 500_000, 2000):
+            # Again and again, since a compaction may be done with a file already.
+            with contextlib.suppress(FileNotFoundError):
+                with open(max(self.tier_files("live/*.sst"), key=os.path.getsize), "r+b") as file:
+                    file.seek(20_000)
+                    file.write(b"damage")
+            fill(link, range(first, first + 2000), 400)
+            if info_of(link, "tier")["tier_status"] == "failing":
+                break
+        self.wait_told("A file of the disk tier is damaged")
+        self.stop(signal.SIGKILL)
+        link = self.serve(*small)
+        self.assertNotIn(KEPT, self.told())
+        self.assertEqual(wrong_keys(link, range(0, 30_000, 10), 400), [])
+
+    def test_a_read_without_a_descriptor_fails_alone(self):
+        self.filled()
+        self.stop()
+        link = self.serve(*TIER, "--save", "")
+        script = "for i = 0, tonumber(ARGV[1]) do redis.call('STRLEN', 'key:' .. i) end"
+        link.call("EVAL", script, 0, 9)  # UBSan needs descriptors when it first meets a class
+        limits = resource.prlimit(self.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(self.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+        with self.assertRaisesRegex(ReplyError, "^IOERR"):
+            link.call("EVAL", script, 0, 1999)
+        resource.prlimit(self.process.pid, resource.RLIMIT_NOFILE, limits)
+        self.assert_whole(link)
+        self.assertEqual(info_of(link, "tier")["tier_status"], "ok")
+        self.assertTrue(self.tier_files("kept-*/tables"))
+
+    def test_a_short_reply_over_many_cold_keys_takes_little_memory(self):
+        link = self.filled("--save", "")
+        keys = [f"key:{number}" for number in KEYS]
+        link.call("RPUSH", "ids", *KEYS)
+        self.assertEqual(link.call("EXISTS", *keys), len(keys))
+        self.assertEqual(len(link.call("SORT", "ids", "BY", "key:*->field", "LIMIT", 0, 1)), 1)
+        lengths = "local n = 0 for _, key in ipairs(KEYS) do n = n + redis.call('STRLEN', key) end return n"
+        self.assertEqual(link.call("EVAL", lengths, len(keys), *keys), len(keys) * SIZE)
+        self.assertEqual(link.call("UNLINK", *keys), len(keys))
+        self.assertLess(int(info_of(link)["used_memory_peak"]), 1.5 * MEMORY)
+
+    def test_an_index_that_fills_the_memory_makes_a_cache_evict_its_documents(self):
+        link = self.serve("--maxmemory", "10mb", "--maxdisk", "1gb", "--maxmemory-policy", "allkeys-lru", "--save", "")
+        link.call("FT.CREATE", "ix", "PREFIX", 1, "doc:", "SCHEMA", "t", "TAG")
+        for first in range(0, 6000, 100):
+            link.send(*(("HSET", f"doc:{i}", "t", ",".join(f"tag{i}x{j}" for j in range(30))) for i in range(first, first + 100)))
+            self.assertEqual([link.read_item() for _ in range(100)], [1] * 100)
+        await_that(lambda: int(info_of(link)["used_memory"]) < 10.5 * (1 << 20), self.told)
+        self.assertGreater(int(info_of(link)["evicted_keys"]), 0)
+        await_that(lambda: link.call("FT.SEARCH", "ix", "*", "LIMIT", 0, 0) == [link.call("DBSIZE")], self.told)
+        self.assertGreater(link.call("DBSIZE"), 300)
+
     def test_a_full_disk_refuses_writes_until_there_is_room(self):
         link = self.filled("--save", "")
         resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
@@ -143,6 +201,11 @@ class Tier(server_in_folder.FolderTest):
         self.wait_told("The disk tier can be written again")
         fill(link, range(count, count + 1000), SIZE)
         self.assertEqual(wrong_keys(link, range(count + 1000), SIZE), [0])
+        fill(link, range(count + 1000), SIZE, version=1)
+        link.call("SAVE")
+        self.stop(signal.SIGKILL)
+        self.assertEqual(wrong_keys(self.serve(*TIER, "--save", ""), range(count + 1000), SIZE, version=1), [])
+        self.assertIn(KEPT, self.told())
 
     def test_a_lower_maxdisk_evicts_and_a_flush_frees_the_files(self):
         link = self.filled("--save", "")

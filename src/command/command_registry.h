@@ -32,6 +32,19 @@ using FlagsOfCall = uint32_t (*)(const Services& services, uint32_t flags,
 using ReadAhead = bool (*)(const Services& services, DbIndex db,
                            std::span<const std::string_view> argv);
 
+// What a call needs of the keys that it names, where they are in the disk tier.
+enum class ValueNeed : uint8_t {
+  kValue,
+  kHead,       // whether they exist, and their deadlines (command/tier/unread_keys.h)
+  kRemoval,    // the same; and it runs also if they cannot be read
+  kOverwrite,  // their values, but it runs also if they cannot be read
+};
+using ValueNeedOfCall = ValueNeed (*)(std::span<const std::string_view> argv);
+template <ValueNeed kNeed>
+ValueNeed AlwaysNeeds(std::span<const std::string_view> /*argv*/) {
+  return kNeed;
+}
+
 // What a command may touch, besides its own session: see command/routing.h.
 enum class Reach : uint8_t {
   kProcess,     // anything: it runs alone, but for scripts that say that they touch less
@@ -46,6 +59,7 @@ struct Command {
   Handler handler = nullptr;            // null in a pure container
   FlagsOfCall flags_of_call = nullptr;  // null: its spec's
   ReadAhead read_ahead = nullptr;       // null: it needs only the keys that it names
+  ValueNeedOfCall value_need = AlwaysNeeds<ValueNeed::kValue>;
   std::string full_name;        // "config|get", "get": as error texts and statistics name it
   std::string called;           // what clients call it; empty: it is hidden from them
   size_t index = 0;             // dense, for per-shard statistics
@@ -91,6 +105,8 @@ class CommandRegistry {
   // unique.
   void Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call = nullptr,
            ReadAhead read_ahead = nullptr);
+  // Of the command that was added last.
+  void Needs(ValueNeedOfCall need) { commands_.back().value_need = need; }
   // Gives each container without one a HELP subcommand made of its subcommands' specs.
   void AddHelp();
   // rename-command: clients reach the command that they call `name` as `new_name` from now on, or

@@ -70,12 +70,10 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
     Refuse(visitor, &command, reply, "ERR The server is ending: the command did not run");
   } else if (!gate.busy.empty() && !command.Has(kAllowBusy)) [[unlikely]] {
     Refuse(visitor, &command, reply, gate.busy);
-  } else if (services_->keyspace->tier() != nullptr &&
-             HasUnreadableKey(*services_, visitor, command, argv)) [[unlikely]] {
-    Refuse(visitor, &command, reply, kUnreadableKeyError);
   } else if (!services_->eviction->limited() || RoomFor(visitor, command, argv, reply)) {
     CommandContext context(command, argv, visitor, reply, now, *services_, &changes_);
-    RunAs<false>(context, hint, reply_from);
+    services_->keyspace->tier() == nullptr ? RunAs<false>(context, hint, reply_from)
+                                           : Run(context, hint);
     Finish(visitor, reply_from, &command, ReplyMode::kOn);
     if (services_->process->blocking->any_ready()) [[unlikely]]
       ServeReady();
@@ -160,7 +158,14 @@ void Dispatcher::RunForScript(CommandContext& outer, Session& session, const Com
 }
 
 void Dispatcher::Run(CommandContext& context, const KeyRef& hint) {
+  std::optional<LoadedKeys> keys;
+  if (context.services.keyspace->tier() != nullptr) [[unlikely]] {
+    keys.emplace(context.services, context.session, context.command, context.argv);
+    if (keys->readiness() != Readiness::kReady)
+      return context.reply.Error(RefusalOf(keys->readiness()));
+  }
   RunAs<false>(context, hint, context.session.replies.bytes().size());
+  if (keys) keys->UnloadIfPressed();
 }
 
 void Dispatcher::AnnounceScript(const CommandContext& context) {

@@ -202,8 +202,8 @@ template <bool kCalm>
   if (MayHaveToWait<kCalm>(services_->keyspace->locks(), prepared)) [[unlikely]] {
     const Readiness readiness = ReadinessOf(*services_, session, *command, argv, prepared.key);
     if (readiness == Readiness::kLater) return StandBack(session, command_before);
-    if (readiness == Readiness::kUnreadable) {
-      Refuse(session, command, reply, kUnreadableKeyError);
+    if (readiness != Readiness::kReady) {
+      Refuse(session, command, reply, RefusalOf(readiness));
       return Finish(session, reply_from, nullptr, mode);
     }
   }

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/user_data.h"
 #include "persist/rdb_format.h"
 #include "persist/rdb_writer.h"
 #include "store/tier/keyspace_tier.h"
@@ -38,6 +39,7 @@ ColdExport::ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore:
     : disk_(disk),
       tier_(&shards.front()->tier()->shared()),
       keeps_(purpose == ColdStore::Purpose::kToKeep),
+      skips_damaged_(tier_->options().skips_damaged),
       archive_(std::move(archive)) {
   const KeyspaceOptions& options = shards.front()->options();
   head_.snapshot_id = tier_->NewSnapshotId();
@@ -104,16 +106,25 @@ Status ColdExport::WriteArchived(RdbFileWriter* file) {
   return file->Append(field.view());
 }
 
-Status ColdExport::AppendRecord(std::string_view key, const std::optional<ColdRow>& row,
+Status ColdExport::Unreadable(const Status& read, const RowName& name) {
+  tier_->damaged().Note(read, name);
+  const std::string what = name.hash == 0 ? "some keys" : "the key '" + ShownData(name.key) + "'";
+  const std::string cause = what + " cannot be read from the disk tier: " + read.message();
+  if (IsPassingFailure(read)) return Status::IoError(cause);
+  if (skips_damaged_) return Status::Ok();
+  return Status::IoError(cause + ". Delete damaged keys, or set tier-skip-damaged-keys");
+}
+
+Status ColdExport::AppendRecord(const RowName& name, const std::optional<ColdRow>& row,
                                 Buffer* out) {
-  if (!row || row->value.empty()) return DamagedRow();
+  if (!row || row->value.empty()) return Unreadable(DamagedRow(), name);
   RdbWriter writer(out, {.compress = false});
   if (row->facts.has_expiry()) {
     writer.U8(static_cast<uint8_t>(RdbOpcode::kExpiryMs));
     writer.MsTime(row->facts.expiry_ms);
   }
   writer.Bytes(row->value.substr(0, 1));  // the type
-  writer.String(key);
+  writer.String(name.key);
   writer.Bytes(row->value.substr(1));
   ++table_rows_;
   ++key_count_;
@@ -126,8 +137,8 @@ Status ColdExport::AppendLarge(std::vector<ColdJob::Item> rows, Buffer* out) {
     rows[i].status = ReadRow(*snapshot_, rows[i].name(), RowSize::kLarge, &rows[i].bytes);
   });
   for (const ColdJob::Item& row : rows) {
-    TORC_RETURN_IF_ERROR(row.status);
-    TORC_RETURN_IF_ERROR(AppendRecord(row.key, ColdRow::Parse(row.bytes), out));
+    TORC_RETURN_IF_ERROR(row.status.ok() ? AppendRecord(row.name(), ColdRow::Parse(row.bytes), out)
+                                         : Unreadable(row.status, row.name()));
   }
   return Status::Ok();
 }
@@ -152,14 +163,20 @@ Status ColdExport::AppendRows(Buffer* out) {
     if (head.value.empty()) {
       large.push_back({.place = table.place, .hash = name.hash, .key = std::string(name.key)});
     } else {
-      appended = AppendRecord(name.key, head, out);
+      appended = AppendRecord(name, head, out);
     }
     return appended.ok();
   };
-  TORC_RETURN_IF_ERROR(ScanHeads(*snapshot_, table.place.table, {.first = next_hash_}, append));
+  const RowName unknown{.table = table.place.table, .key = {}};
+  Status damage = Status::Corruption("it has lost them");
+  const Status scanned =
+      ScanReadableHeads(*snapshot_, unknown.table, {.first = next_hash_}, append, &damage);
+  if (!scanned.ok()) return Unreadable(scanned, unknown);
   if (appended.ok()) appended = AppendLarge(std::move(large), out);
   if (!appended.ok() || has_more) return appended;
-  if (table_rows_ != table.counts.keys) return Status::Corruption("the disk tier has lost keys");
+  // Damage is no loss if all keys that were there have been deleted.
+  if (table_rows_ != table.counts.keys) TORC_RETURN_IF_ERROR(Unreadable(damage, unknown));
+  skipped_count_ += table.counts.keys - std::min<uint64_t>(table_rows_, table.counts.keys);
   ++current_;
   next_hash_ = table_rows_ = 0;
   return Status::Ok();
@@ -181,10 +198,7 @@ StatusOr<bool> ColdExport::WriteSome(RdbFileWriter* file) {
   if (!std::exchange(has_mark_, true)) TORC_RETURN_IF_ERROR(WriteMark(file));
   Buffer out;
   for (int i = 0; i < kColdPiecesAtOnce && current_ < tables_.size(); ++i) {
-    if (Status read = AppendRows(&out); !read.ok()) {
-      tier_->NoteUnreadable(read);
-      return Status::IoError("the disk tier cannot be read: " + read.message());
-    }
+    TORC_RETURN_IF_ERROR(AppendRows(&out));
     TORC_RETURN_IF_ERROR(file->Append(out.view()));
     out.Clear();
   }
@@ -192,6 +206,10 @@ StatusOr<bool> ColdExport::WriteSome(RdbFileWriter* file) {
 }
 
 void ColdExport::Finish(bool is_saved) {
+  if (is_saved && skipped_count_ > 0) {
+    Log(LogLevel::kWarning, "The snapshot lacks %llu damaged keys (tier-skip-damaged-keys)",
+        static_cast<unsigned long long>(skipped_count_));
+  }
   if (is_saved && keeps_) {
     if (const Status kept = kept_ ? kept_->Finish(head_.checksum) : Status::Ok(); !kept.ok())
       LogNotKept(kept);

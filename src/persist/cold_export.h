@@ -58,7 +58,9 @@ class ColdExport {
  private:
   Status WriteMark(RdbFileWriter* file);
   Status WriteArchived(RdbFileWriter* file);
-  Status AppendRecord(std::string_view key, const std::optional<ColdRow>& row, Buffer* out);
+  Status AppendRecord(const RowName& name, const std::optional<ColdRow>& row, Buffer* out);
+  // Notes a failed read. Returns the error that ends the snapshot, unless such keys are left out.
+  Status Unreadable(const Status& read, const RowName& name);
   Status AppendLarge(std::vector<ColdJob::Item> rows, Buffer* out);
   // Goes on with the current table until `out` is full or the table ends.
   Status AppendRows(Buffer* out);
@@ -66,6 +68,7 @@ class ColdExport {
   Disk* disk_;
   Tier* tier_;
   const bool keeps_;
+  const bool skips_damaged_;
   KeptTier head_;
   std::vector<TableOfRows> tables_;  // by id
   std::unique_ptr<ColdSnapshot> snapshot_;
@@ -75,6 +78,7 @@ class ColdExport {
   size_t current_ = 0;
   uint64_t next_hash_ = 0;
   uint64_t table_rows_ = 0;  // of the current table, so far
+  uint64_t skipped_count_ = 0;
   std::atomic<uint64_t> key_count_{0};
 };
 

@@ -1,5 +1,6 @@
 #include "persist/cold_import.h"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -53,21 +54,28 @@ Status ImportColdKeys(const ColdImport& source) {
       return Status::Corruption("it has a database beyond those that 'databases' allows");
   }
   if (!list.ok()) return Status::Corruption("the list of its tables is damaged");
+  const auto is_fatal = [&](const Status& read) {
+    return !read.ok() && (source.lost_count == nullptr || IsPassingFailure(read));
+  };
   const auto archive = source.open(source.path, id);
-  if (!archive.ok()) return archive.status();
+  if (is_fatal(archive.status())) return archive.status();
   uint64_t done = 0;
-  for (const ListedTable& table : tables) {
-    const uint64_t end = done + table.row_count;
+  for (size_t i = 0; archive.ok() && i < tables.size(); ++i) {
+    const uint64_t end = done + tables[i].row_count;
+    const DbIndex db(static_cast<uint32_t>(tables[i].db));
     Status imported;
+    Status damage;
     const auto take = [&](const RowName& name, const ColdRow& head) {
-      imported = ImportRow(source, **archive, DbIndex(static_cast<uint32_t>(table.db)), name, head);
-      if (++done % kKeysPerNote == 0) source.note_progress(done, total);
-      return imported.ok();
+      imported = ImportRow(source, **archive, db, name, head);
+      if (imported.ok() && ++done % kKeysPerNote == 0) source.note_progress(done, total);
+      return !is_fatal(imported) && !is_fatal(damage);
     };
-    TORC_RETURN_IF_ERROR(ScanHeads(**archive, table.id, {}, take));
-    TORC_RETURN_IF_ERROR(imported);
-    if (done != end) return Status::Corruption("it lacks keys");
+    TORC_RETURN_IF_ERROR(ScanReadableHeads(**archive, tables[i].id, {}, take, &damage));
+    if (is_fatal(imported)) return imported;
+    if (is_fatal(damage)) return damage;
+    if (done != end && source.lost_count == nullptr) return Status::Corruption("it lacks keys");
   }
+  if (source.lost_count != nullptr) *source.lost_count = total - std::min(total, done);
   return Status::Ok();
 }
 

@@ -20,6 +20,8 @@ struct ColdImport {
   RdbLoader::OwnerOf owner_of;
   int64_t databases = 1;
   std::function<void(uint64_t done, uint64_t total)> note_progress;
+  // Gets the number of keys that cannot be read. Null: one of them ends the import.
+  uint64_t* lost_count = nullptr;
 };
 
 // Blocks. kCorruption: the archive does not have exactly the keys that are listed.

@@ -51,6 +51,7 @@ DiskTier::DiskTier(ConfigRegistry& config, EngineOptions* engine) : engine_(engi
   config.Integer({.name = "tier-read-threads", .min = 1, .max = 256, .immutable = true},
                  &options_.read_threads);
   config.Integer({.name = "tier-max-listed-keys", .min = 0}, &options_.listed_keys_max);
+  config.YesNo({.name = "tier-skip-damaged-keys"}, &options_.skips_damaged);
   config.Enum({.name = "tier-debug-spill", .hidden = true}, kForcedSpillChoices, &options_.forced);
 }
 
@@ -122,6 +123,7 @@ void DiskTier::Serve(Shard* shard, std::function<void()> wake) {
   if (!tier_) return;
   KeyspaceTier::Attach(std::make_unique<KeyspaceTier>(&shard->keyspace(), &shard->eviction(),
                                                       &*tier_, std::move(wake)));
+  tier_->AddShard();
   if (shard->index() > 0) return;
   shard->info().Add(
       "tier", InfoSections::Shown::kByDefault,
@@ -162,9 +164,10 @@ void DiskTier::WriteInfo(InfoWriter& out, const ProcessServices& process) const 
   if (const ClusterInterface* const cluster = process.shards[0]->cluster)
     cluster->VisitAllAvailable([&](const Keyspace& values) { totals.Add(values); });
   const ColdStoreStats store = store_->stats();
-  out.Field("tier_status", store.is_failing            ? "failing"
-                           : tier_->excess_bytes() > 0 ? "full"
-                                                       : "ok");
+  out.Field("tier_status", store.is_failing               ? "failing"
+                           : tier_->damaged().count() > 0 ? "damaged"
+                           : tier_->excess_bytes() > 0    ? "full"
+                                                          : "ok");
   out.Field("tier_failing", store.is_failing ? 1 : 0);
   out.Field("maxdisk", options_.disk_bytes_max);
   out.Field("tier_limit_bytes", tier_->limit_bytes());
@@ -178,7 +181,8 @@ void DiskTier::WriteInfo(InfoWriter& out, const ProcessServices& process) const 
   out.Field("tier_loaded_keys", totals.stats.loads);
   out.Field("tier_disk_reads", store.disk_reads);
   out.Field("tier_blocking_reads", totals.stats.blocking_reads);
-  out.Field("tier_read_errors", tier_->read_errors());
+  out.Field("tier_read_errors", tier_->damaged().read_errors());
+  out.Field("tier_damaged_keys", tier_->damaged().count());
   out.Field("tier_write_stalls", totals.stats.stalls);
   out.Field("tier_spilled_bytes", store.put_bytes);
   out.Field("tier_written_bytes", store.written_bytes);

@@ -54,6 +54,9 @@ class TableObserver {
   virtual void OnWritten(const Entry& entry) = 0;
   // The value is whole, unless the same command has made it or OnWriting has told of it.
   virtual void OnRemoved(const Entry& entry) = 0;
+  // A key of any type goes from the disk tier. While NeedsValues(), only a damaged one does so.
+  virtual void OnRemovedUnread(std::string_view key) = 0;
+  virtual bool NeedsValues() const = 0;
 };
 
 // The rows that a table has on disk (tier/tier.h). They are erased with it.

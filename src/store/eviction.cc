@@ -134,7 +134,8 @@ Eviction::Outcome Eviction::FreeOne() {
   if (KeyspaceTier* const tier = keyspace_->tier()) {
     const Spiller::Freed freed = tier->spiller().SpillOne();
     if (freed == Spiller::Freed::kOne) return Outcome::kFits;
-    if (freed == Spiller::Freed::kStalled) return Outcome::kBehind;
+    const bool evicts_cold = tier->reads().evicts() && tier->spiller().IsCrowdedOut();
+    if (freed == Spiller::Freed::kStalled || evicts_cold) return Outcome::kBehind;
   }
   return !suspended_ && may_evict() && EvictOne() ? Outcome::kFits : Outcome::kFull;
 }

@@ -145,6 +145,8 @@ class Eviction {
   bool is_suspended() const { return suspended_; }
 
   // --- For the disk tier
+  // Bytes of the shard's keys in memory, with its copies.
+  size_t Weigh() const;
   // Evicts the best candidate in memory; false if there is none.
   bool EvictOne();
   // Shows `take` the key that would go next if any key might, and evicts nothing. False if there is none.
@@ -172,7 +174,6 @@ class Eviction {
   };
   static constexpr size_t kPoolSize = 16;
 
-  size_t Weigh() const;
   // With a tier: the keys have left, and the excess is recent. A snapshot's buffer, for one, holds
   // what is spilled ahead of its walk, and empties by itself.
   bool IsFullOfBuffers() const;

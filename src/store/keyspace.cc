@@ -18,17 +18,17 @@ inline FoundEntry FindIn(const EntryTable& table, const KeyRef& key) {
   return {slot, slot.entry()};
 }
 
-[[gnu::noinline]] FoundEntry LoadOrStop(KeyspaceTier* tier, DbIndex db, const KeyRef& key) {
-  const StatusOr<FoundEntry> loaded = tier->Load(db, key);
-  if (!loaded.ok()) Tier::StopFor(loaded.status());
-  return *loaded;
-}
-
 // The look-up of another key may have brought that one into memory since, and moved this one's slot.
 EntryTable::Slot SlotNow(const PartitionTable& table, const KeyRef& key, const FoundEntry& found) {
   if (table.cold == nullptr) [[likely]]
     return found.slot;
   return table.Find(key.hash, [&](const Entry* entry) { return entry == found.entry; });
+}
+
+[[gnu::noinline]] void ShowNewKey(KeyspaceTier* tier, UndoLog* undo, DbIndex db, const KeyRef& key,
+                                  const Entry* entry) {
+  if (tier != nullptr && !entry->is_backed()) tier->RemoveUnreadable(db, key);
+  if (undo != nullptr) undo->AddAbsent(db, key.partition, key.text, entry);
 }
 
 void EmitNew(EffectFeed* feed, DbIndex db, std::string_view key) {
@@ -97,7 +97,7 @@ const TypeOps& Keyspace::ops(const Entry& entry) const {
   const Found found = FindIn(*table, key);
   if (found.slot || table->cold == nullptr) [[likely]]
     return found;
-  return LoadOrStop(tier_.get(), db, key);
+  return tier_->LoadOrMiss(db, key);
 }
 
 [[gnu::flatten]] FoundEntry PeekInMemory(const Keyspace& keyspace, DbIndex db, const KeyRef& key) {
@@ -146,8 +146,8 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
     Entry::Delete(found.entry);
   } else {
     found.slot = table.Insert(key.hash, entry);
-    if (undo_log_ != nullptr) [[unlikely]]
-      undo_log_->AddAbsent(db, key.partition, key.text, entry);
+    if (writes_are_shown_) [[unlikely]]
+      ShowNewKey(tier_.get(), undo_log_, db, key, entry);
     if (feed_->announce_new_keys()) [[unlikely]]
       EmitNew(feed_, db, key.text);
   }
@@ -165,8 +165,8 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
     entry->set_clock(s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
   }
   table.Insert(key.hash, entry);
-  if (undo_log_ != nullptr) [[unlikely]]
-    undo_log_->AddAbsent(db, key.partition, key.text, entry);
+  if (writes_are_shown_) [[unlikely]]
+    ShowNewKey(tier_.get(), undo_log_, db, key, entry);
   NoteDeadlines(db, key, *entry);
   if (table.observer != nullptr && entry->boxed()) [[unlikely]]
     table.observer->OnWritten(*entry);

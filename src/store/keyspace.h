@@ -7,6 +7,8 @@
 //
 // With a disk tier some keys are in no table (tier/README.md). All functions here know them, unless
 // they say otherwise: a look-up brings the key into memory, and blocks if nobody has fetched it ahead.
+// A key that cannot be read is not found, and a new one takes its place; so whoever must not take it for
+// absent asks KeyspaceTier::Load first, as the dispatcher does.
 
 #include <algorithm>
 #include <cstddef>

@@ -15,7 +15,7 @@ namespace torc {
 struct ColdWalk {
   // False: an entry may lack its value. It has its key, its deadline and what TypeNameOf needs.
   bool reads_values = true;
-  // Gets the error if the disk cannot be read. Null: the process ends then.
+  // Gets the error if the walk has passed over keys that cannot be read.
   Status* failure = nullptr;
 };
 

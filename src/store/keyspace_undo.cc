@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "store/keyspace.h"
+#include "store/tier/keyspace_tier.h"
 #include "store/undo_copies.h"
 
 namespace torc {
@@ -65,7 +66,18 @@ void KeyspaceUndo::UndoOne(UndoImage& image) {
     return keyspace_->partitions_.PutPartition(image.partition, std::move(data));
   }
   const KeyRef key = keyspace_->Ref(image.key_text());
+  if (image.kind == UndoImage::Kind::kRow) {
+    image.entry = keyspace_->tier_->ReadImage(image);
+    if (image.entry == nullptr)
+      keyspace_->tier_->shared().damaged().Note(DamagedRow(),
+                                                {.table = image.patch->table, .key = {}});
+    image.patch.reset();
+  }
   const FoundEntry found = keyspace_->Peek(image.db, key);
+  // A key that cannot be read needs no patch: it has been noted as damaged.
+  if (image.patch != nullptr && !found && keyspace_->tier_ != nullptr &&
+      keyspace_->tier_->MayBeCold(image.db, key))
+    return;
   TORC_CHECK(image.patch == nullptr || found, "a patch has its key");
   if (image.kind == UndoImage::Kind::kExpiry) {
     keyspace_->SetExpiry(image.db, key, found, image.patch->expiry_ms);

@@ -13,7 +13,7 @@
 // copies of the entry, which share a boxed value until it is written; a collection then copies only
 // the nodes on the path to the change. When some bytes of a string or a sketch are
 // written, or only a key's deadline changes, the image is a patch: what was overwritten, without a
-// reference to the value.
+// reference to the value. The image of a key that goes from the disk tier unread says where its row was.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,6 +27,8 @@
 
 namespace torc {
 
+class ColdReader;
+
 // What an in-place change overwrote. The patch applies to the key as that change left it.
 struct UndoPatch {
   struct Range {
@@ -36,20 +38,22 @@ struct UndoPatch {
   int64_t expiry_ms = Entry::kNoExpiry;  // kExpiry
   size_t size_bytes = 0;                 // kBytes: the value's length, which can only have grown
   std::vector<Range> ranges{};           // kBytes: in the order in which they were overwritten
+  uint64_t table = 0;                    // kRow: the id of the ColdTable that had the row
+  std::shared_ptr<ColdReader> rows{};    // kRow: the disk tier as it was then
 };
 
 // The previous state of one key, or of a whole table.
 struct UndoImage {
-  enum class Kind : uint8_t { kEntry, kAbsent, kTable, kExpiry, kBytes, kSwap };
+  enum class Kind : uint8_t { kEntry, kAbsent, kTable, kExpiry, kBytes, kSwap, kRow };
   Kind kind = Kind::kAbsent;
   DbIndex db{};
   PartitionId partition{};
   DbIndex other_db{};                       // kSwap: its table was swapped with that of `db`
   Entry* entry = nullptr;                   // kEntry: owned; KeyspaceUndo::Forget frees it
   const Entry* original = nullptr;          // kEntry: the address of the copied entry
-  std::string key{};                        // kAbsent, kExpiry, kBytes
+  std::string key{};                        // kAbsent, kExpiry, kBytes, kRow
   std::unique_ptr<PartitionTable> table{};  // kTable: the table that a flush removed
-  std::unique_ptr<UndoPatch> patch{};       // kExpiry, kBytes
+  std::unique_ptr<UndoPatch> patch{};       // kExpiry, kBytes, kRow
 
   bool is_of_table() const { return kind == Kind::kTable || kind == Kind::kSwap; }
   std::string_view key_text() const { return entry != nullptr ? entry->key() : key; }

@@ -449,13 +449,13 @@ TEST_CASE("a disk that cannot be read gives errors, and no snapshot that lacks k
   tiered.Fill(10, "v");
   tiered.Spill();
   tiered.store.read_failure = Status::IoError("bad sector");
-  for (const char* line :
-       {"GET key:1", "SET key:2 w", "KEYS *", "SCAN 0", "RANDOMKEY", "OBJECT TIER key:3"}) {
+  for (const char* line : {"GET key:1", "APPEND key:2 w", "SET key:2 w NX", "EXISTS key:2",
+                           "KEYS *", "SCAN 0", "RANDOMKEY", "OBJECT TIER key:3"}) {
     CHECK_MESSAGE(tiered.Line(line).starts_with("(error) IOERR"), line);
   }
   tiered.Line("MULTI");
   tiered.Line("SET new 1");
-  tiered.Line("DEL key:4");
+  tiered.Line("GETDEL key:4");
   CHECK(tiered.Line("EXEC").starts_with("(error) EXECABORT"));
   CHECK(tiered.Line("SET other 1") == "OK");
   CHECK(tiered.Line("SAVE") != "OK");
@@ -465,6 +465,91 @@ TEST_CASE("a disk that cannot be read gives errors, and no snapshot that lacks k
   tiered.Tick();
   CHECK(tiered.Line("GET key:2") == "\"v\"");
   CHECK(tiered.Line("EXISTS new") == "0");
+}
+
+TEST_CASE(
+    "a command that meets an unreadable key that it has not named fails, and changes nothing") {
+  Tiered tiered;
+  tiered.Fill(3, "7");
+  tiered.Spill();
+  tiered.Line("RPUSH ids 0 1 2");
+  tiered.store.read_failure = Status::ResourceExhausted("too many open files");
+  for (const char* line : {"SORT ids BY key:*", "SORT ids GET key:* STORE ids",
+                           "EVAL \"return redis.call('INCR', 'key:1')\" 0"}) {
+    CHECK_MESSAGE(tiered.Line(line).starts_with("(error) IOERR"), line);
+  }
+  CHECK(tiered.tier.damaged().count() == 0);
+  tiered.store.read_failure = {};
+  CHECK(tiered.Line("GET key:1") == "\"7\"");
+  CHECK(tiered.Line("LINDEX ids 2") == "\"2\"");
+}
+
+TEST_CASE("a damaged block costs its own keys, which can be deleted, overwritten or left out") {
+  constexpr int kKeys = 200;
+  SimDisk disk;
+  Tiered tiered({.partition_count = 1});
+  tiered.engine.StopShadow();
+  TieredFiles files(tiered.engine, &disk);
+  tiered.Fill(kKeys, "v", " EX 1000");
+  tiered.Spill();
+  // The rows of deadlines come first.
+  const auto first = std::next(tiered.store.rows.begin(), kKeys + 50);
+  tiered.store.damaged = {first->first, std::next(first, 2)->first};
+  std::vector<std::string> lost;
+  for (int i = 0; i < kKeys; ++i) {
+    const std::string key = "key:" + std::to_string(i);
+    if (tiered.Line("GET " + key) != "\"v\"") lost.push_back(key);
+  }
+  REQUIRE(lost.size() == 3);
+  CHECK(tiered.tier.damaged().count() == 3);
+  tiered.Spill();
+  CHECK(tiered.Line("SAVE") != "OK");
+  SUBCASE("by commands") {
+    CHECK(tiered.Line("DEL " + lost[0] + " absent") == "1");
+    CHECK(tiered.Line("SET " + lost[1] + " w EX 50") == "OK");
+    CHECK(tiered.Line("MSET " + lost[2] + " x") == "OK");
+    CHECK(tiered.Line("GET " + lost[1]) == "\"w\"");
+    CHECK(tiered.Line("EXISTS " + lost[0]) == "0");
+    CHECK(tiered.Line("DBSIZE") == std::to_string(kKeys - 1));
+  }
+  SUBCASE("by the setting") {
+    tiered.options.skips_damaged = true;
+    CHECK(tiered.engine.Ask("KEYS *").elements.size() == kKeys - 3);
+  }
+  CHECK(tiered.Line("SAVE") == "OK");
+  Tiered restarted({.partition_count = 1});
+  TieredFiles same(restarted.engine, &disk);
+  restarted.engine.StopShadow();
+  REQUIRE(same.Load().ok());
+  CHECK(restarted.Line("DBSIZE") ==
+        std::to_string(tiered.options.skips_damaged ? kKeys - 3 : kKeys - 1));
+}
+
+TEST_CASE("DEL, EXISTS and TTL read no large value, and such a DEL can be taken back") {
+  Tiered tiered;
+  tiered.engine.StopShadow();
+  tiered.Line("FT.CREATE ix SCHEMA n NUMERIC");
+  tiered.Fill(3, std::string(5000, 'v'), " EX 1000");
+  tiered.Line("HSET doc n 1 text " + std::string(5000, 't'));
+  tiered.Spill();
+  Keyspace& keyspace = tiered.engine.keyspace();
+  const uint64_t before = keyspace.Digest();
+  const TierStats stats = tiered.own().stats();
+  UndoLog undo;
+  keyspace.undo().SetUndo(&undo);
+  CHECK(tiered.Line("EXISTS key:0 key:1 absent") == "2");
+  CHECK(tiered.Line("TTL key:2") == "1000");
+  CHECK(tiered.Line("UNLINK key:0 key:1 doc absent") == "3");
+  CHECK(tiered.own().stats().loads == stats.loads);
+  CHECK(tiered.own().stats().blocking_reads == stats.blocking_reads);
+  CHECK(tiered.Line("EXISTS key:0 key:2") == "1");
+  CHECK(tiered.engine.Ask("FT.SEARCH ix * LIMIT 0 0").elements[0].integer == 0);
+  tiered.Line("SET key:1 " + std::string(5000, 'w'));
+  tiered.Spill();
+  keyspace.undo().Undo(undo.TakeAll());
+  keyspace.undo().SetUndo(nullptr);
+  CHECK(keyspace.Digest() == before);
+  CHECK(tiered.engine.Ask("FT.SEARCH ix * LIMIT 0 0").elements[0].integer == 1);
 }
 
 TEST_CASE("an index has the keys on disk, whether it was made before or after they left") {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
@@ -21,7 +22,29 @@ KeyspaceTier* HeldTier(const Services& services, PartitionId partition) {
   return is_held ? owner.tier() : nullptr;
 }
 
-// visit(tier, db, key) for the keys that a call will look at, as far as it names them.
+struct NamedKey {
+  bool must_be_readable() const { return need == ValueNeed::kValue || need == ValueNeed::kHead; }
+  // About what it takes of its row, whether or not that is in memory now; 0 for a small one.
+  uint64_t LikelyBytes() const {
+    const PartitionTable* const table = tier->keyspace().TableOf(db, key.partition);
+    const ColdTable* const cold = table == nullptr ? nullptr : table->cold.get();
+    const bool is_large = cold != nullptr && part == FetchPart::kValue &&
+                          cold->filter.Find(key.hash) == RowSize::kLarge;
+    return is_large ? cold->row_bytes / cold->filter.size() : 0;
+  }
+
+  KeyspaceTier* tier;
+  DbIndex db;
+  KeyRef key;
+  ValueNeed need;
+  FetchPart part;
+};
+
+bool RunsOtherCommands(const Command& command) {
+  return command.Has(kRunsQueue) || command.spec.group == Group::kScripting;
+}
+
+// visit(NamedKey) for the keys that a call will look at, as far as it names them.
 template <typename Visit>
 void ForEachNamedKey(const Services& services, const Session& session, const Command& command,
                      Argv argv, const Visit& visit) {
@@ -38,13 +61,16 @@ void ForEachNamedKey(const Services& services, const Session& session, const Com
   const auto keys = KeysOf(command, argv);
   if (!keys) return;  // it will answer an error
   const DbIndex target = TargetDb(session.db, command, argv);
+  const ValueNeed need = command.value_need(argv);
+  const FetchPart part = FetchPartOf(command, argv);
   for (const KeyArgument& argument : *keys) {
     if ((argument.use & kKeyNotKey) != 0) continue;
     const KeyRef key = services.keyspace->Ref(argv[argument.position]);
     KeyspaceTier* const tier = HeldTier(services, key.partition);
     if (tier == nullptr) continue;
-    visit(*tier, session.db, key);
-    if (target != session.db && &argument == &keys->back()) visit(*tier, target, key);
+    visit(NamedKey{tier, session.db, key, need, part});
+    if (target != session.db && &argument == &keys->back())
+      visit(NamedKey{tier, target, key, need, part});
   }
 }
 
@@ -61,32 +87,57 @@ void NoteRunForTest(const Services& services) {
   }
 }
 
+// A single command has all its values in memory at once.
+bool IsTooLarge(const Services& services, const Session& session, const Command& command,
+                Argv argv) {
+  constexpr size_t kFewArguments = 16;
+  constexpr uint64_t kAllowedBytesMin = uint64_t{64} << 20;
+  const size_t limit_bytes = services.eviction->budget().limit_bytes();
+  if (argv.size() <= kFewArguments || limit_bytes == 0 || session.internal ||
+      RunsOtherCommands(command))
+    return false;
+  uint64_t bytes = 0;
+  ForEachNamedKey(services, session, command, argv, [&](const NamedKey& named) {
+    bytes += named.must_be_readable() ? named.LikelyBytes() : 0;
+  });
+  return bytes > std::max<uint64_t>(limit_bytes, kAllowedBytesMin);
+}
+
 // Keys that one shard waits for together.
 class WantedKeys {
  public:
   explicit WantedKeys(const Services& services) : services_(services) {}
 
   void Add(const Session& session, const Command& command, Argv argv) {
-    ForEachNamedKey(
-        services_, session, command, argv, [&](KeyspaceTier& tier, DbIndex db, const KeyRef& key) {
-          const ColdReads::Need need = tier.reads().Want(db, key, FetchCauseOf(command));
-          need_ = std::max(need_, need);
-          if (need == ColdReads::Need::kWait && std::ranges::count(asked_, &tier.reads()) == 0)
-            asked_.push_back(&tier.reads());
-        });
+    if (IsTooLarge(services_, session, command, argv)) return;
+    const size_t limit_bytes = services_.eviction->budget().limit_bytes();
+    uint64_t bytes = 0;
+    ForEachNamedKey(services_, session, command, argv, [&](const NamedKey& named) {
+      const bool comes_singly = RunsOtherCommands(command) || named.need == ValueNeed::kOverwrite;
+      if (comes_singly && limit_bytes != 0 &&
+          std::exchange(bytes, bytes + named.LikelyBytes()) > limit_bytes / 4)
+        return;
+      ColdReads& reads = named.tier->reads();
+      const ColdReads::Need need =
+          reads.Want(named.db, named.key, FetchCauseOf(command), named.part);
+      is_unreadable_ |= need == ColdReads::Need::kUnreadable && named.must_be_readable() &&
+                        command.spec.group != Group::kScripting;
+      if (need == ColdReads::Need::kWait && std::ranges::count(asked_, &reads) == 0)
+        asked_.push_back(&reads);
+    });
   }
   Readiness Submit() const {
     for (ColdReads* reads : asked_) {
       reads->NoteWaiter(services_.keyspace->shard_index());
       reads->Submit();
     }
-    if (need_ == ColdReads::Need::kUnreadable) return Readiness::kUnreadable;
+    if (is_unreadable_) return Readiness::kUnreadable;
     return asked_.empty() ? Readiness::kReady : Readiness::kLater;
   }
 
  private:
   const Services& services_;
-  ColdReads::Need need_ = ColdReads::Need::kNone;
+  bool is_unreadable_ = false;
   std::vector<ColdReads*> asked_;
 };
 
@@ -94,10 +145,9 @@ void SampleRead(const Services& services, const Session& session, const Command&
                 Argv argv) {
   ReadSample& sample = services.keyspace->tier()->reads().sample();
   if (!sample.TakeCall() || command.Has(kWrite) || session.no_touch) return;
-  ForEachNamedKey(services, session, command, argv,
-                  [&](const KeyspaceTier& tier, DbIndex db, const KeyRef& key) {
-                    tier.reads().Sample(db, key, &sample);
-                  });
+  ForEachNamedKey(services, session, command, argv, [&](const NamedKey& named) {
+    named.tier->reads().Sample(named.db, named.key, &sample);
+  });
 }
 
 Readiness FetchKeys(const Services& services, const Session& session, const Command& command,
@@ -111,9 +161,7 @@ Readiness FetchKeys(const Services& services, const Session& session, const Comm
     if (tier != nullptr && services.process->gate.loading) tier->spiller().WaitForDisk();
     return Readiness::kReady;
   }
-  if (own.is_twin())
-    return HasUnreadableKey(services, session, command, argv) ? Readiness::kUnreadable
-                                                              : Readiness::kReady;
+  if (own.is_twin()) return Readiness::kReady;
   if (own.reads().has_jobs() && own.spiller().HoldsWriters() &&
       (services.dispatcher->FlagsOf(session, command, argv) & kDenyOom) != 0) {
     own.reads().NoteWaiter(services.keyspace->shard_index());
@@ -124,8 +172,8 @@ Readiness FetchKeys(const Services& services, const Session& session, const Comm
   SampleRead(services, session, command, argv);
   if (command.has_one_key && has_hint) {
     const KeyspaceTier* const tier = HeldTier(services, hint.partition);
-    if (tier == nullptr ||
-        tier->reads().Want(session.db, hint, FetchCauseOf(command)) == ColdReads::Need::kNone)
+    if (tier == nullptr || tier->reads().Want(session.db, hint, FetchCauseOf(command),
+                                              FetchPartOf(command, argv)) == ColdReads::Need::kNone)
       return Readiness::kReady;
   }
   WantedKeys wanted(services);
@@ -139,11 +187,49 @@ Readiness FetchKeys(const Services& services, const Session& session, const Comm
       services.keyspace->tier()->shared().options().forced != TierOptions::Forced::kNone;
   if (is_forced) SpillForTest(services);
   const Readiness readiness = FetchKeys(services, session, command, argv, hint);
-  if (is_forced && readiness == Readiness::kReady) NoteRunForTest(services);
-  return readiness;
+  if (readiness != Readiness::kReady) return readiness;
+  if (is_forced) NoteRunForTest(services);
+  return LoadedKeys(services, session, command, argv).readiness();
 }
 
 }  // namespace
+
+LoadedKeys::LoadedKeys(const Services& services, const Session& session, const Command& command,
+                       Argv argv)
+    : services_(services) {
+  if (RunsOtherCommands(command) || services.keyspace->tier()->shared().cold_bytes() == 0) return;
+  if (IsTooLarge(services, session, command, argv)) {
+    readiness_ = Readiness::kTooLarge;
+    return;
+  }
+  ForEachNamedKey(services, session, command, argv, [&](const NamedKey& named) {
+    if (!named.must_be_readable() || !named.tier->MayBeCold(named.db, named.key)) return;
+    if (named.part == FetchPart::kHead) {
+      const auto facts = named.tier->FactsOfLarge(named.db, named.key);
+      if (!facts.ok()) readiness_ = Readiness::kUnreadable;
+      if (!facts.ok() || *facts) return;
+    }
+    if (!named.tier->Load(named.db, named.key).ok()) readiness_ = Readiness::kUnreadable;
+    loaded_.emplace_back(named.db, named.key);
+  });
+}
+
+void LoadedKeys::UnloadIfPressed() const {
+  if (loaded_.empty() || !IsPressedForMemory(services_)) return;
+  for (const auto& [db, key] : loaded_) HeldTier(services_, key.partition)->Unload(db, key);
+}
+
+bool IsPressedForMemory(const Services& services) {
+  const MemoryBudget& budget = services.eviction->budget();
+  return budget.ExcessBytes() > budget.limit_bytes() / 32;
+}
+
+std::string_view RefusalOf(Readiness readiness) {
+  return readiness == Readiness::kUnreadable
+             ? kUnreadableKeyError
+             : "OOM The keys of this command do not fit into 'maxmemory' together. Name fewer at a "
+               "time";
+}
 
 Readiness ReadinessOf(const Services& services, const Session& session, const Command& command,
                       Argv argv, const KeyRef& hint) {
@@ -167,7 +253,7 @@ void FetchKeysAhead(const Services& services, DbIndex db,
   for (const PreparedCommand& each : commands) {
     if (each.is_plain && !each.is_in_memory && each.key.text.data() != nullptr &&
         !tier.reads().is_crowded() && tier.MayBeCold(db, each.key))
-      tier.reads().Want(db, each.key, FetchCauseOf(*each.command));
+      tier.reads().Want(db, each.key, FetchCauseOf(*each.command), FetchPartOf(*each.command, {}));
   }
   tier.reads().Submit();
 }
@@ -219,18 +305,6 @@ bool AwaitsWalk(const Services& services, DbIndex db, PartitionId partition, uin
     look(tier->keyspace(), partition);
   if (services.cluster != nullptr) services.cluster->VisitAvailable(db, partition, look);
   return waits;
-}
-
-bool HasUnreadableKey(const Services& services, const Session& session, const Command& command,
-                      Argv argv) {
-  const KeyspaceTier* const own = services.keyspace->tier();
-  if (own == nullptr || !own->reads().knows_unreadable()) return false;
-  bool has_any = false;
-  ForEachNamedKey(services, session, command, argv,
-                  [&](const KeyspaceTier& tier, DbIndex db, const KeyRef& key) {
-                    has_any |= tier.reads().IsUnreadable(db, key);
-                  });
-  return has_any;
 }
 
 }  // namespace torc

@@ -6,6 +6,8 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "command/arg_cursor.h"
 #include "command/prepared_command.h"
@@ -18,10 +20,14 @@ enum class Readiness : uint8_t {
   kReady,
   kLater,       // they are locked, or on their way from the disk
   kUnreadable,  // the disk has failed to read one
+  kTooLarge,    // their values do not fit into memory together
 };
 
 inline constexpr std::string_view kUnreadableKeyError =
     "IOERR A key cannot be read from the disk tier. The server's log has the cause";
+
+// The error for a command that is neither ready nor to wait.
+std::string_view RefusalOf(Readiness readiness);
 
 // Begins to read those of the command's keys that are on disk. `hint`: the reference of its first key,
 // if it is there.
@@ -30,9 +36,32 @@ Readiness ReadinessOf(const Services& services, const Session& session, const Co
 inline FetchCause FetchCauseOf(const Command& command) {
   return command.Has(kReadonly) ? FetchCause::kRead : FetchCause::kOther;
 }
-// The same as kUnreadable, but it begins nothing.
-bool HasUnreadableKey(const Services& services, const Session& session, const Command& command,
-                      Argv argv);
+inline FetchPart FetchPartOf(const Command& command, Argv argv) {
+  const ValueNeed need = command.value_need(argv);
+  return need == ValueNeed::kHead || need == ValueNeed::kRemoval ? FetchPart::kHead
+                                                                 : FetchPart::kValue;
+}
+
+// Loads what a command that is about to run lacks of its keys, and blocks for that: so no handler takes
+// an unreadable key for an absent one. There must be a tier.
+class LoadedKeys {
+ public:
+  // The services and the arguments must outlive it.
+  LoadedKeys(const Services& services, const Session& session, const Command& command, Argv argv);
+
+  // Never kLater.
+  Readiness readiness() const { return readiness_; }
+  // After a command of a transaction or script, between which nothing else makes room.
+  void UnloadIfPressed() const;
+
+ private:
+  const Services& services_;
+  std::vector<std::pair<DbIndex, KeyRef>> loaded_;
+  Readiness readiness_ = Readiness::kReady;
+};
+// Whether what a running command has loaded should leave memory again as soon as it has been read.
+bool IsPressedForMemory(const Services& services);
+
 // Begins to read the first keys of commands that will run later, as far as they are on disk.
 void FetchKeysAhead(const Services& services, DbIndex db,
                     std::span<const PreparedCommand> commands);

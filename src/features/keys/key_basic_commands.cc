@@ -4,6 +4,7 @@
 
 #include "command/context.h"
 #include "command/tier/readiness.h"
+#include "command/tier/unread_keys.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
 #include "store/tier/keyspace_tier.h"
@@ -16,10 +17,7 @@ using Touch = CommandContext::Touch;
 void Del(CommandContext& context, ArgCursor args) {
   int64_t removed = 0;
   for (const std::string_view text : args.Rest()) {
-    const KeyRef key = context.Key(text);
-    const Keyspace::Found found = context.Find(key);
-    if (!found) continue;
-    context.Owner(key).Remove(context.session.db, key, found);
+    if (!RemoveKey(context, context.Key(text))) continue;
     context.Changed(EventClass::kGeneric, "del", text);
     ++removed;
   }
@@ -52,16 +50,12 @@ constexpr CommandSpec kUnlink = {
     .summary = "Deletes keys and frees large values in the background.",
     .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM"};
 
-void CountPresent(CommandContext& context, ArgCursor args, Touch touch) {
+void Exists(CommandContext& context, ArgCursor args) {
   int64_t present = 0;
   for (const std::string_view key : args.Rest()) {
-    if (context.Read(context.Key(key), touch) != nullptr) ++present;
+    if (ReadExpiry(context, context.Key(key))) ++present;
   }
   context.reply.Integer(present);
-}
-
-void Exists(CommandContext& context, ArgCursor args) {
-  CountPresent(context, args, Touch::kNo);
 }
 
 constexpr CommandSpec kExists = {.name = "exists",
@@ -77,7 +71,11 @@ constexpr CommandSpec kExists = {.name = "exists",
                                  .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM"};
 
 void TouchKeys(CommandContext& context, ArgCursor args) {
-  CountPresent(context, args, Touch::kAlways);
+  int64_t present = 0;
+  for (const std::string_view key : args.Rest()) {
+    if (context.Read(context.Key(key), Touch::kAlways) != nullptr) ++present;
+  }
+  context.reply.Integer(present);
 }
 
 constexpr CommandSpec kTouch = {.name = "touch",
@@ -248,8 +246,11 @@ constexpr CommandSpec kObjectTier = {.name = "tier",
 
 void RegisterKeyBasicCommands(CommandRegistry& registry) {
   registry.Add(kDel, Del);
+  registry.Needs(AlwaysNeeds<ValueNeed::kRemoval>);
   registry.Add(kUnlink, Del);
+  registry.Needs(AlwaysNeeds<ValueNeed::kRemoval>);
   registry.Add(kExists, Exists);
+  registry.Needs(AlwaysNeeds<ValueNeed::kHead>);
   registry.Add(kTouch, TouchKeys);
   registry.Add(kType, Type);
   registry.Add(kObject, nullptr);

@@ -6,6 +6,7 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/tier/unread_keys.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
 
@@ -131,10 +132,10 @@ constexpr CommandSpec kPexpireat =
 enum class TtlForm : uint8_t { kRemaining, kUnixTime };
 
 void ReplyTtl(CommandContext& context, ArgCursor args, TtlForm form, int64_t unit_ms) {
-  const Entry* entry = context.Read(context.Key(args.Key()), CommandContext::Touch::kNo);
-  if (entry == nullptr) return context.reply.Integer(-2);
-  if (!entry->has_expiry()) return context.reply.Integer(-1);
-  int64_t ms = entry->expiry_ms();
+  const std::optional<int64_t> expiry_ms = ReadExpiry(context, context.Key(args.Key()));
+  if (!expiry_ms) return context.reply.Integer(-2);
+  if (*expiry_ms == Entry::kNoExpiry) return context.reply.Integer(-1);
+  int64_t ms = *expiry_ms;
   if (form == TtlForm::kRemaining) ms = std::max<int64_t>(ms - context.now.value(), 0);
   // Rounded to the nearest unit, without overflow for a deadline at the end of time.
   context.reply.Integer(ms / unit_ms + (ms % unit_ms * 2 + 1) / (unit_ms + 1));
@@ -204,9 +205,13 @@ void RegisterKeyExpiryCommands(CommandRegistry& registry) {
   registry.Add(kExpireat, Expireat);
   registry.Add(kPexpireat, Pexpireat);
   registry.Add(kTtl, Ttl);
+  registry.Needs(AlwaysNeeds<ValueNeed::kHead>);
   registry.Add(kPttl, Pttl);
+  registry.Needs(AlwaysNeeds<ValueNeed::kHead>);
   registry.Add(kExpiretime, Expiretime);
+  registry.Needs(AlwaysNeeds<ValueNeed::kHead>);
   registry.Add(kPexpiretime, Pexpiretime);
+  registry.Needs(AlwaysNeeds<ValueNeed::kHead>);
   registry.Add(kPersist, Persist);
 }
 

@@ -266,7 +266,7 @@ void Randomkey(CommandContext& context, ArgCursor args) {
       return context.reply.Bulk(*key);
   }
   const KeyspaceTier* const tier = context.services.keyspace->tier();
-  const uint64_t errors_before = tier == nullptr ? 0 : tier->shared().read_errors();
+  const uint64_t errors_before = tier == nullptr ? 0 : tier->shared().damaged().read_errors();
   const Entry* entry = nullptr;
   if (total > 0) {
     uint64_t at = rng.Below(total);
@@ -278,7 +278,7 @@ void Randomkey(CommandContext& context, ArgCursor args) {
       at -= keyspace->KeyCount(db);
     }
   }
-  if (entry == nullptr && tier != nullptr && tier->shared().read_errors() > errors_before)
+  if (entry == nullptr && tier != nullptr && tier->shared().damaged().read_errors() > errors_before)
     return context.reply.Error(kUnreadableKeyError);
   if (entry == nullptr) return context.reply.Null();
   context.reply.Bulk(entry->key());

@@ -150,7 +150,14 @@ void PartitionSaver::NoteUnit(PartitionId partition, std::span<const UndoImage> 
       const bool is_passed = db == save->left.begin() && served_->HashOf(key) < save->hash;
       if (is_passed || !db->second.emplace(key).second) continue;
       if (image.entry != nullptr) save->records.Visit(image.db, *image.entry);
-      if (image.patch != nullptr) patched.emplace(image.db, key);
+      if (image.kind == UndoImage::Kind::kRow) {
+        torc::Entry* const before = served_->tier()->ReadImage(image);
+        if (before == nullptr) return GiveUp(partition);
+        save->records.Visit(image.db, *before);
+        served_->graveyard().Discard(before);
+      } else if (image.patch != nullptr) {
+        patched.emplace(image.db, key);
+      }
     }
     VisitAsBefore(served_, images, patched, &save->records);
   }
@@ -181,8 +188,11 @@ void PartitionSaver::WalkWithTier(Save* save) {
   const auto visit = [&](const torc::Entry& entry) {
     if (!done.contains(entry.key())) save->records.Visit(db, entry);
   };
-  save->hash = holder.partitions().ScanPartition(db, save->partition, save->hash >> kShift, visit)
+  Status failure;
+  save->hash = holder.partitions().ScanPartition(db, save->partition, save->hash >> kShift, visit,
+                                                 {.failure = &failure})
                << kShift;
+  if (!failure.ok()) return GiveUp(save->partition);
   if (save->hash == 0) save->left.erase(save->left.begin());
 }
 

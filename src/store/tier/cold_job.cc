@@ -80,7 +80,8 @@ Status ListAhead(ColdJob* job, ColdStore* store) {
 }
 
 Status ReadItem(const ColdJob& job, ColdStore* store, ColdJob::Item* item) {
-  if (job.needs_values) return ReadRow(*store, item->name(), item->likely, &item->bytes);
+  if (job.needs_values && item->needs_value)
+    return ReadRow(*store, item->name(), item->likely, &item->bytes);
   TORC_RETURN_IF_ERROR(store->Get(item->name().Head(), &item->bytes));
   const std::optional<ColdRow> head = ColdRow::Parse(item->bytes);
   if (!head) return DamagedRow();

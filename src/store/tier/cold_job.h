@@ -29,6 +29,9 @@ struct ColdPlace {
   uint64_t table = 0;  // the id of the ColdTable that was there when the job began
 };
 
+// How much of a key is fetched. The value of a small row comes with its head.
+enum class FetchPart : uint8_t { kValue, kHead };
+
 enum class FetchCause : uint8_t {
   kOther,
   kRead,       // a client's
@@ -51,6 +54,7 @@ struct ColdJob {
     std::string key{};
     RowSize likely = RowSize::kSmall;
     FetchCause cause = FetchCause::kOther;
+    bool needs_value = true;  // else its head is enough
     Status status{};
     std::string bytes{};  // the row's head or body
   };

@@ -11,8 +11,8 @@
 namespace torc {
 namespace {
 
-uint64_t RowMark(uint64_t table, uint64_t hash) {
-  return hash ^ table * 0x9e3779b97f4a7c15ULL;
+uint64_t RowMark(uint64_t table, uint64_t hash, bool needs_value = true) {
+  return hash ^ (needs_value ? table : ~table) * 0x9e3779b97f4a7c15ULL;
 }
 
 }  // namespace
@@ -29,24 +29,28 @@ KeyspaceTier* ColdReads::HolderOf(DbIndex db, PartitionId partition) const {
   return nullptr;
 }
 
-ColdReads::Need ColdReads::Want(DbIndex db, const KeyRef& key, FetchCause cause) {
+ColdReads::Need ColdReads::Want(DbIndex db, const KeyRef& key, FetchCause cause, FetchPart part) {
   const KeyspaceTier* const holder = HolderOf(db, key.partition);
   if (holder == nullptr || !holder->MayBeCold(db, key)) return Need::kNone;
   const ColdTable& cold = *holder->keyspace().TableOf(db, key.partition)->cold;
-  const uint64_t mark = RowMark(cold.id, key.hash);
+  const RowSize likely = cold.filter.Find(key.hash).value_or(RowSize::kSmall);
+  const bool needs_value = part == FetchPart::kValue || likely == RowSize::kSmall;
+  const uint64_t mark = RowMark(cold.id, key.hash, needs_value);
   for (const auto& fetched : fetched_) {
     if (const auto found = fetched.find(mark); found != fetched.end()) return found->second;
   }
   if (!awaited_.insert(mark).second) return Need::kWait;
   const Unmetered unmetered;  // the store's threads free the job
   if (gathered_ == nullptr) gathered_ = std::make_shared<ColdJob>();
-  gathered_->likely_bytes += cold.row_bytes / cold.filter.size();
-  awaited_bytes_ += cold.row_bytes / cold.filter.size();
+  const uint64_t likely_bytes = needs_value ? cold.row_bytes / cold.filter.size() : key.text.size();
+  gathered_->likely_bytes += likely_bytes;
+  awaited_bytes_ += likely_bytes;
   gathered_->items.push_back({.place = {db, key.partition, cold.id},
                               .hash = key.hash,
                               .key = std::string(key.text),
-                              .likely = cold.filter.Find(key.hash).value_or(RowSize::kSmall),
-                              .cause = cause});
+                              .likely = likely,
+                              .cause = cause,
+                              .needs_value = needs_value});
   return Need::kWait;
 }
 
@@ -54,14 +58,24 @@ void ColdReads::Submit() {
   if (gathered_ != nullptr) Start(std::exchange(gathered_, nullptr));
 }
 
-bool ColdReads::IsUnreadable(DbIndex db, const KeyRef& key) const {
-  const KeyspaceTier* const holder = HolderOf(db, key.partition);
-  if (holder == nullptr || !holder->MayBeCold(db, key)) return false;
-  const uint64_t mark = RowMark(holder->keyspace().TableOf(db, key.partition)->cold->id, key.hash);
-  return std::ranges::any_of(fetched_, [mark](const auto& fetched) {
-    const auto found = fetched.find(mark);
+bool ColdReads::HasJustFailed(const RowName& name) const {
+  if (tier_->shared().damaged().read_errors() == 0) return false;
+  return std::ranges::any_of(fetched_, [&](const auto& fetched) {
+    const auto found = fetched.find(RowMark(name.table, name.hash));
     return found != fetched.end() && found->second == Need::kUnreadable;
   });
+}
+
+std::optional<RowFacts> ColdReads::FetchedHead(const RowName& name) const {
+  for (const auto& heads : heads_) {
+    const auto found = heads.find(RowMark(name.table, name.hash));
+    if (found != heads.end() && found->second.key == name.key) return found->second.facts;
+  }
+  return std::nullopt;
+}
+
+void ColdReads::KeepHead(const RowName& name, const RowFacts& facts) {
+  heads_[0][RowMark(name.table, name.hash)] = {std::string(name.key), facts};
 }
 
 bool ColdReads::WasFetched(DbIndex db, const KeyRef& key) const {
@@ -108,6 +122,7 @@ bool ColdReads::AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& 
 void ColdReads::VoidJobs() {
   void_before_ = ++erased_count_;
   windows_.DropAll();
+  heads_ = {};
 }
 
 void ColdReads::Start(std::shared_ptr<ColdJob> job) {
@@ -127,7 +142,12 @@ void ColdReads::AwaitRoom() {
 
 void ColdReads::NoteErased(const RowName& name) {
   windows_.NoteChanged(name);
-  if (has_jobs()) erased_[RowMark(name.table, name.hash)] = ++erased_count_;
+  const uint64_t mark = RowMark(name.table, name.hash);
+  for (auto& heads : heads_) heads.erase(mark);
+  if (HasJustFailed(name)) {
+    for (auto& fetched : fetched_) fetched.erase(mark);
+  }
+  if (has_jobs()) erased_[mark] = ++erased_count_;
 }
 
 PartitionTable* ColdReads::TableAt(const ColdPlace& place) const {
@@ -172,17 +192,18 @@ Entry* ColdReads::Install(ColdJob::Item* item, const ColdRow& row) {
 void ColdReads::FinishCommand(ColdJob* job) {
   awaited_bytes_ -= job->likely_bytes;
   for (ColdJob::Item& item : job->items) {
-    if (const std::optional<ColdRow> row = RowOf(*job, &item)) Install(&item, *row);
-    const uint64_t mark = RowMark(item.place.table, item.hash);
+    const std::optional<ColdRow> row = RowOf(*job, &item);
+    if (row && item.needs_value) Install(&item, *row);
+    if (row && !item.needs_value) KeepHead(item.name(), row->facts);
+    const uint64_t mark = RowMark(item.place.table, item.hash, item.needs_value);
     awaited_.erase(mark);
     fetched_[0][mark] = item.status.ok() ? Need::kNone : Need::kUnreadable;
-    if (!item.status.ok()) ++unreadable_counts_[0];
   }
 }
 
 void ColdReads::Age() {
   fetched_[1] = std::exchange(fetched_[0], {});
-  unreadable_counts_ = {0, unreadable_counts_[0]};
+  heads_[1] = std::exchange(heads_[0], {});
 }
 
 void ColdReads::ForgetFetched() {
@@ -214,9 +235,11 @@ uint64_t ColdReads::Finish() {
     }
     began_.erase(began_.find(job->began));
     if (job->purpose == ColdJob::Purpose::kWalk) continue;
-    if (!job->status.ok()) tier_->shared().NoteUnreadable(job->status);
+    DamagedRows& damaged = tier_->shared().damaged();
+    if (!job->status.ok() && TableAt(job->place) != nullptr)
+      damaged.Note(job->status, {.table = job->place.table, .key = {}});
     for (const ColdJob::Item& item : job->items) {
-      if (!item.status.ok()) tier_->shared().NoteUnreadable(item.status);
+      if (!item.status.ok()) damaged.Note(item.status, item.name());
     }
     mailbox_->GiveBack(std::move(job));
   }

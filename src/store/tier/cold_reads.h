@@ -18,7 +18,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
+#include <string>
 
 #include "store/database.h"
 #include "store/tier/cold_job.h"
@@ -39,7 +41,8 @@ class ColdReads {
   ColdReads(KeyspaceTier* tier, Eviction* eviction, std::function<void()> wake);
 
   // What a command needs for this key, in the keyspace or in its twin. A read joins the job that Submit starts.
-  Need Want(DbIndex db, const KeyRef& key, FetchCause cause = FetchCause::kOther);
+  Need Want(DbIndex db, const KeyRef& key, FetchCause cause = FetchCause::kOther,
+            FetchPart part = FetchPart::kValue);
   void Submit();
   // So much is on its way that nothing more should be read ahead of its need.
   bool is_crowded() const { return awaited_bytes_ > kCrowdBytes; }
@@ -54,8 +57,11 @@ class ColdReads {
   void Sample(DbIndex db, const KeyRef& key, ReadSample* sample) const;
   // A table leaves for another shard. Nobody here would know of its changes, should it come back.
   void VoidJobs();
-  bool IsUnreadable(DbIndex db, const KeyRef& key) const;
-  bool knows_unreadable() const { return unreadable_counts_[0] + unreadable_counts_[1] > 0; }
+  // Whether the row was fetched a moment ago, and could not be read.
+  bool HasJustFailed(const RowName& name) const;
+  // The head of a large row, for a moment after it was fetched or kept.
+  std::optional<RowFacts> FetchedHead(const RowName& name) const;
+  void KeepHead(const RowName& name, const RowFacts& facts);
   // A client of that shard waits until the next job ends.
   void NoteWaiter(size_t shard) { waiters_ |= uint64_t{1} << shard; }
 
@@ -83,6 +89,10 @@ class ColdReads {
 
  private:
   static constexpr uint64_t kCrowdBytes = uint64_t{4} << 20;
+  struct Head {
+    std::string key;
+    RowFacts facts;
+  };
 
   void Start(std::shared_ptr<ColdJob> job);
   std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition);
@@ -93,6 +103,8 @@ class ColdReads {
   void Age();
   void StartExpiry(DbIndex db, PartitionId partition);
   bool LeavesEvictionToOthers() const;
+  // Whether cold keys of the table must go: for the disk's sake, or for what an index keeps of them.
+  bool NeedsRoom(const PartitionTable& table) const;
 
   // The item's row, if it is still that of a cold key. Notes a failure in the item's status.
   std::optional<ColdRow> RowOf(const ColdJob& job, ColdJob::Item* item);
@@ -112,7 +124,7 @@ class ColdReads {
   // Rows are known here by a mix of their table's id and their hash.
   absl::flat_hash_set<uint64_t> awaited_;
   std::array<absl::flat_hash_map<uint64_t, Need>, 2> fetched_;  // lately, and before that
-  std::array<size_t, 2> unreadable_counts_{};                   // among those
+  std::array<absl::flat_hash_map<uint64_t, Head>, 2> heads_;    // likewise
   absl::flat_hash_map<uint64_t, uint64_t> erased_;              // while jobs are under way
   uint64_t erased_count_ = 0;
   uint64_t void_before_ = 0;  // jobs that began at a lower count bring nothing
@@ -125,7 +137,9 @@ class ColdReads {
   bool expires_ = false;
   bool is_evicting_ = false;
   bool evicted_none_ = false;
-  bool has_no_victims_ = false;  // until the next Tick
+  // Until the next Tick: among all cold keys, and among those that an index covers.
+  bool has_no_victims_ = false;
+  bool has_no_indexed_victims_ = false;
   bool awaits_room_ = false;
 };
 

@@ -1,5 +1,5 @@
 // ColdReads: expiry and eviction of keys that are on disk. Both are effects, as in memory. A key is
-// loaded first and goes the usual way if its value is needed: for an undo image, by an index, or
+// loaded first and goes the usual way if its value is needed: by a query that is running, or
 // because only some of its fields are due.
 
 #include <algorithm>
@@ -32,6 +32,11 @@ std::vector<TableWithRows> TablesWithColdKeys(const Keyspace& keyspace) {
     }
   }
   return tables;
+}
+
+// Eviction goes on a little below maxdisk, or each new key would be a job.
+bool IsDiskFull(const Tier& tier) {
+  return tier.excess_bytes() > -tier.limit_bytes() / 256;
 }
 
 // Keys, since where they are and how many bytes they take there differs from node to node.
@@ -72,8 +77,8 @@ void ColdReads::Tick(bool expires) {
   windows_.DropOld(tier_->keyspace().now());
   if (!has_jobs()) mailbox_->FreeSpent();
   expires_ = expires;
-  has_no_victims_ = false;
-  if (tier_->shared().excess_bytes() > 0) StartEvicting();
+  has_no_victims_ = has_no_indexed_victims_ = false;
+  if (tier_->shared().excess_bytes() > 0 || tier_->spiller().IsCrowdedOut()) StartEvicting();
   if (!expires_) return;
   const std::vector<TableWithRows> tables = TablesWithColdKeys(tier_->keyspace());
   for (size_t i = 0; i < tables.size() && expiring_tables_.size() < kExpiryJobsMax; ++i) {
@@ -158,21 +163,29 @@ bool ColdReads::LeavesEvictionToOthers() const {
   return KeysPerPartition(own, is_led) < theirs - theirs / 32;
 }
 
+bool ColdReads::NeedsRoom(const PartitionTable& table) const {
+  return IsDiskFull(tier_->shared()) ||
+         (table.observer != nullptr && tier_->spiller().IsCrowdedOut());
+}
+
 bool ColdReads::StartEvicting() {
   if (is_evicting_) return true;
-  if (has_no_victims_ || !eviction_->may_evict() || eviction_->is_suspended()) return false;
+  const bool is_disk_full = IsDiskFull(tier_->shared());
+  bool& has_none = is_disk_full ? has_no_victims_ : has_no_indexed_victims_;
+  if (has_none || !eviction_->may_evict() || eviction_->is_suspended()) return false;
   Keyspace& keyspace = tier_->keyspace();
   const EvictionPolicy policy = eviction_->options().policy;
   const auto weight_of = [&](const TableWithRows& each) {
     if (tier_->is_of_available() && !eviction_->MayEvictFrom(each.partition)) return size_t{0};
+    if (!is_disk_full && each.table->observer == nullptr) return size_t{0};
     const ColdCounts& counts = each.table->cold_counts;
     return ScopeOf(policy) == KeyScope::kAll ? counts.keys : counts.expiries;
   };
   const std::vector<TableWithRows> tables = TablesWithColdKeys(keyspace);
   uint64_t total = 0;
   for (const TableWithRows& each : tables) total += weight_of(each);
-  has_no_victims_ = total == 0 || LeavesEvictionToOthers();
-  if (has_no_victims_) return false;
+  has_none = total == 0 || LeavesEvictionToOthers();
+  if (has_none) return false;
   auto chosen = tables.begin();
   for (uint64_t at = keyspace.rng().Below(total); at >= weight_of(*chosen); ++chosen) {
     at -= weight_of(*chosen);
@@ -188,9 +201,6 @@ bool ColdReads::StartEvicting() {
 
 void ColdReads::FinishEviction(ColdJob* job) {
   Keyspace& keyspace = tier_->keyspace();
-  const Tier& shared = tier_->shared();
-  // It goes on a little below maxdisk, or each new key would be a job.
-  const auto is_full = [&] { return shared.excess_bytes() > -shared.limit_bytes() / 256; };
   const auto [db, partition, id] = job->place;
   is_evicting_ = false;
   evicted_none_ = true;
@@ -200,7 +210,7 @@ void ColdReads::FinishEviction(ColdJob* job) {
   for (ColdJob::Item& item : job->items) {
     const KeyRef key{item.key, item.hash, partition};
     const std::optional<ColdRow> row = RowOf(*job, &item);
-    if (!row || !may_evict || !is_full() || keyspace.locks().IsLocked(key.hash)) continue;
+    if (!row || !may_evict || !NeedsRoom(*table) || keyspace.locks().IsLocked(key.hash)) continue;
     if (ScopeOf(job->policy) == KeyScope::kVolatile && !row->facts.has_expiry()) continue;
     if (tier_->MayRemoveUnread(*table)) {
       tier_->RemoveUnread(db, key, row->facts);
@@ -212,7 +222,7 @@ void ColdReads::FinishEviction(ColdJob* job) {
     }
     evicted_none_ = false;
   }
-  if (!evicted_none_ && is_full()) StartEvicting();
+  if (!evicted_none_ && NeedsRoom(*table)) StartEvicting();
 }
 
 }  // namespace torc

@@ -46,28 +46,36 @@ Status KeyspaceTier::VisitRow(const PartitionTable& table, const RowName& name, 
   return Status::Ok();
 }
 
-void KeyspaceTier::EndWalk(const Status& status, const ColdWalk& walk) {
-  if (status.ok()) return;
-  if (walk.failure == nullptr) Tier::StopFor(status);
-  tier_->NoteUnreadable(status);
-  *walk.failure = status;
+void KeyspaceTier::NoteSkipped(const Status& read, const RowName& name, const ColdWalk& walk) {
+  if (read.ok()) return;
+  tier_->damaged().Note(read, name);
+  const bool is_allowed = tier_->options().skips_damaged && !IsPassingFailure(read);
+  if (walk.failure != nullptr && !is_allowed && !IsPassingFailure(*walk.failure))
+    *walk.failure = read;
 }
 
-Status KeyspaceTier::VisitRows(const ColdTable& cold, const WantedRows& wanted, uint64_t* end,
-                               const VisitHead& visit) {
+void KeyspaceTier::ScanRows(const ColdTable& cold, HashRange hashes, const VisitHead& visit,
+                            const ColdWalk& walk) {
+  Status damage;
+  const Status scanned = ScanReadableHeads(tier_->store(), cold.id, hashes, visit, &damage);
+  NoteSkipped(scanned.ok() ? damage : scanned, {.table = cold.id, .key = {}}, walk);
+}
+
+void KeyspaceTier::VisitRows(const ColdTable& cold, const WantedRows& wanted, uint64_t* end,
+                             const VisitHead& visit, const ColdWalk& walk) {
   const ColdWindows::Rows ahead = reads_->windows().Use(cold.id, wanted);
   if (ahead.end == 0) {
     ++stats_.blocking_reads;
     const HashRange hashes{wanted.position << kColdPositionShift, (*end << kColdPositionShift) - 1};
-    return ScanHeads(tier_->store(), cold.id, hashes, visit);
+    return ScanRows(cold, hashes, visit, walk);
   }
   *end = std::min(*end, ahead.end);
   for (const ColdJob::Item& item : ahead.items) {
+    if (item.hash >> kColdPositionShift >= *end) break;
     const std::optional<ColdRow> row = ColdRow::Parse(item.bytes);
-    if (!row) return DamagedRow();
-    if (item.hash >> kColdPositionShift >= *end || !visit(item.name(), *row)) break;
+    if (!row) NoteSkipped(DamagedRow(), item.name(), walk);
+    if (row && !visit(item.name(), *row)) break;
   }
-  return Status::Ok();
 }
 
 // One step of the table in memory says how far to go, unless the disk has many rows before that.
@@ -82,7 +90,6 @@ uint64_t KeyspaceTier::Scan(const PartitionTable& table, uint64_t position, cons
   if (end == 0) end = kColdEndPosition;
   size_t rows = 0;
   uint64_t last = position;
-  Status visited;
   const auto take = [&](const RowName& name, const ColdRow& head) {
     const uint64_t at = name.hash >> kColdPositionShift;
     if (++rows > kRowsPerStep && at != last) {
@@ -90,12 +97,11 @@ uint64_t KeyspaceTier::Scan(const PartitionTable& table, uint64_t position, cons
       return false;
     }
     last = at;
-    visited = VisitRow(table, name, head, visit, walk);
-    return visited.ok();
+    NoteSkipped(VisitRow(table, name, head, visit, walk), name, walk);
+    return true;
   };
-  const Status scanned =
-      VisitRows(*table.cold, {.position = position, .with_values = walk.reads_values}, &end, take);
-  EndWalk(scanned.ok() ? visited : scanned, walk);
+  VisitRows(*table.cold, {.position = position, .with_values = walk.reads_values}, &end, take,
+            walk);
   for (const Entry* entry : in_memory) {
     if (keyspace_->HashOf(entry->key()) >> kColdPositionShift < end) visit(*entry);
   }
@@ -104,13 +110,11 @@ uint64_t KeyspaceTier::Scan(const PartitionTable& table, uint64_t position, cons
 
 void KeyspaceTier::ForEachCold(const PartitionTable& table, const VisitEntry& visit,
                                const ColdWalk& walk) {
-  Status visited;
-  const Status scanned =
-      ScanHeads(tier_->store(), table.cold->id, {}, [&](const RowName& name, const ColdRow& head) {
-        visited = VisitRow(table, name, head, visit, walk);
-        return visited.ok();
-      });
-  EndWalk(scanned.ok() ? visited : scanned, walk);
+  const auto take = [&](const RowName& name, const ColdRow& head) {
+    NoteSkipped(VisitRow(table, name, head, visit, walk), name, walk);
+    return true;
+  };
+  ScanRows(*table.cold, {}, take, walk);
 }
 
 void KeyspaceTier::Draw(DbIndex db) {
@@ -152,11 +156,7 @@ const Entry* KeyspaceTier::RandomCold(DbIndex db, UnixMs now) {
   };
   for (int ends = 0; left > 0 && ends < 2; ends += position == 0 ? 1 : 0) {
     uint64_t end = kColdEndPosition;
-    if (const Status read = VisitRows(*table.cold, {.position = position}, &end, gather);
-        !read.ok()) {
-      tier_->NoteUnreadable(read);
-      return nullptr;
-    }
+    VisitRows(*table.cold, {.position = position}, &end, gather, {});
     position = end % kColdEndPosition;
   }
   return drawn_.get();

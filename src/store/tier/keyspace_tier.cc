@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <span>
 #include <string>
 #include <utility>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "store/flush_key.h"
 #include "store/keyspace.h"
@@ -18,6 +20,8 @@ constexpr size_t kColdKeyBytesMax = 4096;
 // A vector set's graph is not saved, and a larger one is slow without it.
 constexpr size_t kColdVectorSetBytesMax = size_t{256} << 10;
 constexpr size_t kScratchBytesMax = size_t{64} << 10;
+// Of the key and the value of a large row.
+constexpr size_t kLargeBytesMin = 481;
 
 // A block that is freed becomes the next key's. So when the filters grow and fewer keys fit, all pages
 // would stay in use, half empty. A key that leaves trades its blocks there for some in fuller pages.
@@ -83,18 +87,44 @@ void KeyspaceTier::CountCold(DbIndex db, PartitionId partition, const RowFacts& 
 
 // --- To memory
 
+Status KeyspaceTier::Unreadable(Status read, const RowName& name) {
+  tier_->damaged().Note(read, name);
+  return read;
+}
+
 StatusOr<FoundEntry> KeyspaceTier::Load(DbIndex db, const KeyRef& key) {
   const ColdTable& cold = *keyspace_->TableOf(db, key.partition)->cold;
   const std::optional<RowSize> likely = cold.filter.Find(key.hash);
   if (!likely) return FoundEntry();
+  const RowName name{cold.id, key.hash, key.text};
+  if (reads_->HasJustFailed(name)) return DamagedRow();
   ++stats_.blocking_reads;
   std::string bytes;
-  const Status read = ReadRow(tier_->store(), {cold.id, key.hash, key.text}, *likely, &bytes);
+  const Status read = ReadRow(tier_->store(), name, *likely, &bytes);
   if (read.code() == StatusCode::kNotFound) return FoundEntry();
-  if (!read.ok()) return read;
+  if (!read.ok()) return Unreadable(read, name);
   const std::optional<ColdRow> row = ColdRow::Parse(bytes);
-  if (!row) return DamagedRow();
-  return Install(db, key, *row);
+  auto installed = row ? Install(db, key, *row) : DamagedRow();
+  return installed.ok() ? installed : Unreadable(installed.status(), name);
+}
+
+FoundEntry KeyspaceTier::LoadOrMiss(DbIndex db, const KeyRef& key) {
+  const StatusOr<FoundEntry> loaded = Load(db, key);
+  if (loaded.ok()) return *loaded;
+  if (!is_of_available()) return {};
+  Log(LogLevel::kWarning,
+      "The value of an available key cannot be read from the disk tier: %s. Exiting, because its "
+      "versions cannot be merged without it. Nothing is lost: the next start reads it from the log",
+      loaded.status().message().c_str());
+  std::_Exit(1);
+}
+
+void KeyspaceTier::Unload(DbIndex db, const KeyRef& key) {
+  const FoundEntry found = PeekInMemory(*keyspace_, db, key);
+  if (!found || !found.entry->is_backed()) return;
+  Spill({db, key.partition, found.entry}, key.hash);
+  constexpr size_t kReclaimItems = 1024;
+  keyspace_->graveyard_.Reclaim(kReclaimItems);
 }
 
 StatusOr<std::optional<ColdRow>> KeyspaceTier::ReadHead(DbIndex db, const KeyRef& key) {
@@ -104,11 +134,24 @@ StatusOr<std::optional<ColdRow>> KeyspaceTier::ReadHead(DbIndex db, const KeyRef
   std::string bytes;
   const Status read = tier_->store().Get(name.Head(), &bytes);
   if (read.code() == StatusCode::kNotFound) return std::optional<ColdRow>();
-  if (!read.ok()) return read;
+  if (!read.ok()) return Unreadable(read, name);
   std::optional<ColdRow> head = ColdRow::Parse(bytes);
-  if (!head) return DamagedRow();
+  if (!head) return Unreadable(DamagedRow(), name);
   head->value = {};
   return head;
+}
+
+StatusOr<std::optional<RowFacts>> KeyspaceTier::FactsOfLarge(DbIndex db, const KeyRef& key) {
+  if (!MayBeCold(db, key)) return std::optional<RowFacts>();
+  const ColdTable& cold = *keyspace_->TableOf(db, key.partition)->cold;
+  if (cold.filter.Find(key.hash) != RowSize::kLarge) return std::optional<RowFacts>();
+  const RowName name{cold.id, key.hash, key.text};
+  if (const std::optional<RowFacts> fetched = reads_->FetchedHead(name)) return fetched;
+  const auto head = ReadHead(db, key);
+  if (!head.ok()) return head.status();
+  if (!*head) return std::optional<RowFacts>();
+  reads_->KeepHead(name, (*head)->facts);
+  return std::optional((*head)->facts);
 }
 
 Entry* KeyspaceTier::Decode(std::string_view key, const ColdRow& row) const {
@@ -161,17 +204,64 @@ void KeyspaceTier::EraseRow(ColdTable& cold, const RowName& name, const RowFacts
   cold.filter.Remove(name.hash, facts.size());
   if (facts.has_expiry()) --cold.row_expiries;
   tier_->AddRowBytes(&cold, -static_cast<int64_t>(facts.bytes()));
+  tier_->damaged().Forget(name);
   reads_->NoteErased(name);
 }
 
+// --- Removing keys without their values
+
 bool KeyspaceTier::MayRemoveUnread(const PartitionTable& table) const {
-  return keyspace_->undo_log_ == nullptr && table.observer == nullptr && !is_of_available();
+  return !is_of_available() && (table.observer == nullptr || !table.observer->NeedsValues());
 }
 
 void KeyspaceTier::RemoveUnread(DbIndex db, const KeyRef& key, const RowFacts& facts) {
-  ColdTable& cold = *keyspace_->TableOf(db, key.partition)->cold;
+  PartitionTable& table = *keyspace_->TableOf(db, key.partition);
+  if (UndoLog* const undo = keyspace_->undo_log_) {
+    UndoPatch* const patch = undo->AddPatch(UndoImage::Kind::kRow, db, key.partition, key.text);
+    patch->table = table.cold->id;
+    const uint64_t put_count = tier_->put_count();
+    if (std::exchange(undo_put_count_, put_count) == put_count) patch->rows = undo_rows_.lock();
+    if (patch->rows == nullptr)
+      undo_rows_ = patch->rows = tier_->store().TakeSnapshot(ColdStore::Purpose::kToUndo);
+  }
+  if (table.observer != nullptr) table.observer->OnRemovedUnread(key.text);
   CountCold(db, key.partition, facts, Way::kToMemory);
-  EraseRow(cold, {cold.id, key.hash, key.text}, facts);
+  EraseRow(*table.cold, {table.cold->id, key.hash, key.text}, facts);
+}
+
+bool KeyspaceTier::RemoveRowIfAny(DbIndex db, const KeyRef& key) {
+  const PartitionTable* const table = keyspace_->TableOf(db, key.partition);
+  if (table == nullptr || table->cold_counts.keys == 0) return false;
+  const ColdTable& cold = *table->cold;
+  const std::optional<RowSize> size = cold.filter.Find(key.hash);
+  const FoundEntry found = PeekInMemory(*keyspace_, db, key);
+  if (!size || (found && found.entry->is_backed())) return false;
+  std::string bytes;
+  const Status read = tier_->store().Get(RowName{cold.id, key.hash, key.text}.Head(), &bytes);
+  if (read.code() == StatusCode::kNotFound) return false;
+  const std::optional<ColdRow> head = read.ok() ? ColdRow::Parse(bytes) : std::nullopt;
+  // Without its head the row counts for the least that it can have had, so no sum goes below zero.
+  RowFacts least{.size_class = RowFacts::ClassOf(*size == RowSize::kLarge ? kLargeBytesMin : 0)};
+  if (table->cold_counts.expiries >= table->cold_counts.keys) least.expiry_ms = 0;
+  RemoveUnread(db, key, head ? head->facts : least);
+  return true;
+}
+
+Entry* KeyspaceTier::ReadImage(const UndoImage& image) {
+  ++stats_.blocking_reads;
+  const RowName name{image.patch->table, keyspace_->HashOf(image.key), image.key};
+  std::string bytes;
+  const Status read = ReadRow(*image.patch->rows, name, RowSize::kLarge, &bytes);
+  const std::optional<ColdRow> row = read.ok() ? ColdRow::Parse(bytes) : std::nullopt;
+  return row ? Decode(name.key, *row) : nullptr;
+}
+
+bool KeyspaceTier::HasDamagedRows(PartitionId partition) const {
+  return std::ranges::any_of(keyspace_->databases_, [&](const std::unique_ptr<Database>& database) {
+    if (database == nullptr) return false;
+    const ColdTablePtr& cold = database->tables[partition.value()].cold;
+    return cold != nullptr && tier_->damaged().HasAnyOf(cold->id);
+  });
 }
 
 void KeyspaceTier::Adopt(KeptTier::Table kept) {
@@ -228,6 +318,7 @@ Status KeyspaceTier::WriteRow(PartitionTable& table, const Entry& entry, uint64_
     row_.Release();
   }
   if (!written.ok()) return written;
+  tier_->NotePut();
   table.cold->filter.Add(hash, facts->size());
   if (facts->has_expiry()) ++table.cold->row_expiries;
   reads_->windows().NoteChanged(name);

@@ -25,6 +25,7 @@
 #include "store/tier/cold_reads.h"
 #include "store/tier/spiller.h"
 #include "store/tier/tier.h"
+#include "store/undo_log.h"
 
 namespace torc {
 
@@ -58,10 +59,17 @@ class KeyspaceTier {
   bool MayBeCold(DbIndex db, const KeyRef& key) const;
   // For a key that is not in memory: loads it if it is on disk. Blocks.
   StatusOr<FoundEntry> Load(DbIndex db, const KeyRef& key);
+  // The same for Keyspace::Peek, which does not find a key that cannot be read.
+  FoundEntry LoadOrMiss(DbIndex db, const KeyRef& key);
+  // Lets a key leave memory again, if it has not changed since it was loaded.
+  void Unload(DbIndex db, const KeyRef& key);
   // Makes the entry of a cold key from its row.
   StatusOr<FoundEntry> Install(DbIndex db, const KeyRef& key, const ColdRow& row);
   // Reads the head of a key's row, whose value is not valid. Nothing if there is none. Blocks.
   StatusOr<std::optional<ColdRow>> ReadHead(DbIndex db, const KeyRef& key);
+  // The facts of a cold key whose value is not in its head; nothing for any other key. Blocks unless
+  // the head was fetched.
+  StatusOr<std::optional<RowFacts>> FactsOfLarge(DbIndex db, const KeyRef& key);
   // A backed entry is about to change or to go.
   void Unback(PartitionTable& table, Entry* entry);
 
@@ -79,6 +87,13 @@ class KeyspaceTier {
   bool MayRemoveUnread(const PartitionTable& table) const;
   // Removes a cold key, without an effect.
   void RemoveUnread(DbIndex db, const KeyRef& key, const RowFacts& facts);
+  // The same for a key that a look-up has just missed, if that was because it cannot be read.
+  bool RemoveUnreadable(DbIndex db, const KeyRef& key) {
+    return tier_->damaged().read_errors() > 0 && RemoveRowIfAny(db, key);
+  }
+  // Makes an entry, in no table, from the undo image of such a removal. Null if it is damaged. Blocks.
+  Entry* ReadImage(const UndoImage& image);
+  bool HasDamagedRows(PartitionId partition) const;
 
   // Gives an empty partition the rows that an earlier run has kept.
   void Adopt(KeptTier::Table kept);
@@ -91,7 +106,7 @@ class KeyspaceTier {
                 const ColdWalk& walk);
   void ForEachCold(const PartitionTable& table, const VisitEntry& visit, const ColdWalk& walk);
   // A cold key at random, without its value, until the next call. The database must have some. Null if
-  // it meets only expired ones, or a read fails.
+  // it meets only expired or unreadable ones.
   const Entry* RandomCold(DbIndex db, UnixMs now);
   // ColdReads::AwaitsRows for the next such call.
   bool AwaitsRandom(DbIndex db);
@@ -109,19 +124,24 @@ class KeyspaceTier {
   void CountCold(DbIndex db, PartitionId partition, const RowFacts& facts, Way way);
   Status WriteRow(PartitionTable& table, const Entry& entry, uint64_t hash, RowFacts* facts);
   void EraseRow(ColdTable& cold, const RowName& name, const RowFacts& facts);
+  bool RemoveRowIfAny(DbIndex db, const KeyRef& key);
+  // Notes the failure, and returns it.
+  Status Unreadable(Status read, const RowName& name);
   // Null if the row is damaged.
   Entry* Decode(std::string_view key, const ColdRow& row) const;
   Status VisitRow(const PartitionTable& table, const RowName& name, const ColdRow& head,
                   const VisitEntry& visit, const ColdWalk& walk);
   // Visits rows from the wanted position up to `*end`, which it lowers if fewer were read ahead.
-  Status VisitRows(const ColdTable& cold, const WantedRows& wanted, uint64_t* end,
-                   const VisitHead& visit);
+  void VisitRows(const ColdTable& cold, const WantedRows& wanted, uint64_t* end,
+                 const VisitHead& visit, const ColdWalk& walk);
+  void ScanRows(const ColdTable& cold, HashRange hashes, const VisitHead& visit,
+                const ColdWalk& walk);
   // Chooses where RandomCold looks next, unless it has.
   void Draw(DbIndex db);
   // What a cold key still takes in memory: its place in the filter and in the LSM tree's index, and
   // for an available one its name and version.
   int64_t ResidentBytesOfKey() const { return is_of_available() ? 64 : 7; }
-  void EndWalk(const Status& status, const ColdWalk& walk);
+  void NoteSkipped(const Status& read, const RowName& name, const ColdWalk& walk);
 
   Keyspace* keyspace_;
   Tier* tier_;
@@ -132,6 +152,9 @@ class KeyspaceTier {
   EvictKey evict_available_;
   std::map<DbIndex, std::pair<PartitionId, uint64_t>> draws_;
   std::unique_ptr<Entry, void (*)(Entry*)> drawn_{nullptr, Entry::Delete};
+  // For undo images: it has all rows there are, as long as Tier::put_count is the same.
+  std::weak_ptr<ColdReader> undo_rows_;
+  uint64_t undo_put_count_ = 0;
   Buffer value_;  // scratch
   Buffer row_;
 };

@@ -55,6 +55,7 @@ Spiller::Freed Spiller::SpillOwn() {
 // The served keys, the copies and the available keys get equal shares of the memory. So a partition
 // that is read has more than a copy.
 Spiller::Freed Spiller::SpillOne() {
+  if (IsCrowdedOut()) tier_->reads().StartEvicting();
   if (tier_->reads().awaits_room()) return Freed::kStalled;
   Spiller* first = this;
   Spiller* second = nullptr;
@@ -101,11 +102,21 @@ bool Spiller::RefusesWrites() {
   return false;
 }
 
+bool Spiller::IsCrowdedOut() const {
+  constexpr size_t kKeysShare = 16;
+  const MemoryBudget& budget = eviction_->budget();
+  const size_t limit = budget.limit_bytes();
+  return eviction_->may_evict() &&
+         eviction_->Weigh() * tier_->shared().shard_count() < limit / kKeysShare &&
+         budget.used_bytes() + limit / 128 > limit + budget.uncounted_bytes();
+}
+
 // A short stall costs memory, not time.
 bool Spiller::HoldsWriters() const {
   const ColdReads& reads = tier_->reads();
   const MemoryBudget& budget = eviction_->budget();
-  if (reads.awaits_room() && budget.ExcessBytes() > budget.limit_bytes() / 32) return true;
+  const bool will_have_room = reads.awaits_room() || (reads.evicts() && IsCrowdedOut());
+  if (will_have_room && budget.ExcessBytes() > budget.limit_bytes() / 32) return true;
   const Tier& shared = tier_->shared();
   return reads.evicts() && shared.excess_bytes() > shared.limit_bytes() / 64;
 }

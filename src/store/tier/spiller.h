@@ -30,6 +30,8 @@ class Spiller {
   Freed SpillOwn();
   // Whether writes are refused, because the disk's share is full and nothing may be evicted.
   bool RefusesWrites();
+  // Whether memory is full, and keys have little of it. Then cold keys that are indexed are evicted.
+  bool IsCrowdedOut() const;
   // Whether writes wait until a job of ColdReads has ended.
   bool HoldsWriters() const;
 

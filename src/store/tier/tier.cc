@@ -1,10 +1,6 @@
 #include "store/tier/tier.h"
 
-#include <bit>
-#include <cstdlib>
 #include <memory>
-
-#include "base/log.h"
 
 namespace torc {
 
@@ -13,6 +9,7 @@ void DropColdTable::operator()(ColdTable* table) const {
   tier.AddRowBytes(table, -static_cast<int64_t>(table->row_bytes));
   tier.AddColdBytes(table, -static_cast<int64_t>(table->cold_bytes));
   tier.AddResidentBytes(table, -static_cast<int64_t>(table->resident_bytes));
+  tier.damaged().ForgetTable(table->id);
   if (table->filter.size() > 0) {
     tier.store().EraseRange(ColdTablePrefix(table->id), ColdTablePrefix(table->id + 1));
   }
@@ -64,24 +61,6 @@ std::string Tier::RefusalToList(uint64_t key_count) const {
   return "ERR KEYS would read about " + std::to_string(key_count) +
          " keys from the disk tier while other clients wait. Use SCAN, or raise "
          "tier-max-listed-keys";
-}
-
-void Tier::NoteUnreadable(const Status& status) {
-  const uint64_t count = ++read_errors_;
-  if (!std::has_single_bit(count)) return;
-  Log(LogLevel::kWarning,
-      "The disk tier cannot be read (%llu times so far): %s. Commands on the keys concerned get "
-      "IOERR. Check the disk of tier-dir; a restart builds the tier anew from the snapshot or log",
-      static_cast<unsigned long long>(count), status.message().c_str());
-}
-
-void Tier::StopFor(const Status& status) {
-  Log(LogLevel::kWarning,
-      "The disk tier cannot be read: %s. Exiting, because a key on disk is needed and no wrong "
-      "value may be returned. Check the disk of tier-dir; the next start builds the tier anew from "
-      "the snapshot or log",
-      status.message().c_str());
-  std::_Exit(1);
 }
 
 }  // namespace torc

@@ -16,6 +16,7 @@
 #include "store/tier/cold_filter.h"
 #include "store/tier/cold_row.h"
 #include "store/tier/cold_store.h"
+#include "store/tier/damaged_rows.h"
 #include "torc/env.h"
 #include "torc/status.h"
 
@@ -30,6 +31,7 @@ struct TierOptions {
   int64_t value_bytes_max = 4 << 20;  // a value that takes more memory stays there
   int64_t read_threads = 8;
   int64_t listed_keys_max = 1'000'000;  // KEYS reads no more from the disk
+  bool skips_damaged = false;  // snapshots and scans leave damaged keys out, and do not fail
   Forced forced = Forced::kNone;
 };
 
@@ -123,11 +125,14 @@ class Tier {
     return spool_directory_ + "/spool-" + std::to_string(++spool_count_);
   }
 
-  // Counts a failed read, and logs the first ones.
-  void NoteUnreadable(const Status& status);
-  uint64_t read_errors() const { return read_errors_.load(std::memory_order_relaxed); }
-  // Ends the process, for a read that failed where no client can be told.
-  [[noreturn]] static void StopFor(const Status& status);
+  DamagedRows& damaged() { return damaged_; }
+  const DamagedRows& damaged() const { return damaged_; }
+  // Grows with each row that is written.
+  uint64_t put_count() const { return put_count_.load(std::memory_order_relaxed); }
+  void NotePut() { put_count_.fetch_add(1, std::memory_order_relaxed); }
+  // Of the shards that share the memory.
+  size_t shard_count() const { return std::max<size_t>(shard_count_, 1); }
+  void AddShard() { ++shard_count_; }
 
   // Present from the start until the first snapshot is loaded. Not thread-safe.
   std::optional<KeptTier>& kept() { return kept_; }
@@ -144,7 +149,9 @@ class Tier {
   std::atomic<int64_t> indexed_bytes_max_{INT64_MAX};
   std::atomic<uint64_t> available_bytes_{0};
   std::atomic<uint64_t> wake_count_{0};
-  std::atomic<uint64_t> read_errors_{0};
+  std::atomic<uint64_t> put_count_{0};
+  std::atomic<size_t> shard_count_{0};
+  DamagedRows damaged_;
   Disk* spool_disk_ = nullptr;
   std::string spool_directory_;
   std::atomic<uint64_t> spool_count_{0};

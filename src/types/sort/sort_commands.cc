@@ -22,9 +22,6 @@ namespace {
 
 // What it takes to copy an element, as Pace counts.
 constexpr uint64_t kUnitsOfItem = 8;
-constexpr std::string_view kLookupElsewhere =
-    "CROSSSLOT BY or GET of SORT names a key of another node: give the pattern the hash tag of the "
-    "sorted key, or use standalone-port";
 
 uint64_t SizeOf(const Entry& entry) {
   switch (entry.type()) {
@@ -127,7 +124,7 @@ std::vector<std::string_view> Lookups(CommandContext& context, const SortQuery& 
   for (const SortItem& item : items->items) {
     pace.Step(kUnitsOfItem * (1 + 8 * query.gets.size()));
     for (const SortPattern& get : query.gets) {
-      const auto text = get.Lookup(context, item.text, &items->is_elsewhere);
+      const auto text = get.Lookup(context, item.text, &items->error);
       found.push_back(text ? items->texts.Keep(*text) : std::string_view());
     }
   }
@@ -215,9 +212,9 @@ void SortKey(CommandContext& context, ArgCursor& args, SortStore store) {
   if (entry != nullptr) items = Sorted(context, query, *entry, yielder);
   if (!items) return;
   auto found = Lookups(context, query, &*items, yielder);
-  if (items->is_elsewhere) {
+  if (const std::string_view error = items->error; !error.empty()) {
     items->Free(yielder);
-    return context.reply.Error(kLookupElsewhere);
+    return context.reply.Error(error);
   }
   SortResult result{*std::move(items), std::move(found), !query.gets.empty()};
   if (!query.target) return ReplyResult(context.reply, result);

@@ -1,6 +1,8 @@
 #include "types/sort/sort_pattern.h"
 
 #include "command/cluster/cluster_interface.h"
+#include "command/tier/readiness.h"
+#include "store/tier/keyspace_tier.h"
 #include "types/hash/hash.h"
 #include "types/string/string.h"
 
@@ -18,6 +20,10 @@ std::optional<std::string> FieldOf(const CommandContext& context, const Entry& e
   if (deadline_ms != kUnranked && deadline_ms < context.now.value()) return std::nullopt;
   return std::string(CompactText(found.value()).view());
 }
+
+constexpr std::string_view kLookupElsewhere =
+    "CROSSSLOT BY or GET of SORT names a key of another node: give the pattern the hash tag of the "
+    "sorted key, or use standalone-port";
 
 // For a client of standalone-port the keys have been fetched before.
 bool IsElsewhere(CommandContext& context, PartitionId partition) {
@@ -42,18 +48,27 @@ SortPattern::SortPattern(std::string_view pattern) : itself_(pattern == "#") {
 }
 
 std::optional<std::string> SortPattern::Lookup(CommandContext& context, std::string_view element,
-                                               bool* is_elsewhere) const {
+                                               std::string_view* error) const {
   if (itself_) return std::string(element);
   if (constant_) return std::nullopt;
   std::string key(prefix_);
   key.append(element).append(postfix_);
   const KeyRef ref = context.Key(key);
-  *is_elsewhere = *is_elsewhere || IsElsewhere(context, ref.partition);
-  const Entry* entry = *is_elsewhere ? nullptr : context.Read(ref);
-  if (entry == nullptr) return std::nullopt;
-  if (!field_.empty()) return FieldOf(context, *entry, field_);
-  if (entry->type() != ValueType::kString) return std::nullopt;
-  return std::string(StringView(*entry).text());
+  if (error->empty() && IsElsewhere(context, ref.partition)) *error = kLookupElsewhere;
+  if (!error->empty()) return std::nullopt;
+  const DbIndex db = context.session.db;
+  KeyspaceTier* const tier = context.Owner(ref).tier();
+  const bool is_cold = tier != nullptr && tier->MayBeCold(db, ref);
+  if (is_cold && !tier->Load(db, ref).ok()) *error = kUnreadableKeyError;
+  const Entry* const entry = error->empty() ? context.Read(ref) : nullptr;
+  std::optional<std::string> text;
+  if (entry != nullptr && !field_.empty()) {
+    text = FieldOf(context, *entry, field_);
+  } else if (entry != nullptr && entry->type() == ValueType::kString) {
+    text = StringView(*entry).text();
+  }
+  if (is_cold && IsPressedForMemory(context.services)) tier->Unload(db, ref);
+  return text;
 }
 
 }  // namespace torc

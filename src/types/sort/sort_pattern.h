@@ -19,9 +19,9 @@ class SortPattern {
   // Without a '*' it names the same for every element: SORT then looks nothing up.
   bool constant() const { return constant_; }
   // The text it names for this element: nothing if the key or the field is not there, or is of
-  // another type. Counts a hit or a miss. Sets `*is_elsewhere` if only another node can tell.
+  // another type. Counts a hit or a miss. Sets `*error` if this node cannot tell.
   std::optional<std::string> Lookup(CommandContext& context, std::string_view element,
-                                    bool* is_elsewhere) const;
+                                    std::string_view* error) const;
 
  private:
   std::string_view prefix_;

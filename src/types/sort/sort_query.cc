@@ -110,7 +110,7 @@ bool WeighItems(CommandContext& context, const SortQuery& query, SortItems* item
   for (SortItem& item : items->items) {
     pace.Step(query.by ? kUnitsOfLookup : kUnitsOfNumber);
     std::optional<std::string> by;
-    if (query.by) by = query.by->Lookup(context, item.text, &items->is_elsewhere);
+    if (query.by) by = query.by->Lookup(context, item.text, &items->error);
     if (query.alpha) {
       items->by.push_back(by ? items->texts.Keep(*by) : std::string_view());
       continue;

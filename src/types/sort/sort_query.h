@@ -56,7 +56,7 @@ struct SortItems {
   // Alphabetic order by a pattern, for each index: what the pattern names. data() is null where
   // that is nothing, which comes first.
   std::vector<std::string_view> by;
-  bool is_elsewhere = false;  // a pattern has named a key of another node
+  std::string_view error{};  // a pattern has named a key of another node, or an unreadable one
 
   void Add(std::string_view text) {
     items.push_back({.text = texts.Keep(text), .index = static_cast<uint32_t>(items.size())});

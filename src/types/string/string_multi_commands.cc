@@ -180,6 +180,7 @@ constexpr CommandSpec kMsetex = {
 
 void RegisterStringMultiCommands(CommandRegistry& registry) {
   registry.Add(kMset, Mset);
+  registry.Needs(AlwaysNeeds<ValueNeed::kOverwrite>);
   registry.Add(kMsetnx, Msetnx);
   registry.Add(kMsetex, Msetex);
 }

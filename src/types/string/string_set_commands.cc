@@ -67,6 +67,16 @@ SetOptions ParseSetOptions(ArgCursor& args) {
   return options;
 }
 
+ValueNeed ValueNeedOfSet(Argv argv) {
+  constexpr size_t kFirstOption = 3;
+  if (argv.size() <= kFirstOption) return ValueNeed::kOverwrite;
+  ArgCursor args(argv, kFirstOption);
+  const SetOptions options = ParseSetOptions(args);
+  const bool is_blind =
+      options.condition == SetCondition::kAlways && !options.get && !options.keep_ttl;
+  return is_blind ? ValueNeed::kOverwrite : ValueNeed::kValue;
+}
+
 void ReplyString(ReplyWriter& reply, const Entry* entry) {
   if (entry == nullptr) {
     reply.Null();
@@ -447,9 +457,12 @@ constexpr CommandSpec kSetrange = {.name = "setrange",
 
 void RegisterStringSetCommands(CommandRegistry& registry) {
   registry.Add(kSet, Set);
+  registry.Needs(ValueNeedOfSet);
   registry.Add(kSetnx, Setnx);
   registry.Add(kSetex, Setex);
+  registry.Needs(AlwaysNeeds<ValueNeed::kOverwrite>);
   registry.Add(kPsetex, Psetex);
+  registry.Needs(AlwaysNeeds<ValueNeed::kOverwrite>);
   registry.Add(kGetset, Getset);
   registry.Add(kGetdel, Getdel);
   registry.Add(kGetex, Getex);

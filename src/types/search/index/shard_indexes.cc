@@ -31,6 +31,19 @@ class ShardIndexes::Watch final : public TableObserver {
       index.Remove(entry.key());
     });
   }
+  void OnRemovedUnread(std::string_view key) override {
+    if (database_ == nullptr) return;
+    for (const auto& index : database_->indexes) {
+      for (IndexView* view : index->views()) {
+        if (index->Find(key)) view->Lose();
+      }
+      index->Remove(key);
+    }
+  }
+  bool NeedsValues() const override {
+    const auto is_read = [](const auto& index) { return !index->views().empty(); };
+    return database_ != nullptr && std::ranges::any_of(database_->indexes, is_read);
+  }
 
  private:
   template <typename Visit>
