@@ -81,8 +81,16 @@ void PackedThreshold(CommandContext& context, ArgCursor args) {
   context.reply.Ok();
 }
 
+// A node's keys may change only through its log.
+bool RefuseReloadOfNode(CommandContext& context) {
+  if (context.services.cluster == nullptr) return false;
+  context.reply.Error("ERR A node of a cluster cannot reload its keys while it runs: restart it");
+  return true;
+}
+
 // RELOAD [NOSAVE] [NOFLUSH] [MERGE]
 void Reload(CommandContext& context, ArgCursor args) {
+  if (RefuseReloadOfNode(context)) return;
   SnapshotControl::Reload reload;
   while (!args.AtEnd()) {
     if (args.Take("NOSAVE")) {
@@ -107,6 +115,7 @@ void Reload(CommandContext& context, ArgCursor args) {
 }
 
 void LoadLog(CommandContext& context, ArgCursor /*args*/) {
+  if (RefuseReloadOfNode(context)) return;
   AofControl* const log = context.services.process->aof;
   const Status loaded = log == nullptr ? Status::Unavailable("there is no log") : log->ReloadNow();
   if (loaded.ok()) return context.reply.Ok();
@@ -143,6 +152,8 @@ constexpr Subcommand kSubcommands[] = {
     {"change-repl-id", 0, 0, Accepted, "", "Accepted; there is no replication yet."},
     {"digest", 0, 0, DebugDigest, "", "Returns a digest of all data."},
     {"digest-value", 0, kAny, DebugDigestValue, "key [key ...]", "Returns digests of values."},
+    {"drop-unlogged", 1, 1, DebugDropUnlogged, "key",
+     "Removes a key from this server alone, so that its copies differ."},
     {"error", 1, 1, ReplyError, "string", "Returns an error with this text."},
     {"htstats", 1, 2, DebugHtstats, "dbid", "Returns figures about a database's tables."},
     {"htstats-key", 1, 2, DebugHtstatsKey, "key", "The same for the table inside a value."},

@@ -14,6 +14,7 @@ void DebugProtocol(CommandContext& context, ArgCursor args);
 void DebugObject(CommandContext& context, ArgCursor args);
 void DebugDigest(CommandContext& context, ArgCursor args);
 void DebugDigestValue(CommandContext& context, ArgCursor args);
+void DebugDropUnlogged(CommandContext& context, ArgCursor args);
 void DebugPopulate(CommandContext& context, ArgCursor args);
 void DebugHtstats(CommandContext& context, ArgCursor args);
 void DebugHtstatsKey(CommandContext& context, ArgCursor args);

@@ -1,4 +1,5 @@
-// DEBUG's subcommands about keys: OBJECT, DIGEST, DIGEST-VALUE, POPULATE, HTSTATS, HTSTATS-KEY.
+// DEBUG's subcommands about keys: OBJECT, DIGEST, DIGEST-VALUE, DROP-UNLOGGED, POPULATE, HTSTATS,
+// HTSTATS-KEY.
 
 #include <cinttypes>
 #include <string>
@@ -9,6 +10,7 @@
 #include "base/text.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/tier/readiness.h"
 #include "features/admin/debug_commands.h"
 #include "persist/rdb_writer.h"
 #include "resp/errors.h"
@@ -50,13 +52,16 @@ void DebugObject(CommandContext& context, ArgCursor args) {
 // Of what clients can see: a key that has expired and is still there is none of it.
 void DebugDigest(CommandContext& context, ArgCursor /*args*/) {
   uint64_t digest = 0;
+  Status failure;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {
-      keyspace->ForEach(db, [&](const Entry& entry) {
+      const auto add = [&](const Entry& entry) {
         if (!entry.ExpiredAt(context.now)) digest += keyspace->EntryDigest(db, entry);
-      });
+      };
+      keyspace->ForEach(db, add, {.failure = &failure});
     }
   }
+  if (!failure.ok()) return context.reply.Error(kUnreadableKeyError);
   context.reply.SimpleString(DigestText(digest));
 }
 
@@ -71,6 +76,19 @@ void DebugDigestValue(CommandContext& context, ArgCursor args) {
     if (found && found.entry->has_expiry()) digest = ~digest;
     context.reply.SimpleString(DigestText(digest));
   }
+}
+
+void DebugDropUnlogged(CommandContext& context, ArgCursor args) {
+  const KeyRef key = context.Key(args.Key());
+  int64_t count = 0;
+  for (Keyspace* holder : {&context.Owner(key), context.Owner(key).partitions().twin()}) {
+    const Keyspace::Found found =
+        holder == nullptr ? Keyspace::Found() : holder->Peek(context.session.db, key);
+    if (!found) continue;
+    holder->Remove(context.session.db, key, found);
+    ++count;
+  }
+  context.reply.Integer(count);
 }
 
 // Keys are made by SET, as the type of strings is not known here.
