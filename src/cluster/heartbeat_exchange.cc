@@ -11,7 +11,7 @@ namespace torc::cluster {
 void HeartbeatExchange::SendAll(const ClusterView& view, const Gossip& gossip) {
   std::map<NodeId, CoalescedHeartbeat> heartbeats;
   for (const auto& [group, replica] : groups_->replicas()) {
-    if (replica->role() != Role::kPrimary || replica->quiescent()) continue;
+    if (replica->role() != Role::kPrimary || replica->state().quiescent) continue;
     const auto add = [&, of = group, led = replica.get()](const Member& member) {
       if (member == led->self()) return;
       CoalescedHeartbeat& heartbeat = heartbeats[member.node];

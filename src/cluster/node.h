@@ -190,7 +190,7 @@ class Node {
   TopologyCopy copy_;
   TopologyFollower follower_;
   ClusterView view_{&gossip_, &follower_, &groups_};
-  GroupLeader leader_{&view_, &gossip_, &groups_};
+  GroupLeader leader_{&view_, &gossip_, &health_, &groups_};
   HealthWatch health_{&view_, &gossip_, &groups_, settings_.partition_count, settings_.seed | 1};
   SelfHealing healing_{&view_, &groups_, &health_, settings_.keeper.replace_after_us};
   RecoveryCounts recovered_;

@@ -27,6 +27,7 @@ void Node::LookAtHealth() {
     EncodeReport(message, &payload);
     turn_.SendTo(to, std::move(payload));
   }
+  leader_.NoticeFaulty();
   if (const std::optional<NodeId> primary = health_.TakeUnannounced(turn_.mono())) {
     Feed(GossipMeet{AddressOf(*primary).value_or(NodeAddress())});
   }

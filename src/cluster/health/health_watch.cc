@@ -98,6 +98,14 @@ std::optional<NodeId> HealthWatch::TakeUnannounced(MonoUs now) {
   return std::nullopt;
 }
 
+bool HealthWatch::IsFaulty(const Replica& replica, const Member& member) const {
+  if (member == replica.self()) return replica.state().fault != CopyFault::kNone;
+  const NodeReport* const report =
+      member.node == view_->self() ? nullptr : reports_.Of(member.node);
+  return report != nullptr &&
+         std::ranges::binary_search(report->faulty, FaultyCopy{replica.group(), member.birth});
+}
+
 bool HealthWatch::MayBeVoter(NodeId node) const {
   const auto is_unserved = [](const Watched& group) {
     return group.unserved_since.has_value() || group.health == GroupHealth::kDown;
@@ -129,10 +137,13 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   NodeReport report{.ailment = condition_.ailment,
                     .is_diskless = condition_.is_diskless,
                     .on_quorum_loss = condition_.on_quorum_loss,
-                    .load = condition_.load};
+                    .load = condition_.load,
+                    .store_troubles = condition_.store_troubles};
   if (condition_.on_quorum_loss != OnQuorumLoss::kWait) report.epoch = view_->topology().epoch();
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);
+    if (replica->state().fault != CopyFault::kNone)
+      report.faulty.push_back({group, replica->self().birth});
     const bool serves = condition_.may_serve || group == kTopologyGroup;
     if (serves && replica->Established() && !IsWitness(*replica)) ReportLed(*replica, now, &report);
   }
@@ -174,7 +185,7 @@ bool HealthWatch::ConfirmReports(MonoUs now) {
 // --- This node's report
 
 bool HealthWatch::IsInSync(const Replica& primary, const Member& voter, MonoUs now) const {
-  if (Of(voter.node) >= NodeHealth::kFailing) return false;
+  if (Of(voter.node) >= NodeHealth::kFailing || IsFaulty(primary, voter)) return false;
   if (voter == primary.self()) return true;
   const LeaderState& leader_state = primary.leader_state();
   if (!leader_state.Reachable(voter, now)) return false;
@@ -239,8 +250,8 @@ UnservedGroup HealthWatch::ReportUnserved(GroupId group, const Known& known) con
   if (replica == nullptr || !HasCopy(*replica) || replica->log().last_index() == LogIndex(0)) {
     return unserved;
   }
-  unserved.copy =
-      HasKnownLoss(*replica) ? UnservedGroup::Copy::kDamaged : UnservedGroup::Copy::kSound;
+  const bool is_damaged = HasKnownLoss(*replica) || replica->state().fault != CopyFault::kNone;
+  unserved.copy = is_damaged ? UnservedGroup::Copy::kDamaged : UnservedGroup::Copy::kSound;
   unserved.last_term = replica->log().last_term();
   unserved.last_index = replica->log().last_index();
   return unserved;

@@ -28,6 +28,7 @@ struct NodeCondition {
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   bool has_former_peer = false;  // it is connected to a member whose release sends no reports
   std::optional<ReportedLoad> load{};
+  uint8_t store_troubles = 0;
 };
 
 class HealthWatch {
@@ -75,6 +76,8 @@ class HealthWatch {
   const NodeReport* ReportOf(NodeId node) const;
   // This node and all others that are alive, ascending.
   const std::vector<NodeId>& live() const { return live_; }
+  // Whether that member of the replica's group has a CopyFault, as far as is known here.
+  bool IsFaulty(const Replica& replica, const Member& member) const;
   // Whether a group may still need the node: one has it as a voter, or is down and cannot report.
   bool MayBeVoter(NodeId node) const;
 

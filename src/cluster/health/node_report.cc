@@ -17,6 +17,7 @@ constexpr uint8_t kReportIsDamaged = 2;
 constexpr uint8_t kReportIsDiskless = 4;
 constexpr uint8_t kReportHealsEmpty = 8;
 constexpr uint8_t kReportHealsFromCopy = 16;
+constexpr uint8_t kReportStoreTroubles = kTierTakesNoKeys | kIndexBuildStalls;
 constexpr uint8_t kLoadEvicts = 1;
 constexpr uint8_t kLoadBalances = 2;
 constexpr uint8_t kLoadIsMoving = 4;
@@ -115,6 +116,7 @@ NodeReport ReadNodeReport(ByteReader* reader) {
   report.is_diskless = (flags & kReportIsDiskless) != 0;
   if ((flags & kReportHealsFromCopy) != 0) report.on_quorum_loss = OnQuorumLoss::kBestCopy;
   if ((flags & kReportHealsEmpty) != 0) report.on_quorum_loss = OnQuorumLoss::kEmpty;
+  report.store_troubles = flags & kReportStoreTroubles;
   report.safe = ReadList(reader, kReportedGroupsMax, ReadReportedGroup);
   report.at_risk = ReadList(reader, kReportedGroupsMax, ReadReportedGroup);
   report.voters = ReadList(reader, TopologyState::kNodesMax, ReadReportedNode);
@@ -123,6 +125,11 @@ NodeReport ReadNodeReport(ByteReader* reader) {
   if (!std::ranges::is_sorted(report.unserved, {}, &UnservedGroup::group)) reader->Invalidate();
   if (reader->remaining() > 0) report.epoch = Epoch(reader->Varint());
   if (reader->remaining() > 0) report.load = ReadNodeLoad(reader);
+  if (reader->remaining() == 0) return report;
+  report.faulty = ReadList(reader, kReportedGroupsMax, [](ByteReader* from) {
+    return FaultyCopy{ReadReportedGroup(from), from->Varint()};
+  });
+  if (!std::ranges::is_sorted(report.faulty)) reader->Invalidate();
   return report;
 }
 
@@ -145,7 +152,7 @@ void EncodeReport(const ReportMessage& message, std::string* out) {
   writer.Varint(static_cast<uint64_t>(report.ailment));
   writer.U8(static_cast<uint8_t>(
       (report.is_whole ? kReportIsWhole : 0) | (report.is_damaged ? kReportIsDamaged : 0) |
-      (report.is_diskless ? kReportIsDiskless : 0) |
+      (report.is_diskless ? kReportIsDiskless : 0) | report.store_troubles |
       (report.on_quorum_loss == OnQuorumLoss::kEmpty ? kReportHealsEmpty : 0) |
       (report.on_quorum_loss == OnQuorumLoss::kBestCopy ? kReportHealsFromCopy : 0)));
   WriteList(report.safe, &writer, WriteReportedGroup);
@@ -153,8 +160,14 @@ void EncodeReport(const ReportMessage& message, std::string* out) {
   WriteList(report.voters, &writer, WriteReportedNode);
   WriteList(report.needed, &writer, WriteReportedNode);
   WriteList(report.unserved, &writer, WriteUnserved);
-  if (report.epoch > Epoch(0) || report.load.has_value()) writer.Varint(report.epoch.value());
-  if (report.load.has_value()) WriteNodeLoad(*report.load, &writer);
+  const bool has_load = report.load.has_value() || !report.faulty.empty();
+  if (report.epoch > Epoch(0) || has_load) writer.Varint(report.epoch.value());
+  if (has_load) WriteNodeLoad(report.load.value_or(ReportedLoad()), &writer);
+  if (report.faulty.empty()) return;
+  WriteList(report.faulty, &writer, [](const FaultyCopy& copy, ByteWriter* to) {
+    WriteReportedGroup(copy.group, to);
+    to->Varint(copy.birth);
+  });
 }
 
 std::optional<ReportMessage> DecodeReport(std::string_view bytes) {

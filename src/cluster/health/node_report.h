@@ -51,6 +51,16 @@ struct ReportedLoad {
   bool operator==(const ReportedLoad&) const = default;
 };
 
+// A replica of the reporting node that has a CopyFault.
+struct FaultyCopy {
+  GroupId group;
+  uint64_t birth = 0;
+  auto operator<=>(const FaultyCopy&) const = default;
+};
+
+// What is amiss in a node's stores without concerning a certain partition; bits.
+enum StoreTrouble : uint8_t { kTierTakesNoKeys = 32, kIndexBuildStalls = 64 };
+
 // All lists are sorted in ascending order.
 struct NodeReport {
   Ailment ailment = Ailment::kNone;
@@ -66,6 +76,8 @@ struct NodeReport {
   std::vector<UnservedGroup> unserved{};
   Epoch epoch{};                       // of its topology; set only if self-healing is enabled
   std::optional<ReportedLoad> load{};  // earlier releases report none
+  std::vector<FaultyCopy> faulty{};    // likewise
+  uint8_t store_troubles = 0;
   bool operator==(const NodeReport&) const = default;
 };
 

@@ -16,6 +16,18 @@ std::vector<Announcement> GroupLeader::Lead(bool leaving, MonoUs now) {
   return LeadNoticed(leaving, now);
 }
 
+void GroupLeader::NoticeFaulty() {
+  for (const NodeId node : health_->live()) {
+    const NodeReport* const report = health_->ReportOf(node);
+    if (report == nullptr) continue;
+    for (const FaultyCopy& copy : report->faulty) {
+      const Replica* const replica = groups_->Find(copy.group);
+      if (replica != nullptr && replica->Established() && copy.group != kTopologyGroup)
+        Notice(copy.group);
+    }
+  }
+}
+
 void GroupLeader::CountLearners() {
   taught_ = 0;
   learners_.clear();
@@ -82,6 +94,7 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
     HandOn(replica, wanted, now);
     return true;
   }
+  if (Mend(replica, wanted, now)) return true;
   const std::optional<NodeId> better = BetterLeader(wanted);
   for (const NodeId id : view_->ReadersOf(partition)) {
     wanted.push_back(
@@ -90,20 +103,50 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
   if (Approach(replica, wanted, now)) return true;
   const auto transfer_target =
       better.has_value() ? replica->membership().OnNode(*better) : std::nullopt;
-  if (!transfer_target.has_value()) return Teaches(*replica);
+  if (!transfer_target.has_value() || health_->IsFaulty(*replica, *transfer_target))
+    return Teaches(*replica);
   if (HasJustTakenOver(*replica, *better, now)) return true;
   if (replica->Transfer(*transfer_target, now) == Result::kOk) groups_->Flush(replica, now);
   return true;
 }
 
-void GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
+bool GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
+  bool has_target = false;
   for (const WantedOwner& owner : wanted) {
     const std::optional<Member> transfer_target = replica->membership().OnNode(owner.node);
-    const bool may =
-        owner.node != view_->self() && transfer_target.has_value() && MayLead(owner.node);
-    if (!may || replica->Transfer(*transfer_target, now) != Result::kOk) continue;
-    return groups_->Flush(replica, now);
+    const bool may = owner.node != view_->self() && transfer_target.has_value() &&
+                     MayLead(owner.node) && !health_->IsFaulty(*replica, *transfer_target);
+    const Result result = may ? replica->Transfer(*transfer_target, now) : Result::kNoSuchMember;
+    has_target |= result != Result::kNoSuchMember;
+    if (result != Result::kOk) continue;
+    groups_->Flush(replica, now);
+    break;
   }
+  return has_target;
+}
+
+// Only a sound leader rebuilds, and one copy at a time: the others stay until that one is whole again.
+bool GroupLeader::Mend(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now) {
+  if (health_->IsFaulty(*replica, replica->self())) return HandOn(replica, wanted, now);
+  const Membership& present = replica->membership();
+  const auto is_present = [&](const WantedOwner& owner) {
+    return present.OnNode(owner.node).has_value() || !view_->IsAlive(owner.node);
+  };
+  for (const std::vector<Member>* members : {&present.learners, &present.voters}) {
+    for (const Member& member : *members) {
+      if (!health_->IsFaulty(*replica, member) || !view_->IsAlive(member.node)) continue;
+      if (members == &present.voters &&
+          (Teaches(*replica) || !std::ranges::all_of(wanted, is_present)))
+        return false;
+      const MembershipChange removal{MembershipChange::Kind::kRemove, member.node,
+                                     member.incarnation, view_->topology().epoch()};
+      const bool is_done = HasRoom(removal.node) && replica->Change(removal, now) == Result::kOk;
+      if (is_done) ++learners_[removal.node];
+      groups_->Flush(replica, now);
+      return is_done;
+    }
+  }
+  return false;
 }
 
 // Takes the next step from the current members towards `wanted`. Returns false if there is none.

@@ -1,7 +1,8 @@
 #pragma once
 
 // GroupLeader: moves the Raft groups that this node leads towards the placement, one step at a
-// time: it adds a member, removes a member, or transfers leadership.
+// time: it adds a member, removes a member, or transfers leadership. A member with a CopyFault is
+// removed, and so comes back empty.
 
 #include <cstdint>
 #include <map>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "cluster/cluster_view.h"
+#include "cluster/health/health_watch.h"
 #include "cluster/raft/group_table.h"
 
 namespace torc::cluster {
@@ -20,9 +22,10 @@ class GroupLeader {
   // would be sent all of its partitions at once.
   static constexpr int64_t kTaughtMax = 64;
 
-  // All three must outlive the GroupLeader.
-  GroupLeader(const ClusterView* view, const Gossip* gossip, GroupTable* groups)
-      : view_(view), gossip_(gossip), groups_(groups) {}
+  // All must outlive the GroupLeader.
+  GroupLeader(const ClusterView* view, const Gossip* gossip, const HealthWatch* health,
+              GroupTable* groups)
+      : view_(view), gossip_(gossip), health_(health), groups_(groups) {}
 
   // Tracks a group led here whose leader may not be announced yet, or which may not match the
   // placement.
@@ -32,6 +35,8 @@ class GroupLeader {
     Add(group);
     noticed_.push_back(group);
   }
+  // Notices the groups led here of which a node reports a faulty copy.
+  void NoticeFaulty();
   bool has_noticed() const { return !noticed_.empty(); }
   size_t count() const { return restless_.size(); }
   // Limits how many groups may have a learner on the same node. While a group has one, all its
@@ -49,7 +54,10 @@ class GroupLeader {
  private:
   bool LeadGroup(GroupId group, bool leaving, MonoUs now, std::vector<Announcement>* news);
   bool LeadToPlacement(Replica* replica, bool leaving, MonoUs now);
-  void HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
+  // Returns false if no member could take the lead.
+  bool HandOn(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
+  // Takes the next step against a faulty copy. Returns false if there is none.
+  bool Mend(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
   bool IsTooEarly(const Replica& replica, const MembershipChange& change, MonoUs now) const;
   bool MayLead(NodeId node) const;
   // The node that is to take the lead from this one, if any.
@@ -63,6 +71,7 @@ class GroupLeader {
 
   const ClusterView* view_;
   const Gossip* gossip_;
+  const HealthWatch* health_;
   GroupTable* groups_;
   // The tracked groups. The value, if set, is the node on which the group waits to add a learner.
   std::map<GroupId, std::optional<NodeId>> restless_;

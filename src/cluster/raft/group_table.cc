@@ -191,7 +191,7 @@ void GroupTable::SetFenced(bool is_fenced, MonoUs now) {
 
 bool GroupTable::AnyAwake() const {
   return std::any_of(replicas_.begin(), replicas_.end(),
-                     [](const auto& pair) { return !pair.second->quiescent(); });
+                     [](const auto& pair) { return !pair.second->state().quiescent; });
 }
 
 }  // namespace torc::cluster

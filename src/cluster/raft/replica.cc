@@ -52,6 +52,7 @@ void Replica::ContinueAlone(Term term, Log log, MonoUs now, Output* out) {
   BecomeFollower(std::nullopt, now, out);
   AdoptTerm(term);
   state_.lost_tail.reset();
+  state_.fault = CopyFault::kNone;
   state_.FlushVote(out);
   Membership alone;
   alone.version = FirstVersionOf(term);

@@ -67,6 +67,7 @@ class alignas(64) Replica {
   // The node's disk is known to have lost entries, of this group or another: the replica restricts
   // its votes (lost_tail.h).
   void NoteLostTail();
+  void SetFault(CopyFault fault) { state_.fault = fault; }
   // Frees memory for a snapshot: a copy that lacks committed entries leaves the store, with a
   // kClear. The replica still votes by its log, but takes no entries and cannot lead until the
   // snapshot is installed. The disk keeps the copy. False if the copy is not stale.
@@ -136,7 +137,6 @@ class alignas(64) Replica {
   const ReplicatedLog& log() const { return state_.log; }
   const Membership& membership() const { return state_.membership(); }
   const Checkpoint& checkpoint() const { return state_.checkpoint; }
-  bool quiescent() const { return state_.quiescent; }
   // A primary that has committed an entry of its own term.
   bool Established() const { return IsPrimary() && state_.committed >= leader_state_.start(); }
   void CheckInvariants() const;

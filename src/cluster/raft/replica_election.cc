@@ -187,7 +187,7 @@ void Replica::CountVotes(MonoUs now, Output* out) {
   for (const Member& voter : votes_) votes += now_in_force.IsVoter(voter) ? 1 : 0;
   size_t needed = MajorityOf(now_in_force.voters.size());
   if (state_.Has(PlantedBug::kQuorumOfHalf)) needed = (now_in_force.voters.size() + 1) / 2;
-  if (votes < needed || state_.is_dropped) return;
+  if (votes < needed || state_.is_dropped || state_.fault == CopyFault::kDiverged) return;
   if (is_pre) {
     Stand(false, now, out);
   } else {

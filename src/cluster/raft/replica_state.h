@@ -49,6 +49,13 @@ struct ReplicaOptions {
 
 enum class Role : uint8_t { kFollower, kPreCandidate, kCandidate, kPrimary };
 
+// What is wrong with a replica's store, though its log is sound. The leader has it rebuilt.
+enum class CopyFault : uint8_t {
+  kNone,
+  kUnreadable,  // it cannot read some keys, so it leads only if no sound copy can
+  kDiverged,    // it is not what the log makes, so it never leads
+};
+
 // The fields that a replicated write reads come first (Replica::Prefetch).
 struct ReplicaState {
   // `settings` must outlive it.
@@ -65,6 +72,7 @@ struct ReplicaState {
   static constexpr uint8_t kPatience = 20;
   uint8_t patience = 1;
   bool is_dropped = false;  // the store has dropped the copy: it needs a snapshot
+  CopyFault fault = CopyFault::kNone;
   const Member self;
   std::optional<Member> primary;
 

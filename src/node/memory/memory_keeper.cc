@@ -158,7 +158,7 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
       limit == 0 ? bytes_max : MemoryAccount::LogBytes(limit, other_bytes, bytes_max);
   for (auto& [need, size, replica] : keeping) {
     // An idle group has no later commit that would drop its last few entries.
-    if (may_cut && (replica->quiescent() || (bytes > bound && !IsWitness(*replica)))) {
+    if (may_cut && (replica->state().quiescent || (bytes > bound && !IsWitness(*replica)))) {
       bytes -= MemoryOf(replica->log());
       replica->ForgetShared(parts_.trackers[replica->group().value()].whole_index());
       bytes += MemoryOf(replica->log());

@@ -130,6 +130,8 @@ TEST_CASE("the load follows the epoch, and is refused beyond its limits") {
                           .balances = false};
   report.load = most;
   CHECK(encoded().starts_with(plain + '\0'));
+  CHECK(DecodeReport(encoded())->report == report);
+  report.faulty = {{GroupId(3), 7}};
   CHECK(DecodeReport(encoded() + "later")->report == report);
   for (const ReportedLoad& wrong :
        {ReportedLoad{.threads = 0}, ReportedLoad{.threads = ReportedLoad::kThreadsMax + 1},

@@ -280,7 +280,7 @@ TEST_CASE("a silent group is not woken by who is no member") {
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(2'500'000);
-  REQUIRE(cluster.at(primary).quiescent());
+  REQUIRE(cluster.at(primary).state().quiescent);
   RaftMessage lost_tail;
   lost_tail.kind = RaftMessage::Kind::kPreVoteRequest;
   lost_tail.group = TinyCluster::kGroup;
@@ -290,12 +290,12 @@ TEST_CASE("a silent group is not woken by who is no member") {
   for (uint64_t node = 1; node <= 3; ++node) {
     lost_tail.to = cluster.at(node).self();
     cluster.table(node).Receive(lost_tail, cluster.now());
-    CHECK(cluster.at(node).quiescent());
+    CHECK(cluster.at(node).state().quiescent);
   }
   lost_tail.from = cluster.at(primary % 3 + 1).self();
   lost_tail.to = cluster.at(primary).self();
   cluster.table(primary).Receive(lost_tail, cluster.now());
-  CHECK_FALSE(cluster.at(primary).quiescent());
+  CHECK_FALSE(cluster.at(primary).state().quiescent);
 }
 
 }  // namespace

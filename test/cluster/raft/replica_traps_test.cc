@@ -135,7 +135,7 @@ TEST_CASE("a silent group asks who is there before it changes voters") {
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(3'000'000);
-  REQUIRE(cluster.at(primary).quiescent());
+  REQUIRE(cluster.at(primary).state().quiescent);
   const MembershipChange remove{MembershipChange::Kind::kRemove, NodeId(primary % 3 + 1),
                                 Incarnation(1), Epoch(1)};
   CHECK(cluster.Change(primary, remove) == Result::kNotReady);
@@ -401,7 +401,7 @@ TEST_CASE("a group without requests falls silent, holds no lease, and wakes when
   TinyCluster cluster(3);
   const uint64_t primary = cluster.RunUntilAnyPrimary();
   cluster.Run(2'500'000);
-  for (uint64_t node = 1; node <= 3; ++node) CHECK(cluster.at(node).quiescent());
+  for (uint64_t node = 1; node <= 3; ++node) CHECK(cluster.at(node).state().quiescent);
   const uint64_t batches = cluster.batches;
   const Term term = cluster.at(primary).term();
   cluster.Run(60'000'000);
