@@ -53,6 +53,9 @@ struct SharedChange {
   std::optional<std::string> text{};  // nothing: it was removed
 };
 
+// What a start does about keys of its checkpoint that cannot be read.
+enum class DamagedKeys : bool { kRefuse, kLeaveOut };
+
 struct ToShard {
   enum class Kind : uint8_t {
     kApply,       // unit: a committed unit, or a part of one
@@ -128,6 +131,7 @@ struct ToConsensus {
     kSurveyed,  // number: the version of a pending policy change; payload: an objection, if any
     kFlush,     // flush
     kFlushed,   // number: of a kFlush; follows its unit; term: 0 if the shard did not flush
+    kDigest,    // number: of a comparison (integrity/compared_range.h); term: this copy's digest
   };
   Kind kind{};
   PartitionId partition{};

@@ -14,6 +14,7 @@
 #include "command/cluster/cluster_health.h"
 #include "command/cluster/cluster_interface.h"
 #include "node/admin/cluster_options.h"
+#include "node/integrity/copy_faults.h"
 #include "node/memory/message_backlog.h"
 #include "node/memory/write_window.h"
 #include "node/shard/change_history.h"
@@ -56,6 +57,7 @@ class SharedNodeState {
   explicit SharedNodeState(size_t partition_count)
       : partition_bytes(partition_count),
         changes(partition_count),
+        copy_faults(partition_count),
         former_leads(partition_count),
         load(partition_count),
         until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
@@ -112,6 +114,10 @@ class SharedNodeState {
   std::atomic<bool> awaits_seed = false;             // the hash seed in `settings` is not final yet
   std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // last commit of a local metadata change
   ChangeHistory changes;
+  CopyFaults copy_faults;
+  std::atomic<uint64_t> keys_compared = 0;
+  std::atomic<uint8_t> store_troubles = 0;  // StoreTrouble bits; set by the first shard
+  std::atomic<bool> is_base_stale = false;  // the checkpoint may have damage: another is wanted
   FormerLeads former_leads;
   SharedLoad load;
   Stalls stalls;

@@ -55,7 +55,7 @@ cluster::ConsensusParts ClusterMember::PartsOfConsensus() {
 
 Status ClusterMember::Start() {
   TORC_RETURN_IF_ERROR(consensus_.Recover(
-      [this](const std::string& path) { return groups_[0]->LoadBase(path); },
+      std::bind_front(&cluster::ShardGroups::LoadBase, &*groups_[0]),
       [this](cluster::ToShard message) { groups_[0]->Recover(std::move(message)); }));
   groups_[0]->EndRecovery();
   TORC_RETURN_IF_ERROR(consensus_.Start(

@@ -9,6 +9,7 @@
 #include "cluster/topology/node_metadata.h"
 #include "command/cluster/available_policy.h"
 #include "node/driver/messages.h"
+#include "node/integrity/compared_range.h"
 #include "node/transfer/partition_state.h"
 #include "node/transfer/snapshot_transfer.h"
 #include "node/txn/txn_message.h"
@@ -40,6 +41,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
     TORC_CHECK(EncodeTime(*word) == bytes, "a time comes back");
   if (const auto flush = DecodeFlushWord(bytes)) {
     TORC_CHECK(DecodeFlushWord(EncodeFlushWord(*flush)) == flush, "a flush comes back");
+  }
+  if (const auto digest = DecodeDigestWord(bytes))
+    TORC_CHECK(EncodeDigestWord(*digest) == bytes, "a digest comes back");
+  if (const auto range =
+          RangeComparedBy(std::array<std::string_view, 3>{"DEL", "compare", bytes})) {
+    const auto [a, b, c] = EffectOf(*range);
+    TORC_CHECK(RangeComparedBy(std::array<std::string_view, 3>{a, b, c}) == range,
+               "a range comes back");
   }
   if (const auto load = DecodeLoadDetail(bytes)) {
     TORC_CHECK(DecodeLoadDetail(EncodeLoadDetail(*load)) == load, "a load comes back");

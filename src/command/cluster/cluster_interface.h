@@ -156,6 +156,8 @@ struct ClusterFigures {
   uint64_t elections_won = 0;
   uint64_t writes_given_up = 0;  // when another primary took over
   uint64_t link_overflows = 0;
+  uint64_t keys_compared = 0;   // with other copies
+  uint64_t copies_damaged = 0;  // found so at this node
   uint64_t log_memory_bytes = 0;
   uint64_t changes_memory_bytes = 0;
   ClusterMoveView move{};

@@ -286,6 +286,8 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_stats_writes_given_up", figures.writes_given_up);
   line("cluster_stats_partitions_recovered", figures.health->recovered_from_copy);
   line("cluster_stats_partitions_emptied", figures.health->recovered_empty);
+  line("cluster_stats_keys_compared", figures.keys_compared);
+  line("cluster_stats_copies_damaged", figures.copies_damaged);
   line("cluster_log_memory_bytes", figures.log_memory_bytes);
   line("cluster_changes_memory_bytes", figures.changes_memory_bytes);
   line("cluster_stats_bus_bytes_sent", figures.bytes_sent);

@@ -224,6 +224,8 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
                  &options->move_slowdown_percent);
   config.Integer({.name = "cluster-move-slice-us", .min = 1, .max = 100'000},
                  &options->move_slice_us);
+  config.Integer({.name = "cluster-compare-interval", .min = 0, .max = INT32_MAX},
+                 &options->compare_interval_s);
   config.Memory({.name = "cluster-log-memory", .min = 1 << 20}, &options->log_memory_bytes);
   config.Memory({.name = "cluster-changes-memory"}, &options->changes_memory_bytes);
   config.Memory({.name = "cluster-hint-memory"}, &options->hint_memory_bytes);

@@ -55,6 +55,7 @@ struct LiveOptions {
   int64_t move_bytes_per_s = 0;        // 0: no limit
   int64_t move_slowdown_percent = 50;  // of writes; 0: no limit
   int64_t move_slice_us = 200;
+  int64_t compare_interval_s = 40;  // 0: copies are not compared
   int64_t log_memory_bytes = int64_t{256} << 20;
   int64_t changes_memory_bytes = 0;  // 0: CHANGES is disabled
   // Settings for available keys.

@@ -48,6 +48,21 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
               "rebuilt on other nodes");
   }
   if (report == nullptr) return;
+  if (!report->faulty.empty()) {
+    add("at_risk", "has damaged copies: it cannot read some keys, or they differ from the others'",
+        "Its log names them; check its disk and memory. They are rebuilt where a sound copy "
+        "exists. "
+        "Where none does, delete the keys or set tier-skip-damaged-keys; if the partition is down, "
+        "see CLUSTER RECOVER");
+  }
+  if ((report->store_troubles & kTierTakesNoKeys) != 0) {
+    add("failing", "has a disk tier that takes no more keys",
+        "Its log has the cause: make room in its tier-dir, or restart it if a file is damaged");
+  }
+  if ((report->store_troubles & kIndexBuildStalls) != 0) {
+    add("failing", "makes no progress with building an index, so queries on that fail",
+        "Its log names the index. Raise its maxmemory, or drop the index");
+  }
   if (report->ailment == Ailment::kSlowDisk) {
     add(state, "has a slow disk, and lets others lead its partitions",
         "Find what else uses the disk, or replace it");

@@ -78,6 +78,7 @@ void Consensus::RunNode() {
     context_.log->Tick(now.mono);
     marks_->Note(PresentEnd());
     CheckLostTails();
+    copy_watch_.Look(now.mono);
     compactor_.Look(drivers_.HasLongUnit(), now.mono);
     context_.settings = context_.shared_state->settings.Get();
     context_.shared_state->writes_given_up += lost_->Flush();
@@ -182,6 +183,7 @@ void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kCheckpointMade) compactor_.OnMade(message);
   if (message.kind == ToConsensus::Kind::kCheckCopy)
     checks_->Check(message.partition, context_.Mono());
+  if (message.kind == ToConsensus::Kind::kDigest) copy_watch_.OnOwnDigest(message);
   if (message.kind == ToConsensus::Kind::kSurveyed) {
     available_.OnSurveyed(message.number, std::move(message.payload));
   }

@@ -32,6 +32,7 @@
 #include "node/driver/partition_mover.h"
 #include "node/driver/remote_flushes.h"
 #include "node/driver/txn_post.h"
+#include "node/integrity/copy_watch.h"
 #include "node/replicas/shard_drivers.h"
 
 namespace torc::cluster {
@@ -148,6 +149,7 @@ class Consensus final : private BusHandler {
   ShardDrivers drivers_{&context_};
   std::unique_ptr<CopyChecks> checks_;
   std::unique_ptr<RemoteFlushes> flushes_;
+  CopyWatch copy_watch_{&context_, &compactor_, std::bind_front(&Consensus::ForwardTo, this)};
 
   // The state of turns.
   MonoUs log_tick_at_{INT64_MIN};

@@ -34,6 +34,7 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   if (const auto words = DecodeCopyWords(payload)) return checks_->Receive(from, *words);
   if (const auto word = DecodeTime(payload)) return clocks_.OnTime(from, *word);
   if (const auto flush = DecodeFlushWord(payload)) return flushes_->Receive(from, *flush);
+  if (const auto word = DecodeDigestWord(payload)) return copy_watch_.Receive(from, *word);
   if (IsScanNotice(payload)) {
     return context_.shared_state->former_leads.ScannedElsewhere(context_.clock->WallMs() / 1000);
   }

@@ -37,7 +37,8 @@ NodeCondition Consensus::PresentCondition(MonoUs now) const {
           .on_quorum_loss = context_.settings.cluster.on_quorum_loss,
           .has_former_peer =
               std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release),
-          .load = load_.summary()};
+          .load = load_.summary(),
+          .store_troubles = context_.shared_state->store_troubles};
 }
 
 void Consensus::LookAtHealth(GossipNow now) {

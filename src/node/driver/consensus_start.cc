@@ -139,6 +139,7 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   for (const SharedChange& text : metadata_.Begin(*heard)) follow(text);
   started_at_ = context_.started_at = context_.Mono();
   context_.node->SetCondition(PresentCondition(*started_at_));
+  copy_watch_.Look(*started_at_);
   TORC_RETURN_IF_ERROR(MakeGroupParts());
   PublishClusterMap();  // of a node alone, as far as it knows
   return Status::Ok();

@@ -90,7 +90,8 @@ void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   // The shard's answer would wait behind the long unit, and all later writes behind that.
   if (has_long_unit) limit += kLongUnitBytes;
   const bool is_due = checkpoint_.phase == Checkpointing::Phase::kNone &&
-                      now >= checkpoint_.retry_at && context_->log->log_bytes() >= limit &&
+                      now >= checkpoint_.retry_at &&
+                      (is_base_wanted_ || context_->log->log_bytes() >= limit) &&
                       context_->log->state() == WriteAheadLog::State::kWriting;
   if (!is_due) return;
   // A dropped copy exists only on the disk, so a new base would lose it.
@@ -98,11 +99,13 @@ void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   // The request would overtake the messages that a tracker holds back.
   if (!std::ranges::all_of(context_->trackers, &ProposalTracker::is_told_all)) return;
   // Installed snapshots are as good as a base, unless the same partitions came again and again.
-  if (context_->log->log_bytes() <
-      limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes()))
+  if (!is_base_wanted_ && context_->log->log_bytes() <
+                              limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes()))
     return;
   TakeBackUncommitted();
-  checkpoint_ = {.phase = Checkpointing::Phase::kAsked, .number = checkpoint_.number + 1};
+  checkpoint_ = {.phase = Checkpointing::Phase::kAsked,
+                 .number = checkpoint_.number + 1,
+                 .was_wanted = std::exchange(is_base_wanted_, false)};
   for (const ProposalTracker& tracker : context_->trackers) {
     checkpoint_.groups.push_back({tracker.whole_index(), tracker.leading(), tracker.term()});
   }
@@ -119,6 +122,7 @@ void LogCompactor::GiveUp(const std::string& why) {
   if (checkpoint_.phase >= Checkpointing::Phase::kMaking) context_->log->DropBase();
   checkpoint_.phase = Checkpointing::Phase::kNone;
   checkpoint_.retry_at = context_->Mono() + kRetryUs;
+  is_base_wanted_ |= checkpoint_.was_wanted;
 }
 
 // Describes where the base will end in each group, and the entries that the new log needs after it.
@@ -201,6 +205,8 @@ void LogCompactor::OnMade(const ToConsensus& message) {
   if (checkpoint_.phase != Checkpointing::Phase::kMaking || message.number != checkpoint_.number) {
     return;
   }
+  // One that has met a damaged key is wanted again when that copy has been mended.
+  checkpoint_.was_wanted &= message.payload.empty();
   if (!message.payload.empty()) return GiveUp(message.payload);
   checkpoint_.phase = Checkpointing::Phase::kMade;
   checkpoint_.bytes = message.term.value();

@@ -30,6 +30,9 @@ class LogCompactor {
   // Bytes of a whole partition go into the log.
   void NoteReceived(uint64_t bytes) { received_bytes_ += bytes; }
 
+  // The next base is due however short the log is.
+  void WantBase() { is_base_wanted_ = !IsDiskless(*context_->options); }
+
   // Asks the shards for a base if one is due, or adopts the one that is made.
   void Look(bool has_long_unit, MonoUs now);
   void OnBegan(const ToConsensus& message, size_t shard);
@@ -59,6 +62,7 @@ class LogCompactor {
     };
     Phase phase = Phase::kNone;
     uint64_t number = 0;
+    bool was_wanted = false;
     std::vector<Place> groups{};  // by partition: the last entry that the base has
     size_t shards_missing = 0;    // shards that have not confirmed the start yet
     bool is_void = false;
@@ -79,6 +83,7 @@ class LogCompactor {
 
   DriverContext* context_;
   Checkpointing checkpoint_;
+  bool is_base_wanted_ = false;
   uint64_t base_bytes_ = 0;
   uint64_t received_bytes_ = 0;   // of whole partitions, since the log's base
   uint64_t all_recorded_at_ = 0;  // the log's position when all groups last got a checkpoint record

@@ -73,7 +73,8 @@ StatusOr<RecoveredLog> LogRestorer::ReadLog(const LoadBase& load,
     if (base->checksum != 0 && base->checksum != folder.ChecksumOf(path)) {
       return Status::Corruption(path + " is not the file that the manifest names");
     }
-    TORC_RETURN_IF_ERROR(load(path));
+    const bool takes_rest = context_->options->recovers_unsafely && !HasOtherCopies();
+    TORC_RETURN_IF_ERROR(load(path, takes_rest ? DamagedKeys::kLeaveOut : DamagedKeys::kRefuse));
     base_bytes_ = base->size_bytes;
   }
   replay_began_at_ = context_->Mono();

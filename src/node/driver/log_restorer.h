@@ -16,7 +16,7 @@ namespace torc::cluster {
 class LogRestorer final : private RecoverySink {
  public:
   // Loads the log's base: the snapshot of all partitions that precedes its first entry.
-  using LoadBase = std::function<Status(const std::string& path)>;
+  using LoadBase = std::function<Status(const std::string& path, DamagedKeys damaged)>;
   using Restore = std::function<void(ToShard)>;
 
   LogRestorer(DriverContext* context, LogCompactor* compactor)

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/small_file.h"
+#include "node/integrity/compared_range.h"
 #include "resp/resp_text.h"
 #include "store/database.h"
 
@@ -28,6 +29,8 @@ void LostAndFound::Add(const SharedBytes& payload) {
   const std::optional<std::string_view> unit = parts_.Add(payload);
   UnitView view;
   if (!unit.has_value() || !view.Decode(*unit)) return;
+  const bool is_of_system = view.effects.size() == 1 && view.effects[0].db == kSystemDb;
+  if (is_of_system && RangeComparedBy(view.Args(view.effects[0])).has_value()) return;
   ++count_;
   if (path_.empty()) return;
   std::optional<DbIndex> selected;

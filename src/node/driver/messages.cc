@@ -20,6 +20,7 @@ constexpr uint8_t kHold = 19;
 constexpr char kLoadQuestion = 21;
 constexpr uint8_t kLoadDetail = 22;
 constexpr char kHoldQuestion = 23;
+constexpr uint8_t kDigestWord = 24;
 
 }  // namespace
 
@@ -166,6 +167,24 @@ std::optional<FlushWord> DecodeFlushWord(std::string_view bytes) {
   if (db != 0) word.db = DbIndex(static_cast<uint32_t>(db - 1));
   const bool fits = word.kind <= FlushWord::Kind::kRefused && db <= INT32_MAX;
   return reader.done() && fits ? std::optional(word) : std::nullopt;
+}
+
+std::string EncodeDigestWord(const DigestWord& word) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kDigestWord);
+  writer.U8(static_cast<uint8_t>(word.kind));
+  writer.U16(word.partition.value());
+  for (const uint64_t number : {word.birth, word.number, word.digest}) writer.U64(number);
+  return bytes;
+}
+
+std::optional<DigestWord> DecodeDigestWord(std::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.U8() != kDigestWord) return std::nullopt;
+  const DigestWord word{static_cast<DigestWord::Kind>(reader.U8()), PartitionId(reader.U16()),
+                        reader.U64(), reader.U64(), reader.U64()};
+  return reader.done() && word.kind <= DigestWord::Kind::kOdd ? std::optional(word) : std::nullopt;
 }
 
 std::string EncodeLoadQuestion() {

@@ -82,6 +82,19 @@ struct FlushWord {
 std::string EncodeFlushWord(const FlushWord& word);
 std::optional<FlushWord> DecodeFlushWord(std::string_view bytes);
 
+// A copy's digest for its leader, or the leader's word that the copy is the odd one (copy_watch.h).
+struct DigestWord {
+  enum class Kind : uint8_t { kDigest, kOdd };
+  Kind kind{};
+  PartitionId partition{};
+  uint64_t birth = 0;   // of the copy's replica
+  uint64_t number = 0;  // names the comparison
+  uint64_t digest = 0;
+  bool operator==(const DigestWord&) const = default;
+};
+std::string EncodeDigestWord(const DigestWord& word);
+std::optional<DigestWord> DecodeDigestWord(std::string_view bytes);
+
 // The leader of the topology group asks for a node's load (load_driver.h).
 std::string EncodeLoadQuestion();
 bool IsLoadQuestion(std::string_view bytes);

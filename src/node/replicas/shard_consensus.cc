@@ -26,7 +26,8 @@ bool IsOfReplication(const RaftMessage& message) {
 
 bool IsNote(const ToConsensus& message) {
   return message.kind == ToConsensus::Kind::kTxn || message.kind == ToConsensus::Kind::kPublish ||
-         message.kind == ToConsensus::Kind::kCheckCopy;
+         message.kind == ToConsensus::Kind::kCheckCopy ||
+         message.kind == ToConsensus::Kind::kDigest;
 }
 
 bool IsRoutineWrite(const Write& write) {

@@ -414,6 +414,7 @@ bool CallRouter::ReadCopy(Session& session, Argv argv) {
   copies.BeginTurn();
   copies.keyspace().expiry().SuspendExpiry(true);  // hide expired keys; the leader deletes them
   state_->Of(partition).applier->CatchUp(partition);
+  if (state_->parts.shared_state->copy_faults.Of(partition) != 0) return false;
   copies.Execute(session, argv);
   return true;
 }
@@ -477,6 +478,8 @@ ClusterFigures CallRouter::figures() const {
           .elections_won = shared_state.elections_won,
           .writes_given_up = shared_state.writes_given_up,
           .link_overflows = shared_state.link_overflows,
+          .keys_compared = shared_state.keys_compared,
+          .copies_damaged = shared_state.copy_faults.found_count(),
           .log_memory_bytes = shared_state.log_memory_bytes,
           .changes_memory_bytes = shared_state.changes.size_bytes(),
           .move = shared_state.move.Get(),

@@ -7,6 +7,8 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/user_data.h"
+#include "command/tier/readiness.h"
 #include "node/transfer/partition_state.h"
 #include "node/txn/call_keys.h"
 #include "node/txn/txn_store.h"
@@ -44,6 +46,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   group.handed_interests = std::string();
   copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
   if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
+  state_->parts.shared_state->copy_faults.Remove(partition, CopyFaults::kAll);
   state_->saver.GiveUp(partition);
   InvalidateCopy(partition);
 }
@@ -60,7 +63,10 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     Replay();
     state_->copies().OfferRequest(&block.emplace(assembly.block()));
   }
-  TORC_CHECK(view_.Decode(*unit), "an entry that is committed can be read");
+  if (!view_.Decode(*unit)) {
+    view_.effects.clear();
+    NoteFailed(partition, "it is malformed");
+  }
   for (const UnitEffect& effect : view_.effects) {
     const auto args = view_.Args(effect);
     // Earlier releases log FUNCTION within a transaction, although functions belong to no
@@ -68,6 +74,10 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
     if (EqualsIgnoreCase(args[0], "FUNCTION")) continue;
     const bool is_of_partition = IsOfWholePartition(args[0]);
     const bool is_record = effect.db == kSystemDb;
+    if (const auto range = is_record ? RangeComparedBy(args) : std::nullopt) {
+      Compare(partition, *range);
+      continue;
+    }
     if (!is_record && (effect.db != db_ || is_of_partition)) Replay();
     if (!is_record) db_ = effect.db;
     if (is_record && group.handed_interests.empty())
@@ -80,7 +90,8 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
       FlushCopies(partition, effect.db, args[0].size() == std::string_view("FLUSHALL").size());
       continue;
     }
-    RequestBatch& batch = is_record ? records_ : batch_;
+    auto& [batch, partitions] = is_record ? records_ : batch_;
+    partitions.push_back(partition);
     batch.commands.push_back(
         {static_cast<uint32_t>(batch.args.size()), static_cast<uint32_t>(args.size()), 0});
     batch.args.insert(batch.args.end(), args.begin(), args.end());
@@ -97,22 +108,50 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   assembly.Clear();
 }
 
+// A start leaves the comparisons in its log alone: they are long over.
+void CopyApplier::Compare(PartitionId partition, const ComparedRange& range) {
+  if (!state_->cluster_map.founded || range.seed_tag != SeedTagOf(state_->copies())) return;
+  Replay();
+  const std::optional<RangeDigest> own = DigestOfRange(state_->copies(), partition, range);
+  if (!own) return;
+  state_->parts.shared_state->keys_compared += own->key_count;
+  state_->outgoing.push_back(
+      {ToConsensus::Kind::kDigest, partition, Term(own->digest), range.number});
+}
+
+void CopyApplier::NoteFailed(PartitionId partition, std::string_view error) {
+  const CopyFaults::Bit fault =
+      error.starts_with(kUnreadableKeyError) ? CopyFaults::kMissedWrite : CopyFaults::kDiverged;
+  if (!state_->parts.shared_state->copy_faults.Add(partition, fault)) return;
+  Log(LogLevel::kWarning,
+      "Cluster: a write of partition %u cannot be applied to this node's copy, which is out of "
+      "service until it is rebuilt: %s",
+      unsigned{partition.value()}, ShownData(error.substr(0, error.find('\r'))).c_str());
+}
+
 // A part of a long unit cannot be read by itself: its keys are read on the spot.
-bool CopyApplier::AwaitsKeys(std::string_view payload) {
+bool CopyApplier::AwaitsKeys(PartitionId partition, std::string_view payload) {
   KeyspaceTier& tier = *state_->copies().tier();
   bool waits = tier.spiller().MustPause();
   if (tier.shared().cold_bytes() == 0 || !view_.Decode(payload)) return waits;
   for (const UnitEffect& effect : view_.effects) {
-    const Command* const command = CommandOf(*state_->parts.commands, view_.Args(effect));
+    const auto args = view_.Args(effect);
+    if (const auto range = effect.db == kSystemDb ? RangeComparedBy(args) : std::nullopt) {
+      waits |= tier.reads().AwaitsRows(range->db, partition,
+                                       {.position = range->first, .with_values = true});
+    }
+    const Command* const command = CommandOf(*state_->parts.commands, args);
     if (command == nullptr || effect.db == kSystemDb) continue;
-    for (const CallKey& key : KeysOfCall(*command, effect.db, view_.Args(effect)))
-      waits |= tier.reads().Want(key.db, state_->copies().Ref(key.text)) == ColdReads::Need::kWait;
+    for (const CallKey& key : KeysOfCall(*command, effect.db, args)) {
+      waits |= tier.reads().Want(key.db, state_->copies().Ref(key.text), FetchCause::kOther,
+                                 FetchPartOf(*command, args)) == ColdReads::Need::kWait;
+    }
   }
   return waits;
 }
 
 void CopyApplier::ApplyWhenRead(PartitionId partition, SharedBytes payload) {
-  if (!AwaitsKeys(payload) && waiting_counts_[partition.value()] == 0)
+  if (!AwaitsKeys(partition, payload) && waiting_counts_[partition.value()] == 0)
     return Apply(partition, std::move(payload));
   ++waiting_counts_[partition.value()];
   waiting_bytes_ += payload.size();
@@ -120,8 +159,9 @@ void CopyApplier::ApplyWhenRead(PartitionId partition, SharedBytes payload) {
 }
 
 void CopyApplier::Resume() {
-  for (; has_waiting() && !AwaitsKeys(waiting_.front().second); waiting_.pop_front()) {
+  for (; has_waiting(); waiting_.pop_front()) {
     auto& [partition, payload] = waiting_.front();
+    if (AwaitsKeys(partition, payload)) break;
     --waiting_counts_[partition.value()];
     waiting_bytes_ -= payload.size();
     Apply(partition, std::move(payload));
@@ -158,7 +198,8 @@ void CopyApplier::Replay() {
   batch_units_.clear();
 }
 
-void CopyApplier::Run(DbIndex db, RequestBatch* batch) {
+void CopyApplier::Run(DbIndex db, Batch* batched) {
+  RequestBatch* const batch = &batched->requests;
   if (batch->empty()) return;
   replay_session_.db = db;
   prepared_.clear();
@@ -169,14 +210,12 @@ void CopyApplier::Run(DbIndex db, RequestBatch* batch) {
   for (size_t i = 0; i < batch->commands.size(); ++i) {
     const size_t from = replies.size();
     state_->copy_shard->Replay(replay_session_, batch->Args(batch->commands[i]), prepared_[i]);
-    if (replies.size() > from && replies.data()[from] == '-') {
-      Log(LogLevel::kWarning, "A replicated command failed here: %.*s",
-          static_cast<int>(std::min<size_t>(replies.size() - from, 200)), replies.data() + from);
-      TORC_CHECK(false, "what the primary did can be done here");
-    }
+    if (replies.size() > from && replies.data()[from] == '-')
+      NoteFailed(batched->partitions[i], replies.view().substr(from + 1));
   }
   replies.Clear();
   batch->Clear();
+  batched->partitions.clear();
 }
 
 void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {

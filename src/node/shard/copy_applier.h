@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/integrity/compared_range.h"
 #include "node/shard/shard_state.h"
 #include "resp/request_batch.h"
 
@@ -38,10 +39,17 @@ class CopyApplier {
   void ReleaseSpareRoom();
 
  private:
-  bool has_batched() const { return !batch_.empty() || !records_.empty(); }
+  struct Batch {
+    RequestBatch requests;
+    std::vector<PartitionId> partitions;  // of each command
+  };
+  bool has_batched() const { return !batch_.requests.empty() || !records_.requests.empty(); }
   // Begins to read the unit's keys that are on disk.
-  bool AwaitsKeys(std::string_view payload);
-  void Run(DbIndex db, RequestBatch* batch);
+  bool AwaitsKeys(PartitionId partition, std::string_view payload);
+  void Run(DbIndex db, Batch* batched);
+  void Compare(PartitionId partition, const ComparedRange& range);
+  // An entry cannot be applied: the copy serves nobody until it is rebuilt.
+  void NoteFailed(PartitionId partition, std::string_view error);
   void FlushCopies(PartitionId partition, DbIndex db, bool all);
   // The whole copy was replaced: invalidates the keys that tracking clients have read from it.
   void InvalidateCopy(PartitionId partition);
@@ -50,8 +58,8 @@ class CopyApplier {
   Session replay_session_;
   UnitView view_;
   DbIndex db_;  // of batch_
-  RequestBatch batch_;
-  RequestBatch records_;  // effects in kSystemDb, whose order among the others does not matter
+  Batch batch_;
+  Batch records_;  // effects in kSystemDb, whose order among the others does not matter
   std::vector<SharedBytes> batch_units_;  // keep alive what the batches point into
   std::vector<PreparedCommand> prepared_;
   std::deque<std::pair<PartitionId, SharedBytes>> waiting_;

@@ -54,6 +54,8 @@ bool ShardGroups::WorkBetweenTurns() {
     warm_at_ = now + kWarmCopiesUs;
     TellReadKeys(&state_);
   }
+  comparer_.Work(now);
+  store_watch_.Look(now);
   const Eviction& eviction = state_.parts.shard->eviction();
   bool owes = shared_eviction_.Step(now);
   // Copies keep up the graphs of their vector sets, so that a failover need not build them.

@@ -65,7 +65,7 @@ std::optional<StatusOr<uint64_t>> ShardCheckpoint::TakeResult() {
 
 Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& services,
                       const std::function<Keyspace&(PartitionId)>& owner,
-                      const OpenColdArchive& open_archive) {
+                      const OpenColdArchive& open_archive, uint64_t* lost_count) {
   auto file = disk->Open(path, Disk::Mode::kRead);
   if (!file.ok()) return file.status();
   const auto size_bytes = (*file)->Size();
@@ -95,13 +95,15 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
                         .types = services.process->types,
                         .owner_of = owner,
                         .databases = DatabasesOfNode(*services.process->options),
-                        .note_progress = [&](uint64_t done, uint64_t total) {
-                          log.Note("Cluster: loading the checkpoint's cold keys",
-                                   {.unit = Progress::Unit::kKeys,
-                                    .done = done,
-                                    .total = total,
-                                    .elapsed_ms = (BootNow() - began_at) / 1000});
-                        }};
+                        .note_progress =
+                            [&](uint64_t done, uint64_t total) {
+                              log.Note("Cluster: loading the checkpoint's cold keys",
+                                       {.unit = Progress::Unit::kKeys,
+                                        .done = done,
+                                        .total = total,
+                                        .elapsed_ms = (BootNow() - began_at) / 1000});
+                            },
+                        .lost_count = lost_count};
   return ImportColdKeys(cold).WithContext(cold.path);
 }
 

@@ -55,8 +55,9 @@ class ShardCheckpoint {
 };
 
 // Loads a checkpoint into the keyspaces that own its partitions, which must be empty. Blocks.
+// `lost_count` is as in ColdImport.
 Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& services,
                       const std::function<Keyspace&(PartitionId)>& owner,
-                      const OpenColdArchive& open_archive);
+                      const OpenColdArchive& open_archive, uint64_t* lost_count);
 
 }  // namespace torc::cluster

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/prefetch.h"
 #include "command/cluster/sentinel_view.h"
 #include "command/stats/process_totals.h"
@@ -376,11 +377,18 @@ void ShardGroups::AdoptSeed(uint64_t seed) {
   state_.parts.shared_state->awaits_seed = false;
 }
 
-Status ShardGroups::LoadBase(const std::string& path) {
-  return LoadCheckpoint(
+Status ShardGroups::LoadBase(const std::string& path, DamagedKeys damaged) {
+  uint64_t lost_count = 0;
+  TORC_RETURN_IF_ERROR(LoadCheckpoint(
       state_.parts.disk, path, state_.copy_shard->services(),
       [this](PartitionId partition) -> Keyspace& { return state_.Of(partition).copies(); },
-      state_.parts.open_archive);
+      state_.parts.open_archive, damaged == DamagedKeys::kLeaveOut ? &lost_count : nullptr));
+  if (lost_count == 0) return Status::Ok();
+  Log(LogLevel::kWarning,
+      "Cluster: --unsafe-recover: %llu keys of the checkpoint cannot be read, and are LOST",
+      static_cast<unsigned long long>(lost_count));
+  state_.parts.shared_state->is_base_stale = true;
+  return Status::Ok();
 }
 
 void ShardGroups::Commit(PartitionId partition, UnitNumber number) {

@@ -23,6 +23,8 @@
 #include "command/reply_queue.h"
 #include "command/tracking.h"
 #include "engine/background_work.h"
+#include "node/integrity/copy_comparer.h"
+#include "node/integrity/store_watch.h"
 #include "node/memory/capacity_watch.h"
 #include "node/memory/shared_eviction.h"
 #include "node/shard/call_router.h"
@@ -92,7 +94,8 @@ class ShardGroups final : public BackgroundWork {
   ThreadMoves& thread_moves() { return thread_moves_; }
   // When the next turn is due, by ShardGroupsParts::now.
   MonoUs due() const {
-    return std::min({transactions_.due(), thread_moves_.due(), state_.available.due()});
+    return std::min(
+        {transactions_.due(), thread_moves_.due(), state_.available.due(), comparer_.due()});
   }
   LoadMeter& load() { return load_; }
   CommitWaits& waits() { return state_.waits; }
@@ -114,7 +117,7 @@ class ShardGroups final : public BackgroundWork {
   void EndRecovery();
   // Makes requests that arrive before the first cluster map wait for it.
   void AwaitClusterMap();
-  Status LoadBase(const std::string& path);
+  Status LoadBase(const std::string& path, DamagedKeys damaged);
   // Applies a change of users or functions that a client of another node has made.
   void FollowText(const SharedChange& change) {
     metadata_.FollowText(change, ShardMetadata::When::kAtStart);
@@ -172,6 +175,8 @@ class ShardGroups final : public BackgroundWork {
   CallRouter router_{&state_, &metadata_, &transactions_.coordinator()};
   UnitProposer proposer_{&state_};
   CopyApplier applier_{&state_};
+  CopyComparer comparer_{&state_, &proposer_};
+  StoreWatch store_watch_{&state_};
   LoadMeter load_{&state_};
   ThreadMoves thread_moves_{this};
   ShardCheckpoint checkpoint_;

@@ -52,6 +52,9 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.committed = group.proposed;  // units left uncommitted in an earlier term were discarded
   group.units.Clear();
   state_.paused.Resume(partition);
+  // The replica has not heard of the fault in time, and is about to step down.
+  if ((state_.parts.shared_state->copy_faults.Of(partition) & ~CopyFaults::kUnreadable) != 0)
+    state_.paused.Pause(partition, EndOfPause(state_, kPauseUs));
   transactions_.Lead(partition);
 }
 

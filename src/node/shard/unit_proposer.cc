@@ -123,6 +123,17 @@ void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
   parts_.front().encoder.Clear();
 }
 
+void UnitProposer::ProposeWithoutChange(PartitionId partition,
+                                        std::span<const std::string> effect) {
+  UnitEncoder unit;
+  unit.Add(kSystemDb, std::vector<std::string_view>(effect.begin(), effect.end()));
+  LocalGroup& group = state_->GroupOf(partition);
+  group.proposed = ++state_->last_number;
+  state_->outgoing.push_back(
+      {ToConsensus::Kind::kPropose, partition, group.term, group.proposed, unit.bytes()});
+  group.tail.Add(group.proposed, {}, 0, 0);
+}
+
 void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
                            std::vector<UndoImage> images) {
   ShardState& shard = state_->Of(partition);

@@ -18,6 +18,9 @@ class UnitProposer final : public EffectSink {
 
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override;
+  // Between units: one with an effect in kSystemDb that changes nothing, for a partition that this shard
+  // leads.
+  void ProposeWithoutChange(PartitionId partition, std::span<const std::string> effect);
 
  private:
   struct UnitPart {

@@ -139,7 +139,7 @@ ConsensusParts DriverProcess::PartsOfConsensus() {
 Status DriverProcess::Start() {
   ShardGroups& first = *sides_[0].groups;
   TORC_RETURN_IF_ERROR(
-      consensus_->Recover([&first](const std::string& path) { return first.LoadBase(path); },
+      consensus_->Recover(std::bind_front(&ShardGroups::LoadBase, &first),
                           [&first](ToShard message) { first.Recover(std::move(message)); }));
   first.EndRecovery();
   if (tier_ != nullptr) tier_->tier().kept().reset();
@@ -164,6 +164,8 @@ DriverProcess::~DriverProcess() {
   world_->forwarded_count += shared_state_.commands_forwarded;
   world_->hot_key_hits += shared_state_.hot_key_hits;
   world_->thread_moves += shared_state_.thread_moves;
+  if (shared_state_.copy_faults.found_count() > 0)
+    world_->Violate("a copy has failed to apply an entry, or differs from the others");
   if (pool_ != nullptr) sides_[0].shard->SetExclusive(true);
   consensus_.reset();
   for (ShardSide& side : sides_) side.groups.reset();

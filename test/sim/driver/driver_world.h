@@ -56,7 +56,9 @@ struct DriverMachine {
 
 class DriverWorld {
  public:
-  explicit DriverWorld(uint64_t seed) : rng(seed) {}
+  explicit DriverWorld(uint64_t seed) : rng(seed) {
+    options.live.compare_interval_s = seed % 13 == 0 ? 1 : 0;
+  }
 
   SimTime now() const { return now_; }
   void After(int64_t in_us, std::function<void()> event) {

@@ -1,0 +1,47 @@
+#pragma once
+
+// CopyComparer: anti-entropy for strong keys. The shard walks over the partitions that it leads, about
+// once in cluster-compare-interval. For each stretch of keys it takes a digest and proposes a
+// ComparedRange, so that all copies take theirs at the same index of the log; integrity/copy_watch.h
+// compares them.
+
+#include <cstdint>
+#include <optional>
+
+#include "node/integrity/compared_range.h"
+#include "node/shard/shard_state.h"
+#include "node/shard/unit_proposer.h"
+
+namespace torc::cluster {
+
+class CopyComparer {
+ public:
+  // Both must outlive it.
+  CopyComparer(ShardState* state, UnitProposer* proposer) : state_(state), proposer_(proposer) {}
+
+  // Between turns. Takes about half a millisecond when a stretch is due.
+  void Work(MonoUs now);
+  MonoUs due() const;
+
+ private:
+  int64_t interval_us() const { return state_->parts.live->compare_interval_s * 1'000'000; }
+  // Moves on to the next place that is to be compared. False at the end of a pass.
+  bool FindPlace();
+  // Nothing while its first rows are being read.
+  std::optional<ComparedRange> NextRange();
+  // Returns for how long the shard should rest.
+  int64_t Compare(ComparedRange range);
+
+  ShardState* state_;
+  UnitProposer* proposer_;
+  // Where the pass goes on.
+  size_t partition_ = 0;
+  DbIndex db_{};
+  uint64_t position_ = 0;
+  uint64_t pass_count_ = 0;
+  bool is_in_pass_ = false;
+  std::optional<MonoUs> pass_began_at_;
+  MonoUs step_at_{INT64_MIN};
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,42 @@
+#include "node/integrity/store_watch.h"
+
+#include <utility>
+
+#include "cluster/health/node_report.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc::cluster {
+
+void StoreWatch::Look(MonoUs now) {
+  constexpr int64_t kStoreLookUs = 200'000;
+  if (now < look_at_) return;
+  look_at_ = now + kStoreLookUs;
+  const KeyspaceTier* const tier = state_->parts.shard->keyspace().tier();
+  if (tier != nullptr) LookAtPartitions(*tier);
+  if (state_->parts.shard->index() == 0) LookAtProcess(tier);
+}
+
+void StoreWatch::LookAtPartitions(const KeyspaceTier& tier) {
+  if (!std::exchange(has_damaged_rows_, false) && tier.shared().damaged().count() == 0) return;
+  CopyFaults& faults = state_->parts.shared_state->copy_faults;
+  for (size_t i = 0; i < state_->groups.size(); ++i) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    if (&state_->Of(partition) != state_) continue;
+    if (tier.HasDamagedRows(partition) || state_->copies().tier()->HasDamagedRows(partition)) {
+      has_damaged_rows_ = true;
+      faults.Add(partition, CopyFaults::kUnreadable);
+    } else {
+      faults.Remove(partition, CopyFaults::kUnreadable);
+    }
+  }
+}
+
+void StoreWatch::LookAtProcess(const KeyspaceTier* tier) {
+  const ColdStoreStats store = tier == nullptr ? ColdStoreStats() : tier->shared().store().stats();
+  SharedNodeState& shared = *state_->parts.shared_state;
+  // The checkpoint has links to the tier's files.
+  if (store.is_damaged && !std::exchange(has_damaged_files_, true)) shared.is_base_stale = true;
+  shared.store_troubles = store.is_failing ? kTierTakesNoKeys : 0;
+}
+
+}  // namespace torc::cluster
