@@ -22,6 +22,7 @@ constexpr const char* kHelp =
     "       torc-server --check-log PATH [--records] [--until UNIX-SECONDS]   describe a log\n"
     "       torc-server --repair-log PATH [--until UNIX-SECONDS] [--yes]      cut what is torn\n"
     "       torc-server --encrypt|--decrypt PATH... --encryption-key-file FILE   convert data\n"
+    "       torc-server --split-snapshot FILE BYTES   print it in pieces, for torc-admin\n"
     "       torc-server -v or --version\n"
     "       torc-server -h or --help\n"
     "\n"

@@ -232,6 +232,7 @@ void RdbLoader::ReserveTables() {
   const uint64_t room = reader_->remaining() / kRecordBytes;
   const uint64_t keys = std::min(reader_->Length(), room - std::min(room, keys_reserved_));
   reader_->Length();
+  if (options_.visit_key) return;
   keys_reserved_ += keys;
   const int partition_count = first_shard_->options().partition_count;
   const uint64_t each = keys / static_cast<uint64_t>(partition_count);
@@ -387,7 +388,8 @@ void RdbLoader::ReadRecord(uint8_t byte) {
     ++(expired && !options_.keep_expired ? stats_.keys_expired : stats_.keys_loaded);
     if (pending_.size() == kPendingKeys) InsertPending(kBatchKeys);
     // So many large values might not fit into memory.
-    if (pending_.size() > 1 && first_shard_->tier() != nullptr) InsertPending(1);
+    if (pending_.size() > 1 && (first_shard_->tier() != nullptr || options_.visit_key))
+      InsertPending(1);
   }
   idle_s_ = -1;
   frequency_ = -1;
@@ -403,6 +405,12 @@ void RdbLoader::InsertPending(size_t count) {
   size_t at = 0;
   for (; at < count; ++at) {
     const Pending& pending = pending_[at];
+    if (options_.visit_key) [[unlikely]] {
+      options_.visit_key(pending.db, *pending.entry);
+      if (pending.entry->boxed()) first_shard_->ops(*pending.entry).free_value(pending.entry);
+      Entry::Delete(pending.entry);
+      continue;
+    }
     Keyspace& owner = owner_of_(pending.key.partition);
     const Keyspace::Found found = owner.Peek(pending.db, pending.key);
     if (found && options_.replace) {

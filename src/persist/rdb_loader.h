@@ -60,6 +60,8 @@ class RdbLoader {
     // Null: such a file is an error.
     std::string* cold_archive = nullptr;
     bool takes_kept_tier = true;  // false on any thread but the shards'
+    // If set, no key is inserted: it is shown each, complete and in the file's order.
+    std::function<void(DbIndex, const Entry&)> visit_key = {};
   };
   // Where keys go: the shard that owns a partition.
   using OwnerOf = std::function<Keyspace&(PartitionId)>;

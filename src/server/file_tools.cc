@@ -12,6 +12,7 @@
 #include "lsm/lsm_archive.h"
 #include "persist/aof_directory.h"
 #include "persist/rdb_format.h"
+#include "server/split_tool.h"
 #include "wal/log_folder.h"
 #include "wal/node_folder.h"
 
@@ -117,6 +118,8 @@ Status ConvertPaths(EncryptedDisk* disk, std::span<const std::string> paths,
 }  // namespace
 
 std::optional<int> RunFileTool(std::vector<std::string> arguments) {
+  if (!arguments.empty() && arguments[0] == "--split-snapshot")
+    return ExitCode(SplitSnapshot(std::span(arguments).subspan(1)));
   const bool encrypts = !arguments.empty() && arguments[0] == "--encrypt";
   const bool converts = encrypts || (!arguments.empty() && arguments[0] == "--decrypt");
   if (!converts && !ParseLogToolRequest(arguments)) return std::nullopt;

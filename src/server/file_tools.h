@@ -1,7 +1,7 @@
 #pragma once
 
-// What torc-server does with files instead of serving: --check-log, --repair-log, --encrypt and
-// --decrypt.
+// What torc-server does with files instead of serving: --check-log, --repair-log, --encrypt,
+// --decrypt and --split-snapshot.
 
 #include <optional>
 #include <string>
