@@ -5,6 +5,7 @@ import re
 import select
 import socket
 import ssl
+import time
 from dataclasses import dataclass
 from typing import Any, Iterable, Iterator, NamedTuple
 
@@ -12,8 +13,11 @@ CONNECT_S = 5
 TIMEOUT_S = 60  # for an answer
 RECEIVE_BYTES = 1 << 18
 SCAN_KEYS = 1000
+KEYSPACE_S = 5  # for so long a standalone port may not know its keys
+KEYSPACE_POLL_S = 0.05
 
 Reply = Any  # bytes, str, int, None, a list of replies, a dict of them, or a ReplyError
+Counts = dict[int, tuple[int, int]]
 
 
 class ReplyError(Exception):
@@ -59,7 +63,7 @@ class Link:
     """One connection. An OSError means that it has ended."""
 
     def __init__(self, address: Address, login: Login = Login(), timeout_s: float = TIMEOUT_S) -> None:
-        self.address = address
+        self.address, self.login = address, login
         if address.host.startswith("/"):
             self.socket = socket.socket(socket.AF_UNIX)
             self.socket.connect(address.host)
@@ -177,9 +181,31 @@ class Link:
         self.at = 0
 
 
+def info_of(link: Link, *sections: str) -> dict[str, str]:
+    lines = link.ask("INFO", *sections).decode(errors="replace").splitlines()
+    return dict(line.split(":", 1) for line in lines if ":" in line)
+
+
+def count_keys(link: Link) -> Counts:
+    """By database: all keys, and those without a deadline. Others may be due, and still be there."""
+    end = time.monotonic() + KEYSPACE_S
+    while b"keyspace_unknown:" in (told := link.ask("INFO", "keyspace")):
+        if time.monotonic() > end:
+            raise ConnectionError(f"{link.address} has keys without a leader: see CLUSTER HEALTH")
+        time.sleep(KEYSPACE_POLL_S)
+    lines = re.findall(rb"^db(\d+):keys=(\d+),expires=(\d+)", told, re.M)
+    return {int(db): (int(keys), int(keys) - int(expires)) for db, keys, expires in lines}
+
+
 def databases_of(link: Link) -> set[int]:
     """Those with keys."""
-    return {int(db) for db in re.findall(rb"^db(\d+):", link.ask("INFO", "keyspace"), re.M)}
+    return set(count_keys(link))
+
+
+def has_available_keys(link: Link) -> bool:
+    """Whether it is a node of a Torc cluster with a rule for such keys. Earlier releases do not list the rules here."""
+    info = info_of(link)
+    return "available_items" in info and (info.get("available_prefixes"), info.get("available_databases")) != ("", "")
 
 
 def scan(link: Link, db: int, command: tuple[str, ...] = ("SCAN",)) -> Iterator[list[bytes]]:
