@@ -69,7 +69,7 @@ def fill(source: Target, keys: int) -> None:
 def write_on(known: list[Address], keys: int, writes_per_s: int, count: "Synchronized[int]",
              last: "Synchronized[float]") -> None:
     """Until it is ended."""
-    source = Target(known, Login())
+    source = Target(Place(known, Login()))
     due = time.monotonic()
     while True:
         batch = [write_to(random.randrange(keys), random.randrange(MEMBERS)) for _ in range(int(writes_per_s * BATCH_S))]
@@ -86,7 +86,7 @@ def count_different(source: Place, target: Place) -> int:
     ours, theirs = (sum(Link(address).ask("DBSIZE") for address in place.find().addresses) for place in (source, target))
     wrong = abs(ours - theirs)
     for address in source.find().addresses:
-        copier = Copier(Link(address), Target(target.known, Login()))
+        copier = Copier(Link(address), Target(target))
         for keys in scan(Link(address), 0):
             wrong += len(different(copier, 0, keys))
     return wrong
@@ -109,7 +109,7 @@ def main() -> None:
         source.start()
         target.start()
         target.wait_ok()
-        fill(Target(known, Login()), options.keys)
+        fill(Target(Place(known, Login())), options.keys)
         writer.start()
         begun = time.monotonic()
         subprocess.run([os.path.join(HERE, "..", "import"), str(known[0]), f"127.0.0.1:{target.nodes[0].port}", "--cut-over",

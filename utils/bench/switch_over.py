@@ -60,7 +60,7 @@ def main() -> None:
     try:
         for node in nodes:
             node.start()
-        import_live.fill(Target(addresses(first), Login()), options.keys)
+        import_live.fill(Target(Place(addresses(first), Login())), options.keys)
         print("there:", switch(first, ours, options), flush=True)
         first.kill()
         print("back:", switch(ours, last, options))

@@ -2,17 +2,19 @@
 from __future__ import annotations
 
 from contextlib import closing, contextmanager, suppress
-from typing import Any, Iterator, NamedTuple, Sequence
+from typing import Iterator, NamedTuple, Sequence
 
 from backup.one_moment import refuse_if_moved
 from backup.rdb_stream import BadBackup
+from copying.available import Rules, Siblings, Words, ask, read_siblings
 from copying.compare import DEADLINE, QUESTIONS, pairs
-from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
+from copying.link import SCAN_KEYS, Address, Link, Login, Reply, ReplyError, databases_of, scan
 from copying.primaries import Place
 from copying.target import Refusal, Target
 from operating.node import Node, polls
 
 MEMBERS_AT_ONCE = 500
+MEMBER_BYTES_MAX = 512 << 10
 READ_TRIES = 3
 HINTS_PATIENCE_S = 10
 # In each database of a backup: a hash with the concurrent values of strings, in hexadecimal, that of GET first.
@@ -20,26 +22,12 @@ SIBLINGS = b"\0torc-backup:siblings"
 # By type: how a value is written.
 WRITES = {"string": "SET", "set": "SADD", "hash": "HSET", "zset": "ZADD"}
 
-Words = tuple[Any, ...]  # a command whose second word is its key
-Rules = dict[int, tuple[bytes, ...]]  # prefixes, by database
-Siblings = dict[tuple[int, bytes], list[bytes]]  # by database and key
-
 
 class Value(NamedTuple):
     kind: str
     members: list[tuple[bytes | float, ...]]  # the words that write each; a string is one
     deadline_ms: int = -1
     field_deadlines_ms: tuple[tuple[bytes, int], ...] = ()
-
-
-def rules_of(place: Place) -> Rules:
-    with closing(Link(place.find().told_by, place.login)) as link:
-        if b"\navailable_items:" not in link.ask("INFO"):
-            return {}
-        rules: Rules = {}
-        for _, db, _, prefix, *_ in link.ask("CLUSTER", "POLICY"):
-            rules[db] = (*rules.get(db, ()), prefix)
-        return rules
 
 
 @contextmanager
@@ -86,15 +74,6 @@ def scan_available(place: Place, rules: Rules) -> Iterator[tuple[int, list[bytes
             for db in rules:
                 for keys in scan(link, db, ("CLUSTER", "SCANAVAILABLE")):
                     yield from ((db, keys[at:at + SCAN_KEYS]) for at in range(0, len(keys), SCAN_KEYS))
-
-
-def ask(server: Target, db: int, commands: Sequence[Words]) -> list[Reply]:
-    """The only error among the replies is WRONGTYPE."""
-    replies = server.read(db, [(words[1], pack(*words)) for words in commands])
-    for words, reply in zip(commands, replies):
-        if isinstance(reply, ReplyError) and not str(reply).startswith("WRONGTYPE"):
-            raise Refusal(f"{words[0]} of the available key {words[1]!r} is refused: {reply}")
-    return replies
 
 
 def members_of(kind: str, reply: Reply) -> list[tuple[bytes | float, ...]]:
@@ -145,17 +124,15 @@ def write_values(server: Target, db: int, values: dict[bytes, Value]) -> None:
 
 def gather(source: Place, rules: Rules, scratch: Address) -> None:
     """All of them into an empty server."""
-    with closing(Target(source.known, source.login)) as cluster, closing(Target([scratch], Login())) as into:
+    with closing(Target(source)) as cluster, closing(Target(Place([scratch], Login()))) as into:
         for db, keys in scan_available(source, rules):
             keys = [key for key, has in zip(keys, ask(into, db, [("EXISTS", key) for key in keys])) if not has]
             # The node that is read gets what the others have.
             ask(cluster, db, [("QUORUM", key, "R", "strong", "EXISTS", key) for key in keys])
             values = read_values(cluster, db, keys)
             write_values(into, db, values)
-            strings = [key for key, value in values.items() if value.kind == "string"]
-            ask(into, db, [("HSET", SIBLINGS, key, " ".join(value.hex() for value in reply[1]))
-                           for key, reply in zip(strings, ask(cluster, db, [("GETVERSIONS", key) for key in strings]))
-                           if not isinstance(reply, ReplyError) and len(reply[1]) > 1])
+            siblings = read_siblings(cluster, [(db, key) for key, value in values.items() if value.kind == "string"])
+            ask(into, db, [("HSET", SIBLINGS, key, " ".join(value.hex() for value in found)) for (_, key), found in siblings.items()])
 
 
 def take_siblings(scratch: Address) -> Siblings:
@@ -170,27 +147,27 @@ def take_siblings(scratch: Address) -> Siblings:
     return siblings
 
 
-def write_siblings(cluster: Target, db: int, siblings: dict[bytes, list[bytes]]) -> None:
-    """Values that are written with one context stay side by side, and the last one wins."""
-    replies = ask(cluster, db, [("GETVERSIONS", key) for key in siblings])
-    ask(cluster, db, [("SETVERSION", key, context, value, *(("PXAT", deadline_ms) if deadline_ms > 0 else ()))
-                      for (key, values), (context, _), deadline_ms
-                      in zip(siblings.items(), replies, ask(cluster, db, [("PEXPIRETIME", key) for key in siblings]))
-                      if deadline_ms != -2 for value in reversed(values)])
+def refuse_unfit(scratch: Address, db: int, keys: Sequence[bytes]) -> None:
+    """Of a server that has loaded a backup: keys that would be available ones, and cannot be."""
+    if not keys:
+        return
+    with closing(Target(Place([scratch], Login()))) as server:
+        for key, value in read_values(server, db, keys).items():
+            if any(isinstance(word, bytes) and len(word) > MEMBER_BYTES_MAX for words in value.members for word in words):
+                raise Refusal(f"{key!r} would be an available key, and has a string, field or member of more than 512 KB")
 
 
 def delete_all(place: Place, rules: Rules) -> None:
-    with closing(Target(place.known, place.login)) as cluster:
+    with closing(Target(place)) as cluster:
         for db, keys in scan_available(place, rules):
             ask(cluster, db, [words for key in keys for words in (("QUORUM", key, "R", "strong", "EXISTS", key), ("DEL", key))])
 
 
-def move_into(scratch: Address, target: Place, rules: Rules, siblings: Siblings) -> int:
-    """Takes out of a server what is available at the target, writes it there and compares it. Returns how many keys.
-    What it has written leaves `siblings`."""
+def move_into(scratch: Address, target: Place, rules: Rules) -> int:
+    """Takes out of a server what is available at the target, writes it there and compares it. Returns how many keys."""
     count = 0
-    with closing(Link(scratch)) as link, closing(Target([scratch], Login())) as source, \
-            closing(Target(target.known, target.login)) as cluster:
+    with closing(Link(scratch)) as link, closing(Target(Place([scratch], Login()))) as source, \
+            closing(Target(target)) as cluster:
         for db in sorted(databases_of(link) & set(rules)):
             for keys in scan(link, db):
                 values = read_values(source, db, [key for key in keys if key.startswith(rules[db])])
@@ -201,7 +178,6 @@ def move_into(scratch: Address, target: Place, rules: Rules, siblings: Siblings)
                     wrong = [key for key in wrong if ours.get(key) != theirs.get(key)]
                 if wrong:
                     raise Refusal(f"the available key {wrong[0]!r} is not what it was")
-                write_siblings(cluster, db, {key: siblings.pop((db, key)) for key in values if (db, key) in siblings})
                 ask(source, db, [("DEL", key) for key in values])
                 count += len(values)
     return count

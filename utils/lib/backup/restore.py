@@ -1,82 +1,142 @@
-"""Copies what a server has into another one, or into a cluster, while nobody writes to either."""
+"""Writes a backup into a server or a cluster that nobody else writes to. It is read twice: first to check it and the target, then
+to copy and compare it, piece by piece."""
 from __future__ import annotations
 
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Callable
 
 from backup import available_keys
-from copying.follower import Follower
-from copying.link import Address, Link, Login, ReplyError
-from copying.migration import copy_functions, count_all, count_keys
-from copying.primaries import Place, find_primaries
-from copying.target import Refusal, Target
+from backup.pieces import Pieces
+from backup.survey import Contents, Trial, survey
+from copying.available import Rules, describe_strong, rules_of, write_siblings
+from copying.compare import different
+from copying.copier import Copier
+from copying.definitions import copy_definitions, find_unfit, restore_functions
+from copying.link import Address, Link, ReplyError, databases_of, info_of, scan
+from copying.migration import count_all
+from copying.ports import nodes_of, with_all_keys, with_database
+from copying.primaries import FAILOVER_S, Place
+from copying.target import RETRY_S, Refusal, Target
+from operating.node import polls
 
-SLICE_S = 0.5
-WORDS_APART_S = 10
 
+class Restore:
+    """`replace`: the target may be emptied. `say` is told what an operator should know."""
 
-def make_room(target: Place, replace: bool) -> None:
-    """The target has to be empty, unless it may be emptied."""
-    rules = available_keys.rules_of(target)
-    if replace:
-        available_keys.delete_all(target, rules)
-    elif next(available_keys.scan_available(target, rules), None):
-        raise Refusal("the target has available keys already; --replace deletes them first")
-    held = sum(keys for keys, _ in count_all(target).values())
-    if held and not replace:
-        raise Refusal(f"the target has {held:,} keys already; --replace deletes them first")
-    for address in target.find().addresses:
-        if held:
-            with closing(Link(address, target.login)) as link:
+    def __init__(self, target: Place, replace: bool, say: Callable[[str], None]) -> None:
+        self.replace, self.say = replace, say
+        self.rules: Rules = rules_of(target)
+        self.nodes = nodes_of(target) if self.rules else target  # where available keys are listed
+        self.place = with_all_keys(target)  # where strong keys go
+        self.keys_restored = 0
+        self._refuse_unless_empty()
+
+    def run(self, pieces: Pieces) -> int:
+        """Returns how many keys were copied; every one is compared."""
+        contents = self._check(pieces)
+        for functions in contents.functions:  # the one step that may yet be refused, as a whole
+            restore_functions(self.place, functions)
+        self._empty()
+        evicted = self._count_evicted()
+        for name in copy_definitions(contents.definitions, self.place, {}, self.replace):
+            self.say(f"the target has {name} already, and keeps its own")
+        with closing(pieces.servers()) as servers, closing(Target(self.place)) as target:
+            for server in servers:
+                available_keys.take_siblings(server)
+                if self.rules:
+                    self.keys_restored += available_keys.move_into(server, self.nodes, self.rules)
+                self._copy(server, target, lambda trouble: pieces.show(
+                    f"restored {self.keys_restored:,} of {contents.keys:,} keys{trouble}"))
+            if strong := write_siblings(target, contents.siblings):
+                self.say(describe_strong(strong))
+        # In a cluster a flush drops indexes some time after its reply.
+        copy_definitions(contents.definitions, self.place, {}, replace=False)
+        if lost := sum(max(0, count - evicted.get(address, count)) for address, count in self._count_evicted().items()):
+            raise Refusal(f"the target has evicted {lost:,} keys meanwhile: it has too little memory for this backup")
+        return self.keys_restored
+
+    def _check(self, pieces: Pieces) -> Contents:
+        trial = Trial(self.place, self.rules)
+        contents = survey(pieces, trial.offer)
+        self.place = with_database(with_all_keys(trial.place), max((name.db for name in contents.definitions), default=0))
+        for name, why in find_unfit(contents.definitions, self.place).items():
+            raise Refusal(f"the target does not take {name}: {why}")
+        room = _room_of(self.nodes)
+        if room is not None and trial.least_bytes > room:
+            raise Refusal(f"the keys take at least {trial.least_bytes:,} bytes, "
+                          f"and the target's maxmemory and maxdisk allow {room:,}")
+        self._refuse_unless_empty()
+        return contents
+
+    def _count_held(self) -> int:
+        return sum(keys for keys, _ in count_all(self.place).values())
+
+    def _refuse_unless_empty(self) -> None:
+        if self.replace:
+            return
+        if next(available_keys.scan_available(self.nodes, self.rules), None):
+            raise Refusal("the target has available keys already; --replace deletes them first")
+        if held := self._count_held():
+            raise Refusal(f"the target has {held:,} keys already; --replace deletes them first")
+
+    def _empty(self) -> None:
+        if not self.replace:
+            return
+        for address in self.place.find().addresses if self._count_held() else []:
+            with closing(Link(address, self.place.login)) as link:
                 link.ask("FLUSHALL")
+        available_keys.delete_all(self.nodes, self.rules)
+
+    def _count_evicted(self) -> dict[Address, int]:
+        counts = {}
+        for address in self.place.find().addresses:
+            with suppress(OSError), closing(Link(address, self.place.login)) as link:
+                counts[address] = int(info_of(link, "stats").get("evicted_keys", 0))
+        return counts
+
+    def _copy(self, server: Address, target: Target, show: Callable[[str], None]) -> None:
+        with closing(Link(server)) as link:
+            copier = Copier(link, target)
+            for db in sorted(databases_of(link)):
+                batches = list(scan(link, db))
+                for keys in batches:
+                    copier.turn(db, keys)
+                copier.flush()
+                while copier.again:
+                    show(f", {target.trouble}")
+                    time.sleep(RETRY_S)
+                    keys, copier.again = list(copier.again), set()
+                    copier.turn(db, keys)
+                    copier.flush()
+                for (_, key), why in target.refused.items():
+                    raise Refusal(f"the target does not take the key {key!r} of database {db}: {why}")
+                for keys in batches:
+                    _compare(copier, db, keys)
+                    self.keys_restored += len(keys)
+        show("")
 
 
-def copy_indexes(source: Link, target: Place) -> None:
-    """Their definitions; a cluster's nodes share them. An index of the same name stays."""
+def _compare(copier: Copier, db: int, keys: list[bytes]) -> None:
+    """A key may expire between two looks, or be without a leader."""
+    for _ in polls(FAILOVER_S):
+        if not (keys := list(different(copier, db, keys))):
+            return
+    raise Refusal(f"{len(keys):,} keys of database {db} are not what they were, {min(keys)!r} for one")
+
+
+def _room_of(place: Place) -> int | None:
+    """The most bytes that a Torc can hold; None: no limit is known."""
     try:
-        commands = source.ask("FT._DUMP")
-    except ReplyError:  # a server without indexes
-        return
-    for db, *words in commands:
-        with closing(Link(target.find().addresses[0], target.login)) as link:
-            if db:
-                link.ask("SELECT", db)
-            if words[0] != b"FT.CREATE" or words[1] not in link.ask("FT._LIST"):
-                link.ask(*words)
-
-
-def copy_into(source: Address, target: Place, say: Callable[[str], None]) -> int:
-    """How many keys were copied; every one is compared. `say` is told from time to time how far it is."""
-    rules = available_keys.rules_of(target)
-    siblings = available_keys.take_siblings(source)
-    moved = available_keys.move_into(source, target, rules, siblings) if rules else 0
-    if strong := sum(not key.startswith(rules.get(db, ())) for db, key in siblings):
-        say(f"{strong:,} keys with concurrent values are not available keys at the target: each gets the value that GET returned")
-    follower = Follower(source, Login(), find_primaries([source], Login()), Target(target.known, target.login))
-    copy_functions(follower, target)
-    copy_indexes(follower.link, target)
-    total = sum(keys for keys, _ in count_keys(follower.link).values())
-    next_word = time.monotonic() + WORDS_APART_S
-
-    def work(done: Callable[[], str]) -> None:
-        nonlocal next_word
-        follower.work(time.monotonic() + SLICE_S)
-        if time.monotonic() > next_word:
-            next_word = time.monotonic() + WORDS_APART_S
-            trouble = f", {follower.target.trouble}" if follower.copier.again else ""
-            say(f"{done()} of {total:,} keys{trouble}")
-
-    follower.copy_all(sweep=False)
-    while follower.jobs or follower.behind:
-        work(lambda: f"copied {follower.keys_scanned:,}")
-    refused = follower.target.refused
-    if refused:
-        raise Refusal(f"the target does not take {len(refused):,} keys, {follower.describe_refused()}")
-    follower.compare_all()
-    while follower.jobs:
-        work(lambda: f"compared {follower.checker.keys_compared:,}")
-    if wrong := follower.find_wrong():
-        raise Refusal(f"{len(wrong):,} keys are not what they were, {min(wrong)!r} for one")
-    follower.close()
-    return moved + follower.keys_scanned
+        primaries = nodes_of(place).find()
+        with closing(Link(primaries.told_by, place.login)) as link:
+            info = info_of(link)
+            cluster = dict(line.split(b":", 1) for line in link.ask("CLUSTER", "INFO").split()) if primaries.is_cluster else {}
+    except (Refusal, ReplyError):  # a port or a right is lacking
+        return None
+    memory, disk = int(info.get("maxmemory", 0)), int(info.get("tier_limit_bytes", 0))
+    if "torc_version" not in info or memory == 0:
+        return None
+    if not cluster:
+        return memory + disk
+    return int(cluster.get(b"cluster_data_max_bytes", 0)) + disk * int(cluster[b"cluster_known_nodes"]) or None

@@ -11,8 +11,9 @@ from backup.rdb_stream import BadBackup
 from copying.link import Address, Link, ReplyError
 
 ROOT = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "..")
-POLL_S = 0.02
-DATABASES = 1024
+POLL_S = 0.005
+DATABASES = 10_000  # the most that a cluster can have
+DAMAGED = "the backup is damaged or cut off, or of a newer version"
 
 
 def find_server(wanted: str | None) -> str:
@@ -21,6 +22,11 @@ def find_server(wanted: str | None) -> str:
         if candidate is not None and (path := shutil.which(candidate)):
             return os.path.abspath(path)
     raise BadBackup("this takes a torc-server of its own, and there is none here; --server tells where")
+
+
+def omissions_in(log: list[str]) -> list[str]:
+    """What a server has not loaded, in its words."""
+    return [line.split(" # ")[-1] for line in log if "is left out" in line]
 
 
 class ScratchServer:
@@ -40,7 +46,7 @@ class ScratchServer:
         try:
             while not self._is_loaded():
                 if self.process.poll() is not None:
-                    raise BadBackup(f"the backup is damaged or cut off, or of a newer version: {self._reason()}")
+                    raise BadBackup(f"{DAMAGED}: {self._reason()}")
                 time.sleep(POLL_S)
         except BaseException:
             self.process.kill()
@@ -53,8 +59,7 @@ class ScratchServer:
         self.process.wait()
 
     def omissions(self) -> list[str]:
-        """What it has not loaded, in its words."""
-        return [line.split(" # ")[-1] for line in self._lines() if "is left out" in line]
+        return omissions_in(self._lines())
 
     def _lines(self) -> list[str]:
         with open(self.log, encoding="utf-8", errors="replace") as log:

@@ -4,7 +4,7 @@ from __future__ import annotations
 import re
 from typing import Sequence
 
-from copying.link import Link, Reply, ReplyError, pack
+from copying.link import Link, Reply, ReplyError, has_available_keys, pack
 from copying.primaries import slot_of
 from copying.target import Commands, Refusal, Target
 
@@ -52,6 +52,8 @@ class Copier:
         self.elsewhere: set[bytes] = set()  # keys that the source does not lead
         self.large: dict[bytes, int] = {}  # sizes of large values, for who asks
         self.streams: dict[tuple[int, bytes], int] = {}  # database and key of all that may be streams
+        self.may_have_siblings = has_available_keys(link)
+        self.with_siblings: set[tuple[int, bytes]] = set()  # strings that had several values when read; a DUMP has only one
         self.keys_copied = 0
 
     @property
@@ -75,7 +77,10 @@ class Copier:
         for key in keys:
             self._collect(key, self.link.read(), self.link.read(), now_ms)
         self._adapt(len(keys), self.collected_bytes - size_before)
-        return check(self.link.read()) if question else None
+        answer = check(self.link.read()) if question else None
+        if self.may_have_siblings:
+            self._note_siblings(keys)
+        return answer
 
     def flush(self) -> None:
         """Writes all that was read."""
@@ -112,6 +117,12 @@ class Copier:
             ends = b"%d" % (deadline + now_ms if deadline > 0 else 0)
             self.collected[key] = RESTORE % (len(key), key, len(ends), ends, size, payload)
             self.collected_bytes += size
+
+    def _note_siblings(self, keys: Sequence[bytes]) -> None:
+        """Strong keys, and those of other types, get an error."""
+        for key, reply in zip(keys, self.link.ask_all(pack("GETVERSIONS", key) for key in keys)):
+            if not isinstance(reply, ReplyError) and len(reply[1]) > 1:
+                self.with_siblings.add((self.db, key))
 
     def _order(self) -> None:
         self.ordered = sorted(self.collected.items(), key=lambda item: slot_of(item[0]))

@@ -16,7 +16,8 @@ from typing import Collection, Iterator
 from copying.change_feed import ChangeFeed
 from copying.compare import Checker, fields
 from copying.copier import Copier
-from copying.link import Address, Link, Login, Reply, ReplyError, databases_of, pack
+from copying.link import Address, Link, Login, Reply, ReplyError, databases_of, info_of, pack
+from copying.ports import is_standalone_port
 from copying.primaries import Primaries
 from copying.silent_changes import SWAP, SilentCalls
 from copying.target import Target
@@ -39,6 +40,8 @@ class Follower:
         self.copier = Copier(self.link, target)
         self.checker = Checker(self.copier)
         self.can_pause = self.copier.version >= (6, 2)  # older ones would stop reads as well
+        # Such a port also says "flushed" when it may have missed changes at other nodes.
+        self.may_miss_changes = is_standalone_port(info_of(self.link, "cluster"))
         self.databases: set[int] = set()  # all that have had keys
         self.changed: set[bytes] = set()
         self.resting: set[bytes] = set()  # changed as well, but large and copied a moment ago
@@ -158,7 +161,7 @@ class Follower:
         self.copier.again.clear()
         if self.feed.has_flushed:
             self.feed.has_flushed = False
-            self.jobs.append(self._sweep())
+            self.jobs.extend([self._scan(), self._sweep()] if self.may_miss_changes else [self._sweep()])
         for key, size in self.copier.large.items():
             self.rests.add(key)
             heapq.heappush(self.rest_ends, (now + size / LARGE_BYTES_PER_S, key))
@@ -202,8 +205,13 @@ class Follower:
         """Has those keys of the target copied that the source does not have: that deletes them."""
         for db, keys in self.target.scan():
             mine = [key for key in keys if self.primaries.leader_of(key) == self.address]
-            exist = self.copier.ask(db, [pack("EXISTS", key) for key in mine])
-            self.changed.update(key for key, exists in zip(mine, exist) if exists != 1)
+            self.databases |= databases_of(self.link)
+            if db in self.databases:
+                exist = self.copier.ask(db, [pack("EXISTS", key) for key in mine])
+                self.changed.update(key for key, exists in zip(mine, exist) if exists != 1)
+            else:  # the source may not even have it; a key that stays is found when keys are counted
+                self.copier.flush()
+                self.target.read(db, [(key, pack("UNLINK", key)) for key in mine])
             yield
 
     def _check_silent_changes(self) -> None:

@@ -4,13 +4,16 @@ from __future__ import annotations
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Callable, Collection, Iterable, TypeVar
 
+from copying.available import describe_strong, read_siblings, write_siblings
+from copying.definitions import Definitions, copy_definitions, definitions_of, find_unfit, restore_functions
 from copying.follower import Follower
-from copying.link import Address, Link, Login, ReplyError
-from copying.primaries import Place, Primaries
-from copying.target import Refusal, Target
+from copying.link import Address, Counts, Link, ReplyError, count_keys, info_of
+from copying.ports import nodes_of, with_all_keys, with_database
+from copying.primaries import Place
+from copying.target import LacksDatabase, Refusal, Target
 
 REFRESH_S = 1.0
 SETTLE_PART = 0.7  # of the pause; the rest is for comparing
@@ -18,13 +21,6 @@ COMPARE_S = 2.0  # which may take longer all the same
 CATCH_UP_S = 0.05
 FOLLOWERS_MAX = 256
 Result = TypeVar("Result")
-Counts = dict[int, tuple[int, int]]
-
-
-def count_keys(link: Link) -> Counts:
-    """By database: all keys, and those without a deadline. Others may be due, and still be there."""
-    lines = re.findall(rb"^db(\d+):keys=(\d+),expires=(\d+)", link.ask("INFO", "keyspace"), re.M)
-    return {int(db): (int(keys), int(keys) - int(expires)) for db, keys, expires in lines}
 
 
 def add(counts: Iterable[Counts]) -> Counts:
@@ -45,33 +41,30 @@ def count_all(place: Place) -> Counts:
 
 
 def modules_of(link: Link) -> set[str]:
-    """Without those that Redis and Valkey always have, which keep nothing beside the keys."""
+    """Without those that Redis and Valkey always have, which keep nothing beside the keys, and those that a Torc has built in."""
+    if "torc_version" in info_of(link, "server"):
+        return set()
     names = re.findall(rb"^module:name=([^,]+)", link.ask("INFO", "modules"), re.M)
     return {name.decode(errors="replace") for name in names} - {"vectorset", "lua"}
 
 
-def copy_functions(follower: Follower, target: Place, known: bytes = b"") -> bytes:
-    """Libraries, unless they are those known. Returns them. Redis has them since 7.0."""
-    if follower.copier.version < (7, 0):
-        return b""
-    functions: bytes = follower.link.ask("FUNCTION", "DUMP")
-    if functions != known:
-        for address in target.find().addresses:
-            with closing(Link(address, target.login)) as link:
-                link.ask("FUNCTION", "RESTORE", functions, "REPLACE")
-    return functions
-
-
 class Migration:
-    """`say` is told what an operator should know. `trusted`: see SilentCalls."""
+    """`say` is told what an operator should know. `trusted`: see SilentCalls. `without_unfit`: indexes that the target does not
+    take are left out."""
 
-    def __init__(self, source: Place, target: Place, replace: bool, say: Callable[[str], None], trusted: Collection[str] = ()) -> None:
-        self.source, self.target, self.say, self.trusted = source, target, say, trusted
+    def __init__(self, source: Place, target: Place, replace: bool, say: Callable[[str], None], trusted: Collection[str] = (),
+                 without_unfit: bool = False) -> None:
+        self.source, self.target, self.say, self.trusted = with_all_keys(source), with_all_keys(target), say, trusted
+        self.replace, self.without_unfit = replace, without_unfit
         self.followers: dict[Address, Follower] = {}
         self.pool = ThreadPoolExecutor(FOLLOWERS_MAX)
         self.moved: set[bytes] = set()  # keys whose primary has to be found
         self.next_refresh = 0.0
         self.functions = b""
+        self.definitions: Definitions = {}  # the source's, as they were last seen
+        self.definitions_copied: Definitions = {}
+        self.with_siblings: set[tuple[int, bytes]] = set()  # database and key
+        self.said: set[str] = set()
         self.keys_total = 0
         self.paused_s = 0.0  # how long writes had to wait at the last cut-over
         self.tried_s = 0.0  # how long clients may have felt the last try
@@ -80,8 +73,9 @@ class Migration:
         self.primaries = self.source.find()
         if held and not replace:
             raise Refusal(f"the target has {held:,} keys already; with --replace it gets exactly those of the source")
-        if self._run_ids(self.primaries, source.login) & self._run_ids(target.find(), target.login):
+        if self._run_ids(source) & self._run_ids(target):
             raise Refusal("the source and the target are the same")
+        self.target = with_database(self.target, max(count_all(self.source), default=0))
         self.refresh()
         if not self.followers:
             raise Refusal("the source does not let itself be followed")
@@ -89,12 +83,15 @@ class Migration:
             raise Refusal("the source has no keys: --replace would delete all of the target's")
         if modules := {name for names in self._each(lambda follower: modules_of(follower.link)).values() for name in names}:
             say(f"what these modules of the source keep beside the keys, such as indexes, is not copied: {', '.join(sorted(modules))}")
+        self._copy_definitions(next(iter(self.followers.values())))
 
     @staticmethod
-    def _run_ids(primaries: Primaries, login: Login) -> set[bytes]:
+    def _run_ids(place: Place) -> set[bytes]:
+        with suppress(Refusal):
+            place = nodes_of(place)
         found = set()
-        for address in primaries.addresses:
-            with closing(Link(address, login)) as link:
+        for address in place.find().addresses:
+            with closing(Link(address, place.login)) as link:
                 found |= set(re.findall(rb"run_id:(\w+)", link.ask("INFO", "server")))
         return found
 
@@ -105,20 +102,21 @@ class Migration:
     def refresh(self) -> None:
         """Follows the primaries that the source has now."""
         self.next_refresh = time.monotonic() + REFRESH_S
+        was_cluster = self.primaries.is_cluster
         try:
             self.primaries = self.source.find()
         except OSError as error:
             self.say(f"the source cannot be reached: {error}")
             return
         for address in set(self.followers) - set(self.primaries.addresses):
-            self._lose(address, "is not a primary any more")
+            is_same_port = self.primaries.is_cluster == was_cluster
+            self._lose(address, "is not a primary any more" if is_same_port else "is not followed at this port any more")
         for address in self.primaries.addresses:
             if address in self.followers:
                 self.followers[address].primaries = self.primaries
                 continue
             try:
-                target = Target(self.target.known, self.target.login)
-                self.followers[address] = Follower(address, self.source.login, self.primaries, target, self.trusted)
+                self.followers[address] = Follower(address, self.source.login, self.primaries, Target(self.target), self.trusted)
             except OSError as error:
                 self.say(f"{address}: {error}")
             else:
@@ -183,26 +181,72 @@ class Migration:
         return problem or ("comparing took too long" if self.paused_s > pause_s + COMPARE_S else "")
 
     def _find_difference(self) -> str:
-        self.copy_functions()
+        if (wider := with_all_keys(self.source)) is not self.source:
+            self.source, self.next_refresh = wider, 0
+            return "the source has keys in another database now: all are copied again, from its standalone port"
+        self.target = with_all_keys(self.target)
+        self.copy_beside_keys()
+        self._copy_siblings()
         ours, theirs = self.count_source(), count_all(self.target)
         for db in sorted(ours.keys() | theirs.keys()):
             lasting, copied = ours.get(db, (0, 0))[1], theirs.get(db, (0, 0))[1]
             if not 0 <= lasting - copied <= sum(at == db for at, _ in self.refused):
                 for follower in self.followers.values():
+                    follower.target.move_to(self.target)
                     follower.copy_all(sweep=True)
                 return f"database {db} has {lasting:,} keys without a deadline, and its copy {copied:,}: all are copied again"
         wrong = {key for keys in self._each(Follower.find_wrong).values() for key in keys}
         return f"different keys: {len(wrong):,}, {min(wrong)!r} for one; they are copied again" if wrong else ""
 
-    def copy_functions(self) -> None:
-        """All primaries have the same."""
+    def copy_beside_keys(self) -> None:
+        """All primaries have the same. Redis has functions since 7.0."""
         for follower in list(self.followers.values())[:1]:
-            self.functions = copy_functions(follower, self.target, self.functions)
+            if follower.copier.version >= (7, 0) and (functions := follower.link.ask("FUNCTION", "DUMP")) != self.functions:
+                restore_functions(self.target, functions)
+                self.functions = functions
+            self._copy_definitions(follower)
+
+    def _copy_definitions(self, follower: Follower) -> None:
+        try:
+            definitions = definitions_of(follower.link)
+        except ReplyError as error:
+            if not str(error).startswith("NOPERM"):
+                raise
+            if int(info_of(follower.link, "search").get("search_number_of_indexes", 0)) and not self.without_unfit:
+                raise Refusal(f"the source's indexes cannot be read: {error}; --without-refused leaves them out") from None
+            return self._say_once(f"indexes and dictionaries are not copied: {error}")
+        if definitions == self.definitions:
+            return
+        self.target = with_database(self.target, max((name.db for name in definitions), default=0))
+        unfit = find_unfit(definitions, self.target)
+        for name, why in unfit.items():
+            if not self.without_unfit:
+                raise Refusal(f"the target does not take {name}: {why}; --without-refused leaves it out")
+            self._say_once(f"{name} is left out: {why}")
+        wanted = {name: commands for name, commands in definitions.items() if name not in unfit}
+        staying = copy_definitions(wanted, self.target, self.definitions_copied, self.replace)
+        for name in staying:
+            self._say_once(f"the target has {name} already, and keeps its own")
+        self.definitions = definitions
+        self.definitions_copied = {name: commands for name, commands in wanted.items() if name not in staying}
+
+    def _copy_siblings(self) -> None:
+        """Read anew, while nobody writes: a key may have changed at another node since a follower saw it."""
+        for follower in self.followers.values():
+            self.with_siblings |= follower.copier.with_siblings
+        with closing(Target(self.source)) as source, closing(Target(self.target)) as target:
+            if strong := write_siblings(target, read_siblings(source, self.with_siblings)):
+                self._say_once(describe_strong(strong))
+
+    def _say_once(self, text: str) -> None:
+        if text not in self.said:
+            self.said.add(text)
+            self.say(text)
 
     def catch_up(self) -> None:
         """As far as can be while the source goes on."""
         self.tried_s = 0.0
-        self.copy_functions()
+        self.copy_beside_keys()
         before = self.behind + 1
         while self.behind < before:
             before = self.behind
@@ -264,12 +308,16 @@ class Migration:
                 results[address] = future.result()
             except OSError as error:
                 self._lose(address, f"is lost, and copied anew when it is back: {error}")
+            except LacksDatabase as error:
+                self.target = with_database(self.target, error.db)
+                self._lose(address, f"has keys in database {error.db} now, and is copied anew to the target's standalone port")
         return results
 
     def _lose(self, address: Address, why: str) -> None:
         """What it had not copied is up to others; a successor copies all."""
         follower = self.followers.pop(address)
         self.moved |= follower.changed | follower.resting | follower.copier.elsewhere
+        self.with_siblings |= follower.copier.with_siblings
         follower.close()
         self.next_refresh = 0
         self.say(f"{address} {why}")

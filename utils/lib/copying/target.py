@@ -7,7 +7,7 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Iterable, Iterator
 
-from copying.link import Address, Link, Login, Reply, ReplyError, databases_of, pack, scan
+from copying.link import Address, Link, Reply, ReplyError, databases_of, pack, scan
 from copying.primaries import Place, Primaries, slot_of
 
 # What passes: the node does not lead the key now, or cannot write at present.
@@ -26,18 +26,24 @@ class Refusal(Exception):
     """What keeps the copy from going on, in words for its operator."""
 
 
+class LacksDatabase(Refusal):
+    def __init__(self, db: int) -> None:
+        super().__init__(f"the source uses several databases, and the target has no database {db}")
+        self.db = db
+
+
 @dataclass
 class Node:
     link: Link
     db: int = 0
-    keys: list[bytes | None] = field(default_factory=list)  # whose commands are under way; None: a SELECT
+    keys: list[bytes] = field(default_factory=list)  # whose commands are under way
 
 
 class Target:
     """For one thread. Commands for a key take effect in the order in which they were sent."""
 
-    def __init__(self, known: Iterable[Address], login: Login) -> None:
-        self.place, self.login = Place(list(known), login), login
+    def __init__(self, place: Place) -> None:
+        self.place, self.login = Place(list(place.known), place.login), place.login
         self.primaries: Primaries | None = None
         self.nodes: dict[Address, Node] = {}
         self.lost: dict[Address, Address] = {}  # our end of connections that have ended, by node
@@ -49,6 +55,10 @@ class Target:
     def close(self) -> None:
         for node in self.nodes.values():
             node.link.close()
+
+    def move_to(self, place: Place) -> None:
+        """Another port of the same cluster, or the same one. Nothing may be under way."""
+        self.place, self.primaries = Place(list(place.known), place.login), None
 
     def find(self) -> Primaries:
         if self.primaries is None:
@@ -132,9 +142,7 @@ class Target:
         try:
             node = self._node(address)
             if node.db != db:
-                node.db = db
-                node.keys.append(None)
-                packed.insert(0, pack("SELECT", db))
+                self._select(node, db)
             node.keys += keys
             data = b"".join(packed)
             node.link.socket.settimeout(ANSWER_S + len(data) / ANSWER_BYTES_PER_S)
@@ -142,6 +150,17 @@ class Target:
         except OSError as error:
             self._lose(address)
             self._give_up(keys, f"{address}: {error}")
+
+    @staticmethod
+    def _select(node: Node, db: int) -> None:
+        """By itself: commands behind a SELECT that is refused would run in another database."""
+        try:
+            node.link.ask("SELECT", db)
+        except ReplyError as error:
+            if str(error).startswith(PASSING):
+                raise ConnectionError(str(error)) from None
+            raise LacksDatabase(db) if str(error).startswith("ERR") else error from None
+        node.db = db
 
     def _replies(self) -> Iterator[tuple[bytes, Reply]]:
         for address, node in list(self.nodes.items()):
@@ -151,12 +170,9 @@ class Target:
                     reply = node.link.read()
                 except OSError as error:
                     self._lose(address)
-                    self._give_up([key for key in keys[index:] if key is not None], f"{address}: {error}")
+                    self._give_up(keys[index:], f"{address}: {error}")
                     break
-                if key is not None:
-                    yield key, reply
-                elif isinstance(reply, ReplyError):
-                    raise Refusal(f"the source has keys in several databases, and the target has not so many: {reply}")
+                yield key, reply
         yield from self.unsent
         self.unsent.clear()
 

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import Any, Iterator
 
 from copying.link import Address, Link, Login, Reply
-from copying.primaries import ANSWER_S
+from copying.ports import is_standalone_port, nodes_of
+from copying.primaries import ANSWER_S, Place
 
 POLL_S = 0.2
 # Exit statuses by the cluster's health. 1 is a failure of the tool, and 2 a mistake in its arguments.
@@ -62,7 +63,7 @@ class Node:
 
 
 def first_that_answers(addresses: list[Address], login: Login) -> Node:
-    """Raises a Failure unless it is a node of a Torc cluster."""
+    """Raises a Failure unless it is a node of a Torc cluster, at either port."""
     failures = []
     for address in addresses:
         node = Node(address, login)
@@ -73,6 +74,8 @@ def first_that_answers(addresses: list[Address], login: Login) -> Node:
             continue
         if "torc_version" not in info:
             raise Failure(f"{address} is not a Torc server")
+        if is_standalone_port(info):
+            return Node(nodes_of(Place([address], login)).known[0], login)
         if info.get("cluster_enabled") != "1":
             raise Failure(f"{address} is a single server, not a node of a cluster")
         return node
