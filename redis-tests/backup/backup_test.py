@@ -15,12 +15,16 @@ import tempfile
 import threading
 import time
 import unittest
+from unittest import mock
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
+sys.path.insert(0, os.path.join(HERE, "..", "..", "utils", "lib"))
 import dataset  # noqa: E402
 import replicas  # noqa: E402
+from backup import pieces, survey  # noqa: E402
 from cluster_under_test import Cluster, ClusterClient  # noqa: E402
+from copying import link as tool_link  # noqa: E402
 from link import Link  # noqa: E402
 from redis_cluster import RedisCluster  # noqa: E402
 from replicas import NodesTest, await_that, run_tests  # noqa: E402
@@ -359,6 +363,97 @@ class ClusterBackupTest(Backups):
         for node in cluster.nodes:
             copied.update(dataset.content(Link(node.port), (0,)))
         self.assertEqual(copied, dataset.content(source.link, (0,)))
+
+
+class WholeBackupTest(Backups):
+    """All of a backup arrives, or nothing does."""
+
+    def cluster(self, kind, *lines):
+        cluster = kind(replicas.SERVER, count=1, lines=("cluster-partitions 16", "cluster-copies 1", *lines), threads=(1,))
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        cluster.wait_ok()
+        return cluster.nodes[0]
+
+    def assert_refused(self, target, link, cause):
+        link.ask("SET", "precious", 1)
+        self.assertRegex(self.run_tool("restore", self.file, place(target), "--replace", status=1), cause)
+        self.assertEqual(link.ask("KEYS", "*"), [b"precious"])
+
+    def test_the_databases_of_a_standalone_port_come_back_at_either_port(self):
+        node = self.cluster(StandaloneCluster, "cluster-available-prefix cart:")
+        link, standalone = Link(node.standalone_port), f"127.0.0.1:{node.standalone_port}"
+        link.ask("SET", "cart:1", "available")
+        for db in (0, 1, 9):
+            link.ask("SELECT", db)
+            link.ask("HSET", "key", "db", db)
+        link.ask("FT.CREATE", "index", "SCHEMA", "db", "NUMERIC")
+        link.ask("FT.ALIASADD", "alias", "index")
+        before = dataset.content(link)
+        for source, target in ((place(node), standalone), (standalone, place(node))):
+            self.run_tool("save", source, self.file)
+            link.ask("SET", "later", 1)
+            self.assertIn("4 keys are restored", self.run_tool("restore", self.file, target, "--replace"))
+            self.assertEqual(dataset.content(link), before)
+            self.assertEqual(link.ask("FT.SEARCH", "alias", "*", "NOCONTENT"), [1, b"key"])
+        link.ask("SELECT", 0)
+        link.ask("DEL", "key", "cart:1")
+        self.assertIn("2 keys already", self.run_tool("restore", self.file, place(node), status=1))
+
+    def test_what_a_cluster_would_refuse_is_found_before_it_is_emptied(self):
+        source, target = self.node(), self.cluster(Cluster, "cluster-available-prefix cart:")
+        for commands, cause in (([("RPUSH", "cart:list", 1)], "the type list"),
+                                ([("SET", "cart:large", "x" * 600_000)], "512 KB"),
+                                ([("FT.CREATE", "all", "SCHEMA", "a", "TAG")], "cover available keys"),
+                                ([("SET", "a", 0), ("SELECT", 1), ("SET", "a", 1)], "no database 1; no node has a standalone")):
+            for command in (("FLUSHALL",), *commands):
+                source.ask(*command)
+            self.run_tool("save", place(source), self.file)
+            self.assert_refused(target, Link(target.port), cause)
+
+    def test_what_a_server_would_refuse_is_found_before_it_is_emptied(self):
+        source, redis = self.node(), self.node(replicas.PEER)
+        small = self.node(None, "--maxmemory", "16mb", "--user", "default", "on", "nopass", "+@all", "~p*")
+        for command, target, cause in ((("ARSET", "precious", 0, "Redis 7 has no arrays"), redis, "its type is array"),
+                                       (("FT.CREATE", "index", "SCHEMA", "a", "TAG"), redis, "not take the index"),
+                                       (("SET", "other", 1), small, "NOPERM"),
+                                       (("SET", "plenty", os.urandom(17 << 20)), small, "maxmemory")):
+            source.ask("FLUSHALL")
+            source.ask(*command)
+            self.run_tool("save", place(source), self.file)
+            self.assert_refused(target, target.link, cause)
+
+    def test_a_backup_is_read_in_small_pieces(self):
+        source, said, held = self.filled(replicas.SERVER), [], {}
+        for number in range(100):
+            source.ask("HSETEX", f"due:{number}", "EX", 9999, "FIELDS", 1, "field", "x" * 5000)
+        source.ask("FT.CREATE", "index", "SCHEMA", "a", "TAG")
+
+        def visit(address):
+            link = tool_link.Link(address)
+            link.ask("SELECT", dataset.DATABASES[-1])
+            held[len(held)] = keys = link.ask("KEYS", "due:*")
+            self.assertTrue(all(link.ask("HTTL", key, "FIELDS", 1, "field")[0] > 0 for key in keys))
+            link.close()
+        with mock.patch.object(pieces, "PIECE_BYTES", 400_000), mock.patch.object(pieces, "PROGRESS_S", 0):
+            backup = pieces.Pieces(replicas.SERVER, self.folder, said.append)
+            self.run_tool("save", place(source), backup.add_file())
+            contents = survey.survey(backup, visit)
+        self.assertEqual(contents.keys, len(dataset.content(source.link)))
+        self.assertEqual((len(contents.functions), len(contents.definitions)), (1, 1))
+        self.assertEqual(sum(map(len, held.values())), 100)
+        self.assertLess(max(map(len, held.values())), 80)
+        self.assertEqual(said[-1], f"100 %: checked {contents.keys:,} keys")
+
+    def test_damage_in_the_last_piece_is_found_before_the_target_is_emptied(self):
+        source, target = self.node(), self.node()
+        for number in range(24):
+            source.ask("SET", number, os.urandom(1 << 20))
+        self.run_tool("save", place(source), self.file)
+        with open(self.file, "r+b") as file:
+            file.seek(-100, os.SEEK_END)
+            file.write(bytes(8))
+        self.assert_refused(target, target.link, "checksum")
 
 
 if __name__ == "__main__":

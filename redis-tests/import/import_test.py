@@ -24,6 +24,7 @@ from free_ports import free_port  # noqa: E402
 from link import Link  # noqa: E402
 from redis_cluster import RedisCluster  # noqa: E402
 from replicas import NodesTest, await_that, run_tests  # noqa: E402
+from standalone_cluster import StandaloneCluster  # noqa: E402
 
 IMPORT = os.path.join(HERE, "..", "..", "utils", "import")
 MANUAL = os.path.join(HERE, "..", "..", "conf", "manual", "IMPORT.md")
@@ -471,6 +472,69 @@ class SingleImportTest(NodesTest):
         Run(self, port, target.port, "--cut-over", "--from-cacert", certificates["ca.crt"], "--from-cert",
             certificates["client.crt"], "--from-key", certificates["client.key"]).wait()
         self.assertEqual(target.ask("GET", "a"), b"x" * 100000)
+
+
+class WholeImportTest(NodesTest):
+    """From a Torc: all that either of its ports stores."""
+
+    def cluster(self, count):
+        cluster = StandaloneCluster(replicas.SERVER, count, ("cluster-partitions 16", f"cluster-copies {count}"), threads=(1,))
+        self.addCleanup(cluster.stop)
+        cluster.start_placed()
+        return cluster.nodes[0], Link(cluster.nodes[0].standalone_port)
+
+    def test_databases_of_the_standalone_port_also_when_they_come_later(self):
+        (source, ours), (target, theirs) = self.cluster(3), self.cluster(1)
+        with open(MANUAL, encoding="utf-8") as manual:
+            rights = " ".join(re.findall(r"ACL SETUSER import (?:on >password )?(.*)", manual.read()))
+        ours.ask("ACL", "SETUSER", "import", "on", ">one", *rights.split())
+        ours.ask("SET", "key", 0)
+        options = ("--verify", "--pause", "20", "--from-user", "import")
+        run = Run(self, source.port, target.port, *options, TORC_FROM_PASSWORD="one")
+        run.await_told("changes follow")
+        ours.ask("SELECT", 9)
+        ours.ask("MSET", *range(200))
+        run.cut_over(is_right=False)
+        self.assertEqual(dataset.content(theirs), dataset.content(ours))
+
+        ours.ask("CLIENT", "UNPAUSE")
+        theirs.ask("SELECT", 1)
+        theirs.ask("SET", "too many", 1)
+        self.assertIn("are the same", Run(self, source.standalone_port, source.port, "--replace").refusal())
+        run = Run(self, source.port, target.port, "--replace", *options, TORC_FROM_PASSWORD="one")
+        run.await_told("changes follow")
+        ours.ask("MSET", *range(1, 201))
+        run.cut_over()
+        self.assertEqual(dataset.content(theirs), dataset.content(ours))
+
+    def test_a_user_with_fewer_rights_is_refused_only_for_what_it_cannot_see(self):
+        (source, ours), target = self.cluster(1), self.node()
+        ours.ask("ACL", "SETUSER", "default", "-memory|stats", "-config", "-ft._dump")
+        ours.ask("SET", "key", 0)
+        self.assertIn("dictionaries are not copied", Run(self, source.port, target.port, "--cut-over", "--hold", "0").wait())
+        ours.ask("FT.CREATE", "index", "SCHEMA", "a", "TAG")
+        self.assertIn("indexes cannot be read", Run(self, source.port, target.port, "--replace").refusal())
+        ours.ask("MOVE", "key", 1)
+        self.assertIn("only its standalone port shows", Run(self, source.port, target.port, "--replace").refusal())
+
+    def test_indexes_and_dictionaries_follow(self):
+        source, (target, theirs) = self.node(), self.cluster(1)
+
+        def send(*commands):
+            for command in commands:
+                source.ask(*command.split())
+        send("HSET doc:1 text shoe", "FT.DICTADD words old stays", "FT.CREATE dropped SCHEMA a TAG",
+             "FT.CREATE altered SCHEMA a TAG", "FT.CREATE kept PREFIX 1 doc: SCHEMA text TEXT", "FT.ALIASADD moved dropped",
+             "FT.ALIASADD removed kept")
+        self.assertIn("not take the index", Run(self, source.port, self.node(replicas.PEER).port).refusal())
+        run = Run(self, source.port, target.port, "--pause", "20")
+        run.await_told("changes follow")
+        send("FT.DICTDEL words old", "FT.DICTADD words new", "FT.ALIASUPDATE moved kept", "FT.DROPINDEX dropped",
+             "FT.ALIASDEL removed", "FT.ALTER altered SCHEMA ADD b TAG", "FT.SYNUPDATE kept group shoe sneaker",
+             "SELECT 2", "FT.CREATE far SCHEMA a TAG")
+        run.cut_over()
+        self.assertCountEqual(theirs.ask("FT._DUMP"), source.ask("FT._DUMP"))
+        self.assertEqual(theirs.ask("FT.SEARCH", "moved", "sneaker", "NOCONTENT"), [1, b"doc:1"])
 
 
 if __name__ == "__main__":
