@@ -272,19 +272,25 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/replication/link_faults.py --server $<TARGET_FILE:torc-server> --rounds 4)
   set_tests_properties(redis_replication_faults PROPERTIES TIMEOUT 300)
   # utils/import
-  foreach(what Cluster Trouble Single)
+  foreach(what Cluster Trouble Single Whole)
     string(TOLOWER ${what} name)
     add_test(NAME redis_import_${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/import/import_test.py
       --server $<TARGET_FILE:torc-server> --peer ${TORC_REDIS_SERVER} ${what}ImportTest)
     set_tests_properties(redis_import_${name} PROPERTIES TIMEOUT 300)
   endforeach()
   # utils/backup
-  foreach(what Cluster Single)
+  foreach(what Cluster Single Whole)
     string(TOLOWER ${what} name)
     add_test(NAME redis_backup_${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/backup/backup_test.py
       --server $<TARGET_FILE:torc-server> --peer ${TORC_REDIS_SERVER} ${what}BackupTest)
     set_tests_properties(redis_backup_${name} PROPERTIES TIMEOUT 300)
   endforeach()
+  # Everything with everything
+  add_test(NAME redis_matrix_sample COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/matrix/matrix_test.py --server $<TARGET_FILE:torc-server> --sample)
+  add_test(NAME redis_matrix COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix/matrix_test.py --server $<TARGET_FILE:torc-server>)
+  set_tests_properties(redis_matrix_sample PROPERTIES TIMEOUT 300)
+  set_tests_properties(redis_matrix PROPERTIES TIMEOUT 2400)
   add_test(NAME redis_released COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/released/released_test.py --server $<TARGET_FILE:torc-server>)
   set_tests_properties(redis_versions redis_last_snapshot redis_found_files redis_encryption redis_start redis_released
