@@ -7,6 +7,7 @@ import os
 import random
 import re
 import select
+import signal
 import struct
 import subprocess
 import sys
@@ -55,6 +56,10 @@ def add_words(link):
 
 def info_number(link, name):
     return int(re.search(name.encode() + rb":(\d+)", link.call("INFO"))[1])
+
+
+def value_of(pairs, name):
+    return pairs[pairs.index(name) + 1]
 
 
 def results(link):
@@ -233,6 +238,26 @@ class InCluster(Case):
         self.assertEqual(found, [10])
         self.assertEqual([second.call("FT.DEL", "i", f"d:{i}") for i in (1, 2, 3, 1)], [1, 1, 1, 0])
         self.assertTrue(0 < float(profile[1][0][1]) < 60000, profile)
+
+    def test_an_index_serves_after_a_start_from_a_checkpoint(self):
+        node = self.nodes[0]
+        link = self.link(node.standalone_port)
+        link.call(*CREATE)
+        fill(link, 10 * COUNT)
+        folder = os.path.join(node.folder, "clusterdir")
+
+        def has_checkpoint():
+            link.call("MSET", *[word for i in range(8) for word in (f"pad{i}", "x" * 500_000)])
+            return any(re.fullmatch(r"base\.0*[1-9]\d*", name) for name in os.listdir(folder))
+
+        self.until(has_checkpoint)
+        node.kill(signal.SIGTERM)
+        node.start()
+        self.cluster.wait_ok()
+        self.cluster.wait_placed()
+        for asked in self.nodes:
+            self.assertEqual(asked.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [10 * COUNT])
+        self.until(lambda: value_of(node.call("FT.INFO", "i"), b"indexing") == 0)
 
     def test_a_long_query_holds_nobody(self):
         self.check_that_a_long_query_holds_nobody(self.nodes[1].standalone_port, self.nodes[1].standalone_port)

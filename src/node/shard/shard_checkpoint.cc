@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/progress.h"
-#include "command/index_control.h"
 #include "command/services.h"
 #include "features/scripting/scripting.h"
 #include "node/driver/boot_clock.h"
@@ -73,13 +72,13 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
   RdbFileSource source(file->get());
   RdbReader reader(&source, *size_bytes);
   std::string archived;
+  // Indexes come from the topology: a table has one observer, which is that of the node's catalog.
   RdbLoader loader(&reader, services.process->types, &owner(PartitionId(0)), owner,
                    {.keep_expired = true,
                     .databases = DatabasesOfNode(*services.process->options),
                     .with_system = true,
                     .now = UnixMs(services.process->clock->WallMs()),
                     .add_function = FunctionAdder(services),
-                    .add_index = IndexAdder(services.process->indexes),
                     .cold_archive = &archived});
   const MonoUs began_at = BootNow();
   ProgressLog log;
