@@ -95,7 +95,7 @@ class Case(LinkedCase):
         # Its index goes, its client goes, and the server ends in the middle of one.
         link.send(SLOW)
         other.call("FT.DROPINDEX", "i")
-        self.assertRaisesRegex(ReplyError, "Unknown Index name", link.read)
+        self.assertRaisesRegex(ReplyError, "i: no such index", link.read)
         other.call(*CREATE)
         link.send(SLOW)
         other.call("PING")

@@ -6,6 +6,7 @@
 #include "base/key_slot.h"
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
+#include "resp/errors.h"
 #include "types/search/text/synonyms.h"
 
 namespace torc {
@@ -28,6 +29,15 @@ std::shared_ptr<Synonyms> ReadSynonyms(ByteReader& reader) {
     synonyms->Add(group, reader.Blob(reader.remaining()));
   }
   return synonyms;
+}
+
+// Libraries match these words before they create an index, and Redis has other ones for each command.
+std::string UnknownIndexError(const Command& command, std::string_view name) {
+  constexpr std::string_view kQueries[] = {"ft.search",  "ft.aggregate", "ft.hybrid",
+                                           "ft.profile", "ft.explain",   "ft.explaincli"};
+  if (std::ranges::count(kQueries, command.spec.name) > 0)
+    return std::string(errors::ShownText(name, Indexes::kNameBytesMax)) + ": no such index";
+  return command.spec.name == "ft.info" ? "Unknown index name" : "Unknown Index name";
 }
 
 // Eviction keeps a server near its limit, so only one that is well beyond it has no room for an index.
@@ -84,7 +94,7 @@ StatusOr<const Indexes::Record*> Indexes::Open(const Session& session, const Com
                                                Argv argv, std::string_view name,
                                                uint16_t use) const {
   const Record* const record = Find(session.db, name);
-  if (record == nullptr) return Status::NotFound(std::string(kUnknownIndex));
+  if (record == nullptr) return Status::NotFound(UnknownIndexError(command, name));
   if (MayUseDocuments(session, command, argv, record->spec->definition, use)) return record;
   return Status::InvalidArgument(std::string(kNoRightsToIndex));
 }

@@ -26,8 +26,6 @@
 
 namespace torc {
 
-inline constexpr std::string_view kUnknownIndex = "Unknown Index name";
-
 class Indexes final : public IndexControl {
  public:
   static constexpr size_t kIndexesMax = 1024;

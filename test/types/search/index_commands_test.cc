@@ -30,7 +30,10 @@ Reply IndexFigure(EngineHarness& engine, std::string_view name) {
 TEST_CASE("indexes and aliases belong to a database, and go with a flush") {
   EngineHarness engine;
   CheckIndexDialogue(engine.client(),
-                     {{"FT.SEARCH i *", "(error) Unknown Index name"},
+                     {{"FT.SEARCH i *", "(error) i: no such index"},
+                      {"FT.AGGREGATE i *", "(error) i: no such index"},
+                      {"FT.INFO i", "(error) Unknown index name"},
+                      {"FT.DROPINDEX i", "(error) Unknown Index name"},
                       {"HSET a t hello n 1", "2"},
                       {"FT.CREATE i SCHEMA t TEXT", "OK"},
                       {"FT.CREATE i SCHEMA t TEXT", "(error) Index already exists"},
