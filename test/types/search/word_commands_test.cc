@@ -149,6 +149,21 @@ TEST_CASE("in Chinese a query finds its ideographs side by side anywhere in a te
     CHECK_MESSAGE(engine.Run(line) == "[0]", line);
 }
 
+TEST_CASE("a Chinese query of several words finds them apart, and the whole phrase first") {
+  EngineHarness engine;
+  CheckWordDialogue(engine, {{"FT.CREATE i LANGUAGE chinese SCHEMA t TEXT", "OK"},
+                             {"HSET apart t 北京的天气很好", "1"},
+                             {"HSET whole t 北京天气真的很不错", "1"},
+                             {"HSET mixed t Torc是一个很快的缓存服务器", "1"},
+                             {"FT.SEARCH i 北京天气 NOCONTENT", R"([2, "whole", "apart"])"},
+                             {"FT.SEARCH i 天气，北京 LIMIT 0 0", "[2]"},
+                             {"FT.SEARCH i '\"北京天气\"' NOCONTENT", R"([1, "whole"])"},
+                             {"FT.SEARCH i torc服务器 NOCONTENT", R"([1, "mixed"])"},
+                             {"FT.SEARCH i 服务器很快缓存 NOCONTENT", R"([1, "mixed"])"},
+                             {"FT.SEARCH i 北京缓存天气", "[0]"},
+                             {"FT.SEARCH i 北天京气", "[0]"}});
+}
+
 TEST_CASE("SLOP reaches from one field into the next, and a phrase does not") {
   EngineHarness engine;
   CheckWordDialogue(engine, {{"FT.CREATE i SCHEMA t TEXT u TEXT", "OK"},

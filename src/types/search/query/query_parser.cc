@@ -252,7 +252,41 @@ class QueryParser {
       SplitWords(text, some_language, [&](const TextToken&) { ++count; });
       return count;
     };
-    return count_in(language()) > count_in("") ? NewPhrase(text) : nullptr;
+    if (count_in(language()) <= count_in("")) return nullptr;
+    ParsedNode all = NewQueryNode(Kind::kAnd);
+    std::vector<TextToken> run;  // of ideographs side by side; only their places are used
+    const auto end_run = [&] { RequireIdeographs(text, std::exchange(run, {}), *all); };
+    SplitWords(text, language(), [&](const TextToken& token) {
+      if (!scanner_.ok() || IsLeftOut(token.word)) return;
+      const bool is_ideograph = IsIdeograph(token.word);
+      if (!is_ideograph || (!run.empty() && run.back().end != token.begin)) end_run();
+      is_ideograph ? run.push_back(token) : Adopt(*all, NewWord({.text = std::string(token.word)}));
+    });
+    end_run();
+    if (all->children.size() > 1) {
+      // The text as it was typed ranks first.
+      ParsedNode whole = NewQueryNode(Kind::kOptional);
+      Adopt(*whole, NewPhrase(text));
+      if (!whole->children.empty()) Adopt(*all, std::move(whole));
+    }
+    return Simplified(std::move(all));
+  }
+
+  // Without a dictionary a word may end anywhere, but most have two ideographs or more. So a document
+  // needs each ideograph beside one of its two neighbours in the run.
+  void RequireIdeographs(std::string_view text, const std::vector<TextToken>& run, QueryNode& all) {
+    const auto pair_from = [&](size_t first) {
+      const size_t end = run[std::min(first + 1, run.size() - 1)].end;
+      return NewPhrase(text.substr(run[first].begin, end - run[first].begin));
+    };
+    if (!run.empty()) Adopt(all, pair_from(0));
+    for (size_t i = 2; i + 2 < run.size() && scanner_.ok(); ++i) {
+      ParsedNode either = NewQueryNode(Kind::kOr);
+      Adopt(*either, pair_from(i - 1));
+      Adopt(*either, pair_from(i));
+      Adopt(all, Simplified(std::move(either)));
+    }
+    if (run.size() > 2) Adopt(all, pair_from(run.size() - 2));
   }
 
   ParsedNode WithSynonyms(ParsedNode word) {

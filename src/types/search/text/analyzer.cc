@@ -127,6 +127,10 @@ void SplitWords(std::string_view text, std::string_view language,
   VisitTextWords(text, language, visit);
 }
 
+bool IsIdeograph(std::string_view word) {
+  return RoleInChinese(word).first == CharacterRole::kWholeWord;
+}
+
 bool IsStopWord(std::string_view word, const IndexDefinition& definition) {
   return IsAmongStopWords(word, definition.stop_words);
 }

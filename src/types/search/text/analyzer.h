@@ -44,9 +44,11 @@ inline bool IsWordByte(char c) {
          static_cast<unsigned char>(c) >= 0x80;
 }
 // Visits the words in their order, stop words too. `language` is in lower case. Chinese is written
-// without blanks, so there each ideograph is a word, and a query looks for several as a phrase.
+// without blanks, so there each ideograph is a word.
 void SplitWords(std::string_view text, std::string_view language,
                 const std::function<void(const TextToken&)>& visit);
+// Of a word of a Chinese text.
+bool IsIdeograph(std::string_view word);
 // `word` is normalized.
 bool IsStopWord(std::string_view word, const IndexDefinition& definition);
 
