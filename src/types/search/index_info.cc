@@ -140,6 +140,8 @@ IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const
       counts[kKeysScanned] += static_cast<uint64_t>(share * static_cast<double>(keys));
       counts[kPartitionsUnscanned] += part.is_scanned ? 0 : 1;
     }
+    for (const DocumentDraft& draft : index.backlog())
+      counts[kDocuments] += mask[draft.document().partition.value()] ? 1U : 0U;
     counts[kDocumentIds] += index.documents().size();
     counts[kTerms] += index.terms().size();
     counts[kPostings] += index.terms().posting_count();

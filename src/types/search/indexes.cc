@@ -288,7 +288,10 @@ StatusOr<std::vector<ShardIndexes*>> Indexes::CatchUp(const Services& services,
       }
       while (steps < kStepsPerPass && !shard->IsRefreshed(index, now)) ++steps;
     }
-    if (steps < kStepsPerPass) return shards;
+    const bool is_done = steps < kStepsPerPass;
+    for (ShardIndexes* shard : shards)
+      is_done ? shard->Of(spec).NoteServed() : shard->Of(spec).NoteAwaited(now);
+    if (is_done) return shards;
     if (!may_go_on()) return Status::Unavailable("the index is being built");
   }
 }

@@ -2,21 +2,21 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "types/search/index/index_view.h"
-#include "types/search/text/phonetic.h"
 
 namespace torc {
 namespace {
 
-// Positions between two values of one field, so that no phrase runs from one into the next.
-constexpr uint32_t kValueGap = 100;
+// A document with more terms and measures is freed in slices, and a reading with more bytes is written
+// so. Either takes some milliseconds.
+constexpr size_t kLargeDocumentParts = 2048;
+constexpr size_t kLargeReadingBytes = size_t{32} << 10;
+constexpr size_t kFreedPartsPerStep = 128;
 
-uint32_t PlaceOfWord(FieldIndex field, uint32_t position) {
-  return uint32_t{field} << Occurrence::kPositionBits |
-         std::min(position, Occurrence::kPositionMax);
+size_t PartsOfDocument(const Document& document) {
+  return document.occurrences.size() + document.measures.size();
 }
 
 uint64_t BytesOfDocument(const Document& document) {
@@ -26,14 +26,6 @@ uint64_t BytesOfDocument(const Document& document) {
 }
 
 }  // namespace
-
-// What a key holds for the index.
-struct ShardIndex::Reading {
-  std::vector<std::vector<std::string>> values;  // by field
-  std::string language;
-  double score = 1;
-  uint64_t fingerprint = 0;
-};
 
 ShardIndex::ShardIndex(std::shared_ptr<const IndexSpec> spec, size_t partition_count,
                        uint64_t hash_seed)
@@ -58,17 +50,19 @@ void ShardIndex::Follow(PartitionId partition, uint32_t table_serial, bool is_sc
   for (IndexView* view : views_) {
     if (part.document_count > 0 && view->Covers(partition)) view->Lose();
   }
+  for (auto draft = backlog_.begin(); draft != backlog_.end();)
+    draft = draft->document().partition == partition ? Cancel(draft) : std::next(draft);
   stale_count_ += part.document_count;
   part = {.table_serial = table_serial, .is_scanned = is_scanned};
 }
 
 void ShardIndex::ScanSome(PartitionId partition, const Keyspace& holder, UnixMs now) {
   Part& part = parts_[partition.value()];
-  part.scan_position = holder.partitions().ScanPartition(spec_->db, partition, part.scan_position,
-                                                         [&](const Entry& entry) {
-                                                           if (spec_->Covers(entry))
-                                                             Update(partition, entry, now);
-                                                         });
+  const auto update = [&](const Entry& entry) {
+    if (spec_->Covers(entry)) Update(partition, entry, now, Cause::kScan);
+  };
+  part.scan_position =
+      holder.partitions().ScanPartition(spec_->db, partition, part.scan_position, update);
   part.is_scanned = part.scan_position == 0;
 }
 
@@ -80,7 +74,7 @@ std::optional<DocumentId> ShardIndex::Find(std::string_view key) const {
   return std::nullopt;
 }
 
-bool ShardIndex::Read(const Entry& entry, UnixMs now, Reading* reading) {
+bool ShardIndex::Read(const Entry& entry, UnixMs now, DocumentReading* reading) {
   const IndexDefinition& definition = spec_->definition;
   if (entry.PartsDueAt(now) && AllValuesOf(entry, now, ValueSource::Matches::kFirst).empty())
     return false;
@@ -97,7 +91,8 @@ bool ShardIndex::Read(const Entry& entry, UnixMs now, Reading* reading) {
   const std::string score = text_of(spec_->score_source);
   reading->language = !language.empty() && IsLanguage(language) ? language : definition.language;
   reading->score = std::clamp(ParseDouble(score).value_or(definition.score), 0.0, 1e30);
-  uint64_t fingerprint = HashBytes(score, HashBytes(language, hash_seed_));
+  uint64_t of_terms = HashBytes(language, hash_seed_);
+  uint64_t of_rest = HashBytes(score, hash_seed_);
   reading->values.resize(definition.fields.size());
   for (size_t i = 0; i < definition.fields.size(); ++i) {
     const IndexField& field = definition.fields[i];
@@ -108,10 +103,18 @@ bool ShardIndex::Read(const Entry& entry, UnixMs now, Reading* reading) {
                    std::string(entry.key())};
       return false;
     }
-    for (const std::string& value : reading->values[i])
+    const bool has_terms = HasTerms(field);
+    uint64_t& fingerprint = has_terms ? of_terms : of_rest;
+    for (const std::string& value : reading->values[i]) {
       fingerprint = HashBytes(value, fingerprint + i);
+      reading->term_bytes += has_terms ? value.size() + 1 : 0;
+      reading->measure_bytes += has_terms ? 0 : DocumentReading::kMeasureBytes;
+    }
+    if (field.index_missing && reading->values[i].empty()) of_terms = HashBytes("-", ~of_terms + i);
   }
-  reading->fingerprint = fingerprint;
+  reading->terms_fingerprint = of_terms;
+  reading->fingerprint =
+      HashBytes({reinterpret_cast<const char*>(&of_terms), sizeof(of_terms)}, of_rest);
   return true;
 }
 
@@ -128,9 +131,9 @@ void ShardIndex::NoteChange(const Entry& entry) {
   }
 }
 
-void ShardIndex::Update(PartitionId partition, const Entry& entry, UnixMs now) {
+void ShardIndex::Update(PartitionId partition, const Entry& entry, UnixMs now, Cause cause) {
   NoteChange(entry);  // a field that has expired is no write
-  Reading reading;
+  DocumentReading reading;
   const bool is_document = Read(entry, now, &reading);
   std::optional<DocumentId> id = Find(entry.key());
   if (id && (!is_document || !IsCurrent(documents_[*id]) ||
@@ -138,112 +141,113 @@ void ShardIndex::Update(PartitionId partition, const Entry& entry, UnixMs now) {
     Erase(*std::exchange(id, std::nullopt));
   }
   SetFieldDeadline(entry.key(), NextFieldDeadlineMs(entry, now));
+  const int64_t expiry_ms = entry.has_expiry() ? entry.expiry_ms() : Document::kNever;
+  if (const Draft begun = FindDraft(entry.key()); begun != backlog_.end()) {
+    if (is_document && begun->Adopt(&reading)) {
+      documents_[begun->id()].expiry_ms = expiry_ms;
+      return;
+    }
+    Cancel(begun);
+  }
   if (!is_document) return;
-  if (!id) id = Insert(partition, entry.key(), reading);
-  documents_[*id].expiry_ms = entry.has_expiry() ? entry.expiry_ms() : Document::kNever;
+  if (!id) id = Insert(partition, entry.key(), &reading, now, cause);
+  documents_[*id].expiry_ms = expiry_ms;
 }
 
 void ShardIndex::Remove(std::string_view key) {
   SetFieldDeadline(key, std::nullopt);
   if (const std::optional<DocumentId> id = Find(key)) Erase(*id);
+  if (const Draft begun = FindDraft(key); begun != backlog_.end()) Cancel(begun);
 }
 
-DocumentId ShardIndex::Insert(PartitionId partition, std::string_view key, const Reading& reading) {
+DocumentId ShardIndex::TakeRecord(const DocumentReading& reading) {
+  if (views_.empty() && !retired_.empty()) {
+    const DocumentId id = retired_.back().first;
+    const auto known = terms_fingerprints_.find(id);
+    size_t parts_left = kLargeDocumentParts;
+    if (known != terms_fingerprints_.end() && known->second == reading.terms_fingerprint &&
+        FreeMeasures(id, &parts_left)) {
+      retired_.pop_back();
+      return id;
+    }
+  }
   if (unused_.empty()) {
     unused_.push_back(static_cast<DocumentId>(documents_.size()));
     documents_.emplace_back();
   }
   const DocumentId id = unused_.back();
   unused_.pop_back();
-  for (IndexView* view : views_) {
-    if (view->Covers(partition)) view->NoteChange(id, nullptr);
-  }
-  ++values_version_;
-  Part& part = parts_[partition.value()];
-  Document& document = documents_[id];
-  document.key = key;
-  document.fingerprint = reading.fingerprint;
-  document.table_serial = part.table_serial;
-  document.partition = partition;
-  document.score = static_cast<float>(reading.score);
-  const std::vector<IndexField>& fields = spec_->definition.fields;
-  uint32_t position = 0;
-  for (FieldIndex i = 0; i < static_cast<FieldIndex>(fields.size()); ++i) {
-    if (fields[i].index_missing && reading.values[i].empty())
-      document.occurrences.push_back({terms_.Add(MissingKey(i), id), PlaceOfWord(i, 0)});
-    if (fields[i].kind != IndexField::Kind::kText) {
-      AddValues(id, i, reading.values[i]);
-    } else if (!fields[i].no_index) {
-      position = AddWords(id, i, reading, position);
-    }
-  }
-  std::ranges::sort(document.occurrences);
-  document.occurrences.shrink_to_fit();
-  float frequency = 0;
-  for (size_t i = 0; i < document.occurrences.size(); ++i) {
-    const Occurrence& occurrence = document.occurrences[i];
-    if (i > 0 && occurrence.term != document.occurrences[i - 1].term) frequency = 0;
-    const IndexField& field = fields[occurrence.field()];
-    if (field.kind == IndexField::Kind::kText) frequency += static_cast<float>(field.weight);
-    document.frequency_max = std::max(document.frequency_max, frequency);
-  }
-  by_key_.emplace(HashBytes(key, hash_seed_), id);
-  ++part.document_count;
-  part.length += document.length;
-  document_bytes_ += BytesOfDocument(document);
   return id;
 }
 
-uint32_t ShardIndex::AddWords(DocumentId id, FieldIndex field, const Reading& reading,
-                              uint32_t position) {
-  const IndexField& options = spec_->definition.fields[field];
-  Document& document = documents_[id];
-  const auto add = [&](std::string key) {
-    document.occurrences.push_back({terms_.Add(std::move(key), id), PlaceOfWord(field, position)});
-  };
-  for (const std::string& text : reading.values[field]) {
-    if (&text != reading.values[field].data())
-      position = std::min(position + kValueGap, Occurrence::kPositionMax);
-    if (text.empty() && options.index_empty) add(WordKey(""));
-    analyzer_.ForEachWord(text, reading.language, [&](const TextToken& token) {
-      add(WordKey(token.word));
-      const std::string_view stem =
-          options.no_stem ? "" : analyzer_.Stem(token.word, reading.language);
-      if (!stem.empty() && stem != token.word) add(StemKey(stem));
-      const std::string sound = options.phonetic ? SoundOfWord(token.word) : "";
-      if (!sound.empty()) add(SoundKey(sound));
-      document.length += static_cast<float>(options.weight);
-      ++position;
-    });
+DocumentId ShardIndex::Insert(PartitionId partition, std::string_view key, DocumentReading* reading,
+                              UnixMs now, Cause cause) {
+  const DocumentId id = TakeRecord(*reading);
+  for (IndexView* view : views_) {
+    if (view->Covers(partition)) view->NoteChange(id, nullptr);
   }
-  // SLOP reaches into the next field, as in Redis, but a phrase does not.
-  return std::min(position + 1, Occurrence::kPositionMax);
+  documents_[id].key = key;
+  documents_[id].partition = partition;
+  DocumentDraft draft(&target_, id, &documents_[id], std::move(*reading));
+  if (MayDefer(draft, now, cause)) {
+    backlog_.push_back(std::move(draft));
+  } else {
+    Write(draft, SIZE_MAX);
+  }
+  return id;
 }
 
-void ShardIndex::AddValues(DocumentId id, FieldIndex field,
-                           const std::vector<std::string>& values) {
-  const IndexField& options = spec_->definition.fields[field];
-  Document& document = documents_[id];
-  for (const std::string& value : values) {
-    Measure measure{.field = field};
-    const bool is_shape = options.kind == IndexField::Kind::kShape;
-    if (options.kind == IndexField::Kind::kTag || is_shape) {
-      if (options.no_index) return;
-      for (const std::string& tag : is_shape ? std::vector{value} : SplitTags(value, options))
-        document.occurrences.push_back({terms_.Add(TagKey(field, tag), id), PlaceOfWord(field, 0)});
-      continue;
-    }
-    if (options.kind == IndexField::Kind::kVector) {
-      measure.vector = vectors_[field]->Add(id, value);
-    } else if (options.kind == IndexField::Kind::kGeo) {
-      measure.value = LoadLe<IndexedPoint>(value.data()).latitude;
-      measure.longitude = LoadLe<IndexedPoint>(value.data()).longitude;
-    } else {
-      measure.value = LoadLe<double>(value.data());
-    }
-    if (vectors_[field] == nullptr && !options.no_index) values_[field].emplace(measure.value, id);
-    document.measures.push_back(measure);
-  }
+bool ShardIndex::MayDefer(const DocumentDraft& draft, UnixMs now, Cause cause) {
+  constexpr size_t kBacklogBytesMax = size_t{8} << 20;
+  constexpr size_t kDeferralsMax = 4;
+  // Whoever waits says so at least that often.
+  constexpr int64_t kAwaitedMs = 1000;
+  if (draft.size_bytes() <= kLargeReadingBytes) return false;
+  size_t backlog_bytes = 0;
+  for (const DocumentDraft& earlier : backlog_) backlog_bytes += earlier.size_bytes();
+  if (backlog_bytes >= kBacklogBytesMax) return false;
+  if (awaited_at_ && now.value() > awaited_at_->value() + kAwaitedMs) NoteServed();
+  return cause == Cause::kScan || !awaited_at_ || ++deferral_count_ <= kDeferralsMax;
+}
+
+void ShardIndex::NoteServed() {
+  awaited_at_.reset();
+  deferral_count_ = 0;
+}
+
+bool ShardIndex::Write(DocumentDraft& draft, size_t bytes_goal) {
+  Document& document = documents_[draft.id()];
+  const size_t parts_before = PartsOfDocument(document);
+  ++values_version_;
+  const bool is_whole = draft.Write(bytes_goal);
+  // So writers cannot outrun the background work.
+  FreeRetired(2 * (PartsOfDocument(document) - parts_before + 1));
+  if (!is_whole) return false;
+  Part& part = parts_[document.partition.value()];
+  document.table_serial = part.table_serial;
+  by_key_.emplace(HashBytes(document.key, hash_seed_), draft.id());
+  ++part.document_count;
+  part.length += document.length;
+  document_bytes_ += BytesOfDocument(document);
+  if (document.occurrences.size() > kLargeDocumentParts)
+    terms_fingerprints_[draft.id()] = draft.reading().terms_fingerprint;
+  return true;
+}
+
+bool ShardIndex::WriteSome() {
+  constexpr size_t kBytesPerStep = 512;
+  if (backlog_.empty()) return false;
+  if (Write(backlog_.front(), kBytesPerStep)) backlog_.pop_front();
+  return true;
+}
+
+ShardIndex::Draft ShardIndex::FindDraft(std::string_view key) {
+  return std::ranges::find_if(backlog_, [&](const auto& one) { return one.document().key == key; });
+}
+
+ShardIndex::Draft ShardIndex::Cancel(const Draft& draft) {
+  retired_.emplace_back(draft->id(), last_view_serial_);
+  return backlog_.erase(draft);
 }
 
 void ShardIndex::SetFieldDeadline(std::string_view key, std::optional<int64_t> deadline_ms) {
@@ -272,44 +276,60 @@ void ShardIndex::Erase(DocumentId id) {
   }
   by_key_.erase({HashBytes(document.key, hash_seed_), id});
   document.table_serial = 0;
-  views_.empty() ? FreeRecord(id) : retired_.push_back({id, last_view_serial_});
-  // So writers cannot outrun the background work.
-  FreeRetired();
+  document_bytes_ -= BytesOfDocument(document);
+  size_t parts_left = kLargeDocumentParts;
+  if (views_.empty() && PartsOfDocument(document) <= parts_left) {
+    FreeRecord(id, &parts_left);
+  } else {
+    retired_.emplace_back(id, last_view_serial_);
+  }
 }
 
-bool ShardIndex::FreeRetired() {
+bool ShardIndex::FreeRetired(size_t parts_max) {
   const auto has_unneeded = [this] {
     return !retired_.empty() && (views_.empty() || retired_.front().second < views_[0]->serial());
   };
-  for (int i = 0; i < 2 && has_unneeded(); ++i, retired_.pop_front())
-    FreeRecord(retired_.front().first);
+  while (parts_max > 0 && has_unneeded() && FreeRecord(retired_.front().first, &parts_max)) {
+    retired_.pop_front();
+    parts_max -= std::min<size_t>(parts_max, 1);
+  }
   return has_unneeded();
 }
 
-void ShardIndex::FreeRecord(DocumentId id) {
-  Document& document = documents_[id];
+bool ShardIndex::FreeMeasures(DocumentId id, size_t* parts_left) {
+  std::vector<Measure>& measures = documents_[id].measures;
   ++values_version_;
-  for (size_t i = 0; i < document.occurrences.size(); ++i) {
-    const TermId term = document.occurrences[i].term;
-    if (i == 0 || term != document.occurrences[i - 1].term) terms_.Remove(term, id);
-  }
-  for (const Measure& measure : document.measures) {
+  for (; *parts_left > 0 && !measures.empty(); --*parts_left, measures.pop_back()) {
+    const Measure& measure = measures.back();
     if (VectorIndex* const vectors = vectors_[measure.field].get()) {
       vectors->Remove(measure.vector);
     } else {
       values_[measure.field].erase({measure.value, id});
     }
   }
-  document_bytes_ -= BytesOfDocument(document);
+  return measures.empty();
+}
+
+bool ShardIndex::FreeRecord(DocumentId id, size_t* parts_left) {
+  Document& document = documents_[id];
+  std::vector<Occurrence>& occurrences = document.occurrences;
+  terms_fingerprints_.erase(id);
+  for (; *parts_left > 0 && !occurrences.empty(); --*parts_left) {
+    const TermId term = occurrences.back().term;
+    occurrences.pop_back();
+    if (occurrences.empty() || occurrences.back().term != term) terms_.Remove(term, id);
+  }
+  if (!FreeMeasures(id, parts_left) || !occurrences.empty()) return false;
   std::string().swap(document.key);
   document = {};
   unused_.push_back(id);
+  return true;
 }
 
 bool ShardIndex::TidySome() {
   constexpr int kLooksMax = 512;
   constexpr int kLooksPerErasure = 64;
-  if (FreeRetired()) return true;
+  if (FreeRetired(kFreedPartsPerStep)) return true;
   for (int looks = 0; stale_count_ > 0 && looks < kLooksMax; ++looks) {
     if (++sweep_at_ >= documents_.size()) sweep_at_ = 0;
     const Document& document = documents_[sweep_at_];
@@ -317,7 +337,7 @@ bool ShardIndex::TidySome() {
     Erase(static_cast<DocumentId>(sweep_at_));
     looks += kLooksPerErasure;
   }
-  if (stale_count_ > 0) return true;
+  if (stale_count_ > 0 || FreeRetired(0)) return true;
   // An empty one frees its pages, in which a paused search may stand.
   return std::ranges::any_of(vectors_, [this](const auto& some) {
     return some && (views_.empty() || some->size() > 0) && some->Work();
@@ -327,13 +347,15 @@ bool ShardIndex::TidySome() {
 bool ShardIndex::FreeSome() {
   constexpr size_t kDocumentsMax = 16;
   constexpr size_t kTermsMax = 1024;
-  if (FreeRetired()) return true;
+  while (!backlog_.empty()) Cancel(backlog_.begin());
+  if (FreeRetired(kFreedPartsPerStep)) return true;
   for (auto& vectors : vectors_) {
     if (vectors != nullptr && vectors->FreeSome()) return true;
     vectors.reset();
   }
   for (size_t i = 0; i < kDocumentsMax && !documents_.empty(); ++i) {
     if (documents_.back().table_serial != 0) Erase(static_cast<DocumentId>(documents_.size() - 1));
+    if (!retired_.empty()) return true;
     documents_.pop_back();
   }
   unused_.clear();

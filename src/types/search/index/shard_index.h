@@ -9,8 +9,14 @@
 // index is the same case. A query waits until the partitions that it asks for are scanned.
 //
 // A document that goes while a view is open (index_view.h) is *retired*: its record, terms and values
-// stay until the views that were open then are closed.
+// stay until the views that were open then are closed. A large one is retired too, and freed in
+// slices; if a key comes with the same terms before that begins, as after EXPIRE or HINCRBY, it gets the
+// record.
+//
+// A large document is written in slices (document_draft.h). Meanwhile it is in the *backlog*, and queries
+// wait. It is written at once if the backlog is full, or if writers keep a query waiting.
 
+#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
 #include <cstdint>
@@ -23,7 +29,7 @@
 #include <vector>
 
 #include "store/keyspace.h"
-#include "types/search/index/document.h"
+#include "types/search/index/document_draft.h"
 #include "types/search/index/index_spec.h"
 #include "types/search/index/tree_walk.h"
 #include "types/search/text/analyzer.h"
@@ -47,16 +53,18 @@ class ShardIndex {
     std::string last_error{};
     std::string last_key{};
   };
-  using ValueTree = absl::btree_set<std::pair<double, DocumentId>>;
 
   ShardIndex(std::shared_ptr<const IndexSpec> spec, size_t partition_count, uint64_t hash_seed);
+  ShardIndex(const ShardIndex&) = delete;
+  ShardIndex& operator=(const ShardIndex&) = delete;
 
   // --- Changes
   // From now on this table is the partition's. With `is_scanned` its keys so far are left out.
   void Follow(PartitionId partition, uint32_t table_serial, bool is_scanned);
   // Before the value of a covered key changes or goes.
   void NoteChange(const Entry& entry);
-  void Update(PartitionId partition, const Entry& entry, UnixMs now);
+  enum class Cause : uint8_t { kWrite, kScan };
+  void Update(PartitionId partition, const Entry& entry, UnixMs now, Cause cause = Cause::kWrite);
   void Remove(std::string_view key);
   // Reads the next few keys of a partition that is not scanned yet.
   void ScanSome(PartitionId partition, const Keyspace& holder, UnixMs now);
@@ -66,6 +74,11 @@ class ShardIndex {
   // documents and linking vectors; freeing an index that was dropped.
   bool TidySome();
   bool FreeSome();
+  // Writes a piece of the backlog; false if there is none.
+  bool WriteSome();
+  // Somebody waits for the backlog to end, or has found it empty.
+  void NoteAwaited(UnixMs now) { awaited_at_ = now; }
+  void NoteServed();
   // The first scan has ended, or cannot go on.
   void NoteBuilt();
 
@@ -85,7 +98,8 @@ class ShardIndex {
   // By id, unused, retired and stale ones among them.
   const std::deque<Document>& documents() const { return documents_; }
   size_t document_count() const { return by_key_.size(); }  // stale ones too
-  size_t record_count() const { return by_key_.size() + retired_.size(); }
+  size_t record_count() const { return by_key_.size() + retired_.size() + backlog_.size(); }
+  const std::deque<DocumentDraft>& backlog() const { return backlog_; }
   const TermDictionary& terms() const { return terms_; }
   // visit(document) for a numeric field's numbers or a geo field's latitudes within the bounds, until
   // it returns false. It may pause.
@@ -100,19 +114,26 @@ class ShardIndex {
   uint64_t document_bytes() const { return document_bytes_; }
 
  private:
-  struct Reading;
+  using Draft = std::deque<DocumentDraft>::iterator;
 
   // False if the key is no document of this index.
-  bool Read(const Entry& entry, UnixMs now, Reading* reading);
-  DocumentId Insert(PartitionId partition, std::string_view key, const Reading& reading);
-  // From `position` on; returns where the next field begins.
-  uint32_t AddWords(DocumentId id, FieldIndex field, const Reading& reading, uint32_t position);
-  void AddValues(DocumentId id, FieldIndex field, const std::vector<std::string>& values);
+  bool Read(const Entry& entry, UnixMs now, DocumentReading* reading);
+  // An unused record, or the one that was just retired if it has the reading's terms.
+  DocumentId TakeRecord(const DocumentReading& reading);
+  DocumentId Insert(PartitionId partition, std::string_view key, DocumentReading* reading,
+                    UnixMs now, Cause cause);
+  bool MayDefer(const DocumentDraft& draft, UnixMs now, Cause cause);
+  // True if the draft has become a document.
+  bool Write(DocumentDraft& draft, size_t bytes_goal);
+  Draft FindDraft(std::string_view key);
+  Draft Cancel(const Draft& draft);
   void SetFieldDeadline(std::string_view key, std::optional<int64_t> deadline_ms);
   void Erase(DocumentId id);
-  void FreeRecord(DocumentId id);
-  // Frees a few retired documents; true if there are more that no view needs.
-  bool FreeRetired();
+  // These take one from `*parts_left` for each term or measure, and return true if none is left.
+  bool FreeMeasures(DocumentId id, size_t* parts_left);
+  bool FreeRecord(DocumentId id, size_t* parts_left);
+  // Frees about so many parts of retired documents; true if there are more that no view needs.
+  bool FreeRetired(size_t parts_max);
 
   std::shared_ptr<const IndexSpec> spec_;
   uint64_t hash_seed_;
@@ -128,6 +149,12 @@ class ShardIndex {
   std::vector<ValueTree> values_;                      // by field
   std::vector<std::unique_ptr<VectorIndex>> vectors_;  // likewise
   uint64_t values_version_ = 0;
+  DocumentDraft::Target target_{&spec_->definition, &analyzer_, &terms_, &values_, &vectors_};
+  std::deque<DocumentDraft> backlog_;
+  std::optional<UnixMs> awaited_at_;
+  size_t deferral_count_ = 0;  // of writes, while the backlog is awaited
+  // Of large records that have all their terms: DocumentReading::terms_fingerprint.
+  absl::btree_map<DocumentId, uint64_t> terms_fingerprints_;
   std::vector<IndexView*> views_;  // the oldest first
   uint64_t last_view_serial_ = 0;
   std::deque<std::pair<DocumentId, uint64_t>> retired_;  // with the last view's serial at that time

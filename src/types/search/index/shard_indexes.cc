@@ -148,6 +148,11 @@ void ShardIndexes::FindTables(DbIndex db) {
 
 bool ShardIndexes::IsScanned(ShardIndex& index, PartitionId partition, UnixMs now) {
   if (index.part(partition).is_scanned) return true;
+  // The scan leaves room in the backlog for the large documents that it finds next.
+  if (index.WriteSome()) {
+    index.NoteAwaited(now);
+    return false;
+  }
   const DbIndex db = index.spec().db;
   const Keyspace& holder = *databases_.at(db).places[partition.value()].keyspace;
   index.ScanSome(partition, holder, now);
@@ -166,6 +171,7 @@ EntryTable::Sought ShardIndexes::Seek(DbIndex db, PartitionId partition,
 }
 
 bool ShardIndexes::IsRefreshed(ShardIndex& index, UnixMs now) {
+  if (index.WriteSome()) return false;
   const std::optional<std::string> due = index.DueKey(now);
   if (!due) return true;
   const PartitionId partition = keyspace_->Ref(*due).partition;
@@ -187,7 +193,7 @@ bool ShardIndexes::WorkOn(ShardIndex& index, const std::function<bool()>& is_ove
     }
   }
   index.NoteBuilt();
-  while (index.TidySome()) {
+  while (index.WriteSome() || index.TidySome()) {
     if (is_over()) return true;
   }
   return false;

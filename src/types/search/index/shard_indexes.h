@@ -34,8 +34,8 @@ class ShardIndexes {
 
   // Finds out which tables stand in the places of a database. It holds until the keyspace changes.
   void FindTables(DbIndex db);
-  // After FindTables: whether the partition is scanned, and whether all hashes of which a field has
-  // expired are read again. If not, they do some microseconds of the work for that.
+  // After FindTables: whether the partition is scanned, and whether the backlog is written and all
+  // hashes of which a field has expired are read again. If not, they do some microseconds of the work.
   bool IsScanned(ShardIndex& index, PartitionId partition, UnixMs now);
   bool IsRefreshed(ShardIndex& index, UnixMs now);
   // Null if the key is not there.

@@ -30,7 +30,8 @@ TermId TermDictionary::Add(std::string key, DocumentId document) {
 void TermDictionary::Remove(TermId id, DocumentId document) {
   ++version_;
   Term& term = terms_[id];
-  posting_count_ -= term.documents.erase(document);
+  if (term.documents.erase(document) == 0) return;
+  --posting_count_;
   if (!term.documents.empty()) return;
   ids_.erase(term.key);
   std::string().swap(term.key);

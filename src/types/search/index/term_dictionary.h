@@ -68,6 +68,7 @@ class TermDictionary {
   const Term& operator[](TermId id) const { return terms_[id]; }
 
   TermId Add(std::string key, DocumentId document);
+  // Does nothing unless the term has the document.
   void Remove(TermId id, DocumentId document);
   // Frees the room of about so many terms, all without documents; true if more is left.
   bool FreeSome(size_t terms_max);

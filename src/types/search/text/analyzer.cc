@@ -67,7 +67,8 @@ std::pair<CharacterRole, size_t> RoleInChinese(std::string_view text) {
 }
 
 template <class Visit>
-void VisitTextWords(std::string_view text, std::string_view language, const Visit& visit) {
+size_t VisitTextWords(std::string_view text, std::string_view language, const Visit& visit,
+                      size_t bytes_goal) {
   const bool is_chinese = language == "chinese";
   std::string word;
   size_t begin = 0;
@@ -77,7 +78,7 @@ void VisitTextWords(std::string_view text, std::string_view language, const Visi
     word.clear();
     begin = at += skipped_bytes;
   };
-  while (at < text.size()) {
+  while (at < text.size() && (at < bytes_goal || !word.empty())) {
     if (text[at] == '\\' && at + 1 < text.size()) {
       ++at;
     } else if (!IsWordByte(text[at])) {
@@ -96,6 +97,7 @@ void VisitTextWords(std::string_view text, std::string_view language, const Visi
     at += AppendFoldedCharacter(text.substr(at), &word);
   }
   end_word(0);
+  return at;
 }
 
 }  // namespace
@@ -111,11 +113,13 @@ Analyzer::Analyzer(const IndexDefinition& definition) : state_(std::make_unique<
 
 Analyzer::~Analyzer() = default;
 
-void Analyzer::ForEachWord(std::string_view text, std::string_view language,
-                           const std::function<void(const TextToken&)>& visit) {
-  VisitTextWords(text, language, [&](const TextToken& token) {
+size_t Analyzer::ForEachWord(std::string_view text, std::string_view language,
+                             const std::function<void(const TextToken&)>& visit,
+                             size_t bytes_goal) {
+  const auto unless_stop_word = [&](const TextToken& token) {
     if (!IsAmongStopWords(token.word, state_->stop_words)) visit(token);
-  });
+  };
+  return VisitTextWords(text, language, unless_stop_word, bytes_goal);
 }
 
 std::string_view Analyzer::Stem(std::string_view word, std::string_view language) {
@@ -124,7 +128,7 @@ std::string_view Analyzer::Stem(std::string_view word, std::string_view language
 
 void SplitWords(std::string_view text, std::string_view language,
                 const std::function<void(const TextToken&)>& visit) {
-  VisitTextWords(text, language, visit);
+  VisitTextWords(text, language, visit, SIZE_MAX);
 }
 
 bool IsIdeograph(std::string_view word) {

@@ -25,9 +25,11 @@ class Analyzer {
   explicit Analyzer(const IndexDefinition& definition);
   ~Analyzer();
 
-  // Visits the words in their order, but for stop words.
-  void ForEachWord(std::string_view text, std::string_view language,
-                   const std::function<void(const TextToken&)>& visit);
+  // Visits the words in their order, but for stop words. It stops between two words once it has read
+  // `bytes_goal` bytes, and returns how many it has.
+  size_t ForEachWord(std::string_view text, std::string_view language,
+                     const std::function<void(const TextToken&)>& visit,
+                     size_t bytes_goal = SIZE_MAX);
   // As Stemmer::Stem: empty if words of this kind or language are not stemmed; else valid until
   // the next call.
   std::string_view Stem(std::string_view word, std::string_view language);
