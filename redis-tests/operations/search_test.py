@@ -62,6 +62,10 @@ def value_of(pairs, name):
     return pairs[pairs.index(name) + 1]
 
 
+def status_of_build(link):
+    return value_of(value_of(link.call("FT.INFO", "i"), b"Index Errors"), b"background indexing status")
+
+
 def results(link):
     return [link.call(*query) for query in QUERIES]
 
@@ -174,8 +178,49 @@ class OneServer(Case):
         link.call("CONFIG", "SET", "maxmemory", info_number(link, "used_memory") + 200_000)
         link.call(*CREATE)
         self.assertRaisesRegex(ReplyError, "OOM", link.call, "FT.SEARCH", "i", "*", "LIMIT", 0, 0)
+        self.until(lambda: status_of_build(link) == b"stalled")
+        self.assertIn(b"search_number_of_stalled_indexes:1", link.call("INFO", "search"))
         link.call("CONFIG", "SET", "maxmemory", 0)
         self.assertEqual(link.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [COUNT])
+        self.until(lambda: status_of_build(link) == b"OK")
+
+    def test_a_timeout_holds_while_an_index_is_built(self):
+        link = self.link(self.server("--threads", "2").port)
+        for number in range(4):
+            link.call("HSET", f"d:{number}", "text", " ".join(f"w{number}x{i}" for i in range(100_000)))
+        link.send(CREATE, ("FT.SEARCH", "i", "w1x1", "NOCONTENT", "TIMEOUT", 5), ("FT.INFO", "i"))
+        self.assertEqual(link.read(), "OK")
+        self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.read)
+        self.assertLess(value_of(link.read(), b"num_records"), 400_000)
+
+    def test_a_small_index_is_built_while_others_take_memory_beyond_the_limit(self):
+        port = self.server("--threads", "1", "--maxmemory-policy", "volatile-lru").port
+        link = self.link(port)
+        fill(link)
+        link.call(*CREATE)
+        link.call("SET", "pad", "x" * 20_000_000)
+        link.send(("MULTI",), ("CONFIG", "SET", "maxmemory", 10_000_000), ("FT.ALTER", "i", "SCHEMA", "ADD", "more", "TAG"), ("EXEC",))
+        self.assertEqual([link.read() for _ in range(4)][3], ["OK", "OK"])
+        self.assertEqual(link.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [COUNT])
+
+    def test_a_stream_of_large_documents_holds_no_query_for_good(self):
+        port = self.server("--threads", "2").port
+        link, writer = self.link(port), self.link(port)
+        link.call(*CREATE)
+        written, is_over = [], threading.Event()
+
+        def write():
+            while not is_over.is_set():
+                writer.call("HSET", f"d:{len(written) % 4}", "text", " ".join(f"v{len(written)}w{i}" for i in range(5000)))
+                written.append(True)
+
+        thread = threading.Thread(target=write)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(is_over.set)
+        self.until(lambda: len(written) >= 4)
+        for _ in range(3):
+            self.assertEqual(link.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [4])
 
     def test_long_queries_see_one_instant_while_others_write(self):
         server = self.server("--threads", "2", "--long-command-slice-us", "1")
@@ -238,6 +283,12 @@ class InCluster(Case):
         self.assertEqual(found, [10])
         self.assertEqual([second.call("FT.DEL", "i", f"d:{i}") for i in (1, 2, 3, 1)], [1, 1, 1, 0])
         self.assertTrue(0 < float(profile[1][0][1]) < 60000, profile)
+
+    def test_a_timeout_holds_while_an_index_is_built(self):
+        link = self.link(self.nodes[0].standalone_port)
+        link.call(*CREATE)
+        link.call("HSET", "d:1", "text", " ".join(f"w{i}" for i in range(500_000)))
+        self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.call, "FT.SEARCH", "i", "w1", "NOCONTENT", "TIMEOUT", 5)
 
     def test_an_index_serves_after_a_start_from_a_checkpoint(self):
         node = self.nodes[0]

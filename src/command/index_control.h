@@ -44,6 +44,7 @@ class IndexControl {
   // A slice of its background work; true if there is more to do at once.
   virtual bool Work(const Services& services) = 0;
   // Whether the call queries an index that is being built: it is deferred, and not answered in part.
+  // One with a time limit is not, nor one whose index is stalled: Advance works on those.
   virtual bool MustWait(const Session& session, const Command& command,
                         std::span<const std::string_view> argv) = 0;
   // The client has gone, or its query is refused halfway.
@@ -51,6 +52,10 @@ class IndexControl {
   virtual bool needs_tick() const = 0;
   // Changes only while all shards are borrowed.
   virtual bool empty() const = 0;
+
+  // --- Thread-safe
+  // The name of an index whose build has made no progress for some seconds; empty if there is none.
+  virtual std::string StalledBuild() const = 0;
 };
 
 // For RdbLoader::Options.

@@ -205,6 +205,8 @@ void GatherSearch(Stage& stage) {
     return GoOnWithRound(stage, ConcludeSearchRound(client, memory[kRequestWord], &pieces));
   }
   if (is_busy) {
+    std::string timeout = TimeoutOfSearch(client, memory[kRequestWord]);
+    if (!timeout.empty()) return stage.Reply(std::move(timeout));
     RenewSearchDeadline(stage);
     stage.NoteProgress();
   }

@@ -139,8 +139,8 @@ bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
   }
   const PartitionMask all(static_cast<size_t>(context.services.process->dataset->partition_count()),
                           true);
-  const auto shards =
-      Indexes::Of(context.services).CatchUp(context.services, spec, all, [] { return true; });
+  const auto shards = Indexes::Of(context.services)
+                          .CatchUp(context.services, spec, all, Indexes::Patience::kToTheEnd);
   if (!shards.ok()) {
     context.reply.Error(shards.status().message());
     return false;

@@ -147,8 +147,7 @@ IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const
     counts[kPostings] += index.terms().posting_count();
     counts[kTermBytes] += index.terms().size_bytes();
     counts[kDocumentBytes] += index.document_bytes();
-    for (FieldIndex i = 0; i < static_cast<FieldIndex>(spec.definition.fields.size()); ++i)
-      counts[kVectorBytes] += index.vectors(i) == nullptr ? 0 : index.vectors(i)->allocated_bytes();
+    counts[kVectorBytes] += index.vector_bytes();
     if (index.failures().count == 0) continue;
     counts[kFailures] += index.failures().count;
     figures.last_error = index.failures().last_error;
@@ -182,6 +181,7 @@ void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, const Cu
   failures.Count("indexing failures", figures.counts[IndexFigures::kFailures]);
   failures.Key("last indexing error").Bulk(has_failed ? figures.last_error : "N/A");
   failures.Key("last indexing error key").Bulk(has_failed ? figures.last_error_key : "N/A");
+  failures.Key("background indexing status").Bulk(spec.stalled_shard_count > 0 ? "stalled" : "OK");
 }
 
 }  // namespace torc

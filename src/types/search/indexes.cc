@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/key_slot.h"
+#include "base/log.h"
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "resp/errors.h"
@@ -41,9 +42,35 @@ std::string UnknownIndexError(const Command& command, std::string_view name) {
 }
 
 // Eviction keeps a server near its limit, so only one that is well beyond it has no room for an index.
-bool HasNoRoomForIndex(const Services& services) {
+// Where keys can make room, an excess that the indexes are too small to explain passes by itself.
+bool HasNoRoomForIndex(const Services& services, const ShardIndexes& shard) {
   const MemoryBudget& budget = services.eviction->budget();
-  return budget.ExcessBytes() > budget.limit_bytes() / 10;
+  const size_t tolerated_bytes = budget.limit_bytes() / 10;
+  return budget.ExcessBytes() > tolerated_bytes &&
+         (!services.eviction->may_make_room() ||
+          shard.size_bytes() > tolerated_bytes / services.process->shards.size());
+}
+
+// What some steps of work have left of the wait for an index.
+enum class IndexLag : uint8_t { kNone, kWork, kRoom };
+
+IndexLag CatchUpSome(const Services& services, const IndexSpec& spec, const PartitionMask& mask,
+                     const std::vector<ShardIndexes*>& shards) {
+  constexpr int kStepsMax = 8;
+  const UnixMs now = services.keyspace->now();
+  int steps = 0;
+  for (ShardIndexes* shard : shards) {
+    shard->keyspace().usage().EndWrites();
+    shard->FindTables(spec.db);
+    ShardIndex& index = shard->Of(spec);
+    for (const PartitionId partition : shard->partitions()) {
+      if (!mask[partition.value()] || index.part(partition).is_scanned) continue;
+      if (HasNoRoomForIndex(services, *shard)) return IndexLag::kRoom;
+      while (steps < kStepsMax && !shard->IsScanned(index, partition, now)) ++steps;
+    }
+    while (steps < kStepsMax && !shard->IsRefreshed(index, now)) ++steps;
+  }
+  return steps < kStepsMax ? IndexLag::kNone : IndexLag::kWork;
 }
 
 }  // namespace
@@ -202,18 +229,32 @@ bool Indexes::Work(const Services& services) {
   Clock& clock = *process_->clock;
   if (shard == 0) cursors_->DropIdle(clock.MonoNs() / kNsPerMs);
   const int64_t end_ns = clock.MonoNs() + kIndexSliceNs;
-  return shards_[shard]->Work([&] { return clock.MonoNs() >= end_ns; },
-                              HasNoRoomForIndex(services)) ||
-         has_backlog;
+  ShardIndexes& indexes = *shards_[shard];
+  const bool has_more =
+      indexes.Work([&] { return clock.MonoNs() >= end_ns; }, HasNoRoomForIndex(services, indexes));
+  NoteStalled(shard, indexes.LookAtBuilds(end_ns / kNsPerMs));
+  return has_more || has_backlog;
 }
 
-bool Indexes::MustWait(const Session& session, const Command& command, Argv argv) {
-  if (!command.Has(kMayYield) || session.transaction != nullptr || process_->server == nullptr)
-    return false;
-  const Record* const record = Find(session.db, argv[1]);
-  if (record == nullptr || record->spec->unbuilt_shard_count == 0) return false;
-  has_waiting_ = true;
-  return true;
+void Indexes::NoteStalled(size_t shard, const IndexSpec* stalled) {
+  std::string name;
+  if (stalled != nullptr) name = stalled->name.empty() ? "\"\"" : Escaped(stalled->name);
+  if (name == stalled_names_[shard]) return;
+  if (!name.empty() && name != StalledBuild()) {
+    Log(LogLevel::kWarning,
+        "The build of the index '%s' makes no progress, and its queries fail. If memory is full, "
+        "raise 'maxmemory' or drop an index",
+        name.c_str());
+  }
+  const std::lock_guard lock(stalled_mutex_);
+  stalled_names_[shard] = std::move(name);
+}
+
+std::string Indexes::StalledBuild() const {
+  const std::lock_guard lock(stalled_mutex_);
+  const auto found =
+      std::ranges::find_if_not(stalled_names_, [](const auto& name) { return name.empty(); });
+  return found == stalled_names_.end() ? "" : *found;
 }
 
 bool Indexes::Tick() {
@@ -246,11 +287,8 @@ StatusOr<std::unique_ptr<QueryJob>> Indexes::NewJob(const Services& services,
                                                     int64_t slice_us) {
   if (slice_us > 0 && jobs(services).is_full()) return std::unique_ptr<QueryJob>();
   Clock& clock = *process_->clock;
-  std::optional<int64_t> end_ns;
-  const auto shards = CatchUp(services, *spec, mask, [&] {
-    if (!end_ns) end_ns = clock.MonoNs() + kIndexSliceNs;
-    return slice_us == 0 || clock.MonoNs() < *end_ns;
-  });
+  const auto shards =
+      CatchUp(services, *spec, mask, slice_us == 0 ? Patience::kToTheEnd : Patience::kOneSlice);
   if (shards.status().code() == StatusCode::kUnavailable) return std::unique_ptr<QueryJob>();
   if (!shards.ok()) return shards.status();
   return std::make_unique<QueryJob>(&clock, spec, argv, *shards, std::move(mask),
@@ -270,30 +308,29 @@ std::vector<ShardIndexes*> Indexes::ShardsOf(const PartitionMask& mask) const {
 StatusOr<std::vector<ShardIndexes*>> Indexes::CatchUp(const Services& services,
                                                       const IndexSpec& spec,
                                                       const PartitionMask& mask,
-                                                      const std::function<bool()>& may_go_on) {
-  constexpr int kStepsPerPass = 8;
+                                                      Patience patience) {
   const std::vector<ShardIndexes*> shards = ShardsOf(mask);
+  const bool may_wait = patience == Patience::kOneSlice;
+  std::optional<int64_t> end_ns;
   while (true) {
-    int steps = 0;
-    const UnixMs now = services.keyspace->now();
+    const IndexLag lag = CatchUpSome(services, spec, mask, shards);
+    if (lag == IndexLag::kNone) break;
+    const int64_t now_ns = process_->clock->MonoNs();
+    if (!end_ns) end_ns = now_ns + kIndexSliceNs;
+    if (lag == IndexLag::kWork && (!may_wait || now_ns < *end_ns)) continue;
+    bool is_stalled = false;
     for (ShardIndexes* shard : shards) {
-      shard->keyspace().usage().EndWrites();
-      shard->FindTables(spec.db);
-      ShardIndex& index = shard->Of(spec);
-      for (const PartitionId partition : shard->partitions()) {
-        if (!mask[partition.value()] || index.part(partition).is_scanned) continue;
-        if (HasNoRoomForIndex(services))
-          return Status::ResourceExhausted("OOM The index does not fit into 'maxmemory'");
-        while (steps < kStepsPerPass && !shard->IsScanned(index, partition, now)) ++steps;
-      }
-      while (steps < kStepsPerPass && !shard->IsRefreshed(index, now)) ++steps;
+      shard->Of(spec).NoteAwaited(services.keyspace->now());
+      is_stalled |= shard->Of(spec).LookAtBuild(now_ns / kNsPerMs);
     }
-    const bool is_done = steps < kStepsPerPass;
-    for (ShardIndexes* shard : shards)
-      is_done ? shard->Of(spec).NoteServed() : shard->Of(spec).NoteAwaited(now);
-    if (is_done) return shards;
-    if (!may_go_on()) return Status::Unavailable("the index is being built");
+    if (lag == IndexLag::kRoom && (is_stalled || !may_wait || !services.eviction->may_make_room()))
+      return Status::ResourceExhausted("OOM The index does not fit into 'maxmemory'");
+    if (is_stalled)
+      return Status::ResourceExhausted("TRYAGAIN The build of the index makes no progress");
+    return Status::Unavailable("the index is being built");
   }
+  for (ShardIndexes* shard : shards) shard->Of(spec).NoteServed();
+  return shards;
 }
 
 }  // namespace torc

@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -64,10 +65,10 @@ class Indexes final : public IndexControl {
 
   // --- With the shards of the mask borrowed
   // Brings the index up to date for the mask, and returns the shards that have a part of it.
-  // kUnavailable: `may_go_on`, which is asked between steps, said no. Other messages are for the client.
+  // kUnavailable, only with kOneSlice: it is to be asked again. Other messages are for the client.
+  enum class Patience : uint8_t { kOneSlice, kToTheEnd };
   StatusOr<std::vector<ShardIndexes*>> CatchUp(const Services& services, const IndexSpec& spec,
-                                               const PartitionMask& mask,
-                                               const std::function<bool()>& may_go_on);
+                                               const PartitionMask& mask, Patience patience);
   // A job with views of the index. Null if it has to be asked for again: the index is not up to date
   // after a slice of work on that, or the shard has too many jobs. Never so with a slice of 0.
   StatusOr<std::unique_ptr<QueryJob>> NewJob(const Services& services,
@@ -89,10 +90,13 @@ class Indexes final : public IndexControl {
   void EndQueries() override;
   bool empty() const override { return records_.empty() && dictionaries_.all().empty(); }
   bool needs_tick() const override { return has_waiting_ || job_count_ > 0; }
+  std::string StalledBuild() const override;
 
  private:
   void Install(Record record, ShardIndexes::Existing existing);
   void Erase(Records::iterator record);
+  // `stalled`: null if no build of that shard is.
+  void NoteStalled(size_t shard, const IndexSpec* stalled);
 
   const ProcessServices* process_;
   Records records_;
@@ -103,6 +107,9 @@ class Indexes final : public IndexControl {
   std::atomic<size_t> job_count_ = 0;
   std::array<GraphBacklog, ShardSet::kShardsMax> backlogs_;
   std::atomic<bool> has_waiting_ = false;
+  mutable std::mutex stalled_mutex_;
+  // By shard. Whoever has the shard reads its name without the mutex.
+  std::array<std::string, ShardSet::kShardsMax> stalled_names_;
 };
 
 // Whether the session's user may use every key with one of the definition's prefixes so.

@@ -87,21 +87,56 @@ QueryJob::Body BodyOf(const SearchClient& client) {
   };
 }
 
-// Works on the client's query for a slice. Returns its job once that is done, and null until then.
-StatusOr<QueryJob*> WorkOnQuery(const SearchClient& client,
-                                const std::shared_ptr<const IndexSpec>& spec, int64_t slice_us) {
+// Of a call that has yet to be parsed.
+int64_t TimeoutMsOfCall(const Services& services, const Command& command, Argv argv,
+                        const IndexSpec& spec) {
+  const CallScope scope = CallScope::Of(services, spec.db);
+  if (command.spec.name == "ft.tagvals") return scope.settings.timeout_ms;
+  const ParsedCall parsed = ParseQueryCall(argv, command.spec.name, spec.definition, scope);
+  return parsed.ok() ? TimeoutMsOf(**parsed, scope) : scope.settings.timeout_ms;
+}
+
+// Null if it is to be asked for again. `lost`: the query's last job, if it has had one.
+StatusOr<QueryJob*> BeginQuery(const SearchClient& client,
+                               const std::shared_ptr<const IndexSpec>& spec, const QueryJob* lost,
+                               int64_t slice_us) {
   const Services& services = *client.services;
   Indexes& indexes = Indexes::Of(services);
   QueryJobs& jobs = indexes.jobs(services);
   const QueryJobs::Key key = JobKeyOf(*client.session);
-  QueryJob* job = jobs.Find(key);
+  const CallScope scope = CallScope::Of(services, spec->db);
+  QueryJobs::Wait* wait = jobs.FindWait(key);
+  const int64_t began_ns = wait != nullptr   ? wait->began_ns
+                           : lost != nullptr ? lost->scope.began_ns
+                                             : scope.began_ns;
+  jobs.Remove(key);
+  if (wait != nullptr && !wait->failure.ok()) return wait->failure;
+  if (wait != nullptr && HasTimedOut(wait->timeout_ms, scope.began_ns - began_ns))
+    return Status::Unavailable(std::string(kQueryTimedOut));
+  auto made = indexes.NewJob(services, spec, client.argv, AllPartitionsOf(services), slice_us);
+  if (made.ok() && *made != nullptr) {
+    (*made)->scope = scope;
+    (*made)->CountFrom(began_ns);
+    return &jobs.Add(key, std::move(*made), BodyOf(client));
+  }
+  if (wait == nullptr) {
+    wait = &jobs.BeginWait(
+        key, {key.which, began_ns, TimeoutMsOfCall(services, *client.command, client.argv, *spec)});
+  }
+  if (made.ok()) return static_cast<QueryJob*>(nullptr);
+  wait->failure = made.status();
+  return made.status();
+}
+
+// Works on the client's query for a slice. Returns its job once that is done, and null until then.
+StatusOr<QueryJob*> WorkOnQuery(const SearchClient& client,
+                                const std::shared_ptr<const IndexSpec>& spec, int64_t slice_us) {
+  const Services& services = *client.services;
+  QueryJob* job = Indexes::Of(services).jobs(services).Find(JobKeyOf(*client.session));
   if (job == nullptr || job->state() == QueryJob::State::kLost) {
-    jobs.Remove(key);
-    auto made = indexes.NewJob(services, spec, client.argv, AllPartitionsOf(services), slice_us);
-    if (!made.ok()) return made.status();
-    if (*made == nullptr) return static_cast<QueryJob*>(nullptr);
-    (*made)->scope = CallScope::Of(services, spec->db);
-    job = &jobs.Add(key, std::move(*made), BodyOf(client));
+    StatusOr<QueryJob*> begun = BeginQuery(client, spec, job, slice_us);
+    if (!begun.ok() || *begun == nullptr) return begun;
+    job = *begun;
   }
   if (job->state() == QueryJob::State::kRunning) job->RunSlice(slice_us);
   if (job->state() == QueryJob::State::kTimedOut)
@@ -191,9 +226,7 @@ ParsedCall ParseQueryCall(Argv argv, std::string_view name, const IndexDefinitio
 
 ParsedCall ParseQueryCall(QueryJob& job, std::string_view name) {
   ParsedCall parsed = ParseQueryCall(job.argv(), name, job.spec().definition, job.scope);
-  if (parsed.ok())
-    job.SetTimeout(
-        (*parsed)->selections()[0].query.timeout_ms.value_or(job.scope.settings.timeout_ms));
+  if (parsed.ok()) job.SetTimeout(TimeoutMsOf(**parsed, job.scope));
   return parsed;
 }
 
@@ -227,6 +260,19 @@ void ReplyToQuery(SearchCall& call, const QueryReplyTo& client, uint64_t total,
               .began_ns = job.scope.began_ns});
 }
 
+bool Indexes::MustWait(const Session& session, const Command& command, Argv argv) {
+  if (!command.Has(kMayYield) || session.transaction != nullptr || process_->server == nullptr)
+    return false;
+  const Record* const record = Find(session.db, argv[1]);
+  if (record == nullptr) return false;
+  const IndexSpec& spec = *record->spec;
+  if (spec.unbuilt_shard_count == 0 || spec.stalled_shard_count > 0 ||
+      TimeoutMsOfCall(*process_->shards.front(), command, argv, spec) > 0)
+    return false;
+  has_waiting_ = true;
+  return true;
+}
+
 bool Indexes::Advance(const Services& services, const Session& session, const Command& command,
                       Argv argv) {
   if (!command.Has(kMayYield) || session.internal || session.transaction != nullptr ||
@@ -242,7 +288,9 @@ bool Indexes::Advance(const Services& services, const Session& session, const Co
 }
 
 void Indexes::Forget(const Services& services, const Session& session) {
-  if (job_count_ > 0) jobs(services).Remove(JobKeyOf(session));
+  if (services.keyspace->shard_index() >= jobs_.size()) return;
+  jobs(services).Remove(JobKeyOf(session));
+  jobs(services).EndWait(JobKeyOf(session));
 }
 
 std::unique_ptr<IndexControl> MakeIndexes(const ProcessServices* process) {

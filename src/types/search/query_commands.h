@@ -22,6 +22,14 @@ ParsedCall ParseQueryCall(Argv argv, std::string_view name, const IndexDefinitio
 // The same for a job's own words, which also gets their time limit.
 ParsedCall ParseQueryCall(QueryJob& job, std::string_view name);
 
+// 0: no limit.
+inline int64_t TimeoutMsOf(const SearchCall& call, const CallScope& scope) {
+  return call.selections()[0].query.timeout_ms.value_or(scope.settings.timeout_ms);
+}
+inline bool HasTimedOut(int64_t timeout_ms, int64_t elapsed_ns) {
+  return timeout_ms > 0 && elapsed_ns / kNsPerMs >= timeout_ms;
+}
+
 // Gives the call the next of a selection's hits; `*left` begins as its limit. False if it takes no more.
 bool GiveHit(SearchCall& call, size_t selection, const SelectionTotals& totals, Hit hit,
              uint64_t* left, Status* status);

@@ -161,6 +161,8 @@ SearchRound FirstSearchRound(const SearchClient& client) {
   RoundRequest request{RoundKind::kHits, std::string(name), spec.name, spec.fingerprint,
                        client.random};
   const std::string_view refusal = RefusalOfAvailableKeys(*client.services, spec);
+  const CallScope scope = CallScope::Of(*client.services, spec.db);
+  request.began_ns = static_cast<uint64_t>(scope.began_ns);
   if (name == "ft.info") {
     request.kind = RoundKind::kFigures;
   } else if (!refusal.empty()) {
@@ -172,13 +174,12 @@ SearchRound FirstSearchRound(const SearchClient& client) {
       return RoundWithError(spec.definition.Find(client.argv[2]) ? "Not a tag field"
                                                                  : "No such field");
     request.kind = RoundKind::kTags;
+    request.timeout_ms = static_cast<uint64_t>(scope.settings.timeout_ms);
   } else {
-    const CallScope scope = CallScope::Of(*client.services, spec.db);
     const ParsedCall parsed = ParseQueryCall(client.argv, name, spec.definition, scope);
     if (!parsed.ok()) return RoundWithError(parsed.status().message());
     request.dialect = static_cast<uint64_t>(scope.settings.dialect);
-    request.timeout_ms = static_cast<uint64_t>(scope.settings.timeout_ms);
-    request.began_ns = static_cast<uint64_t>(scope.began_ns);
+    request.timeout_ms = static_cast<uint64_t>(TimeoutMsOf(**parsed, scope));
     ++spec.use_count;
     if (std::ranges::any_of((*parsed)->selections(), NeedsTermStats))
       request.kind = RoundKind::kStats;
@@ -189,6 +190,14 @@ SearchRound FirstSearchRound(const SearchClient& client) {
 bool IsSearchOutdated(const SearchClient& client, std::string_view request) {
   const std::optional<RoundRequest> asked = DecodeRoundRequest(request);
   return !asked || SpecOfRequest(*client.services, client.session->db, *asked) == nullptr;
+}
+
+std::string TimeoutOfSearch(const SearchClient& client, std::string_view request) {
+  const std::optional<RoundRequest> asked = DecodeRoundRequest(request);
+  const int64_t now_ns = client.services->process->clock->MonoNs();
+  const bool is_over = asked && HasTimedOut(static_cast<int64_t>(asked->timeout_ms),
+                                            now_ns - static_cast<int64_t>(asked->began_ns));
+  return is_over ? EncodedError(kQueryTimedOut) : "";
 }
 
 SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view request,

@@ -46,6 +46,8 @@ bool RunsInRounds(const Command& command, Argv argv);
 SearchRound FirstSearchRound(const SearchClient& client);
 // Whether the index of a request has been dropped or altered since.
 bool IsSearchOutdated(const SearchClient& client, std::string_view request);
+// The reply to a query whose time limit has passed; else empty.
+std::string TimeoutOfSearch(const SearchClient& client, std::string_view request);
 // `pieces`: those of all answers, in the first call; null in the later ones.
 SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view request,
                                 std::vector<std::string>* pieces);

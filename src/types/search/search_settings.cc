@@ -72,10 +72,14 @@ void RegisterSearchInfo(InfoSections& info, const Services* services) {
   info.Add("search", InfoSections::Shown::kOnlyByName, [services](InfoWriter& out) {
     const Indexes& indexes = Indexes::Of(*services);
     uint64_t unbuilt_count = 0;
-    for (const auto& [name, record] : indexes.records())
+    uint64_t stalled_count = 0;
+    for (const auto& [name, record] : indexes.records()) {
       unbuilt_count += record.spec->unbuilt_shard_count > 0 ? 1U : 0U;
+      stalled_count += record.spec->stalled_shard_count > 0 ? 1U : 0U;
+    }
     out.Field("search_number_of_indexes", uint64_t{indexes.records().size()});
     out.Field("search_number_of_active_indexes_indexing", unbuilt_count);
+    out.Field("search_number_of_stalled_indexes", stalled_count);
     out.Field("search_global_total_user", uint64_t{indexes.cursor_count()});
   });
 }

@@ -45,6 +45,19 @@ void ShardIndex::NoteBuilt() {
   if (!std::exchange(is_built_, true)) --spec_->unbuilt_shard_count;
 }
 
+bool ShardIndex::LookAtBuild(int64_t now_ms) {
+  const bool is_stalled = build_.Look(unscanned_count_ > 0, now_ms);
+  if (std::exchange(is_stalled_, is_stalled) != is_stalled)
+    is_stalled ? ++spec_->stalled_shard_count : --spec_->stalled_shard_count;
+  return is_stalled;
+}
+
+uint64_t ShardIndex::vector_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& vectors : vectors_) bytes += vectors == nullptr ? 0 : vectors->allocated_bytes();
+  return bytes;
+}
+
 void ShardIndex::Follow(PartitionId partition, uint32_t table_serial, bool is_scanned) {
   Part& part = parts_[partition.value()];
   for (IndexView* view : views_) {
@@ -53,6 +66,9 @@ void ShardIndex::Follow(PartitionId partition, uint32_t table_serial, bool is_sc
   for (auto draft = backlog_.begin(); draft != backlog_.end();)
     draft = draft->document().partition == partition ? Cancel(draft) : std::next(draft);
   stale_count_ += part.document_count;
+  if (!is_scanned) build_.NoteRestart(partition);
+  unscanned_count_ += is_scanned ? 0 : 1;
+  unscanned_count_ -= part.is_scanned ? 0 : 1;
   part = {.table_serial = table_serial, .is_scanned = is_scanned};
 }
 
@@ -64,6 +80,8 @@ void ShardIndex::ScanSome(PartitionId partition, const Keyspace& holder, UnixMs 
   part.scan_position =
       holder.partitions().ScanPartition(spec_->db, partition, part.scan_position, update);
   part.is_scanned = part.scan_position == 0;
+  unscanned_count_ -= part.is_scanned ? 1 : 0;
+  build_.NoteStep();
 }
 
 std::optional<DocumentId> ShardIndex::Find(std::string_view key) const {
@@ -237,6 +255,7 @@ bool ShardIndex::Write(DocumentDraft& draft, size_t bytes_goal) {
 bool ShardIndex::WriteSome() {
   constexpr size_t kBytesPerStep = 512;
   if (backlog_.empty()) return false;
+  build_.NoteStep();
   if (Write(backlog_.front(), kBytesPerStep)) backlog_.pop_front();
   return true;
 }

@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "store/keyspace.h"
+#include "types/search/index/build_watch.h"
 #include "types/search/index/document_draft.h"
 #include "types/search/index/index_spec.h"
 #include "types/search/index/tree_walk.h"
@@ -81,6 +82,8 @@ class ShardIndex {
   void NoteServed();
   // The first scan has ended, or cannot go on.
   void NoteBuilt();
+  // Call it after work on the scan was tried. True if that is stalled (build_watch.h).
+  bool LookAtBuild(int64_t now_ms);
 
   // Returns its serial number.
   uint64_t AddView(IndexView* view);
@@ -112,6 +115,7 @@ class ShardIndex {
   const VectorIndex* vectors(FieldIndex field) const { return vectors_[field].get(); }
   const Failures& failures() const { return failures_; }
   uint64_t document_bytes() const { return document_bytes_; }
+  uint64_t vector_bytes() const;
 
  private:
   using Draft = std::deque<DocumentDraft>::iterator;
@@ -161,6 +165,9 @@ class ShardIndex {
   uint64_t stale_count_ = 0;
   size_t sweep_at_ = 0;
   uint64_t document_bytes_ = 0;
+  size_t unscanned_count_ = 0;  // of partitions
+  BuildWatch build_;
+  bool is_stalled_ = false;
   bool is_built_ = false;
   Failures failures_;
 };

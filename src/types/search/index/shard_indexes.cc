@@ -200,17 +200,36 @@ bool ShardIndexes::WorkOn(ShardIndex& index, const std::function<bool()>& is_ove
 }
 
 bool ShardIndexes::Work(const std::function<bool()>& is_over, bool is_full) {
-  while (!dropped_.empty() && dropped_.back()->views().empty()) {
+  bool has_more = false;
+  while (!has_more && !dropped_.empty() && dropped_.back()->views().empty()) {
     if (!dropped_.back()->FreeSome()) dropped_.pop_back();
-    if (is_over()) return true;
+    has_more = is_over();
   }
   // Each index gets a step at least, so that a large one does not starve those after it.
-  bool has_more = false;
   for (auto& [db, database] : databases_) {
     FindTables(db);
     for (const auto& index : database.indexes) has_more |= WorkOn(*index, is_over, is_full);
   }
   return has_more;
+}
+
+const IndexSpec* ShardIndexes::LookAtBuilds(int64_t now_ms) {
+  const IndexSpec* stalled = nullptr;
+  for (auto& [db, database] : databases_) {
+    for (const auto& index : database.indexes) {
+      if (index->LookAtBuild(now_ms) && stalled == nullptr) stalled = &index->spec();
+    }
+  }
+  return stalled;
+}
+
+uint64_t ShardIndexes::size_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [db, database] : databases_) {
+    for (const auto& index : database.indexes)
+      bytes += index->terms().size_bytes() + index->document_bytes() + index->vector_bytes();
+  }
+  return bytes;
 }
 
 }  // namespace torc

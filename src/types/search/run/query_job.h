@@ -58,6 +58,9 @@ class QueryJob final : public Pace {
   const PartitionMask& mask() const { return mask_; }
   Buffer& output() { return output_; }
 
+  // The query has begun earlier than its job.
+  void CountFrom(int64_t began_ns) { scope.began_ns = began_ns_ = began_ns; }
+
   // --- For the body
   const IndexSpec& spec() const { return *spec_; }
   Argv argv() const { return argv_; }

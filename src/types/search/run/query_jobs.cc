@@ -24,6 +24,11 @@ void QueryJobs::Remove(const Key& key) {
   stopped_.push_back(std::move(removed.mapped()));
 }
 
+QueryJobs::Wait* QueryJobs::FindWait(const Key& key) {
+  const auto found = waits_.find(key.id);
+  return found == waits_.end() || found->second.which != key.which ? nullptr : &found->second;
+}
+
 void QueryJobs::Recycle(std::unique_ptr<QueryJob> job) {
   spare_ = job->TakeFiber();
   --*count_;

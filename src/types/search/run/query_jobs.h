@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "types/search/run/query_job.h"
@@ -24,6 +25,14 @@ class QueryJobs {
     auto operator<=>(const Key&) const = default;
   };
 
+  // A client's query that has found the index behind, or has lost its view.
+  struct Wait {
+    uint64_t which = 0;  // as in its key
+    int64_t began_ns = 0;
+    int64_t timeout_ms = 0;  // 0: none
+    Status failure{};        // its reply, unless it is ok
+  };
+
   // `count` is that of the whole process, and must outlive it.
   explicit QueryJobs(std::atomic<size_t>* count) : count_(count) {}
 
@@ -34,6 +43,10 @@ class QueryJobs {
   QueryJob& Add(const Key& key, std::unique_ptr<QueryJob> job, QueryJob::Body body);
   // If there is one. Unless it is done, it stays until WindUp has finished with it.
   void Remove(const Key& key);
+  // Null if there is none. A client has at most one.
+  Wait* FindWait(const Key& key);
+  Wait& BeginWait(const Key& key, Wait wait) { return waits_[key.id] = std::move(wait); }
+  void EndWait(const Key& key) { waits_.erase(key.id); }
 
   // --- With all shards borrowed
   // Removes the jobs that were last run before that time.
@@ -50,6 +63,7 @@ class QueryJobs {
   uint64_t added_count_ = 0;
   std::map<Key, std::unique_ptr<QueryJob>> jobs_;
   std::vector<std::unique_ptr<QueryJob>> stopped_;
+  std::map<uint64_t, Wait> waits_;  // by client
   std::unique_ptr<Fiber> spare_;
 };
 
