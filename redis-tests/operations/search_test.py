@@ -203,6 +203,21 @@ class OneServer(Case):
         self.assertEqual([link.read() for _ in range(4)][3], ["OK", "OK"])
         self.assertEqual(link.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [COUNT])
 
+    def test_cursors_that_nobody_reads_evict_no_key(self):
+        link = self.link(self.server("--threads", "1", "--maxmemory-policy", "allkeys-lru").port)
+        link.call(*CREATE)
+        for number in range(COUNT):
+            link.call("HSET", f"d:{number}", "n", number, "pad", "x" * 4000)
+        opening = ("FT.AGGREGATE", "i", "*", "LOAD", "*", "WITHCURSOR", "COUNT", 1)
+        link.call("CONFIG", "SET", "maxmemory", info_number(link, "used_memory") + 12_000_000)
+        link.send(*[opening] * 20)
+        replies = [link.read_item() for _ in range(20)]
+        self.assertIn("Too many cursors", str(replies[-1]))
+        self.assertEqual(link.call("DBSIZE"), COUNT)
+        self.assertEqual(link.call("FT.CURSOR", "READ", "i", replies[0][1])[1], replies[0][1])
+        link.call("CONFIG", "SET", "maxmemory", 4_000_000)
+        self.until(lambda: b"search_global_total_user:0" in link.call("INFO", "search"))
+
     def test_a_stream_of_large_documents_holds_no_query_for_good(self):
         port = self.server("--threads", "2").port
         link, writer = self.link(port), self.link(port)

@@ -227,7 +227,10 @@ bool Indexes::Work(const Services& services) {
   const bool has_backlog = backlogs_[shard].Work(*services.keyspace);
   if (shard >= shards_.size()) return has_backlog;
   Clock& clock = *process_->clock;
-  if (shard == 0) cursors_->DropIdle(clock.MonoNs() / kNsPerMs);
+  if (shard == 0) {
+    cursors_->DropIdle(clock.MonoNs() / kNsPerMs);
+    cursors_->ShareMemory(services.eviction->budget().limit_bytes());
+  }
   const int64_t end_ns = clock.MonoNs() + kIndexSliceNs;
   ShardIndexes& indexes = *shards_[shard];
   const bool has_more =

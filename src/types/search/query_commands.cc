@@ -241,6 +241,7 @@ bool GiveHit(SearchCall& call, size_t selection, const SelectionTotals& totals, 
 }
 
 QueryReplyTo QueryReplyTo::Of(const Services& services, const Session& session) {
+  Indexes::Of(services).cursors().ShareMemory(services.eviction->budget().limit_bytes());
   return {session.protocol, &Indexes::Of(services).cursors(), UserNameOf(session),
           services.process->clock};
 }

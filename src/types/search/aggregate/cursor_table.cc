@@ -55,7 +55,7 @@ struct CursorTable::State {
   };
   using Cursors = std::map<uint64_t, Cursor>;
 
-  State(uint64_t seed, Limits given) : limits(given), rng(seed) {}
+  State(uint64_t seed, Limits given) : limits(given), rng(seed), bytes_max(given.bytes) {}
 
   Cursors::iterator Find(std::string_view owner, uint64_t id) {
     const auto found = cursors.find(id);
@@ -71,10 +71,11 @@ struct CursorTable::State {
   }
 
   const Limits limits;
-  std::mutex mutex;  // guards the rest, and writes to due_ms
+  std::mutex mutex;  // guards the rest, and writes to the atomics
   Rng rng;
   Cursors cursors;
   size_t bytes = 0;
+  std::atomic<size_t> bytes_max;
   std::atomic<int64_t> due_ms = INT64_MAX;  // no deadline is earlier
 };
 
@@ -98,7 +99,7 @@ StatusOr<uint64_t> CursorTable::Add(std::string_view owner, ResultRows rows, Cur
                                     int64_t now_ms) {
   DropIdle(now_ms);
   const std::lock_guard lock(state_->mutex);
-  const Limits limits = state_->limits;
+  const Limits limits{state_->limits.cursors, state_->bytes_max};
   if (state_->cursors.size() >= limits.cursors || state_->bytes + rows.bytes() > limits.bytes) {
     return Status::ResourceExhausted(
         Format("Too many cursors allocated: the limits are %zu cursors and %zu bytes",
@@ -143,6 +144,23 @@ void CursorTable::Delete(std::string_view owner, uint64_t id, ReplyWriter& reply
     if (found != state_->cursors.end()) dropped = state_->Extract(found);
   }
   dropped ? reply.Ok() : reply.Error("Cursor does not exist");
+}
+
+bool CursorTable::Has(std::string_view owner, uint64_t id) const {
+  const std::lock_guard lock(state_->mutex);
+  return state_->Find(owner, id) != state_->cursors.end();
+}
+
+void CursorTable::ShareMemory(size_t maxmemory_bytes) {
+  const size_t bytes_max =
+      std::min(state_->limits.bytes, maxmemory_bytes == 0 ? SIZE_MAX : maxmemory_bytes / 4);
+  if (bytes_max == state_->bytes_max.load(std::memory_order_relaxed)) return;
+  std::vector<State::Cursors::node_type> dropped;
+  const std::lock_guard lock(state_->mutex);
+  state_->bytes_max = bytes_max;
+  const auto deadline = [](const auto& cursor) { return cursor.second.deadline_ms; };
+  while (state_->bytes > bytes_max && !state_->cursors.empty())
+    dropped.push_back(state_->Extract(std::ranges::min_element(state_->cursors, {}, deadline)));
 }
 
 void CursorTable::DropIdle(int64_t now_ms) {

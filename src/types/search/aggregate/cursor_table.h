@@ -54,6 +54,10 @@ class CursorTable {
             ReplyWriter& reply);
   // FT.CURSOR DEL.
   void Delete(std::string_view owner, uint64_t id, ReplyWriter& reply);
+  bool Has(std::string_view owner, uint64_t id) const;
+  // Cursors get a quarter of `maxmemory` (0: there is none), since keys are evicted for their rows.
+  // If they have more, those go that would be dropped first for being idle.
+  void ShareMemory(size_t maxmemory_bytes);
   // Drops cursors that have been idle for too long. Takes no lock unless one may be due.
   void DropIdle(int64_t now_ms);
   // Of the cursors whose owners begin so.
