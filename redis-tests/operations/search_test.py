@@ -305,6 +305,24 @@ class InCluster(Case):
         link.call("HSET", "d:1", "text", " ".join(f"w{i}" for i in range(500_000)))
         self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.call, "FT.SEARCH", "i", "w1", "NOCONTENT", "TIMEOUT", 5)
 
+    def test_a_cursor_is_read_at_any_node_by_its_own_user(self):
+        links = [self.link(port) for node in self.nodes for port in (node.standalone_port, node.port)]
+        links[0].call(*CREATE)
+        links[0].call("ACL", "SETUSER", "other", "on", "nopass", "+@all", "~*")
+        fill(links[0], 100)
+        opening = ("FT.AGGREGATE", "i", "*", "LOAD", 1, "@n", "WITHCURSOR", "COUNT", 9)
+        (_, *rows), cursor = links[0].call(*opening)
+        stranger = self.link(self.nodes[1].standalone_port)
+        stranger.call("AUTH", "other", "any")
+        self.assertRaisesRegex(ReplyError, "Cursor not found", stranger.call, "FT.CURSOR", "READ", "i", cursor)
+        while cursor != 0:
+            (_, *more), cursor = links[len(rows) % len(links)].call("FT.CURSOR", "READ", "i", cursor)
+            rows += more
+        self.assertEqual(sorted(int(row[1]) for row in rows), list(range(100)))
+        cursor = links[0].call(*opening)[1]
+        self.assertEqual(links[2].call("FT.CURSOR", "DEL", "i", cursor), "OK")
+        self.assertRaisesRegex(ReplyError, "Cursor does not exist", links[0].call, "FT.CURSOR", "DEL", "i", cursor)
+
     def test_an_index_serves_after_a_start_from_a_checkpoint(self):
         node = self.nodes[0]
         link = self.link(node.standalone_port)

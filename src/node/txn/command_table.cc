@@ -29,6 +29,7 @@ CommandTable::Row RowOf(const Command& command) {
   if (RunsScript(command)) return {.way = Way::kScript};
   if (const Plan plan = DatabasePlanOf(command)) return {Way::kDatabase, plan};
   if (const Plan plan = NodePlanOf(command)) return {Way::kNodes, plan};
+  if (UsesCursor(command)) return {Way::kNodes, PlanCursor};
   if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.SpeaksByPushes()) return {};
   if (name == "watch") return {Way::kPlanned, PlanWatch};
   if (name == "migrate" || command.spec.group == torc::Group::kCluster) {

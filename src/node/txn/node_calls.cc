@@ -168,6 +168,8 @@ void ServeNodeCall(TxnLink* link, const TxnMessage& message) {
   if (message.steps.empty() || RefusesAsStale(link, message)) return;
   if (message.steps[0].op == Step::Op::kListen)
     link->state().listeners->Listen(message.from.node, message.steps[0]);
+  // Rows that nobody waits for would be lost to their cursor.
+  if (message.serial == 0 && message.steps[0].op == Step::Op::kSearch) return;
   std::string answer = AnswerToNodeStep(link->state(), message.steps[0]);
   if (message.serial == 0) return;
   if (answer.size() > kTxnBytesMax) answer = "-ERR the reply of another node is too large\r\n";

@@ -259,8 +259,26 @@ void PlanSearch(Stage& stage) {
   if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
 }
 
+// Ids are random, so one node at most has the cursor.
+void PlanCursor(Stage& stage) {
+  if (stage.call().is_inside) return stage.Reply(EncodedError(kSearchInsideTransaction));
+  const SearchClient client = SearchClientOf(stage);
+  Words& memory = stage.call().memory;
+  if (stage.number() == 0) {
+    SearchRound round = FirstCursorRound(client);
+    if (round.request.empty()) return stage.Reply(std::move(round.reply));
+    memory = {std::move(round.request)};
+    return stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kSearch, {"", memory[0]});
+  }
+  std::erase(stage.answers(), "");
+  stage.Reply(stage.answers().empty() ? UnansweredCursorRequest(*client.services, memory[0])
+                                      : std::move(stage.answers()[0]));
+}
+
 std::string AnswerSearchOfNode(ShardState* state, const Step& step) {
   if (step.args.empty()) return {};
+  if (step.args.size() == 2)
+    return AnswerCursorRequest(state->parts.shard->services(), step.args[1]);
   LockSet whole;
   whole.AddWhole(LockMode::kShared);
   AskedPartitions asked = NoPartitionsOf(*state);

@@ -8,6 +8,10 @@ namespace torc::cluster {
 
 // For the commands of RunsInRounds (types/search/search_rounds.h).
 void PlanSearch(Stage& stage);
+inline bool UsesCursor(const Command& command) {
+  return command.spec.parent == "ft.cursor";
+}
+void PlanCursor(Stage& stage);
 // The answers to Step::Op::kSearch: with all shards, and within a partition's lock.
 std::string AnswerSearchOfNode(ShardState* state, const Step& step);
 std::string AnswerSearchOfPartition(const ShardState& state, PartitionId partition,

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "node/txn/search_plans.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
@@ -143,7 +144,9 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
   for (size_t i = 0; i < queue.size(); ++i) {
     const Argv argv = queue.Args(i, &views);
     TxnRequest::Item& item = request->items.emplace_back(ItemOf(queue.command(i), argv, db));
-    if (ChangesSharedText(queue.command(i)) || Pauses(queue.command(i))) item.row = {};
+    // These run once, after the commit.
+    if (ChangesSharedText(*item.command) || Pauses(*item.command) || UsesCursor(*item.command))
+      item.row = {};
     queue.selected = db;
     if (!MayDoEverything(client) && !CheckAccess(client, queue.command(i), argv).allowed()) {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "command/acl/acl_user.h"
 #include "types/search/index_info.h"
 #include "types/search/round_answers.h"
 #include "types/search/search_commands.h"
@@ -14,10 +13,6 @@
 
 namespace torc {
 namespace {
-
-std::string UserNameOf(const Session& session) {
-  return session.user == nullptr ? "" : session.user->name();
-}
 
 PartitionMask AllPartitionsOf(const Services& services) {
   PartitionMask all(static_cast<size_t>(services.process->dataset->partition_count()), true);
@@ -188,23 +183,6 @@ void Explain(CommandContext& context, ArgCursor /*args*/) {
   for (const std::string_view line : lines) context.reply.Bulk(line);
 }
 
-// FT.CURSOR READ and FT.CURSOR DEL.
-void UseCursor(CommandContext& context, ArgCursor args) {
-  const bool reads = context.command.spec.name == "read";
-  const std::string_view name = args.Next();
-  const auto id = static_cast<uint64_t>(args.IntegerIn(0, INT64_MAX, "Bad cursor ID"));
-  const int64_t count =
-      reads && args.Take("COUNT") ? args.IntegerIn(0, INT64_MAX, "Bad value for COUNT") : 0;
-  if (!args.Done(context.reply)) return;
-  Indexes& indexes = Indexes::Of(context.services);
-  const auto record = indexes.Open(context.session, context.command, context.argv, name);
-  if (!record.ok()) return context.reply.Error(record.status().message());
-  const std::string owner = CursorOwnerPrefixOf(*(*record)->spec) + UserNameOf(context.session);
-  if (!reads) return indexes.cursors().Delete(owner, id, context.reply);
-  indexes.cursors().Read(owner, id, static_cast<uint64_t>(count),
-                         context.services.process->clock->MonoNs() / kNsPerMs, context.reply);
-}
-
 }  // namespace
 
 CallScope CallScope::Of(const Services& services, DbIndex db) {
@@ -324,15 +302,6 @@ void RegisterQueryCommands(CommandRegistry& registry) {
   add("ft.explain", AtLeast(3), 0, Explain, kQuerySyntax, "Shows how a query is understood.");
   add("ft.explaincli", AtLeast(3), 0, Explain, kQuerySyntax,
       "Shows how a query is understood, by lines.");
-  registry.Add(SearchSpec("ft.cursor", AtLeast(2), 0, "", "Reads the rest of an aggregation."),
-               nullptr);
-  for (CommandSpec spec :
-       {SearchSpec("read", AtLeast(4), kReadonly, "index cursor [COUNT count]",
-                   "Returns the next rows."),
-        SearchSpec("del", Exactly(4), kReadonly, "index cursor", "Deletes a cursor.")}) {
-    spec.parent = "ft.cursor";
-    registry.Add(spec, UseCursor);
-  }
 }
 
 }  // namespace torc

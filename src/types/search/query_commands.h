@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "command/acl/acl_user.h"
 #include "types/search/index/selection_run.h"
 #include "types/search/indexes.h"
 #include "types/search/run/query_job.h"
@@ -33,6 +34,10 @@ inline bool HasTimedOut(int64_t timeout_ms, int64_t elapsed_ns) {
 // Gives the call the next of a selection's hits; `*left` begins as its limit. False if it takes no more.
 bool GiveHit(SearchCall& call, size_t selection, const SelectionTotals& totals, Hit hit,
              uint64_t* left, Status* status);
+
+inline std::string UserNameOf(const Session& session) {
+  return session.user == nullptr ? "" : session.user->name();
+}
 
 // What a job knows of its client, who may go before it ends.
 struct QueryReplyTo {

@@ -16,11 +16,13 @@ std::unique_ptr<IndexControl> MakeIndexes(const ProcessServices* process);
 
 void RegisterIndexCommands(CommandRegistry& registry);         // FT.CREATE and its kin
 void RegisterQueryCommands(CommandRegistry& registry);         // FT.SEARCH and its kin
+void RegisterCursorCommands(CommandRegistry& registry);        // FT.CURSOR
 void RegisterSearchConfigCommands(CommandRegistry& registry);  // FT.CONFIG
 
 inline void RegisterSearchCommands(CommandRegistry& registry) {
   RegisterIndexCommands(registry);
   RegisterQueryCommands(registry);
+  RegisterCursorCommands(registry);
   RegisterSearchConfigCommands(registry);
 }
 

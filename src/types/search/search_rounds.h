@@ -54,6 +54,15 @@ SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view req
 // An error if the index would cover available keys, which it cannot see; else empty.
 std::string_view RefusalOfAvailableKeys(const Services& services, const IndexSpec& spec);
 
+// --- FT.CURSOR (cursor_commands.cc)
+
+// The reply, or else a request for the other nodes: this one does not have the cursor.
+SearchRound FirstCursorRound(const SearchClient& client);
+// The reply; empty if this node does not have the cursor.
+std::string AnswerCursorRequest(const Services& services, std::string_view request);
+// The reply if no node has it.
+std::string UnansweredCursorRequest(const Services& services, std::string_view request);
+
 // --- A node that answers (round_answers.cc)
 
 struct AskedPartitions {
