@@ -1,6 +1,8 @@
 #include "types/sketch/top_k.h"
 
 #include <algorithm>
+#include <numeric>
+#include <unordered_map>
 #include <utility>
 
 #include "base/hash.h"
@@ -45,17 +47,6 @@ struct KeeperLayout {
   std::string TextOf(const PagedBytes& bytes, const KeeperSlot& slot) const {
     return SketchTextAt(bytes, texts_at + slot.text_at, slot.text_bytes);
   }
-  // The item's place in the heap.
-  std::optional<uint64_t> Find(const PagedBytes& bytes, std::string_view item,
-                               uint32_t print) const {
-    const std::vector<KeeperSlot> heap = Heap(bytes);
-    for (size_t place = 0; place < heap.size(); ++place) {
-      const KeeperSlot& slot = heap[place];
-      const bool is_alike = slot.print == print && slot.count > 0 && slot.text_bytes == item.size();
-      if (is_alike && TextOf(bytes, slot) == item) return place;
-    }
-    return std::nullopt;
-  }
 
   TopKHead head;
   uint64_t heap_at;
@@ -91,62 +82,131 @@ KeeperBucket AfterArrivals(KeeperBucket bucket, uint32_t print, uint32_t increme
   return {print, bucket.count + std::min(increment, UINT32_MAX - bucket.count)};
 }
 
-// Moves the texts of the heap to the beginning of their room, if half of it is garbage.
-void CompactKeeperTexts(SketchEdit* edit, KeeperLayout* layout) {
-  constexpr uint64_t kGarbageBytesMin = 256;
-  std::vector<KeeperSlot> heap = layout->Heap(edit->bytes());
-  uint64_t live_bytes = 0;
-  for (const KeeperSlot& slot : heap) live_bytes += slot.text_bytes;
-  if (layout->head.text_end < 2 * live_bytes + kGarbageBytesMin) return;
-  std::string texts;
-  for (KeeperSlot& slot : heap) {
-    const std::string text = layout->TextOf(edit->bytes(), slot);
-    slot.text_at = static_cast<uint32_t>(texts.size());
-    texts += text;
+// A copy of the heap for one command, which writes each change to the sketch too. For many items it has
+// an index by fingerprint, which knows a slot by a handle that stays with it while it moves.
+class KeeperHeap {
+ public:
+  // The bytes and the layout must outlive it.
+  KeeperHeap(const PagedBytes* bytes, KeeperLayout* layout, size_t item_count)
+      : bytes_(bytes), layout_(layout), slots_(layout->Heap(*bytes)) {
+    constexpr size_t kIndexedItemsMin = 32;
+    for (const KeeperSlot& slot : slots_) live_bytes_ += slot.text_bytes;
+    if (item_count < kIndexedItemsMin) return;
+    handles_.resize(slots_.size());
+    std::iota(handles_.begin(), handles_.end(), size_t{0});
+    places_ = handles_;
+    for (const size_t place : places_) {
+      if (slots_[place].count > 0) by_print_.emplace(slots_[place].print, place);
+    }
   }
-  edit->Write(layout->heap_at, BytesOfPlains(heap));
-  edit->Write(layout->texts_at, texts);
-  layout->head.text_end = static_cast<uint32_t>(texts.size());
-}
 
-// Puts a slot into the heap in place of the one at `place`. Among equal counts it goes below the
-// others, so that the item which has waited longest is expelled first.
-void PlaceInKeeperHeap(SketchEdit* edit, const KeeperLayout& layout, uint64_t place,
-                       const KeeperSlot& slot) {
-  const auto at = [&](uint64_t i) { return PlainAt<KeeperSlot>(edit->bytes(), layout.SlotAt(i)); };
-  // An item's count may have decayed since it was last seen.
-  for (; place > 0 && at((place - 1) / 2).count > slot.count; place = (place - 1) / 2)
-    edit->Set(layout.SlotAt(place), at((place - 1) / 2));
-  for (uint64_t child = 2 * place + 1; child < layout.head.k; child = 2 * place + 1) {
-    if (child + 1 < layout.head.k && at(child + 1).count < at(child).count) ++child;
-    if (at(child).count > slot.count) break;
-    edit->Set(layout.SlotAt(std::exchange(place, child)), at(child));
+  // The item's first place.
+  std::optional<size_t> Find(std::string_view item, uint32_t print) const {
+    const auto has_item = [&](size_t place) {
+      const KeeperSlot& slot = slots_[place];
+      return slot.print == print && slot.count > 0 && slot.text_bytes == item.size() &&
+             layout_->TextOf(*bytes_, slot) == item;
+    };
+    for (size_t place = 0; !is_indexed() && place < slots_.size(); ++place) {
+      if (has_item(place)) return place;
+    }
+    std::optional<size_t> first;
+    for (auto [at, end] = by_print_.equal_range(print); at != end; ++at) {
+      const size_t place = places_[at->second];
+      if (has_item(place)) first = std::min(first.value_or(place), place);
+    }
+    return first;
   }
-  edit->Set(layout.SlotAt(place), slot);
-}
 
-// Gives the item this count in the heap, and returns the item that it expels.
-std::optional<std::string> RankInKeeperHeap(SketchEdit* edit, KeeperLayout* layout,
-                                            std::string_view item, KeeperBucket counted) {
-  const PagedBytes& bytes = edit->bytes();
-  const auto least = PlainAt<KeeperSlot>(bytes, layout->heap_at);
-  if (counted.count == 0 || counted.count < least.count) return std::nullopt;
-  if (const auto place = layout->Find(bytes, item, counted.print)) {
-    auto slot = PlainAt<KeeperSlot>(bytes, layout->SlotAt(*place));
-    slot.count = counted.count;
-    PlaceInKeeperHeap(edit, *layout, *place, slot);
-    return std::nullopt;
+  // Gives the item this count, and returns the item that it expels.
+  std::optional<std::string> Rank(SketchEdit* edit, std::string_view item, KeeperBucket counted) {
+    if (const auto place = Find(item, counted.print)) {
+      KeeperSlot slot = slots_[*place];
+      slot.count = counted.count;
+      Place(edit, *place, slot);
+      return std::nullopt;
+    }
+    std::optional<std::string> expelled;
+    if (slots_[0].count > 0) expelled = layout_->TextOf(*bytes_, slots_[0]);
+    const KeeperSlot slot{counted.print, counted.count, layout_->head.text_end,
+                          static_cast<uint32_t>(item.size())};
+    layout_->head.text_end += slot.text_bytes;
+    edit->GrowTo(layout_->texts_at + layout_->head.text_end);
+    edit->Write(layout_->texts_at + slot.text_at, item);
+    live_bytes_ = live_bytes_ + slot.text_bytes - slots_[0].text_bytes;
+    if (is_indexed()) IndexLeastAs(slot.print);
+    Place(edit, 0, slot);
+    CompactTexts(edit);
+    return expelled;
   }
-  std::optional<std::string> expelled;
-  if (least.count > 0) expelled = layout->TextOf(bytes, least);
-  const KeeperSlot slot{counted.print, counted.count, layout->head.text_end,
-                        static_cast<uint32_t>(item.size())};
-  layout->head.text_end += slot.text_bytes;
-  edit->GrowTo(layout->texts_at + layout->head.text_end);
-  edit->Write(layout->texts_at + slot.text_at, item);
-  PlaceInKeeperHeap(edit, *layout, 0, slot);
-  CompactKeeperTexts(edit, layout);
-  return expelled;
+
+ private:
+  bool is_indexed() const { return !handles_.empty(); }
+
+  void IndexLeastAs(uint32_t print) {
+    const auto [begin, end] = by_print_.equal_range(slots_[0].print);
+    const auto own = std::find_if(begin, end, [&](auto& one) { return one.second == handles_[0]; });
+    if (own != end) by_print_.erase(own);
+    by_print_.emplace(print, handles_[0]);
+  }
+
+  // Puts a slot in place of the one at `place`. Among equal counts it goes below the others, so that
+  // the item which has waited longest is expelled first.
+  void Place(SketchEdit* edit, size_t place, const KeeperSlot& slot) {
+    const auto move_to = [&](size_t other) {
+      edit->Set(layout_->SlotAt(place), slots_[place] = slots_[other]);
+      if (is_indexed()) {
+        std::swap(handles_[place], handles_[other]);
+        std::swap(places_[handles_[place]], places_[handles_[other]]);
+      }
+      place = other;
+    };
+    // An item's count may have decayed since it was last seen.
+    while (place > 0 && slots_[(place - 1) / 2].count > slot.count) move_to((place - 1) / 2);
+    for (size_t child = 2 * place + 1; child < slots_.size(); child = 2 * place + 1) {
+      if (child + 1 < slots_.size() && slots_[child + 1].count < slots_[child].count) ++child;
+      if (slots_[child].count > slot.count) break;
+      move_to(child);
+    }
+    edit->Set(layout_->SlotAt(place), slots_[place] = slot);
+  }
+
+  // Moves the texts to the beginning of their room, if half of it is garbage.
+  void CompactTexts(SketchEdit* edit) {
+    constexpr uint64_t kGarbageBytesMin = 256;
+    if (layout_->head.text_end < 2 * live_bytes_ + kGarbageBytesMin) return;
+    std::string texts;
+    for (KeeperSlot& slot : slots_) {
+      const std::string text = layout_->TextOf(*bytes_, slot);
+      slot.text_at = static_cast<uint32_t>(texts.size());
+      texts += text;
+    }
+    edit->Write(layout_->heap_at, BytesOfPlains(slots_));
+    edit->Write(layout_->texts_at, texts);
+    layout_->head.text_end = static_cast<uint32_t>(texts.size());
+  }
+
+  const PagedBytes* bytes_;
+  KeeperLayout* layout_;
+  std::vector<KeeperSlot> slots_;
+  uint64_t live_bytes_ = 0;                             // of their texts
+  std::vector<size_t> handles_;                         // by place; empty: there is no index
+  std::vector<size_t> places_;                          // by handle
+  std::unordered_multimap<uint32_t, size_t> by_print_;  // handles
+};
+
+// Returns the item's fingerprint, and the highest count that its buckets have for it.
+KeeperBucket CountArrivals(SketchEdit* edit, KeeperLayout* layout, const TopKIncrement& increment) {
+  const uint64_t hash = HashBytes(increment.item, kKeeperSeed);
+  KeeperBucket counted{.print = static_cast<uint32_t>(hash)};
+  for (uint32_t row = 0; row < layout->head.depth; ++row) {
+    const uint64_t at = layout->BucketAt(hash, row);
+    const KeeperBucket bucket = AfterArrivals(PlainAt<KeeperBucket>(edit->bytes(), at),
+                                              counted.print, increment.count, &layout->head);
+    edit->Set(at, bucket);
+    if (bucket.print == counted.print) counted.count = std::max(counted.count, bucket.count);
+  }
+  return counted;
 }
 
 }  // namespace
@@ -174,26 +234,30 @@ bool TopKHasRoom(const PagedBytes& bytes, uint64_t text_bytes) {
   return layout.texts_at + layout.head.text_end + text_bytes <= kSketchBytesMax;
 }
 
-std::optional<std::string> TopKAdd(SketchEdit* edit, std::string_view item, uint32_t increment) {
+std::vector<std::optional<std::string>> TopKAdd(SketchEdit* edit,
+                                                const std::vector<TopKIncrement>& increments) {
   KeeperLayout layout(edit->bytes());
-  const uint64_t hash = HashBytes(item, kKeeperSeed);
-  KeeperBucket counted{.print = static_cast<uint32_t>(hash)};
-  for (uint32_t row = 0; row < layout.head.depth; ++row) {
-    const uint64_t at = layout.BucketAt(hash, row);
-    const KeeperBucket bucket = AfterArrivals(PlainAt<KeeperBucket>(edit->bytes(), at),
-                                              counted.print, increment, &layout.head);
-    edit->Set(at, bucket);
-    if (bucket.print == counted.print) counted.count = std::max(counted.count, bucket.count);
+  std::optional<KeeperHeap> heap;
+  std::vector<std::optional<std::string>> expelled(increments.size());
+  for (size_t i = 0; i < increments.size(); ++i) {
+    const KeeperBucket counted = CountArrivals(edit, &layout, increments[i]);
+    const auto least = PlainAt<KeeperSlot>(edit->bytes(), layout.heap_at);
+    if (counted.count == 0 || counted.count < least.count) continue;
+    if (!heap) heap.emplace(&edit->bytes(), &layout, increments.size() - i);
+    expelled[i] = heap->Rank(edit, increments[i].item, counted);
   }
-  std::optional<std::string> expelled = RankInKeeperHeap(edit, &layout, item, counted);
   edit->Set(0, layout.head);
   return expelled;
 }
 
-bool IsInTopK(const PagedBytes& bytes, std::string_view item) {
-  return KeeperLayout(bytes)
-      .Find(bytes, item, static_cast<uint32_t>(HashBytes(item, kKeeperSeed)))
-      .has_value();
+std::vector<bool> AreInTopK(const PagedBytes& bytes, std::span<const std::string_view> items) {
+  KeeperLayout layout(bytes);
+  const KeeperHeap heap(&bytes, &layout, items.size());
+  std::vector<bool> are_in;
+  for (const std::string_view item : items)
+    are_in.push_back(
+        heap.Find(item, static_cast<uint32_t>(HashBytes(item, kKeeperSeed))).has_value());
+  return are_in;
 }
 
 uint32_t TopKCountOf(const PagedBytes& bytes, std::string_view item) {

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,15 +35,21 @@ struct TopKItem {
   uint32_t count = 0;
 };
 
+struct TopKIncrement {
+  std::string_view item;
+  uint32_t count = 1;
+};
+
 // Nothing if the sketch would be too large.
 std::optional<PagedBytes> NewTopK(const TopKHead& head);
 bool IsSoundTopK(const PagedBytes& bytes);
 // Whether items of so many bytes in all can be added without passing kSketchBytesMax.
 bool TopKHasRoom(const PagedBytes& bytes, uint64_t text_bytes);
 
-// Returns the item that has left the top k for this one, if any.
-std::optional<std::string> TopKAdd(SketchEdit* edit, std::string_view item, uint32_t increment);
-bool IsInTopK(const PagedBytes& bytes, std::string_view item);
+// For each item in turn, the one that has left the top k for it, if any. The heap is read once for all.
+std::vector<std::optional<std::string>> TopKAdd(SketchEdit* edit,
+                                                const std::vector<TopKIncrement>& increments);
+std::vector<bool> AreInTopK(const PagedBytes& bytes, std::span<const std::string_view> items);
 // An estimate that is seldom too high.
 uint32_t TopKCountOf(const PagedBytes& bytes, std::string_view item);
 // The most frequent first.

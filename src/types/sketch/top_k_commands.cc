@@ -10,7 +10,7 @@
 namespace torc {
 namespace {
 
-using TopKIncrements = std::vector<std::pair<std::string_view, uint32_t>>;
+using TopKIncrements = std::vector<TopKIncrement>;
 
 SketchKey TopKKey(CommandContext& context, SketchKey::Use use) {
   return {context, context.argv[1], SketchKind::kTopK, use};
@@ -44,16 +44,14 @@ void AddToTopK(CommandContext& context, const TopKIncrements& increments) {
     return context.reply.Error("TopK: with these items the sketch could take more than 512 MB");
   SketchEdit edit = key.Edit();
   context.reply.Array(increments.size());
-  for (const auto& [item, increment] : increments) {
-    const std::optional<std::string> expelled = TopKAdd(&edit, item, increment);
+  for (const std::optional<std::string>& expelled : TopKAdd(&edit, increments))
     expelled ? context.reply.Bulk(*expelled) : context.reply.Null();
-  }
   key.NoteChange();
 }
 
 void TopkAdd(CommandContext& context, ArgCursor /*args*/) {
   TopKIncrements increments;
-  for (const std::string_view item : context.argv.subspan(2)) increments.emplace_back(item, 1);
+  for (const std::string_view item : context.argv.subspan(2)) increments.push_back({item});
   AddToTopK(context, increments);
 }
 
@@ -75,8 +73,8 @@ void TopkQuery(CommandContext& context, ArgCursor /*args*/) {
   const SketchKey key = TopKKey(context, SketchKey::Use::kRead);
   if (key.RefuseMissing()) return;
   context.reply.Array(context.argv.size() - 2);
-  for (const std::string_view item : context.argv.subspan(2))
-    context.reply.Bool(IsInTopK(*key.bytes(), item));
+  for (const bool is_in : AreInTopK(*key.bytes(), context.argv.subspan(2)))
+    context.reply.Bool(is_in);
 }
 
 void TopkCount(CommandContext& context, ArgCursor /*args*/) {
@@ -131,20 +129,20 @@ constexpr CommandSpec kTopkAdd =
              {.name = "topk.add",
               .arity = AtLeast(3),
               .syntax = "key item [item ...]",
-              .complexity = "O(depth + k) for each item",
+              .complexity = "O(k), and O(depth + log k) for each item",
               .summary = "Counts items, and returns those that they expel from the top k."});
 constexpr CommandSpec kTopkIncrBy = TopKSpec(
     SketchAccess::kAdd,
     {.name = "topk.incrby",
      .arity = AtLeast(4),
      .syntax = "key item increment [item increment ...]",
-     .complexity = "O(depth * increment + k) for each item",
+     .complexity = "O(k), and O(depth * increment + log k) for each item",
      .summary = "Counts items several times, and returns those that they expel from the top k."});
 constexpr CommandSpec kTopkQuery =
     TopKSpec(SketchAccess::kRead, {.name = "topk.query",
                                    .arity = AtLeast(3),
                                    .syntax = "key item [item ...]",
-                                   .complexity = "O(k) for each item",
+                                   .complexity = "O(k + N) with N the number of items",
                                    .summary = "Returns which items are among the top k."});
 constexpr CommandSpec kTopkCount =
     TopKSpec(SketchAccess::kRead, {.name = "topk.count",

@@ -95,15 +95,39 @@ TEST_CASE("a count-min sketch never counts too few, and seldom too many by more 
   CHECK(far_off <= truth.size() / 100);
 }
 
+TEST_CASE("top-k has the same bytes whether items come in one command or each in its own") {
+  std::vector<std::string> items;
+  PlayZipf(5000, [&](const auto& item) { items.push_back(item); });
+  PagedBytes singly = *NewTopK({.k = 50, .width = 40, .depth = 3});
+  PagedBytes together = *NewTopK({.k = 50, .width = 40, .depth = 3});
+  SketchEdit of_singly(&singly);
+  SketchEdit of_together(&together);
+  std::vector<TopKIncrement> increments;
+  std::vector<std::optional<std::string>> expelled;
+  std::vector<bool> are_in;
+  for (const std::string& item : items) {
+    increments.push_back({item, 1});
+    expelled.push_back(TopKAdd(&of_singly, {increments.back()})[0]);
+  }
+  CHECK((TopKAdd(&of_together, increments) == expelled));
+  CHECK(SketchTextAt(together, 0, together.size()) == SketchTextAt(singly, 0, singly.size()));
+  const std::vector<std::string_view> views(items.begin(), items.end());
+  for (const std::string_view& item : views) are_in.push_back(AreInTopK(singly, {&item, 1})[0]);
+  CHECK((AreInTopK(together, views) == are_in));
+}
+
 TEST_CASE("top-k finds the most frequent items, and the texts of expelled ones do not pile up") {
   PagedBytes bytes = *NewTopK({.k = 10, .width = 100, .depth = 5});
   const uint64_t empty_bytes = bytes.size();
   SketchEdit edit(&bytes);
-  for (size_t i = 0; i < 2000; ++i) TopKAdd(&edit, "once:" + std::to_string(i), 1);
-  const auto truth = PlayZipf(30'000, [&](const auto& item) { TopKAdd(&edit, item, 1); });
+  for (size_t i = 0; i < 2000; ++i) TopKAdd(&edit, {{"once:" + std::to_string(i), 1}});
+  const auto truth = PlayZipf(30'000, [&](const auto& item) { TopKAdd(&edit, {{item, 1}}); });
   const std::vector<TopKItem> items = TopKItems(bytes);
   REQUIRE(items.size() == 10);
-  for (size_t i = 1; i <= 8; ++i) CHECK(IsInTopK(bytes, Nth(i)));
+  for (size_t i = 1; i <= 8; ++i) {
+    const std::string item = Nth(i);
+    CHECK(AreInTopK(bytes, std::vector<std::string_view>{item})[0]);
+  }
   for (const auto& [text, count] : items) {
     CHECK(count <= truth.at(text));
     CHECK(count >= truth.at(text) * 95 / 100);

@@ -28,7 +28,7 @@ void Use(SketchKind kind, PagedBytes bytes, std::string_view item) {
       TORC_CHECK(CountMinAdd(&edit, item, 1) == CountMinOf(bytes, item), "it is counted");
       break;
     case SketchKind::kTopK:
-      if (TopKHasRoom(bytes, item.size())) TopKAdd(&edit, item, 3);
+      if (TopKHasRoom(bytes, item.size())) TopKAdd(&edit, {{item, 3}});
       TORC_CHECK(IsSoundTopK(bytes) && TopKItems(bytes).size() <= kTopKMax, "it stays sound");
       break;
     case SketchKind::kTDigest: {
