@@ -182,7 +182,8 @@ class Face(StandaloneTest):
         self.assertEqual((name, calls, buckets[-1]), (b"strlen", 30, 30))
         self.assertEqual(buckets[1::2], sorted(set(buckets[1::2])))
         logged = [entry[3][1].decode() for entry in self.c.call("SLOWLOG", "GET", -1) if entry[3][0].upper() == b"STRLEN"]
-        self.assertCountEqual(logged, KEYS[:30])
+        self.assertEqual(logged, KEYS[29::-1])
+        self.assertNotIn("FORWARD", str(self.c.call("SLOWLOG", "GET", -1)))
         self.assertEqual(len(self.c.call("SLOWLOG", "GET")), 10)
 
     def test_a_user_that_a_transaction_changes_is_known_at_every_node(self):

@@ -207,7 +207,7 @@ void NoteIn(CommandLog* Services::*log, const Services& services, const CommandC
   std::string address;
   if (services.clients != nullptr) address = services.clients->TransportOf(session).peer_address;
   (services.*log)
-      ->Add(context.argv, context.redacted_args(), context.now.value() / 1000, amount,
+      ->Add(context.argv, context.redacted_args(), services.process->clock->WallUs(), amount,
             std::move(address), session.name);
 }
 

@@ -1,6 +1,7 @@
 #include "command/stats/command_log.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/text.h"
@@ -16,10 +17,10 @@ std::string Shortened(std::string_view arg) {
 
 }  // namespace
 
-void CommandLog::Add(Argv argv, uint64_t redacted_args, int64_t unix_time_s, int64_t amount,
+void CommandLog::Add(Argv argv, uint64_t redacted_args, int64_t unix_time_us, int64_t amount,
                      std::string client_address, std::string client_name) {
   CommandLogEntry entry{.id = next_id_++,
-                        .unix_time_s = unix_time_s,
+                        .unix_time_us = unix_time_us,
                         .amount = amount,
                         .args = {},
                         .arg_count = argv.size(),
@@ -43,10 +44,18 @@ void CommandLog::Trim() {
 }
 
 void CommandLog::TakeFrom(CommandLog& other) {
-  for (auto entry = other.entries_.rbegin(); entry != other.entries_.rend(); ++entry) {
-    entry->id = next_id_++;
-    entries_.push_front(std::move(*entry));
-  }
+  if (other.entries_.empty()) return;
+  std::deque<CommandLogEntry> merged;
+  std::merge(
+      std::make_move_iterator(other.entries_.begin()),
+      std::make_move_iterator(other.entries_.end()), std::make_move_iterator(entries_.begin()),
+      std::make_move_iterator(entries_.end()), std::back_inserter(merged),
+      [](const auto& one, const auto& next) { return one.unix_time_us > next.unix_time_us; });
+  entries_ = std::move(merged);
+  // Those that a client has seen are older than the other's, and so keep their ids.
+  next_id_ += std::ssize(other.entries_);
+  int64_t id = next_id_;
+  for (CommandLogEntry& entry : entries_) entry.id = --id;
   other.entries_.clear();
   Trim();
 }

@@ -20,7 +20,7 @@ struct CommandLogOptions {
 
 struct CommandLogEntry {
   int64_t id;
-  int64_t unix_time_s;
+  int64_t unix_time_us;
   int64_t amount;                 // as the threshold
   std::vector<std::string> args;  // shortened
   size_t arg_count;               // of the command as it came
@@ -40,11 +40,11 @@ class CommandLog {
     return static_cast<uint64_t>(amount) >= static_cast<uint64_t>(options_->threshold);
   }
   // `redacted_args`: a bit for each argument that must not be kept (see CommandContext::RedactArg).
-  void Add(Argv argv, uint64_t redacted_args, int64_t unix_time_s, int64_t amount,
+  void Add(Argv argv, uint64_t redacted_args, int64_t unix_time_us, int64_t amount,
            std::string client_address, std::string client_name);
   const std::deque<CommandLogEntry>& entries() const { return entries_; }
   void Reset() { entries_.clear(); }
-  // Takes over the entries of another shard's, as its newest.
+  // Takes over the entries of another shard's, in the order of their times.
   void TakeFrom(CommandLog& other);
   void Trim();
 

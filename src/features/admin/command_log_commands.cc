@@ -23,7 +23,7 @@ void ReplyEntry(CommandContext& context, const CommandLogEntry& entry) {
   const bool counts = IsToldSince(context.services.process->options->redis_version, 8, 10);
   reply.Array(counts ? 7 : 6);
   reply.Integer(entry.id);
-  reply.Integer(entry.unix_time_s);
+  reply.Integer(entry.unix_time_us / 1'000'000);
   reply.Integer(entry.amount);
   reply.Array(entry.args.size());
   for (const std::string& arg : entry.args) reply.Bulk(arg);

@@ -186,9 +186,15 @@ void PlanSlowlog(Stage& stage) {
   if (!HasAllReplies(stage, Nodes::kAll)) return;
   std::multimap<int64_t, std::string_view, std::greater<>> by_time;
   for (const std::string& answer : stage.answers()) {
-    for (const std::string_view entry : ElementsOf(answer)) {
-      const std::vector<std::string_view> fields = ElementsOf(entry);
-      if (fields.size() > 1) by_time.emplace(IntegerOf(fields[1]), entry);
+    const std::vector<std::string_view> entries = ElementsOf(answer);
+    if (entries.empty()) continue;
+    // An earlier release tells no microseconds.
+    const std::vector<std::string_view> times_us = Split(TextOf(entries.back()), ' ');
+    for (size_t i = 0; i < entries.size(); ++i) {
+      const std::vector<std::string_view> fields = ElementsOf(entries[i]);
+      if (fields.size() < 2) continue;
+      const auto time_us = i < times_us.size() ? ParseInt64(times_us[i]) : std::nullopt;
+      by_time.emplace(time_us.value_or(IntegerOf(fields[1]) * 1'000'000), entries[i]);
     }
   }
   const Words& args = stage.call().args;
