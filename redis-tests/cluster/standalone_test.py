@@ -215,6 +215,33 @@ class Face(StandaloneTest):
         self.assertEqual(self.b.call("LLEN", "app:jobs"), 1)
 
 
+class Definitions(StandaloneTest):
+    CREATE = ("FT.CREATE", "i", "PREFIX", 1, "d:", "SCHEMA", "t", "TEXT")
+
+    def at_once(self, links, command):
+        for number, link in enumerate(links):
+            link.send(command(number))
+        return [link.read_item() for link in links]
+
+    def test_changes_at_all_nodes_at_once_all_stay(self):
+        self.addCleanup(self.a.call, "FUNCTION", "FLUSH")
+        self.addCleanup(self.a.call, "ACL", "DELUSER", "shared")
+        self.assertEqual(self.at_once(self.all, lambda _: self.CREATE).count("OK"), 1)
+        loaded = self.at_once(self.all, lambda n: ("FUNCTION", "LOAD", f"#!lua name=l{n}\nredis.register_function('f', function() end)"))
+        self.assertEqual([isinstance(reply, ReplyError) for reply in loaded].count(False), 1)
+        links = self.all + [Client(node.port, 30) for node in self.cluster.nodes]
+        for link in links[3:]:
+            self.addCleanup(link.close)
+        self.at_once(links, lambda n: ("FT.ALIASADD", f"a{n}", "i"))
+        self.at_once(links, lambda n: ("FT.SYNUPDATE", "i", "group", f"s{n}"))
+        self.at_once(links, lambda n: ("FT.DICTADD", "words", f"w{n}"))
+        self.at_once(links, lambda n: ("ACL", "SETUSER", "shared", f"~k{n}"))
+        for link in self.all:
+            self.until(lambda link=link: str(link.call("ACL", "GETUSER", "shared")).count("~k") == 6)
+            kept = [link.call(*words) for words in (("FT.ALIASLIST", "i"), ("FT.SYNDUMP", "i"), ("FT.DICTDUMP", "words"))]
+            self.assertEqual([len(reply) for reply in kept], [6, 12, 6])
+
+
 class Messages(StandaloneTest):
     def subscriber(self, node, *words):
         link = self.link(node)

@@ -75,6 +75,7 @@ struct ToShard {
     kCheckpoint,  // payloads[0]: path; write a checkpoint of all partitions there
     kMessage,     // payloads: a channel, and a message published to it on another node
     kText,        // change: made on another node, or before this process started
+    kTextLocked,  // to the first shard. term: a shard, which now holds MetadataLock; number: its ticket
     kTextKept,    // number: of a metadata change made here, which is now committed
     kTextFailed,  // number: of a metadata change made here, whose outcome is unknown
     kClusterMap,  // cluster_map
@@ -125,13 +126,15 @@ struct ToConsensus {
     kSaved,            // number; state, or null if the save was aborted
     kCheckpointBegan,  // number; payload: the error, if it could not begin
     kCheckpointMade,   // number; term: the file's size in bytes; payload: the error, if any
-    kText,             // number, change: made by a client of this shard
-    kAdminRequest,     // admin_request
-    kCheckCopy,        // asks for an up-to-date kCurrent
-    kSurveyed,  // number: the version of a pending policy change; payload: an objection, if any
-    kFlush,     // flush
-    kFlushed,   // number: of a kFlush; follows its unit; term: 0 if the shard did not flush
-    kDigest,    // number: of a comparison (integrity/compared_range.h); term: this copy's digest
+    kText,          // number, change: made by a client of this shard; term: the lock's ticket, or 0
+    kLockText,      // asks for MetadataLock
+    kUnlockText,    // gives it back
+    kAdminRequest,  // admin_request
+    kCheckCopy,     // asks for an up-to-date kCurrent
+    kSurveyed,      // number: the version of a pending policy change; payload: an objection, if any
+    kFlush,         // flush
+    kFlushed,       // number: of a kFlush; follows its unit; term: 0 if the shard did not flush
+    kDigest,        // number: of a ComparedRange; term: this copy's digest
   };
   Kind kind{};
   PartitionId partition{};

@@ -38,14 +38,40 @@ bool ClusterMetadata::has_shared_edits() const {
          std::ranges::none_of(pending_, [](const auto& each) { return each.second.is_edit; });
 }
 
-void ClusterMetadata::Change(SharedChange change, Waiting waiting, MonoUs now) {
+void ClusterMetadata::Change(SharedChange change, Waiting waiting, MonoUs now, uint64_t ticket) {
   if (edits_.has_value()) edits_->Supersede(change.name);
   Pending& pending = pending_[std::string(MetadataRecord::kPrefix) + change.name];
   pending.text = std::move(change.text);
   pending.version = 0;
   pending.is_edit = false;
+  pending.ticket = ticket;
   pending.waiting.push_back(waiting);
   pending.until = now + kKeepUs;
+}
+
+bool ClusterMetadata::has_locked_changes() const {
+  return std::ranges::any_of(pending_, [](const auto& each) { return each.second.ticket != 0; });
+}
+
+void ClusterMetadata::FailUnlessUnder(uint64_t ticket, const TopologyState& topology,
+                                      Output* output) {
+  std::erase_if(pending_, [&](const auto& named) {
+    const bool is_lost = named.second.ticket != 0 && named.second.ticket != ticket;
+    if (is_lost) Fail(named.first, named.second, topology, output);
+    return is_lost;
+  });
+}
+
+// The cluster's version wins: Follow applies it again. An index of which it has none is dropped, whereas
+// such a user or library may be one of this node's files.
+void ClusterMetadata::Fail(const std::string& name, const Pending& pending,
+                           const TopologyState& topology, Output* output) {
+  followed_.erase(name);
+  followed_epoch_ = Epoch();
+  Append(pending.waiting, &output->failed);
+  std::string own_name = name.substr(MetadataRecord::kPrefix.size());
+  if (StartsWith(own_name, "index/") && !topology.policies().contains(name))
+    output->changes.push_back({std::move(own_name), std::nullopt});
 }
 
 void ClusterMetadata::TakeKept(const TopologyState& topology, MonoUs now, Output* output) {
@@ -74,16 +100,13 @@ void ClusterMetadata::Look(const TopologyState& topology, MonoUs now, Output* ou
       pending.version = 0;
       pending.until = now + kKeepUs;
     } else if (now >= pending.until) {
-      // The cluster's version wins: Follow applies it again below.
-      followed_.erase(name);
-      followed_epoch_ = Epoch();
-      Append(pending.waiting, &output->failed);
+      Fail(name, pending, topology, output);
       pending_.erase(at);
     } else if (topology.founded() && (pending.version != 0 || proposed++ < kProposedMax)) {
       const uint64_t version = FindSharedText(topology, name).value_or(MetadataRecord()).version;
       if (version < pending.version) continue;
-      // Propose the change, or propose it again if another node's came in between: the last one
-      // wins.
+      // Propose the change, or propose it again if another came in between: an earlier one of
+      // this node, or one without the lock.
       pending.version = version + 1;
       output->proposals.push_back(ProposalForRecord(name, {pending.version, pending.text}));
     }

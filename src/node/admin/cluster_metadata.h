@@ -1,8 +1,10 @@
 #pragma once
 
-// ClusterMetadata: replicates this process's changes to users and function libraries through the
-// topology, which brings them to all nodes. A change is applied here first, and acknowledged to the
+// ClusterMetadata: replicates this process's changes to users, function libraries and indexes through
+// the topology, which brings them to all nodes. A change is applied here first, and acknowledged to the
 // client once the topology has committed it. Other nodes' changes go to the first shard.
+//
+// Commands that build on what is there run under MetadataLock. Of other changes the last one wins.
 //
 // Edits of the configured users (user_edits.h) apply here from startup. They are proposed once the
 // node knows that its topology is current, so that they are never merged with an outdated user.
@@ -56,7 +58,12 @@ class ClusterMetadata {
   std::vector<SharedChange> Begin(const TopologyState& newest);
   // Lets Look go back to older topologies: the one given to Begin may never have been committed.
   void ForgetBeginning() { first_epoch_ = Epoch(); }
-  void Change(SharedChange change, Waiting waiting, MonoUs now);
+  // `ticket`: that of the lock under which it was made; 0: none.
+  void Change(SharedChange change, Waiting waiting, MonoUs now, uint64_t ticket = 0);
+  // Call it before Look. Fails the changes of a lock that the node has lost: its next holder may not
+  // have seen them.
+  void FailUnlessUnder(uint64_t ticket, const TopologyState& topology, Output* output);
+  bool has_locked_changes() const;
   // Completes, proposes or fails pending changes, and collects other nodes' changes from the
   // topology.
   void Look(const TopologyState& topology, MonoUs now, Output* output);
@@ -70,8 +77,12 @@ class ClusterMetadata {
     std::vector<Waiting> waiting{};
     MonoUs until{};
     bool is_edit = false;  // no client waits for it; retried until it is committed
+    uint64_t ticket = 0;
   };
 
+  // The caller erases it.
+  void Fail(const std::string& name, const Pending& pending, const TopologyState& topology,
+            Output* output);
   void TakeKept(const TopologyState& topology, MonoUs now, Output* output);
   void Follow(const TopologyState& topology, std::vector<SharedChange>* changes);
 

@@ -194,6 +194,8 @@ void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kText) {
     metadata_.Change(message, shard);
   }
+  if (message.kind == ToConsensus::Kind::kLockText) metadata_.lock().Ask(shard);
+  if (message.kind == ToConsensus::Kind::kUnlockText) metadata_.lock().GiveBack(shard);
 }
 
 // --- What the node wants

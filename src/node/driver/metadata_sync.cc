@@ -45,6 +45,8 @@ bool MetadataSync::Look(MonoUs now) {
     context_->shared_state->text_bytes = bytes;
   }
   ClusterMetadata::Output output;
+  const uint64_t ticket = lock_.TicketIn(context_->node->topology(), context_->node->id());
+  records_.FailUnlessUnder(ticket, context_->node->topology(), &output);
   records_.Look(context_->node->topology(), now, &output);
   for (const TopologyCommand& proposal : output.proposals)
     context_->node->Request(proposal, context_->Now());
@@ -60,8 +62,25 @@ bool MetadataSync::Look(MonoUs now) {
   };
   tell(output.kept, ToShard::Kind::kTextKept);
   tell(output.failed, ToShard::Kind::kTextFailed);
-  if (records_.busy()) context_->TickBy(now + kBusyLookUs);
-  return !output.proposals.empty();
+  const bool has_asked = LookAtLock(ticket, now);
+  if (busy()) context_->TickBy(now + kBusyLookUs);
+  return has_asked || !output.proposals.empty();
+}
+
+bool MetadataSync::LookAtLock(uint64_t ticket, MonoUs now) {
+  Node& node = *context_->node;
+  const MetadataLock::Output output =
+      lock_.Look({.topology = &node.topology(),
+                  .self = node.id(),
+                  .is_alive = [&](NodeId other) { return node.view().IsAlive(other); },
+                  .has_changes = records_.has_locked_changes(),
+                  .now = now});
+  for (const size_t shard : output.granted) {
+    context_->messages[0].push_back(
+        {.kind = ToShard::Kind::kTextLocked, .term = Term(shard), .number = ticket});
+  }
+  if (output.proposal.has_value()) node.Request(*output.proposal, context_->Now());
+  return output.proposal.has_value();
 }
 
 bool MetadataSync::HasCurrentTopology() const {

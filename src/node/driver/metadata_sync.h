@@ -1,12 +1,13 @@
 #pragma once
 
-// MetadataSync: carries the cluster's metadata, users and libraries of functions, between the shards
-// and the topology. ClusterMetadata decides what is to be done.
+// MetadataSync: carries the cluster's metadata, users, libraries and indexes, between the shards
+// and the topology. ClusterMetadata and MetadataLock decide what is to be done.
 
 #include <utility>
 #include <vector>
 
 #include "node/admin/cluster_metadata.h"
+#include "node/admin/metadata_lock.h"
 #include "node/driver/driver_context.h"
 
 namespace torc::cluster {
@@ -19,25 +20,30 @@ class MetadataSync {
   std::vector<SharedChange> Begin(const TopologyState& heard);
   // A client of that shard has changed a record.
   void Change(ToConsensus& message, size_t shard) {
-    records_.Change(std::move(*message.change), {shard, message.number}, context_->Mono());
+    records_.Change(std::move(*message.change), {shard, message.number}, context_->Mono(),
+                    message.term.value());
     epoch_ = Epoch();
   }
+  MetadataLock& lock() { return lock_; }
   // Once a turn: sees whether the end of the log that the node started with is committed by now.
   void NoteCommitted();
   // Whether Look has something to do.
   bool has_new_topology() const { return epoch_ != context_->node->epoch(); }
-  bool busy() const { return records_.busy(); }
+  bool busy() const { return records_.busy() || lock_.busy(); }
   // Returns whether it has proposed a change of the topology.
   bool Look(MonoUs now);
   // Shares the users that were edited in files, once this node's topology is current.
   void LookAtUserEdits(MonoUs now);
 
  private:
+  // After the changes of this topology have gone to the first shard. True if it has proposed one.
+  bool LookAtLock(uint64_t ticket, MonoUs now);
   // Whether most members are connected, and nobody is known to have a newer topology.
   bool HasCurrentTopology() const;
 
   DriverContext* context_;
   ClusterMetadata records_;
+  MetadataLock lock_;
   Epoch epoch_;             // of the last topology that Look has seen
   Epoch counted_epoch_;     // of the last topology whose metadata bytes were summed
   bool is_unsure_ = false;  // the records come from uncommitted entries

@@ -305,6 +305,10 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
 
 Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                                    std::optional<int64_t> came_us) {
+  if (const auto route = coordinator_->AwaitMetadataLock(session, command)) {
+    if (came_us && route->kind == Route::Kind::kRetry) session.cluster->waits_since_us = came_us;
+    return *route;
+  }
   if (command.spec.group == torc::Group::kSearch && session.transaction == nullptr) {
     if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
   }

@@ -8,6 +8,7 @@
 #include "node/leases/key_leases.h"
 #include "node/shard/call_router.h"
 #include "node/txn/call_keys.h"
+#include "node/txn/txn_coordinator.h"
 #include "node/txn/txn_times.h"
 
 namespace torc::cluster {
@@ -51,6 +52,10 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
 
 std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Command& command,
                                             Argv argv) {
+  // A call without a slot has asked for that lock before anything else.
+  if (state_->slot != kNoSlot) {
+    if (const auto route = coordinator_->AwaitMetadataLock(session, command)) return route;
+  }
   bool has_locks = false;
   state_->ForEachHeld([&](const ShardState& shard) { has_locks |= !shard.locks.empty(); });
   if (!has_locks) return std::nullopt;

@@ -289,6 +289,10 @@ void ShardGroups::HandleForNode(ToShard& message) {
       return state_.parts.run_alone([this, change = std::move(*message.change)] {
         metadata_.FollowText(change, ShardMetadata::When::kRunning);
       });
+    case ToShard::Kind::kTextLocked:
+      return state_.parts.run_alone([this, shard = message.term.value(), ticket = message.number] {
+        metadata_.GrantLock(shard, ticket);
+      });
     case ToShard::Kind::kTextKept:
       state_.parts.shared_state->text_kept_at_us = state_.parts.now().value();
       return metadata_.EndTexts(message.number, true);

@@ -70,7 +70,9 @@ void ShardMetadata::Share(ClusterText kind, std::string_view name,
                           std::optional<std::string> text) {
   // On a node that is not in a cluster yet, changes stay local.
   if (follows_text_ || !state_->cluster_map.founded) return;
-  ToConsensus message{.kind = ToConsensus::Kind::kText, .number = ++state_->last_number};
+  ToConsensus message{.kind = ToConsensus::Kind::kText,
+                      .term = Term(state_->metadata_hold.ticket()),
+                      .number = ++state_->last_number};
   message.change = std::make_unique<SharedChange>();
   message.change->name = std::string(PrefixOf(kind)) + std::string(name);
   const size_t size_bytes = message.change->name.size() + (text.has_value() ? text->size() : 0);
@@ -113,6 +115,16 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
         change.name.c_str(), std::string(reply.substr(1, reply.find('\r') - 1)).c_str());
   }
   state_->parts.shard->Farewell(session);
+}
+
+void ShardMetadata::GrantLock(size_t shard, uint64_t ticket) {
+  const auto grant = [holder = state_->shards[shard], ticket] {
+    holder->metadata_hold.Grant(ticket, holder->parts.now());
+    holder->copy_reads.NoteNews();  // deferred commands are tried again
+  };
+  shard == state_->parts.shard->index()
+      ? grant()
+      : state_->parts.shard->services().router->Notify(shard, grant);
 }
 
 bool ShardMetadata::HasJustFollowed(ClusterText kind, std::string_view name) const {

@@ -1,7 +1,8 @@
 #pragma once
 
-// ShardMetadata: users and function libraries, which all nodes of a cluster share. A command
-// changes them on this node first, and its reply waits until the topology has committed the change.
+// ShardMetadata: users, function libraries and indexes, which all nodes of a cluster share. A command
+// takes the cluster's lock (metadata_hold.h) and changes them on this node, and its reply waits until
+// the topology has committed the change.
 //
 // The topology also stores settings changed by clients of standalone-port. Running nodes get those
 // from the command itself, so a node reads them from the topology only at startup.
@@ -27,6 +28,8 @@ class ShardMetadata {
   enum class When : uint8_t { kAtStart, kRunning };
   // Applies a change that a client of another node has made.
   void FollowText(const SharedChange& change, When when);
+  // Passes MetadataLock to the shard that has asked for it. Call it after the changes before it.
+  void GrantLock(size_t shard, uint64_t ticket);
 
   // Changes made here since the last Await.
   size_t unawaited_count() const { return shared_.size(); }

@@ -21,6 +21,7 @@
 #include "node/shard/call_slot.h"
 #include "node/shard/copy_reads.h"
 #include "node/shard/group_tail.h"
+#include "node/shard/metadata_hold.h"
 #include "node/shard/paused_partitions.h"
 #include "node/shard/refused_rounds.h"
 #include "node/shard/shard_checkpoint.h"
@@ -153,6 +154,7 @@ struct ShardState {
   RefusedRounds available_refused;  // apart, because available keys do not wait for strong ones
   RefusedRounds stamped;            // those that have written here since a term last ended
   ShardAvailable available{this, &cluster_map};
+  MetadataHold metadata_hold{&outgoing};
   // Users and libraries that other nodes changed recently. Only the first shard's map is used.
   std::map<std::string, MonoUs, std::less<>> followed_texts;
 

@@ -42,6 +42,9 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
       began_at_(parts->link->now()),
       due_(began_at_) {
   if (request_.is_too_large) GiveUp(kTxnTooLarge, true);
+  needs_metadata_lock_ = std::ranges::any_of(request_.items, [&](const TxnRequest::Item& item) {
+    return NeedsMetadataLock(parts->link->state(), *item.command);
+  });
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
   const std::vector<std::string_view> argv = ViewsOf(item.args);
@@ -57,6 +60,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
 
 void CoordinatedCommand::EndWait() {
   ShardState& state = parts_->link->state();
+  if (has_metadata_lock_) state.metadata_hold.Unpin();
   if (request_.has_waited) --state.blocked_standalone_count;
   std::set<PartitionId> partitions;
   for (size_t i = 0; i < request_.awaited.size(); i += 2) {
@@ -84,6 +88,20 @@ void CoordinatedCommand::EndPostponing() {
 
 void CoordinatedCommand::Unblock(std::string_view error) {
   unblocked_ = error;
+}
+
+// It comes before any lock on keys, so it is part of no deadlock.
+bool CoordinatedCommand::TakeMetadataLock(MonoUs now) {
+  ShardState& state = parts_->link->state();
+  if (!needs_metadata_lock_ || has_metadata_lock_ || !state.cluster_map.founded) return true;
+  const MetadataHold::Answer answer = state.metadata_hold.Want(now);
+  if (answer == MetadataHold::Answer::kUnavailable) GiveUp(kMetadataIsLocked, false);
+  is_woken_ = false;
+  began_at_ = now;
+  due_ = now + kTxnRetryUs;
+  has_metadata_lock_ = answer == MetadataHold::Answer::kHeld;
+  if (has_metadata_lock_) state.metadata_hold.Pin();
+  return has_metadata_lock_;
 }
 
 void CoordinatedCommand::BeginAttempt() {
@@ -138,6 +156,7 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       const bool has_error = unblocked_.has_value() && !unblocked_->empty();
       reply_ = has_error ? EncodedError(*unblocked_) : NilArrayFor(*client_);
     } else if (now >= due_ || is_woken_) {
+      if (!TakeMetadataLock(now)) continue;
       BeginAttempt();
       due_ = now + kTxnLookUs;
     } else {

@@ -49,6 +49,8 @@ class CoordinatedCommand {
   MonoUs due() const { return due_; }
 
  private:
+  // False if the attempt cannot begin yet, or never.
+  bool TakeMetadataLock(MonoUs now);
   void BeginAttempt();
   void EndAttempt();
   // Each returns nothing if there is more to do at once.
@@ -78,6 +80,8 @@ class CoordinatedCommand {
   std::optional<int64_t> removed_;    // Stage::removed
   std::unique_ptr<Attempt> attempt_;  // null: the next begins at `due_`
   std::unique_ptr<TxnProgram> program_;
+  bool needs_metadata_lock_ = false;
+  bool has_metadata_lock_ = false;
   bool has_conflicted_ = false;
   int64_t silence_us_;
   MonoUs began_at_;  // since the last wait

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "command/index_control.h"
 #include "node/txn/plan.h"
 #include "node/txn/remote_listeners.h"
 
@@ -299,6 +300,12 @@ bool ChangesSharedText(const Command& command) {
                                          "function|delete", "function|flush", "function|restore"};
   return std::ranges::count(kNames, command.full_name) > 0 ||
          (command.spec.group == torc::Group::kSearch && command.Has(kWrite));
+}
+
+bool NeedsMetadataLock(const ShardState& state, const Command& command) {
+  if (command.reach != Reach::kProcess) return false;
+  return ChangesSharedText(command) || command.full_name == "acl|load" ||
+         (IsFlush(command.full_name) && !state.parts.shard->services().process->indexes->empty());
 }
 
 Plan NodePlanOf(const Command& command) {

@@ -59,9 +59,9 @@ bool ShardTransactions::has_work() const {
 }
 
 MonoUs ShardTransactions::due() const {
-  const MonoUs due =
-      std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_, coordinator_.due(),
-                receipts_.due(), key_leases_.due(), leased_replies_.due()});
+  const MonoUs due = std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_,
+                               coordinator_.due(), receipts_.due(), key_leases_.due(),
+                               leased_replies_.due(), state_->metadata_hold.due()});
   const bool is_late = due != MonoUs(INT64_MAX) && MustStandStill();
   return is_late ? std::max(due, link_.now() + kTxnRetryUs) : due;
 }
@@ -129,6 +129,7 @@ void ShardTransactions::WorkOn() {
   leased_replies_.Look(now);
   participant_.GrantWaiting();
   coordinator_.Advance();
+  state_->metadata_hold.Look(now);
   if (!participant_.is_idle()) look_at_ = std::min(look_at_, now + kTxnLookUs);
   if (participant_.has_interests()) look_at_ = std::min(look_at_, now + kWaitPollUs);
   listeners_.EndTurn();

@@ -48,7 +48,8 @@ class ShardTransactions {
     return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) &&
            !listeners_.has_flushed() && link_.is_idle() && participant_.is_idle() &&
            coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX) &&
-           key_leases_.due() == MonoUs(INT64_MAX) && leased_replies_.due() == MonoUs(INT64_MAX);
+           key_leases_.due() == MonoUs(INT64_MAX) && leased_replies_.due() == MonoUs(INT64_MAX) &&
+           state_->metadata_hold.ticket() == 0;
   }
   bool NeedsAllShards(const TxnMessage& message) const;
   void WorkOn();

@@ -89,6 +89,25 @@ std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, con
   return refusal.empty() ? kCoordinatedRoute : Route::Refused(refusal);
 }
 
+std::optional<Route> TxnCoordinator::AwaitMetadataLock(const Session& client,
+                                                       const Command& command) const {
+  const Transaction* const queue = client.transaction.get();
+  // Those of indexes are coordinated, and take the lock themselves.
+  bool needs_lock = queue == nullptr && command.spec.group != torc::Group::kSearch &&
+                    NeedsMetadataLock(*state_, command);
+  if (queue != nullptr && command.Has(kRunsQueue) && !queue->aborted) {
+    for (size_t i = 0; i < queue->size() && !needs_lock; ++i)
+      needs_lock = NeedsMetadataLock(*state_, queue->command(i));
+  }
+  if (!needs_lock || client.visiting || !state_->cluster_map.founded) return std::nullopt;
+  const MonoUs now = parts_.link->now();
+  const MetadataHold::Answer answer = state_->metadata_hold.Want(now);
+  if (answer == MetadataHold::Answer::kHeld) return std::nullopt;
+  if (answer == MetadataHold::Answer::kUnavailable) return Route::Refused(kMetadataIsLocked);
+  state_->copy_reads.RetryAt(now.value() + kTxnLookUs);
+  return Route{.kind = Route::Kind::kRetry};
+}
+
 // A forwarded command leaves no trace on its client's node.
 bool TxnCoordinator::IsObservedHere(const Session& client) const {
   return client.tracking != nullptr || state_->parts.shard->services().process->monitors->any();

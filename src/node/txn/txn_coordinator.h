@@ -26,6 +26,9 @@ class TxnCoordinator {
   // The same for a cluster client, with cluster-cross-slot.
   std::optional<Route> RouteAcrossSlots(const Session& client, const Command& command,
                                         Argv argv) const;
+  // For a call that is not coordinated: nothing if it has the lock on users, libraries and indexes, or
+  // needs none.
+  std::optional<Route> AwaitMetadataLock(const Session& client, const Command& command) const;
   // For a route of kCoordinated. The client's further commands wait until it has the reply.
   void Begin(Session& client, const Command& command, Argv argv);
   void Forget(Session& client);
