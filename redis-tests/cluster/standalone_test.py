@@ -241,6 +241,19 @@ class Definitions(StandaloneTest):
             kept = [link.call(*words) for words in (("FT.ALIASLIST", "i"), ("FT.SYNDUMP", "i"), ("FT.DICTDUMP", "words"))]
             self.assertEqual([len(reply) for reply in kept], [6, 12, 6])
 
+    def test_a_flush_drops_indexes_only_at_its_commit_and_in_its_place(self):
+        self.a.call(*self.CREATE)
+        self.a.call("WATCH", "w")
+        self.b.call("SET", "w", 1)
+        self.assertIsNone(self.transact(self.a, ("FLUSHDB",)))
+        self.assertEqual([link.call("FT._LIST") for link in self.all], [[b"i"]] * 3)
+        self.assertEqual(self.transact(self.a, ("FT._LIST",), ("FLUSHDB",), ("FT._LIST",), self.CREATE), [[b"i"], "OK", [], "OK"])
+        self.assertEqual([link.call("FT._LIST") for link in self.all], [[b"i"]] * 3)
+        self.b.call("EVAL", "redis.call('FLUSHALL')", 0)
+        self.assertEqual([link.call("FT._LIST") for link in self.all], [[]] * 3)
+        self.assertEqual(self.transact(self.a, self.CREATE, ("FLUSHALL",)), ["OK", "OK"])
+        self.assertEqual([link.call("FT._LIST") for link in self.all], [[]] * 3)
+
 
 class Messages(StandaloneTest):
     def subscriber(self, node, *words):

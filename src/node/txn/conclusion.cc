@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "command/acl/access.h"
+#include "command/index_control.h"
 #include "command/routing.h"
+#include "types/search/search_rounds.h"
 
 namespace torc::cluster {
 namespace {
@@ -101,10 +104,21 @@ void NoteCallOfScript(const Services& services, const Call& call) {
                                    ViewsOf(call.args), 0);
 }
 
+void DropIndexesOfItem(const Services& services, TxnProgram* program, size_t item) {
+  const auto [first, end] = program->CallsOf(item);
+  for (size_t i = first; i < end; ++i) {
+    const Call& call = program->calls()[i];
+    if (call.drop == Call::Drop::kNamed) DropIndexByName(services, call.db, call.args[1]);
+    if (call.drop == Call::Drop::kOfDatabase) services.process->indexes->Flush(services, call.db);
+    if (call.drop == Call::Drop::kAll) services.process->indexes->Flush(services, std::nullopt);
+  }
+}
+
 }  // namespace
 
 bool ConclusionNeedsAll(const Services& services, const TxnRequest& request) {
-  return services.process->monitors->any() || services.process->tracking->client_count() > 0 ||
+  return request.drops_indexes || services.process->monitors->any() ||
+         services.process->tracking->client_count() > 0 ||
          std::ranges::any_of(request.items, [](const TxnRequest::Item& item) {
            return ListensToNodes(*item.command) ||
                   (item.row.way == Way::kLocal && item.command->reach != Reach::kSession);
@@ -128,6 +142,7 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
     } else {
       conclusion.RunKnown(*item.command, item.args, *reply);
     }
+    if (request.drops_indexes) DropIndexesOfItem(link->state().parts.shard->services(), program, i);
     const auto [first, end] = program->CallsOf(i);
     for (size_t call = first; call < end; ++call) {
       if (program->calls()[call].of_script)
@@ -135,6 +150,26 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
     }
   }
   if (request.is_queue) conclusion.RunItself({});
+}
+
+void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
+                   const TxnRequest& request, TxnProgram* program) {
+  Shard& shard = *link->state().parts.shard;
+  Session proxy;
+  proxy.authenticated = true;
+  proxy.standalone = true;
+  for (size_t i = 0; i < request.items.size(); ++i) {
+    const TxnRequest::Item& item = request.items[i];
+    if (request.drops_indexes) DropIndexesOfItem(shard.services(), program, i);
+    if (program->ReplyOf(i) != nullptr || !ChangesSharedText(*item.command)) continue;
+    if (user_name.has_value())
+      proxy.user = shard.services().process->access->users.Find(*user_name);
+    if (user_name.has_value() && proxy.user == nullptr) continue;
+    proxy.db = item.db;
+    shard.BeginBatch();
+    RunHandler(shard.services(), proxy, *item.command, ViewsOf(item.args), shard.now());
+  }
+  link->EndRun();
 }
 
 void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept) {

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "command/index_control.h"
 #include "node/txn/blocking_call.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
@@ -45,6 +46,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
   needs_metadata_lock_ = std::ranges::any_of(request_.items, [&](const TxnRequest::Item& item) {
     return NeedsMetadataLock(parts->link->state(), *item.command);
   });
+  if (needs_metadata_lock_ && user_ != nullptr) user_name_ = user_->name();
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
   const std::vector<std::string_view> argv = ViewsOf(item.args);
@@ -212,13 +214,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
     case TxnProgram::Progress::kNeedsAllShards:
       return Next::kAllShards;
     case TxnProgram::Progress::kDone:
-      if (client_->tracking != nullptr && !kept_.has_value()) {
-        if (!parts_->link->state().parts.shard->exclusive()) return Next::kAllShards;
-        tracked_ = program_->RememberReads(*client_);
-        invalidation_count_ = client_->tracking->sent_count;
-      }
-      attempt_->Commit();
-      break;
+      return Commit();
     case TxnProgram::Progress::kWatchFailed:
       EndAttempt();
       reply_ = NilArrayFor(*client_);
@@ -230,6 +226,24 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
       GiveUp(kScriptRanTooLong, true);
       break;
   }
+  return std::nullopt;
+}
+
+std::optional<CoordinatedCommand::Next> CoordinatedCommand::Commit() {
+  const Services& services = parts_->link->state().parts.shard->services();
+  request_.drops_indexes =
+      (needs_metadata_lock_ || !services.process->indexes->empty()) && program_->DropsIndexes();
+  if (request_.drops_indexes && !std::exchange(needs_metadata_lock_, true)) {
+    EndAttempt();
+    due_ = parts_->link->now();
+    return std::nullopt;
+  }
+  if (client_->tracking != nullptr && !kept_.has_value()) {
+    if (!parts_->link->state().parts.shard->exclusive()) return Next::kAllShards;
+    tracked_ = program_->RememberReads(*client_);
+    invalidation_count_ = client_->tracking->sent_count;
+  }
+  attempt_->Commit();
   return std::nullopt;
 }
 
@@ -280,11 +294,16 @@ void CoordinatedCommand::GiveUp(std::string_view error, bool is_final) {
 }
 
 void CoordinatedCommand::AwaitSharedTexts() {
+  std::vector<TxnRequest::Item> awaited;
+  for (size_t i = 0; i < request_.items.size(); ++i) {
+    TxnRequest::Item& item = request_.items[i];
+    if (!ChangesSharedText(*item.command) && !program_->DropsIndexes(i)) continue;
+    item.row = {Way::kNodes, PlanAwaitSharedText};
+    awaited.push_back(std::move(item));
+  }
   EndAttempt();
   request_.watches = nullptr;
-  std::erase_if(request_.items,
-                [](const TxnRequest::Item& item) { return !ChangesSharedText(*item.command); });
-  for (TxnRequest::Item& item : request_.items) item.row = {Way::kNodes, PlanAwaitSharedText};
+  request_.items = std::move(awaited);
   has_conflicted_ = false;
   began_at_ = due_ = parts_->link->now();
 }
@@ -297,14 +316,17 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
     program_->Publish();
     const bool is_of_keys = request_.is_queue || request_.items[0].row.way != Way::kNodes;
     if (is_of_keys) ++parts_->link->state().parts.shared_state->transactions;
+    if (client_ == nullptr && needs_metadata_lock_)
+      ConcludeAlone(parts_->link, user_name_, request_, program_.get());
   }
   if (client_ == nullptr) return Next::kOver;
   Session& client = *client_;
   const auto is_text = [](const TxnRequest::Item& item) {
     return ChangesSharedText(*item.command);
   };
-  if (request_.is_queue && !reply_.has_value() && !kept_.has_value() &&
-      std::ranges::any_of(request_.items, is_text)) {
+  if (!reply_.has_value() && !kept_.has_value() &&
+      (request_.drops_indexes ||
+       (request_.is_queue && std::ranges::any_of(request_.items, is_text)))) {
     ConcludeWith(parts_->link, client, request_, program_.get(), &kept_.emplace());
     AwaitSharedTexts();
     return Next::kWait;

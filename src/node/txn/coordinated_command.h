@@ -56,6 +56,8 @@ class CoordinatedCommand {
   // Each returns nothing if there is more to do at once.
   std::optional<Next> AdvanceAttempt(MonoUs now);
   std::optional<Next> AdvanceProgram();
+  // With all replies: commits, unless it has to begin again with the metadata lock.
+  std::optional<Next> Commit();
   bool HasLostRights() const;
   std::optional<Next> Committed(MonoUs now);
   std::optional<Next> Failed(MonoUs now);
@@ -65,15 +67,16 @@ class CoordinatedCommand {
   // Messages and invalidations follow the reply, as on a single server, unless that takes long.
   void EndPostponing();
   Next Conclude();
-  // A queue has changed users or libraries: the request becomes one that waits for the other nodes.
+  // Its conclusion has changed users, libraries or indexes: the request becomes one that waits for the other nodes.
   void AwaitSharedTexts();
   bool is_wait_over(MonoUs now) const { return unblocked_.has_value() || now >= wait_until_; }
 
   const CoordinatorParts* parts_;
   uint64_t number_;
   uint64_t attempt_count_ = 0;
-  Session* client_;      // null: it has gone
-  const AclUser* user_;  // the client's when the command came; only compared
+  Session* client_;                       // null: it has gone
+  const AclUser* user_;                   // the client's when the command came; only compared
+  std::optional<std::string> user_name_;  // of that user, if the command needs the metadata lock
   WriteCopies copies_;
   TxnRequest request_;
   KnownLocks known_;

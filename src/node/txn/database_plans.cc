@@ -8,7 +8,6 @@
 #include "base/key_slot.h"
 #include "base/release_feature.h"
 #include "base/text.h"
-#include "command/index_control.h"
 #include "command/scan_args.h"
 #include "node/txn/plan.h"
 #include "resp/errors.h"
@@ -80,14 +79,6 @@ void PlanKeys(Stage& stage) {
   stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
 }
 
-// The stages of a flush after its partitions are locked. Indexes go with their keys.
-void DropIndexes(Stage& stage) {
-  if (stage.number() == 1)
-    return stage.OnNodes(Stage::Nodes::kThis, Step::Op::kDropIndexes, {Uppercase(stage.name())});
-  AwaitSharedText(stage,
-                  stage.number() == 2 ? std::optional(stage.call().memory[0]) : std::nullopt);
-}
-
 // Before any lock is taken, all nodes remove the available keys that they have, some slots at a time.
 // False when that is done.
 bool FlushesAvailable(Stage& stage) {
@@ -111,7 +102,6 @@ bool FlushesAvailable(Stage& stage) {
 // FLUSHDB, FLUSHALL and SWAPDB.
 void PlanFlush(Stage& stage) {
   if (stage.call().is_last_stage) return stage.Reply(std::move(stage.call().memory[0]));
-  if (stage.number() > 0) return DropIndexes(stage);
   stage.call().memory = {stage.ReplyWithoutKeys()};
   if (IsError(stage.call().memory[0])) return stage.Reply(stage.call().memory[0]);
   if (FlushesAvailable(stage)) return;
@@ -120,8 +110,9 @@ void PlanFlush(Stage& stage) {
   for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
     stage.OnPartition(Step::Op::kFlush, partition, args);
   }
-  if (!IsFlush(args[0]) || stage.state().parts.shard->services().process->indexes->empty())
-    stage.IsLast();
+  if (IsFlush(args[0]))
+    stage.call().drop = args[0] == "FLUSHDB" ? Call::Drop::kOfDatabase : Call::Drop::kAll;
+  stage.IsLast();
 }
 
 // A partition in proportion to its keys, then one of a stretch of them. The memory has the counts.

@@ -126,10 +126,6 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
       return DigestOf(state, step);
     case Step::Op::kSearch:
       return AnswerSearchOfNode(&state, step);
-    case Step::Op::kDropIndexes:
-      services.process->indexes->Flush(
-          services, step.args == Words{"FLUSHDB"} ? std::optional(step.db) : std::nullopt);
-      return {};
     case Step::Op::kPublish:
     case Step::Op::kCountReceivers:
       return std::to_string(PublishOrCount(services, step));

@@ -32,6 +32,9 @@ struct Call {
   bool of_script = false;   // OOM is its reply, and not the end of the transaction
   uint64_t interest = 0;    // for kWatch, kCheckWatch and kAwait
   std::optional<std::string> reply{};
+  // The indexes that go if the transaction commits (conclusion.h).
+  enum class Drop : uint8_t { kNone, kNamed, kOfDatabase, kAll };  // the name is args[1]
+  Drop drop = Drop::kNone;
 
   int stage = 0;
   bool is_last_stage = false;  // its answers make the reply: later calls need not wait for them

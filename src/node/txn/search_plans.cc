@@ -27,13 +27,12 @@ constexpr std::string_view kSearchTooLarge =
 
 // The words of a call's memory, and after them the pieces of the round so far.
 enum SearchWord : uint8_t { kPhaseWord, kRequestWord, kOpenWord, kDeadlineWord, kSearchWordCount };
-// The phases. While the other nodes are awaited, the memory is AwaitSharedText's.
+// The phases.
 constexpr std::string_view kGathers = "gathers";
 constexpr std::string_view kGathersSingly = "gathers singly";
 constexpr std::string_view kConcludes = "concludes";
 constexpr std::string_view kAwaitsLeader = "awaits leader";
 constexpr std::string_view kDeletes = "deletes";
-constexpr std::string_view kDrops = "drops";
 
 // A set of partitions is a bit for each.
 std::string PartitionBits(const std::vector<bool>& set) {
@@ -250,13 +249,8 @@ void PlanSearch(Stage& stage) {
     return GoOnWithRound(stage,
                          ConcludeSearchRound(SearchClientOf(stage), memory[kRequestWord], nullptr));
   if (memory[kPhaseWord] == kAwaitsLeader) return AskNodesForOpen(stage);
-  if (memory[kPhaseWord] == kDeletes) {
-    memory = {std::string(kDrops)};
-    return stage.OnNodes(Stage::Nodes::kThis, Step::Op::kNodeCommand,
-                         {"FT.DROPINDEX", stage.call().args[1]});
-  }
-  if (memory[kPhaseWord] != kDrops) return AwaitSharedText(stage, std::nullopt);
-  if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
+  stage.call().drop = Call::Drop::kNamed;
+  stage.ReplyBy([](ReplyWriter& reply) { reply.Ok(); });
 }
 
 // Ids are random, so one node at most has the cursor.

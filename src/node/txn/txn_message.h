@@ -104,7 +104,7 @@ struct Step {
     // --- For a node or a partition
     kSearch,  // args: a set of partitions, a request and its command (search_plans.cc)
     // --- For a node
-    kDropIndexes,  // args: FLUSHDB or FLUSHALL
+    kReserved,  // an earlier release drops its indexes for it
     // args: a command on available keys, whose reply is the answer; or FLUSHDB or FLUSHALL and a
     // slot, answered by the slot to go on with. The number has `copies` and `stall`
     kAvailable,

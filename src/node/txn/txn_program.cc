@@ -115,6 +115,20 @@ const std::string* TxnProgram::ReplyOf(size_t item) {
              : &*calls_[run.first].reply;
 }
 
+bool TxnProgram::DropsIndexes(size_t item) {
+  for (size_t call = runs_[item].first; call < runs_[item].end; ++call) {
+    if (calls_[call].drop != Call::Drop::kNone) return true;
+  }
+  return false;
+}
+
+bool TxnProgram::DropsIndexes() {
+  for (size_t item = 0; item < runs_.size(); ++item) {
+    if (DropsIndexes(item)) return true;
+  }
+  return false;
+}
+
 Words TxnProgram::RememberReads(Session& client) {
   TrackingTable& tracking = *parts_.stage.state->parts.shard->services().process->tracking;
   Words keys;

@@ -31,6 +31,7 @@ struct TxnRequest {
   uint64_t interest = 0;                   // of WATCH, or of a blocking command
   Words awaited;                           // the args of PlanAwait
   bool has_waited = false;
+  bool drops_indexes = false;  // its calls do so at the commit, and it has the lock for that
 };
 
 class TxnProgram {
@@ -66,6 +67,9 @@ class TxnProgram {
     return {runs_[item].first, runs_[item].end};
   }
   CallList& calls() { return calls_; }
+  // Whether a call of the item, or of any, drops indexes if the transaction commits.
+  bool DropsIndexes(size_t item);
+  bool DropsIndexes();
   // For a client that tracks, with all shards, while the locks are held. Returns the keys it has read.
   Words RememberReads(Session& client);
   // After the commit: sends the messages that were published inside.

@@ -236,6 +236,12 @@ SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view req
                     : SearchRound{.reply = std::move(bytes)};
 }
 
+void DropIndexByName(const Services& services, DbIndex db, std::string_view name) {
+  Indexes& indexes = Indexes::Of(services);
+  if (const Indexes::Record* const record = indexes.Find(db, name))
+    indexes.Drop(services, *record->spec);
+}
+
 std::string_view RefusalOfAvailableKeys(const Services& services, const IndexSpec& spec) {
   if (services.cluster == nullptr || services.cluster->cluster_map().policy == nullptr) return {};
   const std::vector<std::string>& prefixes = spec.definition.prefixes;

@@ -51,6 +51,8 @@ std::string TimeoutOfSearch(const SearchClient& client, std::string_view request
 // `pieces`: those of all answers, in the first call; null in the later ones.
 SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view request,
                                 std::vector<std::string>* pieces);
+// The end of FT.DROPINDEX DD, with all shards borrowed.
+void DropIndexByName(const Services& services, DbIndex db, std::string_view name);
 // An error if the index would cover available keys, which it cannot see; else empty.
 std::string_view RefusalOfAvailableKeys(const Services& services, const IndexSpec& spec);
 
