@@ -241,6 +241,27 @@ class Definitions(StandaloneTest):
             kept = [link.call(*words) for words in (("FT.ALIASLIST", "i"), ("FT.SYNDUMP", "i"), ("FT.DICTDUMP", "words"))]
             self.assertEqual([len(reply) for reply in kept], [6, 12, 6])
 
+    def test_a_transaction_sees_the_indexes_and_settings_that_a_single_command_does(self):
+        self.addCleanup(self.a.call, "CONFIG", "SET", "hll-sparse-max-bytes", 3000)
+        self.a.call("CONFIG", "SET", "hll-sparse-max-bytes", 0)
+        self.a.call("PFADD", "outside", 1)
+        self.transact(self.a, ("PFADD", "inside", 1), ("PING",))
+        self.assertEqual(self.a.call("STRLEN", "inside"), self.a.call("STRLEN", "outside"))
+        self.a.call(*self.CREATE)
+        self.transact(self.a, *[("HSET", key, "t", "x") for key in ("d:1", "d:2", "d:3", "other")], ("SET", "d:4", 1))
+        deleted = self.transact(self.b, *[("FT.DEL", "i", key) for key in ("d:1", "d:1", "d:4", "other")], ("FT.DEL", "no", "d:2"))
+        self.assertEqual([deleted[:4], str(deleted[4])], [[1, 0, 0, 0], "Unknown Index name"])
+        self.assertEqual(self.c.call("EVAL", "return redis.call('FT.DEL', 'i', 'd:2', 'DD')", 0), 1)
+        self.assertEqual(self.a.call("FT.SEARCH", "i", "*", "NOCONTENT"), [1, b"d:3"])
+
+    def test_what_would_miss_a_change_of_its_own_transaction_is_refused(self):
+        self.addCleanup(self.a.call, "FUNCTION", "FLUSH")
+        loading = ("FUNCTION", "LOAD", "REPLACE", "#!lua name=l\nredis.register_function('f', function() return 1 end)")
+        self.assertIn("same transaction", str(self.transact(self.a, loading, ("FCALL", "f", 0))[1]))
+        self.assertEqual(self.transact(self.a, loading, ("FCALL", "f", 0)), [b"l", 1])
+        self.assertIn("same transaction", str(self.transact(self.a, self.CREATE, ("FT.DEL", "i", "d:1"))[1]))
+        self.refused(self.a, "same transaction", "EVAL", "redis.call('FLUSHDB'); return redis.call('FT._LIST')", 0)
+
     def test_a_flush_drops_indexes_only_at_its_commit_and_in_its_place(self):
         self.a.call(*self.CREATE)
         self.a.call("WATCH", "w")

@@ -2,7 +2,26 @@
 
 #include <algorithm>
 
+#include "command/index_control.h"
+#include "node/txn/search_plans.h"
+
 namespace torc::cluster {
+
+Call& CallList::Add(Call call) {
+  const bool flushes = call.command != nullptr && call.command->Has(kAllPartitions) &&
+                       IsFlush(call.command->full_name);
+  if (flushes) first_flush_ = std::min(first_flush_, calls_.size());
+  return calls_.emplace_back(std::move(call));
+}
+
+std::string_view CallList::RefusalOfNext(const Command& command) const {
+  const bool follows_change =
+      changes_indexes_ || (first_flush_ != SIZE_MAX &&
+                           !parts_.state->parts.shard->services().process->indexes->empty());
+  if (!follows_change || !ReadsIndexDefinitions(command)) return {};
+  return "ERR On standalone-port this command cannot follow a change of indexes or a flush in the "
+         "same transaction";
+}
 
 void CallList::Void(Call* call) {
   for (const auto& [partition, number] : call->numbers) parts_.attempt->Void(partition, number);
@@ -12,6 +31,7 @@ void CallList::Void(Call* call) {
 void CallList::DropFrom(size_t index) {
   for (; calls_.size() > index; calls_.pop_back()) Void(&calls_.back());
   first_open_ = std::min(first_open_, index);
+  if (first_flush_ >= index) first_flush_ = SIZE_MAX;
 }
 
 bool CallList::has_asked_last() const {

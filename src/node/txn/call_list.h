@@ -16,7 +16,7 @@ class CallList {
 
   size_t size() const { return calls_.size(); }
   Call& operator[](size_t index) { return calls_[index]; }
-  Call& Add(Call call) { return calls_.emplace_back(std::move(call)); }
+  Call& Add(Call call);
   // While the attempt is idle: these calls have no effect after all.
   void DropFrom(size_t index);
 
@@ -24,6 +24,10 @@ class CallList {
   bool Advance();
   // Whether each call has its reply, or has sent its last steps.
   bool has_asked_last() const;
+  // A command that is no call changes indexes, after the commit.
+  void NoteIndexChange() { changes_indexes_ = true; }
+  // Not empty if the command, as the next call, would see indexes that are to change before it.
+  std::string_view RefusalOfNext(const Command& command) const;
   // A call that is no script's found its node full.
   bool is_out_of_memory() const { return is_out_of_memory_; }
   const Stage::Parts& parts() const { return parts_; }
@@ -35,6 +39,8 @@ class CallList {
   std::deque<Call> calls_;
   size_t first_open_ = 0;
   bool is_out_of_memory_ = false;
+  bool changes_indexes_ = false;
+  size_t first_flush_ = SIZE_MAX;  // of the calls
 };
 
 }  // namespace torc::cluster

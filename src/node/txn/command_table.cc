@@ -31,6 +31,7 @@ CommandTable::Row RowOf(const Command& command) {
   if (const Plan plan = NodePlanOf(command)) return {Way::kNodes, plan};
   if (UsesCursor(command)) return {Way::kNodes, PlanCursor};
   if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.SpeaksByPushes()) return {};
+  if (name == "ft.del") return {Way::kKeys, PlanDeleteDocument};
   if (name == "watch") return {Way::kPlanned, PlanWatch};
   if (name == "migrate" || command.spec.group == torc::Group::kCluster) {
     return {.way = Way::kKeys,

@@ -78,7 +78,7 @@ std::string_view ScriptDriver::RefusalOf(const Session& session, const Command& 
   if (available.in_use() && !available.AreAllStrong(session.db, command, argv)) {
     return "ERR Script attempted to access an available key (cluster-available-prefix)";
   }
-  return row.refusal;
+  return row.refusal.empty() ? parts_.calls->RefusalOfNext(command) : row.refusal;
 }
 
 ScriptCalls::Answer ScriptDriver::Call(CommandContext& outer, Session& session,

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "node/txn/txn_times.h"
 #include "types/search/search_rounds.h"
 
@@ -251,6 +252,24 @@ void PlanSearch(Stage& stage) {
   if (memory[kPhaseWord] == kAwaitsLeader) return AskNodesForOpen(stage);
   stage.call().drop = Call::Drop::kNamed;
   stage.ReplyBy([](ReplyWriter& reply) { reply.Ok(); });
+}
+
+void PlanDeleteDocument(Stage& stage) {
+  Call& call = stage.call();
+  if (stage.PassesOnError()) return;
+  if (call.is_last_stage) return stage.Reply(std::move(stage.answers()[0]));
+  if (stage.number() > 0) {
+    if (TextOf(stage.answers()[0]) != call.memory[0]) return stage.ReplyInteger(0);
+    stage.Ask({"DEL", call.args[2]});
+    return stage.IsLast();
+  }
+  if (call.args.size() > 4 || (call.args.size() == 4 && !EqualsIgnoreCase(call.args[3], "DD")))
+    return stage.Reply(stage.ReplyWithoutKeys());
+  const StatusOr<std::string_view> type = TypeOfDocument(SearchClientOf(stage), call.db);
+  if (!type.ok()) return stage.Reply(EncodedError(type.status().message()));
+  if (type->empty()) return stage.ReplyInteger(0);
+  call.memory = {std::string(*type)};
+  stage.Ask({"TYPE", call.args[2]});
 }
 
 // Ids are random, so one node at most has the cursor.

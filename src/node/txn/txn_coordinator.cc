@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "features/scripting/scripting.h"
 #include "node/txn/search_plans.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
@@ -17,9 +18,23 @@ constexpr Route kCoordinatedRoute{.kind = Route::Kind::kCoordinated};
 constexpr std::string_view kAwaitsUpgrade =
     "CLUSTERDOWN standalone-port serves keys once all nodes run a release that has it";
 
+constexpr std::string_view kCallsChangedLibrary =
+    "-ERR On standalone-port a function cannot be called after a change of libraries in the same "
+    "transaction\r\n";
+
 // The process's first hash seed is drawn at random.
 uint64_t OriginOf(const ShardGroupsParts& parts) {
   return HashBytes(std::to_string(parts.shard->index()), parts.options->keyspace.hash_seed);
+}
+
+// Loading the code that is there changes nothing.
+bool ChangesLibraries(const Services& services, const Command& command, Argv argv) {
+  if (command.container == nullptr || command.own_name() != "function" ||
+      !ChangesSharedText(command))
+    return false;
+  const auto is_given = [&](const auto& named) { return named.second.code == argv.back(); };
+  return command.full_name != "function|load" ||
+         std::ranges::none_of(services.process->scripting->functions().libraries(), is_given);
 }
 
 }  // namespace
@@ -160,6 +175,7 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
   request->is_too_large = bytes > kTxnBytesMax;
   if (request->is_too_large) return;
   DbIndex db = client.db;
+  bool changes_libraries = false;
   for (size_t i = 0; i < queue.size(); ++i) {
     const Argv argv = queue.Args(i, &views);
     TxnRequest::Item& item = request->items.emplace_back(ItemOf(queue.command(i), argv, db));
@@ -171,6 +187,10 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";
     } else if (item.row.way == Way::kRefused) {
       item.refusal = EncodedError(item.row.refusal);
+    } else if (ChangesLibraries(state_->parts.shard->services(), *item.command, argv)) {
+      changes_libraries = true;
+    } else if (changes_libraries && item.command->full_name.starts_with("fcall")) {
+      item.refusal = kCallsChangedLibrary;
     } else if (queue.command(i).full_name == "select") {
       const int64_t index = ParseInt64(argv[1]).value_or(-1);
       const bool exists = index >= 0 && index < DatabasesOf(client, state_->parts.options->command);

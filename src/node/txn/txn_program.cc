@@ -42,19 +42,24 @@ void TxnProgram::AddCalls() {
     if (RunsAlone(item) && (has_open_calls || item.row.way == Way::kScript)) return;
     const bool is_called = item.row.way != Way::kLocal && item.refusal.empty();
     runs_.push_back({calls_.size(), calls_.size() + (is_called ? 1 : 0)});
-    if (!is_called) continue;
     const Command& command = *item.command;
-    calls_.Add({.plan = item.row.plan,
-                .command = &command,
-                .args = item.args,
-                .db = item.db,
-                .protocol = static_cast<uint8_t>(parts_.stage.client->protocol),
-                .no_touch = parts_.stage.client->no_touch,
-                .checks_memory = command.Has(kDenyOom),
-                .locks_exclusively = command.Has(kWrite) || command.Has(kMayReplicate),
-                .is_inside = request.is_queue,
-                .has_waited = request.has_waited,
-                .interest = request.interest});
+    if (!is_called && command.spec.group == torc::Group::kSearch && command.Has(kWrite))
+      calls_.NoteIndexChange();
+    if (!is_called) continue;
+    const std::string_view refusal =
+        item.row.way == Way::kKeys ? calls_.RefusalOfNext(command) : std::string_view();
+    Call& call = calls_.Add({.plan = item.row.plan,
+                             .command = &command,
+                             .args = item.args,
+                             .db = item.db,
+                             .protocol = static_cast<uint8_t>(parts_.stage.client->protocol),
+                             .no_touch = parts_.stage.client->no_touch,
+                             .checks_memory = command.Has(kDenyOom),
+                             .locks_exclusively = command.Has(kWrite) || command.Has(kMayReplicate),
+                             .is_inside = request.is_queue,
+                             .has_waited = request.has_waited,
+                             .interest = request.interest});
+    if (!refusal.empty()) call.reply = EncodedError(refusal);
   }
 }
 

@@ -236,6 +236,18 @@ SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view req
                     : SearchRound{.reply = std::move(bytes)};
 }
 
+StatusOr<std::string_view> TypeOfDocument(const SearchClient& client, DbIndex db) {
+  Session caller;
+  caller.db = db;
+  caller.user = client.session->user;
+  const auto record =
+      Indexes::Of(*client.services).Open(caller, *client.command, client.argv, client.argv[1]);
+  if (!record.ok()) return record.status();
+  const IndexSpec& spec = *(*record)->spec;
+  if (!spec.HasPrefixOf(client.argv[2])) return std::string_view();
+  return std::string_view(spec.definition.on_json ? "ReJSON-RL" : "hash");
+}
+
 void DropIndexByName(const Services& services, DbIndex db, std::string_view name) {
   Indexes& indexes = Indexes::Of(services);
   if (const Indexes::Record* const record = indexes.Find(db, name))

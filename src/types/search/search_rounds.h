@@ -51,6 +51,9 @@ std::string TimeoutOfSearch(const SearchClient& client, std::string_view request
 // `pieces`: those of all answers, in the first call; null in the later ones.
 SearchRound ConcludeSearchRound(const SearchClient& client, std::string_view request,
                                 std::vector<std::string>* pieces);
+// For FT.DEL in that database: what TYPE says of a key that it deletes; empty if it deletes none of
+// that name. An error's message is the client's reply.
+StatusOr<std::string_view> TypeOfDocument(const SearchClient& client, DbIndex db);
 // The end of FT.DROPINDEX DD, with all shards borrowed.
 void DropIndexByName(const Services& services, DbIndex db, std::string_view name);
 // An error if the index would cover available keys, which it cannot see; else empty.

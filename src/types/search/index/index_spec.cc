@@ -39,8 +39,12 @@ StatusOr<std::shared_ptr<IndexSpec>> IndexSpec::Make(DbIndex db, std::string nam
 }
 
 bool IndexSpec::Covers(const Entry& entry) const {
-  if (entry.type() != (definition.on_json ? ValueType::kJson : ValueType::kHash)) return false;
-  const auto is_prefix = [&](const std::string& prefix) { return entry.key().starts_with(prefix); };
+  return entry.type() == (definition.on_json ? ValueType::kJson : ValueType::kHash) &&
+         HasPrefixOf(entry.key());
+}
+
+bool IndexSpec::HasPrefixOf(std::string_view key) const {
+  const auto is_prefix = [&](const std::string& prefix) { return key.starts_with(prefix); };
   return definition.prefixes.empty() || std::ranges::any_of(definition.prefixes, is_prefix);
 }
 

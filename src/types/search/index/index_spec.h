@@ -20,6 +20,7 @@ struct IndexSpec {
   // `words`: what follows the name in FT.CREATE. An error's message is the client's reply.
   static StatusOr<std::shared_ptr<IndexSpec>> Make(DbIndex db, std::string name,
                                                    std::vector<std::string> words);
+  bool HasPrefixOf(std::string_view key) const;
   // Whether the key has one of the prefixes, and its value the type of the documents.
   bool Covers(const Entry& entry) const;
   // Of a field's name, else of a hash's field or a JSON path.
