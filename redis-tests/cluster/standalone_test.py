@@ -21,7 +21,7 @@ from certificates import Certificates  # noqa: E402
 from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from once_clients import Relay, Tally, cut_links  # noqa: E402
-from server_under_test import take_flags  # noqa: E402
+from server_under_test import Server, take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 SERVER = "torc-server"
@@ -406,6 +406,26 @@ class Keys(StandaloneTest):
         self.assertEqual(self.a.call("RENAME", KEYS[0], "renamed"), "OK")
         self.assertIn(self.b.call("TTL", "renamed"), range(80, 101))
         self.assertEqual(self.b.call("DEL", *KEYS), len(KEYS) - 1)
+
+    def test_migrate_takes_keys_of_all_nodes(self):
+        server = Server(SERVER)
+        self.addCleanup(server.stop)
+        target = Client(server.port)
+        self.addCleanup(target.close)
+
+        def migration(*words):
+            return ("MIGRATE", "127.0.0.1", server.port, "", 0, 10_000, *words)
+
+        self.assertEqual(self.b.call(*migration("KEYS", *KEYS)), "NOKEY")
+        self.fill()
+        self.a.call("EXPIRE", KEYS[0], 1000)
+        self.assertEqual(self.b.call(*migration("COPY", "KEYS", KEYS[1], KEYS[2])), "OK")
+        self.refused(self.b, "BUSYKEY", *migration("KEYS", "none", *KEYS))
+        self.assertCountEqual(self.c.call("KEYS", "*"), [key.encode() for key in KEYS[1:3]])
+        self.assertEqual(target.call("MGET", *KEYS), [key.encode() for key in KEYS])
+        self.assertEqual([0 < target.call("TTL", key) <= 1000 for key in KEYS[:2]], [True, False])
+        self.refused(self.b, "IOERR", "MIGRATE", "127.0.0.1", free_port(), "", 0, 1000, "KEYS", *KEYS)
+        self.assertEqual([self.b.call(*migration("REPLACE", "KEYS", *KEYS)), self.c.call("DBSIZE")], ["OK", 0])
 
     def test_sort_reads_keys_of_all_nodes(self):
         self.a.call("RPUSH", "ids", *range(20))

@@ -33,7 +33,11 @@ CommandTable::Row RowOf(const Command& command) {
   if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.SpeaksByPushes()) return {};
   if (name == "ft.del") return {Way::kKeys, PlanDeleteDocument};
   if (name == "watch") return {Way::kPlanned, PlanWatch};
-  if (name == "migrate" || command.spec.group == torc::Group::kCluster) {
+  if (name == "migrate") {
+    return {Way::kKeys, PlanMigrate,
+            "ERR On standalone-port this command cannot be part of a transaction"};
+  }
+  if (command.spec.group == torc::Group::kCluster) {
     return {.way = Way::kKeys,
             .refusal =
                 "ERR On standalone-port this command takes keys of one slot, and cannot be "

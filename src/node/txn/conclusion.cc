@@ -6,6 +6,7 @@
 #include "command/acl/access.h"
 #include "command/index_control.h"
 #include "command/routing.h"
+#include "features/keys/migration.h"
 #include "types/search/search_rounds.h"
 
 namespace torc::cluster {
@@ -17,6 +18,7 @@ void ReplyAsKnown(CommandContext& context, ArgCursor /*args*/) {
   const bool has_secrets =
       context.command.full_name == "config|set" || context.command.own_name() == "acl";
   for (size_t i = 2; has_secrets && i < context.argv.size(); ++i) context.RedactArg(i);
+  if (context.command.full_name == "migrate") RedactMigration(context);
   if (RunsScript(context.command)) context.services.dispatcher->AnnounceScript(context);
   context.reply.Raw(context.session.cluster->known_reply);
 }

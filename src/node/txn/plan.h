@@ -3,6 +3,7 @@
 // A plan turns one call of a command into steps for partitions and nodes, and their answers into its
 // reply. It runs in stages: each is called with the answers to the steps of the one before.
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +18,12 @@ namespace torc::cluster {
 
 class Stage;
 using Plan = void (*)(Stage& stage);
+
+// What a plan keeps between stages that is not words.
+class PlanState {
+ public:
+  virtual ~PlanState() = default;
+};
 
 struct Call {
   Plan plan = nullptr;
@@ -39,7 +46,8 @@ struct Call {
   int stage = 0;
   bool is_last_stage = false;  // its answers make the reply: later calls need not wait for them
   std::vector<std::string> answers{};
-  Words memory{};                                           // what the plan keeps between stages
+  Words memory{};  // what the plan keeps between stages
+  std::unique_ptr<PlanState> state{};
   std::vector<std::pair<PartitionId, uint64_t>> numbers{};  // of all its steps
 };
 
@@ -87,6 +95,11 @@ class Stage {
   // kAll does not wait for a suspected node.
   enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllButFailed };
   void OnNodes(Nodes nodes, Step::Op op, Words args);
+  // A step that does nothing, so that others are served before the next stage of long work.
+  void Yield() {
+    NoteProgress();
+    OnNodes(Nodes::kThis, Step::Op::kSearch, {});
+  }
   // No step follows those of this stage.
   void IsLast() { call_->is_last_stage = true; }
   void NoteProgress() { parts_.attempt->NoteProgress(); }
@@ -161,6 +174,8 @@ void PlanAwait(Stage& stage);
 Plan PopPlanOf(const Command& command);
 // Replaces each "$" in the args of an XREAD by the id of its stream's last entry.
 void PlanLastIds(Stage& stage);
+// migrate_plan.cc
+void PlanMigrate(Stage& stage);
 // database_plans.cc and node_plans.cc; null if the command has none there.
 Plan DatabasePlanOf(const Command& command);
 Plan NodePlanOf(const Command& command);

@@ -85,10 +85,8 @@ void GoOnWithRound(Stage& stage, SearchRound round) {
   }
   memory.resize(kSearchWordCount);
   if (round.request.empty()) {
-    // A step that does nothing, so that others are served before the next slice.
     memory[kPhaseWord] = kConcludes;
-    stage.NoteProgress();
-    return stage.OnNodes(Stage::Nodes::kThis, Step::Op::kSearch, {});
+    return stage.Yield();
   }
   memory[kRequestWord] = std::move(round.request);
   memory[kOpenWord] = PartitionBits(std::vector<bool>(stage.partition_count(), true));

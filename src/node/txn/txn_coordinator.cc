@@ -71,7 +71,8 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
       (command.has_one_key || SlotOfCall(command, argv, {}, &slot))) {
     return std::nullopt;
   }
-  return row.refusal.empty() ? kCoordinatedRoute : Route::Refused(row.refusal);
+  return row.plan != nullptr || row.refusal.empty() ? kCoordinatedRoute
+                                                    : Route::Refused(row.refusal);
 }
 
 // Only what Redis Cluster refuses takes another way. So does WATCH, for an EXEC that may follow.
