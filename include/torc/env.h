@@ -43,7 +43,8 @@ class File {
   // Appends; returns how many of the bytes were taken, which may be fewer when the disk is full.
   virtual StatusOr<size_t> Write(std::string_view bytes) = 0;
   // What was written, and the size, survive a loss of power. After an error nobody knows what did:
-  // the kernel may have dropped the pages and the next call would say that all is well.
+  // the kernel may have dropped the pages and the next call would say that all is well. So the
+  // server's files fail every later call, and are read from the disk again, not from the cache.
   virtual Status Sync() = 0;
   // Advice: what was synced is not read soon, and need not stay in memory.
   virtual void DropCached() {}

@@ -352,8 +352,9 @@ bool AofThread::Sync(std::unique_lock<std::mutex>& writing) {
   if (!synced.ok()) {
     Log(LogLevel::kWarning,
         "Can't persist the AOF, fsync failed: %s. It is not tried again, because what the kernel "
-        "dropped would be taken for written: writes are refused from now on. Repair the disk and "
-        "start again, or CONFIG SET appendonly no and then yes, which begins with a new base.",
+        "dropped would be taken for written: writes are refused from now on. Repair the disk. "
+        "Then CONFIG SET appendonly no and yes begins a new AOF with all the data; a restart "
+        "loads only what the disk has.",
         synced.message().c_str());
     Enter(AofState::kFailed, synced);
     return false;

@@ -50,10 +50,14 @@ class SystemFile final : public File {
   void DropCached() override { ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); }
 
   Status Sync() override {
-    while (::fdatasync(fd_) != 0) {
-      if (errno != EINTR) return SystemError(path_ + ": fsync", errno);
+    while (synced_.ok() && ::fdatasync(fd_) != 0) {
+      const int error = errno;
+      if (error != EINTR) synced_ = SystemError(path_ + ": fsync", error);
     }
-    return Status::Ok();
+    // Linux keeps the pages that it could not write, marked as clean, and reports the failure once.
+    // The next process would read them, sync without an error, and take them for durable.
+    if (!synced_.ok()) DropCached();
+    return synced_;
   }
 
   StatusOr<size_t> ReadAt(uint64_t offset, std::span<char> into) override {
@@ -85,6 +89,7 @@ class SystemFile final : public File {
  private:
   int fd_;
   std::string path_;
+  Status synced_;  // the first failure of a sync
 };
 
 class SystemLock final : public DirectoryLock {

@@ -28,10 +28,11 @@ void LogSyncer::Sync(uint64_t written, std::function<void()> work,
   queue_->Run(
       [this, job] {
         for (const auto& file : job->files) {
-          job->status = file->Sync();
-          if (!job->status.ok()) return;
+          if (outcome_.ok()) outcome_ = file->Sync();
         }
-        if (job->has_new_name) job->status = folder_->disk()->SyncDirectory(folder_->directory());
+        if (outcome_.ok() && job->has_new_name)
+          outcome_ = folder_->disk()->SyncDirectory(folder_->directory());
+        job->status = outcome_;
         if (job->status.ok() && job->work) job->work();
       },
       [this, job, written] {

@@ -1,7 +1,8 @@
 #pragma once
 
 // LogSyncer: brings the log to the disk, its segments in order, so that what is synced has no gap.
-// The syncs run on the work queue, one for all that was written while the last one ran.
+// The syncs run on the work queue, one for all that was written while the last one ran. After
+// one has failed all do: a later one would succeed without the pages that the kernel has dropped.
 
 #include <cstdint>
 #include <functional>
@@ -45,6 +46,7 @@ class LogSyncer {
   std::vector<Segment> segments_;  // not known to be synced, and the last one
   uint64_t synced_ = 0;
   size_t running_ = 0;
+  Status outcome_;  // of the syncs so far; the queue's
 };
 
 }  // namespace torc::cluster

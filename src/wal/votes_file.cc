@@ -92,7 +92,11 @@ Status VotesFile::Save(std::span<const VoteRecord> votes) {
     }
     bytes.Consume(*count);
   }
-  TORC_RETURN_IF_ERROR(file_->Sync());
+  if (Status synced = file_->Sync(); !synced.ok()) {
+    // Nobody knows what the disk has of the batch, so nothing may be appended behind it.
+    file_.reset();
+    return synced;
+  }
   size_bytes_ = batch.position();
   return Status::Ok();
 }

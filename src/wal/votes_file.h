@@ -28,8 +28,8 @@ class VotesFile {
   Status Read();
   // Puts a file in place that holds just what this object knows.
   Status Rewrite();
-  // Adds them and syncs. After kResourceExhausted it can be tried again, after any other error the
-  // file must not be used.
+  // Adds them and syncs. After kResourceExhausted it can be tried again, which writes a new file.
+  // After any other error the file must not be used.
   Status Save(std::span<const VoteRecord> votes);
 
   // Puts into `groups`, as the log tells them, what the log has lost. Returns those that began

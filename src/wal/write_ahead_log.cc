@@ -237,6 +237,11 @@ void WriteAheadLog::ReportSynced() {
 
 void WriteAheadLog::VotesSaved(const Status& status, std::vector<VoteSaver::Vote> votes) {
   if (!status.ok() && status.code() != StatusCode::kResourceExhausted) return Fail(status);
+  if (!std::exchange(votes_lack_room_, !status.ok()) && votes_lack_room_) {
+    Log(LogLevel::kWarning,
+        "The cluster's votes cannot be saved: %s. This node does not vote until there is room",
+        status.message().c_str());
+  }
   std::ranges::move(votes, std::back_inserter(saved_votes_));
   ReportVotes();
 }

@@ -223,6 +223,7 @@ class WriteAheadLog {
   std::vector<Unsynced> syncing_;   // what the present one does
   std::unique_ptr<VoteSaver> votes_;
   std::vector<VoteSaver::Vote> saved_votes_;  // on the disk, but not all in front of them is kept
+  bool votes_lack_room_ = false;
   MonoUs sync_at_{INT64_MIN};
   MonoUs retry_at_{INT64_MIN};
 

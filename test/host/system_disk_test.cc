@@ -1,12 +1,38 @@
 #include "host/system_disk.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <filesystem>
 #include <string>
+#include <utility>
+
+namespace {
+
+// The kernel reports a failed sync once, and keeps the pages cached until it is told to drop them.
+bool next_sync_fails = false;
+bool caches_lost_pages = false;
+
+}  // namespace
+
+extern "C" int fdatasync(int descriptor) {
+  if (!std::exchange(next_sync_fails, false))
+    return static_cast<int>(::syscall(SYS_fdatasync, descriptor));
+  caches_lost_pages = true;
+  errno = EIO;
+  return -1;
+}
+
+extern "C" int posix_fadvise(int /*descriptor*/, off_t offset, off_t length, int advice) noexcept {
+  if (advice == POSIX_FADV_DONTNEED && offset == 0 && length == 0) caches_lost_pages = false;
+  return 0;
+}
 
 namespace torc {
 namespace {
@@ -85,6 +111,18 @@ TEST_CASE("a folder whose file system knows no fsync of folders is as good as sy
   SystemDisk disk;
   CHECK(disk.SyncDirectory("/proc").ok());
   CHECK_FALSE(disk.SyncDirectory("/proc/nothing").ok());
+}
+
+TEST_CASE("after a failed sync no later one succeeds, and nobody reads the lost pages") {
+  const Folder folder;
+  SystemDisk disk;
+  auto file = disk.Open(folder / "a", Disk::Mode::kReplace);
+  REQUIRE(file.ok());
+  REQUIRE((*file)->Write("hello").ok());
+  next_sync_fails = true;
+  CHECK((*file)->Sync().code() == StatusCode::kIoError);
+  CHECK_FALSE(caches_lost_pages);
+  CHECK((*file)->Sync().code() == StatusCode::kIoError);
 }
 
 }  // namespace

@@ -282,5 +282,43 @@ TEST_CASE("A folder with parts missing is refused, and what to do is said") {
   }
 }
 
+TEST_CASE("Votes that follow a sync without room are found by the next start") {
+  const QuietLog quiet;
+  SimDisk disk;
+  const LogFolder folder(&disk, "dir");
+  const auto save = [](VotesFile& file, uint64_t term) {
+    const VoteRecord vote{.group = GroupId(1), .self = {}, .term = Term(term), .vote = {}};
+    return file.Save({&vote, 1});
+  };
+  VotesFile votes(&folder, 7);
+  REQUIRE(votes.Rewrite().ok());
+  disk.FailCall(1, Status::ResourceExhausted("No space left on device"));  // behind the write
+  REQUIRE(save(votes, 1).code() == StatusCode::kResourceExhausted);
+  for (const uint64_t term : {2U, 3U}) REQUIRE(save(votes, term).ok());
+  VotesFile found(&folder, 7);
+  REQUIRE(found.Read().ok());
+  std::vector<GroupState> groups;
+  found.CompleteGroups(&groups);
+  REQUIRE(groups.size() == 1);
+  CHECK(groups[0].state.term == Term(3));
+}
+
+TEST_CASE("A sync that was queued behind one that fails makes nothing durable") {
+  const QuietLog quiet;
+  SlowBench bench(Durability::kDisk);
+  REQUIRE(bench.Append(Effects(1, 1, LogIndex(1), "a")));
+  REQUIRE(bench.log->Rotate({}).ok());
+  Status adopted;
+  bench.log->AdoptBase(0, 0, [&](Status status) { adopted = std::move(status); });
+  const std::string manifest = bench.disk.Content("dir/manifest");
+  const uint64_t synced = bench.log->synced_position();
+  bench.disk.FailCall(0, Status::IoError("Input/output error"));
+  bench.log_queue.Wait();
+  bench.log_queue.Wait();
+  CHECK_FALSE(adopted.ok());
+  CHECK(bench.log->synced_position() == synced);
+  CHECK(bench.disk.Content("dir/manifest") == manifest);
+}
+
 }  // namespace
 }  // namespace torc::cluster
