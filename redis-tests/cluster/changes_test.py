@@ -66,6 +66,14 @@ class Changes(ClusterTest):
         self.count_up(self.client(), 300, 400)
         self.check_counted(self.follow(100), 300, 400)
 
+    def test_consumer_groups_come_and_what_belongs_to_no_partition_does_not(self):
+        client, node = self.client(), self.cluster.nodes[0]
+        node.call("FUNCTION", "LOAD", "#!lua name=one\nredis.register_function('one', function() return 1 end)")
+        node.call("FT.CREATE", "books", "PREFIX", 1, "book:", "SCHEMA", "title", "TEXT")
+        client.call("XGROUP", "CREATE", "jobs", "workers", 0, "MKSTREAM", key="jobs")
+        client.call("XGROUP", "DESTROY", "jobs", "workers", key="jobs")
+        self.assertEqual([words[:2] for words in self.follow(2)], [[b"XGROUP", b"CREATE"], [b"XGROUP", b"DESTROY"]])
+
     def test_prefixes_transactions_flushes_and_gaps(self):
         client, node = self.client(), self.cluster.nodes[1]
         waiting = self.link(node.port)

@@ -42,6 +42,27 @@ class ChangesTest(NodesTest):
         self.assertEqual((db, words.split()[:3]), (3, [b"SET", b"float", b"1.5"]))
         self.assertEqual(reader.read(node), [])
 
+    def test_a_mirror_equals_its_source(self):
+        node, mirror = self.node(), self.node()
+        place = Reader(node).place
+        library = "#!lua name={0}\nredis.register_function('{0}', function() return 1 end)"
+        for name in ("kept", "deleted"):
+            node.ask("FUNCTION", "LOAD", library.format(name))
+        for line in ("FUNCTION DELETE deleted", "XGROUP CREATE jobs workers $ MKSTREAM", "XADD jobs 1-1 a b",
+                     "XREADGROUP GROUP workers ann STREAMS jobs >", "XGROUP CREATECONSUMER jobs workers bob",
+                     "xgroup createconsumer jobs workers cat", "XGROUP DELCONSUMER jobs workers bob", "XGROUP CREATE jobs gone 0",
+                     "XGROUP DESTROY jobs gone", "XGROUP CREATE jobs late 0", "XGROUP SETID jobs late 1-1",
+                     "PFADD visitors a b", "PFCOUNT visitors", "SET item 1", "MC.GETS item c",
+                     "FT.CREATE books PREFIX 1 book: SCHEMA title TEXT", "FT.ALTER books SCHEMA ADD year NUMERIC",
+                     "FT.ALIASADD shelf books", "FT.SYNUPDATE books 1 tale story", "FT.DICTADD words torc"):
+            node.ask(*line.split())
+        for _, words in node.ask("CHANGES", place)[1]:
+            mirror.ask(*words)
+        for line in ("FUNCTION DUMP", "FT._DUMP", "XINFO GROUPS jobs", "XPENDING jobs workers", "GET visitors", "DUMP item"):
+            self.assertEqual(mirror.ask(*line.split()), node.ask(*line.split()), line)
+        keyed = [words[2] for _, words in node.ask("CHANGES", place, "PREFIX", "other")[1] if words[0].upper() == b"XGROUP"]
+        self.assertEqual(keyed, [])
+
     def test_one_may_ask_for_some_keys_only(self):
         node = self.node()
         reader = Reader(node)

@@ -54,9 +54,12 @@ std::optional<StreamPlace> ParsePlace(std::string_view text) {
 }
 
 bool IsWanted(const CommandRegistry& commands, const ChangesQuery& query, Argv words) {
-  const Command* const command = commands.FindOwn(words[0]);
-  // PING, REPLCONF and messages change nothing.
-  if (command == nullptr || !command->Has(kWrite)) return false;
+  const Command* command = commands.FindOwn(words[0]);
+  if (command != nullptr && !command->subcommands.empty() && words.size() > 1)
+    command = CommandRegistry::FindSub(*command, words[1]);
+  // PING, REPLCONF and messages change nothing. A read such as PFCOUNT is here if it has.
+  if (command == nullptr || command->Has(kPubsub)) return false;
+  if (!command->Has(kWrite) && !command->Has(kMayReplicate)) return false;
   if (query.prefixes.empty()) return true;
   const auto keys = KeysOf(*command, words);
   if (!keys || keys->empty()) return true;  // FLUSHALL and its kin
