@@ -144,7 +144,7 @@ bool BloomHas(const PagedBytes& bytes, std::string_view item) {
   return FindInBloom(bytes, BloomProbe(item), &last);
 }
 
-FilterAdd BloomAdd(SketchEdit* edit, std::string_view item) {
+FilterAdd BloomAdd(SketchEdit* edit, std::string_view item, uint64_t size_bytes_max) {
   const PagedBytes& bytes = edit->bytes();
   const BloomProbe probe(item);
   PlacedBloomLayer last;
@@ -152,8 +152,11 @@ FilterAdd BloomAdd(SketchEdit* edit, std::string_view item) {
   const auto head = PlainAt<BloomHead>(bytes, 0);
   if (last.item_count >= last.capacity) {
     const uint64_t at = bytes.size();
-    if (!AppendBloomLayer(edit, PlanBloomLayer(last.capacity * head.growth, last.error_rate / 2)))
-      return FilterAdd::kFull;
+    const BloomLayer next = PlanBloomLayer(last.capacity * head.growth, last.error_rate / 2);
+    const uint64_t end = at + sizeof(next) + next.size_bytes();
+    if (next.bit_count > 0 && end > size_bytes_max && end <= kSketchBytesMax)
+      return FilterAdd::kNoRoom;
+    if (!AppendBloomLayer(edit, next)) return FilterAdd::kFull;
     last = BloomLayerAt(bytes, at);
   }
   probe.SetIn(edit, last);

@@ -54,7 +54,8 @@ bool IsSoundBloom(const PagedBytes& bytes);
 std::vector<PlacedBloomLayer> BloomLayersOf(const PagedBytes& bytes);
 
 bool BloomHas(const PagedBytes& bytes, std::string_view item);
-FilterAdd BloomAdd(SketchEdit* edit, std::string_view item);
+FilterAdd BloomAdd(SketchEdit* edit, std::string_view item,
+                   uint64_t size_bytes_max = kSketchBytesMax);
 
 // The two fields in which Redis's formats say how a filter hashes and grows.
 struct BloomScaling {

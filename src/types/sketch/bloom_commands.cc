@@ -66,18 +66,25 @@ void AddToBloom(CommandContext& context, const BloomOptions* options, Argv items
   if (options == nullptr ? key.RefuseMissing() : key.RefuseOther()) return;
   if (!key.exists() && !key.Store(NewBloom(*options))) return;
   SketchEdit edit = key.Edit();
-  if (form == BloomReply::kArray) context.reply.Array(items.size());
-  for (const std::string_view item : items) {
-    const FilterAdd outcome = BloomAdd(&edit, item);
+  const uint64_t size_bytes_max = key.SizeBytesMax();
+  const size_t mark = form == BloomReply::kArray ? context.reply.ArrayLater() : 0;
+  size_t count = 0;
+  // As in Redis, the reply ends with the first item that is refused.
+  for (bool goes_on = true; goes_on && count < items.size(); ++count) {
+    const FilterAdd outcome = BloomAdd(&edit, items[count], size_bytes_max);
     if (outcome == FilterAdd::kAdded) key.NoteChange();
-    if (outcome != FilterAdd::kFull) {
+    goes_on = outcome == FilterAdd::kAdded || outcome == FilterAdd::kPresent;
+    if (goes_on) {
       context.reply.Bool(outcome == FilterAdd::kAdded);
+    } else if (outcome == FilterAdd::kNoRoom) {
+      key.RefuseItems(items.subspan(count));
     } else if (PlainAt<BloomHead>(edit.bytes(), 0).growth == 0) {
       context.reply.Error("ERR non scaling filter is full");
     } else {
       context.reply.Error("ERR filter is full: a further sub-filter would be too large");
     }
   }
+  if (form == BloomReply::kArray) context.reply.CloseArray(mark, count);
 }
 
 template <BloomReply kForm>

@@ -141,7 +141,7 @@ uint64_t CuckooCount(const PagedBytes& bytes, std::string_view text) {
   return count;
 }
 
-FilterAdd CuckooAdd(SketchEdit* edit, std::string_view text) {
+FilterAdd CuckooAdd(SketchEdit* edit, std::string_view text, uint64_t size_bytes_max) {
   const CuckooItem item(text);
   auto head = PlainAt<CuckooHead>(edit->bytes(), 0);
   if (const auto free = FindCuckooSlot(edit->bytes(), head, item, 0)) {
@@ -150,6 +150,7 @@ FilterAdd CuckooAdd(SketchEdit* edit, std::string_view text) {
     ++head.layer_count;
     const auto size_bytes = CuckooSizeOf(head);
     if (!size_bytes) return FilterAdd::kFull;
+    if (*size_bytes > size_bytes_max) return FilterAdd::kNoRoom;
     edit->GrowTo(*size_bytes);
     edit->Set(CuckooLayersOf(head).front().BucketAt(item.hash), item.print);
   }

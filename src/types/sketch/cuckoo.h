@@ -40,7 +40,8 @@ bool IsSoundCuckoo(const PagedBytes& bytes);
 // How many fingerprints like the item's are in its buckets.
 uint64_t CuckooCount(const PagedBytes& bytes, std::string_view item);
 // Adds the item, even if it is there. A filter that is full stays as it was.
-FilterAdd CuckooAdd(SketchEdit* edit, std::string_view item);
+FilterAdd CuckooAdd(SketchEdit* edit, std::string_view item,
+                    uint64_t size_bytes_max = kSketchBytesMax);
 // Removes the item once; false if it is not there.
 bool CuckooDelete(SketchEdit* edit, std::string_view item);
 

@@ -54,7 +54,7 @@ FilterAdd AddToCuckoo(SketchKey* key, SketchEdit* edit, std::string_view item,
                       CuckooRepeats repeats) {
   if (repeats == CuckooRepeats::kRefused && CuckooCount(edit->bytes(), item) > 0)
     return FilterAdd::kPresent;
-  const FilterAdd outcome = CuckooAdd(edit, item);
+  const FilterAdd outcome = CuckooAdd(edit, item, key->SizeBytesMax());
   if (outcome == FilterAdd::kAdded) key->NoteChange();
   return outcome;
 }
@@ -65,6 +65,7 @@ void CfAdd(CommandContext& context, ArgCursor /*args*/) {
   if (key.RefuseOther() || (!key.exists() && !key.Store(NewCuckoo({})))) return;
   SketchEdit edit = key.Edit();
   const FilterAdd outcome = AddToCuckoo(&key, &edit, context.argv[2], kRepeats);
+  if (outcome == FilterAdd::kNoRoom) return key.RefuseItems(context.argv.subspan(2));
   if (outcome == FilterAdd::kFull) return context.reply.Error("ERR Filter is full");
   context.reply.Bool(outcome == FilterAdd::kAdded);
 }
@@ -90,9 +91,13 @@ void CfInsert(CommandContext& context, ArgCursor args) {
   if (creates ? key.RefuseOther() : key.RefuseMissing()) return;
   if (!key.exists() && !key.Store(NewCuckoo(options))) return;
   SketchEdit edit = key.Edit();
-  context.reply.Array(items.size());
-  for (const std::string_view item : items) {
-    const FilterAdd outcome = AddToCuckoo(&key, &edit, item, kRepeats);
+  const size_t mark = context.reply.ArrayLater();
+  for (size_t i = 0; i < items.size(); ++i) {
+    const FilterAdd outcome = AddToCuckoo(&key, &edit, items[i], kRepeats);
+    if (outcome == FilterAdd::kNoRoom) {
+      key.RefuseItems(items.subspan(i));
+      return context.reply.CloseArray(mark, i + 1);
+    }
     if (outcome == FilterAdd::kFull) {
       context.reply.Integer(-1);
     } else if (kRepeats == CuckooRepeats::kRefused) {
@@ -101,6 +106,7 @@ void CfInsert(CommandContext& context, ArgCursor args) {
       context.reply.Bool(true);
     }
   }
+  context.reply.CloseArray(mark, items.size());
 }
 
 // As in Redis, a key of another type has no items.

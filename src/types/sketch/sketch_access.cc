@@ -9,6 +9,9 @@
 namespace torc {
 namespace {
 
+constexpr std::string_view kNoRoomForSketch =
+    "OOM the filter or sketch would be larger than 'maxmemory'";
+
 struct SketchKeyErrors {
   std::string_view missing;
   std::string_view existing;
@@ -59,10 +62,8 @@ bool SketchKey::Store(std::optional<PagedBytes> bytes) {
     context.reply.Error("ERR a filter or sketch may take 512 MB at most");
     return false;
   }
-  // Its pages come into being as it fills, and would drive out all other keys, and then itself.
-  const size_t limit_bytes = context.services.eviction->budget().limit_bytes();
-  if (limit_bytes != 0 && bytes->size() > limit_bytes && !context.session.internal) {
-    context.reply.Error("OOM the filter or sketch would be larger than 'maxmemory'");
+  if (bytes->size() > SizeBytesMax()) {
+    context.reply.Error(kNoRoomForSketch);
     return false;
   }
   if (RefuseUntilUpgraded(context, kFeatureSketches)) return false;
@@ -101,6 +102,20 @@ void SketchKey::TakeImage() {
 void SketchKey::NoteChange() {
   if (std::exchange(is_noted_, true)) return;
   context_->Changed(EventClass::kModule, context_->command.spec.name, key_.text);
+}
+
+uint64_t SketchKey::SizeBytesMax() const {
+  const size_t limit_bytes = context_->services.eviction->budget().limit_bytes();
+  return limit_bytes == 0 || context_->session.internal ? UINT64_MAX : limit_bytes;
+}
+
+void SketchKey::RefuseItems(Argv items) {
+  context_->reply.Error(kNoRoomForSketch);
+  if (!is_noted_) return;
+  const Argv taken = context_->argv.first(context_->argv.size() - items.size());
+  ReplayForm form(taken.begin(), taken.end());
+  form[0] = context_->command.own_name();
+  context_->Replay(std::move(form));
 }
 
 void CreateSketch(CommandContext& context, SketchKind kind, std::optional<PagedBytes> bytes) {

@@ -1,7 +1,7 @@
 #pragma once
 
 // What the commands of sketches share: keys, replies and specs. Each command is replayed as it was
-// sent.
+// sent, up to the item for which a filter had no room.
 
 #include <cstdint>
 #include <optional>
@@ -35,6 +35,13 @@ class SketchKey {
   SketchEdit Edit();
   // Says that the command has changed the sketch; Store says so itself.
   void NoteChange();
+
+  // How large the sketch may become. Its pages come into being as it fills, so one that is larger
+  // than maxmemory would drive out all other keys, and then itself.
+  uint64_t SizeBytesMax() const;
+  // Replies that there is no room for the first of `items`, the last arguments. They are not replayed:
+  // a copy has no limit of its own.
+  void RefuseItems(Argv items);
 
  private:
   // An undo image of the whole key, which shares its pages.

@@ -131,6 +131,11 @@ class SketchEdit {
 };
 
 // What adding an item to a filter came to.
-enum class FilterAdd : uint8_t { kAdded, kPresent, kFull };
+enum class FilterAdd : uint8_t {
+  kAdded,
+  kPresent,
+  kFull,
+  kNoRoom,  // it would grow beyond what the caller allows, and stays as it was
+};
 
 }  // namespace torc

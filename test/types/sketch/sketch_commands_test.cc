@@ -47,7 +47,7 @@ TEST_CASE("Bloom filters are made, filled and described") {
        {"BF.INFO grows FILTERS", "[3]"},
        {"BF.RESERVE fixed 0.001 2 NONSCALING", "OK"},
        {"BF.INFO fixed EXPANSION", "[(nil)]"},
-       {"BF.MADD fixed a b c a", "[1, 1, (error) ERR non scaling filter is full, 0]"},
+       {"BF.MADD fixed a b c a", "[1, 1, (error) ERR non scaling filter is full]"},
        {"BF.ADD fixed c", "(error) ERR non scaling filter is full"}});
 }
 
@@ -220,6 +220,26 @@ TEST_CASE("no sketch is made while a member of the cluster could not apply it") 
   }
   CHECK(engine.Run("EXISTS k") == "0");
   engine.shard().services().lacking_features = nullptr;
+}
+
+TEST_CASE("a filter does not grow beyond maxmemory, and its copy takes the same items") {
+  constexpr std::string_view kNoRoom =
+      "(error) OOM the filter or sketch would be larger than 'maxmemory'";
+  EngineHarness engine;
+  engine.Run("CONFIG SET maxmemory 100mb");
+  engine.Tick();
+  engine.Run("BF.RESERVE bloom 0.01 3000 EXPANSION 32768");
+  engine.Run("CF.RESERVE cuckoo 4096 EXPANSION 32768");
+  std::string items;
+  for (int i = 0; i < 5000; ++i) items += " " + std::to_string(i);
+  for (const char* command : {"BF.MADD bloom", "CF.INSERT cuckoo ITEMS"}) {
+    const std::string reply = engine.Run(command + items);
+    CHECK(reply.starts_with("[1, 1, "));
+    CHECK(reply.substr(reply.find("(error)")) == std::string(kNoRoom) + "]");
+  }
+  CHECK(engine.Run("BF.ADD bloom more") == kNoRoom);
+  CHECK(engine.Run("BF.INFO bloom FILTERS") == "[1]");
+  engine.CheckShadow();
 }
 
 }  // namespace
