@@ -12,6 +12,7 @@
 #include "base/half_float.h"
 #include "base/text.h"
 #include "types/json/json_builder.h"
+#include "types/json/json_mistake.h"
 
 namespace torc {
 namespace {
@@ -161,22 +162,6 @@ std::string WithHugeIntegersAsFloats(std::string_view text) {
   return out;
 }
 
-const char* ExpectedInsteadOf(simdjson::error_code error) {
-  switch (error) {
-    case simdjson::NUMBER_ERROR:
-      return "a number in the range of a double";
-    case simdjson::UTF8_ERROR:
-      return "text in UTF-8";
-    case simdjson::STRING_ERROR:
-    case simdjson::UNESCAPED_CHARS:
-      return "valid escapes in a string";
-    case simdjson::UNCLOSED_STRING:
-      return "the end of a string";
-    default:
-      return "one well-formed JSON value";
-  }
-}
-
 // `is_padded`: the text is followed by SIMDJSON_PADDING readable bytes.
 ParsedJson ParseWith(dom::parser& parser, std::string_view text, bool is_padded,
                      DomPacker&& packer) {
@@ -190,7 +175,8 @@ ParsedJson ParseWith(dom::parser& parser, std::string_view text, bool is_padded,
   if (error == simdjson::DEPTH_ERROR) return {.error = std::string(kJsonTooDeep)};
   if (error == simdjson::CAPACITY) return {.error = std::string(kJsonTooLarge)};
   if (error == simdjson::MEMALLOC) return {.error = "OOM no memory to parse the JSON text"};
-  return {.error = Format("ERR expected %s", ExpectedInsteadOf(error))};
+  return {.error =
+              "ERR " + DescribeJsonMistake(text).value_or("expected one well-formed JSON value")};
 }
 
 }  // namespace
