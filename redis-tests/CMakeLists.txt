@@ -262,6 +262,9 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --server-arg --threads --server-arg 4 -k whatever_is_written -k copy_under_writes -k its_like
     -k planned_failover -k wait)
   set_tests_properties(redis_replication redis_replication_threads PROPERTIES TIMEOUT 300)
+  add_test(NAME redis_large_replies COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/clients/large_replies_test.py --server $<TARGET_FILE:torc-server>)
+  set_tests_properties(redis_large_replies PROPERTIES TIMEOUT 300)
   foreach(what sentinel migrate changes)
     add_test(NAME redis_${what} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/replication/${what}_test.py --server $<TARGET_FILE:torc-server>

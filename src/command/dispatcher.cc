@@ -108,7 +108,7 @@ bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, 
   CommandContext context(command, argv, session, reply, now, *services_, &changes_);
   const int64_t begin_ns = last_ns_;
   context.is_trial = true;
-  command.handler(context, ArgCursor(argv, 1));
+  CallHandler(context, 1, reply_from);
   services_->eviction->EndCommand();
   last_ns_ = process.clock->MonoNs();
   if (!context.is_trial) return false;
@@ -136,6 +136,8 @@ void Dispatcher::RunInside(CommandContext& outer, const Command& command, Argv a
   const ReplyMode mode = session.reply_mode;
   const size_t reply_from = session.replies.bytes().size();
   ReplyWriter reply(&session.replies.bytes(), session.protocol);
+  // The limit is that of the whole transaction, but each command can begin its reply.
+  reply.Limit(std::max(outer.reply.size_bytes_max(), reply_from));
   if (!MayDoEverything(session) && !PermitInside(outer, command, argv, reply)) [[unlikely]] {
     Finish(session, reply_from, nullptr, mode);
     return;
@@ -268,6 +270,13 @@ void Dispatcher::OnNewKey(DbIndex db, std::string_view key) {
     effect.events = {};  // events go out with the first effect
   }
   feed.EndUnit();
+}
+
+[[gnu::noinline]] void Dispatcher::DropLargeReply(Session& session, size_t reply_from) {
+  Buffer& out = session.replies.bytes();
+  out.Truncate(std::min(reply_from, out.size()));
+  ReplyWriter(&out, session.protocol).Error(errors::kReplyTooLarge);
+  if (session.reply_mode == ReplyMode::kOn) NoteReplyTooLarge(session);
 }
 
 [[gnu::noinline]] void Dispatcher::CountReplyError(Session& session, size_t reply_from,

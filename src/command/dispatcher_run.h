@@ -48,6 +48,16 @@ inline int64_t RequestBytes(Argv argv) {
     NoteNotable(context, duration_ns, reply_bytes);
 }
 
+[[gnu::always_inline]] inline void Dispatcher::CallHandler(CommandContext& context,
+                                                           size_t first_arg, size_t reply_from) {
+  const size_t bytes_max = context.session.reply_limit.bytes_max;
+  if (bytes_max != 0) [[unlikely]]
+    context.reply.Limit(reply_from + bytes_max);
+  context.command.handler(context, ArgCursor(context.argv, first_arg));
+  if (bytes_max != 0 && context.reply.is_over_limit()) [[unlikely]]
+    DropLargeReply(context.session, reply_from);
+}
+
 template <bool kCalm>
 [[gnu::always_inline]] inline void Dispatcher::RunAs(CommandContext& context, const KeyRef& hint,
                                                      size_t reply_from) {
@@ -57,7 +67,7 @@ template <bool kCalm>
   context.set_key_hint(hint);
   const bool runs_again = context.session.blocked != nullptr;  // monitors have seen it
   const int64_t begin_ns = last_ns_;
-  command.handler(context, ArgCursor(context.argv, kCalm || command.container == nullptr ? 1 : 2));
+  CallHandler(context, kCalm || command.container == nullptr ? 1 : 2, reply_from);
   services_->keyspace->usage().EndWrites();
   for (Keyspace* borrowed : services_->borrowed_keyspaces) borrowed->usage().EndWrites();
   services_->eviction->EndCommand();

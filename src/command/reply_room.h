@@ -7,14 +7,15 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/buffer.h"
+#include "resp/reply_writer.h"
 
 namespace torc {
 
 class ReplyRoom {
  public:
   // Of `count` elements, or at most so many, none is written yet.
-  ReplyRoom(Buffer* out, uint64_t count) : out_(out), from_(out->size()), count_(count) {}
+  ReplyRoom(ReplyWriter* reply, uint64_t count)
+      : reply_(reply), from_(reply->size_bytes()), count_(count) {}
   // Behind each element.
   void Wrote() {
     if (++written_ == kSample && count_ > 4 * kSample) [[unlikely]]
@@ -25,11 +26,11 @@ class ReplyRoom {
   static constexpr uint64_t kSample = 512;
 
   [[gnu::cold, gnu::noinline]] void Make() {
-    const size_t each_bytes = (out_->size() - from_) / kSample + 1;
-    out_->Reserve(each_bytes * (count_ - kSample));
+    const size_t each_bytes = (reply_->size_bytes() - from_) / kSample + 1;
+    reply_->Expect(each_bytes * (count_ - kSample));
   }
 
-  Buffer* out_;
+  ReplyWriter* reply_;
   size_t from_;
   uint64_t count_;
   uint64_t written_ = 0;

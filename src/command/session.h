@@ -53,6 +53,13 @@ struct Transport {
   size_t total_bytes = 0;
 };
 
+// How large the reply of one command may become. A larger one is not built: an error takes its place.
+struct ReplyLimit {
+  size_t bytes_max = 0;  // 0: no limit
+  bool closes = false;   // the client is disconnected instead of getting that error
+  bool is_exceeded = false;
+};
+
 class CommandLog;
 struct Services;
 struct Stamp;
@@ -98,6 +105,7 @@ struct Session {
   uint64_t commands = 0;
   // What it was sent since somebody last asked tells of data: it waits for the log.
   bool tells_data = false;
+  ReplyLimit reply_limit;
   ReplyQueue replies;
   Outbox* outbox = nullptr;  // its shard's; null with one shard
   bool has_output = false;   // noted there
@@ -121,6 +129,11 @@ struct Session {
 // Whether its client gets the stream of changes, or the copy before it.
 inline bool IsReplica(const Session& session) {
   return session.replica != nullptr && session.replica->phase != ReplicaSession::Phase::kGreets;
+}
+
+inline void NoteReplyTooLarge(Session& session) {
+  session.reply_limit.is_exceeded = true;
+  session.close_after_reply |= session.reply_limit.closes;
 }
 
 // Its command runs over several nodes, and its further commands wait.

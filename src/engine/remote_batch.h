@@ -60,14 +60,17 @@ class RemoteBatch {
     WriteCopies write_copies = WriteCopies::kConfigured;
     bool encrypted = false;
     bool ipv6 = false;
+    // The client's ReplyLimit, rounded up to two to this power so that it fits here; 0: none.
+    uint8_t reply_limit_bits = 0;
     uint32_t forward_round = 0;
     uint32_t visit_round = 0;
     int16_t moved_slot = kNoSlot;  // set by who serves it, if the reply is a redirect
     bool wants_reply = true;
-    bool late = false;          // it is answered later, by a batch of its own
-    bool whole = false;         // its arguments lie in the batch's request_block
-    bool is_stamped = false;    // its last bytes are a Stamp
-    bool is_sent_back = false;  // a script whose trial has failed: nothing was done
+    bool late = false;                // it is answered later, by a batch of its own
+    bool whole = false;               // its arguments lie in the batch's request_block
+    bool is_stamped = false;          // its last bytes are a Stamp
+    bool is_sent_back = false;        // a script whose trial has failed: nothing was done
+    bool is_reply_too_large = false;  // set by who serves it
     // The sender's: where the reply goes.
     uint32_t slot = 0;
     void* origin = nullptr;

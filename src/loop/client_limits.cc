@@ -16,6 +16,8 @@ constexpr size_t kUnauthenticatedOutputBytesMax = 16384;
 constexpr int64_t kUnauthenticatedMsMax = 60000;
 // How long a TLS handshake may take.
 constexpr int64_t kHandshakeMsMax = 10000;
+// As in Redis, what fits into a client's fixed buffer does not count.
+constexpr size_t kFixedBufferBytes = 16384;
 
 }  // namespace
 
@@ -51,21 +53,43 @@ bool ClientLimits::IsOverOutput(Connection& connection) {
   } else {
     connection.soft_limit_since_ms = 0;
   }
-  if (over && !connection.killed()) {  // told once, though it may have to wait for other shards
-    ++clients_->figures().output_limit_disconnections;
-    Log(LogLevel::kWarning,
-        "Client %s scheduled to be closed ASAP for overcoming of output buffer limits.",
-        connection.stream().PeerAddress().c_str());
-  }
+  // Told once, though it may have to wait for other shards.
+  if (over && !connection.killed()) NoteOverOutput(connection);
   return over;
 }
 
-// As in Redis what fits into a client's fixed buffer does not count.
+void ClientLimits::NoteOverOutput(const Connection& connection) {
+  ++clients_->figures().output_limit_disconnections;
+  Log(LogLevel::kWarning,
+      "Client %s scheduled to be closed ASAP for overcoming of output buffer limits.",
+      connection.stream().PeerAddress().c_str());
+}
+
 bool ClientLimits::IsFarOverOutput(Connection& connection) {
-  constexpr size_t kFixedBufferBytes = 16384;
   const uint64_t hard_bytes = options_->output_limits.Of(connection.client_class()).hard_bytes;
+  ReplyLimit& limit = connection.session().reply_limit;
+  if (limit.is_exceeded && limit.closes) [[unlikely]] {
+    limit.is_exceeded = false;
+    if (connection.killed()) return true;
+    const bool is_hard = hard_bytes > 0 && hard_bytes < limit.bytes_max;
+    is_hard ? NoteOverOutput(connection) : NoteEvicted(connection, limit.bytes_max);
+    return true;
+  }
   return hard_bytes > 0 && connection.pending_output_bytes() > hard_bytes + kFixedBufferBytes &&
          IsOverOutput(connection);
+}
+
+// Another node's link carries the commands of many clients. It is never evicted, but they would be.
+void ClientLimits::LimitReplies(Connection& connection) const {
+  constexpr uint64_t kUnlimitedBytes = uint64_t{1} << 60;
+  Session& session = connection.session();
+  const bool is_link = session.forward_round != 0;
+  uint64_t bytes = options_->output_limits.Of(connection.client_class()).hard_bytes;
+  const size_t all_bytes = session.no_evict && !is_link ? 0 : LimitBytes();
+  if (all_bytes != 0 && (bytes == 0 || all_bytes < bytes)) bytes = all_bytes;
+  const bool is_limited = bytes != 0 && bytes < kUnlimitedBytes && !IsReplica(session);
+  session.reply_limit.bytes_max = is_limited ? bytes + kFixedBufferBytes : 0;
+  session.reply_limit.closes = !is_link;
 }
 
 bool ClientLimits::IsOverTime(const Connection& connection, bool waits) const {
@@ -123,6 +147,12 @@ void ClientLimits::LimitLarge(std::span<const CommandBatch::Work> works) {
   if (any_large) LimitAll();
 }
 
+void ClientLimits::NoteEvicted(const Connection& connection, size_t bytes) {
+  Log(LogLevel::kNotice, "Evicting client %s: its buffers take %zu bytes",
+      connection.stream().PeerAddress().c_str(), bytes);
+  ++clients_->figures().evicted;
+}
+
 void ClientLimits::LimitAll() {
   const size_t limit_bytes = OwnLimitBytes();
   if (clients_->counted_bytes() <= limit_bytes) return;
@@ -135,9 +165,7 @@ void ClientLimits::LimitAll() {
       [](const Connection* a, const Connection* b) { return a->counted_bytes > b->counted_bytes; });
   for (Connection* connection : largest_first) {
     if (clients_->counted_bytes() <= limit_bytes) break;
-    Log(LogLevel::kNotice, "Evicting client %s: its buffers take %zu bytes",
-        connection->stream().PeerAddress().c_str(), connection->counted_bytes);
-    ++clients_->figures().evicted;
+    NoteEvicted(*connection, connection->counted_bytes);
     clients_->Uncount(connection);
     connection->Kill();
     connection->session().close_after_reply = true;

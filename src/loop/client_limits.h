@@ -34,8 +34,11 @@ class ClientLimits {
   bool IsOverInput(const Connection& connection);
   // Replies wait for it beyond a limit: the hard one, or the soft one for too long.
   bool IsOverOutput(Connection& connection);
-  // So many that sending must not even begin, however fast the client reads.
+  // So many that sending must not even begin, however fast the client reads; or one was too large to
+  // be built.
   bool IsFarOverOutput(Connection& connection);
+  // Gives its session the limit of one reply, from the hard limit and maxmemory-clients.
+  void LimitReplies(Connection& connection) const;
   // It was silent for too long, unless it waits for something (`waits`: for the loop), or does not
   // prove who it is.
   bool IsOverTime(const Connection& connection, bool waits) const;
@@ -61,6 +64,8 @@ class ClientLimits {
     size_t missing_bytes;
   };
 
+  void NoteOverOutput(const Connection& connection);
+  void NoteEvicted(const Connection& connection, size_t bytes);
   // 0: no limit.
   size_t LimitBytes() const;
   size_t OwnLimitBytes() const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <span>
 
 #include "command/key_extraction.h"
@@ -57,6 +58,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->write_copies = session.write_copies;
   request->encrypted = session.encrypted;
   request->ipv6 = session.ipv6;
+  request->reply_limit_bits = static_cast<uint8_t>(std::bit_width(session.reply_limit.bytes_max));
   request->forward_round = session.forward_round;
   request->visit_round = session.visit_round;
   request->wants_reply = session.reply_mode == ReplyMode::kOn;
@@ -174,6 +176,7 @@ void RemoteRequests::ServeScript(RemoteBatch& batch, RemoteBatch::Request& reque
       must_wait || !client.authenticated ||
       !shard_->dispatcher().TryScript(visitor_, *request.command, request.args, shard_->now());
   visitor_.user = own_user;
+  request.is_reply_too_large = visitor_.reply_limit.is_exceeded;
   if (!visitor_.noted.empty()) TakeNoted(visitor_, &batch, request);
 }
 
@@ -202,6 +205,8 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
     auto& connection = *static_cast<Connection*>(request.origin);
     if (batch.in_doubt) [[unlikely]]
       connection.Kill();
+    if (request.is_reply_too_large && request.wants_reply) [[unlikely]]
+      NoteReplyTooLarge(connection.session());
     if (request.moved_slot != kNoSlot) [[unlikely]] {
       ++connection.session().visit_round;
       if (forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;

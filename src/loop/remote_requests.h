@@ -87,6 +87,8 @@ class RemoteRequests final : private Exchange::Handler {
     visitor.write_copies = request.write_copies;
     visitor.encrypted = request.encrypted;
     visitor.ipv6 = request.ipv6;
+    visitor.reply_limit = {
+        .bytes_max = request.reply_limit_bits == 0 ? 0 : size_t{1} << request.reply_limit_bits};
     visitor.forward_round = request.forward_round;
     visitor.visit_round = request.visit_round;
     visitor.stamp = request.is_stamped ? RemoteBatch::StampOf(request) : nullptr;
@@ -101,6 +103,8 @@ class RemoteRequests final : private Exchange::Handler {
       request.moved_slot = static_cast<int16_t>(moved_slot);
     if (request.whole) [[unlikely]]
       shard_->keyspace().OfferRequest(nullptr);
+    if (visitor.reply_limit.is_exceeded) [[unlikely]]
+      request.is_reply_too_large = true;
     if (!visitor.noted.empty()) [[unlikely]]
       TakeNoted(visitor, &batch, request);
   }

@@ -353,6 +353,8 @@ size_t ShardLoop::RunCommands(const Work& work) {
     const PreparedCommand& prepared = *next++;
     const auto run_count = [&] { return static_cast<size_t>(&command - commands.data()) + 1; };
     NoteExecuting({argv.data(), argv.size()});
+    // A plain command changes no limit.
+    if (!is_calm) limits_.LimitReplies(*work.connection);
     is_calm = prepared.is_plain && (is_calm || dispatcher.IsCalm(session));
     const Outcome outcome = is_calm
                                 ? dispatcher.ExecuteAs<true>(session, argv, prepared, shard_->now())

@@ -70,6 +70,8 @@ inline constexpr std::string_view kProtectedMode =
 
 // --- The state of the server
 inline constexpr std::string_view kOom = "OOM command not allowed when used memory > 'maxmemory'.";
+inline constexpr std::string_view kReplyTooLarge =
+    "ERR The command has run, but its reply is larger than the limits allow";
 inline constexpr std::string_view kLoading = "LOADING Redis is loading the dataset in memory";
 inline constexpr std::string_view kBusyScript =
     "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";

@@ -8,6 +8,7 @@
 namespace torc {
 
 void ReplyWriter::Line(char type, std::string_view text) {
+  if (!Takes(text.size() + 3)) return;
   char* at = out_->Reserve(text.size() + 3);
   *at = type;
   if (!text.empty()) std::memcpy(at + 1, text.data(), text.size());
@@ -18,6 +19,7 @@ void ReplyWriter::Line(char type, std::string_view text) {
 [[gnu::noinline]] void ReplyWriter::Error(std::string_view text) {
   // As Redis does with a message that ends with what a client sent.
   while (!text.empty() && (text.back() == '\r' || text.back() == '\n')) text.remove_suffix(1);
+  if (!Takes(text.size() + 3)) return;
   const size_t begin = out_->size() + 1;
   Line('-', text);
   char* const line = out_->data() + begin;
@@ -26,6 +28,7 @@ void ReplyWriter::Line(char type, std::string_view text) {
 }
 
 void ReplyWriter::NegativeInteger(int64_t value) {
+  if (!Takes(kHeaderBytesMax + 1)) return;
   char* at = out_->Reserve(kHeaderBytesMax + 1);
   *at = ':';
   char* end = WriteLineEnd(WriteSignedDecimal(at + 1, value));

@@ -1,7 +1,7 @@
 #pragma once
 
 // Writes RESP2 or RESP3 replies at the end of a Buffer. One writer per connection or per command:
-// it is two words. What RESP2 has no word for becomes what Redis sends there: a map its flat array,
+// it is three words. What RESP2 has no word for becomes what Redis sends there: a map its flat array,
 // a set or a push an array, a double, a big number or a verbatim text a bulk string, a bool :1 or
 // :0.
 //
@@ -10,7 +10,11 @@
 // Marks are offsets from the buffer's front, so nothing may be consumed between the two calls.
 // ArrayLater leaves room for a one-digit number; a longer one moves the body, which costs a memmove
 // of what was written since.
+//
+// With a limit, the buffer stops growing once it holds more than that: what does not fit is left out.
+// Whoever set the limit asks is_over_limit() in the end, and then must not send the reply.
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <string_view>
@@ -29,6 +33,15 @@ class ReplyWriter {
   void set_protocol(int protocol) { protocol_ = protocol; }
   Buffer* out() { return out_; }
 
+  // Of the buffer's size. A limit that is higher than the present one changes nothing.
+  void Limit(size_t size_bytes_max) { size_bytes_max_ = std::min(size_bytes_max_, size_bytes_max); }
+  size_t size_bytes_max() const { return size_bytes_max_; }
+  bool is_over_limit() const { return out_->size() > size_bytes_max_; }
+  // Makes room at once for so many further bytes, as far as the limit allows.
+  void Expect(size_t bytes) {
+    if (!is_over_limit()) out_->Reserve(std::min(bytes, size_bytes_max_ - out_->size()));
+  }
+
   void Ok() { Literal("+OK\r\n"); }
   // `text` must not contain CR or LF.
   void SimpleString(std::string_view text) { Line('+', text); }
@@ -40,6 +53,7 @@ class ReplyWriter {
     NegativeInteger(value);
   }
   void Bulk(std::string_view bytes) {
+    if (!Takes(bytes.size() + kHeaderBytesMax + 2)) return;
     char* at = out_->Reserve(bytes.size() + kHeaderBytesMax + 2);
     *at = '$';
     char* end = WriteLineEnd(WriteDecimal(at + 1, bytes.size()));
@@ -86,7 +100,9 @@ class ReplyWriter {
   void ClosePush(size_t mark, size_t count) { Close(mark, protocol_ == 2 ? '*' : '>', count); }
 
   // Bytes that are already a whole reply, or several.
-  void Raw(std::string_view bytes) { out_->Append(bytes); }
+  void Raw(std::string_view bytes) {
+    if (Takes(bytes.size())) out_->Append(bytes);
+  }
   // Of the buffer: all replies that wait there.
   size_t size_bytes() const { return out_->size(); }
 
@@ -94,12 +110,20 @@ class ReplyWriter {
   static constexpr size_t kHeaderBytesMax = 1 + kDecimalBytesMax + 2;
   static constexpr size_t kLaterBytes = 4;  // "*7\r\n"
 
+  // The limit is looked at only where the buffer has to grow.
+  bool Takes(size_t bytes) const {
+    if (bytes <= out_->free_bytes()) [[likely]]
+      return true;
+    return !is_over_limit();
+  }
   template <size_t N>
   void Literal(const char (&text)[N]) {
+    if (!Takes(N - 1)) return;
     std::memcpy(out_->Reserve(N - 1), text, N - 1);
     out_->Commit(N - 1);
   }
   void Header(char type, uint64_t number) {
+    if (!Takes(kHeaderBytesMax)) return;
     char* at = out_->Reserve(kHeaderBytesMax);
     *at = type;
     char* end = WriteLineEnd(WriteDecimal(at + 1, number));
@@ -112,6 +136,7 @@ class ReplyWriter {
 
   Buffer* out_;
   int protocol_;
+  size_t size_bytes_max_ = SIZE_MAX;
 };
 
 }  // namespace torc

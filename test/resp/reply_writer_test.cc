@@ -148,5 +148,26 @@ TEST_CASE("a large bulk arrives whole behind what was there") {
         }) == "+OK\r\n$3000000\r\n" + large + "\r\n");
 }
 
+TEST_CASE("beyond its limit a buffer stops growing, whatever is written") {
+  Buffer out;
+  ReplyWriter writer(&out, 3);
+  writer.Limit(1000);
+  writer.Limit(1'000'000);
+  writer.Expect(size_t{1} << 40);
+  const size_t mark = writer.ArrayLater();
+  for (int i = 0; i < 10'000; ++i) {
+    writer.Bulk("value");
+    writer.Integer(-i);
+    writer.Array(2);
+    writer.Null();
+    writer.Double(0.5);
+    writer.Error("ERR two\nlines");
+    writer.Verbatim("txt", "text");
+  }
+  writer.CloseArray(mark, 50'000);
+  CHECK(writer.is_over_limit());
+  CHECK(out.capacity() < 10'000);
+}
+
 }  // namespace
 }  // namespace torc

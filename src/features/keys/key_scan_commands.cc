@@ -206,7 +206,7 @@ void Keys(CommandContext& context, ArgCursor args) {
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     if (all) count_max += keyspace->KeyCount(context.session.db);
   }
-  ReplyRoom room(context.reply.out(), count_max);
+  ReplyRoom room(&context.reply, count_max);
   const auto visit = [&](const Entry& entry) {
     if (entry.ExpiredAt(context.now) || !(all || GlobMatch(pattern, entry.key()))) return;
     context.reply.Bulk(entry.key());

@@ -68,6 +68,10 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
   session_->internal = caller.internal;
   session_->no_touch = caller.no_touch;
   session_->standalone = caller.standalone;
+  // A larger reply would not fit into the interpreter. A log's scripts have run before.
+  session_->reply_limit = {
+      .bytes_max =
+          caller.internal ? 0 : static_cast<size_t>(scripting_->options().memory_bytes_max)};
   session_->user = caller.user;
   session_->name = caller.name;
   session_->script_caller = &caller;

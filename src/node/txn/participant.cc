@@ -231,7 +231,10 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
         answer.answers.push_back(step.is_of_interest() ? interests_.Run(request, step)
                                                        : trial.Run(step));
       }
-      answer_bytes += answer.answers.back().size();
+      const std::string_view last = answer.answers.back();
+      const bool is_dropped =
+          last.starts_with('-') && last.substr(1).starts_with(errors::kReplyTooLarge);
+      answer_bytes += is_dropped ? kTxnBytesMax + 1 : last.size();
       if (answer_bytes > kTxnBytesMax) break;
     }
   }

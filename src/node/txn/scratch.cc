@@ -92,6 +92,7 @@ Scratch::Result Scratch::Run(const Command& command, const Step& step, const Acl
   session_.db = step.db;
   session_.protocol = step.protocol;
   session_.no_touch = step.no_touch;
+  session_.reply_limit = {.bytes_max = kTxnBytesMax};
   session_.in_script = step.in_script;
   session_.script_caller = step.in_script ? &session_ : nullptr;
   const std::vector<std::string_view> argv = ViewsOf(step.args);

@@ -73,7 +73,7 @@ void RandomFields(CommandContext& context, const KeyRef& key, int64_t count, Val
   if (count < -kRepeatsMax) return context.reply.Error(errors::kValueOutOfRange);
   FieldsReply reply(context, static_cast<uint64_t>(-count), values);
   Yielder yielder(context);
-  for (; count < 0; ++count) {
+  for (; count < 0 && !context.reply.is_over_limit(); ++count) {
     reply.Add(hash.view.At(rng.Below(size)));
     yielder.Step(kUnitsOfPick);
   }

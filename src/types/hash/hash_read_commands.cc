@@ -70,7 +70,7 @@ constexpr CommandSpec kHmget = {.name = "hmget",
   if (hash.wrong_type) return;
   context.reply.Map(hash.exists ? hash.view.size() : 0);
   if (!hash.exists) return;
-  ReplyRoom room(context.reply.out(), hash.view.size());
+  ReplyRoom room(&context.reply, hash.view.size());
   hash.view.ForEach([&](const RecordView& records, RecordView::Place at) {
     ReplyElement(context.reply, records.Key(at));
     ReplyElement(context.reply, records.Value(at));
@@ -102,7 +102,7 @@ void ReplyParts(CommandContext& context, ArgCursor args, Part part) {
   if (hash.wrong_type) return;
   context.reply.Array(hash.exists ? hash.view.size() : 0);
   if (!hash.exists) return;
-  ReplyRoom room(context.reply.out(), hash.view.size());
+  ReplyRoom room(&context.reply, hash.view.size());
   hash.view.ForEach([&](const RecordView& records, RecordView::Place at) {
     ReplyElement(context.reply, part == Part::kField ? records.Key(at) : records.Value(at));
     room.Wrote();

@@ -19,7 +19,7 @@ inline constexpr std::string_view kJsonNoKey =
     "ERR could not perform this operation on a key that doesn't exist";
 inline constexpr std::string_view kJsonTooMuchWork = "ERR the path takes too many steps";
 inline constexpr std::string_view kJsonReplyTooLong =
-    "ERR the reply would be longer than 'proto-max-bulk-len'";
+    "ERR the reply would be longer than 'proto-max-bulk-len', or than the client's limits allow";
 
 class JsonPathArgument {
  public:
@@ -61,7 +61,8 @@ std::string_view JsonKindName(JsonKind kind);
 std::string WrongJsonKindError(JsonKind expected, JsonKind found);
 
 inline size_t JsonReplyBytesMax(const CommandContext& context) {
-  return static_cast<size_t>(context.services.process->options->proto_max_bulk_bytes);
+  return std::min(static_cast<size_t>(context.services.process->options->proto_max_bulk_bytes),
+                  context.reply.size_bytes_max());
 }
 
 // CommandSpec::work of commands whose path follows the key: a plain path finds its value quickly.

@@ -77,7 +77,7 @@ constexpr CommandSpec kLindex = {.name = "lindex",
   const int64_t count = stop - start + 1;
   context.reply.Array(static_cast<size_t>(count));
   ListWalk walk(view, static_cast<uint64_t>(start), ListWalk::Direction::kForward);
-  ReplyRoom room(context.reply.out(), static_cast<uint64_t>(count));
+  ReplyRoom room(&context.reply, static_cast<uint64_t>(count));
   for (int64_t i = 0; i < count; ++i, walk.Next()) {
     ReplyElement(context.reply, walk.element());
     room.Wrote();

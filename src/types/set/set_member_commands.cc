@@ -204,7 +204,7 @@ void Smembers(CommandContext& context, ArgCursor args) {
   if (set.wrong_type) return;
   if (!set.exists) return context.reply.Set(0);
   context.reply.Set(set.view.size());
-  ReplyRoom room(context.reply.out(), set.view.size());
+  ReplyRoom room(&context.reply, set.view.size());
   set.view.ForEach([&](const CompactElement& member) {
     ReplySetMember(context.reply, member);
     room.Wrote();

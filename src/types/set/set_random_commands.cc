@@ -157,7 +157,7 @@ constexpr CommandSpec kSpop = {.name = "spop",
 void ReplyWithRepeats(CommandContext& context, const SetView& set, uint64_t count, Rng& rng) {
   context.reply.Array(count);
   Yielder yielder(context);
-  for (uint64_t i = 0; i < count; ++i) {
+  for (uint64_t i = 0; i < count && !context.reply.is_over_limit(); ++i) {
     ReplySetMember(context.reply, set.At(rng.Below(set.size())));
     yielder.Step(kUnitsOfPick);
   }

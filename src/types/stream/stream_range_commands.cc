@@ -52,7 +52,7 @@ void Range(CommandContext& context, ArgCursor args, StreamWalk::Direction direct
   const size_t mark = is_whole ? 0 : context.reply.ArrayLater();
   size_t shown = 0;
   const auto shown_max = static_cast<uint64_t>(count.value_or(INT64_MAX));
-  ReplyRoom room(context.reply.out(), is_whole ? stream.length() : 0);
+  ReplyRoom room(&context.reply, is_whole ? stream.length() : 0);
   for (StreamWalk walk(*found.stream, start, end, direction); !walk.AtEnd() && shown < shown_max;
        walk.Next()) {
     ReplyStreamEntry(context.reply, walk.entry());

@@ -104,6 +104,7 @@ constexpr CommandSpec kSubstr = {.name = "substr",
 // each time.
 void MakeReplyRoom(CommandContext& context, Argv keys) {
   constexpr size_t kAroundBytes = 16;  // "$1000000\r\n" and the end
+  if (context.reply.is_over_limit()) return;
   size_t bytes = 0;
   for (const std::string_view text : keys) {
     const KeyRef key = context.Key(text);
@@ -111,7 +112,7 @@ void MakeReplyRoom(CommandContext& context, Argv keys) {
     bytes += kAroundBytes;
     if (found && found.entry->type() == ValueType::kString) bytes += StringBytes(*found.entry);
   }
-  context.reply.out()->Reserve(bytes);
+  context.reply.Expect(bytes);
 }
 
 void Mget(CommandContext& context, ArgCursor args) {

@@ -161,7 +161,8 @@ void ReplyRandomElements(CommandContext& context, const VectorSet& set, int64_t 
       count < 0 ? static_cast<uint64_t>(-count) : std::min(static_cast<uint64_t>(count), size);
   context.reply.Array(wanted);
   if (count < 0) {
-    for (uint64_t i = 0; i < wanted; ++i) reply_at(rng.Below(size));
+    for (uint64_t i = 0; i < wanted && !context.reply.is_over_limit(); ++i)
+      reply_at(rng.Below(size));
   } else if (wanted <= size / kUnitsOfPick) {
     ForEachChosen(size, wanted, rng, reply_at);
   } else {

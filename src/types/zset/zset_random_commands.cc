@@ -83,7 +83,7 @@ void ReplyRandom(CommandContext& context, const ZsetView& zset, const RandomQuer
     reply.Array(count);
   }
   if (repeats) {
-    for (uint64_t i = 0; i < count; ++i) one(rng.Below(size));
+    for (uint64_t i = 0; i < count && !reply.is_over_limit(); ++i) one(rng.Below(size));
     return;
   }
   for (const uint64_t rank : ChooseRanks(size, count, rng)) one(rank);

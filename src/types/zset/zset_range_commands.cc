@@ -106,7 +106,7 @@ RangeQuery ParseRange(ArgCursor& args, RangeForm form) {
 
 [[gnu::flatten]] void ReplyMembers(ReplyWriter& reply, const ZsetView& view, RankSpan span,
                                    ZsetOrder order) {
-  ReplyRoom room(reply.out(), span.count);
+  ReplyRoom room(&reply, span.count);
   reply.Array(span.count);
   ForSpan(view, span, order, [&](const ZsetElement& e) {
     ReplyMember(reply, e.member);
@@ -125,7 +125,7 @@ void ReplyRange(CommandContext& context, ArgCursor args, RangeForm form) {
   const RankSpan span = query.SpanIn(view);
   ReplyWriter& reply = context.reply;
   if (!query.with_scores) return ReplyMembers(reply, view, span, query.order);
-  ReplyRoom room(reply.out(), span.count);
+  ReplyRoom room(&reply, span.count);
   const Pairs pairs = PairsFor(reply);
   BeginScored(reply, span.count, pairs);
   ForSpan(view, span, query.order, [&](const ZsetElement& e) {
