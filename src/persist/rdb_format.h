@@ -12,13 +12,14 @@ namespace torc {
 
 // What Torc writes: the version of Redis 7.0, and where they stand alone, a hash with deadlines of
 // fields in that of Redis 7.4, a stream that remembers its producers in that of 8.6, an array in that
-// of 8.8. What it reads: 1 to 14 (Redis 8.8), and 80, which is Valkey's own.
+// of 8.8. What it reads: 1 to 15 (Redis 8.10), and 80, which is Valkey's own.
 inline constexpr int kRdbVersionWritten = 10;
 inline constexpr int kRdbVersionOfDeadlines = 12;
 inline constexpr int kRdbVersionOfProducers = 13;
 inline constexpr int kRdbVersionOfArrays = 14;
+inline constexpr int kRdbVersionOfTemplates = 15;  // persist/hash_templates.h
 inline constexpr int kRdbVersionMin = 1;
-inline constexpr int kRdbVersionMax = 14;
+inline constexpr int kRdbVersionMax = 15;
 inline constexpr int kRdbVersionValkey = 80;
 constexpr bool IsRdbVersionRead(int version) {
   return version <= kRdbVersionMax || version == kRdbVersionValkey;

@@ -158,6 +158,7 @@ bool RdbLoader::Step(size_t keys_max) {
 void RdbLoader::ReadOne() {
   const uint8_t byte = reader_->U8();
   if (!reader_->ok()) return;
+  if (HashTemplates::IsOpcode(stats_.version, byte)) return templates_.ReadTemplate(*reader_);
   IsOpcode(byte) ? ReadOpcode(byte) : ReadRecord(byte);
 }
 
@@ -359,10 +360,13 @@ void RdbLoader::ReadRecord(uint8_t byte) {
     first_shard_->tier()->shared().kept().reset();
   reader_->StringInto(&key_);
   if (!reader_->ok()) return;
-  const TypeOps* ops = OpsFor(byte);
+  const bool has_template = HashTemplates::IsType(stats_.version, byte);
+  const TypeOps* ops = OpsFor(has_template ? static_cast<uint8_t>(RdbType::kHash) : byte);
   if (ops == nullptr) return;
-  const LoadedValue value =
-      ops->load(RdbTypeIn(stats_.version, byte), *reader_, first_shard_->options().limits);
+  const ValueLimits& limits = first_shard_->options().limits;
+  const LoadedValue value = has_template
+                                ? templates_.Load(byte, *reader_, *ops, limits)
+                                : ops->load(RdbTypeIn(stats_.version, byte), *reader_, limits);
   const int64_t expiry_ms = std::exchange(expiry_ms_, Entry::kNoExpiry);
   if (!reader_->ok()) return;
   if (const std::string corrected = reader_->TakeCorrection(); !corrected.empty()) {

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "persist/hash_templates.h"
 #include "persist/rdb_modules.h"
 #include "persist/rdb_reader.h"
 #include "store/keyspace.h"
@@ -116,6 +117,7 @@ class RdbLoader {
   Options options_;
   RdbLoadStats stats_;
   ModuleData modules_;
+  HashTemplates templates_;
   DbIndex db_;
   int64_t expiry_ms_ = Entry::kNoExpiry;
   int64_t idle_s_ = -1;  // -1: not told

@@ -92,8 +92,11 @@ void ModuleData::SkipBesideKeys(RdbReader& reader) {
   reader.Length();
   SkipModuleValue(reader);
   if (!reader.ok()) return;
-  Log(LogLevel::kWarning,
-      "What the module '%s' keeps beside the keys is left out: Torc has no modules", name.c_str());
+  Log(LogLevel::kWarning, "What the module '%s' keeps beside the keys is left out: %s",
+      name.c_str(),
+      name.starts_with("ft_index") ? "these are the definitions of indexes, if there were any. "
+                                     "Create them again with FT.CREATE"
+                                   : "Torc has no modules");
 }
 
 std::string ModuleData::Refusal() const {

@@ -117,7 +117,12 @@ bool ListpackCursor::Next(PackedItem* item) {
     return false;
   }
   if (!TakeItem(*first, item)) return Break();
-  return Take(BackLengthBytes(before - rest_.size())) ? true : Break();
+  const size_t item_bytes = before - rest_.size();
+  // At the greatest size of each width the back length has a leading zero, which the latest
+  // releases of Redis and Valkey leave out.
+  const size_t narrower_bytes = BackLengthBytes(item_bytes - 1);
+  const bool is_narrower = rest_.starts_with('\x7f');
+  return Take(is_narrower ? narrower_bytes : BackLengthBytes(item_bytes)) ? true : Break();
 }
 
 // --- Ziplist ---

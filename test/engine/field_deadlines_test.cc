@@ -175,7 +175,7 @@ TEST_CASE("files of Redis 7.4 and of Valkey 9 bring their deadlines; type 22 is 
     CHECK(loaded.engine.Run("HGET h f") == "\"v\"");
     CHECK(loaded.engine.Run("HPEXPIRETIME h FIELDS 1 f") == "[2199023255552]");
   }
-  for (const char* magic : {"REDIS0015", "REDIS0080", "VALKEY081", "VALKEY012"}) {
+  for (const char* magic : {"REDIS0016", "REDIS0080", "VALKEY081", "VALKEY012"}) {
     std::string other = redis;
     other.replace(0, 9, magic);
     CHECK_FALSE(Loaded(other, 1'700'000'000'000).status.ok());

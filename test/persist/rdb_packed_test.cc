@@ -148,5 +148,16 @@ TEST_CASE("intsets of two, four and eight bytes a number read back") {
   }
 }
 
+TEST_CASE("an item of 16,383 bytes may have either width of back length") {
+  const std::vector<std::string> texts = {std::string(16'383 - 5, 'x'), "next"};
+  ListpackBuilder builder;
+  for (const std::string& text : texts) builder.Add(text);
+  std::string bytes(builder.Finish());
+  CHECK(TextsOf<ListpackCursor>(bytes) == texts);
+  bytes.replace(6 + 16'383, 3, "\x7f\xff");
+  --bytes[0];  // the size of the whole
+  CHECK(TextsOf<ListpackCursor>(bytes) == texts);
+}
+
 }  // namespace
 }  // namespace torc

@@ -7,6 +7,7 @@
 #include "command/context.h"
 #include "command/value_type.h"
 #include "features/keys/key_commands.h"
+#include "persist/hash_templates.h"
 #include "persist/payload_footer.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
@@ -83,10 +84,15 @@ uint32_t ClockFor(const AccessClock& clock, const RestoreOptions& options) {
 Entry* LoadPayload(const Keyspace& owner, const TypeTable& types, std::string_view key,
                    std::string_view payload, int64_t expiry_ms, uint32_t clock) {
   RdbReader reader(payload.substr(0, payload.size() - kPayloadFooterBytes));
-  const uint8_t rdb_type = RdbTypeIn(PayloadVersion(payload), reader.U8());
+  const uint8_t byte = reader.U8();
+  const bool has_template = HashTemplates::IsType(PayloadVersion(payload), byte);
+  const uint8_t rdb_type = has_template ? static_cast<uint8_t>(RdbType::kHash)
+                                        : RdbTypeIn(PayloadVersion(payload), byte);
   const TypeOps* const ops = OpsOfRdbValue(types, rdb_type, reader);
   if (ops == nullptr) return nullptr;
-  const LoadedValue value = ops->load(rdb_type, reader, owner.options().limits);
+  const ValueLimits& limits = owner.options().limits;
+  const LoadedValue value = has_template ? HashTemplates().Load(byte, reader, *ops, limits)
+                                         : ops->load(rdb_type, reader, limits);
   if (!reader.ok() || value.empty) return nullptr;
   return MakeLoadedEntry(key, value, expiry_ms, clock);
 }
