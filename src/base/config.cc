@@ -63,6 +63,7 @@ void ConfigRegistry::BeginLoad() {
 }
 
 Status ConfigRegistry::Load(ConfigWords directive) {
+  if (!directive.empty() && !Has(directive[0]) && declare_unknown_) declare_unknown_(directive[0]);
   Parameter* parameter = directive.empty() ? nullptr : Find(directive[0]);
   if (parameter == nullptr) {
     return Status::InvalidArgument("Bad directive or wrong number of arguments");

@@ -148,6 +148,11 @@ class ConfigRegistry {
              WordsCheck check = {});
   void Custom(const ParameterSpec& spec, CustomParameter parameter, ConfigApply apply = {});
   void Directive(std::string_view name, FileDirective directive);
+  // For families of names that cannot be listed: Load calls `declare` with a name that it does not
+  // know, which may declare it.
+  void OnUnknownName(std::function<void(std::string_view name)> declare) {
+    declare_unknown_ = std::move(declare);
+  }
 
   // --- loading, before anything runs ---
 
@@ -222,6 +227,7 @@ class ConfigRegistry {
   // Stable addresses; in order of declaration.
   std::vector<std::unique_ptr<Parameter>> parameters_;
   std::map<std::string, Parameter*, std::less<>> by_name_;  // lowercased names and aliases
+  std::function<void(std::string_view)> declare_unknown_;
 };
 
 }  // namespace torc

@@ -17,6 +17,7 @@ constexpr std::array<const char*, kAcceptedReasonCount> kReasonTexts = {
     "there is one way here in which snapshots and logs are written",
     "how values are freed is not a choice here",
     "there is no such thread or periodic job",
+    "the commands of that module are built in, and have no such setting",
     "it came with a later Redis or Valkey and has no counterpart",
     "Redis gave it up long ago",
     "whoever starts the server decides it",
@@ -51,10 +52,9 @@ AcceptedConfig::AcceptedConfig(ConfigRegistry& registry) : registry_(registry) {
     if (!AnyNameIsTaken(registry, row.spec)) Declare(row);
   }
   for (const AcceptedRow& row : OtherAcceptedRows()) Declare(row);
-  registry.Directive("loadmodule", {.load = [](ConfigWords) {
-                       return Status::InvalidArgument(
-                           "Torc has no modules: take the line out if you can do without this one");
-                     }});
+  registry.OnUnknownName([this](std::string_view name) { DeclareModuleSetting(name); });
+  registry.Directive("loadmodule",
+                     {.load = [this](ConfigWords words) { return LoadModule(words); }});
   registry.Directive("sentinel", {.load = [](ConfigWords) {
                        return Status::InvalidArgument(
                            "Torc is no Sentinel: start redis-sentinel, which works with Torc");
@@ -112,6 +112,26 @@ void AcceptedConfig::DeclareChoices(Value& value) {
   }
 }
 
+void AcceptedConfig::DeclareModuleSetting(std::string_view name) {
+  const auto row = ModuleSettingRow(module_setting_names_.emplace_back(Lowercase(name)));
+  if (row) Declare(module_setting_rows_.emplace_back(*row));
+}
+
+Status AcceptedConfig::LoadModule(ConfigWords words) {
+  if (words.empty()) return Status::InvalidArgument("wrong number of arguments");
+  const std::string_view built_in = BuiltInModule(words[0]);
+  if (built_in.empty()) {
+    return Status::InvalidArgument(
+        "Torc has no modules: take the line out if you can do without this one. JSON, search, "
+        "filters and CL.THROTTLE are built in");
+  }
+  module_notices_.insert("loadmodule " + words[0] + " is passed over: Torc has " +
+                         std::string(built_in) + " built in");
+  if (words.size() > 1)
+    module_warnings_.insert("The arguments of loadmodule " + words[0] + " have no effect");
+  return Status::Ok();
+}
+
 std::vector<std::string> AcceptedConfig::Notices() const {
   std::array<std::vector<std::string>, kAcceptedReasonCount> lines;
   for (const Value& value : values_) {
@@ -126,13 +146,13 @@ std::vector<std::string> AcceptedConfig::Notices() const {
     group.back() += ' ';
     group.back() += value.row->spec.name;
   }
-  std::vector<std::string> all;
+  std::vector<std::string> all(module_notices_.begin(), module_notices_.end());
   for (const auto& group : lines) all.insert(all.end(), group.begin(), group.end());
   return all;
 }
 
 std::vector<std::string> AcceptedConfig::Warnings() const {
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings(module_warnings_.begin(), module_warnings_.end());
   for (const ConfigLines& entry : registry_.Lines()) {
     if (entry.is_default) continue;
     for (const Value& value : values_) {

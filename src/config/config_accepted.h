@@ -11,6 +11,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,6 +30,7 @@ enum class AcceptedReason : uint8_t {
   kDisk,
   kFreeing,
   kHousekeeping,
+  kModules,
   kNewer,
   kOlder,
   kPlacement,
@@ -39,7 +42,7 @@ enum class AcceptedReason : uint8_t {
   kTls,
   kTypes,
 };
-inline constexpr size_t kAcceptedReasonCount = 16;
+inline constexpr size_t kAcceptedReasonCount = 17;
 const char* ReasonText(AcceptedReason reason);
 
 // One name: its kind as in ConfigRegistry, its default, its bounds.
@@ -69,6 +72,12 @@ std::span<const AcceptedRow> AcceptedRows();
 // are, and CONFIG GET shows them to who asks by name.
 std::span<const AcceptedRow> OtherAcceptedRows();
 
+// The row for a setting of a module whose commands Torc has, such as search-workers. It views `name`,
+// which is in lower case.
+std::optional<AcceptedRow> ModuleSettingRow(std::string_view name);
+// What Torc has in place of the module in this file, as in "JSON"; empty if it has nothing.
+std::string_view BuiltInModule(std::string_view path);
+
 class AcceptedConfig {
  public:
   // Declares every row whose name the registry lacks. Must outlive the registry.
@@ -94,8 +103,15 @@ class AcceptedConfig {
 
   void Declare(const AcceptedRow& row);
   void DeclareChoices(Value& value);
+  void DeclareModuleSetting(std::string_view name);
+  Status LoadModule(ConfigWords words);
+
   ConfigRegistry& registry_;
   std::deque<Value> values_;  // stable addresses: the registry is bound to them
+  std::deque<std::string> module_setting_names_;
+  std::deque<AcceptedRow> module_setting_rows_;
+  std::set<std::string> module_notices_;
+  std::set<std::string> module_warnings_;
 };
 
 }  // namespace torc

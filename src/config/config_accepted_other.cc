@@ -1,6 +1,9 @@
-// Names that Redis 7.2 lacks: later ones, of Redis 7.4 and 8 and of Valkey 8 and 9, and those that
-// Redis gave up.
+// Names that Redis 7.2 lacks: later ones, of Redis 7.4 and 8 and of Valkey 8 and 9, those of
+// their modules, and those that Redis gave up.
 
+#include <utility>
+
+#include "base/text.h"
 #include "config/config_accepted.h"
 
 namespace torc {
@@ -97,6 +100,35 @@ constexpr AcceptedRow kOtherRows[] = {
 
 std::span<const AcceptedRow> OtherAcceptedRows() {
   return kOtherRows;
+}
+
+// Redis has a hyphen behind the module's name, Valkey a dot.
+std::optional<AcceptedRow> ModuleSettingRow(std::string_view name) {
+  const size_t end = name.find_first_of("-.");
+  if (end == std::string_view::npos) return std::nullopt;
+  const std::string_view module = name.substr(0, end);
+  if (module == "search" || module == "json" || module == "rejson") return Other(kModules, name);
+  // These say what filters an ADD creates.
+  if (module == "bf" || module == "cf") return ReliedOnOther(kModules, name);
+  return std::nullopt;
+}
+
+std::string_view BuiltInModule(std::string_view path) {
+  constexpr std::pair<std::string_view, std::string_view> kFiles[] = {
+      {"rejson", "JSON"},
+      {"redisjson", "JSON"},
+      {"libjson.", "JSON"},
+      {"redisearch", "search"},
+      {"libsearch.", "search"},
+      {"redisbloom", "filters and sketches"},
+      {"rebloom", "filters and sketches"},
+      {"valkey_bloom", "Bloom filters"},
+      {"redis_cell", "CL.THROTTLE"}};
+  const std::string file = Lowercase(path.substr(path.rfind('/') + 1));
+  for (const auto& [part, built_in] : kFiles) {
+    if (file.find(part) != std::string::npos) return built_in;
+  }
+  return {};
 }
 
 }  // namespace torc

@@ -4,6 +4,7 @@
 
 #include "base/config_words.h"
 #include "base/text.h"
+#include "config/memcached_hints.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -68,7 +69,7 @@ class Loader {
       return Include(words[1], text, place);
     }
     const Status loaded = registry_.Load(words);
-    if (!loaded.ok()) return WrongLine(place, Shown(text), loaded.message());
+    if (!loaded.ok()) return WrongLine(place, Shown(text), loaded.message() + HintFor(words));
     NoteOrigin(words);
     return Status::Ok();
   }
@@ -78,6 +79,15 @@ class Loader {
   IncludedLines TakeIncluded() { return std::move(included_); }
 
  private:
+  // On the command line a short option counts as a value of the directive before it.
+  std::string HintFor(ConfigWords words) const {
+    std::string hint = registry_.Has(words[0]) ? "" : MemcachedHint(words[0]);
+    for (const std::string& word : words.subspan(1)) {
+      if (hint.empty() && word.size() == 2 && word[0] == '-') hint = MemcachedHint(word);
+    }
+    return hint.empty() ? hint : "\n" + hint;
+  }
+
   // A faulty line goes to the log, but not its password.
   std::string Shown(std::string_view line) const {
     const std::string_view name = line.substr(0, line.find_first_of(" \t"));
@@ -171,6 +181,8 @@ StatusOr<CommandLine> ParseCommandLine(std::span<const std::string> arguments) {
       line.reads_standard_input = true;
     } else if (!line.directives.empty()) {
       line.directives.back().push_back(argument);
+    } else if (argument.starts_with('-') && !MemcachedHint(argument).empty()) {
+      return WrongLine({}, argument, MemcachedHint(argument));
     } else if (!line.config_path) {
       line.config_path = argument;
     } else {

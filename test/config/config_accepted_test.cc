@@ -581,5 +581,28 @@ TEST_CASE("our own configuration file names only what exists, and what decides a
                  {"appendonly", "appendfsync", "save", "dbfilename", "slowlog-max-len"});
 }
 
+TEST_CASE("modules that are built in, and their settings, are accepted and told") {
+  AcceptedFixture f;
+  REQUIRE(f.LoadText("loadmodule /modules/rejson.so\n"
+                     "loadmodule /opt/redis-stack/lib/redisearch.so MAXSEARCHRESULTS 10000\n"
+                     "loadmodule ./modules/redisbloom/redisbloom.so\n"
+                     "search-workers 4\nSEARCH-WORKERS 8\nsearch.reader-threads 2\n"
+                     "search-timeout 70\nbf-error-rate 0.001\n") == "OK");
+  CHECK(f.Get("search-workers") == "8");
+  std::string told;
+  for (const std::string& line : f.accepted->Notices()) told += line;
+  for (const char* part :
+       {"JSON built in", "search built in", "search-workers", "search.reader-threads"})
+    CHECK_MESSAGE(told.find(part) != std::string::npos, part);
+  CHECK(told.find("search-timeout") == std::string::npos);
+  const std::vector<std::string> warnings = f.accepted->Warnings();
+  REQUIRE(warnings.size() == 2);
+  CHECK(warnings[0].starts_with("The arguments of loadmodule"));
+  CHECK(warnings[1].starts_with("'bf-error-rate 0.001' has no effect"));
+  CHECK(f.LoadText("loadmodule /rejson/redistimeseries.so\n").find("no modules") !=
+        std::string::npos);
+  CHECK(f.LoadText("searches 4\n").find("Bad directive") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace torc

@@ -197,5 +197,16 @@ TEST_CASE("switches are no directives, unless they are a directive's value") {
   CHECK(asked->wants_help);
 }
 
+TEST_CASE("memcached's own options are refused with what to use instead") {
+  FilesFixture f;
+  for (const std::string& told : {f.Load({"-m", "64"}), f.Load({"-m64"}),
+                                  f.Load({"--memory-limit=64"}), f.Load({"--memory-limit", "64"}),
+                                  f.Load({"--timeout", "1", "-m", "64"}), f.LoadText("-m 64\n")}) {
+    CHECK_MESSAGE(told.find("use maxmemory") != std::string::npos, told);
+  }
+  CHECK(f.Load({"--requirepass", "-m"}) == "OK");
+  CHECK(f.Load({"--timeout", "-1"}).find("memcached") == std::string::npos);
+}
+
 }  // namespace
 }  // namespace torc
