@@ -22,7 +22,7 @@ from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from once_clients import Relay, Tally, cut_links  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
-from standalone_cluster import StandaloneCluster  # noqa: E402
+from standalone_cluster import SentinelCluster, StandaloneCluster  # noqa: E402
 
 SERVER = "torc-server"
 KEYS = [f"key:{i}" for i in range(200)]
@@ -31,11 +31,12 @@ KEYS = [f"key:{i}" for i in range(200)]
 class StandaloneTest(unittest.TestCase):
     """The tests of a class share one cluster, whose nodes have one, two and three threads."""
 
+    cluster_type = StandaloneCluster
     lines = ("cluster-partitions 64",)
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = StandaloneCluster(SERVER, lines=cls.lines)
+        cls.cluster = cls.cluster_type(SERVER, lines=cls.lines)
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.hold_leads()
         cls.cluster.start_placed()
@@ -870,6 +871,7 @@ class AcrossSlots(StandaloneTest):
 
 
 class Sentinels(StandaloneTest):
+    cluster_type = SentinelCluster
     lines = (*StandaloneTest.lines, "sentinel-master-names cache jobs")
 
     def master_at(self, link):
@@ -899,6 +901,50 @@ class Sentinels(StandaloneTest):
         self.assertIn(b"s_down", asker.call("SENTINEL", "MASTER", "cache")[9])
         for node in (master, others[1]):
             node.start()
+        self.cluster.wait_ok()
+        self.cluster.wait_placed()
+
+    def sentinel(self, node):
+        link = Client(node.sentinel_port, 30)
+        self.addCleanup(link.close)
+        return link
+
+    def test_the_sentinel_port_is_a_sentinel_and_nothing_else(self):
+        first, *others = self.cluster.nodes
+        link = self.sentinel(first)
+        self.assertIn(b"redis_mode:sentinel", link.call("INFO", "server"))
+        self.assertEqual(link.call("ROLE"), [b"sentinel", [b"cache", b"jobs"]])
+        self.assertIn(self.master_at(link), [node.standalone_port for node in self.cluster.nodes])
+        self.assertCountEqual([int(fields[5]) for fields in link.call("SENTINEL", "SENTINELS", "cache")],
+                              [node.sentinel_port for node in others])
+        for words in (("GET", "key"), ("PUBLISH", "news", 1), ("MULTI",), ("MONITOR",)):
+            self.refused(link, "unknown command", *words)
+
+    def test_info_says_what_a_client_takes_the_standalone_port_for(self):
+        self.b.call("CONFIG", "GET", "databases")
+        for link, mode in ((self.a, b"sentinel"), (self.b, b"standalone")):
+            link.call("SENTINEL", "MASTERS")
+            self.assertIn(b"redis_mode:" + mode, link.call("INFO", "server"))
+
+    def test_events_come_from_the_nodes_alone(self):
+        self.until(lambda: len({self.master_at(link) for link in self.all}) == 1)
+        port = self.master_at(self.a)
+        master, other = sorted(self.cluster.nodes, key=lambda node: node.standalone_port != port)[:2]
+        everything, events = self.sentinel(other), self.link(other)
+        everything.call("PSUBSCRIBE", "*")
+        events.call("PSUBSCRIBE", "[-+]*")
+        for publisher in (self.link(master), self.link(other), other):
+            self.assertEqual(publisher.call("PUBLISH", "news", "cache"), 0)
+            self.assertEqual(publisher.call("PUBLISH", "+switch-master", "cache 127.0.0.1 1 127.0.0.1 2"), 0)
+        master.kill()
+        for listener in (everything, events):
+            heard = []
+            while len(heard) < 3:
+                channel, text = listener.read()[2:]
+                if b"cache" in text.split():
+                    heard.append((channel, str(port).encode() in text.split()))
+            self.assertEqual(heard, [(b"+sdown", True), (b"+odown", True), (b"+switch-master", True)])
+        master.start()
         self.cluster.wait_ok()
         self.cluster.wait_placed()
 

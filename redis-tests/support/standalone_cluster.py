@@ -59,6 +59,16 @@ class StandaloneCluster(Cluster):
         super().stop(keep)
 
 
+class SentinelCluster(StandaloneCluster):
+    """Its nodes have a sentinel-port too."""
+
+    def add(self, port=None):
+        node = super().add(port)
+        node.sentinel_port = free_port()
+        node.options += ["--sentinel-port", str(node.sentinel_port)]
+        return node
+
+
 class BalancedCluster(StandaloneCluster):
     """Started, behind its proxy, and with the face of server_under_test.Server."""
 

@@ -35,8 +35,8 @@ bool Dispatcher::IsCalm(const Session& session) const {
   return session.authenticated && MayDoEverything(session) && !session.internal &&
          session.reply_mode == ReplyMode::kOn && session.transaction == nullptr &&
          session.subscriptions == nullptr && session.tracking == nullptr && !session.monitor &&
-         !process.gate.closed() && process.pause.mode == PauseMode::kNone &&
-         !process.monitors->any();
+         !session.on_sentinel_port && !process.gate.closed() &&
+         process.pause.mode == PauseMode::kNone && !process.monitors->any();
 }
 
 Outcome Dispatcher::Execute(Session& session, Argv argv, const PreparedCommand& prepared,

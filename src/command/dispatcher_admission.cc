@@ -9,6 +9,7 @@
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/cluster/forwarder.h"
+#include "command/cluster/sentinel_view.h"
 #include "command/dispatcher.h"
 #include "command/index_control.h"
 #include "command/stats/process_totals.h"
@@ -175,6 +176,10 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
   if (!session.authenticated && !command.Has(kNoAuth) &&
       !services_->process->access->users.open()) {
     Refuse(session, &command, reply, errors::kNoAuth);
+    return false;
+  }
+  if (session.on_sentinel_port && !IsCommandOfSentinel(command)) [[unlikely]] {
+    ReplyUnknown(reply, argv);
     return false;
   }
   if (session.transaction != nullptr && command.Has(kNoMulti)) {

@@ -1,5 +1,6 @@
 #include "command/pubsub.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -7,6 +8,22 @@
 #include "resp/reply_writer.h"
 
 namespace torc {
+namespace {
+
+bool IsAmong(const Session& session, Audience audience) {
+  if (audience == Audience::kAll) [[likely]]
+    return !session.on_sentinel_port;
+  if (audience == Audience::kStandalone) return session.standalone;
+  return (session.standalone || session.on_sentinel_port) &&
+         session.encrypted == (audience == Audience::kSentinelTls);
+}
+
+size_t CountReceivers(const Channel& channel) {
+  return static_cast<size_t>(
+      std::ranges::count(channel.subscribers, false, &Session::on_sentinel_port));
+}
+
+}  // namespace
 
 class PubsubRegistry::Message {
  public:
@@ -119,42 +136,46 @@ void PubsubRegistry::UnsubscribeAll(Session& session) {
   }
 }
 
-void PubsubRegistry::SendToAll(const Channel& channel, Message& message, Audience audience) {
+bool PubsubRegistry::IsReserved(ChannelKind kind, std::string_view channel) const {
+  return kind == ChannelKind::kChannel && std::ranges::count(reserved_, channel) > 0;
+}
+
+size_t PubsubRegistry::SendToAll(const Channel& channel, Message& message, Audience audience) {
+  size_t receivers = 0;
   for (Session* session : channel.subscribers) {
-    if (audience != Audience::kAll) [[unlikely]] {
-      const Audience own =
-          session->encrypted ? Audience::kStandaloneTls : Audience::kStandalonePlain;
-      if (!session->standalone || (audience != Audience::kStandalone && audience != own)) continue;
-    }
-    outbox_->Send(*session, message.Bytes(session->protocol));
+    receivers += session->on_sentinel_port ? 0 : 1;
+    if (IsAmong(*session, audience)) outbox_->Send(*session, message.Bytes(session->protocol));
   }
+  return receivers;
 }
 
 size_t PubsubRegistry::Publish(ChannelKind kind, std::string_view channel, std::string_view text,
                                Audience audience) {
+  if (audience < Audience::kSentinelPlain && IsReserved(kind, channel)) return 0;
   size_t receivers = 0;
   const Channels& channels = channels_[static_cast<size_t>(kind)];
   const auto it = channels.find(channel);
   if (it != channels.end()) {
     Message message(kind, {}, channel, text);
-    SendToAll(*it->second, message, audience);
-    receivers += it->second->subscribers.size();
+    receivers += SendToAll(*it->second, message, audience);
   }
   if (kind == ChannelKind::kShardChannel) return receivers;
   for (const auto& [pattern, subscribed] : channels_[static_cast<size_t>(ChannelKind::kPattern)]) {
     if (!GlobMatch(pattern, channel)) continue;
     Message message(kind, pattern, channel, text);
-    SendToAll(*subscribed, message, audience);
-    receivers += subscribed->subscribers.size();
+    receivers += SendToAll(*subscribed, message, audience);
   }
   return receivers;
 }
 
 size_t PubsubRegistry::ReceiverCount(ChannelKind kind, std::string_view channel) const {
-  size_t count = SubscriberCount(kind, channel);
+  if (IsReserved(kind, channel)) return 0;
+  const Channels& channels = channels_[static_cast<size_t>(kind)];
+  const auto it = channels.find(channel);
+  size_t count = it == channels.end() ? 0 : CountReceivers(*it->second);
   if (kind == ChannelKind::kShardChannel) return count;
   for (const auto& [pattern, subscribed] : channels_[static_cast<size_t>(ChannelKind::kPattern)]) {
-    if (GlobMatch(pattern, channel)) count += subscribed->subscribers.size();
+    if (GlobMatch(pattern, channel)) count += CountReceivers(*subscribed);
   }
   return count;
 }

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -22,8 +23,13 @@
 
 namespace torc {
 
-// Beyond kAll: only clients of a cluster's standalone ports, or of one of the two.
-enum class Audience : uint8_t { kAll, kStandalone, kStandalonePlain, kStandaloneTls };
+enum class Audience : uint8_t {
+  kAll,         // but for clients of a cluster's Sentinel ports
+  kStandalone,  // only clients of its standalone ports
+  // A Sentinel's event: for clients of both kinds of port, without or with TLS.
+  kSentinelPlain,
+  kSentinelTls,
+};
 
 class PubsubRegistry {
  public:
@@ -45,6 +51,10 @@ class PubsubRegistry {
   size_t Publish(ChannelKind kind, std::string_view channel, std::string_view message,
                  Audience audience = Audience::kAll);
 
+  // What is published to these channels reaches nobody, unless it is a Sentinel's event. The names must
+  // outlive the registry.
+  void Reserve(std::span<const std::string_view> channels) { reserved_ = channels; }
+
   // How many Publish would reach.
   size_t ReceiverCount(ChannelKind kind, std::string_view channel) const;
 
@@ -58,10 +68,13 @@ class PubsubRegistry {
 
   // One message in the forms of both protocols, each made when the first subscriber needs it.
   class Message;
-  void SendToAll(const Channel& channel, Message& message, Audience audience);
+  // Returns how many count as receivers.
+  size_t SendToAll(const Channel& channel, Message& message, Audience audience);
+  bool IsReserved(ChannelKind kind, std::string_view channel) const;
 
   Outbox* outbox_;
   std::array<Channels, kChannelKindCount> channels_;
+  std::span<const std::string_view> reserved_;
 };
 
 }  // namespace torc

@@ -34,6 +34,13 @@ enum class ReplyMode : uint8_t {
   kSkipThis,  // that next command is running
 };
 
+// A standalone port serves as both, and INFO says what the client expects.
+enum class TakenFor : uint8_t {
+  kUnknown,
+  kServer,    // it has read settings, which a Sentinel does not have
+  kSentinel,  // it has sent SENTINEL before that
+};
+
 // "127.0.0.1:50012", "[::1]:50012", "/path:0"
 struct ClientAddresses {
   std::string peer;
@@ -80,10 +87,12 @@ struct Session {
   bool encrypted = false;   // its client speaks TLS
   bool ipv6 = false;        // in a cluster: it has come that way
   bool standalone = false;  // in a cluster: it has come by standalone-port, and sees one server
-  bool forwards = false;    // other nodes have commands of it, or keep a connection for it
-  bool internal = false;    // shadow replay, log replay: no authentication, no pause, no statistics
-  bool in_script = false;   // its command is called by a script
-  bool visiting = false;    // runs commands of clients of other shards: none of its own
+  bool on_sentinel_port = false;  // it reaches no data, and hears only a Sentinel's events
+  TakenFor taken_for = TakenFor::kUnknown;
+  bool forwards = false;   // other nodes have commands of it, or keep a connection for it
+  bool internal = false;   // shadow replay, log replay: no authentication, no pause, no statistics
+  bool in_script = false;  // its command is called by a script
+  bool visiting = false;   // runs commands of clients of other shards: none of its own
   bool close_after_reply = false;  // QUIT, CLIENT KILL of itself, a protocol error
   // Not 0: its client is another node, which sends what its own clients want. Another number each
   // time it begins anew after a refusal.

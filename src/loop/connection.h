@@ -25,7 +25,7 @@ namespace torc {
 class Connection;
 class NodeLink;
 
-enum class ClientProtocol : uint8_t { kResp, kMemcached };
+enum class ClientProtocol : uint8_t { kResp, kMemcached, kSentinel };
 
 // Why a connection's next command does not run yet, with several shards.
 enum class Waiting : uint8_t {

@@ -145,6 +145,7 @@ void ShardLoop::Serve(Stream stream, ClientId id, ClientProtocol protocol) {
   shard_->Welcome(connection->session(), connection->session().id);
   connection->session().encrypted = connection->stream().encrypted();
   connection->session().standalone = (id.value() & kStandaloneClientBit) != 0;
+  connection->session().on_sentinel_port = protocol == ClientProtocol::kSentinel;
   connection->session().ipv6 =
       groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
   if (protocol == ClientProtocol::kMemcached)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "config/server_options.h"
+#include "loop/connection.h"
 #include "net/event_loop.h"
 #include "net/listener.h"
 #include "torc/status.h"
@@ -21,13 +22,20 @@ class Listeners {
     kPlain,
     kTls,
     kHttp,
+    kSentinel,
+    kSentinelTls,
     kStandalone,
     kStandaloneTls,
     kMemcached,
     kMemcachedTls
   };
   static bool IsEncrypted(Kind kind) {
-    return kind == Kind::kTls || kind == Kind::kStandaloneTls || kind == Kind::kMemcachedTls;
+    return kind == Kind::kTls || kind == Kind::kSentinelTls || kind == Kind::kStandaloneTls ||
+           kind == Kind::kMemcachedTls;
+  }
+  static ClientProtocol ProtocolOf(Kind kind) {
+    if (kind == Kind::kSentinel || kind == Kind::kSentinelTls) return ClientProtocol::kSentinel;
+    return kind >= Kind::kMemcached ? ClientProtocol::kMemcached : ClientProtocol::kResp;
   }
   using OnAccept = std::function<void(Stream, Kind)>;
   Listeners(EventLoop* loop, OnAccept on_accept) : loop_(loop), on_accept_(std::move(on_accept)) {}

@@ -264,10 +264,7 @@ Status Server::Start() {
       loop_.get(),
       [this](Stream stream, Listeners::Kind kind) { Accept(std::move(stream), kind); });
   if (cluster_options_.enabled) {
-    listeners_->AddPort(cluster_options_.replica_port, Listeners::Kind::kPlain);
-    listeners_->AddPort(cluster_options_.replica_tls_port, Listeners::Kind::kTls);
-    listeners_->AddPort(cluster_options_.standalone_port, Listeners::Kind::kStandalone);
-    listeners_->AddPort(cluster_options_.standalone_tls_port, Listeners::Kind::kStandaloneTls);
+    AddClusterPorts();
     last_standalone_client_ = FirstStandaloneClient(entropy_.Seed());
   }
   TORC_RETURN_IF_ERROR(listeners_->Open(options_, tls_.port()));
@@ -536,7 +533,7 @@ void Server::Accept(Stream stream, Listeners::Kind kind) {
   // In a cluster a memcached client sees one server too.
   const bool is_standalone = kind >= Listeners::Kind::kStandalone && cluster_options_.enabled;
   const ClientId id(is_standalone ? ++last_standalone_client_ : ++last_client_);
-  const ClientProtocol protocol = is_memcached ? ClientProtocol::kMemcached : ClientProtocol::kResp;
+  const ClientProtocol protocol = Listeners::ProtocolOf(kind);
   // One listener deals them out: libuv 1.44 has no flag for a socket that several threads accept from.
   const size_t shard = next_shard_++ % shard_loops_.size();
   if (shard > 0) {

@@ -118,6 +118,7 @@ class Server final : public ServerControl {
   // Before the shards are made; behind them.
   Status CheckNothingIsPassedOver();
   Status PrepareCluster();
+  void AddClusterPorts();
   // Whether it could be started, for --check-config.
   Status CheckCluster();
   Status StartCluster();

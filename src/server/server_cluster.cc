@@ -10,6 +10,35 @@
 #include "server/server.h"
 
 namespace torc {
+namespace {
+
+// Those that may be given as +N.
+Status ResolveFurtherPorts(int64_t port, int64_t tls_port, cluster::ClusterOptions* options) {
+  const int64_t standalone_port = options->given_standalone_port.Above(port);
+  const int64_t standalone_tls_port = options->given_standalone_tls_port.Above(tls_port);
+  const int64_t sentinel_port = options->given_sentinel_port.Above(port);
+  const int64_t sentinel_tls_port = options->given_sentinel_tls_port.Above(tls_port);
+  if (std::max(standalone_port, standalone_tls_port) > UINT16_MAX) {
+    return Status::InvalidArgument(
+        "standalone-port or standalone-tls-port comes to more than 65535");
+  }
+  if (std::max(sentinel_port, sentinel_tls_port) > UINT16_MAX) {
+    return Status::InvalidArgument("sentinel-port or sentinel-tls-port comes to more than 65535");
+  }
+  if ((sentinel_port != 0 && standalone_port == 0) ||
+      (sentinel_tls_port != 0 && standalone_tls_port == 0)) {
+    return Status::InvalidArgument(
+        "sentinel-port needs a standalone-port to send clients to, and sentinel-tls-port a "
+        "standalone-tls-port");
+  }
+  options->standalone_port = static_cast<uint16_t>(standalone_port);
+  options->standalone_tls_port = static_cast<uint16_t>(standalone_tls_port);
+  options->sentinel_port = static_cast<uint16_t>(sentinel_port);
+  options->sentinel_tls_port = static_cast<uint16_t>(sentinel_tls_port);
+  return Status::Ok();
+}
+
+}  // namespace
 
 // The write-ahead log takes the place of log and snapshots. What these have left in the folder is
 // somebody's data: it is not passed over, as if there were none.
@@ -33,14 +62,7 @@ Status Server::CheckNothingIsPassedOver() {
 }
 
 Status Server::PrepareCluster() {
-  const int64_t standalone_port = cluster_options_.given_standalone_port.Above(options_.port);
-  const int64_t standalone_tls_port = cluster_options_.given_standalone_tls_port.Above(tls_.port());
-  if (std::max(standalone_port, standalone_tls_port) > UINT16_MAX) {
-    return Status::InvalidArgument(
-        "standalone-port or standalone-tls-port comes to more than 65535");
-  }
-  cluster_options_.standalone_port = static_cast<uint16_t>(standalone_port);
-  cluster_options_.standalone_tls_port = static_cast<uint16_t>(standalone_tls_port);
+  TORC_RETURN_IF_ERROR(ResolveFurtherPorts(options_.port, tls_.port(), &cluster_options_));
   if (!cluster_options_.enabled) {
     if (cluster_options_.has_standalone_port()) {
       return Status::InvalidArgument(
@@ -71,6 +93,15 @@ Status Server::PrepareCluster() {
   append_log_options_.enabled = false;
   snapshot_settings_.save_points.clear();
   return Status::Ok();
+}
+
+void Server::AddClusterPorts() {
+  listeners_->AddPort(cluster_options_.replica_port, Listeners::Kind::kPlain);
+  listeners_->AddPort(cluster_options_.replica_tls_port, Listeners::Kind::kTls);
+  listeners_->AddPort(cluster_options_.standalone_port, Listeners::Kind::kStandalone);
+  listeners_->AddPort(cluster_options_.standalone_tls_port, Listeners::Kind::kStandaloneTls);
+  listeners_->AddPort(cluster_options_.sentinel_port, Listeners::Kind::kSentinel);
+  listeners_->AddPort(cluster_options_.sentinel_tls_port, Listeners::Kind::kSentinelTls);
 }
 
 std::vector<std::string> Server::ClusterWarnings() const {

@@ -36,6 +36,10 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.U8(node_metadata.lead_priority);
   writer.Blob(node_metadata.moved);
   writer.U8(static_cast<uint8_t>((kAllReleaseFeatures ^ node_metadata.lacking_features) >> 8));
+  if (node_metadata.sentinel_port != 0 || node_metadata.sentinel_tls_port != 0) {
+    writer.U16(node_metadata.sentinel_port);
+    writer.U16(node_metadata.sentinel_tls_port);
+  }
   return command;
 }
 
@@ -67,6 +71,8 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   node_metadata.lead_priority = reader.U8();
   node_metadata.moved = reader.Blob(kMovedPartitionBytes * kSlotCount);
   node_metadata.lacking_features &= static_cast<uint16_t>(~(reader.U8() << 8));
+  node_metadata.sentinel_port = reader.U16();
+  node_metadata.sentinel_tls_port = reader.U16();
   return node_metadata;
 }
 

@@ -37,6 +37,8 @@ struct NodeMetadata {
   uint16_t replica_tls_port = 0;
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
+  uint16_t sentinel_port = 0;
+  uint16_t sentinel_tls_port = 0;
   bool lacks_transactions = false;  // written by a release without standalone-port
   uint16_t lacking_features = 0;    // ReleaseFeature bits
   NodeRole role = NodeRole::kFull;

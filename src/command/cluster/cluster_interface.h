@@ -62,6 +62,8 @@ struct ClusterNodeView {
   uint64_t id = 0;
   uint16_t standalone_port = 0;
   uint16_t standalone_tls_port = 0;
+  uint16_t sentinel_port = 0;
+  uint16_t sentinel_tls_port = 0;
   bool lacks_transactions = false;  // it runs a release from before standalone-port
   std::string_view role = "full";   // as cluster-node-role names it
   int64_t distance_us = 0;          // the round trip from here; 0: near, or not measured

@@ -1,6 +1,7 @@
 #include "command/cluster/sentinel_view.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,18 @@
 namespace torc {
 namespace {
 
+// Clients of Sentinel act on the addresses in these events.
+constexpr std::string_view kSentinelChannels[] = {"+switch-master",
+                                                  "+sdown",
+                                                  "-sdown",
+                                                  "+odown",
+                                                  "-odown",
+                                                  "+sentinel",
+                                                  "+slave",
+                                                  "+reboot",
+                                                  "+slave-reconf-done",
+                                                  "+replica-reconf-done"};
+
 std::string AddressWords(const ClusterMap& cluster_map, const ClusterNodeView& node,
                          bool encrypted) {
   return std::string(MasterHost(cluster_map, node, Session())) + " " +
@@ -19,6 +32,21 @@ std::string AddressWords(const ClusterMap& cluster_map, const ClusterNodeView& n
 }
 
 }  // namespace
+
+uint16_t SentinelPortFor(const ClusterNodeView& node, const Session& client) {
+  if (!client.on_sentinel_port) return StandalonePort(node, client.encrypted);
+  return client.encrypted ? node.sentinel_tls_port : node.sentinel_port;
+}
+
+bool IsCommandOfSentinel(const Command& command) {
+  constexpr std::string_view kNames[] = {"auth",         "client",    "command",    "echo",
+                                         "hello",        "info",      "ping",       "psubscribe",
+                                         "punsubscribe", "quit",      "reset",      "role",
+                                         "sentinel",     "subscribe", "unsubscribe"};
+  // Tracking would tell of keys.
+  return std::ranges::count(kNames, command.own_name()) > 0 &&
+         command.full_name != "client|tracking";
+}
 
 std::string_view MasterHost(const ClusterMap& cluster_map, const ClusterNodeView& node,
                             const Session& client) {
@@ -52,6 +80,8 @@ bool IsCutOff(const ClusterMap& cluster_map) {
 }
 
 void AnnounceSwitches(const ClusterMap& before, const ClusterMap& after, PubsubRegistry* pubsub) {
+  pubsub->Reserve(std::span(kSentinelChannels)
+                      .first(after.master_names.empty() ? 0 : std::size(kSentinelChannels)));
   if (after.master_names.empty() || IsCutOff(after)) return;
   for (const std::string& name : after.master_names) {
     for (const bool encrypted : {false, true}) {
@@ -62,9 +92,17 @@ void AnnounceSwitches(const ClusterMap& before, const ClusterMap& after, PubsubR
       const std::string to = AddressWords(after, *master, encrypted);
       // What has changed while this node was cut off was not announced.
       if (from == to && !IsCutOff(before)) continue;
-      pubsub->Publish(ChannelKind::kChannel, "+switch-master",
-                      Format("%s %s %s", name.c_str(), from.c_str(), to.c_str()),
-                      encrypted ? Audience::kStandaloneTls : Audience::kStandalonePlain);
+      const auto publish = [&](std::string_view channel, const std::string& text) {
+        pubsub->Publish(ChannelKind::kChannel, channel, text,
+                        encrypted ? Audience::kSentinelTls : Audience::kSentinelPlain);
+      };
+      // node-redis asks for the master again only after these, so they come with a planned change too.
+      const std::string instance = Format("master %s %s", name.c_str(), from.c_str());
+      const size_t quorum = after.nodes.size() / 2 + 1;
+      publish(from == to ? "-sdown" : "+sdown", instance);
+      from == to ? publish("-odown", instance)
+                 : publish("+odown", instance + Format(" #quorum %zu/%zu", quorum, quorum));
+      publish("+switch-master", Format("%s %s %s", name.c_str(), from.c_str(), to.c_str()));
     }
   }
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "command/cluster/cluster_interface.h"
+#include "command/command_registry.h"
 #include "command/pubsub.h"
 
 namespace torc {
@@ -14,6 +15,12 @@ namespace torc {
 inline uint16_t StandalonePort(const ClusterNodeView& node, bool encrypted) {
   return encrypted ? node.standalone_tls_port : node.standalone_port;
 }
+
+// Where this client finds the node as a Sentinel: at the kind of port that it has come by. 0: nowhere.
+uint16_t SentinelPortFor(const ClusterNodeView& node, const Session& client);
+
+// Whether sentinel-port has the command.
+bool IsCommandOfSentinel(const Command& command);
 
 std::string_view MasterHost(const ClusterMap& cluster_map, const ClusterNodeView& node,
                             const Session& client);
@@ -25,7 +32,8 @@ const ClusterNodeView* MasterNamed(const ClusterMap& cluster_map, std::string_vi
 // Whether this node hears too few others for its view to count.
 bool IsCutOff(const ClusterMap& cluster_map);
 
-// Publishes +switch-master to the clients of one shard, for each name whose node has changed.
+// Publishes a Sentinel's events to the clients of one shard, for each name whose node has changed, and
+// keeps clients from publishing such events.
 void AnnounceSwitches(const ClusterMap& before, const ClusterMap& after, PubsubRegistry* pubsub);
 
 }  // namespace torc

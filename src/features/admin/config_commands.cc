@@ -26,6 +26,7 @@ constexpr CommandSpec kConfig = {.name = "config",
                                  .summary = "Shows and changes settings."};
 
 void ConfigGet(CommandContext& context, ArgCursor args) {
+  context.session.taken_for = TakenFor::kServer;
   const auto values = context.services.process->config->Get(args.Rest());
   context.reply.Map(values.size());
   for (const ConfigValue& value : values) {

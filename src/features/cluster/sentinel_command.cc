@@ -49,7 +49,8 @@ class SentinelCall {
   void Master(std::string_view name) {
     const ClusterNodeView* const master = MasterNamed(map_, name, client_.encrypted);
     const bool is_down = master == nullptr || IsCutOff(map_);
-    SentinelFields fields = FieldsOf(master == nullptr ? ClusterNodeView() : *master, name,
+    const ClusterNodeView node = master == nullptr ? ClusterNodeView() : *master;
+    SentinelFields fields = FieldsOf(node, StandalonePort(node, client_.encrypted), name,
                                      is_down ? "s_down,master,disconnected" : "master");
     fields.insert(fields.end(), {{"role-reported", "master"},
                                  {"config-epoch", std::to_string(map_.epoch)},
@@ -69,7 +70,8 @@ class SentinelCall {
     reply_.Array(others.size());
     for (const ClusterNodeView* node : others) {
       const std::string_view flags = node->failed ? "s_down,sentinel,disconnected" : "sentinel";
-      WriteSentinelFields(reply_, FieldsOf(*node, node->name, flags));
+      WriteSentinelFields(reply_,
+                          FieldsOf(*node, SentinelPortFor(*node, client_), node->name, flags));
     }
   }
 
@@ -77,17 +79,17 @@ class SentinelCall {
   std::vector<const ClusterNodeView*> Others() const {
     std::vector<const ClusterNodeView*> others;
     for (const ClusterNodeView& node : map_.nodes) {
-      const bool has_port = StandalonePort(node, client_.encrypted) != 0;
+      const bool has_port = SentinelPortFor(node, client_) != 0;
       if (has_port && !node.myself && node.status != "dead") others.push_back(&node);
     }
     return others;
   }
 
-  SentinelFields FieldsOf(const ClusterNodeView& node, std::string_view name,
+  SentinelFields FieldsOf(const ClusterNodeView& node, uint16_t port, std::string_view name,
                           std::string_view flags) const {
     return {{"name", std::string(name)},
             {"ip", std::string(MasterHost(map_, node, client_))},
-            {"port", std::to_string(StandalonePort(node, client_.encrypted))},
+            {"port", std::to_string(port)},
             {"runid", node.name},
             {"flags", std::string(flags)}};
   }
@@ -105,10 +107,13 @@ void DenySentinel(CommandContext& context) {
 }
 
 void Sentinel(CommandContext& context, ArgCursor args) {
-  if (context.services.cluster == nullptr || !context.session.standalone ||
+  Session& session = context.session;
+  if (context.services.cluster == nullptr || !(session.standalone || session.on_sentinel_port) ||
       context.services.cluster->cluster_map().master_names.empty()) {
     return DenySentinel(context);
   }
+  // StackExchange.Redis probes every server with SENTINEL MASTERS, and then believes INFO.
+  if (session.taken_for == TakenFor::kUnknown) session.taken_for = TakenFor::kSentinel;
   SentinelCall call(&context);
   if (args.remaining() == 1 && args.Take("MASTERS")) return call.Masters();
   if (args.remaining() == 2) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// SENTINEL on standalone-port: clients that know Sentinel find a node without a load balancer.
+// SENTINEL on sentinel-port and standalone-port: clients that know Sentinel find a node without a load balancer.
 
 namespace torc {
 

@@ -102,7 +102,8 @@ void Hello(CommandContext& context, ArgCursor args) {
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(session.id.value()));
   reply.Bulk("mode");
-  reply.Bulk(context.services.cluster == nullptr || session.standalone ? "standalone" : "cluster");
+  const bool sees_cluster = context.services.cluster != nullptr && !session.standalone;
+  reply.Bulk(session.on_sentinel_port ? "sentinel" : sees_cluster ? "cluster" : "standalone");
   reply.Bulk("role");
   reply.Bulk(follows ? "replica" : "master");
   reply.Bulk("modules");

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/replication.h"
 #include "resp/errors.h"
@@ -122,6 +123,14 @@ constexpr CommandSpec kFailover = {
 // --- ROLE
 
 void Role(CommandContext& context, ArgCursor /*args*/) {
+  if (context.session.on_sentinel_port) {
+    const std::vector<std::string>& names = context.services.cluster->cluster_map().master_names;
+    context.reply.Array(2);
+    context.reply.Bulk("sentinel");
+    context.reply.Array(names.size());
+    for (const std::string& name : names) context.reply.Bulk(name);
+    return;
+  }
   const ReplicationControl* const replication = context.services.process->replication;
   if (replication != nullptr) return replication->WriteRole(context.reply);
   context.reply.Array(3);

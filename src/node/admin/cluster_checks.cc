@@ -68,14 +68,20 @@ Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports
   if (options.standalone_tls_port != 0 && ports.tls_port == 0) {
     return Status::InvalidArgument("standalone-tls-port needs a tls-port as well");
   }
-  const std::array<int64_t, 8> all = {port,
-                                      ports.port,
-                                      ports.tls_port,
-                                      ports.http_port,
-                                      options.replica_port,
-                                      options.replica_tls_port,
-                                      options.standalone_port,
-                                      options.standalone_tls_port};
+  const std::array<int64_t, 10> all = {port,
+                                       ports.port,
+                                       ports.tls_port,
+                                       ports.http_port,
+                                       options.replica_port,
+                                       options.replica_tls_port,
+                                       options.standalone_port,
+                                       options.standalone_tls_port,
+                                       options.sentinel_port,
+                                       options.sentinel_tls_port};
+  for (const int64_t own : {options.sentinel_port, options.sentinel_tls_port}) {
+    if (own == 0 || std::ranges::count(all, own) == 1) continue;
+    return Status::InvalidArgument("sentinel-port and sentinel-tls-port need ports of their own");
+  }
   for (const int64_t own : {options.standalone_port, options.standalone_tls_port}) {
     if (own == 0 || std::ranges::count(all, own) == 1) continue;
     return Status::InvalidArgument(

@@ -342,6 +342,8 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   config.Integer(immutable("cluster-replica-tls-port"), &options->replica_tls_port);
   DeclareRelativePort(config, "standalone-port", &options->given_standalone_port);
   DeclareRelativePort(config, "standalone-tls-port", &options->given_standalone_tls_port);
+  DeclareRelativePort(config, "sentinel-port", &options->given_sentinel_port);
+  DeclareRelativePort(config, "sentinel-tls-port", &options->given_sentinel_tls_port);
   config.Enum(immutable("cluster-durability"), kDurabilities, &options->durability);
   config.Text({.name = "cluster-secret", .immutable = true, .sensitive = true}, &options->secret);
   config.Text(immutable("cluster-announce-ip"), &options->announce_host, {}, CheckAnnouncedHost);

@@ -99,6 +99,11 @@ struct ClusterOptions {
   // The standalone ports as configured, which may be relative to port and tls-port.
   GivenPort given_standalone_port{};
   GivenPort given_standalone_tls_port{};
+  // Additional ports, on which the node is only a Sentinel; 0: none. And the same as configured.
+  uint16_t sentinel_port = 0;
+  uint16_t sentinel_tls_port = 0;
+  GivenPort given_sentinel_port{};
+  GivenPort given_sentinel_tls_port{};
   DurabilitySetting durability = DurabilitySetting::kOs;
   std::string secret{};
   std::string announce_host{};  // cluster-announce-ip

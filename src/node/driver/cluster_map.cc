@@ -140,6 +140,8 @@ ClusterMap BuildClusterMap(const Node& node) {
          .id = view.id.value(),
          .standalone_port = node_metadata.standalone_port,
          .standalone_tls_port = node_metadata.standalone_tls_port,
+         .sentinel_port = node_metadata.sentinel_port,
+         .sentinel_tls_port = node_metadata.sentinel_tls_port,
          .lacks_transactions = node_metadata.lacks_transactions,
          .role = kNodeRoles[static_cast<size_t>(node.view().roles().Of(view.id))].name,
          .distance_us = node.gossip().members().DistanceUs(view.id)});

@@ -157,6 +157,8 @@ void Consensus::DescribeSelf(GossipNow now) {
     node_metadata.replica_tls_port = context_.options->replica_tls_port;
   node_metadata.standalone_port = context_.options->standalone_port;
   node_metadata.standalone_tls_port = context_.options->standalone_tls_port;
+  node_metadata.sentinel_port = context_.options->sentinel_port;
+  node_metadata.sentinel_tls_port = context_.options->sentinel_tls_port;
   const size_t limit = context_.settings.memory_limit_bytes;
   const size_t memory_bytes = limit != 0 ? limit : context_.settings.machine_memory_bytes;
   node_metadata.memory_mb = static_cast<uint32_t>(std::min<size_t>(memory_bytes >> 20, UINT32_MAX));

@@ -139,7 +139,8 @@ void PlanInfo(Stage& stage) {
   }
   ReplaceSection(&info, kKeyspace, KeyspaceLines(nodes, stage.partition_count()));
   ReplaceField(&info, "blocked_clients", std::to_string(blocked_clients));
-  ReplaceField(&info, "redis_mode", "standalone");
+  const bool is_sentinel = stage.client().taken_for == TakenFor::kSentinel;
+  ReplaceField(&info, "redis_mode", is_sentinel ? "sentinel" : "standalone");
   ReplaceField(&info, "cluster_enabled", "0");
   ReplaceField(&info, "tcp_port", std::to_string(stage.state().parts.standalone_port));
   stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", info); });
