@@ -272,13 +272,6 @@ void Dispatcher::OnNewKey(DbIndex db, std::string_view key) {
   feed.EndUnit();
 }
 
-[[gnu::noinline]] void Dispatcher::DropLargeReply(Session& session, size_t reply_from) {
-  Buffer& out = session.replies.bytes();
-  out.Truncate(std::min(reply_from, out.size()));
-  ReplyWriter(&out, session.protocol).Error(errors::kReplyTooLarge);
-  if (session.reply_mode == ReplyMode::kOn) NoteReplyTooLarge(session);
-}
-
 [[gnu::noinline]] void Dispatcher::CountReplyError(Session& session, size_t reply_from,
                                                    const Command* command) {
   const Buffer& out = session.replies.bytes();

@@ -160,9 +160,6 @@ class Dispatcher final : public NewKeyListener {
   void AccountWaited(const CommandContext& context, int64_t duration_ns);
   void FeedMonitors(const CommandContext& context);
   void CountReplyError(Session& session, size_t reply_from, const Command* command);
-  // Calls the command's handler, within the session's ReplyLimit.
-  static void CallHandler(CommandContext& context, size_t first_arg, size_t reply_from);
-  static void DropLargeReply(Session& session, size_t reply_from);
   // What is left to do once the reply is there. Nothing, nearly always. `mode`: the session's reply
   // mode when the command began. Returns kDone.
   [[gnu::always_inline]] Outcome Finish(Session& session, size_t reply_from, const Command* command,

@@ -14,8 +14,27 @@
 #include "command/stats/monitors.h"
 #include "command/tier/readiness.h"
 #include "command/tracking.h"
+#include "resp/errors.h"
 
 namespace torc {
+
+[[gnu::cold, gnu::noinline]] inline void DropLargeReply(Session& session, size_t reply_from) {
+  Buffer& out = session.replies.bytes();
+  out.Truncate(std::min(reply_from, out.size()));
+  ReplyWriter(&out, session.protocol).Error(errors::kReplyTooLarge);
+  if (session.reply_mode == ReplyMode::kOn) NoteReplyTooLarge(session);
+}
+
+// Calls the handler within its session's ReplyLimit. `reply_from` is where its reply begins.
+[[gnu::always_inline]] inline void CallHandler(CommandContext& context, size_t first_arg,
+                                               size_t reply_from) {
+  const size_t bytes_max = context.session.reply_limit.bytes_max;
+  if (bytes_max != 0) [[unlikely]]
+    context.reply.Limit(reply_from + bytes_max);
+  context.command.handler(context, ArgCursor(context.argv, first_arg));
+  if (bytes_max != 0 && context.reply.is_over_limit()) [[unlikely]]
+    DropLargeReply(context.session, reply_from);
+}
 
 inline int64_t RequestBytes(Argv argv) {
   size_t bytes = argv[0].size();
@@ -46,16 +65,6 @@ inline int64_t RequestBytes(Argv argv) {
                           stats.hot_keys != nullptr || stats.slots != nullptr;
   if (is_notable) [[unlikely]]
     NoteNotable(context, duration_ns, reply_bytes);
-}
-
-[[gnu::always_inline]] inline void Dispatcher::CallHandler(CommandContext& context,
-                                                           size_t first_arg, size_t reply_from) {
-  const size_t bytes_max = context.session.reply_limit.bytes_max;
-  if (bytes_max != 0) [[unlikely]]
-    context.reply.Limit(reply_from + bytes_max);
-  context.command.handler(context, ArgCursor(context.argv, first_arg));
-  if (bytes_max != 0 && context.reply.is_over_limit()) [[unlikely]]
-    DropLargeReply(context.session, reply_from);
 }
 
 template <bool kCalm>
