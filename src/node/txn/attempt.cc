@@ -245,6 +245,8 @@ void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
     for (const KeptEffect& effect : part.effects) bytes_ += BytesOfWords(effect.args);
     prepared_.push_back(std::move(part));
   }
+  if (message->verdict == Verdict::kTooLarge && !message->answers.empty())
+    return Fail(State::kUnreadable);
   if (message->verdict == Verdict::kTooLarge || bytes_ > kTxnBytesMax)
     return Fail(State::kTooLarge);
   if (message->verdict != Verdict::kOk || message->answers.size() != party->answers.size()) {

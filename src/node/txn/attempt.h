@@ -40,6 +40,7 @@ class Attempt {
     kNoLeader,  // or the locks were lost with the leader
     kSilent,
     kTooLarge,
+    kUnreadable,
     kNodeSilent,
   };
   // What ends the wait for a node's answer. Each includes those behind it.

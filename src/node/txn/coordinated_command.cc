@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "command/index_control.h"
+#include "command/tier/readiness.h"
 #include "node/txn/blocking_call.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
@@ -276,6 +277,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Failed(MonoUs now) {
   if (why == State::kSilent) silence_us_ *= 2;
   due_ = why == State::kNoLeader ? now + kTxnRetryUs : now;
   if (why == State::kTooLarge) GiveUp(kTxnTooLarge, true);
+  if (why == State::kUnreadable) GiveUp(kUnreadableKeyError, true);
   if (why == State::kNodeSilent) GiveUp(kNodeIsSilent, true);
   if (why == State::kNoLeader && now >= began_at_ + kTxnDownUs)
     GiveUp(errors::kSlotNotServed, false);

@@ -4,13 +4,29 @@
 
 #include "base/text.h"
 #include "command/tier/readiness.h"
+#include "command/tier/unread_keys.h"
 #include "node/driver_bug.h"
+#include "node/txn/call_keys.h"
 #include "node/txn/txn_times.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
+namespace {
+
+FetchPart FetchPartOfSteps(const CommandRegistry& commands, const std::vector<Step>& steps) {
+  const auto needs_only_heads = [&](const Step& step) {
+    const std::vector<std::string_view> argv = ViewsOf(step.args);
+    const Command* const command =
+        step.op == Step::Op::kCommand ? CommandOf(commands, argv) : nullptr;
+    return command != nullptr && FetchPartOf(*command, argv) == FetchPart::kHead;
+  };
+  return !steps.empty() && std::ranges::all_of(steps, needs_only_heads) ? FetchPart::kHead
+                                                                        : FetchPart::kValue;
+}
+
+}  // namespace
 
 Participant::Participant(TxnLink* link, Scratch* scratch)
     : link_(link), scratch_(scratch), store_(&link->state()), interests_(&link->state()) {}
@@ -121,12 +137,12 @@ bool Participant::AwaitsTier(const TxnMessage& request) {
   KeyspaceTier* const tier = keyspace.tier();
   if (tier == nullptr) return false;
   bool waits = false;
+  const FetchPart part = FetchPartOfSteps(*state().parts.commands, request.steps);
   ReadSample& sample = tier->reads().sample();
   const auto want = [&](DbIndex db, std::string_view text, LockMode mode) {
     const KeyRef key = keyspace.Ref(text);
-    waits |= tier->reads().Want(
-                 db, key, mode == LockMode::kShared ? FetchCause::kRead : FetchCause::kOther) ==
-             ColdReads::Need::kWait;
+    const FetchCause cause = mode == LockMode::kShared ? FetchCause::kRead : FetchCause::kOther;
+    waits |= tier->reads().Want(db, key, cause, part) == ColdReads::Need::kWait;
     if (mode == LockMode::kShared && sample.TakeCall()) tier->reads().Sample(db, key, &sample);
   };
   for (const DbIndex db : keyspace.NonEmptyDatabases()) {
@@ -202,6 +218,7 @@ void Participant::ExpireKeysOf(const TxnMessage& request) {
     if (keyspace.usage().ExpiryCount(db) == 0) continue;
     for (const auto& [key, mode] : request.locks.keys) {
       const KeyRef ref = keyspace.Ref(key);
+      if (UnreadFactsOf(keyspace, db, ref, now).has_value()) continue;
       const Keyspace::Found found = keyspace.Peek(db, ref);
       if (ref.partition != request.partition || !found || !found.entry->ExpiredAt(now)) continue;
       keyspace.Find(db, ref, now);
@@ -222,6 +239,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   const bool is_full = std::ranges::any_of(request.steps, &Step::checks_memory) && IsFull();
   TxnMessage answer = AnswerTo(request, TxnMessage::Verdict::kOk);
   size_t answer_bytes = 0;
+  bool is_unreadable = false;
   if (!request.steps.empty()) {
     Trial trial({&state(), scratch_, request.partition, hold.now, &held, &hold.effects});
     for (const Step& step : request.steps) {
@@ -235,10 +253,13 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
       const bool is_dropped =
           last.starts_with('-') && last.substr(1).starts_with(errors::kReplyTooLarge);
       answer_bytes += is_dropped ? kTxnBytesMax + 1 : last.size();
-      if (answer_bytes > kTxnBytesMax) break;
+      is_unreadable = trial.has_failed();
+      if (answer_bytes > kTxnBytesMax || is_unreadable) break;
     }
   }
-  if (answer_bytes > kTxnBytesMax) answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
+  if (answer_bytes > kTxnBytesMax || is_unreadable)
+    answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
+  if (is_unreadable) answer.answers = {std::string(kUnreadableKeyError)};
   answer.has_effects = !hold.effects.empty();
   EndRun(request, std::move(answer));
 }

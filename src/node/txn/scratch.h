@@ -51,6 +51,11 @@ class Scratch final : private EffectSink {
   bool Admit(DbIndex db, std::string_view key) { return keys_.emplace(db, key).second; }
   const std::set<Key>& keys() const { return keys_; }
   void Remove(const Key& key);
+  // Removes it, and takes its admission back.
+  void Dismiss(const Key& key) {
+    Remove(key);
+    keys_.erase(key);
+  }
   // All keys must be in this partition.
   void Swap(DbIndex a, DbIndex b, PartitionId partition);
 

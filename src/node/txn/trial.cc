@@ -6,9 +6,11 @@
 #include "base/glob.h"
 #include "base/text.h"
 #include "command/cluster/available_keys.h"
+#include "command/tier/unread_keys.h"
 #include "node/txn/search_plans.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
+#include "store/tier/keyspace_tier.h"
 #include "store/undo_copies.h"
 
 namespace torc::cluster {
@@ -40,10 +42,13 @@ Trial::Trial(Parts parts) : parts_(parts), served_(&parts.state->parts.shard->ke
       ApplyToAll(effect);
       continue;
     }
+    const std::vector<std::string_view> argv = ViewsOf(effect.args);
     for (const CallKey& key : KeysOfEffect(*parts_.state->parts.commands, effect)) {
-      Load(key.db, key.text);
+      Load(key.db, key.text, CommandOf(*parts_.state->parts.commands, argv)->value_need(argv));
     }
-    parts_.scratch->Replay(effect.db, ViewsOf(effect.args));
+    if (has_failed()) return;
+    parts_.scratch->Replay(effect.db, argv);
+    RemoveStandIns();
   }
 }
 
@@ -52,8 +57,8 @@ Trial::~Trial() {
   Keyspace& tried = parts_.scratch->keyspace();
   for (const auto& [db, key] : parts_.scratch->keys()) {
     const Keyspace::Found copy = tried.Peek(db, served_->Ref(key));
-    Entry* const original = OriginalOf(db, key);
-    if (copy && original != nullptr) original->set_clock(copy.entry->clock());
+    Entry* const original = copy ? OriginalOf(db, key) : nullptr;
+    if (original != nullptr) original->set_clock(copy.entry->clock());
   }
   served_->stats().hits += std::exchange(tried.stats().hits, 0);
   served_->stats().misses += std::exchange(tried.stats().misses, 0);
@@ -71,11 +76,42 @@ Entry* Trial::OriginalOf(DbIndex db, std::string_view key) const {
   return source.has_value() ? served_->Peek(*source, served_->Ref(key)).entry : nullptr;
 }
 
-void Trial::Load(DbIndex db, std::string_view key) {
-  const Entry* const original = parts_.scratch->Admit(db, key) ? OriginalOf(db, key) : nullptr;
+void Trial::Load(DbIndex db, std::string_view key, ValueNeed need) {
+  const std::optional<DbIndex> source = SourceOf(db);
+  if (!parts_.scratch->Admit(db, key) || !source.has_value()) return;
+  const KeyRef ref = served_->Ref(key);
+  if (KeyspaceTier* const tier = served_->tier();
+      tier != nullptr && tier->MayBeCold(*source, ref)) {
+    const bool needs_value = need == ValueNeed::kValue || need == ValueNeed::kOverwrite;
+    const auto facts =
+        needs_value ? std::nullopt : UnreadFactsOf(*served_, *source, ref, parts_.now);
+    if (facts.has_value()) return StandIn(db, key, facts->expiry_ms);
+    if (const auto loaded = tier->Load(*source, ref); !loaded.ok()) {
+      if (need == ValueNeed::kRemoval) return StandIn(db, key, Entry::kNoExpiry);
+      if (need != ValueNeed::kOverwrite) failure_ = loaded.status();
+      return;
+    }
+  }
+  const Entry* const original = served_->Peek(*source, ref).entry;
   if (original == nullptr) return;
-  parts_.scratch->keyspace().Adopt(db, served_->Ref(key),
+  parts_.scratch->keyspace().Adopt(db, ref,
                                    SharingCopy(*served_, *original, original->expiry_ms()));
+}
+
+void Trial::StandIn(DbIndex db, std::string_view key, int64_t expiry_ms) {
+  const std::string deadline = std::to_string(expiry_ms);
+  std::vector<std::string_view> argv = {"SET", key, ""};
+  if (expiry_ms != Entry::kNoExpiry) argv.insert(argv.end(), {"PXAT", deadline});
+  parts_.scratch->Replay(db, argv);
+  stand_ins_.emplace_back(db, key);
+}
+
+// One that the command has removed stays admitted: the key is gone for the transaction.
+void Trial::RemoveStandIns() {
+  for (const Scratch::Key& key : std::exchange(stand_ins_, {})) {
+    if (parts_.scratch->keyspace().Peek(key.first, served_->Ref(key.second)))
+      parts_.scratch->Dismiss(key);
+  }
 }
 
 void Trial::ApplyToAll(const KeptEffect& effect) {
@@ -149,8 +185,10 @@ std::string Trial::RunCommand(const Step& step) {
     return served_->Ref(key.text).partition == parts_.partition;
   };
   if (keys.empty() || !std::ranges::all_of(keys, is_here)) return std::string(kMalformedStep);
-  for (const CallKey& key : keys) Load(key.db, key.text);
+  for (const CallKey& key : keys) Load(key.db, key.text, command->value_need(argv));
+  if (has_failed()) return {};
   Scratch::Result result = parts_.scratch->Run(*command, step);
+  RemoveStandIns();
   Keep(step, &result);
   return std::move(result.reply);
 }
@@ -179,7 +217,9 @@ size_t Trial::Count(DbIndex db) {
   const std::optional<DbIndex> source = SourceOf(db);
   if (!source.has_value()) return tried;
   const auto replaced = std::ranges::count_if(parts_.scratch->keys(), [&](const Scratch::Key& key) {
-    return key.first == db && OriginalOf(db, key.second) != nullptr;
+    return key.first == db &&
+           (UnreadFactsOf(*served_, *source, served_->Ref(key.second), parts_.now).has_value() ||
+            OriginalOf(db, key.second) != nullptr);
   });
   return served_->partitions().KeyCount(*source, parts_.partition) - static_cast<size_t>(replaced) +
          tried +
@@ -213,7 +253,7 @@ KeyList Trial::List(const Step& step) {
                         if (tried.empty() || !tried.contains({step.db, std::string(entry.key())}))
                           take(entry);
                       },
-                      {.reads_values = false});
+                      {.reads_values = false, .failure = &failure_});
     if (list.next == 0 || list.seen >= count || stretches / kStretchesPerKey >= count) break;
   }
   if (list.next != 0) return list;

@@ -36,10 +36,16 @@ class Trial {
 
   // A step of kCommand, kCount, kList or kFlush. Returns its answer.
   std::string Run(const Step& step);
+  // The disk tier has failed to read a key, so the answers are of no use.
+  bool has_failed() const { return !failure_.ok(); }
 
  private:
   // Copies the key into the scratch shard, unless it has been or is flushed.
-  void Load(DbIndex db, std::string_view key);
+  void Load(DbIndex db, std::string_view key, ValueNeed need = ValueNeed::kValue);
+  // Puts an empty string there in place of a key whose value stays on disk.
+  void StandIn(DbIndex db, std::string_view key, int64_t expiry_ms);
+  // After the command for which they were made.
+  void RemoveStandIns();
   // The database of the partition whose keys the transaction sees in `db`; nothing: it was flushed.
   std::optional<DbIndex> SourceOf(DbIndex db) const;
   Entry* OriginalOf(DbIndex db, std::string_view key) const;
@@ -53,6 +59,8 @@ class Trial {
 
   Parts parts_;
   Keyspace* served_;
+  std::vector<Scratch::Key> stand_ins_;
+  Status failure_;
   bool is_all_flushed_ = false;
   std::map<DbIndex, std::optional<DbIndex>> sources_;  // where it is not the same
 };

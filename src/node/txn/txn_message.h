@@ -168,7 +168,7 @@ struct TxnMessage {
     kConflict,   // another transaction has the locks, and the request may not wait
     kNotLeader,  // after kDecide the outcome is open
     kLost,       // the locks are gone: the attempt can never commit
-    kTooLarge,
+    kTooLarge,   // or, with an answer: the disk tier cannot read a key
   };
   // What a participant does when the steps of a kRun have run.
   enum class Then : uint8_t {
