@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/health/node_report.h"
+#include "command/index_control.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -36,7 +37,10 @@ void StoreWatch::LookAtProcess(const KeyspaceTier* tier) {
   SharedNodeState& shared = *state_->parts.shared_state;
   // The checkpoint has links to the tier's files.
   if (store.is_damaged && !std::exchange(has_damaged_files_, true)) shared.is_base_stale = true;
-  shared.store_troubles = store.is_failing ? kTierTakesNoKeys : 0;
+  const IndexControl* const indexes = state_->parts.shard->services().process->indexes;
+  const bool is_stalled = indexes != nullptr && !indexes->StalledBuild().empty();
+  shared.store_troubles = static_cast<uint8_t>((store.is_failing ? kTierTakesNoKeys : 0) |
+                                               (is_stalled ? kIndexBuildStalls : 0));
 }
 
 }  // namespace torc::cluster

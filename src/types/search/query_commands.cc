@@ -134,8 +134,8 @@ StatusOr<QueryJob*> WorkOnQuery(const SearchClient& client,
     job = *begun;
   }
   if (job->state() == QueryJob::State::kRunning) job->RunSlice(slice_us);
-  if (job->state() == QueryJob::State::kTimedOut)
-    return Status::Unavailable(std::string(kQueryTimedOut));
+  if (job->state() == QueryJob::State::kFailed)
+    return Status::Unavailable(std::string(job->error()));
   return job->state() == QueryJob::State::kDone ? job : nullptr;
 }
 

@@ -119,8 +119,8 @@ AnswerPiece NextPieceOf(QueryJobs& jobs, const QueryJobs::Key& key, int64_t slic
              job.mask(), job.run, job.piece_count++, std::string(job.output().view())};
     job.output().Clear();
   }
-  if (state == State::kTimedOut)
-    piece.bytes = EncodeSearchAnswer({.error = std::string(kQueryTimedOut)});
+  if (state == State::kFailed)
+    piece.bytes = EncodeSearchAnswer({.error = std::string(job.error())});
   if (state > State::kHasPiece) jobs.Remove(key);
   return piece;
 }

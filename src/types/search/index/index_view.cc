@@ -54,7 +54,9 @@ const Entry* IndexView::EntryOf(DocumentId id) const {
   if (is_lost_) return nullptr;
   if (const auto changed = changed_.find(id); changed != changed_.end()) return changed->second;
   const Document& document = index_->documents()[id];
-  return shard_->EntryOf(index_->spec().db, document.partition, document.key);
+  const Entry* const entry = shard_->EntryOf(index_->spec().db, document.partition, document.key);
+  if (entry == nullptr && keyspace().tier() != nullptr && on_unreadable_) on_unreadable_();
+  return entry;
 }
 
 bool IndexView::Resume() {

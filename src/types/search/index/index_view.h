@@ -8,8 +8,10 @@
 #include <absl/container/btree_map.h>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/pace.h"
@@ -48,8 +50,10 @@ class IndexView {
   // Whether the index has just the documents of the view.
   bool HasAll();
   const Totals& totals();
-  // Of a document that it has; valid until the next pause. Null only if the view is lost.
+  // Of a document that it has; valid until the next pause. Null if the view is lost, or if the disk
+  // tier cannot read the key: then `on_unreadable` has been called.
   const Entry* EntryOf(DocumentId id) const;
+  void set_on_unreadable(std::function<void()> call) { on_unreadable_ = std::move(call); }
   // For fetching that into the cache. Not of a lost view.
   EntryTable::Sought Seek(const Document& document) const {
     return shard_->Seek(index_->spec().db, document.partition, document.key);
@@ -75,6 +79,7 @@ class IndexView {
   const PartitionMask* mask_;
   UnixMs now_;
   uint64_t serial_;
+  std::function<void()> on_unreadable_;
   bool is_lost_ = false;
   std::optional<Totals> totals_;
   absl::btree_map<DocumentId, Entry*> changed_;                     // owned; null: it came later

@@ -214,7 +214,9 @@ void SelectionRun::Load(const std::function<bool(RankedHit)>& take) {
   for (size_t ahead = 0; !kept_.empty() && !pace_->is_stopped(); kept_.pop_front(), --ahead) {
     if (ahead == 0) ahead = PrefetchKept();
     const Candidate& candidate = kept_.front();
-    const Entry& entry = *EntryOf(candidate);
+    const Entry* const found = EntryOf(candidate);
+    if (found == nullptr) break;
+    const Entry& entry = *found;
     Hit hit{
         .key = candidate.document->key, .score = candidate.score, .distance = candidate.nearness};
     if (sort_column_) hit.sort_value = TextOf(candidate, *sort_column_, entry, Matches::kFirst);

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "store/tier/cold_store.h"
 #include "types/search/index/index_view.h"
 
 namespace torc {
@@ -77,8 +78,12 @@ void ShardIndex::ScanSome(PartitionId partition, const Keyspace& holder, UnixMs 
   const auto update = [&](const Entry& entry) {
     if (spec_->Covers(entry)) Update(partition, entry, now, Cause::kScan);
   };
-  part.scan_position =
-      holder.partitions().ScanPartition(spec_->db, partition, part.scan_position, update);
+  // Damaged keys stay out of the index, as they stay out of reach.
+  Status failure;
+  const uint64_t next = holder.partitions().ScanPartition(spec_->db, partition, part.scan_position,
+                                                          update, {.failure = &failure});
+  if (IsPassingFailure(failure)) return;
+  part.scan_position = next;
   part.is_scanned = part.scan_position == 0;
   unscanned_count_ -= part.is_scanned ? 1 : 0;
   build_.NoteStep();

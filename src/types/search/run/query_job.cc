@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ids.h"
+#include "command/tier/readiness.h"
 
 namespace torc {
 
@@ -16,7 +17,11 @@ QueryJob::QueryJob(Clock* clock, std::shared_ptr<const IndexSpec> spec, Argv arg
       mask_(std::move(mask)),
       began_ns_(clock->MonoNs()),
       last_run_ns_(began_ns_) {
-  for (ShardIndexes* shard : shards) views_.emplace_back(shard, *spec_, &mask_, now);
+  for (ShardIndexes* shard : shards) {
+    views_.emplace_back(shard, *spec_, &mask_, now).set_on_unreadable([this] {
+      StopAs(State::kFailed, kUnreadableKeyError);
+    });
+  }
 }
 
 void QueryJob::Begin(std::unique_ptr<Fiber> fiber, Body body) {
@@ -49,14 +54,15 @@ QueryJob::State QueryJob::RunSlice(int64_t slice_us) {
 
 int64_t QueryJob::Rest() {
   const int64_t now_ns = clock_->MonoNs();
-  if (now_ns >= deadline_ns_) StopAs(State::kTimedOut);
+  if (now_ns >= deadline_ns_) StopAs(State::kFailed, kQueryTimedOut);
   if (now_ns >= slice_end_ns_) fiber_->Pause();
   return slice_units_;
 }
 
-void QueryJob::StopAs(State state) {
+void QueryJob::StopAs(State state, std::string_view error) {
   if (std::exchange(is_stopped_, true)) return;
   state_ = state;
+  error_ = error;
   for (IndexView& view : views_) view.Lose();
 }
 

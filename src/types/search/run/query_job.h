@@ -31,8 +31,8 @@ class QueryJob final : public Pace {
     kHasPiece,  // output() is to be taken and emptied, and more follows
     kDone,
     // --- It is stopped, and has yet to be wound up
-    kTimedOut,
-    kLost,  // a view is
+    kFailed,  // error() says why
+    kLost,    // a view is
   };
   using Body = std::function<void(QueryJob& job)>;
 
@@ -50,6 +50,7 @@ class QueryJob final : public Pace {
   // Slices then only wind it up.
   void Stop() { StopAs(State::kLost); }
   State state() const { return state_; }
+  std::string_view error() const { return error_; }
   bool has_returned() const { return has_returned_; }
   std::unique_ptr<Fiber> TakeFiber() { return std::move(fiber_); }
   int64_t last_run_ns() const { return last_run_ns_; }
@@ -80,7 +81,7 @@ class QueryJob final : public Pace {
 
  private:
   int64_t Rest() override;
-  void StopAs(State state);
+  void StopAs(State state, std::string_view error = {});
 
   Clock* clock_;
   std::shared_ptr<const IndexSpec> spec_;
@@ -92,6 +93,7 @@ class QueryJob final : public Pace {
   Body body_;
   Buffer output_;
   State state_ = State::kRunning;
+  std::string_view error_;
   bool reads_views_ = true;
   bool has_paused_ = false;
   bool has_returned_ = false;
