@@ -392,7 +392,11 @@ bool PrimaryLink::Apply() {
     std::optional<size_t> last_multi;
     for (size_t i = 0; i < batch_.commands.size(); ++i) {
       const bool was_in_transaction = session_.transaction != nullptr;
-      Run(batch_.Args(batch_.commands[i]), prepared_[i]);
+      if (!Run(batch_.Args(batch_.commands[i]), prepared_[i])) {
+        place_is_known_ = false;
+        Lose("it has changed a key that cannot be read from the disk tier here. Taking a new copy");
+        return false;
+      }
       if (!was_in_transaction && session_.transaction != nullptr) last_multi = i;
     }
     // The offset stops before a transaction that has not ended.
@@ -421,10 +425,10 @@ bool PrimaryLink::Apply() {
   return !input_.empty() && parser_.idle() && !awaits_tier_;
 }
 
-void PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
+bool PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
   if (EqualsIgnoreCase(argv[0], "REPLCONF")) {
     must_acknowledge_ |= argv.size() > 1 && EqualsIgnoreCase(argv[1], "GETACK");
-    return;
+    return true;
   }
   CommandStats& stats = *parts_.shard->services().stats;
   ++stats.total_calls;
@@ -433,6 +437,10 @@ void PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
   const size_t from = replies.size();
   parts_.shard->Replay(session_, argv, prepared);
   const std::string_view reply = replies.view().substr(from);
+  // In a transaction it is one of the replies.
+  if (const size_t at = reply.find(kUnreadableKeyError);
+      at != std::string_view::npos && at > 0 && reply[at - 1] == '-')
+    return false;
   if (reply.starts_with('-')) {
     Log(LogLevel::kWarning,
         "The primary's command %s%s%s could not be done here: %s. The data may differ: restart "
@@ -442,6 +450,7 @@ void PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
         std::string(reply.substr(1, reply.find('\r') - 1)).c_str());
   }
   session_.replies.Consume(replies.size());
+  return true;
 }
 
 // What the log held when the stream was somewhere is on disk some time later.

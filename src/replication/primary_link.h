@@ -130,7 +130,8 @@ class PrimaryLink final : public StreamHandler {
   void OnLoaded(const Status& status, const RdbLoadStats& stats);
   bool Apply();
   bool AwaitsTier();
-  void Run(Argv argv, const PreparedCommand& prepared);
+  // False if the command needs a key that cannot be read.
+  bool Run(Argv argv, const PreparedCommand& prepared);
   void Acknowledge();
   void NoteDurable();
   void SendCommand(std::span<const std::string_view> args);
