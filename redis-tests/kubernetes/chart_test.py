@@ -73,6 +73,7 @@ REFUSALS = {
     "config.logfile=/var/log/torc/torc.log": "config.logfile is /var/log/torc/torc.log, but a pod can write only",
     "config.memcached-port=8080": "config.memcached-port is 8080, which is taken",
     "config.memcached-port=70000": "config.memcached-port is 70000, which is no port",
+    "config.sentinel-port=6380": "config.sentinel-port is 6380, which is taken",
     f"{TLS},config.memcached-port=11211,config.memcached-tls-port=11211": "config.memcached-tls-port is 11211, which is taken",
     "config.memcached-tls-port=11212": "config.memcached-tls-port is set, but tls.enabled is false",
     "assignedUser=true,podSecurityContext.fsGroup=5": "podSecurityContext.fsGroup is set, but assignedUser is true",

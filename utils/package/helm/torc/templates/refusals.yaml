@@ -134,7 +134,7 @@
 {{- end }}
 
 {{- $taken := ternary (list 6379 6380 8080 16379) (list 6379 8080) $s.clustered }}
-{{- range $directive := list "memcached-port" "memcached-tls-port" "cluster-replica-port" "cluster-replica-tls-port" }}
+{{- range $directive := list "memcached-port" "memcached-tls-port" "cluster-replica-port" "cluster-replica-tls-port" "sentinel-port" "sentinel-tls-port" }}
   {{- $port := include "torc.configured" (list $ $directive) | default "0" }}
   {{- if or (not (regexMatch "^[0-9]+$" $port)) (gt (atoi $port) 65535) }}
     {{- $causes = append $causes (printf "config.%s is %s, which is no port" $directive $port) }}
