@@ -233,10 +233,10 @@ class Definitions(StandaloneTest):
         links = self.all + [Client(node.port, 30) for node in self.cluster.nodes]
         for link in links[3:]:
             self.addCleanup(link.close)
-        self.at_once(links, lambda n: ("FT.ALIASADD", f"a{n}", "i"))
-        self.at_once(links, lambda n: ("FT.SYNUPDATE", "i", "group", f"s{n}"))
-        self.at_once(links, lambda n: ("FT.DICTADD", "words", f"w{n}"))
-        self.at_once(links, lambda n: ("ACL", "SETUSER", "shared", f"~k{n}"))
+        self.assertEqual(self.at_once(links, lambda n: ("FT.ALIASADD", f"a{n}", "i")), ["OK"] * 6)
+        self.assertEqual(self.at_once(links, lambda n: ("FT.SYNUPDATE", "i", "group", f"s{n}")), ["OK"] * 6)
+        self.assertEqual(self.at_once(links, lambda n: ("FT.DICTADD", "words", f"w{n}")), [1] * 6)
+        self.assertEqual(self.at_once(links, lambda n: ("ACL", "SETUSER", "shared", f"~k{n}")), ["OK"] * 6)
         for link in self.all:
             self.until(lambda link=link: str(link.call("ACL", "GETUSER", "shared")).count("~k") == 6)
             kept = [link.call(*words) for words in (("FT.ALIASLIST", "i"), ("FT.SYNDUMP", "i"), ("FT.DICTDUMP", "words"))]

@@ -74,16 +74,15 @@ MetadataLock::Output MetadataLock::Look(const Seen& seen) {
   return output;
 }
 
-// While others wait, the shards get the lock once.
+// While others wait, only one shard gets the lock.
 bool MetadataLock::LookAsFirst(const Seen& seen, bool others_wait, Output* output) {
   if (stay_.is_leaving) return true;
-  if (!asking_.empty() && !(stay_.has_granted && others_wait)) {
-    output->granted.assign(asking_.begin(), asking_.end());
-    holding_.insert(asking_.begin(), asking_.end());
-    asking_.clear();
-    stay_.has_granted = true;
+  if (!is_granted_ && !asking_.empty() && !(stay_.has_granted && others_wait)) {
+    output->granted = asking_.front();
+    asking_.pop_front();
+    is_granted_ = stay_.has_granted = true;
   }
-  if (!holding_.empty() || seen.has_changes) {
+  if (is_granted_ || seen.has_changes) {
     stay_.idle_since.reset();
     return false;
   }

@@ -12,9 +12,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "base/ids.h"
@@ -39,12 +39,13 @@ class MetadataLock {
   };
   struct Output {
     std::optional<TopologyCommand> proposal{};
-    std::vector<size_t> granted{};  // shards
+    std::optional<size_t> granted{};  // to this shard
   };
 
-  // A shard asks once, and gives the lock back before it asks again.
-  void Ask(size_t shard) { asking_.insert(shard); }
-  void GiveBack(size_t shard) { holding_.erase(shard); }
+  // A shard asks once, and gives the lock back before it asks again. One has it at a time, since the
+  // changes of two would reach this thread in any order.
+  void Ask(size_t shard) { asking_.push_back(shard); }
+  void GiveBack() { is_granted_ = false; }
   // Names this node's present hold of the lock; 0 if it has none.
   uint64_t TicketIn(const TopologyState& topology, NodeId self) const;
   Output Look(const Seen& seen);
@@ -65,8 +66,8 @@ class MetadataLock {
   bool LookAsFirst(const Seen& seen, bool others_wait, Output* output);
   bool LookAtFirst(const Seen& seen, const Place& first);
 
-  std::set<size_t> asking_;
-  std::set<size_t> holding_;
+  std::deque<size_t> asking_;
+  bool is_granted_ = false;
   uint64_t ticket_ = 0;  // of this node's place, proposed or taken; 0: it has none
   uint64_t last_ticket_ = 0;
   // Of that place.

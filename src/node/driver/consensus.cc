@@ -195,7 +195,7 @@ void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
     metadata_.Change(message, shard);
   }
   if (message.kind == ToConsensus::Kind::kLockText) metadata_.lock().Ask(shard);
-  if (message.kind == ToConsensus::Kind::kUnlockText) metadata_.lock().GiveBack(shard);
+  if (message.kind == ToConsensus::Kind::kUnlockText) metadata_.lock().GiveBack();
 }
 
 // --- What the node wants

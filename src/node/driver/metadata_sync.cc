@@ -75,9 +75,9 @@ bool MetadataSync::LookAtLock(uint64_t ticket, MonoUs now) {
                   .is_alive = [&](NodeId other) { return node.view().IsAlive(other); },
                   .has_changes = records_.has_locked_changes(),
                   .now = now});
-  for (const size_t shard : output.granted) {
+  if (output.granted.has_value()) {
     context_->messages[0].push_back(
-        {.kind = ToShard::Kind::kTextLocked, .term = Term(shard), .number = ticket});
+        {.kind = ToShard::Kind::kTextLocked, .term = Term(*output.granted), .number = ticket});
   }
   if (output.proposal.has_value()) node.Request(*output.proposal, context_->Now());
   return output.proposal.has_value();

@@ -29,7 +29,7 @@ struct TwoLocks {
     for (int i = 0; i < 4; ++i) {
       const MetadataLock::Output output = Look(node);
       Commit(output);
-      is_granted |= !output.granted.empty();
+      is_granted |= output.granted.has_value();
     }
     return is_granted;
   }
@@ -51,7 +51,7 @@ TEST_CASE(
   for (const MetadataLock::Output& output : both) it.Commit(output);
   CHECK_FALSE(it.Run(2));
   CHECK(it.Run(1));
-  it.locks[0].GiveBack(0);
+  it.locks[0].GiveBack();
   it.locks[0].Ask(0);
   it.has_changes = true;
   CHECK_FALSE(it.Run(1));
@@ -59,16 +59,20 @@ TEST_CASE(
   it.has_changes = false;
   CHECK_FALSE(it.Run(1));
   CHECK(it.Run(2));
-  it.locks[1].GiveBack(0);
+  it.locks[1].GiveBack();
   it.Run(2);
   CHECK(it.Run(1));
 }
 
-TEST_CASE("a lock that nobody else wants is kept for a moment") {
+TEST_CASE("one shard has the lock at a time, and the node keeps it for a moment after the last") {
   TwoLocks it;
   it.locks[0].Ask(0);
+  it.locks[0].Ask(1);
   CHECK(it.Run(1));
-  it.locks[0].GiveBack(0);
+  CHECK_FALSE(it.Run(1));
+  it.locks[0].GiveBack();
+  CHECK(it.Run(1));
+  it.locks[0].GiveBack();
   it.Run(1);
   CHECK(it.TicketOf(1) != 0);
   it.now = it.now + MetadataLock::kLingerUs;
