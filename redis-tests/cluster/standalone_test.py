@@ -228,7 +228,8 @@ class Definitions(StandaloneTest):
         self.addCleanup(self.a.call, "FUNCTION", "FLUSH")
         self.addCleanup(self.a.call, "ACL", "DELUSER", "shared")
         self.assertEqual(self.at_once(self.all, lambda _: self.CREATE).count("OK"), 1)
-        loaded = self.at_once(self.all, lambda n: ("FUNCTION", "LOAD", f"#!lua name=l{n}\nredis.register_function('f', function() end)"))
+        code = "redis.register_function('f', function() end)"
+        loaded = self.at_once(self.all, lambda n: ("FUNCTION", "LOAD", f"#!lua name=l{n}\n{code}"))
         self.assertEqual([isinstance(reply, ReplyError) for reply in loaded].count(False), 1)
         links = self.all + [Client(node.port, 30) for node in self.cluster.nodes]
         for link in links[3:]:
@@ -250,7 +251,8 @@ class Definitions(StandaloneTest):
         self.assertEqual(self.a.call("STRLEN", "inside"), self.a.call("STRLEN", "outside"))
         self.a.call(*self.CREATE)
         self.transact(self.a, *[("HSET", key, "t", "x") for key in ("d:1", "d:2", "d:3", "other")], ("SET", "d:4", 1))
-        deleted = self.transact(self.b, *[("FT.DEL", "i", key) for key in ("d:1", "d:1", "d:4", "other")], ("FT.DEL", "no", "d:2"))
+        deleted = self.transact(self.b, *[("FT.DEL", "i", key) for key in ("d:1", "d:1", "d:4", "other")],
+                                ("FT.DEL", "no", "d:2"))
         self.assertEqual([deleted[:4], str(deleted[4])], [[1, 0, 0, 0], "Unknown Index name"])
         self.assertEqual(self.c.call("EVAL", "return redis.call('FT.DEL', 'i', 'd:2', 'DD')", 0), 1)
         self.assertEqual(self.a.call("FT.SEARCH", "i", "*", "NOCONTENT"), [1, b"d:3"])

@@ -63,7 +63,7 @@ def value_of(pairs, name):
 
 
 def status_of_build(link):
-    return value_of(value_of(link.call("FT.INFO", "i"), b"Index Errors"), b"background indexing status")
+    return value_of(value_of(link.call("FT.INFO", "i"), "Index Errors"), "background indexing status")
 
 
 def results(link):
@@ -191,7 +191,7 @@ class OneServer(Case):
         link.send(CREATE, ("FT.SEARCH", "i", "w1x1", "NOCONTENT", "TIMEOUT", 5), ("FT.INFO", "i"))
         self.assertEqual(link.read(), "OK")
         self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.read)
-        self.assertLess(value_of(link.read(), b"num_records"), 400_000)
+        self.assertLess(value_of(link.read(), "num_records"), 400_000)
 
     def test_a_small_index_is_built_while_others_take_memory_beyond_the_limit(self):
         port = self.server("--threads", "1", "--maxmemory-policy", "volatile-lru").port
@@ -199,7 +199,8 @@ class OneServer(Case):
         fill(link)
         link.call(*CREATE)
         link.call("SET", "pad", "x" * 20_000_000)
-        link.send(("MULTI",), ("CONFIG", "SET", "maxmemory", 10_000_000), ("FT.ALTER", "i", "SCHEMA", "ADD", "more", "TAG"), ("EXEC",))
+        link.send(("MULTI",), ("CONFIG", "SET", "maxmemory", 10_000_000),
+                  ("FT.ALTER", "i", "SCHEMA", "ADD", "more", "TAG"), ("EXEC",))
         self.assertEqual([link.read() for _ in range(4)][3], ["OK", "OK"])
         self.assertEqual(link.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [COUNT])
 
@@ -303,7 +304,7 @@ class InCluster(Case):
         link = self.link(self.nodes[0].standalone_port)
         link.call(*CREATE)
         link.call("HSET", "d:1", "text", " ".join(f"w{i}" for i in range(500_000)))
-        self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.call, "FT.SEARCH", "i", "w1", "NOCONTENT", "TIMEOUT", 5)
+        self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.call, "FT.SEARCH", "i", "w1", "TIMEOUT", 5)
 
     def test_a_cursor_is_read_at_any_node_by_its_own_user(self):
         links = [self.link(port) for node in self.nodes for port in (node.standalone_port, node.port)]
@@ -328,11 +329,10 @@ class InCluster(Case):
         link = self.link(node.standalone_port)
         link.call(*CREATE)
         fill(link, 10 * COUNT)
-        folder = os.path.join(node.folder, "clusterdir")
 
         def has_checkpoint():
             link.call("MSET", *[word for i in range(8) for word in (f"pad{i}", "x" * 500_000)])
-            return any(re.fullmatch(r"base\.0*[1-9]\d*", name) for name in os.listdir(folder))
+            return "the log begins anew" in node.log()
 
         self.until(has_checkpoint)
         node.kill(signal.SIGTERM)
@@ -341,7 +341,7 @@ class InCluster(Case):
         self.cluster.wait_placed()
         for asked in self.nodes:
             self.assertEqual(asked.call("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [10 * COUNT])
-        self.until(lambda: value_of(node.call("FT.INFO", "i"), b"indexing") == 0)
+        self.until(lambda: value_of(node.call("FT.INFO", "i"), "indexing") == 0)
 
     def test_a_long_query_holds_nobody(self):
         self.check_that_a_long_query_holds_nobody(self.nodes[1].standalone_port, self.nodes[1].standalone_port)

@@ -31,6 +31,7 @@ std::string FoundBy(EngineHarness& engine, std::string_view query) {
 
 TEST_CASE("a write leaves a large document to the background, and a query waits for it") {
   EngineHarness engine;
+  engine.Run("SET table 1");  // so that the index follows writes, and need not scan
   engine.Run("FT.CREATE i SCHEMA t TEXT NOSTEM g TAG n NUMERIC");
   engine.RunArgs(
       {"HSET", "a", "t", NumberedWords("w", ' '), "g", NumberedWords("g", ','), "n", "1"});
@@ -70,6 +71,7 @@ TEST_CASE("a large document that goes before it is written leaves nothing") {
   for (const char* end : {"DEL a", "SWAPDB 0 1", "HSET a t small", "FT.ALTER i SCHEMA ADD u TAG"}) {
     CAPTURE(end);
     EngineHarness engine;
+    engine.Run("SET table 1");
     engine.Run("FT.CREATE i SCHEMA t TEXT");
     engine.RunArgs({"HSET", "a", "t", NumberedWords("w", ' ')});
     engine.Run(end);
