@@ -29,7 +29,8 @@ void WriteSentinelFields(ReplyWriter& reply, const SentinelFields& fields) {
 class SentinelCall {
  public:
   explicit SentinelCall(CommandContext* context)
-      : map_(context->services.cluster->cluster_map()),
+      : cluster_(*context->services.cluster),
+        map_(context->services.cluster->cluster_map()),
         client_(context->session),
         reply_(context->reply) {}
 
@@ -51,7 +52,9 @@ class SentinelCall {
     const bool is_down = master == nullptr || IsCutOff(map_);
     const ClusterNodeView node = master == nullptr ? ClusterNodeView() : *master;
     SentinelFields fields = FieldsOf(node, StandalonePort(node, client_.encrypted), name,
-                                     is_down ? "s_down,master,disconnected" : "master");
+                                     is_down          ? "s_down,master,disconnected"
+                                     : IsLinked(node) ? "master"
+                                                      : "master,disconnected");
     fields.insert(fields.end(), {{"role-reported", "master"},
                                  {"config-epoch", std::to_string(map_.epoch)},
                                  {"num-slaves", "0"},
@@ -76,6 +79,13 @@ class SentinelCall {
   }
 
  private:
+  // A node that has ended counts as failed only a moment later. If node-redis is sent there in that
+  // moment, it tries that address for good.
+  bool IsLinked(const ClusterNodeView& node) const {
+    return node.myself ||
+           std::ranges::count(cluster_.links(), node.name, &ClusterLinkView::node) > 0;
+  }
+
   std::vector<const ClusterNodeView*> Others() const {
     std::vector<const ClusterNodeView*> others;
     for (const ClusterNodeView& node : map_.nodes) {
@@ -94,6 +104,7 @@ class SentinelCall {
             {"flags", std::string(flags)}};
   }
 
+  const ClusterInterface& cluster_;
   const ClusterMap& map_;
   const Session& client_;
   ReplyWriter& reply_;

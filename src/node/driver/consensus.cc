@@ -375,6 +375,7 @@ void Consensus::OnSelf(const NodeAddress& address) {
 }
 
 void Consensus::OnPeerReset(NodeId peer) {
+  PublishLinks();  // at once, for SENTINEL MASTER
   drivers_.HoldAll();
   // The peer's last entries are taken, and its streams closed: a later frame would make it seem alive.
   DriveShards(Shards::kAll);
