@@ -21,9 +21,9 @@ from cluster_under_test import Client  # noqa: E402
 from libraries import LibraryTest, modules, need_modules  # noqa: E402
 from replicas import await_that, run_tests  # noqa: E402
 from sentinels import SupervisedTest  # noqa: E402
-from standalone_cluster import StandaloneCluster  # noqa: E402
+from standalone_cluster import SentinelCluster  # noqa: E402
 
-NAMES = ("ioredis", "redis-py", "celery", "redis-rb", "sidekiq")
+NAMES = ("ioredis", "node-redis", "redis-py", "celery", "redis-rb", "sidekiq")
 
 
 def counts(node):
@@ -38,7 +38,8 @@ class Clients(SupervisedTest, LibraryTest):
         need_modules()
         python, ruby = self.python_with("celery", "python3-celery"), self.ruby_with("redis", "sidekiq")
         environment = dict(os.environ, NODE_PATH=modules(), C_FORCE_ROOT="1", TORC_TEST_PORTS=",".join(map(str, ports)))
-        for command in (["node", "counting.js"], [python, "counting.py"], [ruby, "counting.rb"],
+        for command in (["node", "counting.js"], ["node", "counting_node_redis.js"],
+                        [python, "counting.py"], [ruby, "counting.rb"],
                         [python, "-m", "celery", "--quiet", "--app", "counting", "worker", "--concurrency", "1", "--loglevel", "FATAL"],
                         ["sidekiq", "--require", "./counting.rb", "--concurrency", "1"]):
             program = subprocess.Popen(command, cwd=HERE, env=environment, start_new_session=True)
@@ -46,10 +47,16 @@ class Clients(SupervisedTest, LibraryTest):
             self.addCleanup(os.killpg, program.pid, signal.SIGKILL)
 
     def test_all_go_on_with_another_node_of_a_cluster(self):
-        cluster = StandaloneCluster(replicas.SERVER, lines=("cluster-partitions 64", "sentinel-master-names cache"))
+        self.check_cluster(lambda node: node.standalone_port)
+
+    def test_all_go_on_by_a_clusters_sentinel_ports(self):
+        self.check_cluster(lambda node: node.sentinel_port)
+
+    def check_cluster(self, sentinel_port_of):
+        cluster = SentinelCluster(replicas.SERVER, lines=("cluster-partitions 64", "sentinel-master-names cache"))
         self.addCleanup(cluster.stop)
         cluster.start_placed()
-        self.start_programs(node.standalone_port for node in cluster.nodes)
+        self.start_programs(map(sentinel_port_of, cluster.nodes))
         for _ in range(2):
             with contextlib.closing(Client(cluster.nodes[0].standalone_port)) as link:
                 port = int(link.call("SENTINEL", "get-master-addr-by-name", "cache")[1])
