@@ -16,7 +16,8 @@ from standalone_cluster import StandaloneCluster  # noqa: E402
 
 VALUE = b"v" * 100_000
 REPEATS = 5000  # half a gigabyte
-FILL = (("SET", "{a}string", VALUE), ("SADD", "{a}set", VALUE), ("HSET", "{a}hash", "field", VALUE), ("ZADD", "{a}zset", 1, VALUE))
+FILL = (("SET", "{a}string", VALUE), ("SADD", "{a}set", VALUE), ("HSET", "{a}hash", "field", VALUE),
+        ("ZADD", "{a}zset", 1, VALUE))
 HUGE = (("MGET", *["{a}string"] * REPEATS), ("SRANDMEMBER", "{a}set", -REPEATS), ("HMGET", "{a}hash", *["field"] * REPEATS),
         ("HRANDFIELD", "{a}hash", -REPEATS, "WITHVALUES"), ("ZRANDMEMBER", "{a}zset", -REPEATS))
 
