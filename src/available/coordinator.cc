@@ -102,7 +102,7 @@ void Coordinator::AppendSnapshot(ItemTable::Cursor* cursor, size_t bytes_goal,
   while (cursor->slot < kSlotCount && out->size() < end) {
     if (is_busy_ && is_busy_(Slot(static_cast<uint16_t>(cursor->slot)))) return;
     for (const ItemTable::Entry& entry : table_.Walk(cursor, kItemsPerLook)) {
-      PutItemRecord(entry.name, table_.Whole(entry), out);
+      if (const auto item = table_.Whole(entry)) PutItemRecord(entry.name, *item, out);
     }
   }
 }

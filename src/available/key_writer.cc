@@ -108,7 +108,7 @@ bool KeyWriter::RemoveSome(Kind first, std::string* next, size_t count_max) {
 KeyWriter::Versions KeyWriter::GetVersions(uint64_t cluster) const {
   const std::string name = NamePrefix(key_, Kind::kString);
   const auto entry = key_.text.size() > kNameBytesMax ? std::nullopt : at_.table().Look(name);
-  const Item item = entry ? at_.table().Whole(*entry) : Item();
+  const Item item = entry ? at_.table().Whole(*entry).value_or(Item()) : Item();
   Versions found{EncodeContext(item.seen(), name, cluster)};
   if (!item.live(now_.wall)) return found;
   found.values.push_back(item.Text(now_.wall));

@@ -35,7 +35,7 @@ std::vector<std::string> MessagesOfDiffering(const ItemTable& table,
       if (messages.empty() || messages.back().size() > kMessageBytesGoal) {
         messages.push_back(EncodeMessage(head));
       }
-      AddItem(entry.name, table.Whole(entry), &messages.back());
+      if (const auto item = table.Whole(entry)) AddItem(entry.name, *item, &messages.back());
     });
   }
   return messages;

@@ -255,7 +255,7 @@ void Repair::SendItems(NodeId to, const std::vector<ItemTable::Entry>& items) {
   std::string payload;
   for (const ItemTable::Entry& entry : items) {
     if (payload.empty()) payload = EncodeMessage({.kind = Message::Kind::kItems});
-    AddItem(entry.name, table_.Whole(entry), &payload);
+    if (const auto item = table_.Whole(entry)) AddItem(entry.name, *item, &payload);
     ++figures_.items_sent;
     const bool is_last = &entry == &items.back();
     if (payload.size() < kMessageBytesGoal && !is_last) continue;

@@ -59,15 +59,18 @@ std::optional<ItemTable::Entry> ItemTable::Look(std::string_view name) const {
   return entry;
 }
 
-Item ItemTable::Whole(const Entry& entry) const {
+std::optional<Item> ItemTable::Whole(const Entry& entry) const {
   Item item = entry.item;
-  if (entry.is_lent) *item.BytesOf(item.versions()[0].dot) = values_->Borrowed(PartsOf(entry.name));
+  if (!entry.is_lent) return item;
+  std::optional<std::string> bytes = values_->Borrowed(PartsOf(entry.name));
+  if (!bytes) return std::nullopt;
+  *item.BytesOf(item.versions()[0].dot) = *std::move(bytes);
   return item;
 }
 
 std::optional<Item> ItemTable::Find(std::string_view name) const {
   const std::optional<Entry> entry = Look(name);
-  return entry ? std::optional(Whole(*entry)) : std::nullopt;
+  return entry ? Whole(*entry) : std::nullopt;
 }
 
 void ItemTable::Prefetch(std::span<const std::string_view> names) const {
@@ -144,8 +147,14 @@ const Item* ItemTable::Change(Slot slot, std::string_view name, MonoUs now, Edit
   if (!edit(item)) return nullptr;
   const NameParts parts = PartsOf(name);
   of_slot.has_only_strings &= parts.kind == Kind::kString;
-  if (std::string* const bytes = lent ? item.BytesOf(*lent) : nullptr)
-    *bytes = values_->Borrowed(parts);
+  if (std::string* const bytes = lent ? item.BytesOf(*lent) : nullptr) {
+    std::optional<std::string> borrowed = values_->Borrowed(parts);
+    if (!borrowed) {
+      Erase(name);
+      return Change(slot, name, now, edit);
+    }
+    *bytes = *std::move(borrowed);
+  }
   if (place.is_found) Count(&of_slot, name, changed_, -1);
   encoded_.Clear();
   EncodeItem(item, &encoded_);
@@ -195,7 +204,9 @@ void ItemTable::TakeBack(KeyName key, Kind kind) {
   SlotItems& of_slot = slots_[KeySlot(key.text).value()];
   for (; !lent.empty(); lent.pop_back()) {
     Entry& entry = lent.back();
-    entry.item = Whole(entry);
+    std::optional<Item> whole = Whole(entry);
+    if (!whole) continue;
+    entry.item = *std::move(whole);
     entry.is_lent = false;
     Put(&of_slot, of_slot.items.Find(entry.name), entry.name, entry);
   }

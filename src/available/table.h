@@ -35,7 +35,8 @@ class ValueStore {
   virtual ~ValueStore() = default;
   // Whether it will keep these bytes as they are until the item changes, or the table takes them back.
   virtual bool Borrows(const NameParts& name, std::string_view value) const = 0;
-  virtual std::string Borrowed(const NameParts& name) const = 0;
+  // Nothing if it has lost them. The item then counts as never received.
+  virtual std::optional<std::string> Borrowed(const NameParts& name) const = 0;
   // As ItemTable::Prefetch.
   virtual void Prefetch(std::span<const std::string_view> names) const = 0;
   // The item is empty if it was dropped. It may read the table and call TakeBack, but change no item.
@@ -47,7 +48,8 @@ class ItemTable {
   using Entry = TableEntry;
   // Returns whether the walk goes on. It must not change the table.
   using Visit = absl::FunctionRef<bool(const Entry&)>;
-  // Returns whether it has changed the item, whose value it must not read: that may be lent.
+  // Returns whether it has changed the item, whose value it must not read: that may be lent. If that
+  // turns out to be lost, it is called again with an empty item.
   using Edit = absl::FunctionRef<bool(Item&)>;
   // Where a walk goes on.
   struct Cursor {
@@ -67,7 +69,8 @@ class ItemTable {
   void set_values(ValueStore* values) { values_ = values; }
 
   std::optional<Entry> Look(std::string_view name) const;
-  Item Whole(const Entry& entry) const;
+  // Nothing if the store has lost its value.
+  std::optional<Item> Whole(const Entry& entry) const;
   // Both at once.
   std::optional<Item> Find(std::string_view name) const;
   // Brings up to kPrefetchedMax items towards the cache, so that their misses overlap.

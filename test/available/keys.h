@@ -42,7 +42,7 @@ class Keys {
     at_.table().ForEachOf({key, db_}, kind, [&](const ItemTable::Entry& entry) {
       const NameParts parts = PartsOf(entry.name);
       if (parts.kind == kind && entry.item.live(now()))
-        visit(parts.field, at_.table().Whole(entry));
+        visit(parts.field, at_.table().Whole(entry).value());
       return parts.kind == kind;
     });
   }
@@ -106,7 +106,7 @@ class Keys {
   }
   Item Find(std::string_view key, Kind kind, std::string_view field = {}) const {
     const auto entry = at_.table().Look(MakeName({key, db_}, kind, field));
-    return entry ? at_.table().Whole(*entry) : Item();
+    return entry ? at_.table().Whole(*entry).value() : Item();
   }
   UnixMs ExpiryOf(const Item& item) const {
     return item.Winner(now()) == nullptr ? UnixMs() : item.Winner(now())->expires;

@@ -17,9 +17,10 @@ AvailableTier::AvailableTier(AvailableValues* values, Tier* tier, std::function<
   KeyspaceTier::Attach(
       std::make_unique<KeyspaceTier>(&values->keyspace(), eviction, tier, std::move(wake)));
   tier_ = values->keyspace().tier();
-  tier_->SetAvailable([values](DbIndex db, std::string_view key) {
+  const auto evict = [values](DbIndex db, std::string_view key) {
     values->Evict({key, db.value()});
-  });
+  };
+  tier_->SetAvailable(evict, std::bind_front(&AvailableValues::NoteLost, values));
   // As in memory, the leader evicts for all.
   eviction->set_spared([&layout = values->coordinator().layout()](PartitionId partition) {
     const size_t i = partition.value();
@@ -65,7 +66,8 @@ void AvailableTier::LoadAll() {
     for (const std::string& text : keys) {
       const KeyRef key = keyspace.Ref(text);
       Entry* const entry = keyspace.Peek(db, key).entry;
-      if (entry->is_backed()) tier_->Unback(*keyspace.TableOf(db, key.partition), entry);
+      if (entry != nullptr && entry->is_backed())
+        tier_->Unback(*keyspace.TableOf(db, key.partition), entry);
     }
   }
 }
@@ -75,12 +77,28 @@ ColdReads::Need AvailableTier::NeedOf(DbIndex db, const Command& command, Argv a
   if (command.full_name == "object|tier") return Need::kNone;
   const bool is_held = command.Has(kDenyOom) && (spiller().MustPause() || spiller().HoldsWriters());
   Need need = is_held ? Need::kWait : Need::kNone;
-  for (const CallKey& key : KeysOfCall(command, db, argv))
-    need = std::max(need, tier_->reads().Want(key.db, values_->keyspace().Ref(key.text),
-                                              FetchCauseOf(command)));
+  for (const CallKey& key : KeysOfCall(command, db, argv)) {
+    const KeyRef ref = values_->keyspace().Ref(key.text);
+    const Need of_key = tier_->reads().Want(key.db, ref, FetchCauseOf(command));
+    if (of_key != Need::kUnreadable || !RunsWithout(key.db, ref, command.value_need(argv)))
+      need = std::max(need, of_key);
+  }
   tier_->reads().Submit();
   if (need == Need::kWait) tier_->reads().NoteWaiter(0);
   return need;
+}
+
+// An only copy keeps the key until it is replaced: a restart may still read it from the log. A
+// removal needs the versions that it removes, so elsewhere it is refused until repair has brought them.
+bool AvailableTier::RunsWithout(DbIndex db, const KeyRef& key, ValueNeed need) {
+  const auto& owners = values_->coordinator().layout().owners;
+  const size_t partition = key.partition.value();
+  const bool has_copies = partition < owners.size() && owners[partition].size() > 1;
+  const bool runs = need == ValueNeed::kOverwrite || (need == ValueNeed::kRemoval && !has_copies);
+  if (!runs && !has_copies) return false;
+  if (values_->keyspace().Peek(db, key)) return true;
+  values_->ForgetLost();
+  return runs;
 }
 
 bool AvailableTier::AwaitsValueOf(std::string_view name) {

@@ -38,6 +38,8 @@ class AvailableTier {
   bool AwaitsSnapshot(available::ItemTable::Cursor cursor, size_t bytes_goal);
 
  private:
+  // Whether a command can run although the key's value could not be read. May give the value up.
+  bool RunsWithout(DbIndex db, const KeyRef& key, ValueNeed need);
   bool AwaitsValueOf(std::string_view name);
 
   AvailableValues* values_;

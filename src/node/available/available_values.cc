@@ -165,12 +165,12 @@ bool AvailableValues::Borrows(const NameParts& name, std::string_view value) con
   return entry == nullptr || entry->type() != ValueType::kString;
 }
 
-std::string AvailableValues::Borrowed(const NameParts& name) const {
+std::optional<std::string> AvailableValues::Borrowed(const NameParts& name) const {
   const Entry* const entry = Peek(name.key);
   std::optional<PartValue> part;
   if (entry != nullptr && KindOf(*entry) == name.kind) part = PartOf(*entry, name.field);
-  TORC_CHECK(part.has_value(), "what was lent is there");
-  return std::move(part->bytes);
+  TORC_CHECK(part.has_value() || shard_.keyspace().tier() != nullptr, "what was lent is there");
+  return part ? std::optional(std::move(part->bytes)) : std::nullopt;
 }
 
 void AvailableValues::Prefetch(std::span<const std::string_view> names) const {
@@ -320,6 +320,23 @@ void AvailableValues::Reveal(KeyName key, Kind gone) {
 void AvailableValues::Rebuild(KeyName key) {
   Drop(key);
   ShowFrom(key, Kind::kString);
+}
+
+void AvailableValues::ForgetLost() {
+  for (const auto& [db, text] : std::exchange(lost_, {})) {
+    const KeyName key{text, db.value()};
+    if (!coordinator_->table().Holds(KeySlot(text))) continue;
+    if (copier_.IsBusy(key)) copier_.Finish();
+    std::vector<std::string> names;
+    coordinator_->table().ForEachOf(key, Kind::kString, [&](const ItemTable::Entry& entry) {
+      if (entry.is_lent && !Borrowed(available::PartsOf(entry.name))) names.push_back(entry.name);
+      return true;
+    });
+    for (const std::string& name : names) coordinator_->OnDrop(name);
+    for (const Kind kind : {Kind::kString, Kind::kHash}) coordinator_->TakeBack(key, kind);
+    Rebuild(key);
+    NoteBytes(key);
+  }
 }
 
 void AvailableValues::Remove(KeyName key) {

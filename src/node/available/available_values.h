@@ -101,6 +101,11 @@ class AvailableValues final : public available::ValueStore {
   void Evict(available::KeyName key);
   // Makes the value anew from the items, of which none may be lent.
   void Rebuild(available::KeyName key);
+  // The disk tier could not read the key's value, which is gone from the keyspace.
+  void NoteLost(DbIndex db, std::string_view key) { lost_.emplace_back(db, key); }
+  // Forgets the items that such values had, so that repair brings them from the other copies. Not
+  // within a walk over the table.
+  void ForgetLost();
   // Shows the items of another type, if the key has lost its last one of type `gone`.
   void Reveal(available::KeyName key, available::Kind gone);
   // Runs a command on the values alone. The reply lives until the next call.
@@ -114,7 +119,7 @@ class AvailableValues final : public available::ValueStore {
 
   // --- ValueStore
   bool Borrows(const available::NameParts& name, std::string_view value) const override;
-  std::string Borrowed(const available::NameParts& name) const override;
+  std::optional<std::string> Borrowed(const available::NameParts& name) const override;
   void Prefetch(std::span<const std::string_view> names) const override;
   void OnChanged(const available::NameParts& name, const available::Item& item) override;
 
@@ -143,6 +148,7 @@ class AvailableValues final : public available::ValueStore {
   bool wants_events_ = false;
   bool has_arrived_due_ = false;
   KeyEvents events_;
+  std::vector<std::pair<DbIndex, std::string>> lost_;
   ItemCopier copier_{this};
   ValueChanges changes_{this};
   std::vector<bool> is_counted_;  // by partition; empty: none is

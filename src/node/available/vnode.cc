@@ -84,6 +84,7 @@ bool Vnode::Work(available::Now now) {
   if (is_tick) Tick(now);
   if (values_.TakeArrivedDue() || is_settling_) is_settling_ = values_.SettleSome();
   if (snapshot_ && now.mono >= next_slice_) ContinueSnapshot(now.mono);
+  values_.ForgetLost();
   if (tier_ != nullptr) tier_->spiller().Relieve();
   Keyspace& keyspace = values_.keyspace();
   if (keyspace.graveyard().has_garbage())

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <span>
 #include <string>
 #include <utility>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/user_data.h"
 #include "store/flush_key.h"
 #include "store/keyspace.h"
 
@@ -111,12 +111,13 @@ StatusOr<FoundEntry> KeyspaceTier::Load(DbIndex db, const KeyRef& key) {
 FoundEntry KeyspaceTier::LoadOrMiss(DbIndex db, const KeyRef& key) {
   const StatusOr<FoundEntry> loaded = Load(db, key);
   if (loaded.ok()) return *loaded;
-  if (!is_of_available()) return {};
+  if (!is_of_available() || !RemoveRowIfAny(db, key)) return {};
   Log(LogLevel::kWarning,
-      "The value of an available key cannot be read from the disk tier: %s. Exiting, because its "
-      "versions cannot be merged without it. Nothing is lost: the next start reads it from the log",
-      loaded.status().message().c_str());
-  std::_Exit(1);
+      "The available key %s cannot be read from the disk tier, and is dropped here. Repair brings "
+      "it back if another node has it",
+      ShownData(key.text).c_str());
+  note_lost_(db, key.text);
+  return {};
 }
 
 void KeyspaceTier::Unload(DbIndex db, const KeyRef& key) {

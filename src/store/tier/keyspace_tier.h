@@ -47,9 +47,13 @@ class KeyspaceTier {
   static void Attach(std::unique_ptr<KeyspaceTier> tier);
 
   // The keys are available ones, which only their owner removes. Those that are due come into memory
-  // for that, and it is told to `evict` those that must go. Before there are rows.
-  using EvictKey = std::function<void(DbIndex db, std::string_view key)>;
-  void SetAvailable(EvictKey evict) { evict_available_ = std::move(evict); }
+  // for that, and it is told to `evict` those that must go. A key that a look-up cannot read is
+  // removed, and `note_lost` hears of it. Before there are rows.
+  using TellOfKey = std::function<void(DbIndex db, std::string_view key)>;
+  void SetAvailable(TellOfKey evict, TellOfKey note_lost) {
+    evict_available_ = std::move(evict);
+    note_lost_ = std::move(note_lost);
+  }
   bool is_of_available() const { return evict_available_ != nullptr; }
   void Evict(const SampledKey& entry, const KeyRef& key);
   // Whether a command whose only key is in memory can run without another question.
@@ -149,7 +153,8 @@ class KeyspaceTier {
   ColdReads* reads_;
   Spiller spiller_;
   TierStats stats_;
-  EvictKey evict_available_;
+  TellOfKey evict_available_;
+  TellOfKey note_lost_;
   std::map<DbIndex, std::pair<PartitionId, uint64_t>> draws_;
   std::unique_ptr<Entry, void (*)(Entry*)> drawn_{nullptr, Entry::Delete};
   // For undo images: it has all rows there are, as long as Tier::put_count is the same.

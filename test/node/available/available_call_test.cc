@@ -167,7 +167,7 @@ void CheckLentValues(const available::ItemTable& table, const std::string& key) 
   table.ForEachOf({key}, available::Kind::kString, [&](const available::ItemTable::Entry& entry) {
     std::string bytes;
     ByteWriter writer(&bytes);
-    EncodeItem(table.Whole(entry), &writer);
+    EncodeItem(table.Whole(entry).value(), &writer);
     REQUIRE(HashBytes(bytes, entry.name_hash) == entry.digest);
     return true;
   });
