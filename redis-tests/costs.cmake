@@ -44,7 +44,7 @@ list(TRANSFORM races PREPEND redis_)
 set_property(TEST ${races} APPEND PROPERTY LABELS races)
 
 torc_test_costs(
-  redis_matrix 600  redis_matrix_sample 40
+  redis_matrix 600  redis_matrix_sample 40  redis_operations_faulty_copies 60
   redis_interchange 270  redis_replication 260  redis_clients_threads 210  redis_import_trouble 210  redis_clients 170
   redis_backup_single 115  redis_cluster 105  redis_cli 105  redis_operations_damaged_files 100  redis_cluster_upgrade 70
   redis_cluster_moves 65  redis_backup_cluster 60  redis_cluster_members 60  redis_tls 55  redis_cluster_available 50

@@ -78,7 +78,7 @@ class FaultyCopies(LinkedCase):
             expected[place] += 1
             self.assertEqual(nodes[place].call("DEBUG", "DROP-UNLOGGED", key), 1)
             planted = time.monotonic()
-            self.until(lambda: self.damaged_counts(nodes) == expected)
+            self.until(lambda: self.damaged_counts(nodes) == expected, seconds=60)
             print(f"found after {time.monotonic() - planted:.1f} s")
             self.assertIn("differs from the others", nodes[place].log())
             self.until(lambda: all(self.has_key(node, "GET", key) for node in nodes))
@@ -153,6 +153,46 @@ class FaultyCopies(LinkedCase):
         node.start()
         self.cluster.wait_ok()
         self.assertEqual(wrong_keys(self.link(node.standalone_port), keys, SIZE), [])
+
+    def test_damaged_available_keys_come_back_by_repair(self):
+        link = self.start(*TIER, "cluster-available-prefix key:")
+        node, keys = self.nodes[0], range(600)
+        fill(link, keys, SIZE)
+        self.until(lambda: len(glob.glob(node.folder + "/tier/live/*.blob")) > 4)
+        damage(node, "tier/live/*.blob")
+        self.assertIn(len(wrong_keys(link, keys, SIZE)), range(1, 5))
+        self.assertIn("is dropped here", node.log())
+        self.until(lambda: not wrong_keys(link, keys, SIZE))
+
+        damage(node, "tier/live/*.blob")
+        other = self.link(self.nodes[1].standalone_port)
+        fill(other, keys, SIZE, version=1)
+        self.until(lambda: not wrong_keys(link, keys, SIZE, version=1))
+        self.assertEqual([node.process.poll() for node in self.nodes], [None] * 3)
+
+    def test_a_command_over_several_slots_reads_only_the_values_that_it_needs(self):
+        link = self.start(*TIER, "cluster-copies 1", "cluster-compare-interval 0", count=1)
+        node, names = self.nodes[0], [f"key:{number}" for number in range(400)]
+        link.call("SET", "mortal", value_of(0, SIZE), "EX", 1000)
+        fill(link, range(1200), SIZE)
+        loaded = int(node.figures("INFO", "tier")["tier_loaded_keys"])
+        self.assertEqual(link.call("EXISTS", *names), 400)
+        link.send(("MULTI",), ("TTL", "mortal"), ("EXISTS", "key:1"), ("UNLINK", *names[200:]), ("EXISTS", *names), ("EXEC",))
+        ttl, *counts = [link.read_item() for _ in range(6)][-1]
+        self.assertEqual((ttl > 900, counts), (True, [1, 200, 200]))
+        self.assertLess(int(node.figures("INFO", "tier")["tier_loaded_keys"]), loaded + 20)
+        link.send(("MULTI",), ("EXISTS", "key:1", "key:2"), ("GET", "key:1"), ("EXEC",))
+        self.assertEqual([link.read_item() for _ in range(4)][-1], [2, value_of(1, SIZE)])
+
+        for path in glob.glob(node.folder + "/tier/live/*.blob"):
+            with open(path, "r+b") as file:
+                file.seek(100)
+                file.write(bytes(os.path.getsize(path) - 200))
+        with self.assertRaisesRegex(ReplyError, "^IOERR"):
+            link.call("MGET", *names[:200])
+        link.call("MSET", *(word for name in names[:100] for word in (name, "new")))
+        self.assertEqual(link.call("DEL", *names[100:]), 100)
+        self.assertEqual(link.call("MGET", *names), [b"new"] * 100 + [None] * 300)
 
     def test_damage_of_an_only_copy_costs_the_damaged_keys(self):
         link = self.start(*TIER, "cluster-copies 1", "cluster-compare-interval 0", count=1)

@@ -115,13 +115,42 @@ class Tier(server_in_folder.FolderTest):
         self.assertEqual(link.call("LLEN", "huge"), count)
         self.assertEqual(wrong_keys(link, range(0, len(KEYS), 10), SIZE), [])
 
-    def test_damaged_files_give_errors_until_a_restart(self):
-        link = self.filled()
+    def damage_all_values(self, link):
         link.call("SAVE")
         for path in self.tier_files("live/*.blob"):
             with open(path, "r+b") as file:
                 file.seek(100)
                 file.write(bytes(os.path.getsize(path) - 200))
+
+    def test_a_query_that_cannot_read_a_document_fails(self):
+        link = self.serve(*TIER)
+        link.call("FT.CREATE", "index", "SCHEMA", "n", "NUMERIC")
+        for number in KEYS:
+            link.call("HSET", f"key:{number}", "n", number, "body", value_of(number, SIZE))
+        self.damage_all_values(link)
+        for query in (("FT.SEARCH", "index", "@n:[0 500]", "LIMIT", 0, 500), ("FT.AGGREGATE", "index", "*", "LOAD", 1, "body")):
+            with self.assertRaisesRegex(ReplyError, "^IOERR"):
+                link.call(*query)
+        self.assertEqual(link.call("FT.SEARCH", "index", "*", "LIMIT", 0, 0), [len(KEYS)])
+
+    def test_a_replica_that_cannot_read_a_changed_key_takes_a_new_copy(self):
+        primary = Server(server_in_folder.SERVER, "--repl-diskless-sync-delay", "0")
+        self.addCleanup(primary.stop)
+        link = Client(primary.port, 60)
+        self.addCleanup(link.close)
+        fill(link, KEYS, SIZE)
+        copy = self.serve(*TIER, "--replicaof", "127.0.0.1", str(primary.port))
+        await_that(lambda: info_of(copy, "replication")["master_link_status"] == "up", self.told)
+        self.damage_all_values(copy)
+        link.call("EVAL", "for n = 0, 499 do redis.call('PEXPIRE', 'key:' .. n, 1e9) end", 0)
+        self.wait_told("Taking a new copy")
+        self.assertEqual(link.call("WAIT", 1, 30_000), 1)
+        self.assert_whole(copy)
+        self.assertEqual(info_of(copy, "keyspace")["db0"].split(",")[1], "expires=500")
+
+    def test_damaged_files_give_errors_until_a_restart(self):
+        link = self.filled()
+        self.damage_all_values(link)
         link.send(*(("GET", f"key:{number}") for number in KEYS))
         replies = [link.read_item() for _ in KEYS]
         errors = [reply for number, reply in zip(KEYS, replies) if reply != value_of(number, SIZE)]

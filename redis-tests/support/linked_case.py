@@ -13,5 +13,5 @@ class LinkedCase(unittest.TestCase):
         self.addCleanup(link.close)
         return link
 
-    def until(self, condition):
-        await_that(condition, self.id if self.cluster is None else self.cluster.logs)
+    def until(self, condition, seconds=30):
+        await_that(condition, self.id if self.cluster is None else self.cluster.logs, seconds)
