@@ -8,6 +8,7 @@ With --available all keys are available ones, and all connections are at one nod
 """
 import argparse
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -35,7 +36,7 @@ def main():
         print("skipped: haproxy is not installed")
         return 77
     cluster = StandaloneCluster(os.path.abspath(options.server), 4 if options.restarts else 3,
-                                ("cluster-partitions 64", "enable-debug-command yes",
+                                ("cluster-partitions 64", "enable-debug-command yes", "cluster-compare-interval 1",
                                  *(AVAILABLE if "--available" in flags else ())))
     try:
         cluster.start_placed()
@@ -46,7 +47,8 @@ def main():
                 cluster.nodes[3].kill(signal.SIGTERM)
                 cluster.nodes[3].start()
                 cluster.wait_placed()
-        if len(cluster.running()) < len(cluster.nodes):
+        has_differed = any(re.search("differs from the others|cannot be applied", node.log()) for node in cluster.nodes)
+        if has_differed or len(cluster.running()) < len(cluster.nodes):
             print(cluster.logs())
             return 1
         return test.returncode

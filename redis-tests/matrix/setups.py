@@ -76,6 +76,7 @@ class SetUp:
     def assert_same(self, when, nodes=None):
         found = self.differences(nodes)
         assert not found, f"{when}: " + "; ".join(f"{len(texts)} of {group}, as {texts[0]}" for group, texts in found.items())
+        assert not any("differs from the others" in node.log() for node in self.nodes), f"{when}: a copy was found to differ"
         if "dictionary" in self.contents.things:
             for node in nodes or self.nodes:
                 until(lambda: is_built(node), f"{when}: the end of the index's build", ANSWER_S)
@@ -251,5 +252,6 @@ SETUPS = {
     "cluster.conf": lambda binary: ShippedCluster(binary, "cluster.conf"),
     "cache.conf": lambda binary: ShippedCluster(binary, "cache.conf"),
     "cluster-tier": lambda binary: ShippedCluster(
-        binary, "cluster.conf", (*TIER, "cluster-partitions 64", "cluster-changes-memory 16mb"), threads=(1, 2, 1)),
+        binary, "cluster.conf", (*TIER, "cluster-partitions 64", "cluster-changes-memory 16mb", "cluster-compare-interval 1"),
+        threads=(1, 2, 1)),
 }

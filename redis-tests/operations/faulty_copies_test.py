@@ -7,6 +7,7 @@ With --keys the first test has so many keys and the default cluster-compare-inte
 """
 import glob
 import os
+import shutil
 import signal
 import sys
 import time
@@ -95,6 +96,38 @@ class FaultyCopies(LinkedCase):
         self.until(lambda: all(int(figure(node, "cluster_stats_keys_compared")) > before + 2000
                                for node, before in zip(self.nodes, compared)))
         self.assertEqual(self.damaged_counts(self.nodes), [0, 0, 0])
+
+    def test_what_depends_on_time_or_chance_is_the_same_in_all_copies(self):
+        link = self.start("cluster-partitions 4", "cluster-compare-interval 1")
+        for command in ("XGROUP CREATE jobs g $ MKSTREAM", "CF.RESERVE cuckoo 64", "TOPK.RESERVE top 5 8 2 0.9",
+                        "TDIGEST.CREATE times COMPRESSION 10", "CMS.INITBYDIM counts 20 2"):
+            link.call(*command.split())
+        commands = ("XADD jobs MAXLEN ~ 150 * a {n}", "XADD jobs IDMP p {m} * a b",
+                    "XREADGROUP GROUP g c{m} COUNT 1 STREAMS jobs >", "XREADGROUP GROUP g c{m} STREAMS jobs 0",
+                    "XAUTOCLAIM jobs g d{n} 5 0 COUNT 2", "SADD set a{n} b{n}", "SPOP set", "PFADD visits {n}", "PFCOUNT visits",
+                    "HSETEX hash PX 1{m} FIELDS 1 f{n} v", "HGETALL hash", "SET brief{m} v PX 5", "CF.ADD cuckoo {n}",
+                    "BF.ADD bloom {n}", "TOPK.ADD top {m} {n}", "CMS.INCRBY counts {n} 1", "TDIGEST.ADD times {n}",
+                    "TDIGEST.QUANTILE times 0.5", "VADD vectors VALUES 3 {n} {m} 1 e{n}", "FT.SUGADD words w{m} 0.1 INCR",
+                    "CL.THROTTLE gate 5 10 1", "INCRBYFLOAT float 0.1", "ZINCRBY ranks 0.1 {m}", "JSON.SET doc $ [{n}.1]",
+                    "JSON.NUMMULTBY doc $[0] 1.1", "ARSET array {n} v")
+
+        def write_and_await_a_pass(numbers):
+            for number in numbers:
+                link.send(*(command.format(n=number, m=number % 7).split() for command in commands))
+                for _ in commands:
+                    link.read()
+            goals = [int(figure(node, "cluster_stats_keys_compared")) + 2 * link.call("DBSIZE") for node in self.nodes]
+            for node, goal in zip(self.nodes, goals):
+                self.until(lambda: int(figure(node, "cluster_stats_keys_compared")) > goal)
+            self.assertEqual(self.damaged_counts(self.nodes), [0, 0, 0])
+        write_and_await_a_pass(range(200))
+        # A copy that was loaded must go on as those that were built step by step.
+        self.nodes[1].kill(signal.SIGTERM)
+        shutil.rmtree(os.path.join(self.nodes[1].folder, "clusterdir"))
+        self.nodes[1].start()
+        self.cluster.wait_ok()
+        self.wait_safe()
+        write_and_await_a_pass(range(200, 400))
 
     def test_a_write_that_copies_cannot_apply_ends_no_process(self):
         link = self.start("cluster-partitions 4", "cluster-compare-interval 0")
