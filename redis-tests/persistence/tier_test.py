@@ -5,6 +5,7 @@ tier_test.py --server PATH [unittest's arguments]
 """
 import contextlib
 import glob
+import itertools
 import os
 import resource
 import shutil
@@ -235,6 +236,23 @@ class Tier(server_in_folder.FolderTest):
         self.stop(signal.SIGKILL)
         self.assertEqual(wrong_keys(self.serve(*TIER, "--save", ""), range(count + 1000), SIZE, version=1), [])
         self.assertIn(KEPT, self.told())
+
+    def test_the_tier_goes_on_after_each_of_many_full_disks(self):
+        link = self.filled("--save", "", "--maxmemory-policy", "allkeys-lru")
+
+        def has_status_after_writes(status):
+            link.send(*(("SET", f"more:{next(numbers)}", value_of(0, SIZE)) for _ in range(50)))
+            for _ in range(50):
+                link.read_item()
+            return info_of(link, "tier")["tier_status"] == status
+        numbers = itertools.count()
+        for _ in range(4):
+            resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
+            await_that(lambda: has_status_after_writes("failing"), self.told)
+            tried = int(info_of(link, "server")["uptime_in_seconds"]) + 2  # it tries to go on once a second
+            await_that(lambda: int(info_of(link, "server")["uptime_in_seconds"]) >= tried, self.told)
+            resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+            await_that(lambda: info_of(link, "tier")["tier_status"] == "ok", self.told)
 
     def test_a_lower_maxdisk_evicts_and_a_flush_frees_the_files(self):
         link = self.filled("--save", "")

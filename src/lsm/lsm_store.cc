@@ -1,9 +1,12 @@
 #include "lsm/lsm_store.h"
 
+#include <fcntl.h>
+#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -91,6 +94,7 @@ class RocksStore final : public LsmStore {
   Status CatchUp();
   uint64_t Property(const std::string& name) const;
   uint64_t FileBytes() const;
+  void ResumeIfThereIsRoom();
   void Compact(uint64_t live_bytes);
   void WarnIfSlow();
   void ScrubKept();
@@ -115,6 +119,7 @@ class RocksStore final : public LsmStore {
   std::atomic<int> wait_count_{0};  // calls of AwaitRoom since the last Tidy
   int64_t slow_ticks_ = 0;  // calls of Tidy in a row with many of those; negative after a warning
   std::atomic<bool> is_tidying_{false};
+  std::atomic<bool> is_resuming_{false};
   int64_t rest_ticks_ = 0;  // calls of Tidy until the next compaction may begin; the tidier's
   ReaderPool pool_;         // last: its work uses the rest
 };
@@ -221,6 +226,7 @@ Status RocksStore::OpenDatabase() {
 
 void RocksStore::StopThreads() {
   if (db_ != nullptr) db_->DisableManualCompaction();
+  if (is_resuming_) rocksdb::CancelAllBackgroundWork(db_.get());
   pool_.Stop();
 }
 
@@ -423,11 +429,28 @@ void RocksStore::ScrubKept() {
   NoteDamage();
 }
 
+// A Resume that fails may make RocksDB 7.8 lose a request to flush, and the next one then waits for ever.
+// So it is tried only when the disk has room for what it will write.
+void RocksStore::ResumeIfThereIsRoom() {
+  const uint64_t bytes =
+      Property(rocksdb::DB::Properties::kSizeAllMemTables) + options_.BufferBytes();
+  const std::string path = folder_.live() + "/room";
+  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (descriptor < 0) return;
+  ::unlink(path.c_str());
+  const bool has_room = ::posix_fallocate(descriptor, 0, static_cast<off_t>(bytes)) == 0;
+  ::close(descriptor);
+  if (!has_room) return;
+  is_resuming_ = true;
+  if (db_->Resume().ok()) events_->NoteRecovered();
+  is_resuming_ = false;
+}
+
 void RocksStore::Tidy(uint64_t live_bytes) {
   WarnIfSlow();
   if (is_tidying_.exchange(true)) return;
   pool_.Run([this, live_bytes] {
-    if (events_->is_failing() && db_->Resume().ok()) events_->NoteRecovered();
+    if (events_->is_failing()) ResumeIfThereIsRoom();
     if (!events_->is_failing() && CatchUp().ok()) Compact(live_bytes);
     ScrubKept();
     is_tidying_ = false;
