@@ -129,6 +129,19 @@ class FaultyCopies(LinkedCase):
         self.wait_safe()
         write_and_await_a_pass(range(200, 400))
 
+    def test_comparisons_of_one_leader_are_not_taken_for_those_of_the_next(self):
+        link = self.start("cluster-partitions 64", "cluster-compare-interval 1")
+        for version in range(4):
+            fill(link, range(1000), 10, version)
+            for node in self.nodes:
+                node.kill()
+            for node in self.nodes:
+                node.start()
+            self.cluster.wait_ok()
+            self.until(lambda: all(int(figure(node, "cluster_stats_keys_compared")) > 1000 for node in self.nodes))
+            self.assertEqual(self.damaged_counts(self.nodes), [0, 0, 0])
+            link = self.link(self.nodes[0].standalone_port)
+
     def test_a_write_that_copies_cannot_apply_ends_no_process(self):
         link = self.start("cluster-partitions 4", "cluster-compare-interval 0")
         for word in ("RELOAD", "LOADAOF"):
