@@ -4,6 +4,8 @@ require "sidekiq"
 Redis.silence_deprecations = true
 sentinels = ENV.fetch("TORC_TEST_PORTS").split(",").map { |port| { host: "127.0.0.1", port: Integer(port) } }
 primary = { url: "redis://cache", sentinels: sentinels, role: :master }
+authority = ENV["TORC_TEST_AUTHORITY"]
+primary.update(ssl: true, ssl_params: { ca_file: authority, verify_hostname: false }) if authority
 Sidekiq.logger.level = Logger::FATAL
 Sidekiq.redis = primary.dup
 

@@ -4,10 +4,11 @@
 sentinel_clients_test.py --server PATH [--peer redis-server]
 
 Each program beside this file gets the Sentinels' ports in TORC_TEST_PORTS, and increments the key `count:NAME` again and again,
-the job queues through a job. None handles a failover itself.
+the job queues through a job. None handles a failover itself. With TORC_TEST_AUTHORITY, a file of certificates, they speak TLS.
 """
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,7 +18,9 @@ import types
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, ".."), os.path.join(HERE, "..", "..", "support")]
 import replicas  # noqa: E402
+from certificates import Certificates  # noqa: E402
 from cluster_under_test import Client  # noqa: E402
+from free_ports import free_port  # noqa: E402
 from libraries import LibraryTest, modules, need_modules  # noqa: E402
 from replicas import await_that, run_tests  # noqa: E402
 from sentinels import SupervisedTest  # noqa: E402
@@ -30,17 +33,30 @@ def counts(node):
     return [int(count or 0) for count in node.ask("MGET", *(f"count:{name}" for name in NAMES))]
 
 
+class TlsCluster(SentinelCluster):
+    """Its ports have twins with TLS."""
+
+    def add(self, port=None):
+        node = super().add(port)
+        node.sentinel_tls_port = free_port()
+        node.options += ["--sentinel-tls-port", str(node.sentinel_tls_port), "--standalone-tls-port", str(free_port()),
+                         "--tls-port", str(free_port())]
+        return node
+
+
 class Clients(SupervisedTest, LibraryTest):
     down_after_ms = 5000
     failover_timeout_ms = 60000
 
-    def start_programs(self, ports):
+    def start_programs(self, ports, **variables):
         need_modules()
         python, ruby = self.python_with("celery", "python3-celery"), self.ruby_with("redis", "sidekiq")
-        environment = dict(os.environ, NODE_PATH=modules(), C_FORCE_ROOT="1", TORC_TEST_PORTS=",".join(map(str, ports)))
+        environment = dict(os.environ, NODE_PATH=modules(), C_FORCE_ROOT="1", TORC_TEST_PORTS=",".join(map(str, ports)),
+                           **variables)
         for command in (["node", "counting.js"], ["node", "counting_node_redis.js"],
                         [python, "counting.py"], [ruby, "counting.rb"],
-                        [python, "-m", "celery", "--quiet", "--app", "counting", "worker", "--concurrency", "1", "--loglevel", "FATAL"],
+                        [python, "-m", "celery", "--quiet", "--app", "counting", "worker", "--concurrency", "1",
+                         "--loglevel", "FATAL"],
                         ["sidekiq", "--require", "./counting.rb", "--concurrency", "1"]):
             program = subprocess.Popen(command, cwd=HERE, env=environment, start_new_session=True)
             self.addCleanup(program.wait)
@@ -52,11 +68,17 @@ class Clients(SupervisedTest, LibraryTest):
     def test_all_go_on_by_a_clusters_sentinel_ports(self):
         self.check_cluster(lambda node: node.sentinel_port)
 
-    def check_cluster(self, sentinel_port_of):
-        cluster = SentinelCluster(replicas.SERVER, lines=("cluster-partitions 64", "sentinel-master-names cache"))
+    def test_all_go_on_by_a_clusters_sentinel_ports_with_tls(self):
+        files = Certificates()
+        self.addCleanup(shutil.rmtree, files.folder)
+        lines = (f"tls-cert-file {files['server.crt']}", f"tls-key-file {files['server.key']}", "tls-auth-clients no")
+        self.check_cluster(lambda node: node.sentinel_tls_port, TlsCluster, lines, TORC_TEST_AUTHORITY=files["ca.crt"])
+
+    def check_cluster(self, sentinel_port_of, cluster_type=SentinelCluster, lines=(), **variables):
+        cluster = cluster_type(replicas.SERVER, lines=("cluster-partitions 64", "sentinel-master-names cache", *lines))
         self.addCleanup(cluster.stop)
         cluster.start_placed()
-        self.start_programs(map(sentinel_port_of, cluster.nodes))
+        self.start_programs(map(sentinel_port_of, cluster.nodes), **variables)
         for _ in range(2):
             with contextlib.closing(Client(cluster.nodes[0].standalone_port)) as link:
                 port = int(link.call("SENTINEL", "get-master-addr-by-name", "cache")[1])
