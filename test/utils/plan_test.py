@@ -23,7 +23,7 @@ def ask(*words):
 
 class Plan(unittest.TestCase):
     def test_it_gives_back_what_was_measured(self):
-        """µs of CPU for a request, from utils/bench/THREADS.md and utils/bench/README.md."""
+        """µs of CPU for a request, from utils/bench/THREADS.md and utils/bench/CLUSTER.md."""
         for reads, pipeline, measured in ((1, 1, 6.2), (1, 16, 0.56), (0, 1, 41), (0, 16, 9.5)):
             load = plan.Load(1, 1, 1, 1, reads, pipeline, 3)
             self.assertAlmostEqual(load.cpu_us() / measured, 1, delta=0.05)
