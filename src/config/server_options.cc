@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "base/user_data.h"
 #include "host/locale_settings.h"
 
@@ -53,6 +56,25 @@ ConfigApply InWords(const ConfigApply& apply, std::string words) {
   };
 }
 
+// A port or "+N", stored as config/relative_port.h says.
+CustomParameter RelativePort(int64_t* field) {
+  const auto set = [field](ConfigWords words, ConfigSource) {
+    const std::string_view text = words.empty() ? std::string_view() : words[0];
+    const bool is_relative = text.starts_with('+');
+    const std::optional<uint64_t> number = ParseUint64(text.substr(is_relative ? 1 : 0));
+    if (!number || *number > UINT16_MAX || (is_relative && *number == 0)) {
+      return Status::InvalidArgument(
+          "argument must be a port, 0 for none, or +N for N above the clients' port");
+    }
+    *field = static_cast<int64_t>(*number) * (is_relative ? -1 : 1);
+    return Status::Ok();
+  };
+  const auto get = [field] {
+    return *field < 0 ? "+" + std::to_string(-*field) : std::to_string(*field);
+  };
+  return {.set = set, .get = get, .one_word = true};
+}
+
 }  // namespace
 
 void DeclareServerOptions(ConfigRegistry& config, ServerOptions* options,
@@ -63,8 +85,8 @@ void DeclareServerOptions(ConfigRegistry& config, ServerOptions* options,
                InWords(hooks.listen_again, "Failed to bind to specified addresses."));
   config.Integer({.name = "port", .min = 0, .max = 65535}, &options->port,
                  InWords(hooks.listen_again, "Unable to listen on this port. Check server logs."));
-  config.Integer({.name = "http-port", .min = 0, .max = 65535}, &options->http_port,
-                 InWords(hooks.listen_again, "Unable to listen on this port. Check server logs."));
+  config.Custom({.name = "http-port"}, RelativePort(&options->http_port),
+                InWords(hooks.listen_again, "Unable to listen on this port. Check server logs."));
   config.Integer({.name = "memcached-port", .min = 0, .max = 65535, .immutable = true},
                  &options->memcached_port);
   config.Integer({.name = "memcached-tls-port", .min = 0, .max = 65535, .immutable = true},

@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "config/relative_port.h"
 #include "host/system_disk.h"
 
 namespace torc {
@@ -30,8 +31,8 @@ Status CheckMemcachedPorts(const ServerOptions& options, int64_t tls_port) {
   if (options.memcached_tls_port != 0 && tls_port == 0) {
     return Status::InvalidArgument("memcached-tls-port needs a tls-port as well");
   }
-  const int64_t all[] = {options.port, tls_port, options.http_port, options.memcached_port,
-                         options.memcached_tls_port};
+  const int64_t all[] = {options.port, tls_port, AbsolutePort(options.http_port, options.port),
+                         options.memcached_port, options.memcached_tls_port};
   for (const int64_t own : {options.memcached_port, options.memcached_tls_port}) {
     if (own == 0 || std::ranges::count(all, own) == 1) continue;
     return Status::InvalidArgument("memcached-port and memcached-tls-port need ports of their own");
@@ -72,10 +73,12 @@ Status Listeners::OpenTcp(const ServerOptions& options, int64_t port, Kind kind,
 
 StatusOr<std::vector<Listener>> Listeners::OpenPorts(const ServerOptions& options,
                                                      int64_t tls_port) {
+  const int64_t http_port = AbsolutePort(options.http_port, options.port);
+  if (http_port > UINT16_MAX) return Status::InvalidArgument("http-port comes to more than 65535");
   std::vector<Listener> opened;
   TORC_RETURN_IF_ERROR(OpenTcp(options, options.port, Kind::kPlain, &opened));
   TORC_RETURN_IF_ERROR(OpenTcp(options, tls_port, Kind::kTls, &opened));
-  TORC_RETURN_IF_ERROR(OpenTcp(options, options.http_port, Kind::kHttp, &opened));
+  TORC_RETURN_IF_ERROR(OpenTcp(options, http_port, Kind::kHttp, &opened));
   for (const auto& [port, kind] : further_) {
     // CONFIG SET may have switched TLS off.
     if (!IsEncrypted(kind) || tls_port != 0)

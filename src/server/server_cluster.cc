@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "bus/exposure.h"
+#include "config/relative_port.h"
 #include "lsm/lsm_archive.h"
 #include "node/admin/cluster_checks.h"
 #include "server/server.h"
@@ -82,9 +83,9 @@ Status Server::PrepareCluster() {
         " takes a cluster-secret, with tls-cluster as well: by it nodes let one another speak for "
         "their clients");
   }
+  const int64_t http_port = AbsolutePort(options_.http_port, options_.port);
   TORC_RETURN_IF_ERROR(cluster::CheckClusterPorts(
-      cluster_options_,
-      {.port = options_.port, .tls_port = tls_.port(), .http_port = options_.http_port}));
+      cluster_options_, {.port = options_.port, .tls_port = tls_.port(), .http_port = http_port}));
   if (!cluster::IsDiskless(cluster_options_)) TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);
