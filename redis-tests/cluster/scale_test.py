@@ -24,7 +24,7 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 
 class Auto(unittest.TestCase):
     def setUp(self):
-        self.folder, self.port = tempfile.mkdtemp(prefix="torc-auto-"), node_ports(6, 1000)
+        self.folder, self.port = tempfile.mkdtemp(prefix="torc-auto-"), node_ports(6, 1000, 3000)
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         # The program's own tree, with fewer partitions in the configuration.
         for name, file in (("utils", "cluster"), ("conf", "cluster.conf")):

@@ -240,7 +240,8 @@ class ShippedCluster(SetUp):
     @staticmethod
     def _give_ports(node):
         node.standalone_port, node.memcached_port = free_port(), free_port()
-        node.options += ["--standalone-port", str(node.standalone_port), "--memcached-port", str(node.memcached_port)]
+        node.options += ["--standalone-port", str(node.standalone_port), "--memcached-port", str(node.memcached_port),
+                         "--http-port", str(free_port())]
         return node
 
 

@@ -3,6 +3,7 @@
 
 local_cluster_test.py --server PATH
 """
+import http.client
 import os
 import re
 import shutil
@@ -22,7 +23,7 @@ UTILS = os.path.join(HERE, "..", "..", "utils")
 
 class LocalClusterTest(unittest.TestCase):
     def setUp(self):
-        self.folder, self.port = tempfile.mkdtemp(prefix="torc-local-cluster-"), node_ports(4, 1000)
+        self.folder, self.port = tempfile.mkdtemp(prefix="torc-local-cluster-"), node_ports(4, 1000, 3000)
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         # The program's own tree, with fewer partitions in the configuration.
         for name in ("utils", "conf"):
@@ -49,8 +50,16 @@ class LocalClusterTest(unittest.TestCase):
         finally:
             client.close()
 
+    def assert_status_pages(self, printed, count):
+        self.assertIn(f"http://localhost:{self.port + 3000}/", printed)
+        for i in range(count):
+            link = http.client.HTTPConnection("127.0.0.1", self.port + 3000 + i, timeout=60)
+            self.addCleanup(link.close)
+            link.request("GET", "/")
+            self.assertEqual(link.getresponse().status, 200)
+
     def test_node_1_is_killed(self):
-        self.run_tool("start")
+        self.assert_status_pages(self.run_tool("start"), 3)
         self.call(1, "SET", "k", "v")
         self.run_tool("kill", "1")
         self.assertRegex(self.run_tool("status"), r"node 1, port \d+: does not run\nnode 2, port \d+: cluster_state")
@@ -59,7 +68,7 @@ class LocalClusterTest(unittest.TestCase):
         self.assertEqual(self.call(1, "GET", "k"), b"v")
 
     def test_a_cache_keeps_no_files_and_begins_empty_after_a_stop(self):
-        self.run_tool("start", "--cache", "--nodes", "2")
+        self.assert_status_pages(self.run_tool("start", "--cache", "--nodes", "2"), 2)
         self.call(1, "SET", "k", "v")
         self.run_tool("add")
         self.run_tool("drain", "1")
