@@ -181,7 +181,7 @@ void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, const Cu
   failures.Count("indexing failures", figures.counts[IndexFigures::kFailures]);
   failures.Key("last indexing error").Bulk(has_failed ? figures.last_error : "N/A");
   failures.Key("last indexing error key").Bulk(has_failed ? figures.last_error_key : "N/A");
-  failures.Key("background indexing status").Bulk(spec.stalled_shard_count > 0 ? "stalled" : "OK");
+  failures.Key("background indexing status").Bulk(spec.stalled_shards != 0 ? "stalled" : "OK");
 }
 
 }  // namespace torc

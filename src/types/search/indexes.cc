@@ -324,7 +324,7 @@ StatusOr<std::vector<ShardIndexes*>> Indexes::CatchUp(const Services& services,
     bool is_stalled = false;
     for (ShardIndexes* shard : shards) {
       shard->Of(spec).NoteAwaited(services.keyspace->now());
-      is_stalled |= shard->Of(spec).LookAtBuild(now_ns / kNsPerMs);
+      is_stalled |= shard->LookAtBuild(shard->Of(spec), now_ns / kNsPerMs);
     }
     if (lag == IndexLag::kRoom && (is_stalled || !may_wait || !services.eviction->may_make_room()))
       return Status::ResourceExhausted("OOM The index does not fit into 'maxmemory'");

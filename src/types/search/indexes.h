@@ -108,7 +108,8 @@ class Indexes final : public IndexControl {
   std::array<GraphBacklog, ShardSet::kShardsMax> backlogs_;
   std::atomic<bool> has_waiting_ = false;
   mutable std::mutex stalled_mutex_;
-  // By shard. Whoever has the shard reads its name without the mutex.
+  // For StalledBuild, whose threads may not read the catalog. By shard; whoever has the shard reads its
+  // name without the mutex.
   std::array<std::string, ShardSet::kShardsMax> stalled_names_;
 };
 

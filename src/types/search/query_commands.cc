@@ -245,7 +245,7 @@ bool Indexes::MustWait(const Session& session, const Command& command, Argv argv
   const Record* const record = Find(session.db, argv[1]);
   if (record == nullptr) return false;
   const IndexSpec& spec = *record->spec;
-  if (spec.unbuilt_shard_count == 0 || spec.stalled_shard_count > 0 ||
+  if (spec.unbuilt_shard_count == 0 || spec.stalled_shards != 0 ||
       TimeoutMsOfCall(*process_->shards.front(), command, argv, spec) > 0)
     return false;
   has_waiting_ = true;

@@ -75,7 +75,7 @@ void RegisterSearchInfo(InfoSections& info, const Services* services) {
     uint64_t stalled_count = 0;
     for (const auto& [name, record] : indexes.records()) {
       unbuilt_count += record.spec->unbuilt_shard_count > 0 ? 1U : 0U;
-      stalled_count += record.spec->stalled_shard_count > 0 ? 1U : 0U;
+      stalled_count += record.spec->stalled_shards != 0 ? 1U : 0U;
     }
     out.Field("search_number_of_indexes", uint64_t{indexes.records().size()});
     out.Field("search_number_of_active_indexes_indexing", unbuilt_count);

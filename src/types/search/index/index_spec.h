@@ -38,7 +38,7 @@ struct IndexSpec {
   std::vector<ValueSource> filter_sources{};
 
   mutable std::atomic<size_t> unbuilt_shard_count = 0;  // that have not finished their first scan
-  mutable std::atomic<size_t> stalled_shard_count = 0;  // whose scan makes no progress
+  mutable std::atomic<uint64_t> stalled_shards = 0;  // a bit for each whose scan makes no progress
   mutable std::atomic<uint64_t> use_count = 0;
 };
 

@@ -46,13 +46,6 @@ void ShardIndex::NoteBuilt() {
   if (!std::exchange(is_built_, true)) --spec_->unbuilt_shard_count;
 }
 
-bool ShardIndex::LookAtBuild(int64_t now_ms) {
-  const bool is_stalled = build_.Look(unscanned_count_ > 0, now_ms);
-  if (std::exchange(is_stalled_, is_stalled) != is_stalled)
-    is_stalled ? ++spec_->stalled_shard_count : --spec_->stalled_shard_count;
-  return is_stalled;
-}
-
 uint64_t ShardIndex::vector_bytes() const {
   uint64_t bytes = 0;
   for (const auto& vectors : vectors_) bytes += vectors == nullptr ? 0 : vectors->allocated_bytes();

@@ -83,7 +83,7 @@ class ShardIndex {
   // The first scan has ended, or cannot go on.
   void NoteBuilt();
   // Call it after work on the scan was tried. True if that is stalled (build_watch.h).
-  bool LookAtBuild(int64_t now_ms);
+  bool LookAtBuild(int64_t now_ms) { return build_.Look(unscanned_count_ > 0, now_ms); }
 
   // Returns its serial number.
   uint64_t AddView(IndexView* view);
@@ -167,7 +167,6 @@ class ShardIndex {
   uint64_t document_bytes_ = 0;
   size_t unscanned_count_ = 0;  // of partitions
   BuildWatch build_;
-  bool is_stalled_ = false;
   bool is_built_ = false;
   Failures failures_;
 };

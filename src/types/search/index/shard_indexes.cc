@@ -213,11 +213,19 @@ bool ShardIndexes::Work(const std::function<bool()>& is_over, bool is_full) {
   return has_more;
 }
 
+bool ShardIndexes::LookAtBuild(ShardIndex& index, int64_t now_ms) {
+  const bool is_stalled = index.LookAtBuild(now_ms);
+  const uint64_t own_bit = uint64_t{1} << keyspace().shard_index();
+  std::atomic<uint64_t>& stalled_shards = index.spec().stalled_shards;
+  if (((stalled_shards & own_bit) != 0) != is_stalled) stalled_shards ^= own_bit;
+  return is_stalled;
+}
+
 const IndexSpec* ShardIndexes::LookAtBuilds(int64_t now_ms) {
   const IndexSpec* stalled = nullptr;
   for (auto& [db, database] : databases_) {
     for (const auto& index : database.indexes) {
-      if (index->LookAtBuild(now_ms) && stalled == nullptr) stalled = &index->spec();
+      if (LookAtBuild(*index, now_ms) && stalled == nullptr) stalled = &index->spec();
     }
   }
   return stalled;

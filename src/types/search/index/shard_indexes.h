@@ -44,6 +44,8 @@ class ShardIndexes {
 
   // Background work until `is_over()`; true if there is more. With `is_full` nothing is scanned.
   bool Work(const std::function<bool()>& is_over, bool is_full);
+  // As ShardIndex::LookAtBuild, and notes the result in IndexSpec::stalled_shards.
+  bool LookAtBuild(ShardIndex& index, int64_t now_ms);
   // Call it after Work. Returns an index whose build is stalled; null if there is none.
   const IndexSpec* LookAtBuilds(int64_t now_ms);
   // An estimate, of all its indexes.
