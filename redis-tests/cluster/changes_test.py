@@ -11,7 +11,15 @@ import unittest
 import cluster_test
 from cluster_test import ClusterTest
 from cluster_under_test import ReplyError
-from server_under_test import take_flags
+from server_under_test import Server, take_flags
+
+
+def library(name, function):
+    return f"#!lua name={name}\nredis.register_function('{function}', function() return 1 end)"
+
+
+def definitions_of(server):
+    return server.call("FUNCTION", "LIST", "WITHCODE"), server.call("FT._DUMP")
 
 
 class Changes(ClusterTest):
@@ -66,13 +74,65 @@ class Changes(ClusterTest):
         self.count_up(self.client(), 300, 400)
         self.check_counted(self.follow(100), 300, 400)
 
-    def test_consumer_groups_come_and_what_belongs_to_no_partition_does_not(self):
-        client, node = self.client(), self.cluster.nodes[0]
-        node.call("FUNCTION", "LOAD", "#!lua name=one\nredis.register_function('one', function() return 1 end)")
-        node.call("FT.CREATE", "books", "PREFIX", 1, "book:", "SCHEMA", "title", "TEXT")
+    def test_consumer_groups_come(self):
+        client = self.client()
         client.call("XGROUP", "CREATE", "jobs", "workers", 0, "MKSTREAM", key="jobs")
         client.call("XGROUP", "DESTROY", "jobs", "workers", key="jobs")
         self.assertEqual([words[:2] for words in self.follow(2)], [[b"XGROUP", b"CREATE"], [b"XGROUP", b"DESTROY"]])
+
+    def test_functions_and_indexes_come_once_and_as_they_were_sent(self):
+        for number, words in enumerate((
+                ["FUNCTION", "LOAD", "REPLACE", library("one", "f")], "FUNCTION DELETE one",
+                "FT.CREATE books PREFIX 1 book: SCHEMA title TEXT", "FT.ALTER books SCHEMA ADD year NUMERIC",
+                "FT.ALIASUPDATE shelf books", "FT.ALIASDEL shelf", "FT.SYNUPDATE books 1 story tale", "FT.DROPINDEX books",
+                "FT.DICTADD words a b", "FT.DICTDEL words a")):
+            words = words.split() if isinstance(words, str) else words
+            node = self.cluster.nodes[number % 3]
+            node.call(*words)
+            self.assertEqual(self.read(node, "PREFIX", "other"), [[word.encode() for word in words]])
+            self.until(lambda: all(definitions_of(other) == definitions_of(node) for other in self.cluster.nodes))
+            self.assertEqual(self.follow(0), [])
+
+    def test_a_mirror_gets_the_definitions_that_changed_while_it_was_away(self):
+        server = Server(cluster_test.SERVER)
+        self.addCleanup(server.stop)
+        mirror, node = self.link(server.port), self.cluster.nodes[0]
+
+        def change(*lines):
+            for line in lines:
+                node.call(*(line.split() if isinstance(line, str) else line))
+
+        def catch_up(at):
+            def is_equal():
+                for words in self.read(at):
+                    if words[1:2] != [b"SLOTS"]:
+                        mirror.call(*words)
+                return definitions_of(mirror) == definitions_of(node)
+            self.until(is_equal, 20, lambda: f"{definitions_of(mirror)}\n{definitions_of(node)}")
+        change(("FUNCTION", "LOAD", library("one", "f")), ("FUNCTION", "LOAD", library("two", "g")),
+               "FT.CREATE books SCHEMA title TEXT", "FT.CREATE films SCHEMA title TEXT", "FT.CREATE songs SCHEMA title TEXT",
+               "FT.ALIASADD shelf books", "FT.SYNUPDATE films 1 film movie", "FT.DICTADD words a b", "FT.DICTADD names c")
+        catch_up(self.cluster.nodes[1])
+        dumped = node.call("FUNCTION", "DUMP")
+        change("FUNCTION FLUSH", ("FUNCTION", "LOAD", library("one", "g")), ("FUNCTION", "LOAD", library("two", "f")),
+               "FT.ALIASUPDATE shelf films", "FT.DROPINDEX songs", "FT.ALTER books SCHEMA ADD year NUMERIC",
+               "FT.DICTDEL words a", "FT.DICTADD words c", "FT.DICTDROP names")
+        self.restart_all(signal.SIGKILL)
+        catch_up(self.cluster.nodes[2])
+        change("FUNCTION FLUSH", ("FUNCTION", "RESTORE", dumped), "FT.DICTDEL words b", "FT.DROPINDEX films")
+        joined = self.cluster.add()
+        joined.start()
+        self.cluster.wait_placed()
+
+        def may_go_on_at_joined():
+            """Its copies begin after the place, so the others bring the place up to them."""
+            for other in self.cluster.nodes[:-1]:
+                catch_up(other)
+            return self.error_or_none(joined) is None
+        self.until(may_go_on_at_joined)
+        change("FLUSHALL", "FUNCTION FLUSH")
+        catch_up(joined)
+        self.assertEqual(definitions_of(mirror), ([], []))
 
     def test_prefixes_transactions_flushes_and_gaps(self):
         client, node = self.client(), self.cluster.nodes[1]

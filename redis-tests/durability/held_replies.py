@@ -230,6 +230,7 @@ FT.CREATE @a PREFIX 1 none SCHEMA t TEXT | FT.SYNUPDATE @a group x y
 FT.CREATE @a PREFIX 1 @b SCHEMA t TAG & HSET @b t x | FT.DEL @a @b
 | FT.DICTADD @a x
 FT.DICTADD @a x | FT.DICTDEL @a x
+FT.DICTADD @a x | FT.DICTDROP @a
 """
 # These change what all have, so each has the server for itself.
 SWEEPING = """

@@ -28,6 +28,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -49,6 +50,10 @@ using UnitNumber = uint64_t;
 
 // A change to a user's rules or to a function library. `name` is that of its MetadataRecord.
 struct SharedChange {
+  // The prefixes of the names of function libraries, and of indexes and dictionaries.
+  static constexpr std::string_view kLibraryPrefix = "library/";
+  static constexpr std::string_view kIndexPrefix = "index/";
+
   std::string name{};
   std::optional<std::string> text{};  // nothing: it was removed
 };

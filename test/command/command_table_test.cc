@@ -229,14 +229,14 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
             "topk.info", "topk.list", "topk.query", "topk.reserve", "cl.throttle",
             // What memcached's requests become
             "mc.del", "mc.gat", "mc.get", "mc.gets", "mc.incr", "mc.mark", "mc.set", "mc.vivify",
-            // Indexes of Redis 8; ft._dump is Torc's
+            // Indexes of Redis 8; ft._dump and ft.dictdrop are Torc's
             "ft._dump", "ft._list", "ft.aggregate", "ft.aliasadd", "ft.aliasdel", "ft.aliaslist",
             "ft.aliasupdate", "ft.alter", "ft.config", "ft.config|get", "ft.config|help",
             "ft.config|set", "ft.create", "ft.cursor", "ft.cursor|del", "ft.cursor|help",
-            "ft.cursor|read", "ft.del", "ft.dictadd", "ft.dictdel", "ft.dictdump", "ft.dropindex",
-            "ft.explain", "ft.explaincli", "ft.get", "ft.hybrid", "ft.info", "ft.mget",
-            "ft.profile", "ft.search", "ft.spellcheck", "ft.sugadd", "ft.sugdel", "ft.sugget",
-            "ft.suglen", "ft.syndump", "ft.synupdate", "ft.tagvals",
+            "ft.cursor|read", "ft.del", "ft.dictadd", "ft.dictdel", "ft.dictdrop", "ft.dictdump",
+            "ft.dropindex", "ft.explain", "ft.explaincli", "ft.get", "ft.hybrid", "ft.info",
+            "ft.mget", "ft.profile", "ft.search", "ft.spellcheck", "ft.sugadd", "ft.sugdel",
+            "ft.sugget", "ft.suglen", "ft.syndump", "ft.synupdate", "ft.tagvals",
             // JSON of Redis 8
             "json.arrappend", "json.arrindex", "json.arrinsert", "json.arrlen", "json.arrpop",
             "json.arrtrim", "json.clear", "json.debug", "json.debug|help", "json.debug|memory",

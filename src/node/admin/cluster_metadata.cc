@@ -70,7 +70,7 @@ void ClusterMetadata::Fail(const std::string& name, const Pending& pending,
   followed_epoch_ = Epoch();
   Append(pending.waiting, &output->failed);
   std::string own_name = name.substr(MetadataRecord::kPrefix.size());
-  if (StartsWith(own_name, "index/") && !topology.policies().contains(name))
+  if (StartsWith(own_name, SharedChange::kIndexPrefix) && !topology.policies().contains(name))
     output->changes.push_back({std::move(own_name), std::nullopt});
 }
 

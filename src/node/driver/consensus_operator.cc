@@ -40,6 +40,8 @@ bool Consensus::LookAtOperators(GossipNow now) {
                                : std::nullopt) {
     Log(LogLevel::kWarning, "Cluster: %s", news->c_str());
   }
+  // First, so that CHANGES has a definition when its client gets the reply.
+  if (is_new) context_.shared_state->changes.FollowDefinitions(context_.node->topology());
   if (metadata_.busy() || is_new) asked = metadata_.Look(now.mono);
   if (is_new || now.mono >= operators_at_) asked |= available_.LookAtPolicy(now);
   if (now.mono < operators_at_) return asked;
@@ -216,6 +218,7 @@ void Consensus::KeepChanges() {
   ChangeHistory& changes = context_.shared_state->changes;
   changes.Configure(context_.node->topology().cluster_id(),
                     static_cast<size_t>(context_.settings.cluster.changes_memory_bytes));
+  changes.FollowDefinitions(context_.node->topology());
   for (size_t i = 0; changes.is_on() && i < context_.trackers.size(); ++i) {
     const PartitionId partition = context_.trackers[i].partition();
     changes.Follow(partition, context_.node->groups().Find(GroupId(partition.value())));

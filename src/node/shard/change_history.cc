@@ -22,6 +22,8 @@ constexpr size_t kUnitsAtOnce = 1000;
 constexpr size_t kAvailableUnitsAtOnce = 10'000;
 // A call ends after examining this many bytes, whether or not the client wanted them.
 constexpr size_t kReadBytesMax = size_t{8} << 20;
+// In an encoded place, tells a mark of definitions from that of a node.
+constexpr uint64_t kDefinitionMarkBit = uint64_t{1} << 63;
 
 }  // namespace
 
@@ -132,7 +134,7 @@ void ChangeHistory::Recover(PartitionId id, LogIndex index, const LogEntry& entr
 
 size_t ChangeHistory::size_bytes() const {
   const std::lock_guard lock(mutex_);
-  return size_bytes_;
+  return size_bytes_ + definitions_.size_bytes();
 }
 
 // --- Reading
@@ -293,6 +295,7 @@ ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit,
   }
   lock.unlock();
   reading.Finish();
+  definitions_.Read(&place->definitions, visit);
   // At least one, so that busy strong keys do not keep them out.
   UnitView view;
   bool wants_more = reading.wants_more();
@@ -309,6 +312,9 @@ ChangesRead ChangeHistory::Read(std::string* text, const ChangeVisitor& visit,
 
 // In hexadecimal: u64 cluster · varint first · for each partition varint index + 1, or 0 if it has
 // no mark, and then varint term · for each node u64 id, u64 term, varint index · u32 CRC32C.
+//
+// Definitions stand among the nodes, with kDefinitionMarkBit in the term, so that a release which does
+// not know them passes them on. Id 0 has the epoch as its index; the others are a name's and a text's hash.
 std::string ChangeHistory::Encode(const Place& place) const {
   std::string bytes;
   ByteWriter out(&bytes);
@@ -318,10 +324,17 @@ std::string ChangeHistory::Encode(const Place& place) const {
     out.Varint(mark ? mark->index.value() + 1 : 0);
     if (mark) out.Varint(mark->term.value());
   }
-  for (const auto& [node, mark] : place.nodes) {
-    out.U64(node.value());
-    out.U64(mark.term.value());
-    out.Varint(mark.index.value());
+  const auto write = [&out](uint64_t id, uint64_t term, uint64_t index) {
+    out.U64(id);
+    out.U64(term);
+    out.Varint(index);
+  };
+  for (const auto& [node, mark] : place.nodes)
+    write(node.value(), mark.term.value(), mark.index.value());
+  if (place.definitions) {
+    write(0, kDefinitionMarkBit, place.definitions->epoch.value());
+    for (const auto& [name, text] : place.definitions->hashes)
+      write(name, text | kDefinitionMarkBit, 0);
   }
   out.U32(Crc32c(0, bytes));
   return Hex(bytes);
@@ -338,9 +351,16 @@ std::optional<ChangeHistory::Place> ChangeHistory::Decode(std::string_view text)
     if (const uint64_t behind = in.Varint()) mark = Mark{LogIndex(behind - 1), Term(in.Varint())};
   }
   while (in.ok() && in.remaining() > sizeof(uint32_t)) {
-    Mark& mark = place.nodes[NodeId(in.U64())];
-    mark.term = Term(in.U64());
-    mark.index = LogIndex(in.Varint());
+    const uint64_t id = in.U64();
+    const uint64_t term = in.U64();
+    const uint64_t index = in.Varint();
+    if ((term & kDefinitionMarkBit) == 0) {
+      place.nodes[NodeId(id)] = {LogIndex(index), Term(term)};
+      continue;
+    }
+    if (!place.definitions) place.definitions = DefinitionHistory::Seen();
+    if (id == 0) place.definitions->epoch = Epoch(index);
+    if (id != 0) place.definitions->hashes[id] = term & ~kDefinitionMarkBit;
   }
   const uint32_t crc = Crc32c(0, std::string_view(bytes).substr(0, bytes.size() - in.remaining()));
   return in.U32() == crc && in.done() ? std::optional(std::move(place)) : std::nullopt;

@@ -10,7 +10,8 @@
 // changes stay in order. These waits follow real time, so they are deadlock-free.
 //
 // Changes of available keys have no common order. Each process numbers its own, and a place has a mark
-// for each node that it has been at.
+// for each node that it has been at. Libraries and indexes belong to no partition either: see
+// definition_history.h.
 //
 // Whoever drives a group adds its units, and any shard reads them. The oldest unit is dropped first,
 // whatever its partition.
@@ -28,6 +29,7 @@
 
 #include "cluster/raft/replica.h"
 #include "command/cluster/cluster_interface.h"
+#include "node/shard/definition_history.h"
 #include "node/shard/unit_codec.h"
 
 namespace torc::cluster {
@@ -45,6 +47,11 @@ class ChangeHistory {
   void Hold(PartitionId partition, bool is_held);
   // Adds a committed entry that was read from the log on disk at startup.
   void Recover(PartitionId partition, LogIndex index, const LogEntry& entry);
+
+  // --- The consensus thread
+  void FollowDefinitions(const TopologyState& topology) {
+    is_on() ? definitions_.Follow(topology) : definitions_.Clear();
+  }
 
   // --- Any thread
   // Before the first Read. `life` is random.
@@ -84,6 +91,7 @@ class ChangeHistory {
     size_t first = 0;  // the partition that the next call begins with
     std::vector<std::optional<Mark>> marks{};
     std::map<NodeId, Mark> nodes{};  // of available keys; the term names the process
+    std::optional<DefinitionHistory::Seen> definitions{};
   };
 
   class Reading;
@@ -99,6 +107,7 @@ class ChangeHistory {
   std::optional<Place> Decode(std::string_view text) const;
 
   const size_t partition_count_;
+  DefinitionHistory definitions_;
   mutable std::mutex mutex_;
   // Guarded by the lock. A partition's driver reads is_held without it, as its only writer.
   uint64_t cluster_id_ = 0;

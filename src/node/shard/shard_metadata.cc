@@ -11,25 +11,23 @@ namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kUserPrefix = "user/";
-constexpr std::string_view kLibraryPrefix = "library/";
 constexpr std::string_view kSettingPrefix = "setting/";
-constexpr std::string_view kIndexPrefix = "index/";
 constexpr size_t kNameBytesMax = 400;
 // How far back HasJustFollowed looks.
 constexpr int64_t kJustUs = 10'000'000;
 
 std::string_view PrefixOf(ClusterText kind) {
   if (kind == ClusterText::kSetting) return kSettingPrefix;
-  if (kind == ClusterText::kIndex) return kIndexPrefix;
-  return kind == ClusterText::kUser ? kUserPrefix : kLibraryPrefix;
+  if (kind == ClusterText::kIndex) return SharedChange::kIndexPrefix;
+  return kind == ClusterText::kUser ? kUserPrefix : SharedChange::kLibraryPrefix;
 }
 
 // Returns the command that applies the change. Its words point into `change`.
 std::vector<std::string_view> CommandFor(const SharedChange& change) {
   const std::string_view name = change.name;
-  if (StartsWith(name, kLibraryPrefix)) {
+  if (StartsWith(name, SharedChange::kLibraryPrefix)) {
     if (change.text.has_value()) return {"FUNCTION", "LOAD", "REPLACE", *change.text};
-    return {"FUNCTION", "DELETE", name.substr(kLibraryPrefix.size())};
+    return {"FUNCTION", "DELETE", name.substr(SharedChange::kLibraryPrefix.size())};
   }
   if (StartsWith(name, kSettingPrefix))
     return {"CONFIG", "SET", name.substr(kSettingPrefix.size()), *change.text};
@@ -43,7 +41,8 @@ std::vector<std::string_view> CommandFor(const SharedChange& change) {
 }
 
 void FollowIndex(IndexControl& indexes, const SharedChange& change) {
-  if (!change.text.has_value()) return indexes.Unload(change.name.substr(kIndexPrefix.size()));
+  if (!change.text.has_value())
+    return indexes.Unload(change.name.substr(SharedChange::kIndexPrefix.size()));
   const Status loaded = indexes.Load(*change.text);
   if (loaded.ok()) return;
   Log(LogLevel::kWarning,
@@ -84,7 +83,7 @@ void ShardMetadata::Share(ClusterText kind, std::string_view name,
 }
 
 void ShardMetadata::FollowText(const SharedChange& change, When when) {
-  if (StartsWith(change.name, kIndexPrefix))
+  if (StartsWith(change.name, SharedChange::kIndexPrefix))
     return FollowIndex(*state_->parts.shard->services().process->indexes, change);
   if (StartsWith(change.name, kSettingPrefix)) {
     const std::string setting = change.name.substr(kSettingPrefix.size());

@@ -8,9 +8,9 @@
 namespace torc {
 namespace {
 
-// That of an index begins with a digit.
 std::string SharedDictionaryName(const Dictionaries::Name& name) {
-  return "dictionary/" + std::to_string(name.first.value()) + "/" + name.second;
+  return std::string(Dictionaries::kSharedPrefix) + std::to_string(name.first.value()) + "/" +
+         name.second;
 }
 
 std::string SavedDictionary(const Dictionaries::Name& name, const Dictionaries::Words& words) {
@@ -84,16 +84,24 @@ void Dictionaries::Save(std::vector<std::string>* saved) const {
   for (const auto& [name, words] : all_) saved->push_back(SavedDictionary(name, *words));
 }
 
-Status Dictionaries::Load(std::string_view saved, uint32_t database_count) {
-  ByteReader reader(saved.substr(1));
+StatusOr<std::pair<Dictionaries::Name, Dictionaries::Words>> Dictionaries::ReadSaved(
+    std::string_view saved, uint32_t database_count) {
+  ByteReader reader(saved);
+  const bool is_dictionary = reader.U8() == kSavedKind;
   const DbIndex db(reader.U32());
   const std::string name(reader.Blob(kWordBytesMax));
   Words words;
   for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left)
     words.emplace_hint(words.end(), reader.Blob(kWordBytesMax));
-  if (!reader.done() || words.empty() || db.value() >= database_count)
+  if (!is_dictionary || !reader.done() || words.empty() || db.value() >= database_count)
     return Status::Corruption("a dictionary is malformed, or beyond 'databases'");
-  all_[{db, name}] = std::make_shared<Words>(std::move(words));
+  return std::pair(Name(db, name), std::move(words));
+}
+
+Status Dictionaries::Load(std::string_view saved, uint32_t database_count) {
+  auto dictionary = ReadSaved(saved, database_count);
+  if (!dictionary.ok()) return dictionary.status();
+  all_[dictionary->first] = std::make_shared<Words>(std::move(dictionary->second));
   return Status::Ok();
 }
 

@@ -25,6 +25,8 @@ class Dictionaries {
   static constexpr size_t kWordsMax = 1'000'000;  // of one
   static constexpr size_t kWordBytesMax = 256;    // and of a name
   static constexpr char kSavedKind = 2;           // the first byte of a saved one
+  // Of the name by which a cluster knows one. That of an index begins with a digit.
+  static constexpr std::string_view kSharedPrefix = "dictionary/";
   using Words = std::set<std::string, std::less<>>;
   using Name = std::pair<DbIndex, std::string>;
 
@@ -42,6 +44,9 @@ class Dictionaries {
   void Save(std::vector<std::string>* saved) const;
   Status Load(std::string_view saved, uint32_t database_count);
   void Unload(std::string_view shared_name);
+
+  static StatusOr<std::pair<Name, Words>> ReadSaved(std::string_view saved,
+                                                    uint32_t database_count);
 
  private:
   void Share(const Services& services, const Name& name) const;

@@ -84,17 +84,8 @@ void AlterIndex(CommandContext& context, ArgCursor args) {
     return context.reply.Error("ERR FT.ALTER does not support SKIPINITIALSCAN");
   if (!args.Take("SCHEMA") || !args.Take("ADD") || args.AtEnd())
     return context.reply.Error("ERR FT.ALTER needs SCHEMA ADD and at least one field");
-  // By themselves first: among the former words they might pass for options of the last field.
-  const Argv added = args.Rest();
-  IndexDefinition expected = record->spec->definition;
-  if (const Status parsed = ParseFields(added, &expected); !parsed.ok())
-    return context.reply.Error(parsed.message());
-  std::vector<std::string> words = record->spec->words;
-  words.insert(words.end(), added.begin(), added.end());
-  const auto spec = IndexSpec::Make(context.session.db, record->spec->name, std::move(words));
+  const auto spec = record->spec->WithFields(args.Rest());
   if (!spec.ok()) return context.reply.Error(spec.status().message());
-  if ((*spec)->definition.fields.size() != expected.fields.size())
-    return context.reply.Error("ERR The name of the first new field is that of an option");
   PutRecord(context, {*spec, record->aliases, record->synonyms});
 }
 
@@ -264,7 +255,7 @@ void DumpSynonyms(CommandContext& context, ArgCursor args) {
   }
 }
 
-// FT.DICTADD and FT.DICTDEL.
+// FT.DICTADD, FT.DICTDEL and FT.DICTDROP.
 void ChangeDictionary(CommandContext& context, ArgCursor args) {
   const ClusterInterface* const cluster = context.services.cluster;
   if (cluster != nullptr && !cluster->cluster_map().founded)
@@ -276,6 +267,13 @@ void ChangeDictionary(CommandContext& context, ArgCursor args) {
   const Dictionaries::Name name(context.session.db, args.Next());
   Dictionaries::Words words;
   for (const std::string_view word : args.Rest()) words.emplace(word);
+  if (context.command.spec.name == "ft.dictdrop") {
+    if (const auto all = dictionaries.Find(name.first, name.second)) words = *all;
+    // A form that Redis and earlier releases know.
+    ReplayForm form = {"FT.DICTDEL", name.second};
+    form.insert(form.end(), words.begin(), words.end());
+    if (!words.empty()) context.Replay(std::move(form));
+  }
   const StatusOr<size_t> count = context.command.spec.name == "ft.dictadd"
                                      ? dictionaries.Add(context.services, name, std::move(words))
                                      : dictionaries.Remove(context.services, name, words);
@@ -369,6 +367,8 @@ void RegisterIndexCommands(CommandRegistry& registry) {
       "Adds terms to a dictionary for FT.SPELLCHECK.");
   add("ft.dictdel", AtLeast(3), kChanges, ChangeDictionary, "dictionary term [term ...]",
       "Removes terms from a dictionary.");
+  add("ft.dictdrop", Exactly(2), kChanges, ChangeDictionary, "dictionary",
+      "Removes all terms from a dictionary.");
   add("ft.dictdump", Exactly(2), kReadonly, DumpDictionary, "dictionary",
       "Lists the terms of a dictionary.");
   add("ft._dump", Exactly(1), kAdmin, DumpDefinitions, "",

@@ -108,6 +108,23 @@ std::string SavedRecord(const Indexes::Record& record) {
   return saved;
 }
 
+StatusOr<SavedIndex> ReadSavedIndex(std::string_view saved, uint32_t database_count) {
+  ByteReader reader(saved);
+  const uint8_t kind = reader.U8();
+  if (kind != kSavedIndexKind && kind != kSavedIndexWithSynonymsKind)
+    return Status::Corruption("the definition of an index is of a later release");
+  SavedIndex index{.db = DbIndex(reader.U32())};
+  index.name = reader.Blob(Indexes::kNameBytesMax);
+  for (std::vector<std::string>* list : {&index.words, &index.aliases}) {
+    for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left)
+      list->emplace_back(reader.Blob(saved.size()));
+  }
+  if (kind == kSavedIndexWithSynonymsKind) index.synonyms = ReadSynonyms(reader);
+  if (!reader.done() || index.db.value() >= database_count)
+    return Status::Corruption("the definition of an index is malformed, or beyond 'databases'");
+  return index;
+}
+
 const Indexes::Record* Indexes::Find(DbIndex db, std::string_view name) const {
   const auto named = records_.find({db, std::string(name)});
   if (named != records_.end()) return &named->second;
@@ -185,29 +202,18 @@ std::vector<std::string> Indexes::Save() const {
 }
 
 Status Indexes::Load(std::string_view saved) {
-  if (saved.starts_with(Dictionaries::kSavedKind))
-    return dictionaries_.Load(saved, static_cast<uint32_t>(DatabasesOfNode(*process_->options)));
-  ByteReader reader(saved);
-  const uint8_t kind = reader.U8();
-  if (kind != kSavedIndexKind && kind != kSavedIndexWithSynonymsKind)
-    return Status::Corruption("the definition of an index is of a later release");
-  const DbIndex db(reader.U32());
-  const std::string name(reader.Blob(kNameBytesMax));
-  std::vector<std::string> words;
-  Record record;
-  for (std::vector<std::string>* list : {&words, &record.aliases}) {
-    for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left)
-      list->emplace_back(reader.Blob(saved.size()));
-  }
-  if (kind == kSavedIndexWithSynonymsKind) record.synonyms = ReadSynonyms(reader);
-  const auto known = records_.find({db, name});
-  if (!reader.done() || db.value() >= DatabasesOfNode(*process_->options))
-    return Status::Corruption("the definition of an index is malformed, or beyond 'databases'");
-  if (known != records_.end() && known->second.spec->words == words) {
+  const auto database_count = static_cast<uint32_t>(DatabasesOfNode(*process_->options));
+  if (saved.starts_with(Dictionaries::kSavedKind)) return dictionaries_.Load(saved, database_count);
+  StatusOr<SavedIndex> index = ReadSavedIndex(saved, database_count);
+  if (!index.ok()) return index.status();
+  Record record{nullptr, std::move(index->aliases), std::move(index->synonyms)};
+  const auto known = records_.find({index->db, index->name});
+  if (known != records_.end() && known->second.spec->words == index->words) {
     record.spec = known->second.spec;
   } else {
-    auto spec = IndexSpec::Make(db, name, std::move(words));
-    if (!spec.ok()) return Status(spec.status()).WithContext("index '" + Escaped(name) + "'");
+    auto spec = IndexSpec::Make(index->db, index->name, std::move(index->words));
+    if (!spec.ok())
+      return Status(spec.status()).WithContext("index '" + Escaped(index->name) + "'");
     record.spec = std::move(*spec);
   }
   Install(std::move(record), ShardIndexes::Existing::kScanned);

@@ -121,5 +121,13 @@ inline constexpr std::string_view kNoRightsToIndex =
 
 // A record as snapshots and the cluster's topology keep it (FORMAT.md).
 std::string SavedRecord(const Indexes::Record& record);
+struct SavedIndex {
+  DbIndex db{};
+  std::string name{};
+  std::vector<std::string> words{};  // as IndexSpec's
+  std::vector<std::string> aliases{};
+  std::shared_ptr<Synonyms> synonyms{};  // null: none
+};
+StatusOr<SavedIndex> ReadSavedIndex(std::string_view saved, uint32_t database_count);
 
 }  // namespace torc

@@ -38,6 +38,19 @@ StatusOr<std::shared_ptr<IndexSpec>> IndexSpec::Make(DbIndex db, std::string nam
   return spec;
 }
 
+StatusOr<std::shared_ptr<IndexSpec>> IndexSpec::WithFields(
+    std::span<const std::string_view> added) const {
+  // By themselves first: among the former words they might pass for options of the last field.
+  IndexDefinition expected = definition;
+  TORC_RETURN_IF_ERROR(ParseFields(added, &expected));
+  std::vector<std::string> all = words;
+  all.insert(all.end(), added.begin(), added.end());
+  auto spec = Make(db, name, std::move(all));
+  if (spec.ok() && (*spec)->definition.fields.size() != expected.fields.size())
+    return Status::InvalidArgument("ERR The name of the first new field is that of an option");
+  return spec;
+}
+
 bool IndexSpec::Covers(const Entry& entry) const {
   return entry.type() == (definition.on_json ? ValueType::kJson : ValueType::kHash) &&
          HasPrefixOf(entry.key());

@@ -5,7 +5,9 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -20,6 +22,8 @@ struct IndexSpec {
   // `words`: what follows the name in FT.CREATE. An error's message is the client's reply.
   static StatusOr<std::shared_ptr<IndexSpec>> Make(DbIndex db, std::string name,
                                                    std::vector<std::string> words);
+  // The index after FT.ALTER. `added`: what follows SCHEMA ADD. Errors as above.
+  StatusOr<std::shared_ptr<IndexSpec>> WithFields(std::span<const std::string_view> added) const;
   bool HasPrefixOf(std::string_view key) const;
   // Whether the key has one of the prefixes, and its value the type of the documents.
   bool Covers(const Entry& entry) const;
