@@ -253,6 +253,12 @@ Status CommandRegistry::Rename(std::string_view name, std::string_view new_name)
   return nullptr;
 }
 
+const Command* CommandRegistry::FindOwnOfCall(std::span<const std::string_view> argv) const {
+  const Command* const command = argv.empty() ? nullptr : FindOwn(argv[0]);
+  const bool names_sub = command != nullptr && !command->subcommands.empty() && argv.size() > 1;
+  return names_sub ? FindSub(*command, argv[1]) : command;
+}
+
 const Command* CommandRegistry::FindSub(const Command& container, std::string_view name) {
   for (const Command* command : container.subcommands) {
     if (EqualsIgnoreCase(command->spec.name, name)) return command;

@@ -130,6 +130,8 @@ class CommandRegistry {
   }
   // By its own name, whatever clients call it: for what is replayed.
   const Command* FindOwn(std::string_view name) const;
+  // The same for a call, down to its subcommand. The number of arguments is not checked.
+  const Command* FindOwnOfCall(std::span<const std::string_view> argv) const;
   static const Command* FindSub(const Command& container, std::string_view name);
   // "config|get" or "get".
   const Command* FindFull(std::string_view full_name) const;

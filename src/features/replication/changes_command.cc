@@ -54,9 +54,7 @@ std::optional<StreamPlace> ParsePlace(std::string_view text) {
 }
 
 bool IsWanted(const CommandRegistry& commands, const ChangesQuery& query, Argv words) {
-  const Command* command = commands.FindOwn(words[0]);
-  if (command != nullptr && !command->subcommands.empty() && words.size() > 1)
-    command = CommandRegistry::FindSub(*command, words[1]);
+  const Command* const command = commands.FindOwnOfCall(words);
   // PING, REPLCONF and messages change nothing. A read such as PFCOUNT is here if it has.
   if (command == nullptr || command->Has(kPubsub)) return false;
   if (!command->Has(kWrite) && !command->Has(kMayReplicate)) return false;

@@ -39,13 +39,10 @@ std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect)
   if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
     return keyspace.Ref(effect.events.front().key).partition;
   }
-  const Command* command = state_->parts.commands->FindOwn(effect.args[0]);
+  const Command* const command = state_->parts.commands->FindOwnOfCall(effect.args);
   if (command != nullptr && (command->spec.group == torc::Group::kScripting ||
                              command->spec.group == torc::Group::kSearch)) {
     return std::nullopt;
-  }
-  if (command != nullptr && !command->subcommands.empty() && effect.args.size() > 1) {
-    command = CommandRegistry::FindSub(*command, effect.args[1]);
   }
   const auto keys = command == nullptr ? std::nullopt : KeysOf(*command, effect.args);
   TORC_CHECK(keys && !keys->empty(), "an effect names its key, or it would reach no copy");

@@ -48,10 +48,7 @@ bool ReadsByPattern(const Command& command, Argv argv) {
 }
 
 const Command* CommandOf(const CommandRegistry& commands, Argv argv) {
-  const Command* command = argv.empty() ? nullptr : commands.FindOwn(argv[0]);
-  if (command != nullptr && !command->subcommands.empty() && argv.size() > 1) {
-    command = CommandRegistry::FindSub(*command, argv[1]);
-  }
+  const Command* const command = commands.FindOwnOfCall(argv);
   const bool fits =
       command != nullptr && command->handler != nullptr && command->ArityFits(argv.size());
   return fits ? command : nullptr;
