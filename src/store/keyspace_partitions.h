@@ -17,6 +17,8 @@ struct ColdWalk {
   bool reads_values = true;
   // Gets the error if the walk has passed over keys that cannot be read.
   Status* failure = nullptr;
+  // Whether `failure` gets it also for the keys that tier-skip-damaged-keys lets a walk leave out.
+  bool needs_all = false;
 };
 
 class KeyspacePartitions {

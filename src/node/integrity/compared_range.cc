@@ -19,6 +19,13 @@ uint64_t LengthDigestOf(const Keyspace& keyspace, const Entry& entry) {
   return HashBytes(entry.key(), facts ^ static_cast<uint64_t>(entry.expiry_ms()) << 20);
 }
 
+uint64_t KeyCountOf(const Keyspace& keyspace, PartitionId partition) {
+  uint64_t count = 0;
+  for (const DbIndex db : keyspace.NonEmptyDatabases())
+    count += keyspace.partitions().KeyCount(db, partition);
+  return count;
+}
+
 }  // namespace
 
 uint64_t SeedTagOf(const Keyspace& keyspace) {
@@ -51,16 +58,10 @@ std::optional<ComparedRange> RangeComparedBy(std::span<const std::string_view> e
   return reader.done() && fits ? std::optional(range) : std::nullopt;
 }
 
-uint64_t KeyCountOf(const Keyspace& keyspace, PartitionId partition) {
-  uint64_t count = 0;
-  for (const DbIndex db : keyspace.NonEmptyDatabases())
-    count += keyspace.partitions().KeyCount(db, partition);
-  return count;
-}
-
 std::optional<RangeDigest> DigestOfRange(const Keyspace& keyspace, PartitionId partition,
                                          const ComparedRange& range) {
-  RangeDigest sum{.digest = KeyCountOf(keyspace, partition)};
+  const uint64_t partition_key_count = KeyCountOf(keyspace, partition);
+  RangeDigest sum{.digest = partition_key_count, .partition_key_count = partition_key_count};
   const auto add = [&](const Entry& entry) {
     const uint64_t hash = keyspace.HashOf(entry.key());
     const uint64_t at = hash >> kColdPositionShift;
@@ -73,16 +74,13 @@ std::optional<RangeDigest> DigestOfRange(const Keyspace& keyspace, PartitionId p
     sum.digest += keyspace.EntryDigest(range.db, entry);
     sum.size_bytes += keyspace.usage().EntryBytes(entry);
   };
-  const KeyspaceTier* const tier = keyspace.tier();
-  const auto read_errors = [tier] {
-    return tier == nullptr ? 0 : tier->shared().damaged().read_errors();
-  };
-  const uint64_t errors_before = read_errors();
+  Status failure;
   for (uint64_t position = range.first; position < range.end;) {
-    position = keyspace.partitions().ScanPartition(range.db, partition, position, add);
+    position = keyspace.partitions().ScanPartition(range.db, partition, position, add,
+                                                   {.failure = &failure, .needs_all = true});
     if (position == 0) break;
   }
-  return read_errors() == errors_before ? std::optional(sum) : std::nullopt;
+  return failure.ok() ? std::optional(sum) : std::nullopt;
 }
 
 }  // namespace torc::cluster

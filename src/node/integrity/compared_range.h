@@ -33,10 +33,9 @@ uint64_t SeedTagOf(const Keyspace& keyspace);
 std::array<std::string, 3> EffectOf(const ComparedRange& range);
 std::optional<ComparedRange> RangeComparedBy(std::span<const std::string_view> effect);
 
-// Of all databases but kSystemDb.
-uint64_t KeyCountOf(const Keyspace& keyspace, PartitionId partition);
 struct RangeDigest {
-  uint64_t digest = 0;  // of the range's keys, and of KeyCountOf
+  uint64_t digest = 0;               // of the range's keys, and of partition_key_count
+  uint64_t partition_key_count = 0;  // in all databases but kSystemDb
   uint64_t key_count = 0;
   uint64_t size_bytes = 0;
 };

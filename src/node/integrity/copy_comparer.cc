@@ -68,7 +68,8 @@ bool CopyComparer::FindPlace() {
         return true;
       }
       const bool is_due = (partition_ + pass_count_) % kPassesOfEmpty == 0;
-      if (is_due && db_ == DbIndex() && KeyCountOf(served, partition) == 0) return true;
+      // If the loop has begun at the first database, the partition has no keys.
+      if (is_due && db_ == DbIndex()) return true;
     }
     db_ = DbIndex();
     position_ = 0;
@@ -123,9 +124,10 @@ int64_t CopyComparer::Compare(ComparedRange range) {
   const PartitionId partition(static_cast<uint16_t>(partition_));
   position_ = range.end % kColdEndPosition;
   if (position_ == 0) db_ = DbIndex(db_.value() + 1);
-  const RangeDigest own = DigestOfRange(served, partition, range).value_or(RangeDigest());
+  const std::optional<RangeDigest> digest = DigestOfRange(served, partition, range);
+  const RangeDigest own = digest.value_or(RangeDigest());
   state_->parts.shared_state->keys_compared += own.key_count;
-  const bool was_read = own.key_count > 0 || KeyCountOf(served, partition) == 0;
+  const bool was_read = digest && (own.key_count > 0 || own.partition_key_count == 0);
   if (was_read && state_->cluster_map.copies > 1) {
     const uint64_t term = state_->groups[partition_].term.value();
     range.number = HashBytes(

@@ -49,7 +49,8 @@ Status KeyspaceTier::VisitRow(const PartitionTable& table, const RowName& name, 
 void KeyspaceTier::NoteSkipped(const Status& read, const RowName& name, const ColdWalk& walk) {
   if (read.ok()) return;
   tier_->damaged().Note(read, name);
-  const bool is_allowed = tier_->options().skips_damaged && !IsPassingFailure(read);
+  const bool is_allowed =
+      tier_->options().skips_damaged && !walk.needs_all && !IsPassingFailure(read);
   if (walk.failure != nullptr && !is_allowed && !IsPassingFailure(*walk.failure))
     *walk.failure = read;
 }
