@@ -72,8 +72,7 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
     Refuse(visitor, &command, reply, gate.busy);
   } else if (!services_->eviction->limited() || RoomFor(visitor, command, argv, reply)) {
     CommandContext context(command, argv, visitor, reply, now, *services_, &changes_);
-    services_->keyspace->tier() == nullptr ? RunAs<false>(context, hint, reply_from)
-                                           : Run(context, hint);
+    Run(context, hint);
     Finish(visitor, reply_from, &command, ReplyMode::kOn);
     if (services_->process->blocking->any_ready()) [[unlikely]]
       ServeReady();
@@ -164,7 +163,7 @@ void Dispatcher::Run(CommandContext& context, const KeyRef& hint) {
   if (context.services.keyspace->tier() != nullptr) [[unlikely]] {
     keys.emplace(context.services, context.session, context.command, context.argv);
     if (keys->readiness() != Readiness::kReady)
-      return context.reply.Error(RefusalOf(keys->readiness()));
+      return context.reply.Error(NoteUnready(context.session, keys->readiness()));
   }
   RunAs<false>(context, hint, context.session.replies.bytes().size());
   if (keys) keys->UnloadIfPressed();

@@ -222,7 +222,7 @@ template <bool kCalm>
     const Readiness readiness = ReadinessOf(*services_, session, *command, argv, prepared.key);
     if (readiness == Readiness::kLater) return StandBack(session, command_before);
     if (readiness != Readiness::kReady) {
-      Refuse(session, command, reply, RefusalOf(readiness));
+      Refuse(session, command, reply, NoteUnready(session, readiness));
       return Finish(session, reply_from, nullptr, mode);
     }
   }

@@ -108,6 +108,7 @@ struct Session {
   Session* script_caller = nullptr;  // of a script's own session: the client that runs it
   bool unlogged = false;             // a script's redis.set_repl: effects go to no log
   bool error_counted = false;        // the error that is replied was counted where it came about
+  bool met_unreadable_key = false;  // a command has failed on the disk tier; whoever asks resets it
   const CommandSpec* last_command = nullptr;
   int64_t created_unix_ms = 0;
   int64_t last_used_unix_ms = 0;

@@ -436,11 +436,8 @@ bool PrimaryLink::Run(Argv argv, const PreparedCommand& prepared) {
   Buffer& replies = session_.replies.bytes();
   const size_t from = replies.size();
   parts_.shard->Replay(session_, argv, prepared);
+  if (std::exchange(session_.met_unreadable_key, false)) return false;
   const std::string_view reply = replies.view().substr(from);
-  // In a transaction it is one of the replies.
-  if (const size_t at = reply.find(kUnreadableKeyError);
-      at != std::string_view::npos && at > 0 && reply[at - 1] == '-')
-    return false;
   if (reply.starts_with('-')) {
     Log(LogLevel::kWarning,
         "The primary's command %s%s%s could not be done here: %s. The data may differ: restart "

@@ -62,7 +62,7 @@ void ForEachNamedKey(const Services& services, const Session& session, const Com
   if (!keys) return;  // it will answer an error
   const DbIndex target = TargetDb(session.db, command, argv);
   const ValueNeed need = command.value_need(argv);
-  const FetchPart part = FetchPartOf(command, argv);
+  const FetchPart part = FetchPartOf(need);
   for (const KeyArgument& argument : *keys) {
     if ((argument.use & kKeyNotKey) != 0) continue;
     const KeyRef key = services.keyspace->Ref(argv[argument.position]);
@@ -181,6 +181,16 @@ Readiness FetchKeys(const Services& services, const Session& session, const Comm
   return wanted.Submit();
 }
 
+// Spares most calls with one key the walk over their arguments.
+bool HasNothingToLoad(const Services& services, const Session& session, const Command& command,
+                      Argv argv, const KeyRef& hint) {
+  if (!command.has_one_key || hint.text.data() == nullptr ||
+      TargetDb(session.db, command, argv) != session.db)
+    return false;
+  const KeyspaceTier* const tier = HeldTier(services, hint.partition);
+  return tier == nullptr || !tier->MayBeCold(session.db, hint);
+}
+
 [[gnu::noinline]] Readiness ReadinessInTier(const Services& services, const Session& session,
                                             const Command& command, Argv argv, const KeyRef& hint) {
   const bool is_forced =
@@ -189,6 +199,7 @@ Readiness FetchKeys(const Services& services, const Session& session, const Comm
   const Readiness readiness = FetchKeys(services, session, command, argv, hint);
   if (readiness != Readiness::kReady) return readiness;
   if (is_forced) NoteRunForTest(services);
+  if (HasNothingToLoad(services, session, command, argv, hint)) return Readiness::kReady;
   return LoadedKeys(services, session, command, argv).readiness();
 }
 
@@ -224,11 +235,12 @@ bool IsPressedForMemory(const Services& services) {
   return budget.ExcessBytes() > budget.limit_bytes() / 32;
 }
 
-std::string_view RefusalOf(Readiness readiness) {
-  return readiness == Readiness::kUnreadable
-             ? kUnreadableKeyError
-             : "OOM The keys of this command do not fit into 'maxmemory' together. Name fewer at a "
-               "time";
+std::string_view NoteUnready(Session& session, Readiness readiness) {
+  if (readiness != Readiness::kUnreadable)
+    return "OOM The keys of this command do not fit into 'maxmemory' together. Name fewer at a "
+           "time";
+  (session.script_caller == nullptr ? session : *session.script_caller).met_unreadable_key = true;
+  return kUnreadableKeyError;
 }
 
 Readiness ReadinessOf(const Services& services, const Session& session, const Command& command,

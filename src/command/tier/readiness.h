@@ -26,8 +26,9 @@ enum class Readiness : uint8_t {
 inline constexpr std::string_view kUnreadableKeyError =
     "IOERR A key cannot be read from the disk tier. The server's log has the cause";
 
-// The error for a command that is neither ready nor to wait.
-std::string_view RefusalOf(Readiness readiness);
+// For a command that is neither ready nor to wait. Sets Session::met_unreadable_key if that is why, and
+// returns the error.
+std::string_view NoteUnready(Session& session, Readiness readiness);
 
 // Begins to read those of the command's keys that are on disk. `hint`: the reference of its first key,
 // if it is there.
@@ -36,10 +37,12 @@ Readiness ReadinessOf(const Services& services, const Session& session, const Co
 inline FetchCause FetchCauseOf(const Command& command) {
   return command.Has(kReadonly) ? FetchCause::kRead : FetchCause::kOther;
 }
-inline FetchPart FetchPartOf(const Command& command, Argv argv) {
-  const ValueNeed need = command.value_need(argv);
+inline FetchPart FetchPartOf(ValueNeed need) {
   return need == ValueNeed::kHead || need == ValueNeed::kRemoval ? FetchPart::kHead
                                                                  : FetchPart::kValue;
+}
+inline FetchPart FetchPartOf(const Command& command, Argv argv) {
+  return FetchPartOf(command.value_need(argv));
 }
 
 // Loads what a command that is about to run lacks of its keys, and blocks for that: so no handler takes

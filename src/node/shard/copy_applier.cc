@@ -120,8 +120,9 @@ void CopyApplier::Compare(PartitionId partition, const ComparedRange& range) {
 }
 
 void CopyApplier::NoteFailed(PartitionId partition, std::string_view error) {
-  const CopyFaults::Bit fault =
-      error.starts_with(kUnreadableKeyError) ? CopyFaults::kMissedWrite : CopyFaults::kDiverged;
+  const CopyFaults::Bit fault = std::exchange(replay_session_.met_unreadable_key, false)
+                                    ? CopyFaults::kMissedWrite
+                                    : CopyFaults::kDiverged;
   if (!state_->parts.shared_state->copy_faults.Add(partition, fault)) return;
   Log(LogLevel::kWarning,
       "Cluster: a write of partition %u cannot be applied to this node's copy, which is out of "

@@ -59,7 +59,8 @@ std::optional<std::string> SortPattern::Lookup(CommandContext& context, std::str
   const DbIndex db = context.session.db;
   KeyspaceTier* const tier = context.Owner(ref).tier();
   const bool is_cold = tier != nullptr && tier->MayBeCold(db, ref);
-  if (is_cold && !tier->Load(db, ref).ok()) *error = kUnreadableKeyError;
+  if (is_cold && !tier->Load(db, ref).ok())
+    *error = NoteUnready(context.session, Readiness::kUnreadable);
   const Entry* const entry = error->empty() ? context.Read(ref) : nullptr;
   std::optional<std::string> text;
   if (entry != nullptr && !field_.empty()) {
