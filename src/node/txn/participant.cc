@@ -249,10 +249,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
         answer.answers.push_back(step.is_of_interest() ? interests_.Run(request, step)
                                                        : trial.Run(step));
       }
-      const std::string_view last = answer.answers.back();
-      const bool is_dropped =
-          last.starts_with('-') && last.substr(1).starts_with(errors::kReplyTooLarge);
-      answer_bytes += is_dropped ? kTxnBytesMax + 1 : last.size();
+      answer_bytes += trial.has_too_large_reply() ? kTxnBytesMax + 1 : answer.answers.back().size();
       is_unreadable = trial.has_failed();
       if (answer_bytes > kTxnBytesMax || is_unreadable) break;
     }

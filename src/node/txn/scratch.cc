@@ -103,6 +103,7 @@ Scratch::Result Scratch::Run(const Command& command, const Step& step, const Acl
   shard_.BeginBatch();
   shard_.dispatcher().RunForScript(outer, session_, command, argv);
   result_.reply = session_.replies.bytes().view();
+  result_.is_reply_too_large = session_.reply_limit.is_exceeded;
   ClearReplies(&session_);
   return std::move(result_);
 }

@@ -35,6 +35,7 @@ class Scratch final : private EffectSink {
     std::string reply;
     std::vector<KeptEffect> effects;  // a miss is an effect without arguments
     std::vector<Cause> causes;        // of each
+    bool is_reply_too_large = false;  // `reply` is an error in its place
   };
 
   explicit Scratch(const ShardGroupsParts& parts);

@@ -188,6 +188,7 @@ std::string Trial::RunCommand(const Step& step) {
   for (const CallKey& key : keys) Load(key.db, key.text, command->value_need(argv));
   if (has_failed()) return {};
   Scratch::Result result = parts_.scratch->Run(*command, step);
+  has_too_large_reply_ |= result.is_reply_too_large;
   RemoveStandIns();
   Keep(step, &result);
   return std::move(result.reply);

@@ -38,6 +38,8 @@ class Trial {
   std::string Run(const Step& step);
   // The disk tier has failed to read a key, so the answers are of no use.
   bool has_failed() const { return !failure_.ok(); }
+  // A reply has exceeded kTxnBytesMax, and an error stands in its place.
+  bool has_too_large_reply() const { return has_too_large_reply_; }
 
  private:
   // Copies the key into the scratch shard, unless it has been or is flushed.
@@ -61,6 +63,7 @@ class Trial {
   Keyspace* served_;
   std::vector<Scratch::Key> stand_ins_;
   Status failure_;
+  bool has_too_large_reply_ = false;
   bool is_all_flushed_ = false;
   std::map<DbIndex, std::optional<DbIndex>> sources_;  // where it is not the same
 };
