@@ -5,7 +5,8 @@ namespace {
 constexpr size_t kUsualBytes = 8192;
 }  // namespace
 
-std::string InfoSections::Text(const std::vector<std::string_view>& names) const {
+std::string InfoSections::Text(const std::vector<std::string_view>& names,
+                               const Session* client) const {
   bool all = false;
   bool by_default = names.empty();
   for (const std::string_view name : names) {
@@ -26,7 +27,7 @@ std::string InfoSections::Text(const std::vector<std::string_view>& names) const
     if (title == "Cpu") title = "CPU";
     out.append("# ").append(title).append("\r\n");
     const size_t fields_start = out.size();
-    InfoWriter writer(&out);
+    InfoWriter writer(&out, client);
     for (const Write& write : section.writes) write(writer);
     if (out.size() == fields_start && section.shown == Shown::kWhenFilled)
       out.resize(section_start);

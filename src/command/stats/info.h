@@ -15,6 +15,8 @@
 
 namespace torc {
 
+struct Session;
+
 // A part of nothing is 0.
 inline double Ratio(size_t part, size_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
@@ -22,7 +24,10 @@ inline double Ratio(size_t part, size_t whole) {
 
 class InfoWriter {
  public:
-  explicit InfoWriter(std::string* out) : out_(out) {}
+  explicit InfoWriter(std::string* out, const Session* client = nullptr)
+      : out_(out), client_(client) {}
+  // Who has asked; null if it is the server itself.
+  const Session* client() const { return client_; }
   void Field(std::string_view name, std::string_view value) {
     out_->append(name).append(":").append(value).append("\r\n");
   }
@@ -37,6 +42,7 @@ class InfoWriter {
 
  private:
   std::string* out_;
+  const Session* client_;
 };
 
 class InfoSections {
@@ -60,7 +66,8 @@ class InfoSections {
     sections_.back().writes.push_back(std::move(write));
   }
   // Text of the named sections ("default", "all", "everything" included; none given: default).
-  std::string Text(const std::vector<std::string_view>& names) const;
+  std::string Text(const std::vector<std::string_view>& names,
+                   const Session* client = nullptr) const;
 
  private:
   struct Section {

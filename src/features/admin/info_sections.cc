@@ -59,7 +59,9 @@ void ServerSection(InfoWriter& out, const Services& services) {
   out.Field("redis_git_sha1", "00000000");
   out.Field("redis_git_dirty", 0);
   out.Field("redis_build_id", BuildId());
-  out.Field("redis_mode", services.cluster == nullptr ? "standalone" : "cluster");
+  const bool is_sentinel = out.client() != nullptr && out.client()->on_sentinel_port;
+  const std::string_view mode = services.cluster == nullptr ? "standalone" : "cluster";
+  out.Field("redis_mode", is_sentinel ? "sentinel" : mode);
 }
 
 void Bytes(InfoWriter& out, const std::string& name, size_t value) {

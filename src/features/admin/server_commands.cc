@@ -14,10 +14,8 @@ namespace {
 
 void Info(CommandContext& context, ArgCursor args) {
   const Argv names = args.Rest();
-  std::string text = context.services.process->info.Text({names.begin(), names.end()});
-  constexpr std::string_view kMode = "redis_mode:cluster";
-  const size_t at = context.session.on_sentinel_port ? text.find(kMode) : std::string::npos;
-  if (at != std::string::npos) text.replace(at, kMode.size(), "redis_mode:sentinel");
+  const std::string text =
+      context.services.process->info.Text({names.begin(), names.end()}, &context.session);
   context.reply.Verbatim("txt", text);
 }
 
