@@ -40,16 +40,21 @@ std::vector<std::string> ReadTemplateFields(RdbReader& reader) {
   return form == 0 ? ReadTemplateListpack(reader) : ReadTemplateStrings(reader, reader.Count());
 }
 
+bool IsTemplateType(int version, uint8_t byte) {
+  const auto type = static_cast<TemplateType>(byte);
+  return version == kRdbVersionOfTemplates && type >= TemplateType::kPackedWithFields &&
+         type <= TemplateType::kStringsWithId;
+}
+
 }  // namespace
 
 bool HashTemplates::IsOpcode(int version, uint8_t byte) {
   return version == kRdbVersionOfTemplates && byte == kTemplateOpcode;
 }
 
-bool HashTemplates::IsType(int version, uint8_t byte) {
-  const auto type = static_cast<TemplateType>(byte);
-  return version == kRdbVersionOfTemplates && type >= TemplateType::kPackedWithFields &&
-         type <= TemplateType::kStringsWithId;
+uint8_t HashTemplates::PlainTypeOf(int version, uint8_t byte) {
+  return IsTemplateType(version, byte) ? static_cast<uint8_t>(RdbType::kHash)
+                                       : RdbTypeIn(version, byte);
 }
 
 void HashTemplates::ReadTemplate(RdbReader& reader) {
@@ -66,8 +71,14 @@ const HashTemplates::Texts& HashTemplates::FieldsOf(uint64_t id, RdbReader& read
   return kNone;
 }
 
-LoadedValue HashTemplates::Load(uint8_t type, RdbReader& reader, const TypeOps& hash,
+LoadedValue HashTemplates::Load(int version, uint8_t byte, RdbReader& reader, const TypeOps& ops,
                                 const ValueLimits& limits) const {
+  return IsTemplateType(version, byte) ? LoadHash(byte, reader, ops, limits)
+                                       : ops.load(RdbTypeIn(version, byte), reader, limits);
+}
+
+LoadedValue HashTemplates::LoadHash(uint8_t type, RdbReader& reader, const TypeOps& hash,
+                                    const ValueLimits& limits) const {
   using enum TemplateType;
   const auto form = static_cast<TemplateType>(type);
   const bool has_fields = form == kPackedWithFields || form == kStringsWithFields;

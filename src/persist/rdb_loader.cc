@@ -338,7 +338,7 @@ void RdbLoader::ReadEnd() {
 }
 
 const TypeOps* RdbLoader::OpsFor(uint8_t byte) {
-  const uint8_t rdb_type = RdbTypeIn(stats_.version, byte);
+  const uint8_t rdb_type = HashTemplates::PlainTypeOf(stats_.version, byte);
   if (const TypeOps* ops = OpsOfRdbValue(*types_, rdb_type, *reader_)) return ops;
   const std::string shown = ShownData(key_);
   reader_->Fail(Format("key '%s' holds a %s, which this version of Torc cannot load", shown.c_str(),
@@ -360,13 +360,10 @@ void RdbLoader::ReadRecord(uint8_t byte) {
     first_shard_->tier()->shared().kept().reset();
   reader_->StringInto(&key_);
   if (!reader_->ok()) return;
-  const bool has_template = HashTemplates::IsType(stats_.version, byte);
-  const TypeOps* ops = OpsFor(has_template ? static_cast<uint8_t>(RdbType::kHash) : byte);
+  const TypeOps* ops = OpsFor(byte);
   if (ops == nullptr) return;
   const ValueLimits& limits = first_shard_->options().limits;
-  const LoadedValue value = has_template
-                                ? templates_.Load(byte, *reader_, *ops, limits)
-                                : ops->load(RdbTypeIn(stats_.version, byte), *reader_, limits);
+  const LoadedValue value = templates_.Load(stats_.version, byte, *reader_, *ops, limits);
   const int64_t expiry_ms = std::exchange(expiry_ms_, Entry::kNoExpiry);
   if (!reader_->ok()) return;
   if (const std::string corrected = reader_->TakeCorrection(); !corrected.empty()) {

@@ -85,14 +85,12 @@ Entry* LoadPayload(const Keyspace& owner, const TypeTable& types, std::string_vi
                    std::string_view payload, int64_t expiry_ms, uint32_t clock) {
   RdbReader reader(payload.substr(0, payload.size() - kPayloadFooterBytes));
   const uint8_t byte = reader.U8();
-  const bool has_template = HashTemplates::IsType(PayloadVersion(payload), byte);
-  const uint8_t rdb_type = has_template ? static_cast<uint8_t>(RdbType::kHash)
-                                        : RdbTypeIn(PayloadVersion(payload), byte);
-  const TypeOps* const ops = OpsOfRdbValue(types, rdb_type, reader);
+  const int version = PayloadVersion(payload);
+  const TypeOps* const ops =
+      OpsOfRdbValue(types, HashTemplates::PlainTypeOf(version, byte), reader);
   if (ops == nullptr) return nullptr;
-  const ValueLimits& limits = owner.options().limits;
-  const LoadedValue value = has_template ? HashTemplates().Load(byte, reader, *ops, limits)
-                                         : ops->load(rdb_type, reader, limits);
+  const LoadedValue value =
+      HashTemplates().Load(version, byte, reader, *ops, owner.options().limits);
   if (!reader.ok() || value.empty) return nullptr;
   return MakeLoadedEntry(key, value, expiry_ms, clock);
 }
