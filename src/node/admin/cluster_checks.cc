@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 #include "base/text.h"
 #include "bus/exposure.h"
@@ -78,19 +79,17 @@ Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports
                                        options.standalone_tls_port,
                                        options.sentinel_port,
                                        options.sentinel_tls_port};
-  for (const int64_t own : {options.sentinel_port, options.sentinel_tls_port}) {
-    if (own == 0 || std::ranges::count(all, own) == 1) continue;
-    return Status::InvalidArgument("sentinel-port and sentinel-tls-port need ports of their own");
-  }
-  for (const int64_t own : {options.standalone_port, options.standalone_tls_port}) {
-    if (own == 0 || std::ranges::count(all, own) == 1) continue;
+  const auto is_shared = [&all](int64_t own) {
+    return own != 0 && std::ranges::count(all, own) > 1;
+  };
+  const std::tuple<const char*, int64_t, int64_t> pairs[] = {
+      {"sentinel", options.sentinel_port, options.sentinel_tls_port},
+      {"standalone", options.standalone_port, options.standalone_tls_port},
+      {"cluster-replica", options.replica_port, options.replica_tls_port}};
+  for (const auto& [name, plain, tls] : pairs) {
+    if (!is_shared(plain) && !is_shared(tls)) continue;
     return Status::InvalidArgument(
-        "standalone-port and standalone-tls-port need ports of their own");
-  }
-  for (const int64_t own : {options.replica_port, options.replica_tls_port}) {
-    if (own == 0 || std::ranges::count(all, own) == 1) continue;
-    return Status::InvalidArgument(
-        "cluster-replica-port and cluster-replica-tls-port need ports of their own");
+        Format("%s-port and %s-tls-port need ports of their own", name, name));
   }
   if (port != ports.port && port != ports.tls_port && port != ports.http_port) return Status::Ok();
   return Status::InvalidArgument(
