@@ -9,6 +9,9 @@
 namespace torc {
 namespace {
 
+// What a row counts for beside its key and its value.
+constexpr size_t kRowOverheadBytes = 32;
+
 constexpr char kDeadlineKind = 'd';
 constexpr char kHeadKind = 'h';
 constexpr char kBodyKind = 'v';
@@ -75,11 +78,14 @@ RowFacts RowFacts::Of(const Entry& entry) {
 
 // Eight classes for each doubling.
 uint8_t RowFacts::ClassOf(size_t key_and_value_bytes) {
-  constexpr size_t kOverheadBytes = 32;
-  const uint64_t bytes = key_and_value_bytes + kOverheadBytes;
+  const uint64_t bytes = key_and_value_bytes + kRowOverheadBytes;
   const auto shift = static_cast<uint64_t>(std::bit_width(bytes)) - 4;
   const uint64_t eighths = (bytes + (uint64_t{1} << shift) - 1) >> shift;
   return static_cast<uint8_t>(shift * 8 + eighths - 8);
+}
+
+uint8_t RowFacts::LeastClassOf(RowSize size) {
+  return ClassOf(size == RowSize::kLarge ? kColdBodyBytesMin - kRowOverheadBytes + 1 : 0);
 }
 
 std::optional<ColdRow> ColdRow::Parse(std::string_view bytes) {

@@ -30,6 +30,8 @@ struct RowFacts {
   static RowFacts Of(const Entry& entry);
   // The class of a row with a key and a value of so many bytes; never 0.
   static uint8_t ClassOf(size_t key_and_value_bytes);
+  // The class of the smallest row of that size.
+  static uint8_t LeastClassOf(RowSize size);
 
   // What the row counts for: its size, rounded up by at most an eighth.
   uint64_t bytes() const { return uint64_t{8U + (size_class & 7U)} << (size_class >> 3); }

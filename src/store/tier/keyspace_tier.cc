@@ -20,8 +20,6 @@ constexpr size_t kColdKeyBytesMax = 4096;
 // A vector set's graph is not saved, and a larger one is slow without it.
 constexpr size_t kColdVectorSetBytesMax = size_t{256} << 10;
 constexpr size_t kScratchBytesMax = size_t{64} << 10;
-// Of the key and the value of a large row.
-constexpr size_t kLargeBytesMin = 481;
 
 // A block that is freed becomes the next key's. So when the filters grow and fewer keys fit, all pages
 // would stay in use, half empty. A key that leaves trades its blocks there for some in fuller pages.
@@ -242,7 +240,7 @@ bool KeyspaceTier::RemoveRowIfAny(DbIndex db, const KeyRef& key) {
   if (read.code() == StatusCode::kNotFound) return false;
   const std::optional<ColdRow> head = read.ok() ? ColdRow::Parse(bytes) : std::nullopt;
   // Without its head the row counts for the least that it can have had, so no sum goes below zero.
-  RowFacts least{.size_class = RowFacts::ClassOf(*size == RowSize::kLarge ? kLargeBytesMin : 0)};
+  RowFacts least{.size_class = RowFacts::LeastClassOf(*size)};
   if (table->cold_counts.expiries >= table->cold_counts.keys) least.expiry_ms = 0;
   RemoveUnread(db, key, head ? head->facts : least);
   return true;
