@@ -1,6 +1,7 @@
 """A backup of any size in little memory: torc-server cuts its RDB files into pieces, and a scratch server loads each in turn."""
 from __future__ import annotations
 
+import functools
 import os
 import shutil
 import subprocess
@@ -27,7 +28,7 @@ class Pieces:
         self.names: list[str] = []
         self.bytes_read = 0
         self.next_progress = 0.0
-        self.said: set[str] = set()
+        self._say_once = functools.cache(say)
         usage = subprocess.run([binary, "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False).stdout
         self.can_split = b"--split-snapshot" in usage
         if not self.can_split:
@@ -45,7 +46,7 @@ class Pieces:
         self.say("replaying the log")
         with ScratchServer(self.binary, self.folder, *options, *tier, "--dbfilename", name) as server, \
                 closing(Link(server.address, timeout_s=SAVE_S)) as link:
-            self._say_once(server.omissions())
+            self._warn(server.omissions())
             link.ask("SAVE")
 
     def servers(self) -> Generator[Address, None, None]:
@@ -56,7 +57,7 @@ class Pieces:
             with closing(self._split(name) if self.can_split else (whole for whole in [name])) as pieces:
                 for piece in pieces:
                     with ScratchServer(self.binary, self.folder, "--appendonly", "no", "--dbfilename", piece) as server:
-                        self._say_once(server.omissions())
+                        self._warn(server.omissions())
                         yield server.address
             self.bytes_read = end
 
@@ -69,11 +70,9 @@ class Pieces:
     def _size_of(self, name: str) -> int:
         return os.path.getsize(os.path.join(self.folder, name))
 
-    def _say_once(self, lines: list[str]) -> None:
-        for line in lines:
-            if line not in self.said:
-                self.said.add(line)
-                self.say(line)
+    def _warn(self, omissions: list[str]) -> None:
+        for line in omissions:
+            self._say_once(line)
 
     def _split(self, name: str) -> Generator[str, None, None]:
         piece, start = "piece.rdb", self.bytes_read
@@ -93,7 +92,7 @@ class Pieces:
                 splitter.kill()
             log.seek(0)
             lines = log.read().splitlines()
-        self._say_once(omissions_in(lines))
+        self._warn(omissions_in(lines))
         if status != 0:
             raise BadBackup(f"{DAMAGED}: {lines[-1]}" if status == 1 and lines else f"{self.binary} ends with status {status}")
 

@@ -18,7 +18,7 @@ from copying.migration import count_all
 from copying.ports import nodes_of, with_all_keys, with_database
 from copying.primaries import FAILOVER_S, Place
 from copying.target import RETRY_S, Refusal, Target
-from operating.node import polls
+from operating.node import Node, polls
 
 
 class Restore:
@@ -129,9 +129,8 @@ def _room_of(place: Place) -> int | None:
     """The most bytes that a Torc can hold; None: no limit is known."""
     try:
         primaries = nodes_of(place).find()
-        with closing(Link(primaries.told_by, place.login)) as link:
-            info = info_of(link)
-            cluster = dict(line.split(b":", 1) for line in link.ask("CLUSTER", "INFO").split()) if primaries.is_cluster else {}
+        node = Node(primaries.told_by, place.login)
+        info, cluster = node.fields("INFO"), node.fields("CLUSTER", "INFO") if primaries.is_cluster else {}
     except (Refusal, ReplyError):  # a port or a right is lacking
         return None
     memory, disk = int(info.get("maxmemory", 0)), int(info.get("tier_limit_bytes", 0))
@@ -139,4 +138,4 @@ def _room_of(place: Place) -> int | None:
         return None
     if not cluster:
         return memory + disk
-    return int(cluster.get(b"cluster_data_max_bytes", 0)) + disk * int(cluster[b"cluster_known_nodes"]) or None
+    return int(cluster.get("cluster_data_max_bytes", 0)) + disk * int(cluster["cluster_known_nodes"]) or None

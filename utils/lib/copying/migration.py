@@ -1,6 +1,7 @@
 """All keys of a server or a cluster, followed into another one until its clients can move there."""
 from __future__ import annotations
 
+import functools
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -64,7 +65,7 @@ class Migration:
         self.definitions: Definitions = {}  # the source's, as they were last seen
         self.definitions_copied: Definitions = {}
         self.with_siblings: set[tuple[int, bytes]] = set()  # database and key
-        self.said: set[str] = set()
+        self._say_once = functools.cache(say)
         self.keys_total = 0
         self.paused_s = 0.0  # how long writes had to wait at the last cut-over
         self.tried_s = 0.0  # how long clients may have felt the last try
@@ -86,14 +87,14 @@ class Migration:
         self._copy_definitions(next(iter(self.followers.values())))
 
     @staticmethod
-    def _run_ids(place: Place) -> set[bytes]:
+    def _run_ids(place: Place) -> set[str]:
         with suppress(Refusal):
             place = nodes_of(place)
         found = set()
         for address in place.find().addresses:
             with closing(Link(address, place.login)) as link:
-                found |= set(re.findall(rb"run_id:(\w+)", link.ask("INFO", "server")))
-        return found
+                found.add(info_of(link, "server").get("run_id", ""))
+        return found - {""}
 
     def count_source(self) -> Counts:
         """Those that can be asked."""
@@ -237,11 +238,6 @@ class Migration:
         with closing(Target(self.source)) as source, closing(Target(self.target)) as target:
             if strong := write_siblings(target, read_siblings(source, self.with_siblings)):
                 self._say_once(describe_strong(strong))
-
-    def _say_once(self, text: str) -> None:
-        if text not in self.said:
-            self.said.add(text)
-            self.say(text)
 
     def catch_up(self) -> None:
         """As far as can be while the source goes on."""
