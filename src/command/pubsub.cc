@@ -137,7 +137,9 @@ void PubsubRegistry::UnsubscribeAll(Session& session) {
 }
 
 bool PubsubRegistry::IsReserved(ChannelKind kind, std::string_view channel) const {
-  return kind == ChannelKind::kChannel && std::ranges::count(reserved_, channel) > 0;
+  const auto* const reserved = reserved_.load(std::memory_order_relaxed);
+  return kind == ChannelKind::kChannel && reserved != nullptr &&
+         std::ranges::count(*reserved, channel) > 0;
 }
 
 size_t PubsubRegistry::SendToAll(const Channel& channel, Message& message, Audience audience) {

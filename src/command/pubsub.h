@@ -7,6 +7,7 @@
 // With several shards each has a registry of its own sessions, and Publish is called on all.
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -51,9 +52,11 @@ class PubsubRegistry {
   size_t Publish(ChannelKind kind, std::string_view channel, std::string_view message,
                  Audience audience = Audience::kAll);
 
-  // What is published to these channels reaches nobody, unless it is a Sentinel's event. The names must
-  // outlive the registry.
-  void Reserve(std::span<const std::string_view> channels) { reserved_ = channels; }
+  // What is published to these channels reaches nobody, unless it is a Sentinel's event. The list
+  // must be a constant, or null for none: other shards' threads read it when they count receivers.
+  void Reserve(const std::span<const std::string_view>* channels) {
+    reserved_.store(channels, std::memory_order_relaxed);
+  }
 
   // How many Publish would reach.
   size_t ReceiverCount(ChannelKind kind, std::string_view channel) const;
@@ -74,7 +77,7 @@ class PubsubRegistry {
 
   Outbox* outbox_;
   std::array<Channels, kChannelKindCount> channels_;
-  std::span<const std::string_view> reserved_;
+  std::atomic<const std::span<const std::string_view>*> reserved_ = nullptr;
 };
 
 }  // namespace torc

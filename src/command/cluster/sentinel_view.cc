@@ -80,8 +80,8 @@ bool IsCutOff(const ClusterMap& cluster_map) {
 }
 
 void AnnounceSwitches(const ClusterMap& before, const ClusterMap& after, PubsubRegistry* pubsub) {
-  pubsub->Reserve(std::span(kSentinelChannels)
-                      .first(after.master_names.empty() ? 0 : std::size(kSentinelChannels)));
+  static constexpr std::span<const std::string_view> kReserved(kSentinelChannels);
+  pubsub->Reserve(after.master_names.empty() ? nullptr : &kReserved);
   if (after.master_names.empty() || IsCutOff(after)) return;
   for (const std::string& name : after.master_names) {
     for (const bool encrypted : {false, true}) {
