@@ -15,7 +15,8 @@ void DamagedRows::Note(const Status& read, const RowName& name) {
   if (is_damage) {
     const Unmetered unmetered;  // another thread may erase it
     const std::lock_guard lock(mutex_);
-    rows_.emplace(name.table, rows_.size() < kNamedMax ? name.hash : 0);
+    if (tables_.contains(name.table))
+      rows_.emplace(name.table, rows_.size() < kNamedMax ? name.hash : 0);
     count_ = rows_.size();
   }
   const uint64_t errors = ++read_errors_;
@@ -27,6 +28,21 @@ void DamagedRows::Note(const Status& read, const RowName& name) {
       is_damage ? "Check the disk of tier-dir. A restart builds the tier anew from the snapshot or "
                   "log; to do without such keys, delete them or set tier-skip-damaged-keys"
                 : "Raise the process's limit, or lower maxclients");
+}
+
+void DamagedRows::AddTable(uint64_t table) {
+  const Unmetered unmetered;
+  const std::lock_guard lock(mutex_);
+  tables_.insert(table);
+}
+
+void DamagedRows::ForgetTable(uint64_t table) {
+  {
+    const Unmetered unmetered;
+    const std::lock_guard lock(mutex_);
+    tables_.erase(table);
+  }
+  Erase(table, {});
 }
 
 void DamagedRows::Erase(uint64_t table, HashRange hashes) {

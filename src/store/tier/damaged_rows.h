@@ -22,9 +22,9 @@ class DamagedRows {
   void Forget(const RowName& name) {
     if (count() > 0) Erase(name.table, {name.hash, name.hash});
   }
-  void ForgetTable(uint64_t table) {
-    if (count() > 0) Erase(table, {});
-  }
+  // Rows are remembered only between these two: a snapshot may still read a table that has gone.
+  void AddTable(uint64_t table);
+  void ForgetTable(uint64_t table);
 
   bool HasAnyOf(uint64_t table) const;
   size_t count() const { return count_.load(std::memory_order_relaxed); }
@@ -34,6 +34,7 @@ class DamagedRows {
   void Erase(uint64_t table, HashRange hashes);
 
   mutable std::mutex mutex_;
+  std::set<uint64_t> tables_;
   std::set<std::pair<uint64_t, uint64_t>> rows_;  // table and hash
   std::atomic<size_t> count_{0};
   std::atomic<uint64_t> read_errors_{0};

@@ -20,7 +20,9 @@ void DropColdTable::operator()(ColdTable* table) const {
 }
 
 ColdTablePtr Tier::NewTable() {
-  return ColdTablePtr(new ColdTable{.tier = this, .id = ++last_table_id_});
+  const uint64_t id = ++last_table_id_;
+  damaged_.AddTable(id);
+  return ColdTablePtr(new ColdTable{.tier = this, .id = id});
 }
 
 ColdTablePtr Tier::KeptTable(uint64_t id) {
