@@ -7,7 +7,8 @@
 // a primary, so a restart or a failover continues above all that were acknowledged. Values of keys
 // that were deleted before a snapshot are not seen again: these are passed because time has moved on.
 // If it has been set back as well, they are met only by chance, since the counter starts at random in
-// each millisecond.
+// each millisecond. It also jumps at random past a replayed value, so that the nodes of a cluster,
+// which replay each other's, give two keys the same value only by chance.
 //
 // There is one clock for the process, as there is one time of day: a key passes between keyspaces
 // (shards, copies, transactions) that have nothing else in common. Thread-safe.

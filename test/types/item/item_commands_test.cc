@@ -114,9 +114,11 @@ TEST_CASE("CAS values pass those that were replayed, but not one that a client h
   const uint64_t ahead = CasOf(engine, "a") + (uint64_t{60'000} << 20);
   engine.Run("MC.MARK a 0 " + std::to_string(ahead) + " 0");
   engine.Run("DEL a");
-  CHECK(CasOf(engine, "b") == ahead + 1);
+  const uint64_t next = CasOf(engine, "b");
+  CHECK(next > ahead);
+  CHECK(next <= ahead + (1 << 15));
   engine.Run("MC.MARK b 0 18446744073709551615 0");
-  CHECK(CasOf(engine, "c") == ahead + 2);
+  CHECK(CasOf(engine, "c") == next + 1);
 }
 
 TEST_CASE("DUMP keeps the header of values of every size, packed or not") {
