@@ -29,7 +29,8 @@ bool PayloadFooterFits(std::string_view payload, PayloadChecksum checksum) {
   if (checksum == PayloadChecksum::kIgnored) return true;
   const char* const footer = payload.data() + payload.size() - kPayloadFooterBytes;
   const std::string_view summed = payload.substr(0, payload.size() - sizeof(uint64_t));
-  return Crc64(0, summed) == LoadLe<uint64_t>(footer + sizeof(uint16_t));
+  const auto sum = LoadLe<uint64_t>(footer + sizeof(uint16_t));
+  return sum == 0 || sum == Crc64(0, summed);
 }
 
 int PayloadVersion(std::string_view payload) {

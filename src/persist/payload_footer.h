@@ -26,6 +26,7 @@ constexpr PayloadChecksum ChecksumIf(bool verified) {
   return verified ? PayloadChecksum::kVerified : PayloadChecksum::kIgnored;
 }
 // Whether the footer is there, of a version that can be read, and the checksum that of the bytes.
+// A checksum of 0 means that none was computed.
 bool PayloadFooterFits(std::string_view payload, PayloadChecksum checksum);
 // Of a payload whose footer fits.
 int PayloadVersion(std::string_view payload);

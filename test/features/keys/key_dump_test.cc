@@ -89,6 +89,8 @@ TEST_CASE("RESTORE judges its arguments in Redis's order and with its texts") {
   CHECK(restore({"n", "0", payload.substr(0, payload.size() - 1)}) == wrong);
   CHECK(restore({"n", "0", Payload(std::string("\x00\x01v", 3), 16)}) == wrong);
   CHECK(restore({"n", "0", Payload(std::string("\x00\x01v", 3), 15)}) == "OK");
+  CHECK(restore({"unsummed", "0", payload.substr(0, payload.size() - 8) + std::string(8, '\0')}) ==
+        "OK");
   const std::string bad = "(error) ERR Bad data format";
   CHECK(restore({"m", "0", Payload(std::string("\x00\x05v", 3))}) == bad);
   CHECK(restore({"m", "0", Payload(std::string("\x63\x01v", 3))}) == bad);
