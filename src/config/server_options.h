@@ -39,7 +39,7 @@ struct ServerOptions {
   // "-" before an address: starting without it is no failure.
   std::vector<std::string> bind = {"*", "-::*"};
   int64_t port = 6379;
-  int64_t http_port = 0;  // 0: none
+  int64_t http_port = 0;  // 0: none; -N: N above `port`
   int64_t memcached_port = 0;
   int64_t memcached_tls_port = 0;
   int64_t memcached_value_bytes_max = 1 << 20;

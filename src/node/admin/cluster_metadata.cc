@@ -124,7 +124,8 @@ void ClusterMetadata::Follow(const TopologyState& topology, std::vector<SharedCh
     auto shared = DecodeSharedText(bytes);
     if (!shared.has_value()) continue;
     SharedChange change{name.substr(MetadataRecord::kPrefix.size()), std::move(shared->text)};
-    changes->push_back(edits_.has_value() ? edits_->Overlay(std::move(change)) : std::move(change));
+    if (edits_.has_value()) change = edits_->Overlay(std::move(change));
+    changes->push_back(std::move(change));
   }
 }
 
