@@ -176,6 +176,9 @@ class Face(StandaloneTest):
         self.a.call("CONFIG", "SET", "slowlog-log-slower-than", 0)
         for key in KEYS[:30]:
             self.b.call("STRLEN", key)
+            # The nodes' clocks agree only to the millisecond.
+            later = time.monotonic() + 0.005
+            self.until(lambda: time.monotonic() > later)
         info = self.c.call("INFO", "stats", "commandstats").decode()
         self.assertRegex(info, r"\ncmdstat_strlen:calls=30,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=0,")
         self.assertIn("\nkeyspace_misses:30\r", info)

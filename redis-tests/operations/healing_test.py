@@ -56,7 +56,8 @@ class OneCopy(cache_case.CacheTest):
         writer.send(("SET", f"key:{max(share)}", "late"))
         sleeper.process.send_signal(signal.SIGCONT)
         for link in (reader, writer):
-            self.assertRaises((ReplyError, OSError), link.read)
+            with self.assertRaises((ReplyError, OSError)):
+                self.fail(f"it has answered {link.read()!r}\n{sleeper.log()}")
         self.wait_whole()
         self.assertEqual(self.client().call("GET", key), b"new")
         self.assertEqual(self.kept(), ALL - share)
