@@ -73,6 +73,7 @@ struct alignas(64) TableSegment {
     const int bits = kTablePositionBits - depth;
     __extension__ using Wide = unsigned __int128;
     const Wide span = (static_cast<Wide>(home) + 1) << bits;
+    // NOLINTNEXTLINE(clang-analyzer-core.DivideZero): a segment has at least one bucket
     const auto offset = static_cast<uint64_t>((span + bucket_count - 1) / bucket_count);
     return (prefix >> (64 - kTablePositionBits)) + offset;
   }

@@ -80,6 +80,7 @@ RowFacts RowFacts::Of(const Entry& entry) {
 uint8_t RowFacts::ClassOf(size_t key_and_value_bytes) {
   const uint64_t bytes = key_and_value_bytes + kRowOverheadBytes;
   const auto shift = static_cast<uint64_t>(std::bit_width(bytes)) - 4;
+  // NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): the overhead has four bits
   const uint64_t eighths = (bytes + (uint64_t{1} << shift) - 1) >> shift;
   return static_cast<uint8_t>(shift * 8 + eighths - 8);
 }
