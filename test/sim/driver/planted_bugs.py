@@ -13,7 +13,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from itertools import chain, count
+from concurrent.futures import ThreadPoolExecutor
+from itertools import chain, count, islice
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -75,20 +76,23 @@ def main() -> int:
     parser.add_argument("--bug", type=int, action="append", help="only the bug with this number")
     arguments = parser.parse_args()
     table = rows()
-    missed = 0
-    print("| number | bug | workload | seed | first sign |\n|---|---|---|---|---|")
-    for number, name in bugs():
+    for _, name in bugs():
         if name not in table:
             sys.exit(f"PLANTED_BUGS.md has no row for {name}.")
-        if arguments.bug and number not in arguments.bug:
-            continue
-        workload, known = table[name]
+    chosen = [(number, name) for number, name in bugs() if not arguments.bug or number in arguments.bug]
+
+    def search(bug: tuple[int, str]) -> list[tuple[int, str]]:
+        workload, known = table[bug[1]]
         seeds = chain([] if arguments.findings else [known], count(1))
-        search = findings(arguments.program, number, workload, seeds, arguments.seconds)
-        found = [finding for _, finding in zip(range(arguments.findings or 1), search)]
-        missed += not found
-        print(f"| {number} | `{name}` | `{workload}` | {', '.join(str(seed) for seed, _ in found)} |",
-              shortened(found[0][1]) if found else "NOT FOUND", "|", flush=True)
+        return list(islice(findings(arguments.program, bug[0], workload, seeds, arguments.seconds), arguments.findings or 1))
+
+    missed = 0
+    print("| number | bug | workload | seed | first sign |\n|---|---|---|---|---|")
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for (number, name), found in zip(chosen, pool.map(search, chosen)):
+            missed += not found
+            print(f"| {number} | `{name}` | `{table[name][0]}` | {', '.join(str(seed) for seed, _ in found)} |",
+                  shortened(found[0][1]) if found else "NOT FOUND", "|", flush=True)
     return 1 if missed else 0
 
 
