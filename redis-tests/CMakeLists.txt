@@ -123,47 +123,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --ours-arg --long-command-slice-us --ours-arg 1 --peer $<TARGET_FILE:torc-server>
     --commands 12000 --epoch 3000 --log --reloads 1 --groups ${torc_redis_8_groups},valkey-9,vector-set)
   set_tests_properties(redis_differential_newer_log PROPERTIES TIMEOUT 300)
-  # The variables name a redis-server 8.8 and a valkey-server 9.1.
-  if(DEFINED ENV{TORC_REDIS_8_8})
-    set(torc_against_redis_8 --ours $<TARGET_FILE:torc-server>
-      --ours-arg --redis-version --ours-arg 8.8.0 --peer $ENV{TORC_REDIS_8_8})
-    add_test(NAME redis_differential_redis_8 COMMAND differential ${torc_against_redis_8}
-      --commands 100000 --epoch 10000 --groups ${torc_redis_8_groups},server-8)
-    add_test(NAME redis_differential_redis_8_events COMMAND differential ${torc_against_redis_8}
-      --commands 30000 --epoch 10000 --groups ${torc_redis_8_groups},events-8)
-    add_test(NAME redis_differential_redis_8_vectors COMMAND differential ${torc_against_redis_8}
-      --commands 20000 --epoch 2000 --groups vector-set)
-    add_test(NAME redis_versions_redis_8 COMMAND python3
-      ${CMAKE_CURRENT_SOURCE_DIR}/persistence/versions_test.py --server $<TARGET_FILE:torc-server>
-      --peer $ENV{TORC_REDIS_8_8})
-    set_tests_properties(redis_differential_redis_8 redis_differential_redis_8_events redis_versions_redis_8
-      redis_differential_redis_8_vectors PROPERTIES TIMEOUT 300)
-  else()
-    torc_skipped_tests("TORC_REDIS_8_8 names no redis-server 8.8" redis_differential_redis_8 redis_differential_redis_8_vectors
-      redis_differential_redis_8_events redis_versions_redis_8 redis_cluster_peer_redis_8 redis_import_from_redis_8)
-  endif()
-  if(DEFINED ENV{TORC_VALKEY_9_1})
-    add_test(NAME redis_differential_valkey_9 COMMAND differential --ours $<TARGET_FILE:torc-server>
-      --peer $ENV{TORC_VALKEY_9_1} --commands 50000 --epoch 10000 --groups valkey-9)
-    set_tests_properties(redis_differential_valkey_9 PROPERTIES TIMEOUT 300)
-  else()
-    torc_skipped_tests("TORC_VALKEY_9_1 names no valkey-server 9.1" redis_differential_valkey_9
-      redis_cluster_peer_valkey_9 redis_import_from_valkey_9)
-  endif()
-  # Scripts' errors are worded as in 7.2, which no package of Debian 12 is: the variable names a binary of it.
-  if(DEFINED ENV{TORC_REDIS_7_2})
-    add_test(NAME redis_differential_script COMMAND differential
-      --ours $<TARGET_FILE:torc-server> --peer $ENV{TORC_REDIS_7_2} --commands 50000
-      --groups script,generic,string,list,hash,zset,set)
-    add_test(NAME redis_differential_pubsub_transactions COMMAND differential
-      --ours $<TARGET_FILE:torc-server> --peer $ENV{TORC_REDIS_7_2} --commands 20000
-      --groups pubsub,pubsub-own,string,list,hash,zset,stream,generic,transaction)
-    set_tests_properties(redis_differential_script redis_differential_pubsub_transactions
-      PROPERTIES TIMEOUT 300)
-  else()
-    torc_skipped_tests("TORC_REDIS_7_2 names no redis-server 7.2" redis_differential_script
-      redis_differential_pubsub_transactions)
-  endif()
+  include(peers.cmake)
   add_test(NAME redis_clients COMMAND client_tests --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_atomicity COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/threads/atomicity.py --server $<TARGET_FILE:torc-server> --seconds 5)
@@ -317,22 +277,13 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_executable(torc-server-planted EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/main.cc ${node_sources})
   target_compile_definitions(torc-server-planted PRIVATE TORC_PLANTED_DRIVER_BUGS)
   target_link_libraries(torc-server-planted PRIVATE torc_server)
-  # From one release to the next and back.
-  if(DEFINED ENV{TORC_FORMER_SERVER})
-    add_test(NAME redis_cluster_upgrade COMMAND python3
-      ${CMAKE_CURRENT_SOURCE_DIR}/cluster/upgrade_test.py --server $<TARGET_FILE:torc-server>
-      --former $ENV{TORC_FORMER_SERVER})
-  else()
-    torc_skipped_tests("TORC_FORMER_SERVER names no torc-server of the last release (utils/check full builds one)"
-      redis_cluster_upgrade)
-  endif()
-  # The same steps with one binary: a rolling restart under load.
+  # The steps of an upgrade with one binary: a rolling restart under load. `utils/check upgrade` has earlier releases.
   add_test(NAME redis_cluster_rolling_restart COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/upgrade_test.py --server $<TARGET_FILE:torc-server>
     --former $<TARGET_FILE:torc-server>)
   add_test(NAME redis_cluster_former_data COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/former_data_test.py --server $<TARGET_FILE:torc-server>)
-  set_tests_properties(redis_cluster_upgrade redis_cluster_rolling_restart redis_cluster_former_data PROPERTIES TIMEOUT 300)
+  set_tests_properties(redis_cluster_rolling_restart redis_cluster_former_data PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster_members COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/members_test.py --server $<TARGET_FILE:torc-server>)
   foreach(what moves quorum trouble policy changes texts available_keys available_away)
@@ -350,13 +301,9 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_cluster_sites COMMAND ${sites} -k round_trips -k compressed)
   add_test(NAME redis_cluster_sites_all COMMAND ${sites} --steady 60)
   set_tests_properties(redis_cluster_sites redis_cluster_sites_all PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
-  torc_full_only(redis_cluster_sites_all)
-  foreach(peer ${TORC_REDIS_SERVER} $ENV{TORC_REDIS_8_8} $ENV{TORC_VALKEY_9_1})
-    string(MAKE_C_IDENTIFIER redis_cluster_peer${peer} name)
-    add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/peer_test.py
-      --server $<TARGET_FILE:torc-server> --peer ${peer})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
-  endforeach()
+  add_test(NAME redis_cluster_peer COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/peer_test.py
+    --server $<TARGET_FILE:torc-server> --peer ${TORC_REDIS_SERVER})
+  set_tests_properties(redis_cluster_peer PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster_forward COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/forward_test.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_cluster_standalone COMMAND python3
@@ -379,10 +326,6 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server>
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 50000
     --groups acl,generic,string,bitmap,list,set,hash,zset,geo,stream,sort)
-  add_test(NAME redis_cluster_standalone_ecosystem COMMAND python3
-    ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/ecosystem_test.py --cluster --server $<TARGET_FILE:torc-server>)
-  add_test(NAME redis_cluster_standalone_ecosystem_kills COMMAND python3
-    ${CMAKE_CURRENT_SOURCE_DIR}/ecosystem/ecosystem_test.py --kills --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_cluster_standalone_traps COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_traps.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_cluster_standalone_large COMMAND python3
@@ -391,8 +334,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     redis_cluster_available_differential
     redis_cluster_standalone_traps redis_cluster_standalone_differential_acl redis_cluster_standalone_differential_restarts
     PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
-  set_tests_properties(redis_cluster_standalone_ecosystem redis_cluster_standalone_ecosystem_kills
-    redis_cluster_standalone_large PROPERTIES TIMEOUT 900)
+  set_tests_properties(redis_cluster_standalone_large PROPERTIES TIMEOUT 900)
   add_test(NAME redis_cluster_messages COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/messages_test.py --server $<TARGET_FILE:torc-server>)
   # What operators and applications do to a cluster: each file is one test.
@@ -460,7 +402,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     --peer ${TORC_REDIS_SERVER} --interchange --seed 1)
   set_tests_properties(redis_durability_kill_always redis_durability_kill_everysec redis_durability_kill_no
     redis_field_deadlines redis_durability_interchange PROPERTIES TIMEOUT 300)
-  include(costs.cmake)
+  include(parts.cmake)
 else()
   torc_skipped_tests("the redis_* tests need the target torc-server and redis-server" redis_all)
 endif()

@@ -104,6 +104,12 @@ torc_room(aof DEPS torc_replication torc_config torc_host torc_engine torc_persi
 torc_room(node DEPS torc_wal torc_available torc_bus torc_config torc_host torc_engine torc_cluster torc_net torc_base)
 torc_room(loop DEPS torc_node torc_aof torc_replication torc_config torc_host torc_engine torc_memcached torc_net torc_base)
 torc_room(server DEPS torc_lsm torc_http torc_loop torc_aof torc_config torc_host torc_engine torc_persist torc_net torc_cluster torc_base)
+if(TORC_QUICK)
+  # The rooms that every request passes through, and strings. The preset's -O1 holds for the rest.
+  foreach(room base ds resp store command types_string engine net loop)
+    target_compile_options(torc_${room} PRIVATE -O2)
+  endforeach()
+endif()
 # Floor 14
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(torc-server main.cc)

@@ -4,9 +4,9 @@ if(TORC_TESTS)
   add_library(torc_fuzz_replay_main OBJECT support/fuzz_replay_main.cc)
 endif()
 
-# With sanitizers, optimising takes 60 % of the compile time. For targets that spend little time in code of their own.
+# Optimising takes 60 % of the compile time. For targets that spend little time in code of their own.
 function(torc_compile_quickly target)
-  if(TORC_SANITIZE)
+  if(TORC_SANITIZE OR TORC_QUICK)
     target_compile_options(${target} PRIVATE -O0)
   endif()
 endfunction()
@@ -34,7 +34,7 @@ function(torc_compile_test_of target deps)
 endfunction()
 
 # torc_long_cases(<room> <name> CASES <doctest pattern>... [SAMPLES <VARIABLE=value>...]) takes these cases out of the room's
-# test and makes them the test <room>_<name>, for `utils/check full`. The default check runs them once with each of SAMPLES
+# test and makes them the test <room>_<name>, for `utils/check sim`. Other parts run them once with each of SAMPLES
 # in the environment, which chooses few seeds.
 function(torc_long_cases room name)
   cmake_parse_arguments(L "" "" "CASES;SAMPLES" ${ARGN})
@@ -42,7 +42,7 @@ function(torc_long_cases room name)
   list(JOIN L_CASES "," cases)
   set(tests ${room}_${name})
   add_test(NAME ${tests} COMMAND test_${room} "--test-case=${cases}")
-  torc_full_only(${tests})
+  torc_label(long ${tests})
   foreach(sample ${L_SAMPLES})
     string(REGEX REPLACE ".*=" "${room}_${name}_sample_" test ${sample})
     add_test(NAME ${test} COMMAND test_${room} "--test-case=${cases}")
@@ -190,7 +190,7 @@ foreach(room ${rooms})
 endforeach()
 if(TORC_TESTS)
   torc_tests(sim DEPS torc_base)
-  # The default check's short run of ThreadSanitizer: tests with threads that need only the lowest rooms.
+  # CI's short run of ThreadSanitizer: tests with threads that need only the lowest rooms.
   if(TORC_SANITIZE STREQUAL "thread")
     add_executable(test_threads base/share_count_test.cc base/shared_bytes_test.cc base/spsc_ring_test.cc
       net/event_loop_test.cc net/joint_reader_test.cc net/stream_test.cc $<TARGET_OBJECTS:torc_doctest_main>)
@@ -201,18 +201,20 @@ if(TORC_TESTS)
     set_tests_properties(threads PROPERTIES TIMEOUT 120)
   endif()
   torc_test_costs(engine 120  persist 45  wal 35  cluster 30)
-  if(TORC_SANITIZE)
-    torc_skipped_tests("too slow with sanitizers; utils/check fast runs it" sim_planted_bugs available_planted_bugs)
-  endif()
   add_subdirectory(sim/driver)
   add_subdirectory(cluster)
   add_subdirectory(available)
   add_test(NAME tidy COMMAND python3 ${PROJECT_SOURCE_DIR}/utils/tidy.py)
+  torc_label(tools tidy)
   file(GLOB tool_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/utils/*_test.py)
   foreach(tool_test ${tool_tests})
     get_filename_component(name ${tool_test} NAME_WE)
     add_test(NAME utils_${name} COMMAND python3 ${tool_test})
+    torc_label(tools utils_${name})
   endforeach()
+  if(TORC_QUICK)
+    add_test(NAME hardening COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/package/hardening_test.py $<TARGET_FILE:torc-server>)
+  endif()
   if(TARGET torc AND TARGET torc-server)
     add_test(NAME package_install COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/package/install_test.py
       --build ${PROJECT_BINARY_DIR})

@@ -69,7 +69,7 @@ class LibraryTest(unittest.TestCase):
 
     def python_with_redisvl(self):
         return os.environ.get("TORC_REDISVL_PYTHON") or self.skipTest(
-            "TORC_REDISVL_PYTHON names no Python that has RedisVL (utils/check full installs one if there is micromamba)")
+            "TORC_REDISVL_PYTHON names no Python that has RedisVL (utils/check clients installs one if there is micromamba)")
 
     def php_with(self, part, needed, packages):
         php = self.need("php", "php-cli")

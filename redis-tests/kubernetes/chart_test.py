@@ -245,7 +245,7 @@ class ChartTest(unittest.TestCase):
 
 if __name__ == "__main__":
     if not shutil.which("helm"):
-        print("helm: not on PATH (utils/check full installs it)")
+        print("helm: not on PATH (utils/check kubernetes installs it)")
         sys.exit(77)
     SERVER = os.path.abspath(take_flags(sys.argv, "--server")[0])
     unittest.main(verbosity=2)

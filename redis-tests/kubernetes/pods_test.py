@@ -292,7 +292,7 @@ class Compose(PodsCase):
 
 if __name__ == "__main__":
     missing = missing_programs()
-    if obstacle := f"{', '.join(missing)}: not on PATH (utils/check full installs them)" if missing else sandbox.obstacle():
+    if obstacle := f"{', '.join(missing)}: not on PATH (utils/check kubernetes installs them)" if missing else sandbox.obstacle():
         print(obstacle)
         sys.exit(77)
     PodsCase.folder = sandbox.enter()

@@ -114,7 +114,7 @@ class ServerSide(Release, unittest.TestCase):
 
 if __name__ == "__main__":
     if missing := [name for name in PROGRAMS if not shutil.which(name)]:
-        print(f"{', '.join(missing)}: not on PATH (utils/check full installs them)")
+        print(f"{', '.join(missing)}: not on PATH (utils/check kubernetes installs them)")
         sys.exit(77)
     take_flags(sys.argv, "--server")
     unittest.main(verbosity=2)

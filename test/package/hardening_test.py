@@ -25,7 +25,7 @@ def checks_called_by_torc(binary):
     called = set()
     with subprocess.Popen(["objdump", "-d", "--no-show-raw-insn", binary], text=True, stdout=subprocess.PIPE) as listing:
         for line in listing.stdout:
-            call = "_chk" in line and re.match(r" *(\w+):.*<(__\w+_chk|__stack_chk_fail)@", line)
+            call = "_chk" in line and re.match(r" *(\w+):.*<(__\w+_chk|__stack_chk_fail)[@$]", line)
             if call:
                 address = int(call[1], 16)
                 before = bisect.bisect(functions, (address + 1, 0))

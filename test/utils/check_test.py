@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """Tests of utils/check's parts, with the system's programs replaced by small fakes that write down their calls."""
 
+import json
 import os
 import subprocess
 import tempfile
 import unittest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+COMMITTER = "export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a"
 
 
 class Sandbox(unittest.TestCase):
@@ -167,41 +170,64 @@ class Steps(Sandbox):
         self.project(r"""
             add_test(NAME good COMMAND true)
             add_test(NAME long COMMAND false)
-            torc_full_only(long)
+            torc_label(long long)
             torc_skipped_tests("no peer" compared)
             add_test(NAME partly COMMAND printf "%2000s\na ... skipped 'no tool'\nOK (skipped=1)\n" x)
             add_test(NAME unit COMMAND echo "a.cc:1: MESSAGE: not checked: no file")""")
-        done = self.steps("ctest_label_left_out=full; run_tests p; finish")
-        self.assertEqual((done.returncode, done.stdout.splitlines()[-5:]), (0, [
-            "skipped: long: left to utils/check full", "skipped: compared: no peer",
+        done = self.steps("run_tests p -LE long; finish")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-4:]), (0, [
+            "skipped: compared: no peer",
             "skipped: partly, 1 of its cases: no tool", "skipped: unit, one of its cases: no file", "3 passed, 0 failed"]))
         done = self.steps("run_tests p; finish")
         self.assertEqual((done.returncode, done.stdout.splitlines()[-2:]), (1, ["failed: tests (p): long", "3 passed, 1 failed"]))
 
-    def lint(self, tidy, seconds="", files="a.cc"):
-        self.fake("cmake", "true")
-        self.fake("clang-tidy-14", tidy)
-        done = self.steps(f"changed_files() {{ printf '%s\\n' {files}; }}; jobs=1; start_lint asan; "
-                          f"step tidy finish_lint {seconds}; finish")
-        return done.returncode, [line for line in done.stdout.splitlines() if line.startswith("skipped: ")]
+    def test_tests_take_slots_by_their_share_of_a_core(self):
+        with open(os.path.join(self.folder.name, "weights.txt"), "w", encoding="utf-8") as file:
+            file.write("# heading\nwaits 30 2\nworks 30 45\ngone 1 1\n")
+        self.project("".join(f"add_test(NAME {name} COMMAND true)\n" for name in ("waits", "works", "new")) +
+                     "torc_weigh_tests(weights.txt)")
+        tests = json.loads(self.bash("ctest --test-dir build/p --show-only=json-v1 | sed -n '/^{/,$p'").stdout)["tests"]
+        slots = {test["name"]: {entry["name"]: entry["value"] for entry in test["properties"]}.get("PROCESSORS", 1)
+                 for test in tests}
+        self.assertEqual(slots, {"waits": 1, "works": 6, "new": 3})
 
-    def test_a_finding_of_clang_tidy_fails_and_its_crash_is_listed(self):
-        self.assertEqual(self.lint("true"), (0, []))
-        self.assertEqual(self.lint("exit 1"), (1, []))
-        self.assertEqual(self.lint("exit 139"), (0, ["skipped: clang-tidy a.cc: clang-tidy itself crashed"]))
+    def test_changed_files_are_all_since_the_last_linted_commit_and_headers_bring_their_source(self):
+        changed = f"source {ROOT}/utils/lib/linters.sh; changed_files"
+        done = self.steps(COMMITTER + """
+            git init -q . && mkdir -p .ci src/ds test utils/lib && touch src/ds/{old,b,c}.cc src/ds/{c,d}.h test/exempt.cc
+            echo test/exempt.cc >utils/lib/unlinted_files.txt && git add . && git commit -qm 1 && git rev-parse HEAD >.ci/linted
+            echo 1 | tee src/ds/b.cc >test/exempt.cc && git commit -qam 2
+            echo 1 >src/ds/d.h && git commit -qam 3
+            echo 1 >src/ds/c.h && touch src/ds/new.cc test/new.cc README.md
+            """ + changed)
+        expected = ["src/ds/b.cc", "src/ds/c.cc", "src/ds/c.h", "src/ds/d.h", "src/ds/new.cc", "test/new.cc"]
+        self.assertEqual(sorted(done.stdout.split()), expected)
+        done = self.steps(f"echo {'1' * 40} >.ci/linted; {changed}")
+        self.assertEqual(sorted(done.stdout.split()), sorted([*expected, "src/ds/old.cc"]))
 
-    def test_files_that_clang_tidy_had_no_time_for_are_listed(self):
-        status, skipped = self.lint("until [[ -s build/lint.deadline ]]; do sleep 0.01; done", seconds=0, files="a.cc b.cc")
-        self.assertEqual((status, skipped[-1]), (0, "skipped: clang-tidy b.cc: out of time (TORC_LINT_SECONDS)"))
+    def test_a_part_is_remembered_until_a_file_that_it_reads_changes(self):
+        def run(before, outcome="true"):
+            return self.steps(f"""source {ROOT}/utils/lib/passed_parts.sh; inputs_of() {{ echo src; }}
+                part_a() {{ echo ran; skip b "no tool"; step a {outcome}; }}
+                {before}; recall_part a || run_part a; finish""").stdout.splitlines()
 
-    def test_changed_files_are_those_since_the_last_commit_and_headers_stand_for_their_source(self):
-        done = self.steps("""
-            export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a
-            git init -q . && mkdir -p src/ds && touch src/ds/{old,b,c}.cc src/ds/c.h && git add . && git commit -qm 1
-            echo 1 >src/ds/b.cc && git commit -qam 2
-            echo 1 >src/ds/c.h && touch src/ds/new.cc README.md && rm -f src/ds/none.cc
-            changed_files""")
-        self.assertEqual(done.stdout.split(), ["src/ds/b.cc", "src/ds/c.cc", "src/ds/new.cc"])
+        self.assertIn("failed: a", run("git init -q . && mkdir src && echo 1 >src/a", "false"))
+        self.assertIn("ran", run("true"))
+        remembered = run("echo 1 >other")
+        self.assertNotIn("ran", remembered)
+        self.assertEqual(remembered[-2:], ["skipped: b: no tool", "1 passed, 0 failed"])
+        self.assertIn("ran", run("echo 2 >src/a", "sed -i s/2/3/ src/a"))
+        self.assertIn("ran", run("echo 2 >src/a"))
+        self.assertNotIn("ran", run("echo 1 >src/a"))
+
+    def test_a_build_shows_its_progress_and_the_compilers_messages_and_fails_with_them(self):
+        os.mkdir(os.path.join(self.folder.name, "p"))
+        with open(os.path.join(self.folder.name, "p", "build.ninja"), "w", encoding="utf-8") as file:
+            file.write("rule cc\n  command = $does\n  description = Building CXX object $out\n"
+                       "build a.o: cc\n  does = touch a.o\nbuild b.o: cc a.o\n  does = echo b.cc: wrong; false\n")
+        done = self.bash(f"source {ROOT}/utils/lib/build.sh; compile p")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, r"compiling: 50 %, about \d+ min \d+ s left\n(.*\n)*b.cc: wrong\n")
 
     def test_format_looks_at_every_file_and_fails_if_one_is_off(self):
         self.fake("clang-format-14", '[[ $* != *bad.cc* ]]')
@@ -215,7 +241,8 @@ class Steps(Sandbox):
 class Fuzzing(Sandbox):
     def fuzz(self, arguments):
         """Of two targets, of which `bad` has a finding."""
-        self.fake("cmake", "true")
+        self.fake("configure", "true")
+        self.fake("compile", "true")
         self.fake("fuzz_good_fuzz", "echo 'stat::number_of_executed_units: 7' >&2")
         self.fake("fuzz_bad_fuzz", "echo 'stat::number_of_executed_units: 2' >&2; exit 77")
         return self.bash(f"""root=$PWD; jobs=2; mkdir -p build/fuzz; ln -sfn "$PWD/bin" build/fuzz/test

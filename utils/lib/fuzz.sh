@@ -57,7 +57,7 @@ check_fuzz() {
     [[ $name == "$backup_target" ]] || targets+=("fuzz_${name}_fuzz")
     rm -f "$fuzz_runs/$name/result"
   done
-  ((${#targets[@]} == 0)) || step "build (fuzz)" cmake --build --preset fuzz -j "$jobs" --target "${targets[@]}" || return
+  ((${#targets[@]} == 0)) || step "build (fuzz)" compile build/fuzz "${targets[@]}" || return
   heading "fuzzing ${#names[@]} targets for $seconds s each, $jobs at a time"
   export fuzz_runs backup_target
   export -f fuzz_one

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Linters for Python and shell, as steps of utils/check (after steps.sh). They look at every such file that
-# unlinted_files.txt does not name: a list, not git's history, because a clone may be shallow.
+# Linters, as steps of utils/check (after steps.sh). They look at files that unlinted_files.txt does not name: a list, not git's
+# history, because a clone may be shallow.
 # shellcheck disable=SC2154
 
 # linted_files python|shell: the files of that language that git knows or would add, by ending or by first line.
@@ -36,4 +36,25 @@ check_mypy() {
 
 check_shellcheck() {
   linted_files shell | xargs -r -d '\n' /usr/bin/shellcheck --norc --external-sources
+}
+
+# changed_files: C++ files that differ from the commit that .ci/linted names, or all in a clone that lacks it. With a header comes
+# the .cc file of its name.
+changed_files() {
+  local base file
+  if base=$(git_here merge-base HEAD "$(grep -v '^#' "$root/.ci/linted")" 2>/dev/null); then
+    git_here diff --name-only "$base"
+    git_here ls-files --others --exclude-standard -- src include test redis-tests utils
+  else
+    cxx_files
+  fi | sed -nE '/\.cc$/p; /^(src|include)\/.*\.h$/{p; s/\.h$/.cc/p}' | sort -u |
+    { grep -vxFf "$root/utils/lib/unlinted_files.txt" || true; } |
+    while read -r file; do [[ ! -f $file ]] || echo "$file"; done
+}
+
+check_clang_tidy() {
+  local files
+  mapfile -t files < <(changed_files)
+  configure edit -B build/lint -DTORC_TOGETHER=OFF &&
+    python3 "${BASH_SOURCE[0]%/*}/clang_tidy.py" build/lint "${files[@]}"
 }

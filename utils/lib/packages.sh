@@ -10,23 +10,26 @@ build_packages=(
   liblua5.1-0-dev lua-cjson-dev
   libstemmer-dev libutf8proc-dev
 )
-# To check it as well: tests, the peer they compare with, format and lint.
-check_packages=(
-  "${build_packages[@]}"
+# All builds but the release use these, which take half the time.
+quick_build_packages=("${build_packages[@]}" clang-16 mold)
+# To test it as well.
+test_packages=(
+  "${quick_build_packages[@]}"
   git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools haproxy memcached
   python3-redis python3-rq python3-django-redis php-cli php-redis php-predis php-symfony-cache
   php-illuminate-redis php-illuminate-cache php-illuminate-queue prometheus-redis-exporter prometheus
-  clang-format-14 clang-tidy-14 clang-16 libclang-rt-16-dev llvm-16 mold flake8 mypy shellcheck
 )
+# For linters and sanitizers.
+maintainer_packages=(clang-format-14 clang-tidy-14 libclang-rt-16-dev llvm-16 flake8 mypy shellcheck)
 
-# To look at the server's page in a browser, which takes half a gigabyte: utils/check full.
+# To look at the server's page in a browser, which takes half a gigabyte: utils/check clients.
 browser_packages=(chromium chromium-driver python3-selenium)
 
-# To run the Helm chart's pods: utils/check full. Helm and Kubernetes are not in Debian 12, and come from conda-forge.
+# To run the Helm chart's pods: utils/check kubernetes. Helm and Kubernetes are not in Debian 12, and come from conda-forge.
 kubernetes_packages=(containerd runc containernetworking-plugins iptables)
 kubernetes_programs=("kubernetes-helm=4.2" kubernetes-{client,server,node}"=1.34" "etcd=3.4" "coredns=1.8" "docker-compose=5")
 
-# To try client libraries of other languages, beside the few above that are small: utils/check full. Debian's npm is
+# To try client libraries of other languages, beside the few above that are small: utils/check clients. Debian's npm is
 # some 350 packages, so a Node.js that came from elsewhere is left as it is.
 ecosystem_packages=(python3-celery ruby ruby-redis ruby-sidekiq ruby-webrick golang-go golang-github-gomodule-redigo-dev
   golang-github-mna-redisc-dev ruby-activesupport ruby-connection-pool

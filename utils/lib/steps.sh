@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The steps of utils/check. Each prints a heading, does one thing and is counted; none stops the others, except
 # that tests need a build. The caller sets $root (the repository) and $jobs (how much to do at once),
-# and has made $root/build.
+# and has made $root/build. Logs are named after $part, so that two parts can run side by side.
 # shellcheck disable=SC2154
 
 passed=0
@@ -10,10 +10,7 @@ failures=()
 # Said again at the end, which may be all that is kept of a long log.
 failure_causes=
 # What was not checked, one `name: reason` a line. A file, because steps also run in subshells.
-skipped_list=$root/build/skipped.txt
-: >"$skipped_list"
-ctest_label_left_out=
-configure_arguments=()
+skipped_list=$(mktemp "$root/build/skipped.XXXXXX")
 
 # skip NAME REASON
 skip() { echo "$1: $2" >>"$skipped_list"; }
@@ -36,7 +33,7 @@ step() {
 
 # step_or_skip NAME COMMAND...: a step that skips itself as tests do, by printing the reason and exiting with 77.
 step_or_skip() {
-  local name=$1 log=$root/build/step.log
+  local name=$1 log=$root/build/${part:-step}.log
   shift
   heading "$name"
   "$@" 2>&1 | tee "$log"
@@ -55,6 +52,7 @@ finish() {
   local name
   echo
   awk '!seen[$0]++ { print "skipped: " $0 }' "$skipped_list"
+  rm "$skipped_list"
   printf '%s' "$failure_causes"
   for name in "${failures[@]}"; do echo "failed: $name"; done
   echo "$passed passed, $failed failed"
@@ -79,16 +77,6 @@ check_format() {
 
 fix_format() { cxx_files | xargs -r -d '\n' -n 16 -P "$jobs" clang-format-14 -i; }
 
-configure() {
-  cmake --preset "$1" "${configure_arguments[@]}" >"build/$1.configure.log" 2>&1 || { cat "build/$1.configure.log"; return 1; }
-}
-
-build() {
-  local preset=$1
-  shift
-  configure "$preset" && cmake --build --preset "$preset" -j "$jobs" "$@"
-}
-
 # has_no_reports FOLDER: prints the sanitizer's reports that it has, and fails if there is one.
 has_no_reports() {
   local file result=0
@@ -105,16 +93,6 @@ room_of() {
   [[ $1/ =~ ^(src|test)/((types|features)/[^/]+|sim/driver|[^/]+)/ ]] || return
   local room=${BASH_REMATCH[2]}
   [[ -d $root/src/$room || $room == sim* ]] && [[ -d $root/test/$room && $room != @(types|features) ]] && echo "${room//\//_}"
-}
-
-# build_former_server COMMIT: builds that commit's server from git, and names it to the tests of upgrades.
-build_former_server() {
-  local folder=$root/build/former/$1
-  if [[ ! -d $folder ]]; then
-    mkdir -p "$folder.part/build" && git_here archive "$1" | tar -x -C "$folder.part" && mv "$folder.part" "$folder" || return
-  fi
-  (cd "$folder" && build release --target torc-server) || return
-  export TORC_FORMER_SERVER=$folder/build/release/src/torc-server
 }
 
 # in_idle_time LOG COMMAND...: starts it, to run whenever a core has nothing else to do.
@@ -138,20 +116,14 @@ finish_idle_work() {
 }
 
 # run_tests PRESET[/FOLDER] CTEST_ARGUMENT...: each test of ctest that ran counts as one; ctest's own summary stays visible.
-# Tests with the label $ctest_label_left_out are listed as skipped, as are tests and cases that skip themselves.
+# Tests and cases that skip themselves are listed.
 run_tests() {
-  local preset=$1 log=build/${1//\//.}.ctest.log bad total name
+  local preset=$1 log=build/${part:+$part.}${1//\//.}.ctest.log bad total
   local report=$root/${log%.log}.xml
   shift
   heading "tests ($preset)"
-  if [[ -n $ctest_label_left_out ]]; then
-    while read -r name; do
-      skip "$name" "left to utils/check $ctest_label_left_out"
-    done < <(ctest --test-dir "build/$preset" -N -L "^$ctest_label_left_out\$" "$@" | sed -nE 's/^ *Test +#[0-9]+: //p')
-    set -- "$@" -LE "^$ctest_label_left_out\$"
-  fi
   rm -f "$report"
-  ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$jobs" \
+  ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "${slots:-$jobs}" \
     --output-junit "$report" --test-output-size-passed 1000000 "$@" 2>&1 | tee "$log"
   read -r bad total < <(sed -nE 's/.*, ([0-9]+) tests failed out of ([0-9]+).*/\1 \2/p' "$log") || true
   if [[ -z ${total:-} ]]; then
@@ -171,68 +143,14 @@ run_tests() {
   return 1
 }
 
+# run_black_box PRESET CTEST_ARGUMENT...: each of these tests takes as many slots as it needs quarters of a core with the dev build
+# (torc_weigh_tests). With sanitizers it needs more, so there are fewer.
+run_black_box() {
+  local slots=$((jobs * 4))
+  [[ $1 == dev ]] || slots=$((jobs * 3))
+  run_tests "$1/redis-tests" "${@:2}"
+}
+
 failed_tests() {
   sed -nE '/\(Skipped\)/d; s/^[[:space:]]+[0-9]+ - ([^ ]+) \(.*/\1/p' "$1" | sort -u | paste -sd ' '
-}
-
-# changed_files: .cc files of the source touched since this branch left its origin (or by the last commit), with
-# uncommitted changes; a header stands for the .cc file of its name.
-changed_files() {
-  local base file
-  base=$(git_here merge-base HEAD '@{upstream}' 2>/dev/null || git_here merge-base HEAD origin/HEAD 2>/dev/null)
-  if [[ -z $base || $base == "$(git_here rev-parse HEAD)" ]]; then
-    base=$(git_here rev-parse -q --verify HEAD~1) || return 0
-  fi
-  { git_here diff --name-only "$base" -- src; git_here ls-files --others --exclude-standard -- src; } |
-    sed -E 's/\.h$/.cc/' | grep '\.cc$' | sort -u |
-    while read -r file; do [[ -f $file ]] && echo "$file"; done
-}
-
-# start_lint PRESET: clang-tidy over changed files, in idle time.
-start_lint() {
-  rm -f build/lint.deadline
-  in_idle_time build/lint.idle.log lint "$1"
-}
-
-# finish_lint [SECONDS]: waits for it. Files that it has not begun within SECONDS from now are skipped, so that a large
-# change stays checkable.
-finish_lint() {
-  [[ -z ${1:-} ]] || echo $((EPOCHSECONDS + $1)) >build/lint.deadline
-  finish_idle_work
-}
-
-lint() {
-  local files looked_at=build/lint.log result=0
-  mapfile -t files < <(changed_files)
-  : >"$looked_at"
-  if ((${#files[@]} == 0)); then
-    echo "no changed source files"
-    return 0
-  fi
-  # The build compiles files together; here each is looked at by itself.
-  cmake --preset "$1" -B build/lint -DTORC_TOGETHER=OFF >build/lint.configure.log 2>&1 ||
-    { cat build/lint.configure.log; return 1; }
-  export lint_build=build/lint looked_at skipped_list
-  export -f lint_one skip
-  # shellcheck disable=SC2016  # $1 is the inner shell's
-  printf '%s\n' "${files[@]}" | xargs -d '\n' -n 1 -P "$jobs" bash -c 'lint_one "$1"' lint || result=1
-  echo "clang-tidy: $(wc -l <"$looked_at") of ${#files[@]} changed files looked at"
-  return "$result"
-}
-
-lint_one() {
-  local output result=0
-  if [[ -s build/lint.deadline ]] && ((EPOCHSECONDS >= $(<build/lint.deadline))); then
-    skip "clang-tidy $1" "out of time (TORC_LINT_SECONDS)"
-    return 0
-  fi
-  output=$(clang-tidy-14 -p "$lint_build" --quiet --extra-arg=-Wno-unknown-warning-option \
-    --extra-arg=-Wno-unused-command-line-argument "$1" 2>&1) || result=$?
-  if ((result > 128)); then
-    skip "clang-tidy $1" "clang-tidy itself crashed"
-    return 0
-  fi
-  grep -vE '^[0-9]+ warnings?( and [0-9]+ errors?)? generated\.$|^$' <<<"$output"
-  echo "$1" >>"$looked_at"
-  return "$result"
 }
