@@ -121,7 +121,10 @@ class ReplicationTest(NodesTest):
             self.assertIsNone(commands.poll())
             commands.terminate()
             commands.wait()
+            # Its last pipelines still run.
+            await_that(lambda: primary.info("clients")["connected_clients"] == "1", primary.told)
             replica.await_all_of(primary)
+            dataset.compare(f"seed {seed}", dataset.content(primary.link, range(16)), dataset.content(replica.link, range(16)))
             self.assertEqual(replica.ask("DEBUG", "DIGEST"), primary.ask("DEBUG", "DIGEST"), f"seed {seed}")
             other.await_all_of(primary)
             dataset.compare("a redis", dataset.content(primary.link, range(16)), dataset.content(other.link, range(16)))
