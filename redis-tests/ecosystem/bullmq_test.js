@@ -131,10 +131,11 @@ test('the limit of a rate is kept', () => closing(async () => {
   const finished = await events('slow');
   const at = [];
   worker('slow', async () => { at.push(Date.now()); }, { limiter: { max: 2, duration: 100 }, concurrency: 10 });
+  const began = Date.now(); // the first window opens before the first call, by however long the worker takes
   const added = await jobs.addBulk(Array.from({ length: 6 }, () => ({ name: 'call', data: {} })));
   await Promise.all(added.map((job) => job.waitUntilFinished(finished, kWaitMs)));
   assert.equal(at.length, 6);
-  assert.equal(at[5] - at[0] >= 190, true, `six calls in ${at[5] - at[0]} ms`);
+  assert.equal(at[5] - began >= 190, true, `six calls in ${at[5] - began} ms`);
 }));
 
 test('the job of a worker that died is given to another', () => closing(async () => {
