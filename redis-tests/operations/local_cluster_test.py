@@ -33,10 +33,11 @@ class LocalClusterTest(unittest.TestCase):
             config = shutil.copy(os.path.join(UTILS, "..", "conf", name), os.path.join(self.folder, "conf"))
             with open(config, "a", encoding="utf-8") as file:
                 file.write("cluster-partitions 16\nthreads 1\n")
+        self.server = replicas.SERVER
         self.addCleanup(self.run_tool, "clear")
 
     def run_tool(self, *words):
-        environment = {**os.environ, "TORC_SERVER": replicas.SERVER, "TORC_CLUSTER_PORT": str(self.port),
+        environment = {**os.environ, "TORC_SERVER": self.server, "TORC_CLUSTER_PORT": str(self.port),
                        "TORC_CLUSTER_DIR": os.path.join(self.folder, "data")}
         done = subprocess.run([os.path.join(self.folder, "utils", "cluster"), *words], env=environment, timeout=120, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
@@ -57,6 +58,13 @@ class LocalClusterTest(unittest.TestCase):
             self.addCleanup(link.close)
             link.request("GET", "/")
             self.assertEqual(link.getresponse().status, 200)
+
+    def test_nodes_are_found_after_a_linker_has_moved_their_program_aside(self):
+        self.server, aside = shutil.copy(self.server, self.folder), os.path.join(self.folder, ".old")
+        self.run_tool("start", "--nodes", "1")
+        os.rename(self.server, aside)
+        self.addCleanup(os.rename, aside, self.server)
+        self.assertNotIn("does not run", self.run_tool("status"))
 
     def test_node_1_is_killed(self):
         self.assert_status_pages(self.run_tool("start"), 3)

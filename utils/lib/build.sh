@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # How the scripts of utils/ build, from the top of the checkout. A preset of CMakePresets.json is built in build/PRESET.
+# Scripts that configure or compile in the same folder take turns, by the file FOLDER.lock.
 
 # use_compiler_cache: CCACHE_DIR (default build/ccache) keeps what was compiled.
 use_compiler_cache() {
@@ -9,6 +10,7 @@ use_compiler_cache() {
 # configure PRESET [CMAKE_ARGUMENT...]: silent unless it fails.
 configure() {
   local log=build/$1.configure.log
+  flock 9 || return
   cmake --preset "$@" >"$log" 2>&1
   local result=$?
   # When the preset's compiler has changed, CMake starts over and forgets the preset's other variables.
@@ -18,19 +20,18 @@ configure() {
   fi
   ((result == 0)) || cat "$log" >&2
   return "$result"
-}
+} 9>"build/$1.lock"
 
-# build PRESET [TARGET...]: waits for another script that is building it.
-build() {
-  { flock 9 && configure "$1" && compile "build/$1" "${@:2}"; } 9>"build/$1.lock"
-}
+# build PRESET [TARGET...]
+build() { configure "$1" && compile "build/$1" "${@:2}"; }
 
 # compile FOLDER [TARGET...]: builds in a configured folder. Shows the compiler's messages, the progress and the time left.
 compile() {
+  flock 9 || return
   pending_objects "$@" >"$1/pending.txt"
   NINJA_STATUS='[%f/%t] ' ninja -C "$1" -j "$(nproc)" "${@:2}" | show_progress "$1/pending.txt"
   return "${PIPESTATUS[0]}"
-}
+} 9>"$1.lock"
 
 # pending_objects FOLDER [TARGET...]: a line `OBJECT WORK` for each object file that has to be compiled. WORK is the size of its
 # sources, plus a constant for the headers.
@@ -74,9 +75,9 @@ show_progress() {
   printf '%s' "$wipe"
 }
 
-# build_server [PACKAGE...]: installs what the server and the caller need, and builds build/dev/src/torc-server.
-build_server() {
+# build_quickly TARGET [PACKAGE...]: installs what the server and the caller need, and builds the target in build/dev.
+build_quickly() {
   use_build_folder && use_compiler_cache || return
   # shellcheck disable=SC2154  # packages.sh has it
-  install_packages "${quick_build_packages[@]}" "$@" && build dev torc-server
+  install_packages "${quick_build_packages[@]}" "${@:2}" && build dev "$1"
 }

@@ -3,14 +3,19 @@
 # history, because a clone may be shallow.
 # shellcheck disable=SC2154
 
+# only_linted: filters names of files. Each that exists and is not in that list comes out once.
+only_linted() {
+  local file
+  sort -u | { grep -vxFf "$root/utils/lib/unlinted_files.txt" || true; } |
+    while read -r file; do [[ ! -f $file || -L $file ]] || echo "$file"; done
+}
+
 # linted_files python|shell: the files of that language that git knows or would add, by ending or by first line.
 linted_files() {
   local file first ending=py interpreter='python3?'
   [[ $1 == shell ]] && ending=sh interpreter='(ba)?sh'
-  git_here ls-files --cached --others --exclude-standard -- .ci conf redis-tests src test utils ':!*/corpus/*' |
-    sort -u | { grep -vxFf "$root/utils/lib/unlinted_files.txt" || true; } |
+  git_here ls-files --cached --others --exclude-standard -- .ci conf redis-tests src test utils ':!*/corpus/*' | only_linted |
     while read -r file; do
-      [[ -f $file && ! -L $file ]] || continue
       if [[ ${file##*/} == *.* ]]; then
         [[ $file == *.$ending ]] || continue
       else
@@ -41,15 +46,13 @@ check_shellcheck() {
 # changed_files: C++ files that differ from the commit that .ci/linted names, or all in a clone that lacks it. With a header comes
 # the .cc file of its name.
 changed_files() {
-  local base file
+  local base
   if base=$(git_here merge-base HEAD "$(grep -v '^#' "$root/.ci/linted")" 2>/dev/null); then
     git_here diff --name-only "$base"
     git_here ls-files --others --exclude-standard -- src include test redis-tests utils
   else
     cxx_files
-  fi | sed -nE '/\.cc$/p; /^(src|include)\/.*\.h$/{p; s/\.h$/.cc/p}' | sort -u |
-    { grep -vxFf "$root/utils/lib/unlinted_files.txt" || true; } |
-    while read -r file; do [[ ! -f $file ]] || echo "$file"; done
+  fi | sed -nE '/\.cc$/p; /^(src|include)\/.*\.h$/{p; s/\.h$/.cc/p}' | only_linted
 }
 
 check_clang_tidy() {

@@ -15,7 +15,7 @@ inputs_of() {
   case $1 in
     lint) echo . ;;
     # These run the manual's examples.
-    tests | sanitizers) echo "$code README.md test redis-tests :!test/*.md :!redis-tests/kubernetes" ;;
+    tests | sanitizers | asan) echo "$code README.md test redis-tests :!test/*.md :!redis-tests/kubernetes" ;;
     planted) echo "$code test :!test/README.md :!conf" ;;
     sim) echo "$code test $pages" ;;
     package) echo "$code test/package redis-tests/support $pages" ;;
@@ -206,5 +206,5 @@ check_room() {
   # Once it is configured, the build configures itself again when it has to.
   [[ -f build/edit/build.ninja ]] || step "configure" configure edit || return
   step "build (edit)" compile build/edit "test_$name" || return
-  run_tests edit/test -R "^$name\$"
+  run_tests edit/test -R "^$name(_rest)?\$"
 }

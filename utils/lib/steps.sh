@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The steps of utils/check. Each prints a heading, does one thing and is counted; none stops the others, except
 # that tests need a build. The caller sets $root (the repository) and $jobs (how much to do at once),
-# and has made $root/build. Logs are named after $part, so that two parts can run side by side.
+# and has made $root/build.
 # shellcheck disable=SC2154
 
 passed=0
@@ -16,6 +16,9 @@ skipped_list=$(mktemp "$root/build/skipped.XXXXXX")
 skip() { echo "$1: $2" >>"$skipped_list"; }
 
 heading() { printf '\n== %s (%ds)\n' "$1" "$SECONDS"; }
+
+# log_of WORD...: a file in build/ that is named after the words, so that steps do not overwrite each other's logs.
+log_of() { echo "build/$(tr -cs 'A-Za-z0-9_' . <<<"$*")log"; }
 
 # step NAME COMMAND...: runs it and counts it.
 step() {
@@ -33,7 +36,8 @@ step() {
 
 # step_or_skip NAME COMMAND...: a step that skips itself as tests do, by printing the reason and exiting with 77.
 step_or_skip() {
-  local name=$1 log=$root/build/${part:-step}.log
+  local name=$1 log
+  log=$root/$(log_of "$name")
   shift
   heading "$name"
   "$@" 2>&1 | tee "$log"
@@ -118,12 +122,13 @@ finish_idle_work() {
 # run_tests PRESET[/FOLDER] CTEST_ARGUMENT...: each test of ctest that ran counts as one; ctest's own summary stays visible.
 # Tests and cases that skip themselves are listed.
 run_tests() {
-  local preset=$1 log=build/${part:+$part.}${1//\//.}.ctest.log bad total
+  local preset=$1 log bad total
+  log=$(log_of "$@" ctest)
   local report=$root/${log%.log}.xml
   shift
   heading "tests ($preset)"
   rm -f "$report"
-  ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "${slots:-$jobs}" \
+  CTEST_PARALLEL_LEVEL=$jobs ctest --test-dir "build/$preset" --output-on-failure --no-tests=error \
     --output-junit "$report" --test-output-size-passed 1000000 "$@" 2>&1 | tee "$log"
   read -r bad total < <(sed -nE 's/.*, ([0-9]+) tests failed out of ([0-9]+).*/\1 \2/p' "$log") || true
   if [[ -z ${total:-} ]]; then
@@ -148,7 +153,7 @@ run_tests() {
 run_black_box() {
   local slots=$((jobs * 4))
   [[ $1 == dev ]] || slots=$((jobs * 3))
-  run_tests "$1/redis-tests" "${@:2}"
+  run_tests "$1/redis-tests" "${@:2}" -j "$slots"
 }
 
 failed_tests() {
