@@ -117,4 +117,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   target_link_libraries(torc-server PRIVATE torc_server)
   # A crash report names functions through the dynamic symbol table.
   target_link_options(torc-server PRIVATE -rdynamic)
+  if(TORC_SANITIZE STREQUAL "thread")
+    target_link_options(torc-server PRIVATE LINKER:--version-script=${PROJECT_SOURCE_DIR}/test/tsan_exports.map)
+  endif()
 endif()
