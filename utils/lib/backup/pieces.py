@@ -11,7 +11,7 @@ from typing import IO, Callable, Generator
 
 from backup.rdb_stream import BadBackup
 from backup.scratch_server import DAMAGED, ScratchServer, omissions_in
-from copying.link import Address, Link
+from copying.link import Address, Link, scan
 
 PIECE_BYTES = 16 << 20  # as src/persist/rdb_splitter.h counts them
 COPY_BYTES = 1 << 20
@@ -95,6 +95,13 @@ class Pieces:
         self._warn(omissions_in(lines))
         if status != 0:
             raise BadBackup(f"{DAMAGED}: {lines[-1]}" if status == 1 and lines else f"{self.binary} ends with status {status}")
+
+
+def batches_of(piece: Link, db: int) -> list[list[bytes]]:
+    """Its keys, at most an eighth at a time: copying and comparing hold several copies of each value."""
+    scanned = list(scan(piece, db))
+    most = max(1, sum(map(len, scanned)) // 8)
+    return [keys[start:start + most] for keys in scanned for start in range(0, len(keys), most)]
 
 
 def _copy(source: IO[bytes], path: str, size: int) -> bool:

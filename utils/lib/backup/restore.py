@@ -7,13 +7,13 @@ from contextlib import closing, suppress
 from typing import Callable
 
 from backup import available_keys
-from backup.pieces import Pieces
+from backup.pieces import Pieces, batches_of
 from backup.survey import Contents, Trial, survey
 from copying.available import Rules, describe_strong, rules_of, write_siblings
 from copying.compare import different
 from copying.copier import Copier
 from copying.definitions import copy_definitions, find_unfit, restore_functions
-from copying.link import Address, Link, ReplyError, databases_of, info_of, scan
+from copying.link import Address, Link, ReplyError, databases_of, info_of
 from copying.migration import count_all
 from copying.ports import nodes_of, with_all_keys, with_database
 from copying.primaries import FAILOVER_S, Place
@@ -99,7 +99,7 @@ class Restore:
         with closing(Link(server)) as link:
             copier = Copier(link, target)
             for db in sorted(databases_of(link)):
-                batches = list(scan(link, db))
+                batches = batches_of(link, db)
                 for keys in batches:
                     copier.turn(db, keys)
                 copier.flush()

@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 from typing import Callable, Sequence
 
 from backup import available_keys
-from backup.pieces import Pieces
+from backup.pieces import Pieces, batches_of
 from copying.available import Rules, Siblings
 from copying.copier import ELSEWHERE, VALUE_BYTES_MAX
 from copying.definitions import Definitions, definitions_of
-from copying.link import Address, Counts, Link, ReplyError, count_keys, databases_of, info_of, pack, scan
+from copying.link import Address, Counts, Link, ReplyError, count_keys, databases_of, info_of, pack
 from copying.migration import add
 from copying.ports import with_database
 from copying.primaries import FAILOVER_S, Place
@@ -63,7 +63,7 @@ class Trial:
             for db in sorted(databases_of(link)):
                 self.place = with_database(self.place, db)
                 with closing(Target(self.place)) as target:
-                    for keys in scan(link, db):
+                    for keys in batches_of(link, db):
                         prefixes = self.rules.get(db, ())
                         available_keys.refuse_unfit(server, db, [key for key in keys if key.startswith(prefixes)])
                         dumped_bytes += self._offer(link, target, db, [key for key in keys if not key.startswith(prefixes)])
