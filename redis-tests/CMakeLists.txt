@@ -225,7 +225,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_large_replies COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/clients/large_replies_test.py --server $<TARGET_FILE:torc-server>)
   set_tests_properties(redis_large_replies PROPERTIES TIMEOUT 300)
-  foreach(what sentinel migrate changes)
+  foreach(what sentinel migrate changes streamed_copy)
     add_test(NAME redis_${what} COMMAND python3
       ${CMAKE_CURRENT_SOURCE_DIR}/replication/${what}_test.py --server $<TARGET_FILE:torc-server>
       --peer ${TORC_REDIS_SERVER} --server-arg --threads --server-arg 2)

@@ -142,8 +142,6 @@ constexpr AcceptedRow kRows[] = {
 
     Choice(kReplication, "propagation-error-behavior", "ignore", "ignore|panic|panic-on-replicas"),
     YesNo(kReplication, "repl-disable-tcp-nodelay", "no"),
-    Choice(kReplication, "repl-diskless-load", "disabled", "disabled|on-empty-db|swapdb"),
-    YesNo(kReplication, "repl-diskless-sync", "yes"),
     Integer(kReplication, "repl-diskless-sync-delay", 5, 0, kMaxInt),
     Integer(kReplication, "repl-diskless-sync-max-replicas", 0, 0, kMaxInt),
     YesNo(kReplication, "replica-ignore-disk-write-errors", "no"),

@@ -19,13 +19,13 @@ namespace torc {
 Status Snapshots::BeginLoad(bool replace) {
   copy_loaded_ = {};
   const Status begun =
-      BeginLoadOf(parts_.directory + "/" + parts_.settings->file_name, replace, false);
+      BeginLoadOf(parts_.disk, parts_.directory + "/" + parts_.settings->file_name, replace, false);
   return begun.code() == StatusCode::kNotFound ? Status::Ok() : begun;
 }
 
-Status Snapshots::BeginLoadOfCopy(const std::string& path, CopyLoaded loaded) {
+Status Snapshots::BeginLoadOfCopy(Disk* disk, const std::string& path, CopyLoaded loaded) {
   copy_loaded_ = std::move(loaded);
-  return BeginLoadOf(path, false, true);
+  return BeginLoadOf(disk, path, false, true);
 }
 
 void Snapshots::AdoptCopy(const std::string& path) {
@@ -58,9 +58,10 @@ void Snapshots::TellLoaded() {
   }
 }
 
-Status Snapshots::BeginLoadOf(const std::string& path, bool replace, bool keep_expired) {
+Status Snapshots::BeginLoadOf(Disk* disk, const std::string& path, bool replace,
+                              bool keep_expired) {
   load_status_ = Status::Ok();
-  auto file = parts_.disk->Open(path, Disk::Mode::kRead);
+  auto file = disk->Open(path, Disk::Mode::kRead);
   if (!file.ok()) return file.status();
   auto size = (*file)->Size();
   if (!size.ok()) return size.status();

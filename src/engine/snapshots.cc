@@ -125,6 +125,7 @@ void Snapshots::CancelSave() {
 Status Snapshots::Save() {
   if (loading()) return Status::Unavailable("");
   if (job_ != nullptr) return Status::Unavailable("Background save already in progress");
+  if (other_job_ != nullptr && is_other_job_paced_) other_job_->Cancel();
   if (other_job_ != nullptr) other_job_->StepToEnd();
   BeginSave();
   while (!job_->done()) {

@@ -56,7 +56,7 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   // The same with a file that a primary has sent, whose expired keys stay until it says so. `loaded`
   // hears of the end instead of Parts::loaded.
   using CopyLoaded = std::function<void(const Status& status, const RdbLoadStats& stats)>;
-  Status BeginLoadOfCopy(const std::string& path, CopyLoaded loaded);
+  Status BeginLoadOfCopy(Disk* disk, const std::string& path, CopyLoaded loaded);
   // The data set is what such a file holds: it takes the place of the data set's own, or goes if there
   // are no save points.
   void AdoptCopy(const std::string& path);
@@ -67,8 +67,12 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   const Status& load_status() const { return load_status_; }
 
   // Another user of snapshots (a rewrite of the log) is at work with this job, until null is set:
-  // BGSAVE must wait, SCHEDULE may, and SAVE reads it to its end first.
-  void set_other_job(SnapshotJob* job) { other_job_ = job; }
+  // BGSAVE must wait, SCHEDULE may, and SAVE reads it to its end first. But SAVE cancels a job that
+  // `is_paced` by a reader, since all the rest of that would pile up in memory.
+  void set_other_job(SnapshotJob* job, bool is_paced = false) {
+    other_job_ = job;
+    is_other_job_paced_ = is_paced;
+  }
   bool save_in_progress() const { return job_ != nullptr; }
   // This or another user's.
   bool job_under_way() const { return job_ != nullptr || other_job_ != nullptr; }
@@ -104,7 +108,7 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   std::unique_ptr<SnapshotJob> NewJob();
   void BeginSave();
   void FinishSave();
-  Status BeginLoadOf(const std::string& path, bool replace, bool keep_expired);
+  Status BeginLoadOf(Disk* disk, const std::string& path, bool replace, bool keep_expired);
   void StepLoad(size_t keys_max);
   void FinishLoad();
   void TellLoaded();
@@ -119,6 +123,7 @@ class Snapshots final : public SnapshotControl, public BackgroundWork {
   Status load_status_;
   RdbLoadStats last_load_;
   SnapshotJob* other_job_ = nullptr;
+  bool is_other_job_paced_ = false;
   bool scheduled_ = false;
   bool last_ok_ = true;
   int64_t last_save_ms_;

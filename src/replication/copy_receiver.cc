@@ -31,7 +31,8 @@ StatusOr<std::unique_ptr<CopyReceiver>> CopyReceiver::Begin(std::string_view hea
   }
   auto state = std::make_shared<State>();
   state->path = std::move(path);
-  state->disk = disk;
+  if (disk == nullptr) state->spool = std::make_shared<CopySpool>(CopySpool::Readers::kOne);
+  state->disk = disk == nullptr ? state->spool.get() : disk;
   std::unique_ptr<CopyReceiver> receiver(
       new CopyReceiver(std::move(state), queue, std::move(written)));
   receiver->state_->receiver = receiver.get();
@@ -83,13 +84,16 @@ void CopyReceiver::Submit(bool is_last) {
   has_all_ = is_last;
   const size_t size_bytes = piece->size();
   unwritten_bytes_ += size_bytes;
+  // The status is the worker's until it is final: the worker may be at the next piece already.
+  auto is_final = std::make_shared<bool>(false);
   queue_->Run(
-      [state = state_, piece, is_last] {
+      [state = state_, piece, is_last, is_final] {
         state->Write(piece->view());
         if (is_last) state->Finish();
+        *is_final = is_last || !state->status.ok();
       },
-      [state = state_, size_bytes, is_last] {
-        state->done |= is_last || !state->status.ok();
+      [state = state_, size_bytes, is_final] {
+        state->done |= *is_final;
         if (state->receiver == nullptr) return;
         state->receiver->unwritten_bytes_ -= size_bytes;
         state->receiver->written_();
@@ -101,7 +105,8 @@ void CopyReceiver::State::Write(std::string_view bytes) {
   if (file == nullptr) {
     auto opened = disk->Open(path, Disk::Mode::kReplace);
     if (!opened.ok()) {
-      status = opened.status();
+      status =
+          Status::IoError(opened.status().message() + " (check dir, or set repl-diskless-load)");
       return;
     }
     file = std::move(opened).value();

@@ -15,6 +15,7 @@
 
 #include "base/buffer.h"
 #include "persist/work_queue.h"
+#include "replication/copy_spool.h"
 #include "torc/env.h"
 #include "torc/status.h"
 
@@ -25,7 +26,8 @@ class CopyReceiver {
   static constexpr size_t kMarkBytes = 40;
 
   // `header`: the first line, without its end. Both must outlive the receiver's last write, which may
-  // come after its end. `written` is called when there is news of it.
+  // come after its end. `written` is called when there is news of it. Without a `disk` the copy is kept
+  // in memory.
   static StatusOr<std::unique_ptr<CopyReceiver>> Begin(std::string_view header, std::string path,
                                                        Disk* disk, WorkQueue* queue,
                                                        std::function<void()> written);
@@ -42,6 +44,10 @@ class CopyReceiver {
   bool done() const { return state_->done; }
   const Status& status() const { return state_->status; }
 
+  // Where the copy can be read.
+  Disk* disk() const { return state_->disk; }
+  bool is_in_memory() const { return state_->spool != nullptr; }
+
   // All was received; some may still have to be written.
   bool has_all() const { return has_all_; }
   // 0: its length was not told.
@@ -55,6 +61,7 @@ class CopyReceiver {
   struct State {
     std::string path;
     Disk* disk = nullptr;
+    std::shared_ptr<CopySpool> spool;
     std::unique_ptr<File> file;
     uint64_t checksum = 0;
     std::string last;  // bytes that may be the checksum at the end

@@ -6,9 +6,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/progress.h"
+#include "replication/copy_spool.h"
 
 namespace torc {
 
@@ -16,7 +18,8 @@ struct FirstCopy {
   enum class State : uint8_t { kMade, kWhole, kFailed };  // kMade: it is being made
 
   std::string path;
-  uint64_t position = 0;  // of the stream: what changes from then on begins here
+  std::shared_ptr<CopySpool> spool;  // not null: it is streamed through this, and has no file
+  uint64_t position = 0;             // of the stream: what changes from then on begins here
   bool functions_only = false;
   int64_t began_ms = 0;
   ProgressLog log;                         // of the thread that makes it

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/ids.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "base/user_data.h"
 #include "command/tier/readiness.h"
@@ -45,6 +46,14 @@ size_t StartOfCommand(std::string_view bytes, const RequestBatch& batch, size_t 
   size_t end = 0;
   RequestParser().Take(bytes, index + 1, limits, &again, &end);
   return end - batch.commands[index].wire_bytes;
+}
+
+// With a disk tier the copy may be larger than memory.
+bool LoadsFromMemory(DisklessLoad when, const Services& services) {
+  if (when == DisklessLoad::kNever || services.keyspace->tier() != nullptr) return false;
+  const auto is_empty = [](const Keyspace* shard) { return shard->NonEmptyDatabases().empty(); };
+  return when == DisklessLoad::kAlways ||
+         std::ranges::all_of(services.process->dataset->shards(), is_empty);
 }
 
 }  // namespace
@@ -288,7 +297,9 @@ bool PrimaryLink::ReceiveCopy() {
   if (receiver_ == nullptr) {
     const std::string_view line = NextLine();
     if (line.empty()) return false;
-    auto receiver = CopyReceiver::Begin(line, kCopyName, parts_.disk, parts_.queue, [this] {
+    const bool in_memory = LoadsFromMemory(parts_.options->diskless_load, parts_.shard->services());
+    Disk* const disk = in_memory ? nullptr : parts_.disk;
+    auto receiver = CopyReceiver::Begin(line, kCopyName, disk, parts_.queue, [this] {
       has_news_ = true;
       if (!stream_.reading() && !receiver_->congested() && end_.empty()) stream_.StartReading();
     });
@@ -302,11 +313,15 @@ bool PrimaryLink::ReceiveCopy() {
     copy_began_ns_ = NowNs();
     copy_log_ = {};
     // In memory, values may be compressed better than in a file.
-    copy_bytes_max_ = 4 * MachineMemoryBytes();
+    const uint64_t memory = MachineMemoryBytes();
+    const uint64_t free_bytes = memory - std::min<uint64_t>(memory, AllocatedBytes());
+    copy_bytes_max_ = in_memory && memory > 0 ? free_bytes / 8 * 7 + 1 : 4 * memory;
   }
   if (copy_bytes_max_ > 0 &&
       std::max(receiver_->total_bytes(), receiver_->received_bytes()) > copy_bytes_max_) {
-    Lose("its copy has more than " + HumanBytes(copy_bytes_max_) + ", four times the memory here");
+    Lose("its copy has more than " + HumanBytes(copy_bytes_max_) +
+         (receiver_->is_in_memory() ? ", too much for repl-diskless-load here"
+                                    : ", four times the memory here"));
     return false;
   }
   input_.Consume(receiver_->Take(input_.view()));
@@ -335,13 +350,14 @@ void PrimaryLink::LoadCopy() {
   parts_.snapshots->EmptyDataSet();
   place_is_known_ = false;
   const Status begun = parts_.snapshots->BeginLoadOfCopy(
-      kCopyName,
+      receiver_->disk(), kCopyName,
       [this](const Status& status, const RdbLoadStats& stats) { OnLoaded(status, stats); });
   if (!begun.ok()) OnLoaded(begun, {});
 }
 
 void PrimaryLink::OnLoaded(const Status& status, const RdbLoadStats& stats) {
   has_news_ = true;
+  const bool was_in_memory = receiver_->is_in_memory();
   receiver_.reset();
   if (!status.ok()) {
     parts_.queue->Run([disk = parts_.disk] { (void)disk->Remove(kCopyName).ok(); }, [] {});
@@ -354,7 +370,11 @@ void PrimaryLink::OnLoaded(const Status& status, const RdbLoadStats& stats) {
   place_is_known_ = true;
   Select(stats.stream_db);
   noted_position_ = noted_appended_ = durable_position_ = 0;
-  parts_.snapshots->AdoptCopy(kCopyName);
+  if (!was_in_memory) {
+    parts_.snapshots->AdoptCopy(kCopyName);
+  } else if (parts_.snapshots->HasSavePoints()) {
+    (void)parts_.snapshots->SaveInBackground(BackgroundStart::kLater).ok();  // none is under way
+  }
   parts_.data_set_came(true);
   phase_ = Phase::kFollows;
   Log(LogLevel::kNotice, "MASTER <-> REPLICA sync: Finished with success");

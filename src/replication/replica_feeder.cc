@@ -57,7 +57,8 @@ bool ReplicaFeeder::FeedOne(Session& session, size_t grown_bytes) {
 bool ReplicaFeeder::BeginCopy(Session& session, ReplicaSession& replica, bool is_whole) {
   const FirstCopy& copy = *replica.copy;
   if (!is_whole && (!replica.takes_marked_copy || copy.written_bytes.load() == 0)) return false;
-  auto file = disk_->Open(copy.path, Disk::Mode::kRead);
+  auto file =
+      (copy.spool == nullptr ? disk_ : copy.spool.get())->Open(copy.path, Disk::Mode::kRead);
   if (!file.ok()) {
     Drop(session, file.status().message().c_str());
     return false;
@@ -96,6 +97,7 @@ bool ReplicaFeeder::SendCopy(Session& session, ReplicaSession& replica) {
     }
     out.Commit(*count);
     replica.copy_bytes_sent += *count;
+    if (copy.spool != nullptr) stream_->Notify();  // the first shard may wait for room
   }
   if (replica.copy_bytes_sent < written_bytes) return true;
   if (!is_whole) return false;

@@ -126,6 +126,8 @@ void ReplicaService::DisconnectAll() {
 // --- Copies
 
 bool ReplicaService::MayHave(const Session& session, const FirstCopy& copy) const {
+  if (copy.spool != nullptr && !(session.replica->takes_marked_copy && copy.spool->has_beginning()))
+    return false;
   return copy.functions_only == (session.replica->wants == Wants::kFunctionsOnly);
 }
 
@@ -135,6 +137,44 @@ Session* ReplicaService::AwaitingCopy() const {
   };
   const auto at = std::find_if(replicas_.begin(), replicas_.end(), waits);
   return at == replicas_.end() ? nullptr : *at;
+}
+
+// Only a file tells the length in advance, and the export of a disk tier cannot be paced.
+bool ReplicaService::MustStream(const ReplicaSession& replica, const std::string& path) {
+  if (!parts_.options->may_stream_copy || !replica.takes_marked_copy ||
+      parts_.services->keyspace->tier() != nullptr)
+    return false;
+  return std::exchange(has_file_failed_, false) ||
+         !parts_.disk->Open(path, Disk::Mode::kReplace).ok();
+}
+
+// Frees what all readers have been sent. Returns whether the job may make more.
+bool ReplicaService::PaceStreamedCopy() {
+  constexpr uint64_t kAheadBytesMax = uint64_t{1} << 20;
+  Session* slowest = nullptr;
+  for (Session* session : replicas_) {
+    if (session->replica->copy != copy_) continue;
+    if (slowest == nullptr || session->replica->copy_bytes_sent < slowest->replica->copy_bytes_sent)
+      slowest = session;
+  }
+  if (slowest == nullptr) job_->Cancel();
+  if (slowest == nullptr || !job_->status().ok()) return true;
+  const uint64_t sent_bytes = slowest->replica->copy_bytes_sent;
+  copy_->spool->FreeBefore(sent_bytes);
+  const bool has_room = job_->written_bytes() < sent_bytes + kAheadBytesMax;
+  if (std::exchange(streamed_bytes_, sent_bytes) != sent_bytes || has_room) streamed_ms_ = MonoMs();
+  if (has_room) return true;
+  // The snapshot keeps the old value of each key that changes before its turn.
+  const uint64_t limit_bytes = parts_.output_limits->Of(ClientClass::kReplica).hard_bytes;
+  if (MonoMs() - streamed_ms_ > parts_.options->timeout_s * kMsPerS) {
+    streamed_ms_ = MonoMs();
+    Disconnect(*slowest, "it has read nothing of its copy for repl-timeout seconds");
+  } else if (limit_bytes > 0 &&
+             job_->backlog_bytes() > limit_bytes + 2 * SnapshotJob::kUnwrittenBytesMax) {
+    Disconnect(*slowest, "more of its copy waits than client-output-buffer-limit allows");
+  }
+  parts_.stream->AwaitMore(parts_.services->keyspace->shard_index());
+  return false;
 }
 
 void ReplicaService::BeginCopy() {
@@ -161,8 +201,14 @@ void ReplicaService::BeginCopy() {
   std::span<Keyspace* const> shards = parts_.services->process->dataset->shards();
   if (copy_->functions_only) shards = {};
   Log(LogLevel::kNotice, "Starting BGSAVE for SYNC with replicas");
-  job_ = std::make_unique<SnapshotJob>(shards, parts_.disk, parts_.queue, std::move(options));
-  parts_.snapshots->set_other_job(job_.get());
+  Disk* disk = parts_.disk;
+  if (MustStream(*first->replica, name)) {
+    Log(LogLevel::kNotice, "The copy cannot be written to dir, so it is streamed");
+    copy_->spool = std::make_shared<CopySpool>(CopySpool::Readers::kSeveral);
+    disk = copy_->spool.get();
+  }
+  job_ = std::make_unique<SnapshotJob>(shards, disk, parts_.queue, std::move(options));
+  parts_.snapshots->set_other_job(job_.get(), /*is_paced=*/copy_->spool != nullptr);
   for (Session* session : replicas_) {
     const bool waits = session->replica->phase == Phase::kAwaitsCopy;
     if (waits && MayHave(*session, *copy_)) GiveCopy(*session);
@@ -191,7 +237,7 @@ bool ReplicaService::Step() {
     if (!parts_.snapshots->job_under_way()) BeginCopy();
     return job_ != nullptr;
   }
-  const bool more = job_->Step();
+  const bool more = (copy_->spool == nullptr || PaceStreamedCopy()) && job_->Step();
   const uint64_t written_bytes = job_->written_bytes();
   if (written_bytes != copy_->written_bytes.load()) {
     copy_->written_bytes.store(written_bytes);
@@ -208,7 +254,11 @@ void ReplicaService::FinishCopy() {
     copy_->state.store(FirstCopy::State::kWhole);
     Log(LogLevel::kNotice, "The copy for replicas is made: %llu keys, %s",
         static_cast<unsigned long long>(job_->key_count()), HumanBytes(job_->file_bytes()).c_str());
+  } else if (status.code() == StatusCode::kUnavailable) {
+    copy_->state.store(FirstCopy::State::kFailed);
+    Log(LogLevel::kNotice, "The copy for replicas is given up: %s", status.message().c_str());
   } else {
+    has_file_failed_ = true;
     copy_->state.store(FirstCopy::State::kFailed);
     Log(LogLevel::kWarning,
         "The copy for replicas could not be made: %s. Check space and permissions in dir",

@@ -2,7 +2,8 @@
 
 // ReplicaService: the side of replication that serves: who follows this server, what each of them is
 // to get, and how far it has come. Copies of the data set are snapshots without a fork, made once for
-// all that ask while one is made.
+// all that ask while one is made. A copy goes through a file, so that a slow replica does not keep the
+// snapshot open. Where no file can be written it is streamed at the pace of its slowest reader.
 //
 // All calls come from a thread that has the process's shards to itself; Step and EveryTick from the
 // first shard's.
@@ -92,6 +93,8 @@ class ReplicaService {
  private:
   bool Continue(Session& session, const ReplicationControl::Request& request, ReplyWriter& reply);
   void BeginCopy();
+  bool MustStream(const ReplicaSession& replica, const std::string& path);
+  bool PaceStreamedCopy();
   void FinishCopy();
   void GiveCopy(Session& session);
   bool MayHave(const Session& session, const FirstCopy& copy) const;
@@ -112,6 +115,10 @@ class ReplicaService {
   std::shared_ptr<FirstCopy> copy_;  // that job_ makes
   uint64_t copy_position_ = 0;       // what changes behind it stays while the copy is made
   std::vector<std::shared_ptr<FirstCopy>> copies_;  // files that are there
+  bool has_file_failed_ = false;                    // the last copy could not be written
+  // Of a streamed copy: how much all its readers have been sent, and when that last grew.
+  uint64_t streamed_bytes_ = 0;
+  int64_t streamed_ms_ = 0;
   int64_t pinged_ms_ = 0;
   int64_t blank_ms_ = 0;
   uint64_t full_copies_ = 0;

@@ -10,6 +10,10 @@ namespace {
 
 constexpr int64_t kMaxInt = std::numeric_limits<int32_t>::max();
 constexpr int64_t kPortMax = 65535;
+constexpr ConfigChoice kDisklessLoads[] = {
+    {"disabled", static_cast<int>(DisklessLoad::kNever)},
+    {"on-empty-db", static_cast<int>(DisklessLoad::kWhenEmpty)},
+    {"swapdb", static_cast<int>(DisklessLoad::kAlways)}};
 
 void DeclarePrimary(ConfigRegistry& config, ReplicationOptions* options) {
   const auto set = [options](ConfigWords words, ConfigSource) {
@@ -64,6 +68,8 @@ void DeclareReplicationOptions(ConfigRegistry& config, ReplicationOptions* optio
                &options->serves_stale_data, changed);
   config.Memory({.name = "repl-backlog-size", .min = 1}, &options->backlog_bytes, changed);
   config.Integer({.name = "repl-backlog-ttl"}, &options->backlog_s);
+  config.YesNo({.name = "repl-diskless-sync"}, &options->may_stream_copy);
+  config.Enum({.name = "repl-diskless-load"}, kDisklessLoads, &options->diskless_load);
   config.Integer({.name = "shutdown-timeout", .max = kMaxInt}, &options->shutdown_timeout_s);
   config.Integer({.name = "repl-ping-replica-period",
                   .alias = "repl-ping-slave-period",

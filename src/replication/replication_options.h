@@ -12,6 +12,9 @@ namespace torc {
 // Settings are in seconds.
 inline constexpr int64_t kMsPerS = 1000;
 
+// When a replica receives its full copy in memory instead of a file.
+enum class DisklessLoad : uint8_t { kNever, kWhenEmpty, kAlways };
+
 struct ReplicationOptions {
   std::string primary_host;  // replicaof; empty: none is followed
   int64_t primary_port = 0;
@@ -25,6 +28,8 @@ struct ReplicationOptions {
   int64_t priority = 100;      // for Sentinel: the lowest takes over first, 0 never
   bool read_only = true;
   bool serves_stale_data = true;
+  bool may_stream_copy = true;  // repl-diskless-sync
+  DisklessLoad diskless_load = DisklessLoad::kNever;
   int64_t backlog_bytes = 1 << 20;
   int64_t shutdown_timeout_s = 10;  // a server that ends waits so long for its replicas
   int64_t backlog_s = 3600;         // so long without replicas it is kept; 0: for good

@@ -266,6 +266,8 @@ constexpr std::pair<std::string_view, const char*> kHigherSettings[] = {
     {"min-slaves-to-write", "0"},
     {"repl-backlog-size", "1048576"},
     {"repl-backlog-ttl", "3600"},
+    {"repl-diskless-load", "disabled"},
+    {"repl-diskless-sync", "yes"},
     {"repl-ping-replica-period", "10"},
     {"repl-ping-slave-period", "10"},
     {"shutdown-timeout", "10"},
