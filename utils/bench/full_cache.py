@@ -4,6 +4,7 @@
 utils/bench/full_cache.py SERVER [PART ...] [--megabytes 200] [--threads 1] [--line DIRECTIVE ...]
 
   writers  values of 200 bytes, 100 KB and 1 MB from many clients, as fast as they go: refusals and memory
+  rate     one client warms the cache at a standalone port: its rate when memory is full, and while there is room
   moves    a node is killed and started again, loses its disk, joins and is drained: the share of the keys that stays
   hits     the hit ratio beside a single server's with as many keys, also just after a failover
   large    one value of 400 MB, without maxmemory: memory, and the longest wait of small writes meanwhile
@@ -30,7 +31,8 @@ from cluster_footprint import SETTLE_S, resident_mb
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cache_load import MB, Pipelines, UsedMemory, key_count, peak_resident_bytes, run_all  # noqa: E402
 from cache_load import slot_of, used_bytes, write  # noqa: E402
-from cluster_under_test import Cluster, Node  # noqa: E402
+from cluster_under_test import Client, Cluster, Node  # noqa: E402
+from free_ports import free_port  # noqa: E402
 
 PATIENCE_S = 600
 PARTITION_SLOTS = 16
@@ -87,6 +89,24 @@ class Run:
                 raise TimeoutError("the node is not drained\n" + self.cluster.logs())
             time.sleep(0.1)  # one step of a bounded poll
         node.kill()
+
+
+def rate(options: argparse.Namespace) -> None:
+    for size, depth in ((1000, 100), (10_000, 500), (100_000, 50), (1_000_000, 4)):
+        run, port = Run(options), free_port()
+        run.cluster.nodes[0].options += ["--standalone-port", str(port)]
+        with run:
+            link, serial, value = Client(port, PATIENCE_S), itertools.count(), os.urandom(size)
+
+            def megabytes_per_s(share: float) -> float:
+                began, rounds = time.monotonic(), 1 + int(share * run.limit / size / depth)
+                for _ in range(rounds):
+                    link.send(*[("SET", f"page:{next(serial)}", value) for _ in range(depth)])
+                    for _ in range(depth):
+                        link.read()
+                return rounds * depth * size / MB / (time.monotonic() - began)
+            with_room, _, full = megabytes_per_s(0.5), megabytes_per_s(1), megabytes_per_s(2)
+            print(f"{depth} x {size} bytes: {with_room:.0f} MB/s with room, {full / with_room:.2f} of that when full")
 
 
 def writers(options: argparse.Namespace) -> None:
@@ -312,7 +332,7 @@ def soak(options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (writers, moves, hits, large, witness, comeback, soak)}
+    parts = {part.__name__: part for part in (writers, rate, moves, hits, large, witness, comeback, soak)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("parts", nargs="*", default=list(parts)[:-2])

@@ -51,12 +51,15 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   Settle(overhead - std::exchange(last_overhead_bytes_, overhead));
   const int64_t reserve = Reserve(std::min(burst, limit / 6), now) * 3 / 2;
   const int64_t mark = std::min(limit / 100 * kKeysPercent, limit - reserve);
-  int64_t room = std::min(mark - data - overhead, limit - counted);
 
   const int64_t all = counted + figures.transit_bytes;
   ceiling_bytes_ = std::max(limit, std::min(ceiling_bytes_, all + 4 * StepBytes(limit)));
   // Writes in flight still arrive after the writers stop.
   const bool is_over = all > ceiling_bytes_ - reserve / 6;
+  // Waiting frees neither the writers' own buffers nor the shortest log tails. So keys make room for
+  // both, to well below the level at which writers wait.
+  const int64_t tails = is_over ? std::min(figures.transit_bytes, LogBytesMin(limit)) : 0;
+  int64_t room = std::min(mark - data - overhead, limit - counted - reserve / 3 - tails);
   const bool has_shrunk = data < std::exchange(last_data_bytes_, data);
   if (!is_over || has_shrunk || !figures.is_current) helped_at_ = now;
   is_stuck_ = is_stuck_ ? room < 0 : now >= helped_at_ + kPatienceUs;

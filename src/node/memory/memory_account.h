@@ -56,9 +56,10 @@ class MemoryAccount {
   // The memory allowed for log tails in addition to `other_bytes`; `bytes_max` if memory is not
   // short.
   static int64_t LogBytes(int64_t limit_bytes, int64_t other_bytes, int64_t bytes_max) {
-    const int64_t least = limit_bytes / 100;
+    const int64_t least = LogBytesMin(limit_bytes);
     return std::min(bytes_max, std::max(least, limit_bytes - least - other_bytes));
   }
+  static int64_t LogBytesMin(int64_t limit_bytes) { return limit_bytes / 100; }
   // One step: the bytes that may be written between two calls of Look.
   static int64_t StepBytes(int64_t limit_bytes) {
     return std::clamp<int64_t>(limit_bytes / 200, 256 << 10, 8 << 20);

@@ -54,6 +54,24 @@ TEST_CASE("bursts that come again get room of their own, and writers wait before
   CHECK(node.Look().holds_writers);
 }
 
+TEST_CASE("writers never wait for their own buffers while no key has to go") {
+  for (const int earlier_bursts : {0, 20}) {
+    for (int64_t buffer_bytes = 0; buffer_bytes < 400 * kMb; buffer_bytes += kMb) {
+      FullNode node;
+      if (earlier_bursts > 0) node.figures.data_bytes = 830 * kMb;
+      for (int i = 0; i < 2 * earlier_bursts; ++i) {
+        node.other_bytes = (i % 2 == 0 ? 120 : 20) * kMb;
+        node.Look();
+      }
+      node.other_bytes += buffer_bytes;
+      node.figures.transit_bytes = 10 * kMb;  // log tails that are never cut
+      const auto verdict = node.Look();
+      CAPTURE(buffer_bytes);
+      REQUIRE((!verdict.holds_writers || verdict.room_bytes < 0));
+    }
+  }
+}
+
 TEST_CASE("a request larger than maxmemory costs no key, however long it takes to come") {
   FullNode node;
   node.other_bytes += 1001 * kMb;
