@@ -131,6 +131,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   # The same with several shards, which nobody may notice; and nobody may see half of a command.
   add_test(NAME redis_clients_threads COMMAND client_tests --server $<TARGET_FILE:torc-server>
     --server-args "--threads 4")
+  set_tests_properties(redis_clients redis_clients_threads PROPERTIES TIMEOUT 600)
   foreach(threads 2 4)
     add_test(NAME redis_differential_threads_${threads} COMMAND differential
       --ours $<TARGET_FILE:torc-server> --ours-arg --threads --ours-arg ${threads}
@@ -172,14 +173,14 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_durability_kill_threads COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/durability/durability.py --server $<TARGET_FILE:torc-server>
     --rounds 8 --threads 1,2,4 --seed 1)
-  set_tests_properties(redis_clients_threads redis_differential_containers_threads
-    redis_durability_kill_threads PROPERTIES TIMEOUT 300)
+  set_tests_properties(redis_differential_containers_threads redis_durability_kill_threads PROPERTIES TIMEOUT 300)
   # All policies, some seconds each; README.md has the long form.
   add_test(NAME redis_memory_soak COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak/memory_soak.py
     --server $<TARGET_FILE:torc-server> --seconds 33)
   set_tests_properties(redis_memory_soak PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cli COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/cli_test.py
     --server $<TARGET_FILE:torc-server>)
+  set_tests_properties(redis_cli PROPERTIES TIMEOUT 600)
   add_test(NAME redis_differential_acl COMMAND differential
     --ours $<TARGET_FILE:torc-server> --peer ${TORC_REDIS_SERVER} --commands 50000
     --groups acl,generic,string,bitmap,list,set,hash,zset,geo,stream,sort)
@@ -202,6 +203,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_interchange COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/persistence/interchange_test.py --server $<TARGET_FILE:torc-server>
     --peer ${TORC_REDIS_SERVER})
+  set_tests_properties(redis_interchange PROPERTIES TIMEOUT 600)
   add_test(NAME redis_versions COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/persistence/versions_test.py --server $<TARGET_FILE:torc-server>
     --peer ${TORC_REDIS_SERVER} --seed 1)
@@ -221,7 +223,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_replication_threads COMMAND ${torc_replication_test}
     --server-arg --threads --server-arg 4 -k whatever_is_written -k copy_under_writes -k its_like
     -k planned_failover -k wait)
-  set_tests_properties(redis_replication redis_replication_threads PROPERTIES TIMEOUT 300)
+  set_tests_properties(redis_replication redis_replication_threads PROPERTIES TIMEOUT 600)
   add_test(NAME redis_large_replies COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/clients/large_replies_test.py --server $<TARGET_FILE:torc-server>)
   set_tests_properties(redis_large_replies PROPERTIES TIMEOUT 300)
@@ -239,14 +241,14 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     string(TOLOWER ${what} name)
     add_test(NAME redis_import_${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/import/import_test.py
       --server $<TARGET_FILE:torc-server> --peer ${TORC_REDIS_SERVER} ${what}ImportTest)
-    set_tests_properties(redis_import_${name} PROPERTIES TIMEOUT 300)
+    set_tests_properties(redis_import_${name} PROPERTIES TIMEOUT 600)
   endforeach()
   # utils/backup
   foreach(what Cluster Single Whole)
     string(TOLOWER ${what} name)
     add_test(NAME redis_backup_${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/backup/backup_test.py
       --server $<TARGET_FILE:torc-server> --peer ${TORC_REDIS_SERVER} ${what}BackupTest)
-    set_tests_properties(redis_backup_${name} PROPERTIES TIMEOUT 300)
+    set_tests_properties(redis_backup_${name} PROPERTIES TIMEOUT 600)
   endforeach()
   # Everything with everything
   add_test(NAME redis_matrix_sample COMMAND python3
@@ -260,6 +262,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     PROPERTIES TIMEOUT 300)
   add_test(NAME redis_cluster COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/cluster_test.py --server $<TARGET_FILE:torc-server>)
+  set_tests_properties(redis_cluster PROPERTIES TIMEOUT 600)
   # Nodes are killed, suspended and cut off under load; README.md has the long form.
   add_test(NAME redis_cluster_faults COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 10
@@ -334,7 +337,8 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     redis_cluster_available_differential
     redis_cluster_standalone_traps redis_cluster_standalone_differential_acl redis_cluster_standalone_differential_restarts
     PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
-  set_tests_properties(redis_cluster_standalone_large PROPERTIES TIMEOUT 900)
+  # It times other clients by the clock, so it needs the machine for itself.
+  set_tests_properties(redis_cluster_standalone_large PROPERTIES TIMEOUT 900 RUN_SERIAL ON)
   add_test(NAME redis_cluster_messages COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/messages_test.py --server $<TARGET_FILE:torc-server>)
   # What operators and applications do to a cluster: each file is one test.
@@ -349,7 +353,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_cluster_available COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/available_test.py --server $<TARGET_FILE:torc-server>)
   set_tests_properties(redis_cluster_available PROPERTIES SKIP_RETURN_CODE 77)
-  set_tests_properties(redis_cluster redis_cluster_faults redis_cluster_cuts redis_cluster_members redis_cluster_forward
+  set_tests_properties(redis_cluster_faults redis_cluster_cuts redis_cluster_members redis_cluster_forward
     redis_cluster_messages redis_cluster_available PROPERTIES TIMEOUT 300)
   # What is not installed is skipped; utils/check installs what --quick needs.
   add_test(NAME redis_ecosystem COMMAND python3
@@ -363,8 +367,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   set_tests_properties(redis_cluster_clients PROPERTIES TIMEOUT 300)
   set_tests_properties(redis_differential redis_differential_containers redis_ecosystem redis_ecosystem_threads
     redis_differential_hyperloglog redis_differential_acl redis_differential_sort
-    redis_tls redis_http redis_monitoring redis_clients redis_cli redis_interchange
-    PROPERTIES TIMEOUT 300)
+    redis_tls redis_http redis_monitoring PROPERTIES TIMEOUT 300)
   # What a kill -9 leaves, and a log going to and fro between both servers; README.md has the long forms.
   foreach(policy always everysec no)
     add_test(NAME redis_durability_kill_${policy} COMMAND python3

@@ -20,7 +20,7 @@ torc_label_black_box(sanitizers
   differential differential_threads_4 differential_tier_random differential_pauses_4 differential_newer_log
   differential_pubsub_threads memcached_differential copies_threads own_input_threads large_replies durability_kill_threads
   replication_faults released cluster_faults cluster_standalone_faults cluster_standalone_differential
-  cluster_available_keys operations_effects operations_thread_moves matrix_sample)
+  cluster_available_keys operations_effects operations_shortcuts operations_thread_moves matrix_sample)
 
 # Under ThreadSanitizer: work that threads share, on one server and in a cluster.
 torc_label_black_box(races
@@ -29,9 +29,7 @@ torc_label_black_box(races
   cluster_available_keys cluster_changes cluster_cuts cluster_faults cluster_faults_tier cluster_messages cluster_operators
   cluster_quorum cluster_sites cluster_standalone_faults operations_delayed_flush operations_flush operations_healing
   operations_hot_keys operations_json operations_lead_change operations_read_lease operations_scan operations_scripts
-  operations_sketches operations_thread_moves operations_waiter_order)
+  operations_shortcuts operations_sketches operations_thread_moves operations_waiter_order operations_audit streamed_copy
+  replication_faults)
 
-# With sanitizers on a busy machine these come near the usual 300 seconds.
-set_tests_properties(redis_clients redis_clients_threads redis_cli redis_cluster redis_replication redis_interchange
-  redis_import_trouble redis_backup_single PROPERTIES TIMEOUT 600)
 torc_weigh_tests(${CMAKE_CURRENT_SOURCE_DIR}/weights.txt)

@@ -106,16 +106,18 @@ TEST_CASE("a thousand members taken at once cost no more than one hundred ten ti
   Connection client = server.Client();
   Write(client, Shapes()[1], "s", 0, 200'000);
   const auto pop_us = [&client](int times, const char* count) {
-    int64_t least_us = INT64_MAX;
-    for (int round = 0; round < 5; ++round) {
-      client.Do("CONFIG RESETSTAT");
-      for (int i = 0; i < times; ++i) client.Do(std::string("SPOP s ") + count);
-      least_us = std::min(least_us, SpentUs(client, "spop"));
-    }
-    return least_us;
+    client.Do("CONFIG RESETSTAT");
+    for (int i = 0; i < times; ++i) client.Do(std::string("SPOP s ") + count);
+    return SpentUs(client, "spop");
   };
-  const int64_t by_hundreds_us = pop_us(100, "100");
-  CHECK(pop_us(10, "1000") < 2 * by_hundreds_us);
+  // Many short rounds, so that some of each kind keep their core on a busy machine.
+  int64_t by_hundreds_us = INT64_MAX;
+  int64_t at_once_us = INT64_MAX;
+  for (int round = 0; round < 50; ++round) {
+    by_hundreds_us = std::min(by_hundreds_us, pop_us(10, "100"));
+    at_once_us = std::min(at_once_us, pop_us(1, "1000"));
+  }
+  CHECK(at_once_us < 2 * by_hundreds_us);
 }
 
 }  // namespace

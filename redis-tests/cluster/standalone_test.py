@@ -21,6 +21,7 @@ from certificates import Certificates  # noqa: E402
 from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from once_clients import Relay, Tally, cut_links  # noqa: E402
+from paced_load import leader_ports, slot_of  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
 from standalone_cluster import SentinelCluster, StandaloneCluster  # noqa: E402
 
@@ -510,13 +511,6 @@ class Keys(StandaloneTest):
             self.transact(self.a, ("RPUSH", key, "job"), ("INCR", "count"))
             self.assertEqual(client.link(node.port).read(), [key.encode(), b"job"])
 
-    def test_a_large_value_does_not_travel(self):
-        self.a.call("SETRANGE", "{large}text", 140 << 20, "x")
-        self.assertEqual(self.transact(self.b, ("STRLEN", "{large}text"), ("INCR", "count")), [(140 << 20) + 1, 1])
-        with self.assertRaisesRegex(ReplyError, "at most 128 MB"):
-            self.b.call("MGET", "{large}text", "count")
-        self.assertEqual(self.c.call("DEL", "{large}text", "count"), 2)
-
     def test_values_longer_than_a_frame_and_many_keys(self):
         value = os.urandom(9 << 20)
         self.assertEqual(self.a.call("MSET", "one", value, "two", value), "OK")
@@ -567,6 +561,21 @@ class Keys(StandaloneTest):
         self.a.send(("MSET", "one", 1, "two", 2), ("MSET", "three", 3, "four", 4))
         self.a.socket.shutdown(1)
         self.assertEqual([self.a.read(), self.a.read()], ["OK", "OK"])
+
+
+class LargeValues(StandaloneTest):
+    """A node that leads a value, or has a lease on its copy, can answer without moving it. So another node is asked."""
+
+    lines = (*StandaloneTest.lines, "cluster-copy-lease-reads 0")
+
+    def test_a_large_value_does_not_travel(self):
+        self.a.call("SETRANGE", "{large}text", 140 << 20, "x")
+        self.assertEqual(self.transact(self.b, ("STRLEN", "{large}text"), ("INCR", "count")), [(140 << 20) + 1, 1])
+        leader = leader_ports(self.cluster.nodes[0])[slot_of("large")]
+        node = next(node for node in self.cluster.nodes if node.port != leader)
+        with self.assertRaisesRegex(ReplyError, "at most 128 MB"):
+            self.link(node).call("MGET", "{large}text", "count")
+        self.assertEqual(self.c.call("DEL", "{large}text", "count"), 2)
 
 
 class Scripts(StandaloneTest):

@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "cluster"))
 import cluster_test  # noqa: E402
 import side_by_side  # noqa: E402
 from free_ports import free_port  # noqa: E402
-from server_under_test import take_flags  # noqa: E402
+from server_under_test import Server, take_flags  # noqa: E402
 
 
 def admin(*arguments, **environment):
@@ -103,6 +103,19 @@ class Alone(Operated):
         self.says(0, "nodes", "plan", "--keys", "1e6", "--ops", "1e4")
         for command in ("backup", "restore", "import", "plan"):
             self.says(0, f"^usage: torc-admin {command} ", command, "--help")
+
+    def test_status_takes_a_url_and_a_single_server(self):
+        self.says(0, "16 safe", "status", f"redis://{at(self.nodes[0])}/0")
+        self.assertNotIn("sesame", self.says(2, "only host and port", "status", f"redis://:sesame@{at(self.nodes[0])}"))
+        self.says(2, "TLS has options", "status", f"rediss://{at(self.nodes[0])}")
+        self.says(2, "names a database", "status", f"redis://{at(self.nodes[0])}/3")
+        server = Server(cluster_test.SERVER)
+        self.addCleanup(server.stop)
+        self.link(server.port).call("SET", "k", "v")
+        self.says(0, r"primary +0 +1 ", "status", at(server))
+        self.says(1, "not a node of a cluster", "drain", at(server))
+        self.link(server.port).call("REPLICAOF", "127.0.0.1", free_port())
+        self.says(3, "no link to its primary", "status", at(server))
 
     def test_mistakes_are_named(self):
         node = self.nodes[0]

@@ -41,6 +41,7 @@ class Diskless(cache_case.CacheTest):
         self.assertIn(b"app", self.nodes[2].call("ACL", "USERS"))
         self.assertEqual(self.nodes[2].call("SMEMBERS", "cart:1"), [b"apple"])
         self.assertEqual([node.log().count("EMPTY") for node in self.nodes], [1] * 3)
+        self.assertNotRegex("".join(node.log() for node in self.nodes), "clusterdir|folder")
         self.assertEqual([os.listdir(node.folder) for node in self.nodes], [["log"]] * 3)
 
     def test_when_all_restart_the_cluster_begins_empty_and_says_so(self):

@@ -81,6 +81,17 @@ class Rollouts(Probed):
             self.wait(lambda node=node: says_yes(node, "/readyz"))
         self.check(self.client())
 
+    def test_a_node_that_serves_nothing_tells_the_balancer(self):
+        survivor, *lost = self.nodes
+        self.wait(lambda: says_yes(survivor, "/servez"))
+        for node in lost:
+            node.kill()
+        self.wait(lambda: get(survivor, "/servez")[0] == 503)
+        self.assertIn("reaches no partition", get(survivor, "/servez")[1])
+        self.assertTrue(says_yes(survivor, "/readyz"))
+        lost[0].start()
+        self.wait(lambda: says_yes(survivor, "/servez"))
+
     def test_an_empty_node_is_not_ready_while_its_partitions_are_down(self):
         survivor, *lost = self.nodes
         for node in lost:

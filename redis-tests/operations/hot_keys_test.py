@@ -21,8 +21,8 @@ from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 
-class HotKeys(cluster_test.ClusterTest):
-    lines = ("cluster-partitions 16", "cluster-forward yes", "cluster-hot-key-reads 20")
+class AroundLeader(cluster_test.ClusterTest):
+    """A cluster whose leads stay where they are. `leader` leads the key `k`."""
 
     def setUp(self):
         self.cluster = StandaloneCluster(cluster_test.SERVER, self.count, self.lines, self.threads)
@@ -31,6 +31,11 @@ class HotKeys(cluster_test.ClusterTest):
         self.cluster.start_placed()
         port = leader_ports(self.link(self.cluster.nodes[0].port))[slot_of("k")]
         self.leader, *self.others = sorted(self.cluster.nodes, key=lambda node: node.port != port)
+
+
+class HotKeys(AroundLeader):
+    # Leased copies would answer before any key got hot.
+    lines = ("cluster-partitions 16", "cluster-forward yes", "cluster-hot-key-reads 20", "cluster-copy-lease-reads 0")
 
     def heat(self, link, *read):
         """Until the node answers the read by itself. Returns the reply."""
@@ -128,7 +133,7 @@ class Faults(HotKeys):
 
 
 class Load(HotKeys):
-    lines = ("cluster-partitions 16",)
+    lines = ("cluster-partitions 16", "cluster-copy-lease-reads 0")
     threads = (1,)
 
     def busiest_share(self, what):

@@ -30,7 +30,7 @@ BASIC = base64.b64encode(f"default:{PASSWORD}".encode()).decode()
 DIGEST = hashlib.sha256(PASSWORD.encode()).hexdigest()
 FORBIDDEN = (SECRET, FILE_KEY[:12], BASIC[:24], DIGEST[:12], "sesame")
 LOG_EVERYTHING = ("loglevel debug", "slowlog-log-slower-than 0", "slowlog-max-len 10000", "commandlog-request-larger-than 0",
-                  "commandlog-reply-larger-than 0", "commandlog-large-request-max-len 10000",
+                  "commandlog-reply-larger-than 0", "commandlog-large-request-max-len 10000", "log-audit logins admin",
                   "commandlog-large-reply-max-len 10000", "latency-monitor-threshold 1", f"requirepass {PASSWORD}",
                   f"masterauth {SECRET}-of-primary", f"user app on >{SECRET}-of-app ~app:* +get +multi +exec",
                   f'encryption-key-command "echo {FILE_KEY}"')

@@ -107,7 +107,8 @@ class Tier(LinkedCase):
     def test_copies_scans_and_commands_over_several_slots_hold_up_nobody(self):
         link = self.start("maxdisk 1gb")
         fill(link, KEYS, SIZE)
-        fill(link, KEYS[:1000], SIZE, version=1)
+        for overwritten in (KEYS[:1000], KEYS[3000:3500]):
+            fill(link, overwritten, SIZE, version=1)
         for first in range(1000, 2000, 10):
             self.assertEqual(link.call("EXISTS", *(f"key:{number}" for number in range(first, first + 10))), 10)
         self.assertEqual(len(scanned(link)), len(KEYS))
@@ -215,13 +216,25 @@ class Tier(LinkedCase):
     def test_a_full_cache_evicts_from_all_copies_and_refuses_no_write(self):
         self.overfill()
 
+    def test_all_leaders_evict_for_the_one_node_whose_disk_is_full(self):
+        limit = 50 << 20
+        for lines in ((), AVAILABLE):
+            with self.subTest(lines):
+                link = self.start("maxdisk 1gb", "maxmemory-policy allkeys-lru", *lines)
+                fill(link, KEYS, SIZE)
+                self.nodes[1].call("CONFIG", "SET", "maxdisk", limit)
+                self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.05 * limit)
+                self.assertGreater(min(self.figure(node, "evicted_keys") for node in self.nodes), 100)
+                self.assertGreater((len(KEYS) - len(wrong_keys(link, KEYS, SIZE))) * SIZE, limit)
+                self.cluster.stop()
+
     def overfill(self, *lines):
         limit = 70 << 20
         link = self.start(f"maxdisk {limit}", "maxmemory-policy allkeys-lru", *lines)
         keys = range(2 * len(KEYS))
         fill(link, keys, SIZE)
-        for node in self.nodes:
-            self.until(lambda: 0.8 * limit < self.figure(node, "tier_used_bytes") < 1.1 * limit)
+        # All nodes have the same keys, but not equally many of them in memory. The fullest disk decides how many stay.
+        self.until(lambda: 0.8 * limit < max(self.figure(node, "tier_used_bytes") for node in self.nodes) < 1.1 * limit)
         self.until(lambda: min(self.figure(node, "evicted_keys") for node in self.nodes) > 100)
         self.assertLess(len(wrong_keys(link, keys[-500:], SIZE)), 50)
 

@@ -33,11 +33,13 @@ class StandaloneCluster(Cluster):
         self.wait_ok()
         self.wait_placed()
 
-    def start_proxy(self, count=3):
-        """Returns its port. Only the addresses differ from the shipped file. Clients reach the first `count` nodes."""
+    def start_proxy(self, count=3, server_options=""):
+        """Returns its port. Only addresses and `server_options` differ from the shipped file. Clients reach the first `count`
+        nodes."""
         self.port = free_port()
         with open(HAPROXY_CONFIG, encoding="utf-8") as file:
             text = file.read().replace("127.0.0.1:6379", f"127.0.0.1:{self.port}")
+        text = text.replace("default-server check", f"default-server {server_options} check")
         for i in range(3):
             text = text.replace(f"127.0.0.1:800{i + 1}\n", f"127.0.0.1:{self.nodes[i % count].standalone_port}\n")
         config = os.path.join(self.folder, "haproxy.cfg")

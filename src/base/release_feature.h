@@ -16,9 +16,11 @@ enum ReleaseFeature : uint16_t {
   kFeatureAvailableSteps = 128,
   kFeatureVnodes = 256,      // available keys: increments of reals, and frames between shards
   kFeatureLongRounds = 512,  // a link changes its caller within a round
+  // Transactions on the streams between shards, reads without locks, and scripts at their leader.
+  kFeatureShardCalls = 1024,
 };
 inline constexpr uint16_t kAllReleaseFeatures =
     kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems | kFeatureSites |
-    kFeatureAvailableSteps | kFeatureVnodes | kFeatureLongRounds;
+    kFeatureAvailableSteps | kFeatureVnodes | kFeatureLongRounds | kFeatureShardCalls;
 
 }  // namespace torc

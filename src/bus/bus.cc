@@ -111,6 +111,8 @@ void Bus::State::OnRefused(Conversation* talk, BusRefusal why, std::string_view 
 }
 
 void Bus::State::LogRefusal(const Conversation& talk, BusRefusal why, std::string_view detail) {
+  const bool is_successor = why == BusRefusal::kOtherNode || why == BusRefusal::kAddressReused;
+  if (is_successor && options.expects_successors) return;
   const std::string line = refusals.Line(talk.host(), why, detail, MonotonicNow());
   if (!line.empty()) Log(LogLevel::kWarning, "%s", line.c_str());
 }

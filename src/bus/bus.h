@@ -73,6 +73,8 @@ struct BusOptions {
   // Null: no TLS. Else every connection uses it, and both sides must present a certificate that the
   // other trusts: made with TlsClientCertificates::kYes. Must outlive the bus or a SetTls.
   const TlsContext* tls = nullptr;
+  // Nodes have no disks, so another one at a known address is an ordinary restart, and is not logged.
+  bool expects_successors = false;
 };
 
 // Why a frame, or a whole connection, was not let in.

@@ -7,7 +7,8 @@ std::string_view Explain(BusRefusal why) {
   switch (why) {
     case BusRefusal::kDamaged:
       return "it does not speak as this cluster does. If it is a node of it, 'cluster-secret' and "
-             "'tls-cluster' must be the same on both";
+             "'tls-cluster' must be the same on both. While the secret is being changed, each "
+             "needs the other's as 'cluster-secret-accepted'";
     case BusRefusal::kOtherCluster:
       return "it belongs to another cluster. One of the two has a wrong address in its list of "
              "nodes, or another name for the cluster";

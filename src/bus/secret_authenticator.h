@@ -12,40 +12,46 @@
 // Measured with OpenSSL 3.0.19 on one core (Xeon with AVX-512), in µs for 150 bytes and 256 KB:
 // this 0.20 and 32, HMAC-SHA256 0.29 and 157, BLAKE2b 0.41 and 221.
 
-#include <array>
+#include <cstdint>
 #include <memory>
 #include <string_view>
 
 #include "cluster/wire/wire_frame.h"
-
-struct evp_cipher_ctx_st;
+#include "torc/status.h"
 
 namespace torc::cluster {
+
+struct ClusterSecrets {
+  std::string_view signing;     // cluster-secret
+  std::string_view accepted{};  // cluster-secret-accepted: its tags are valid too; empty: none
+};
 
 // For one thread at a time.
 class SecretAuthenticator final : public FrameAuthenticator {
  public:
   // Takes some 25 ms on purpose: so does each guess at the secret of who has recorded a frame.
   SecretAuthenticator(std::string_view secret, std::string_view cluster_name);
-  // For another thread, at once.
-  SecretAuthenticator(const SecretAuthenticator& other) : SecretAuthenticator(other.key_) {}
+  // Makes one for another thread, quickly. The two share their secrets from then on.
+  SecretAuthenticator(const SecretAuthenticator& other);
   SecretAuthenticator& operator=(const SecretAuthenticator&) = delete;
 
-  size_t tag_bytes() const override { return kBlockBytes; }
+  // Takes effect in all copies, and takes those 25 ms for a secret that is new. The signing secret
+  // can only trade places with the accepted one: any other change would cut the node off. Other
+  // threads may use this object meanwhile, but not call this.
+  Status SetSecrets(const ClusterSecrets& secrets);
+
+  size_t tag_bytes() const override;
   void Sign(std::string_view bytes, std::span<char> tag) const override;
+  bool Accepts(std::string_view bytes, std::string_view tag) const override;
 
  private:
-  static constexpr size_t kBlockBytes = 16;
-  using Key = std::array<unsigned char, 32>;
-  explicit SecretAuthenticator(const Key& key);
-  struct Free {
-    void operator()(evp_cipher_ctx_st* context) const;
-  };
-  using Cipher = std::unique_ptr<evp_cipher_ctx_st, Free>;
+  struct Shared;
+  void FollowSecrets() const;
 
-  const Key key_;   // made of the secret; the ciphers' are made of it
-  Cipher hash_;     // AES-256-GCM that encrypts nothing and authenticates
-  Cipher encrypt_;  // AES-256, one block
+  std::shared_ptr<Shared> shared_;
+  mutable uint64_t version_ = 0;  // of the secrets that the next two are made of
+  mutable std::unique_ptr<FrameAuthenticator> signing_;
+  mutable std::unique_ptr<FrameAuthenticator> accepted_;  // may be null
 };
 
 }  // namespace torc::cluster

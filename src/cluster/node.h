@@ -192,7 +192,7 @@ class Node {
   ClusterView view_{&gossip_, &follower_, &groups_};
   GroupLeader leader_{&view_, &gossip_, &health_, &groups_};
   HealthWatch health_{&view_, &gossip_, &groups_, settings_.partition_count, settings_.seed | 1};
-  SelfHealing healing_{&view_, &groups_, &health_, settings_.keeper.replace_after_us};
+  SelfHealing healing_{&view_, &groups_, &health_};
   RecoveryCounts recovered_;
   std::vector<RecoveryPlan::Step> ordered_;  // recoveries ordered by this node, not yet done
   MonoUs ordered_until_;
@@ -202,8 +202,7 @@ class Node {
         TakeTopology(std::move(first));
       }};
   TopologyProposer proposer_{&settings_, &view_, &gossip_, &groups_, &health_, &rng_, &turn_};
-  TopologyGovernor governor_{settings_.keeper, &view_, &health_, &gossip_,
-                             &groups_,         &copy_, &leader_, &turn_};
+  TopologyGovernor governor_{&view_, &health_, &gossip_, &groups_, &copy_, &leader_, &turn_};
   MembershipCheck memberships_{&view_, &groups_, &rng_, &turn_};
   HeartbeatExchange heartbeats_{&groups_, &turn_};
 

@@ -11,15 +11,14 @@
 #include "cluster/gossip/gossip_types.h"
 #include "cluster/raft/replica.h"
 #include "cluster/topology/topology_bootstrap.h"
-#include "cluster/topology/topology_keeper.h"
+#include "cluster/topology/topology_state.h"
 #include "cluster/wire/wire_frame.h"
 
 namespace torc::cluster {
 
 struct NodeSettings {
   ReplicaOptions replica{};
-  GossipConfig gossip{};  // its partition_count is overridden by the one below
-  KeeperOptions keeper{};
+  GossipConfig gossip{};            // its partition_count is overridden by the one below
   uint32_t partition_count = 1024;  // fixed for good: a node with another count cannot join
   uint32_t copies = 3;              // used at bootstrap only; afterwards the topology decides
   ClusterSection section{};         // the directives that must agree at the bootstrap

@@ -37,6 +37,10 @@ enum class PlantedBug : uint8_t {
   kLearnerNeverStands,         // the newest log's owner does not know it is a voter, never runs
   // From here on: in groups with a witness.
   kWitnessVotesForStaleLog,  // the witness votes for any candidate that has data
+  // From here on: with copy leases.
+  kCommitWithoutHolder,    // an entry commits although a holder lacks it
+  kTransferWithHolders,    // a leader hands over while copies hold leases
+  kCopyLeaseOutlastsLead,  // a copy's lease is longer than its leader's
   kCount,
 };
 

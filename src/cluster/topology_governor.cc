@@ -85,6 +85,7 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
     owners.insert(of_partition.begin(), of_partition.end());
   }
   if (table != nullptr) owners.insert(table->witnesses().begin(), table->witnesses().end());
+  keeper_.set_options(health_->condition().keeper);
   std::vector<TopologyCommand> commands =
       keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
   std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));

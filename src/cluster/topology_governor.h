@@ -18,11 +18,9 @@ namespace torc::cluster {
 
 class TopologyGovernor {
  public:
-  TopologyGovernor(const KeeperOptions& options, const ClusterView* view, const HealthWatch* health,
-                   const Gossip* gossip, GroupTable* groups, TopologyCopy* copy,
-                   GroupLeader* leader, NodeTurn* turn)
-      : keeper_(options),
-        view_(view),
+  TopologyGovernor(const ClusterView* view, const HealthWatch* health, const Gossip* gossip,
+                   GroupTable* groups, TopologyCopy* copy, GroupLeader* leader, NodeTurn* turn)
+      : view_(view),
         health_(health),
         gossip_(gossip),
         groups_(groups),
@@ -44,7 +42,7 @@ class TopologyGovernor {
   std::optional<TopologyCommand> RaiseGenerations(
       const std::vector<RecoveryPlan::Step>& ordered) const;
 
-  TopologyKeeper keeper_;
+  TopologyKeeper keeper_{KeeperOptions()};
   const ClusterView* view_;
   const HealthWatch* health_;
   const Gossip* gossip_;

@@ -239,6 +239,9 @@ Status CommandRegistry::Rename(std::string_view name, std::string_view new_name)
 }
 
 [[gnu::noinline]] const Command* CommandRegistry::FindOwn(std::string_view name) const {
+  const Command* const called = Find(name);
+  if (called != nullptr && (!has_renamed_ || EqualsIgnoreCase(called->spec.name, name)))
+    return called;
   for (const Command& command : commands_) {
     if (command.container == nullptr && EqualsIgnoreCase(command.spec.name, name)) return &command;
   }

@@ -54,12 +54,15 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
                       UnixMs now) {
   const size_t reply_from = visitor.replies.bytes().size();
   ReplyWriter reply(&visitor.replies.bytes(), visitor.protocol);
+  const Services* of_keys = services_;
   if (services_->cluster != nullptr) [[unlikely]] {
     // Another node may lead the key by now.
     const Route route = RouteInCluster(visitor, command, argv, hint, reply);
     TORC_CHECK(route.kind != Route::Kind::kRetry,
                "who serves others' clients lets such requests wait");
-    if (!route.is_local()) {
+    if (route.kind == Route::Kind::kCurrent) {
+      of_keys = services_->cluster->ServicesOfCurrent();
+    } else if (!route.is_local()) {
       Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
       return route.kind == Route::Kind::kRedirect ? route.slot : kNoSlot;
     }
@@ -71,7 +74,7 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
   } else if (!gate.busy.empty() && !command.Has(kAllowBusy)) [[unlikely]] {
     Refuse(visitor, &command, reply, gate.busy);
   } else if (!services_->eviction->limited() || RoomFor(visitor, command, argv, reply)) {
-    CommandContext context(command, argv, visitor, reply, now, *services_, &changes_);
+    CommandContext context(command, argv, visitor, reply, now, *of_keys, &changes_);
     Run(context, hint);
     Finish(visitor, reply_from, &command, ReplyMode::kOn);
     if (services_->process->blocking->any_ready()) [[unlikely]]
@@ -80,6 +83,17 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
   }
   Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
   return kNoSlot;
+}
+
+bool Dispatcher::RunTrial(CommandContext& context, size_t reply_from) {
+  const int64_t begin_ns = last_ns_;
+  context.is_trial = true;
+  CallHandler(context, 1, reply_from);
+  services_->eviction->EndCommand();
+  last_ns_ = services_->process->clock->MonoNs();
+  if (!context.is_trial) return false;
+  Account(context, last_ns_ - begin_ns, context.session.replies.bytes().size() - reply_from);
+  return true;
 }
 
 bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, UnixMs now) {
@@ -105,13 +119,7 @@ bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, 
     }
   }
   CommandContext context(command, argv, session, reply, now, *services_, &changes_);
-  const int64_t begin_ns = last_ns_;
-  context.is_trial = true;
-  CallHandler(context, 1, reply_from);
-  services_->eviction->EndCommand();
-  last_ns_ = process.clock->MonoNs();
-  if (!context.is_trial) return false;
-  Account(context, last_ns_ - begin_ns, session.replies.bytes().size() - reply_from);
+  if (!RunTrial(context, reply_from)) return false;
   Finish(session, reply_from, &command, ReplyMode::kOn);
   return true;
 }

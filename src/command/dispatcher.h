@@ -99,14 +99,10 @@ class Dispatcher final : public NewKeyListener {
   void ServeGone();
 
  private:
-  // --- dispatcher_admission.cc
-  std::string_view RefusalOfGate(const Session& session, const Command& command, Argv argv) const;
-  // Finds the (sub)command or replies why it cannot run; null then.
+  // --- dispatcher_admission.cc: finds the (sub)command or replies why it cannot run; null then.
   const Command* Resolve(Session& session, Argv argv, const Command* command, ReplyWriter& reply);
   // Closes the connection without a word, and says so in the log, once a minute at most.
   void RefuseHttp(Session& session);
-  // Whether the command goes to the shard of its only key.
-  bool RunsElsewhere(const Session& session, const KeyRef& key) const;
   // Makes room before a command where memory is limited; false, having refused the command, if
   // there is none and it would take more.
   bool RoomFor(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
@@ -120,12 +116,15 @@ class Dispatcher final : public NewKeyListener {
   // The rest of that, for a route that is not local or a session with forwarded commands.
   Route FollowRoute(Session& session, const Command& command, Argv argv, Route route,
                     ReplyWriter& reply);
-  void ReplyNotRun(Session& session, const Command& command, const Route& route,
-                   ReplyWriter& reply);
+  Outcome Queue(Session& session, const Command& command, Argv argv, ReplyMode mode);
   Outcome Coordinate(Session& session, const Command& command, Argv argv, UnixMs now);
   Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
   // --- dispatcher_stamp.cc: Run for a session with a stamp.
   void RunStamped(CommandContext& context, const KeyRef& hint, size_t reply_from);
+  // --- dispatcher_slot.cc: an admitted script for which IsTriedInSlot.
+  Outcome ExecuteInSlot(Session& session, const Command& command, Argv argv, UnixMs now);
+  // Calls a script's handler, and counts the call unless the trial fails.
+  bool RunTrial(CommandContext& context, size_t reply_from);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.
   bool Permit(Session& session, const Command& command, Argv argv, ReplyWriter& reply);
   bool PermitInside(const CommandContext& outer, const Command& command, Argv argv,

@@ -39,6 +39,12 @@ bool IsHttp(std::string_view name) {
   return EqualsIgnoreCase(name, "POST") || EqualsIgnoreCase(name, "Host:");
 }
 
+// The first line of a header of the PROXY protocol, read as an inline command: version 2, or 1.
+bool IsProxyHeader(Argv argv) {
+  if (argv.size() == 1) return argv[0] == std::string_view("\0", 1);
+  return argv[0] == "PROXY" && (argv[1].starts_with("TCP") || argv[1] == "UNKNOWN");
+}
+
 // Whether the command would run a queued one that shows what may be old.
 bool RunsFreshOnly(const Session& session, const Command& command) {
   if (!command.Has(kRunsQueue) || session.transaction == nullptr) return false;
@@ -46,6 +52,51 @@ bool RunsFreshOnly(const Session& session, const Command& command) {
     if (!session.transaction->command(i).Has(kStale)) return true;
   }
   return false;
+}
+
+// Why the disk keeps this command away; empty if it does not.
+std::string_view RefusalOfGate(const Services& services, const Session& session,
+                               const Command& command, uint32_t flags) {
+  const CommandGate& gate = services.process->gate;
+  if (!gate.busy.empty() && !command.Has(kAllowBusy)) return gate.busy;
+  const bool writes = (flags & kWrite) != 0;
+  if (writes || command.full_name == "ping") {
+    if (!gate.snapshot_failure.empty()) return gate.snapshot_failure;
+    if (!gate.log_failure.empty()) return gate.log_failure;
+  }
+  if (writes && !gate.replication_refusal.empty()) return gate.replication_refusal;
+  if (gate.is_stale && ((flags & kStale) == 0 || RunsFreshOnly(session, command))) {
+    return errors::kMasterDown;
+  }
+  if (gate.loading && !command.Has(kLoading)) return errors::kLoading;
+  return {};
+}
+
+// Whether the command goes to the shard of its only key.
+bool RunsElsewhere(const Services& services, const Session& session, const KeyRef& key) {
+  return services.router != nullptr && key.text.data() != nullptr &&
+         session.transaction == nullptr && services.borrowed_keyspaces.empty() &&
+         &services.process->dataset->Owner(key.partition) != services.keyspace;
+}
+
+void ReplyNotRun(const Services& services, Session& session, const Command& command,
+                 const Route& route, ReplyWriter& reply) {
+  if (services.stats != nullptr) ++services.stats->by_command[command.index].rejected_calls;
+  if (command.Has(kRunsQueue)) {
+    // Unlike other refusals of EXEC this one says where to go: clients look for its first word.
+    session.transaction.reset();
+    services.router == nullptr ? Unwatch(session) : DropWatches(session);
+  } else if (session.transaction != nullptr) {
+    session.transaction->aborted = true;
+  }
+  std::string_view error = route.error;
+  if (route.kind == Route::Kind::kRedirect) error = services.cluster->Redirection(session, route);
+  if (route.kind == Route::Kind::kNoLeader) error = errors::kSlotNotServed;
+  if (session.forward_round == 0 || !route.asks_for_repeat()) {
+    reply.Error(error);
+  } else {
+    reply.Error(std::string(errors::kNotRun).append(error));
+  }
 }
 
 }  // namespace
@@ -73,6 +124,10 @@ const Command* Dispatcher::Resolve(Session& session, Argv argv, const Command* c
     if (session.transaction != nullptr) session.transaction->aborted = true;
     if (IsHttp(argv[0])) {
       RefuseHttp(session);
+    } else if (IsProxyHeader(argv)) {
+      reply.Error(
+          "ERR unknown command 'PROXY': a PROXY header is taken only from addresses in "
+          "proxy-protocol-from, and only on ports for load balancers");
     } else {
       ReplyUnknown(reply, argv);
     }
@@ -102,25 +157,6 @@ uint32_t Dispatcher::FlagsOf(const Session& session, const Command& command, Arg
   return flags;
 }
 
-// Why the disk keeps this command away; empty if it does not.
-std::string_view Dispatcher::RefusalOfGate(const Session& session, const Command& command,
-                                           Argv argv) const {
-  const CommandGate& gate = services_->process->gate;
-  if (!gate.busy.empty() && !command.Has(kAllowBusy)) return gate.busy;
-  const uint32_t flags = FlagsOf(session, command, argv);
-  const bool writes = (flags & kWrite) != 0;
-  if (writes || command.full_name == "ping") {
-    if (!gate.snapshot_failure.empty()) return gate.snapshot_failure;
-    if (!gate.log_failure.empty()) return gate.log_failure;
-  }
-  if (writes && !gate.replication_refusal.empty()) return gate.replication_refusal;
-  if (gate.is_stale && ((flags & kStale) == 0 || RunsFreshOnly(session, command))) {
-    return errors::kMasterDown;
-  }
-  if (gate.loading && !command.Has(kLoading)) return errors::kLoading;
-  return {};
-}
-
 void Dispatcher::Refuse(Session& session, const Command* command, ReplyWriter& reply,
                         std::string_view error) {
   if (command != nullptr && services_->stats != nullptr) {
@@ -138,17 +174,12 @@ void Dispatcher::Refuse(Session& session, const Command* command, ReplyWriter& r
   reply.Error(error);
 }
 
-bool Dispatcher::RunsElsewhere(const Session& session, const KeyRef& key) const {
-  return services_->router != nullptr && key.text.data() != nullptr &&
-         session.transaction == nullptr && services_->borrowed_keyspaces.empty() &&
-         &services_->process->dataset->Owner(key.partition) != services_->keyspace;
-}
-
 bool Dispatcher::AdmitToMemory(Session& session, const Command& command, Argv argv,
                                const KeyRef& key, ReplyWriter& reply) {
   // The shard that runs it makes room; it hears of what the arguments take here. A large one finds
   // room, or is refused, before it is sent as well: the batch may hold it a second time.
-  if (!RunsElsewhere(session, key) || !services_->eviction->may_make_room() || !IsSmall(argv)) {
+  if (!RunsElsewhere(*services_, session, key) || !services_->eviction->may_make_room() ||
+      !IsSmall(argv)) {
     return RoomFor(session, command, argv, reply);
   }
   services_->eviction->EndCommand();
@@ -193,7 +224,8 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
     return false;
   }
   if (services_->process->gate.closed()) [[unlikely]] {
-    const std::string_view refusal = RefusalOfGate(session, command, argv);
+    const std::string_view refusal =
+        RefusalOfGate(*services_, session, command, FlagsOf(session, command, argv));
     if (!refusal.empty()) {
       Refuse(session, &command, reply, refusal);
       return false;
@@ -231,35 +263,23 @@ Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv arg
     route = services_->forwarder->Reroute(session, command, argv, route);
   }
   if (route.is_for_another_node() || route.kind == Route::Kind::kRefused) {
-    ReplyNotRun(session, command, route, reply);
+    ReplyNotRun(*services_, session, command, route, reply);
   }
   return route;
+}
+
+Outcome Dispatcher::Queue(Session& session, const Command& command, Argv argv, ReplyMode mode) {
+  const size_t reply_from = session.replies.bytes().size();
+  if (!session.transaction->aborted)
+    session.transaction->Queue(command, FlagsOf(session, command, argv), argv);
+  ReplyWriter(&session.replies.bytes(), session.protocol).SimpleString("QUEUED");
+  return Finish(session, reply_from, nullptr, mode);
 }
 
 Outcome Dispatcher::Coordinate(Session& session, const Command& command, Argv argv, UnixMs now) {
   if (MustWait(session, command, argv, now)) return Outcome::kDeferred;
   services_->cluster->Coordinate(session, command, argv);
   return Outcome::kBlocked;
-}
-
-void Dispatcher::ReplyNotRun(Session& session, const Command& command, const Route& route,
-                             ReplyWriter& reply) {
-  if (services_->stats != nullptr) ++services_->stats->by_command[command.index].rejected_calls;
-  if (command.Has(kRunsQueue)) {
-    // Unlike other refusals of EXEC this one says where to go: clients look for its first word.
-    session.transaction.reset();
-    services_->router == nullptr ? Unwatch(session) : DropWatches(session);
-  } else if (session.transaction != nullptr) {
-    session.transaction->aborted = true;
-  }
-  std::string_view error = route.error;
-  if (route.kind == Route::Kind::kRedirect) error = services_->cluster->Redirection(session, route);
-  if (route.kind == Route::Kind::kNoLeader) error = errors::kSlotNotServed;
-  if (session.forward_round == 0 || !route.asks_for_repeat()) {
-    reply.Error(error);
-  } else {
-    reply.Error(std::string(errors::kNotRun).append(error));
-  }
 }
 
 // Whether a pause, or a slow disk, holds the command back.

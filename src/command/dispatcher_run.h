@@ -7,8 +7,10 @@
 
 #include "base/check.h"
 #include "command/acl/access.h"
+#include "command/acl/audit_log.h"
 #include "command/blocking.h"
 #include "command/cluster/cluster_interface.h"
+#include "command/cluster/script_calls.h"
 #include "command/dispatcher.h"
 #include "command/index_control.h"
 #include "command/stats/monitors.h"
@@ -90,6 +92,8 @@ template <bool kCalm>
               reply_end - std::min(reply_end, reply_from));
     }
   }
+  if (!kCalm && MayBeAudited(command) && !runs_again) [[unlikely]]
+    AuditCommand(context, reply_from);
   if (!kCalm && services_->process->monitors->any() && !runs_again && !command.Has(kSkipMonitor) &&
       !command.Has(kAdmin)) [[unlikely]] {
     FeedMonitors(context);
@@ -147,6 +151,7 @@ inline ReplyMode Dispatcher::BeginReply(Session& session) {
 // What Execute returns for a command that does not run here and now.
 constexpr Outcome OutcomeOf(Route::Kind route) {
   if (route == Route::Kind::kSent) return Outcome::kAway;
+  if (route == Route::Kind::kSentAlone) return Outcome::kBlocked;
   if (route == Route::Kind::kRetry) return Outcome::kDeferred;
   return route == Route::Kind::kWait ? Outcome::kMustBorrow : Outcome::kDone;
 }
@@ -199,6 +204,8 @@ template <bool kCalm>
     if (route == Route::Kind::kCoordinated) return Coordinate(session, *command, argv, now);
     if (route == Route::Kind::kAvailable) {
       command = &services_->cluster->AvailableForm(*command);
+    } else if (route == Route::Kind::kCurrent) {
+      of_keys = services_->cluster->ServicesOfCurrent();
     } else if (route != Route::Kind::kLocal) {
       if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
       if (OutcomeOf(route) != Outcome::kDone) return OutcomeOf(route);
@@ -206,12 +213,8 @@ template <bool kCalm>
     }
   }
   if (!kCalm && MustWait(session, *command, argv, now)) return Outcome::kDeferred;
-  if (!kCalm && session.transaction != nullptr && !command->Has(kNeverQueued)) [[unlikely]] {
-    if (!session.transaction->aborted)
-      session.transaction->Queue(*command, FlagsOf(session, *command, argv), argv);
-    reply.SimpleString("QUEUED");
-    return Finish(session, reply_from, nullptr, mode);
-  }
+  if (!kCalm && session.transaction != nullptr && !command->Has(kNeverQueued)) [[unlikely]]
+    return Queue(session, *command, argv, mode);
   if (services_->router != nullptr && !session.internal) [[unlikely]] {
     const Route::Kind route = services_->router->RouteOf(session, *command, argv, prepared.key);
     if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
@@ -229,6 +232,8 @@ template <bool kCalm>
   if (!kCalm && command->spec.group == Group::kSearch &&
       !services_->process->indexes->Advance(*services_, session, *command, argv)) [[unlikely]]
     return Outcome::kUnfinished;
+  if (!kCalm && IsTriedInSlot(session, *command))
+    return ExecuteInSlot(session, *command, argv, now);
   Session* const before = services_->outbox->BeginExecuting(&session);
   CommandContext context(*command, argv, session, reply, now,
                          of_keys == nullptr ? *services_ : *of_keys, &changes_);

@@ -15,7 +15,9 @@ struct Route {
   enum class Kind : uint8_t {
     kLocal,        // runs on this shard, now
     kAvailable,    // likewise, in its form for available keys
+    kCurrent,      // likewise, a read of keys whose latest values this node has, whoever leads them
     kSent,         // went to another shard or node; the reply comes later
+    kSentAlone,    // likewise, and the client's further commands wait for it
     kRetry,        // nothing happened; tried again when a transfer, a copy or memory is ready
     kWait,         // nothing happened; tried again when earlier replies or other shards are there
     kAnswered,     // needs no run: a follower's copy has replied

@@ -99,6 +99,8 @@ struct Session {
   uint32_t forward_round = 0;
   // The same for what it sends to other shards: another number whenever one sends a command back.
   uint32_t visit_round = 0;
+  // The round of a read for a leased copy. Its client's shard keeps it in order, so it has none.
+  static constexpr uint32_t kLeasedReadRound = UINT32_MAX;
   const Stamp* stamp = nullptr;  // of such a client's command in hand, until it runs
   ReplyMode reply_mode = ReplyMode::kOn;
   const AclUser* user = nullptr;  // of AclUsers; null: the engine's own session, which may do all

@@ -10,16 +10,29 @@
 
 #include "base/text.h"
 #include "base/user_data.h"
+#include "command/acl/audit_log.h"
 #include "host/locale_settings.h"
+#include "net/ip_address.h"
 
 namespace torc {
 namespace {
+
+Status CheckIpRanges(ConfigWords words) {
+  for (const std::string& word : words) {
+    if (word.empty() || IpRange::Parse(word).has_value()) continue;
+    return Status::InvalidArgument("'" + word + "' is no IP address, or range such as 10.0.0.0/24");
+  }
+  return Status::Ok();
+}
 
 constexpr ConfigChoice kLogLevels[] = {{"debug", static_cast<int>(LogLevel::kDebug)},
                                        {"verbose", static_cast<int>(LogLevel::kVerbose)},
                                        {"notice", static_cast<int>(LogLevel::kNotice)},
                                        {"warning", static_cast<int>(LogLevel::kWarning)},
                                        {"nothing", static_cast<int>(LogLevel::kNothing)}};
+
+constexpr ConfigChoice kAuditedEvents[] = {
+    {"none", 0}, {"logins", kAuditsLogins}, {"admin", kAuditsCommands}};
 
 constexpr ConfigChoice kAccess[] = {{"no", static_cast<int>(ProtectedAccess::kNo)},
                                     {"yes", static_cast<int>(ProtectedAccess::kYes)},
@@ -104,6 +117,7 @@ void DeclareServerOptions(ConfigRegistry& config, ServerOptions* options,
   config.Integer({.name = "timeout", .min = 0, .max = kInt32Max}, &options->timeout_s);
   config.Integer({.name = "maxclients", .min = 1, .max = kUint32Max}, &options->clients_max,
                  hooks.limit_clients);
+  config.Words({.name = "proxy-protocol-from"}, &options->proxies, {}, CheckIpRanges);
   config.YesNo({.name = "protected-mode"}, &options->protected_mode);
   config.Enum({.name = "enable-protected-configs", .immutable = true}, kAccess,
               &options->protected_configs);
@@ -117,6 +131,7 @@ void DeclareServerOptions(ConfigRegistry& config, ServerOptions* options,
   config.Enum({.name = "log-timestamp-format"}, kLogTimes, &options->log_style.time,
               hooks.open_log);
   config.YesNo({.name = "hide-user-data-from-log"}, &options->hides_user_data, hooks.open_log);
+  config.FlagSet({.name = "log-audit"}, kAuditedEvents, &options->audited_events, hooks.open_log);
   config.Integer({.name = "busy-poll-us", .min = 0, .max = 10000}, &options->busy_poll_us);
   config.Integer({.name = "hz", .min = 0, .max = kInt32Max}, &options->hz, [options] {
     options->hz = std::clamp(options->hz, kHzMin, kHzMax);
@@ -140,6 +155,7 @@ Status ApplyLogOptions(const ServerOptions& options, TextLog* log) {
   SetLogLevel(options.log_level);
   log->SetStyle(options.log_style);
   HideUserData(options.hides_user_data);
+  SetAuditedEvents(options.audited_events);
   return Status::Ok();
 }
 

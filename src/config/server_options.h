@@ -51,6 +51,7 @@ struct ServerOptions {
   int64_t timeout_s = 0;  // a silent client is closed after this; 0: never
   int64_t clients_max = 10000;
   int64_t clients_memory_max = 0;  // maxmemory-clients: bytes, or -N for N % of maxmemory; 0: none
+  std::vector<std::string> proxies;  // proxy-protocol-from: ranges of addresses
   bool protected_mode = true;
   ProtectedAccess protected_configs = ProtectedAccess::kNo;
   int64_t query_buffer_bytes_max = 1 << 30;
@@ -59,6 +60,7 @@ struct ServerOptions {
   LogLevel log_level = LogLevel::kNotice;
   LogStyle log_style;
   bool hides_user_data = false;  // from the log
+  int audited_events = 0;        // bits of AuditedEvent
   int64_t hz = 10;
   bool io_uring = true;  // where the kernel allows it
   int64_t busy_poll_us = 40;

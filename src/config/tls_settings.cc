@@ -94,6 +94,7 @@ Status TlsSettings::StartPeersAgain() {
   auto made = TlsContext::Create(options);
   if (!made.ok()) return made.status();
   Keep(std::exchange(peer_context_, std::move(made).value()));
+  NoteExpiry();
   return Status::Ok();
 }
 
@@ -104,6 +105,18 @@ void TlsSettings::Keep(std::unique_ptr<TlsContext> replaced) {
 
 void TlsSettings::Use(std::unique_ptr<TlsContext> context) {
   Keep(std::exchange(context_, std::move(context)));
+  NoteExpiry();
+}
+
+void TlsSettings::NoteExpiry() {
+  const TlsContext* const used = context_ != nullptr ? context_.get() : peer_context_.get();
+  const std::lock_guard lock(expiry_mutex_);
+  expiry_ = used != nullptr ? used->expiry() : TlsExpiry();
+}
+
+TlsExpiry TlsSettings::expiry() const {
+  const std::lock_guard lock(expiry_mutex_);
+  return expiry_;
 }
 
 Status TlsSettings::Apply() {

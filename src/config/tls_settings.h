@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -39,12 +40,15 @@ class TlsSettings {
   // Null where neither a port nor tls-http asks for it. It stays for a while after it was replaced: a connection may be on its way
   // to another thread with it.
   const TlsContext* context() const { return context_.get(); }
+  // Of the certificates in use, for clients or for peers. Thread-safe.
+  TlsExpiry expiry() const;
 
  private:
   static constexpr size_t kReplacedMax = 8;
   Status StartPeersAgain();
 
   Status Apply();
+  void NoteExpiry();
   void Use(std::unique_ptr<TlsContext> context);
   void Keep(std::unique_ptr<TlsContext> replaced);
 
@@ -59,6 +63,8 @@ class TlsSettings {
   TlsOptions options_;
   std::unique_ptr<TlsContext> context_;
   std::deque<std::unique_ptr<TlsContext>> replaced_;  // the last few
+  mutable std::mutex expiry_mutex_;
+  TlsExpiry expiry_;  // guarded by it
 };
 
 }  // namespace torc

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/key_slot.h"
 #include "base/text.h"
 #include "http/basic_credentials.h"
 #include "http/http_keys.h"
@@ -34,6 +35,7 @@ const std::vector<HttpSession::Route>& HttpSession::Routes() {
       {"/v1/status", read, &HttpSession::AnswerStatus},
       {"/livez", read, &HttpSession::AnswerLive},
       {"/readyz", read, &HttpSession::AnswerReady},
+      {"/servez", read, &HttpSession::AnswerServing},
       {"/stopz", read, &HttpSession::AnswerStop}};
   return routes;
 }
@@ -47,8 +49,8 @@ void HttpSession::Answer(HttpRequest request) {
   });
   if (route == routes.end()) {
     return done_(HttpReply::Text(404,
-                                 "There are /, /metrics, /livez, /readyz, /stopz, /v1/status, "
-                                 "/v1/keys and /v1/keys/{key}."));
+                                 "There are /, /metrics, /livez, /readyz, /servez, /stopz, "
+                                 "/v1/status, /v1/keys and /v1/keys/{key}."));
   }
   const auto& methods = route->methods;
   if (std::find(methods.begin(), methods.end(), request_.method) != methods.end()) {
@@ -209,6 +211,12 @@ void HttpSession::AnswerReady() {
     const bool is_ready = health == nullptr || health->unready.empty();
     done_(is_ready ? HttpReply::Text(200, "ready") : HttpReply::Text(503, health->unready));
   });
+}
+
+void HttpSession::AnswerServing() {
+  const auto health = parts_->serving->load() ? parts_->cluster_health() : nullptr;
+  if (health == nullptr || health->slots_down < kSlotCount) return AnswerReady();
+  done_(HttpReply::Text(503, "This node reaches no partition. CLUSTER HEALTH says why."));
 }
 
 // No group counts on a node that is still reading its disk: it is as good as stopped.

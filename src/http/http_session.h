@@ -63,6 +63,7 @@ class HttpSession final : private SharedReads::Reader {
 
   void AnswerLive();
   void AnswerReady();
+  void AnswerServing();
   void AnswerStop();
   void AnswerMetrics();
   void AnswerKey();

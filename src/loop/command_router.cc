@@ -81,7 +81,8 @@ bool CommandRouter::TryScript(Connection& connection, const Command& command, Ar
   Session& session = connection.session();
   const ProcessServices& process = *shard_->services().process;
   const bool is_plain = session.reply_mode == ReplyMode::kOn && session.tracking == nullptr &&
-                        session.forward_round == 0 && !connection.skips_trial;
+                        session.forward_round == 0 && !session.standalone &&
+                        !connection.skips_trial;
   if (!is_plain || borrower_->in_turn() || process.scripting->ScriptToTry(command, argv) == nullptr)
     return false;
   const std::optional<size_t> owner = ShardOfScript(*process.dataset, argv, shard_->index());

@@ -42,12 +42,17 @@ struct ForwardedCalls {
   NodeLink* own = nullptr;  // for this connection alone: it blocks, or watches keys there
   bool blocks = false;
   bool watches = false;
-  bool has_lost_watch = false;     // a watched key has moved: EXEC returns nil
-  bool is_sent_back = false;       // by a lock here: later commands wait for the awaited ones
-  uint64_t slot_bits = 0;          // of the awaited commands: their slots modulo 64
+  bool has_lost_watch = false;  // a watched key has moved: EXEC returns nil
+  bool is_sent_back = false;    // by a lock here: later commands wait for the awaited ones
+  uint64_t slot_bits = 0;       // of the awaited commands: their slots modulo 64
+  uint64_t copy_slot_bits =
+      0;  // likewise, of reads that other shards' leased copies may still have
   std::vector<int> watched_slots;  // over `own`
   std::vector<int> read_slots;     // of a client of standalone-port: of the awaited reads
   uint64_t roles = 0;              // ShardGroups::role_changes when the first of these was sent
+  // A script that its leader is trying, and that is coordinated here if the trial fails.
+  const Command* tried = nullptr;
+  std::vector<std::string> tried_args;
 };
 
 // Told when a connection has something for the execute phase.

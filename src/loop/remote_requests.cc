@@ -37,7 +37,7 @@ void RemoteRequests::Join(World* world, std::vector<Exchange*>* exchanges) {
 // --- Commands of this shard's clients
 
 bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& command, Argv argv,
-                          const KeyRef& hint, Buffer* block) {
+                          const KeyRef& hint, Buffer* block, bool is_leased_read) {
   Session& session = connection.session();
   RemoteBatch::Request* const request =
       block == nullptr ? exchange_->Add(shard, argv) : exchange_->AddWhole(shard, argv, block);
@@ -60,7 +60,7 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->ipv6 = session.ipv6;
   request->reply_limit_bits = static_cast<uint8_t>(std::bit_width(session.reply_limit.bytes_max));
   request->forward_round = session.forward_round;
-  request->visit_round = session.visit_round;
+  request->visit_round = is_leased_read ? Session::kLeasedReadRound : session.visit_round;
   request->wants_reply = session.reply_mode == ReplyMode::kOn;
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
   request->slot = session.replies.OpenSlot(&spare_slots_);
@@ -184,6 +184,9 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
   log_->HandOver();
   exchange_->set_log_position(log_->awaited());
   if (groups_ == nullptr) return;
+  // The first request stands for the batch.
+  if (batch.size() > 0 && (batch.begin()->client.value() & kStandaloneClientBit) != 0)
+    groups_->load().NoteBound();
   if (const uint64_t ticket = groups_->EndRun(false); ticket != 0) {
     batch.tickets.push_back(ticket & ~CommitWaits::kTicketBit);
   }
@@ -208,7 +211,7 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
     if (request.is_reply_too_large && request.wants_reply) [[unlikely]]
       NoteReplyTooLarge(connection.session());
     if (request.moved_slot != kNoSlot) [[unlikely]] {
-      ++connection.session().visit_round;
+      if (request.visit_round != Session::kLeasedReadRound) ++connection.session().visit_round;
       if (forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
     }
     if (request.is_sent_back) [[unlikely]] {

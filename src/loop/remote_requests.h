@@ -45,7 +45,7 @@ class RemoteRequests final : private Exchange::Handler {
   // null. False if there is no room. A script is tried there, and comes back into the connection's input
   // if that fails; so no other command of the connection may be parsed or under way.
   bool Send(Connection& connection, size_t shard, const Command& command, Argv argv,
-            const KeyRef& hint, Buffer* block);
+            const KeyRef& hint, Buffer* block, bool is_leased_read = false);
   // The connection is not read from until that shard takes more.
   void AwaitRoom(Connection& connection, size_t shard);
   bool anybody_waits_for_room() const { return !stalled_.empty(); }

@@ -416,7 +416,8 @@ void ShardLoop::Execute() {
   NoteExecuting(outer);
   if (groups_ != nullptr) HoldForGroups(work);
   if (run < work.command_count || session.blocked != nullptr ||
-      (groups_ != nullptr && run > 0 && IsCoordinated(session))) {
+      (groups_ != nullptr && run > 0 &&
+       (IsCoordinated(session) || connection.forwarded.tried != nullptr))) {
     return connection.ParseAgainBehind(run);
   }
   connection.Consume(work.wire_bytes, run);

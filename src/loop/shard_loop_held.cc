@@ -39,6 +39,7 @@ void ShardLoop::HoldForGroups(const Work& work) {
   Session& session = work.connection->session();
   const bool is_told = work.command_count == 0 || session.subscriptions != nullptr ||
                        session.tracking != nullptr || session.monitor;
+  if (session.standalone) groups_->load().NoteBound();
   session.replies.HoldNew(groups_->EndRun(is_told && session.replies.has_new()));
 }
 

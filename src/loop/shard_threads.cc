@@ -1,12 +1,10 @@
 #include "loop/shard_threads.h"
 
-#include <fcntl.h>
 #include <pthread.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "base/log.h"
 #include "base/text.h"
 #include "host/usable_cores.h"
 
@@ -80,16 +78,10 @@ void ShardThreads::Stop() {
 
 void ShardThreads::Hand(size_t shard, Stream stream, ClientId id, const TlsContext* tls,
                         ClientProtocol protocol) {
-  const int descriptor = fcntl(stream.descriptor(), F_DUPFD_CLOEXEC, 0);
-  stream.Close();
-  if (descriptor < 0)
-    return Log(LogLevel::kWarning,
-               "Accepting client connection: no descriptor. Raise ulimit -n, or LimitNOFILE");
   ShardLoop* const to = pool_.loops[shard];
-  to->loop().Post([to, descriptor, id, tls, protocol] {
-    Stream moved = Stream::Adopt(&to->loop(), descriptor);
-    if (moved.open() && tls != nullptr) moved.StartTls(*tls);
-    if (moved.open()) to->Serve(std::move(moved), id, protocol);
+  stream.MoveTo(&to->loop(), [to, id, tls, protocol](Stream moved) {
+    if (tls != nullptr) moved.StartTls(*tls);
+    to->Serve(std::move(moved), id, protocol);
   });
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "net/address_text.h"
 #include "net/stream_state.h"
 
@@ -144,9 +145,17 @@ void Stream::MoveTo(EventLoop* loop, std::function<void(Stream)> take) {
     }
     int descriptor = -1;
     std::unique_ptr<TlsSession> tls;
+    std::unique_ptr<ProxiedPeer> proxied;
   };
   const auto moving = std::make_shared<Moving>();
-  if (pending_bytes() == 0) moving->descriptor = fcntl(descriptor(), F_DUPFD_CLOEXEC, 0);
+  if (pending_bytes() == 0) {
+    moving->descriptor = fcntl(descriptor(), F_DUPFD_CLOEXEC, 0);
+    if (moving->descriptor < 0) {
+      Log(LogLevel::kWarning,
+          "Accepting client connection: no descriptor. Raise ulimit -n, or LimitNOFILE");
+    }
+  }
+  moving->proxied = std::move(state_->proxied);
   moving->tls = std::move(state_->tls);
   Close();
   if (moving->descriptor < 0) return;
@@ -154,6 +163,7 @@ void Stream::MoveTo(EventLoop* loop, std::function<void(Stream)> take) {
     Stream moved = Adopt(loop, std::exchange(moving->descriptor, -1));
     if (!moved.open()) return;
     moved.state_->tls = std::move(moving->tls);
+    moved.state_->proxied = std::move(moving->proxied);
     take(std::move(moved));
   });
 }
@@ -161,6 +171,10 @@ void Stream::MoveTo(EventLoop* loop, std::function<void(Stream)> take) {
 void Stream::Attach(StreamHandler* handler) {
   TORC_CHECK(state_->handler == nullptr, "a stream has one owner");
   state_->handler = handler;
+}
+
+void Stream::Detach() {
+  state_->handler = nullptr;
 }
 
 void Stream::StartReading() {
@@ -267,7 +281,12 @@ int Stream::descriptor() const {
   return state_ == nullptr ? -1 : state_->descriptor();
 }
 
+void Stream::SetProxiedPeer(const ProxiedPeer& peer) {
+  state_->proxied = std::make_unique<ProxiedPeer>(peer);
+}
+
 std::string Stream::PeerAddress() const {
+  if (state_ != nullptr && state_->proxied != nullptr) return state_->proxied->address;
   // A Unix client has no name; its address is the path it connected to.
   if (state_ != nullptr && is_unix()) return LocalAddress();
   sockaddr_storage address{};
@@ -285,6 +304,7 @@ std::string Stream::LocalAddress() const {
 
 bool Stream::peer_is_local() const {
   if (state_ == nullptr) return false;
+  if (state_->proxied != nullptr) return state_->proxied->is_local;
   if (is_unix()) return true;
   sockaddr_storage address{};
   socklen_t size_bytes = sizeof(address);

@@ -33,6 +33,13 @@ struct StreamEnd {
   bool orderly() const { return error.empty(); }
 };
 
+// The client for which a load balancer has opened a connection.
+struct ProxiedPeer {
+  std::string address;  // as Stream::PeerAddress returns it
+  bool is_local = false;
+  bool operator==(const ProxiedPeer&) const = default;
+};
+
 // A stream's owner. All calls come from within RunOnce, and may close or destroy the stream.
 class StreamHandler {
  public:
@@ -71,6 +78,8 @@ class Stream {
 
   // Who is told; must outlive the stream or its Close(). To be called once, before StartReading.
   void Attach(StreamHandler* handler);
+  // Lets another handler be attached. Only while reading is paused and nothing is being written.
+  void Detach();
   void StartReading();
   // Small reads may share a system call with those of other streams (EventLoop::ReadJointly), at the
   // end of RunOnce. Its owner's callbacks must not pause, or change the ReadTarget of, others.
@@ -134,6 +143,8 @@ class Stream {
   std::string LocalAddress() const;
   // Whether the peer is this machine: a Unix socket, or a loopback address.
   bool peer_is_local() const;
+  // PeerAddress and peer_is_local describe this peer from now on, also after MoveTo.
+  void SetProxiedPeer(const ProxiedPeer& peer);
   // -1 when closed.
   int descriptor() const;
 

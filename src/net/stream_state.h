@@ -56,10 +56,11 @@ struct StreamState {
     uv_pipe_t pipe;
   } handle;
   EventLoop::State* loop;
-  std::unique_ptr<TlsSession> tls;   // null: plain
-  StreamHandler* handler = nullptr;  // null before Attach and after Close
-  uint64_t turn = 0;                 // the RunOnce that turn_bytes belongs to
-  size_t turn_bytes = 0;             // read within it
+  std::unique_ptr<TlsSession> tls;       // null: plain
+  std::unique_ptr<ProxiedPeer> proxied;  // null: the peer is the socket's
+  StreamHandler* handler = nullptr;      // null before Attach and after Close
+  uint64_t turn = 0;                     // the RunOnce that turn_bytes belongs to
+  size_t turn_bytes = 0;                 // read within it
   size_t last_read_bytes = 0;
   bool shares_reads = false;
   bool is_gathered = false;  // the loop's JointReader has it

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <string_view>
 
 #include "base/text.h"
@@ -186,6 +187,30 @@ Status MakeContext(const TlsOptions& options, const OwnCertificate& own, SSL_CTX
   return Status::Ok();
 }
 
+void KeepEarlierExpiry(const X509* certificate, std::optional<int64_t>* unix_s) {
+  std::tm end{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1) return;
+  *unix_s = std::min<int64_t>(unix_s->value_or(INT64_MAX), timegm(&end));
+}
+
+std::optional<int64_t> ExpiryOfChain(SSL_CTX* context) {
+  std::optional<int64_t> unix_s;
+  KeepEarlierExpiry(SSL_CTX_get0_certificate(context), &unix_s);
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  for (int i = 0; i < sk_X509_num(chain); ++i) KeepEarlierExpiry(sk_X509_value(chain, i), &unix_s);
+  return unix_s;
+}
+
+std::optional<int64_t> ExpiryOfAuthorities(const SSL_CTX* context) {
+  std::optional<int64_t> unix_s;
+  const auto* const all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+  for (int i = 0; i < sk_X509_OBJECT_num(all); ++i) {
+    KeepEarlierExpiry(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i)), &unix_s);
+  }
+  return unix_s;
+}
+
 }  // namespace
 
 std::string TlsFilesState(const TlsOptions& options) {
@@ -209,11 +234,14 @@ StatusOr<std::unique_ptr<TlsContext>> TlsContext::Create(const TlsOptions& optio
   TORC_RETURN_IF_ERROR(MakeContext(
       options, {"tls-", options.certificate_file, options.key_file, options.key_password},
       &made->accepting_));
+  made->expiry_.server_s = ExpiryOfChain(made->accepting_);
+  made->expiry_.authority_s = ExpiryOfAuthorities(made->accepting_);
   if (options.client_certificate_file.empty()) return made;
   TORC_RETURN_IF_ERROR(MakeContext(options,
                                    {"tls-client-", options.client_certificate_file,
                                     options.client_key_file, options.client_key_password},
                                    &made->connecting_));
+  made->expiry_.client_s = ExpiryOfChain(made->connecting_);
   return made;
 }
 

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "torc/status.h"
@@ -47,6 +48,13 @@ struct TlsOptions {
 // this shows what was added, renamed or removed.
 std::string TlsFilesState(const TlsOptions& options);
 
+// When the first certificate of each kind expires, in Unix time.
+struct TlsExpiry {
+  std::optional<int64_t> server_s;     // of the whole chain
+  std::optional<int64_t> client_s;     // likewise; nothing without a certificate of its own
+  std::optional<int64_t> authority_s;  // of trusted_file
+};
+
 class TlsContext {
  public:
   // Reads the files. The message of an error is for the operator's log.
@@ -55,12 +63,15 @@ class TlsContext {
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
 
+  const TlsExpiry& expiry() const { return expiry_; }
+
   // For tls_session.cc.
   ssl_ctx_st* accepting() const { return accepting_; }
   ssl_ctx_st* connecting() const { return connecting_ != nullptr ? connecting_ : accepting_; }
 
  private:
   TlsContext() = default;
+  TlsExpiry expiry_;
   ssl_ctx_st* accepting_ = nullptr;
   ssl_ctx_st* connecting_ = nullptr;  // null without a certificate of its own
 };

@@ -56,6 +56,14 @@ enum class DriverBug : uint8_t {
   kKeyLeaseNotRecalled,    // a write to a hot key does not wait for its readers
   kKeyLeaseOutlastsLead,   // a hot key's lease is longer than its leader's
   kKeyLeaseHandedOver,     // a leader hands over while a hot key is leased
+  // --- Reads without locks (reads/README.md)
+  kCopyLeaseNeverLapses,  // a holder trusts its lease until the driver revokes it
+  kUnappliedKeyRead,      // a holder answers for a key that an entry in its log changes
+  kIntentUnseenAtCopy,    // a holder answers for a key that an intent changes
+  kLockUnseenByRead,      // a read of several keys ignores the leader's locks
+  kChangeLeavesNoAge,     // a leader tells a key's age as if it had not changed
+  kReadLocksGivenUp,      // a transaction that writes gives up its read locks when it prepares
+  kReadLocksNotRestored,  // a new leader forgets the read locks of intents
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

@@ -1,9 +1,9 @@
 #include "node/link_proof.h"
 
-#include <openssl/crypto.h>
-
+#include <optional>
 #include <string>
 
+#include "base/parse_hex.h"
 #include "base/text.h"
 
 namespace torc::cluster {
@@ -12,6 +12,11 @@ namespace {
 std::string Draw(Entropy* entropy) {
   return Format("%016llx%016llx", static_cast<unsigned long long>(entropy->Seed()),
                 static_cast<unsigned long long>(entropy->Seed()));
+}
+
+// No bus frame has this prefix, so a challenge cannot be used to obtain the tag of a frame.
+std::string SignedText(std::string_view challenge) {
+  return "torc link:" + std::string(challenge);
 }
 
 }  // namespace
@@ -24,6 +29,14 @@ LinkProof::LinkProof(std::string_view secret, std::string_view cluster_name, Ent
 std::unique_ptr<SecretAuthenticator> LinkProof::NewAuthenticator() const {
   return authenticator_ == nullptr ? nullptr
                                    : std::make_unique<SecretAuthenticator>(*authenticator_);
+}
+
+Status LinkProof::SetSecrets(const ClusterSecrets& secrets) {
+  if (authenticator_ != nullptr) return authenticator_->SetSecrets(secrets);
+  if (secrets.signing.empty() && secrets.accepted.empty()) return Status::Ok();
+  return Status::InvalidArgument(
+      "this node has started without cluster-secret. To add one, restart all nodes at once with "
+      "it");
 }
 
 void LinkProof::SetCluster(uint64_t cluster_id, bool all_tell_id) {
@@ -48,11 +61,9 @@ std::string LinkProof::Answer(std::string_view challenge) const {
 
 std::string LinkProof::Tag(std::string_view challenge) const {
   if (authenticator_ == nullptr) return {};
-  // No bus frame has this prefix, so a challenge cannot be used to obtain the tag of a frame.
-  const std::string text = "torc link:" + std::string(challenge);
   std::string tag(authenticator_->tag_bytes(), '\0');
   const std::lock_guard lock(mutex_);
-  authenticator_->Sign(text, tag);
+  authenticator_->Sign(SignedText(challenge), tag);
   return Hex(tag);
 }
 
@@ -62,10 +73,9 @@ bool LinkProof::Admits(ClientId connection, std::string_view answer, bool is_loc
     return false;
   }
   if (authenticator_ == nullptr) return is_local;
-  answer = answer.substr(0, at);
-  const std::string right = Tag(Challenge(connection));
-  return answer.size() == right.size() &&
-         CRYPTO_memcmp(answer.data(), right.data(), right.size()) == 0;
+  const std::optional<std::string> tag = ParseHexBytes(answer.substr(0, at));
+  const std::lock_guard lock(mutex_);
+  return tag.has_value() && authenticator_->Accepts(SignedText(Challenge(connection)), *tag);
 }
 
 }  // namespace torc::cluster

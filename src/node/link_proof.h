@@ -27,6 +27,8 @@ class LinkProof {
 
   // Returns an authenticator for the bus; null without a secret.
   std::unique_ptr<SecretAuthenticator> NewAuthenticator() const;
+  // As SecretAuthenticator::SetSecrets, for links and the bus; from one thread at a time.
+  Status SetSecrets(const ClusterSecrets& secrets);
   // `all_tell_id`: every node of the cluster runs a release that sends its cluster id.
   void SetCluster(uint64_t cluster_id, bool all_tell_id);
   std::string Challenge(ClientId connection) const;

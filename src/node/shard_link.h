@@ -63,7 +63,7 @@ enum class DamagedKeys : bool { kRefuse, kLeaveOut };
 
 struct ToShard {
   enum class Kind : uint8_t {
-    kApply,       // unit: a committed unit, or a part of one
+    kApply,       // unit: a committed unit, or a part of one; index
     kClear,       // drop the partition's data
     kInstall,     // loaded: replaces the partition's data; null: leaves it empty
     kLead,        // term
@@ -92,7 +92,9 @@ struct ToShard {
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
     kFlushDone,  // a RemoteFlush is done
     kMoveToShard,  // number: the shard that is to have the partition (shard/thread_moves.h)
-    kTxn,          // number: the sending node; payloads[0]: its message (txn/txn_message.h)
+    kTxn,          // number: the sending node; payloads: its messages (txn/txn_message.h)
+    kLeased,  // number: see SharedLeases. A copy lease begins: each entry is kLogged before its kApply
+    kLogged,  // number: likewise; unit, index: an entry that may be committed at any moment
   };
   Kind kind{};
   bool with_open_unit = false;  // kSave, kSaveSome: also the parts of a unit that is not complete
@@ -152,6 +154,7 @@ struct ToConsensus {
   std::unique_ptr<PartitionState> state{};
   std::shared_ptr<RemoteFlush> flush{};
   std::unique_ptr<UncutValue> uncut{};
+  bool may_stream = false;  // kTxn: see MayStream
 };
 
 // Reused vectors keep the capacity of their largest burst, so it is released at this interval.

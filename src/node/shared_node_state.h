@@ -17,6 +17,7 @@
 #include "node/integrity/copy_faults.h"
 #include "node/memory/message_backlog.h"
 #include "node/memory/write_window.h"
+#include "node/reads/shared_leases.h"
 #include "node/shard/change_history.h"
 #include "node/shard/former_leads.h"
 #include "node/shard/shared_load.h"
@@ -48,18 +49,21 @@ struct LiveSettings {
   LoadedPartition::Settings store{};
   size_t memory_limit_bytes = 0;  // 0: none
   size_t machine_memory_bytes = 0;
-  bool may_evict = false;  // for want of memory
-  bool has_tier = false;   // keys go to disk instead
+  bool may_evict = false;        // for want of memory
+  bool has_tier = false;         // keys go to disk instead
+  int64_t disk_limit_bytes = 0;  // above which cold keys are evicted; 0: none are
 };
 
 class SharedNodeState {
  public:
   explicit SharedNodeState(size_t partition_count)
-      : partition_bytes(partition_count),
+      : is_down(partition_count),
+        partition_bytes(partition_count),
         changes(partition_count),
         copy_faults(partition_count),
         former_leads(partition_count),
         load(partition_count),
+        copy_leases(partition_count),
         until_us_(std::make_unique<std::atomic<int64_t>[]>(partition_count)) {
     for (size_t i = 0; i < partition_count; ++i) until_us_[i].store(INT64_MIN);
     health.Set(std::make_shared<ClusterHealth>());
@@ -100,6 +104,8 @@ class SharedNodeState {
   Posted<std::vector<ClusterLinkView>> links;
   Posted<ClusterMoveView> move;
   Posted<std::shared_ptr<const ClusterHealth>> health;
+  // By partition: it has had no leader for cluster-failover-wait, so no command waits for one.
+  std::vector<std::atomic<bool>> is_down;
   std::vector<std::atomic<uint64_t>> partition_bytes;  // set by the shards if they may evict
   std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, but more recent
   std::atomic<uint64_t> garbage_bytes = 0;             // part of that: dropped, not yet freed
@@ -120,6 +126,7 @@ class SharedNodeState {
   std::atomic<bool> is_base_stale = false;  // the checkpoint may have damage: another is wanted
   FormerLeads former_leads;
   SharedLoad load;
+  SharedLeases copy_leases;
   Stalls stalls;
   MessageBacklog messages_out{size_t{8} << 20};  // beyond it PUBLISH waits
   MessageBacklog messages_in{size_t{64} << 20};  // beyond it other nodes' messages are dropped

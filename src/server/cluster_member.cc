@@ -48,12 +48,16 @@ cluster::ConsensusParts ClusterMember::PartsOfConsensus() {
   parts.shared_state = &shared_state_;
   parts.link_proof = &link_proof_;
   parts.available = &available_;
-  parts.user_edits = std::move(parts_.user_edits);
-  parts.user_edits_shared = parts_.user_edits_shared;
+  parts.users = parts_.users;
   return parts;
 }
 
+Status ClusterMember::ApplySecrets() {
+  return link_proof_.SetSecrets({parts_.options->secret, parts_.options->accepted_secret});
+}
+
 Status ClusterMember::Start() {
+  TORC_RETURN_IF_ERROR(ApplySecrets());
   TORC_RETURN_IF_ERROR(consensus_.Recover(
       std::bind_front(&cluster::ShardGroups::LoadBase, &*groups_[0]),
       [this](cluster::ToShard message) { groups_[0]->Recover(std::move(message)); }));

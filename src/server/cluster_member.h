@@ -39,8 +39,7 @@ class ClusterMember {
     uint16_t port = 0;
     uint16_t tls_port = 0;
     const TlsContext* tls = nullptr;  // for connections to other nodes; null: none
-    cluster::UserEdits user_edits{};
-    std::function<void()> user_edits_shared = {};  // any thread
+    cluster::UserMemory* users = nullptr;
   };
   // All parts must outlive it.
   explicit ClusterMember(Parts parts);
@@ -49,6 +48,8 @@ class ClusterMember {
   Status Start();
   // Hands over what this node leads, and ends the shard's loop then. A second call ends it at once.
   void Leave();
+  // Takes up the secrets that the options have now.
+  Status ApplySecrets();
   void SetTls(const TlsContext* tls) { consensus_.SetTls(tls); }
   // Tells the others, and ends the log in order.
   void Stop() { consensus_.Stop(); }

@@ -23,8 +23,6 @@
 #include "host/peer_socket.h"
 #include "host/startup_pages.h"
 #include "host/usable_cores.h"
-#include "resp/errors.h"
-#include "resp/resp_text.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -72,7 +70,9 @@ Server::Server() : types_(AllTypes()) {
   DeclareReplicationOptions(config_, &replication_options_, [this] {
     return replication_ ? replication_->ApplyOptions() : Status::Ok();
   });
-  cluster::DeclareClusterOptions(config_, &cluster_options_);
+  cluster::DeclareClusterOptions(config_, &cluster_options_, [this] {
+    return cluster_ == nullptr ? Status::Ok() : cluster_->ApplySecrets();
+  });
   accepted_ = std::make_unique<AcceptedConfig>(config_);
   char directory[PATH_MAX];
   if (getcwd(directory, sizeof(directory)) != nullptr) options_.working_directory = directory;
@@ -86,6 +86,7 @@ Server::~Server() {
   farewell_look_.reset();
   signals_.clear();
   listeners_.reset();
+  proxy_gate_.reset();
   http_.reset();
   cluster_.reset();
   replication_.reset();
@@ -260,9 +261,10 @@ Status Server::Start() {
   RegisterInfo();
   LogStart();
   TORC_RETURN_IF_ERROR(StartTls());
+  proxy_gate_ = std::make_unique<ProxyGate>(loop_.get(), &options_);
   listeners_ = std::make_unique<Listeners>(
       loop_.get(),
-      [this](Stream stream, Listeners::Kind kind) { Accept(std::move(stream), kind); });
+      [this](Stream stream, Listeners::Kind kind) { AcceptOrAwaitProxy(std::move(stream), kind); });
   if (cluster_options_.enabled) {
     AddClusterPorts();
     last_standalone_client_ = FirstStandaloneClient(entropy_.Seed());
@@ -495,6 +497,7 @@ int Server::Run() {
   Log(LogLevel::kNotice, "User requested shutdown...");
   supervision_.Stopping();
   listeners_->Close();
+  proxy_gate_.reset();
   http_.reset();
   if (cluster_ != nullptr) cluster_->Stop();
   append_log_->Close();
@@ -502,46 +505,6 @@ int Server::Run() {
   supervision_.RemovePidFile();
   Log(LogLevel::kWarning, "Torc is now ready to exit, bye bye...");
   return 0;
-}
-
-bool Server::IsProtectedFrom(const Stream& stream) const {
-  return options_.protected_mode && engine_options_.access.users.default_user().nopass() &&
-         !stream.peer_is_local();
-}
-
-void Server::Accept(Stream stream, Listeners::Kind kind) {
-  if (kind == Listeners::Kind::kHttp) return AcceptHttp(std::move(stream));
-  const bool encrypted = Listeners::IsEncrypted(kind);
-  const bool is_memcached = kind >= Listeners::Kind::kMemcached;
-  ClientTable& clients = shard_loop_->clients();
-  size_t client_count = 0;
-  for (ShardLoop* loop : shard_loops_) client_count += loop->clients().count();
-  if (static_cast<int64_t>(client_count) >= options_.clients_max) {
-    ++clients.figures().connections_rejected;
-    if (encrypted) return;
-    stream.TryWrite(is_memcached ? "ERROR Too many open connections\r\n"
-                                 : "-ERR max number of clients reached\r\n");
-    return;
-  }
-  if (IsProtectedFrom(stream)) {
-    ++clients.figures().connections_rejected;
-    if (encrypted) return;
-    stream.TryWrite(is_memcached ? "SERVER_ERROR " + std::string(errors::kProtectedMode) + "\r\n"
-                                 : EncodedError(errors::kProtectedMode));
-    return;
-  }
-  // In a cluster a memcached client sees one server too.
-  const bool is_standalone = kind >= Listeners::Kind::kStandalone && cluster_options_.enabled;
-  const ClientId id(is_standalone ? ++last_standalone_client_ : ++last_client_);
-  const ClientProtocol protocol = Listeners::ProtocolOf(kind);
-  // One listener deals them out: libuv 1.44 has no flag for a socket that several threads accept from.
-  const size_t shard = next_shard_++ % shard_loops_.size();
-  if (shard > 0) {
-    return other_shards_->Hand(shard, std::move(stream), id, encrypted ? tls_.context() : nullptr,
-                               protocol);
-  }
-  if (encrypted) stream.StartTls(*tls_.context());
-  shard_loop_->Serve(std::move(stream), id, protocol);
 }
 
 void Server::EverySecond() {

@@ -47,6 +47,7 @@
 #include "server/delayed_flush.h"
 #include "server/disk_tier.h"
 #include "server/listeners.h"
+#include "server/proxy_gate.h"
 #include "server/user_record.h"
 #include "torc/system_env.h"
 #include "wal/null_disk.h"
@@ -85,6 +86,7 @@ class Server final : public ServerControl {
   Status StartTls();
   Status LoadKeys();
   Status WatchSignals();
+  void AcceptOrAwaitProxy(Stream stream, Listeners::Kind kind);
   void Accept(Stream stream, Listeners::Kind kind);
   void AcceptHttp(Stream stream);
   // Those that ask the shards for HTTP clients are clients like any others.
@@ -191,6 +193,7 @@ class Server final : public ServerControl {
   std::unique_ptr<Replication> replication_;
   std::mutex peer_tls_mutex_;
   const TlsContext* peer_tls_ = nullptr;  // guarded by it; null until it is needed
+  std::unique_ptr<ProxyGate> proxy_gate_;
   std::unique_ptr<Listeners> listeners_;
   std::unique_ptr<Timer> every_second_;
   std::unique_ptr<DelayedFlush> delayed_flush_;  // null without a memcached-port

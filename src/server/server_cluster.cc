@@ -1,5 +1,7 @@
 // Server: the part that only a cluster's node has.
 
+#include <sys/utsname.h>
+
 #include <algorithm>
 
 #include "base/log.h"
@@ -39,6 +41,15 @@ Status ResolveFurtherPorts(int64_t port, int64_t tls_port, cluster::ClusterOptio
   return Status::Ok();
 }
 
+// What a node without a disk has in common with its predecessor, before a peer has told it its address.
+std::string PlaceOfNode(const cluster::ClusterOptions& options, uint16_t port) {
+  utsname system{};
+  uname(&system);
+  return Format("%s %d",
+                options.announce_host.empty() ? system.nodename : options.announce_host.c_str(),
+                port);
+}
+
 }  // namespace
 
 // The write-ahead log takes the place of log and snapshots. What these have left in the folder is
@@ -71,6 +82,9 @@ Status Server::PrepareCluster() {
     }
     if (!cluster_options_.recovers_unsafely) return Status::Ok();
     return Status::InvalidArgument("--unsafe-recover is for a node of a cluster");
+  }
+  if (cluster_options_.secret.empty() && !cluster_options_.accepted_secret.empty()) {
+    return Status::InvalidArgument("cluster-secret-accepted needs a cluster-secret as well");
   }
   const std::string forwarding = cluster_options_.forwards                ? "cluster-forward"
                                  : cluster_options_.has_standalone_port() ? "standalone-port"
@@ -183,12 +197,12 @@ Status Server::StartCluster() {
                                    engine_options_.access.users, &commands_);
   users_.OnFilesInForce(
       [this](const AclUsers& users, bool but_default) { user_record_->Keep(users, but_default); });
-  parts.user_edits = user_record_->edits();
-  parts.user_edits_shared = [this] { user_record_->KeepConfigured(); };
-  const bool has_edits = parts.user_edits.any();
+  if (cluster::IsDiskless(cluster_options_))
+    user_record_->UseNotes(
+        PlaceOfNode(cluster_options_, parts.port != 0 ? parts.port : parts.tls_port));
+  parts.users = user_record_.get();
   cluster_ = std::make_unique<ClusterMember>(std::move(parts));
   TORC_RETURN_IF_ERROR(cluster_->Start());
-  if (!has_edits) user_record_->KeepConfigured();
   shard_->info().Add("available", InfoSections::Shown::kByDefault,
                      [this](InfoWriter& out) { cluster_->available().Show(out); });
   for (size_t i = 0; i < shard_loops_.size(); ++i) {

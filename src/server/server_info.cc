@@ -28,6 +28,15 @@ void InfoMemcached(InfoWriter& out, const ServerOptions& options,
   }
 }
 
+void InfoTls(InfoWriter& out, const TlsExpiry& expiry, int64_t now_ms) {
+  const auto field = [&](std::string_view name, std::optional<int64_t> unix_s) {
+    if (unix_s.has_value()) out.Field(name, *unix_s - now_ms / 1000);
+  };
+  field("tls_server_cert_expires_in_seconds", expiry.server_s);
+  field("tls_client_cert_expires_in_seconds", expiry.client_s);
+  field("tls_ca_cert_expires_in_seconds", expiry.authority_s);
+}
+
 }  // namespace
 
 void Server::RegisterInfo() {
@@ -40,6 +49,7 @@ void Server::RegisterInfo() {
   info.Add("server", kShown, [this](InfoWriter& out) {
     WriteClocks(out, clock_.WallMs());
     WriteListeners(out, options_, tls_.port());
+    InfoTls(out, tls_.expiry(), clock_.WallMs());
   });
   info.Add("stats", kShown, WriteAbsentStats);
   info.Add("stats", kShown, [this](InfoWriter& out) { InfoShards(out); });

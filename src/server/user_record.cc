@@ -12,6 +12,8 @@ namespace {
 
 constexpr const char* kUserRecordName = "users";
 constexpr size_t kUserRecordBytesMax = size_t{256} << 20;
+// A topology is sent as a whole, with the notes of all nodes.
+constexpr size_t kUserNoteBytesMax = size_t{16} << 10;
 
 cluster::UserRules RulesOfAll(const AclUsers& users) {
   cluster::UserRules rules;
@@ -31,23 +33,25 @@ UserRecord::UserRecord(Disk* disk, std::string folder, const AclUsers& configure
       folder_(std::move(folder)),
       commands_(commands),
       configured_(RulesOfAll(configured)),
-      recorded_at_start_(Read()),
-      recorded_(recorded_at_start_) {}
+      recorded_(Read()) {}
+
+// The rules are parsed, so that another release's way of writing the same ones is no edit.
+std::optional<cluster::UserRules> UserRecord::Parse(std::string_view file) const {
+  const size_t checksum_bytes = ChecksumLine({}).size();
+  if (file.size() < checksum_bytes) return std::nullopt;
+  const std::string_view text = file.substr(0, file.size() - checksum_bytes);
+  AclUsers users;
+  AclUsers::Table replaced;
+  const bool is_sound = file.ends_with(ChecksumLine(text)) &&
+                        users.Load(text, kUserRecordName, *commands_, &replaced).ok();
+  return is_sound ? std::optional(RulesOfAll(users)) : std::nullopt;
+}
 
 std::optional<cluster::UserRules> UserRecord::Read() const {
   const std::string path = folder_ + "/" + kUserRecordName;
   const auto file = ReadSmallFile(disk_, path, kUserRecordBytesMax);
   if (file.status().code() == StatusCode::kNotFound) return std::nullopt;
-  const size_t checksum_bytes = ChecksumLine({}).size();
-  if (file.ok() && file->size() >= checksum_bytes) {
-    const std::string_view text = std::string_view(*file).substr(0, file->size() - checksum_bytes);
-    // Parsed, so that another release's way of writing the same rules is no edit.
-    AclUsers users;
-    AclUsers::Table replaced;
-    if (file->ends_with(ChecksumLine(text)) && users.Load(text, path, *commands_, &replaced).ok()) {
-      return RulesOfAll(users);
-    }
-  }
+  if (auto rules = file.ok() ? Parse(*file) : std::nullopt) return rules;
   Log(LogLevel::kWarning,
       "Cluster: %s cannot be read, and is written anew. This start cannot tell whether the "
       "configured users were edited: compare them with ACL LIST",
@@ -59,8 +63,9 @@ void UserRecord::Write(cluster::UserRules rules) {
   if (rules == recorded_) return;
   std::string text;
   for (const auto& [name, words] : rules) text.append("user " + name).append(" " + words + "\n");
-  const Status written =
-      ReplaceWholeFile(disk_, folder_, kUserRecordName, text + ChecksumLine(text));
+  text += ChecksumLine(text);
+  note_ = note_head_.empty() || text.size() > kUserNoteBytesMax ? "" : note_head_ + text;
+  const Status written = ReplaceWholeFile(disk_, folder_, kUserRecordName, text);
   if (written.ok()) {
     recorded_ = std::move(rules);
     return;
@@ -69,6 +74,23 @@ void UserRecord::Write(cluster::UserRules rules) {
       "Cluster: %s/%s cannot be written: %s. The next start may take the configured users for "
       "edited: free some space",
       folder_.c_str(), kUserRecordName, written.message().c_str());
+}
+
+cluster::UserEdits UserRecord::Recall(const std::vector<std::string_view>& notes) {
+  const std::lock_guard lock(mutex_);
+  for (const std::string_view note : notes) {
+    // Of several notes for this place, one that shows no edit wins.
+    if (note_head_.empty() || !note.starts_with(note_head_) || recorded_ == configured_) continue;
+    if (auto rules = Parse(note.substr(note_head_.size()))) Write(*std::move(rules));
+  }
+  cluster::UserEdits edits(configured_, recorded_);
+  if (!edits.any()) Write(configured_);
+  return edits;
+}
+
+std::string UserRecord::Note() {
+  const std::lock_guard lock(mutex_);
+  return note_;
 }
 
 void UserRecord::KeepConfigured() {

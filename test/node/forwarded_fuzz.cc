@@ -34,6 +34,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto holds = DecodeHold(bytes)) {
     TORC_CHECK(DecodeHold(EncodeHold(*holds)) == holds, "a hold comes back");
   }
+  if (const auto excess = DecodeDiskExcess(bytes)) {
+    TORC_CHECK(DecodeDiskExcess(EncodeDiskExcess(*excess)) == excess, "an excess comes back");
+  }
   if (const auto wanted = DecodeRoom(bytes)) {
     TORC_CHECK(DecodeRoom(EncodeRoom(*wanted)) == wanted, "a wish for room comes back");
   }

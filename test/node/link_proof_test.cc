@@ -52,5 +52,24 @@ TEST_CASE("without a secret only this machine's processes are let in") {
   CHECK_FALSE(node.Admits(ClientId(7), "none", false));
 }
 
+TEST_CASE("nodes one step apart in a change of the secret admit each other, and then not the old") {
+  CountingEntropy entropy;
+  LinkProof ahead("old", "torc", &entropy);
+  LinkProof behind("old", "torc", &entropy);
+  const auto admits = [](const LinkProof& node, const LinkProof& caller) {
+    return node.Admits(ClientId(1), caller.Answer(node.Challenge(ClientId(1))), false);
+  };
+  CHECK_FALSE(ahead.SetSecrets({"new", "old"}).ok());
+  CHECK_FALSE(ahead.SetSecrets({"", "old"}).ok());
+  for (const ClusterSecrets step : {ClusterSecrets{"old", "new"}, {"new", "old"}, {"new", ""}}) {
+    CHECK(ahead.SetSecrets(step).ok());
+    CHECK(admits(ahead, behind));
+    CHECK(admits(behind, ahead));
+    CHECK(behind.SetSecrets(step).ok());
+  }
+  CHECK_FALSE(admits(ahead, LinkProof("old", "torc", &entropy)));
+  CHECK_FALSE(LinkProof("", "torc", &entropy).SetSecrets({"new"}).ok());
+}
+
 }  // namespace
 }  // namespace torc::cluster

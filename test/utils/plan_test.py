@@ -3,6 +3,7 @@
 import importlib.machinery
 import importlib.util
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -47,6 +48,17 @@ class Plan(unittest.TestCase):
         code, told = ask("--keys", "1e9", "--ops", "1e12", "--cores", "1")
         self.assertEqual(code, 1)
         self.assertIn("are not enough: CPU", told)
+
+    def test_the_advised_maxmemory_fits_the_machine(self):
+        for megabytes in (256, 8192, 65536):
+            _, told = ask("--keys", "1e7", "--value", "2000", "--ops", "5e4", "--memory", f"{megabytes}mb", "--copies", "2")
+            self.assertLessEqual(int(re.search(r"maxmemory to (\d+)mb", told)[1]) * 1.33 + 20, megabytes)
+
+    def test_two_copies_outlast_a_node_if_there_is_a_witness(self):
+        small = ("--keys", "1000", "--ops", "1", "--copies")
+        self.assertRegex(ask(*small, "2")[1], r"(?s)3 nodes,.*of the keys pause")
+        self.assertIn("no witness", ask(*small, "2", "--nodes", "2")[1])
+        self.assertIn("wait for its return", ask(*small, "1")[1])
 
     def test_wrong_questions_are_told_why(self):
         for words, reason in ((("--keys", "many", "--ops", "1"), "'many' is no number such as"),

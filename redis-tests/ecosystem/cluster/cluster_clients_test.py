@@ -132,8 +132,9 @@ class WithCluster(LibraryTest):
         lasted = errors[-1][0] - killed if errors else 0
         print(f"{len(errors)} errors, the last after {lasted:.2f} s; longest pause {pause:.2f} s ", end="", flush=True)
         self.assertLess(max(lasted, pause), ERRORS_END_S, program.told())
-        returned = time.monotonic()
         victim.start()
+        self.cluster.wait_up()
+        returned = time.monotonic()
         self.cluster.wait_ok()
         self.wait_settled()
         program.await_calm(time.monotonic())

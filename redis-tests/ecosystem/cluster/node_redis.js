@@ -15,6 +15,7 @@ async function connect() {
   cluster = createCluster({
     rootNodes: ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })),
     defaults: { disableOfflineQueue: true, socket: { reconnectStrategy: false } },
+    maxCommandRedirections: 64,  // it overlooks the keys of EVAL, and tries nodes at random
   });
   cluster.on('error', () => {});
   await cluster.connect();

@@ -140,6 +140,7 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
                     .load = condition_.load,
                     .store_troubles = condition_.store_troubles};
   if (condition_.on_quorum_loss != OnQuorumLoss::kWait) report.epoch = view_->topology().epoch();
+  incomplete_ = 0;
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);
     if (replica->state().fault != CopyFault::kNone)
@@ -197,7 +198,7 @@ bool HealthWatch::IsInSync(const Replica& primary, const Member& voter, MonoUs n
   return primary.membership().witnesses.empty() || match + kInSyncLagMax >= primary.committed();
 }
 
-void HealthWatch::ReportLed(const Replica& primary, MonoUs now, NodeReport* report) const {
+void HealthWatch::ReportLed(const Replica& primary, MonoUs now, NodeReport* report) {
   const Membership& members = primary.membership();
   size_t alive = 0;
   size_t copies = 0;
@@ -216,8 +217,12 @@ void HealthWatch::ReportLed(const Replica& primary, MonoUs now, NodeReport* repo
                             ? WantedTopologyVoters(topology, members).size()
                             : topology.copies();
   // With two copies and a witness, losing the witness makes both copies indispensable.
-  const bool is_safe = copies >= wanted && (in_sync.size() == members.voters.size() ||
-                                            (in_sync.size() > quorum && members.witnesses.empty()));
+  const bool is_complete =
+      copies >= wanted && (in_sync.size() == members.voters.size() ||
+                           (in_sync.size() > quorum && members.witnesses.empty()));
+  incomplete_ += is_complete || primary.group() == kTopologyGroup ? 0 : 1;
+  // Two voters need each other. A group that is meant to have one copy is as safe as it can be.
+  const bool is_safe = is_complete && (in_sync.size() > quorum || wanted <= 1);
   (is_safe ? report->safe : report->at_risk).push_back(primary.group());
   // Waiting does not make it safer to stop a member of a safe group, or a cluster's only node.
   if (is_safe || topology.nodes().size() <= 1) return;

@@ -13,6 +13,7 @@
 
 #include "cluster/cluster_view.h"
 #include "cluster/health/report_exchange.h"
+#include "cluster/topology/topology_keeper.h"
 
 namespace torc::cluster {
 
@@ -26,6 +27,8 @@ struct NodeCondition {
   bool has_applied = true;  // its stores have applied the entries that it had missed
   bool is_diskless = false;
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
+  int64_t heal_after_us = 30'000'000;
+  KeeperOptions keeper{};
   bool has_former_peer = false;  // it is connected to a member whose release sends no reports
   std::optional<ReportedLoad> load{};
   uint8_t store_troubles = 0;
@@ -60,6 +63,8 @@ class HealthWatch {
   // A change of leader that takes less than a second does not show.
   GroupHealth Of(GroupId group) const { return watched_[PlaceOf(group)].health; }
   bool IsServed(GroupId group) const { return !watched_[PlaceOf(group)].unserved_since; }
+  // How many of the partitions that this node leads lack a copy, or the answers of a voter.
+  size_t incomplete() const { return incomplete_; }
   // For how long no node has reported the group; 0 while one does.
   int64_t UnservedUs(GroupId group, MonoUs now) const;
   // When this node last had proof of contact with a leader of the topology group; nothing if that
@@ -115,7 +120,7 @@ class HealthWatch {
   size_t PlaceOf(GroupId group) const;
   GroupId GroupAt(size_t place) const;
   bool IsInSync(const Replica& primary, const Member& voter, MonoUs now) const;
-  void ReportLed(const Replica& primary, MonoUs now, NodeReport* report) const;
+  void ReportLed(const Replica& primary, MonoUs now, NodeReport* report);
   bool IsLedUnseen(GroupId group) const;
   UnservedGroup ReportUnserved(GroupId group, const Known& known) const;
   void JudgeGroups(const NodeReport& own, MonoUs now);
@@ -147,6 +152,7 @@ class HealthWatch {
   std::optional<bool> began_empty_;
   Unready unready_ = Unready::kNoCluster;  // once kNone it stays so, unless damage is found
   size_t lacking_ = 0;
+  size_t incomplete_ = 0;
   Epoch unplaced_;  // an epoch whose placement is known to be about to change
   Indispensable indispensable_ = Indispensable::kNo;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "cluster/topology/node_metadata.h"
 #include "cluster/topology/topology_voters.h"
 #include "cluster/wire/address_text.h"
 
@@ -14,15 +15,21 @@ constexpr int64_t kFenceAfterUsMin = 2'000'000;
 // How long a node stays fenced after regaining contact, for reports and announcements to arrive.
 constexpr int64_t kInTouchUs = 500'000;
 
+int64_t FenceAfterUs(int64_t heal_after_us) {
+  return std::max(kFenceAfterUsMin, heal_after_us / 2);
+}
+
 }  // namespace
 
-int64_t SelfHealing::FenceAfterUs() const {
-  return std::max(kFenceAfterUsMin, replace_after_us_ / 2);
+// A release that publishes none is fenced by cluster-replace-after.
+int64_t SelfHealing::PublishedWaitUs(NodeId node) const {
+  const int64_t seconds = NodeMetadataOf(view_->topology(), node).heal_after_s;
+  return seconds != 0 ? seconds * 1'000'000 : health_->condition().keeper.replace_after_us;
 }
 
 bool SelfHealing::WasSuspended(MonoUs now) const {
   return health_->condition().on_quorum_loss != OnQuorumLoss::kWait && looked_at_.has_value() &&
-         now >= *looked_at_ + FenceAfterUs();
+         now >= *looked_at_ + fence_after_us_;
 }
 
 bool SelfHealing::is_fenced() const {
@@ -36,14 +43,16 @@ void SelfHealing::Look(bool was_suspended, MonoUs now) {
   const bool has_restarted =
       !looked_at_.has_value() && std::ranges::any_of(groups_->replicas(), has_entries);
   looked_at_ = now;
+  fence_after_us_ =
+      FenceAfterUs(std::min(health_->condition().heal_after_us, PublishedWaitUs(view_->self())));
   const std::optional<MonoUs> since = health_->out_of_touch_since();
   // A node that misses only the leader is not cut off: the others tell the leader it is alive.
   const bool is_cut_off =
       since.has_value() && (TakeCensus().gone > 0 || health_->UnheardCount(now) > 1);
   const int64_t cut_off_us = is_cut_off ? now - *since : 0;
   const bool heals = health_->condition().on_quorum_loss != OnQuorumLoss::kWait;
-  fenced_from_ = heals ? now + (FenceAfterUs() - cut_off_us) : MonoUs(INT64_MAX);
-  if (has_restarted || was_suspended || cut_off_us >= FenceAfterUs()) out_of_touch_at_ = now;
+  fenced_from_ = heals ? now + (fence_after_us_ - cut_off_us) : MonoUs(INT64_MAX);
+  if (has_restarted || was_suspended || cut_off_us >= fence_after_us_) out_of_touch_at_ = now;
   if (!out_of_touch_at_.has_value()) return;
   if (since.has_value()) out_of_touch_at_ = now;
   if (now >= *out_of_touch_at_ + kInTouchUs && !LacksTopology()) out_of_touch_at_.reset();
@@ -78,6 +87,7 @@ SelfHealing::Census SelfHealing::TakeCensus() const {
   for (const auto& [id, node] : view_->topology().nodes()) {
     const bool is_gone = health_->Of(id) == NodeHealth::kGone;
     ++(is_gone ? census.gone : census.live);
+    census.heal_after_us = std::max(census.heal_after_us, PublishedWaitUs(id));
     census.may_return |= is_gone && node.status != NodeStatus::kDead && !HasSuccessor(node);
   }
   return census;
@@ -107,7 +117,7 @@ std::vector<RecoveryPlan::Step> SelfHealing::Plan(MonoUs now) const {
 std::vector<RecoveryPlan::Step> SelfHealing::PlanTopology(const Census& census, MonoUs now) const {
   const bool lacks_quorum =
       census.gone >= MajorityOf(TopologyVoterCount(census.live + census.gone)) ||
-      (census.gone > 0 && health_->SteadyUs(now) >= replace_after_us_);
+      (census.gone > 0 && health_->SteadyUs(now) >= census.heal_after_us);
   if (census.may_return || !lacks_quorum) return {};
   const auto step = PlanGroup(kTopologyGroup, *view_, *health_, FailingNodes::kPassedOver);
   if (!step.has_value()) return {};
@@ -124,11 +134,13 @@ bool SelfHealing::IsDue(GroupId group, const Census& census, MonoUs now) const {
     return found != nullptr && found->copy != UnservedGroup::Copy::kNone;
   }));
   // This many copies may still elect a leader: they may have been down or fenced until just now.
-  if (copies * 2 >= view_->topology().copies()) return health_->SteadyUs(now) >= replace_after_us_;
+  if (copies * 2 >= view_->topology().copies())
+    return health_->SteadyUs(now) >= census.heal_after_us;
   if (census.gone > 0 && !census.may_return) return true;
   // The old leader may have been in touch with others until this node found it gone.
-  const bool is_fenced_there = census.gone == 0 || health_->SteadyUs(now) >= FenceAfterUs() * 3 / 2;
-  return is_fenced_there && health_->UnservedUs(group, now) >= replace_after_us_;
+  const bool is_fenced_there =
+      census.gone == 0 || health_->SteadyUs(now) >= FenceAfterUs(census.heal_after_us) * 3 / 2;
+  return is_fenced_there && health_->UnservedUs(group, now) >= census.heal_after_us;
 }
 
 std::vector<RecoveryPlan::Step> SelfHealing::PlanPartitions(const Census& census,

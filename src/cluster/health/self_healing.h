@@ -8,9 +8,13 @@
 //             heals, and only if no live member is set to wait and all have just confirmed their
 //             reports. The topology records a partition's new generation before the order is sent.
 //   Fencing   A node that has lost contact with that majority leads no partition. It stops after
-//             half of cluster-replace-after, before the other side may recover without it. It leads
+//             half of cluster-heal-after, before the other side may recover without it. It leads
 //             again when it has contact and the newest topology, but never with a copy of an
 //             earlier generation.
+//
+// Each node publishes its cluster-heal-after in the topology. It is fenced by the shorter of its
+// setting and the published one, and healing waits for the longest of any member. So the rules hold
+// while the setting differs between nodes, or is being changed.
 //
 // A diskless node cannot come back, and a new node at its address proves that it has exited. If
 // that explains every missing node, there is no other side: recovery does not wait, and the
@@ -28,9 +32,8 @@ namespace torc::cluster {
 class SelfHealing {
  public:
   // The pointers must outlive this object.
-  SelfHealing(const ClusterView* view, const GroupTable* groups, const HealthWatch* health,
-              int64_t replace_after_us)
-      : view_(view), groups_(groups), health_(health), replace_after_us_(replace_after_us) {}
+  SelfHealing(const ClusterView* view, const GroupTable* groups, const HealthWatch* health)
+      : view_(view), groups_(groups), health_(health) {}
 
   // Whether the process was suspended since the last Look for so long that held reports are stale.
   bool WasSuspended(MonoUs now) const;
@@ -51,9 +54,10 @@ class SelfHealing {
     bool is_complete = true;  // all live ones have reported
     bool may_return = false;  // some node has a disk, or one that is gone has no successor
     OnQuorumLoss on_quorum_loss = OnQuorumLoss::kBestCopy;  // the most cautious setting of any node
+    int64_t heal_after_us = 0;                              // likewise
   };
 
-  int64_t FenceAfterUs() const;
+  int64_t PublishedWaitUs(NodeId node) const;
   bool LacksTopology() const;
   bool HasSuccessor(const TopologyNode& node) const;
   Census TakeCensus() const;
@@ -64,7 +68,7 @@ class SelfHealing {
   const ClusterView* view_;
   const GroupTable* groups_;
   const HealthWatch* health_;
-  int64_t replace_after_us_;
+  int64_t fence_after_us_ = 0;  // as of the last Look
   std::optional<MonoUs> looked_at_;
   MonoUs fenced_from_{INT64_MAX};
   std::optional<MonoUs> out_of_touch_at_;  // the last Look out of touch; nothing: in touch

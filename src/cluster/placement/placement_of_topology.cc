@@ -113,7 +113,7 @@ bool IsSaid(const TopologyState& topology, const TopologyCommand& policy) {
 std::vector<TopologyCommand> ForgetWordsOfGone(const TopologyState& topology) {
   std::vector<TopologyCommand> commands;
   const auto& policies = topology.policies();
-  for (const std::string_view prefix : {NodeMetadata::kPrefix, std::string_view(kReaderPrefix)}) {
+  for (const std::string_view prefix : {NodeMetadata::kPrefix, kReaderPrefix, kUserNotePrefix}) {
     for (auto next = policies.lower_bound(std::string(prefix));
          next != policies.end() && StartsWith(next->first, prefix); ++next) {
       const auto id = ParseUint64(std::string_view(next->first).substr(next->first.find('/') + 1));

@@ -59,13 +59,14 @@ void LeaderState::End(Output* out) {
     out->outcomes.push_back(
         {state_->group, reads_.front().token, Result::kNotPrimary, state_->term});
   peers_.Clear();
+  holders_.Clear();
   lease_.Begin();
   transfer_.to.reset();
 }
 
 void LeaderState::Flush(MonoUs now, Output* out) {
   SendAppends(now, out);
-  AdvanceCommit(out);
+  AdvanceCommit(now, out);
   if (noticed_ < state_->committed && out->message_sink != nullptr) SendCommitNotices(out);
   if (state_->IsWitness()) HandToData(now);
   if (transfer_.to.has_value()) AdvanceTransfer(now, out);
@@ -130,9 +131,11 @@ LogIndex LeaderState::KnownToAll() const {
   return index;
 }
 
+// A witness can drop only what the copies have too, so for it only that much counts as told.
 bool LeaderState::HasUntoldCommit(MonoUs now) const {
   return std::any_of(peers_.begin(), peers_.end(), [&](const PeerProgress& peer) {
-    return peer.told < std::min(peer.match, state_->committed) && Reachable(peer.member, now);
+    return peer.told < std::min(peer.match, state_->committed) && Reachable(peer.member, now) &&
+           (!peer.is_witness || peer.told < HintFor(peer, now));
   });
 }
 
@@ -201,7 +204,7 @@ void LeaderState::OnCoalescedHeartbeat(const Member& by, MonoUs sent_at, MonoUs 
 
 // The commit index moves to what a majority of voters keeps, if that is of this term: an older
 // entry may yet be replaced by another primary, however many copies it has.
-void LeaderState::AdvanceCommit(Output* out) {
+void LeaderState::AdvanceCommit(MonoUs now, Output* out) {
   if (state_->committed == state_->log.last_index()) return;
   size_t needed = state_->log.majority();
   if (state_->Has(PlantedBug::kQuorumOfHalf)) needed = (state_->membership().voters.size() + 1) / 2;
@@ -218,6 +221,11 @@ void LeaderState::AdvanceCommit(Output* out) {
   };
   reach_if_held(own);
   for (const PeerProgress& peer : peers_) reach_if_held(peer.match);
+  if (!holders_.empty() && !state_->Has(PlantedBug::kCommitWithoutHolder)) {
+    if (state_->log.membership_index() > state_->committed)
+      holders_.Recall(LeaseHolders::Whom::kFormerMembers, *state_, now, out);
+    reached = holders_.Limit(reached, peers_, now);
+  }
   if (reached <= state_->committed) return;
   if (state_->log.TermAt(reached) != state_->term &&
       !state_->Has(PlantedBug::kCommitOldTermByCount))
@@ -318,7 +326,7 @@ void LeaderState::SendAppendTo(PeerProgress* peer, MonoUs now, Output* out) {
   if (peer->in_flight == 0) peer->moved_at = now;
   ++peer->in_flight;
   peer->sent_in = message.round;
-  peer->Tell(message.commit, now);
+  peer->Tell(peer->is_witness ? message.hint : message.commit, now);
   // A probe is sent again from the same place until it is answered.
   if (peer->flow == PeerProgress::Flow::kStream) peer->next = index;
   peer->quiesced = false;
@@ -355,7 +363,7 @@ void LeaderState::Beat(MonoUs now, Output* out) {
     message.round = lease_.round();
     message.quiesce = quiesce;
     message.hint = HintFor(peer, now);
-    peer.Tell(message.commit, now);
+    peer.Tell(peer.is_witness ? message.hint : message.commit, now);
     // A member that restarted has to be told again how much of its log is good.
     if (peer.match >= state_->log.base_index()) {
       message.index = peer.match;

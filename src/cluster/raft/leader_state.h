@@ -8,6 +8,7 @@
 
 #include "base/lean_deque.h"
 #include "cluster/raft/lease.h"
+#include "cluster/raft/lease_holders.h"
 #include "cluster/raft/peer_progress.h"
 #include "cluster/raft/replica_state.h"
 
@@ -48,6 +49,13 @@ class LeaderState {
   Result CanPropose() const;
   void Propose(SharedBytes effects, MonoUs now, Output* out);
   void Read(Token token, ReadBy by, MonoUs now, Output* out);
+  // Answers a kLeaseAsk of the current term. Call Flush afterwards.
+  RaftMessage GrantLease(const RaftMessage& ask, MonoUs now);
+  // Takes a kLeaseReturn of the current term.
+  void OnLeaseReturn(const RaftMessage& message) {
+    holders_.Return(message.from, message.commit.value());
+  }
+  bool HoldersHave(LogIndex index) const { return holders_.AllHave(index, peers_); }
 
   // --- Members and hand-over (leader_state_changes.cc)
   Result Change(const MembershipChange& change, MonoUs now);
@@ -94,7 +102,7 @@ class LeaderState {
 
   bool IsEstablished() const { return state_->committed >= start_; }
   void ConfirmRounds();
-  void AdvanceCommit(Output* out);
+  void AdvanceCommit(MonoUs now, Output* out);
   void SendCommitNotices(Output* out);
   LogIndex OwnMatch() const;
   void SendAppends(MonoUs now, Output* out);
@@ -120,6 +128,7 @@ class LeaderState {
   MonoUs busy_at_;                // last request
   LeanDeque<WaitingRead> reads_;  // as they came
   HandingOver transfer_;
+  LeaseHolders holders_;
   PeerList peers_;  // empty unless this replica leads
   Lease lease_;     // a replicated write reads only its first bytes, and nothing after it
   MonoUs began_at_;

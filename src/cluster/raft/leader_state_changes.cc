@@ -136,6 +136,10 @@ void LeaderState::AdvanceTransfer(MonoUs now, Output* out) {
     if (transfer_.is_asked) out->hand_overs.push_back({state_->group, true});
     return;
   }
+  // The next leader knows nothing of these leases. Clients are served until they are back.
+  if (!state_->Has(PlantedBug::kTransferWithHolders) &&
+      holders_.Recall(LeaseHolders::Whom::kAll, *state_, now, out))
+    return;
   if (!transfer_.is_paused) {
     if (!std::exchange(transfer_.is_asked, true)) out->hand_overs.push_back({state_->group, false});
     return;

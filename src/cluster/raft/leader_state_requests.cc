@@ -1,6 +1,7 @@
 // LeaderState: proposals, and reads that wait until the leader has committed an entry of its term and
 // has made sure that it still leads.
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/raft/leader_state.h"
@@ -37,6 +38,25 @@ void LeaderState::Read(Token token, ReadBy by, MonoUs now, Output* out) {
     round_wanted_ = true;
   }
   reads_.push_back(read);
+}
+
+RaftMessage LeaderState::GrantLease(const RaftMessage& ask, MonoUs now) {
+  RaftMessage grant = state_->Reply(ask, RaftMessage::Kind::kLeaseGrant);
+  const PeerProgress* const peer = peers_.Find(ask.from);
+  if (peer == nullptr || !IsEstablished() || CanPropose() != Result::kOk ||
+      transfer_.to.has_value())
+    return grant;
+  Wake(now);
+  grant.transfer = holders_.TakeSlow(ask.from, now);
+  const bool keeps_up = !grant.transfer && peer->flow == PeerProgress::Flow::kStream &&
+                        peer->next > state_->log.last_index();
+  if (!keeps_up || !lease_.Holds(now)) return grant;
+  MonoUs until = std::min(now + LeaseHolders::kLeaseUsMax, lease_.until());
+  if (state_->Has(PlantedBug::kCopyLeaseOutlastsLead)) until = now + 2 * state_->options.lease_us;
+  grant.commit = LogIndex(holders_.Grant(ask.from, until));
+  grant.index = state_->log.last_index();
+  grant.hint = LogIndex(static_cast<uint64_t>(until - now));
+  return grant;
 }
 
 // One round serves all reads that came before it; the next starts when it is confirmed.

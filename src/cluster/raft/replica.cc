@@ -109,6 +109,13 @@ void Replica::Receive(const RaftMessage& message, MonoUs now, Output* out) {
     case Kind::kCommit:
       state_.HearCommitNotice(message, out);
       break;
+    case Kind::kLeaseReturn:
+      if (IsPrimary() && message.term == state_.term) leader_state_.OnLeaseReturn(message);
+      break;
+    case Kind::kLeaseAsk:
+    case Kind::kLeaseGrant:
+    case Kind::kLeaseRecall:
+      break;  // the driver handles these
     case Kind::kBegin:
       // A witness has no data, so this message is its whole snapshot.
       if (const auto begin = BeginningOf(message); begin.membership.IsWitness(state_.self)) {
@@ -163,6 +170,7 @@ void Replica::Flush(MonoUs now, Output* out) {
 bool MaySendState(const Replica& primary, const Member& to, LogIndex index) {
   if (primary.committed() >= index) return true;
   if (primary.durable() < index || primary.log().TermAt(index) != primary.term()) return false;
+  if (!primary.leader_state().HoldersHave(index)) return false;
   const auto holders_in = [&](const Membership& membership) {
     return static_cast<size_t>(std::ranges::count_if(membership.voters, [&](const Member& voter) {
       const bool has_it = primary.leader_state().MatchOf(voter) >= index;

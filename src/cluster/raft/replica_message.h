@@ -33,6 +33,12 @@ struct RaftMessage {
                       // Answered by kAppendReply
     kCommit,          // a commit notice: all members have the log up to index. Not answered, and
                       // only sent through a MessageSink
+    // Copy leases (lease_holders.h), likewise only sent through a MessageSink. commit: a lease's id
+    kLeaseAsk,    // round: names the ask
+    kLeaseGrant,  // round: of the ask; hint: microseconds, 0 if refused; index: the end of the log;
+                  // transfer: the receiver has been slow
+    kLeaseRecall,
+    kLeaseReturn,
   };
   Kind kind{};
   GroupId group{};

@@ -36,10 +36,9 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.U8(node_metadata.lead_priority);
   writer.Blob(node_metadata.moved);
   writer.U8(static_cast<uint8_t>((kAllReleaseFeatures ^ node_metadata.lacking_features) >> 8));
-  if (node_metadata.sentinel_port != 0 || node_metadata.sentinel_tls_port != 0) {
-    writer.U16(node_metadata.sentinel_port);
-    writer.U16(node_metadata.sentinel_tls_port);
-  }
+  writer.U16(node_metadata.sentinel_port);
+  writer.U16(node_metadata.sentinel_tls_port);
+  writer.U32(node_metadata.heal_after_s);
   return command;
 }
 
@@ -73,6 +72,7 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   node_metadata.lacking_features &= static_cast<uint16_t>(~(reader.U8() << 8));
   node_metadata.sentinel_port = reader.U16();
   node_metadata.sentinel_tls_port = reader.U16();
+  node_metadata.heal_after_s = reader.U32();
   return node_metadata;
 }
 

@@ -44,8 +44,12 @@ struct NodeMetadata {
   NodeRole role = NodeRole::kFull;
   uint8_t lead_priority = 0;  // of a partition's owners, one with the highest leads
   std::string moved{};        // MovedPartitions. It stays encoded, because few readers need it
+  uint32_t heal_after_s = 0;  // as in force; 0: written by a release without it
   bool operator==(const NodeMetadata&) const = default;
 };
+
+// The prefix of another policy of each node without a disk: its configured users (FORMAT.md).
+inline constexpr std::string_view kUserNotePrefix = "configured-users/";
 
 // Returns the command that stores the metadata in the topology.
 TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata);

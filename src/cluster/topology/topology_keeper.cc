@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/placement/placement_witnesses.h"
+#include "cluster/topology/node_roles.h"
 #include "cluster/topology/topology_voters.h"
 
 namespace torc::cluster {
@@ -58,13 +60,19 @@ std::vector<TopologyCommand> TopologyKeeper::Decide(const TopologyState& topolog
       }
       continue;
     }
-    const bool is_due = now >= since->second + options_.replace_after_us;
+    const bool is_due = now >= since->second + options_.replace_after_us &&
+                        !(options_.evicts && IsReplacementFutile(topology, node));
     const bool is_gone = (is_due && !is_likely_us) || IsReplaced(topology, unreachable, node);
     if (!is_gone || declared >= options_.dead_at_once_max) continue;
     ++declared;
     commands.push_back(About(CommandKind::kSetStatus, node, NodeStatus::kDead));
   }
   return commands;
+}
+
+bool IsReplacementFutile(const TopologyState& topology, const TopologyNode& node) {
+  return topology.copies() == kCopiesBesideWitness && node.status == NodeStatus::kActive &&
+         NodeRoles(topology).IsFull(node.id) && VotingNodes(topology).size() <= kSafeVotersMin;
 }
 
 std::vector<WantedOwner> WantedTopologyVoters(const TopologyState& topology,

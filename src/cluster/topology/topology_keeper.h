@@ -17,11 +17,13 @@ namespace torc::cluster {
 struct KeeperOptions {
   int64_t replace_after_us = 30'000'000;  // a node unreachable this long has its copies rebuilt
   size_t dead_at_once_max = 1;            // per decision, and never a majority of all nodes
+  bool evicts = false;                    // keys may be evicted to make room for new copies
 };
 
 class TopologyKeeper {
  public:
   explicit TopologyKeeper(const KeeperOptions& options) : options_(options) {}
+  void set_options(const KeeperOptions& options) { options_ = options; }
 
   // Returns the commands to append to the topology log now. `unreachable`: the nodes that count as
   // failed at present. `owners`: the nodes that hold a copy of anything, or should.
@@ -33,6 +35,10 @@ class TopologyKeeper {
   KeeperOptions options_;
   std::map<NodeId, MonoUs> unreachable_since_;
 };
+
+// Whether replacing that unreachable node would make copies that keep no partition up: with two
+// copies, fewer than three voters would remain. A cluster that evicts waits for a third instead.
+bool IsReplacementFutile(const TopologyState& topology, const TopologyNode& node);
 
 // The target voters of the topology group, in the form that NextStep takes.
 std::vector<WantedOwner> WantedTopologyVoters(const TopologyState& topology,

@@ -8,6 +8,15 @@
 
 namespace torc::cluster {
 
+std::vector<NodeId> VotingNodes(const TopologyState& topology) {
+  const NodeRoles roles(topology);
+  std::vector<NodeId> voting;
+  for (const auto& [id, node] : topology.nodes()) {
+    if (node.status != NodeStatus::kDead && roles.Of(id) != NodeRole::kReader) voting.push_back(id);
+  }
+  return voting;
+}
+
 size_t TopologyVoterCount(size_t usable_nodes) {
   if (usable_nodes < 3) return std::min<size_t>(usable_nodes, 1);
   if (usable_nodes < 5) return 3;

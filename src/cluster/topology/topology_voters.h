@@ -10,6 +10,12 @@
 
 namespace torc::cluster {
 
+// The fewest voters of which one may fail.
+inline constexpr size_t kSafeVotersMin = 3;
+
+// The nodes that are neither dead nor readers, ascending.
+std::vector<NodeId> VotingNodes(const TopologyState& topology);
+
 // 1 voter for up to 2 usable nodes, 3 for up to 4, 5 for up to 49, then 7.
 size_t TopologyVoterCount(size_t usable_nodes);
 

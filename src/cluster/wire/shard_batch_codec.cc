@@ -69,7 +69,7 @@ bool ShardBatchReader::Next(RaftMessage* message) {
   message->transfer = (first & kTransferBit) != 0;
   message->quiesce = (first & kQuiesceBit) != 0;
   const uint64_t group = reader_.Varint();
-  if (message->kind > RaftMessage::Kind::kCommit || group > UINT32_MAX) reader_.Invalidate();
+  if (message->kind > RaftMessage::Kind::kLeaseReturn || group > UINT32_MAX) reader_.Invalidate();
   message->group = GroupId(static_cast<uint32_t>(group));
   message->from = {from_.node, from_.incarnation, ReadRaftNumber(&reader_)};
   message->to = {to_.node, to_.incarnation, ReadRaftNumber(&reader_)};

@@ -34,12 +34,18 @@ void WriteTag(const FrameIdentity& identity, std::string_view bytes, std::span<c
 }
 
 bool HasRightTag(const FrameIdentity& identity, std::string_view bytes, std::string_view tag) {
-  std::array<char, kFrameTagBytesMax> right;
-  WriteTag(identity, bytes, std::span(right).first(tag.size()));
-  return EqualTags({right.data(), tag.size()}, tag);
+  if (identity.authenticator != nullptr) return identity.authenticator->Accepts(bytes, tag);
+  return tag.size() == kCrcBytes && LoadLe<uint32_t>(tag.data()) == Crc32c(0, bytes);
 }
 
 }  // namespace
+
+bool FrameAuthenticator::Accepts(std::string_view bytes, std::string_view tag) const {
+  if (tag.size() != tag_bytes()) return false;
+  std::array<char, kFrameTagBytesMax> right;
+  Sign(bytes, std::span(right).first(tag.size()));
+  return EqualTags({right.data(), tag.size()}, tag);
+}
 
 size_t FrameTagBytes(const FrameIdentity& identity) {
   if (identity.authenticator == nullptr) return kCrcBytes;

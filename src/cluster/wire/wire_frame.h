@@ -56,6 +56,8 @@ class FrameAuthenticator {
   virtual size_t tag_bytes() const = 0;
   // Writes the tag of `bytes` to `tag`, which has tag_bytes() bytes.
   virtual void Sign(std::string_view bytes, std::span<char> tag) const = 0;
+  // Whether `tag` is a valid one for `bytes`; by default, whether Sign writes it. In constant time.
+  virtual bool Accepts(std::string_view bytes, std::string_view tag) const;
 };
 
 // Identifies the cluster on the wire: frames of another one are refused.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "command/acl/audit_log.h"
 #include "command/context.h"
 #include "command/services.h"
 #include "command/stats/client_line.h"
@@ -77,6 +78,8 @@ void NoteRefusal(const Services& services, const Session& session, AclReason rea
         .object = std::string(object),
         .user = std::string(user)},
        object.size());
+  if (reason == AclReason::kAuth || reason == AclReason::kCertificate)
+    AuditFailedLogin(services, session, user);
 }
 
 void NoteRefusal(const Services& services, const Session& session, const AclVerdict& verdict,

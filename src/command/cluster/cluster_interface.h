@@ -150,7 +150,10 @@ struct ClusterFigures {
   uint64_t partitions_lacking_copies = 0;
   WriteCopies write_copies = kUsualWriteCopies;  // as configured
   uint64_t commands_forwarded = 0;               // to other nodes
-  uint64_t transactions = 0;                     // coordinated here, and committed
+  uint64_t copy_leases = 0;             // partitions of other leaders whose reads this node answers
+  uint64_t copy_lease_reads = 0;        // keys
+  uint64_t copy_lease_suspensions = 0;  // because writes kept waiting for this node
+  uint64_t transactions = 0;            // coordinated here, and committed
   uint64_t transaction_conflicts = 0;
   uint64_t transaction_retries = 0;  // for any reason
   uint64_t lock_wait_us = 0;         // of any node's transactions, at this one
@@ -226,6 +229,8 @@ class ClusterInterface {
                                      const Command* /*unobserved*/) {
     return nullptr;
   }
+  // The services with which a read runs that has just got the route kCurrent.
+  virtual const Services* ServicesOfCurrent() const { return nullptr; }
   // CONFIG SET has run. With all shards.
   virtual void NoteSettings() {}
   // Whether the command that runs may read a key of this partition that it has not named, as SORT does.
@@ -257,6 +262,10 @@ class ClusterInterface {
   virtual void HoldServed(Session& session) = 0;
   // Why a call of the script that runs may not run: scripts stay within one slot.
   virtual std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) = 0;
+  // The same for a script that is tried in its slot: false if the call needs a transaction.
+  virtual bool StaysInSlot(DbIndex /*db*/, const Command& /*command*/, Argv /*argv*/) {
+    return false;
+  }
   // Other nodes' subscribers hear the message, too.
   virtual void Publish(std::string_view channel, std::string_view message) = 0;
   // Why such a text cannot be made or changed now; empty if it can. `bytes`: about its size.

@@ -6,12 +6,23 @@
 #include <cstdint>
 
 #include "command/arg_cursor.h"
+#include "command/command_registry.h"
+#include "command/session.h"
 
 namespace torc {
 
 class CommandContext;
-struct Command;
-struct Session;
+
+// EVAL, FCALL and their kin.
+inline bool RunsScript(const Command& command) {
+  return command.spec.group == Group::kScripting && command.container == nullptr;
+}
+// For a call that is not coordinated: whether it is a script of a client of standalone-port, on this
+// node or another. It runs at the leader of its declared keys, and is coordinated if it needs more.
+inline bool IsTriedInSlot(const Session& session, const Command& command) {
+  return RunsScript(command) && !session.internal &&
+         (session.standalone || session.stamp != nullptr);
+}
 
 class ScriptCalls {
  public:

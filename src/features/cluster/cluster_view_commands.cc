@@ -278,6 +278,9 @@ void Info(CommandContext& context, ArgCursor args) {
   text += "cluster_move_targets:" + CountsText(figures.move.targets) + "\r\n";
   text += "cluster_move_sources:" + CountsText(figures.move.sources) + "\r\n";
   line("cluster_stats_bytes_moved", figures.move.bytes_sent);
+  line("cluster_copy_leases", figures.copy_leases);
+  line("cluster_stats_copy_lease_reads", figures.copy_lease_reads);
+  line("cluster_stats_copy_lease_suspensions", figures.copy_lease_suspensions);
   line("cluster_stats_transactions", figures.transactions);
   line("cluster_stats_transaction_conflicts", figures.transaction_conflicts);
   line("cluster_stats_transaction_retries", figures.transaction_retries);

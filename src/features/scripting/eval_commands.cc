@@ -1,4 +1,5 @@
 #include <string>
+#include <utility>
 
 #include "command/context.h"
 #include "command/dispatcher.h"
@@ -43,14 +44,14 @@ void TryCached(CommandContext& context, ArgCursor args, ScriptAccess access) {
   RunCached(context, call, *script, access);
 }
 
-void RunWithoutTrial(CommandContext& context, Scripting::Call& call, const CachedScript& script,
-                     ScriptAccess access) {
+void RunInTurn(CommandContext& context, Scripting::Call& call, const CachedScript& script,
+               ScriptAccess access) {
   if (script.runs_alone.load(std::memory_order_relaxed) > 0) --script.runs_alone;
   RunCached(context, call, script, access);
 }
 
 void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
-  if (context.is_trial) return TryCached(context, args, access);
+  if (context.is_trial && !context.is_in_slot) return TryCached(context, args, access);
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view body = args.Next();
   Scripting::Call call;
@@ -62,19 +63,21 @@ void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
   std::string error;
   const CachedScript* script = scripts.Get(body, ScriptCache::Source::kEval, &error);
   if (script == nullptr) return context.reply.Error(error);
-  RunWithoutTrial(context, call, *script, access);
+  RunInTurn(context, call, *script, access);
 }
 
 void EvalShaWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
-  if (context.is_trial) return TryCached(context, args, access);
+  if (context.is_trial && !context.is_in_slot) return TryCached(context, args, access);
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view sha = args.Next();
   if (sha.size() != kShaBytes) return context.reply.Error(errors::kNoScript);
   Scripting::Call call;
   if (!TakeKeys(context, args, &call)) return;
   const CachedScript* script = context.services.process->scripting->scripts().Find(sha);
+  // The client's node has the script.
+  if (script == nullptr && std::exchange(context.is_trial, false)) return;
   if (script == nullptr) return context.reply.Error(errors::kNoScript);
-  RunWithoutTrial(context, call, *script, access);
+  RunInTurn(context, call, *script, access);
 }
 
 void Eval(CommandContext& context, ArgCursor args) {

@@ -22,6 +22,8 @@ constexpr const char* kStoppedText = "ERR Script stopped: the server shuts down"
 constexpr const char* kTrialFailedText = "ERR The script needs all shards";
 // A script that takes longer is run again with all shards, so that it can be killed and others hear BUSY.
 constexpr int64_t kTrialNsMax = 5 * kNsPerMs;
+// In a cluster it is run again by its client's node, where it delays no other node's requests.
+constexpr int64_t kTrialInSlotNsMax = 100 * kNsPerMs;
 constexpr std::string_view kBusyFunction =
     "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
 
@@ -101,16 +103,20 @@ bool ScriptRun::KeysAreDeclared(const Command& command) const {
   });
 }
 
-// Whether the call concerns nothing but keys of this shard that nobody waits for or tracks. A call that
-// the ACL refuses does not: the log of refusals names the client, which may live elsewhere.
-bool ScriptRun::StaysOnShard(const Command& command) const {
+// Whether the call concerns nothing but keys of the trial's slot, or else of this shard that nobody
+// waits for or tracks. A call that the ACL refuses does not: the log of refusals names the client,
+// which may live elsewhere.
+bool ScriptRun::StaysInTrial(const Command& command) const {
   if (!MayDoEverything(*session_) && !CheckAccess(*session_, command, argv_).allowed())
     return false;
   if (command.reach != Reach::kKeys) {
     const std::string_view name = command.full_name;
-    return name == "time" || name == "select" || name == "ping" || name == "echo";
+    return name == "time" || (name == "select" && !context_->is_in_slot) || name == "ping" ||
+           name == "echo";
   }
   const Services& services = context_->services;
+  if (context_->is_in_slot)
+    return !keys_.empty() && services.cluster->StaysInSlot(session_->db, command, argv_);
   if (IsObserved(services, *session_, command, argv_)) return false;
   // The first declared key has brought the script here.
   const uint32_t position = command.has_one_key ? FirstKeyPosition(command, argv_.size()) : 0;
@@ -156,7 +162,7 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }
   ClusterInterface* const cluster = context_->services.cluster;
-  return cluster == nullptr || remote_ != nullptr
+  return cluster == nullptr || remote_ != nullptr || context_->is_in_slot
              ? std::string_view()
              : cluster->RefusalInScript(session_->db, command, argv_);
 }
@@ -172,7 +178,7 @@ std::string_view ScriptRun::Execute() {
     refusal = "ERR Unknown Redis command called from script";
   } else if (!command->ArityFits(argv_.size()) || command->handler == nullptr) {
     refusal = "ERR Wrong number of args calling Redis command from script";
-  } else if (is_trial_ && (killed_ || !StaysOnShard(*command))) {
+  } else if (is_trial_ && (killed_ || !StaysInTrial(*command))) {
     killed_ = true;
     argv_.resize(0);
     return kTrialFailedText;
@@ -225,7 +231,8 @@ const char* ScriptRun::Look() {
   if (remote_ != nullptr) return remote_->MustStop() ? kKilledText : nullptr;
   const Services& services = context_->services;
   if (is_trial_) {
-    killed_ = services.process->clock->MonoNs() - began_ns_ > kTrialNsMax;
+    killed_ = services.process->clock->MonoNs() - began_ns_ >
+              (context_->is_in_slot ? kTrialInSlotNsMax : kTrialNsMax);
     return killed_ ? kTrialFailedText : nullptr;
   }
   const int64_t limit_ms = scripting_->options().busy_reply_threshold_ms;

@@ -62,9 +62,9 @@ class ScriptRun {
   const ScriptIdentity& identity() const { return identity_; }
   // Null unless its calls go to the nodes of a cluster.
   ScriptCalls* remote() const { return remote_; }
-  // --- A run on one shard alone (Dispatcher::TryScript)
+  // --- A run on one shard or in one slot alone (Dispatcher::RunTrial)
   bool is_trial() const { return is_trial_; }
-  // It has reached beyond the shard or taken long, and was stopped.
+  // It has reached beyond that or taken long, and was stopped.
   bool has_failed_trial() const { return is_trial_ && killed_; }
   // Takes its calls out of the command statistics: they will be made again.
   void UncountCalls();
@@ -82,7 +82,7 @@ class ScriptRun {
   std::string_view RefusalOf(const Command& command);
   bool may_grow() const;
   bool KeysAreDeclared(const Command& command) const;
-  bool StaysOnShard(const Command& command) const;
+  bool StaysInTrial(const Command& command) const;
   void BecomeSlow(int64_t now_ns);
 
   Scripting* scripting_;

@@ -147,7 +147,12 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
                            ? call.function
                            : scripts_.FunctionOf(*call.script, services.keyspace->shard_index());
   services.feed->BeginUnit();
-  if (run.is_trial()) runner->trial.Begin(services.keyspace, services.feed);
+  if (run.is_trial()) {
+    const bool may_be_borrowed = context.is_in_slot && !call.keys.empty();
+    runner->trial.Begin(
+        may_be_borrowed ? &context.Owner(context.Key(call.keys[0])) : services.keyspace,
+        services.feed);
+  }
   {
     const LuaVm::Grace grace(vm);
     if (run.remote() != nullptr) SeedMathRandom(vm.lua(), run.remote()->seed());
@@ -158,7 +163,7 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
   if (run.has_failed_trial()) {
     runner->trial.TakeBack();
     run.UncountCalls();
-    call.script->runs_alone = kRunsAloneAfterFailure;
+    if (!context.is_in_slot) call.script->runs_alone = kRunsAloneAfterFailure;
     run.context().is_trial = false;
   } else if (run.is_trial()) {
     runner->trial.Keep();
@@ -168,7 +173,7 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
 }
 
 void Scripting::Run(CommandContext& context, const Call& call) {
-  const bool memory_full = MemoryIsFull(context);
+  const bool memory_full = !context.is_in_slot && MemoryIsFull(context);
   if (!MayRun(context, call, memory_full)) return;
   const size_t shard = context.services.keyspace->shard_index();
   if (runners_[shard] == nullptr) runners_[shard] = std::make_unique<Runner>();

@@ -40,8 +40,8 @@ void KeepScript(const Services& services, const Command& command, Argv argv) {
 }
 
 void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv,
-                     bool is_stamped) {
-  const bool is_by_sha = command.spec.group == Group::kScripting &&
+                     bool is_stamped, ScriptText text) {
+  const bool is_by_sha = text == ScriptText::kSent && command.spec.group == Group::kScripting &&
                          (command.full_name == "evalsha" || command.full_name == "evalsha_ro");
   if (!is_by_sha && !is_stamped) return AppendRequest(out, argv);
   const Stamp room;

@@ -6,6 +6,7 @@
 #include "base/key_slot.h"
 #include "base/release_feature.h"
 #include "command/acl/acl_user.h"
+#include "command/cluster/script_calls.h"
 #include "engine/shard.h"
 #include "loop/forward/forwarded_scripts.h"
 #include "loop/remote_requests.h"
@@ -16,8 +17,6 @@
 namespace torc {
 namespace {
 
-// How long a command waits for a node to accept it. A failover takes a tenth of this.
-constexpr int64_t kGiveUpNs = 5000 * kNsPerMs;
 // A client with a command in flight sends no other while the link has this many bytes unanswered.
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 // Once this many slots are recorded as having a read in flight, every slot counts as having one.
@@ -35,15 +34,18 @@ void NoteRead(ForwardedCalls* calls, int slot) {
     slots.push_back(slot);
 }
 
-uint64_t BitOfSlot(int slot) {
-  return slot == kNoSlot ? UINT64_MAX : uint64_t{1} << (slot % 64);
-}
-
 bool OnlyReads(const Transaction& queue) {
   for (size_t i = 0; i < queue.size(); ++i) {
     if (!queue.command(i).Has(kReadonly)) return false;
   }
   return true;
+}
+
+// A disconnected client may have sent later commands elsewhere, and a write must not run after them. One
+// that has only closed its sending side still wants the reply to a read.
+bool HasLostClient(const NodeLink::Call& call) {
+  const bool is_plain_read = call.only_reads && call.use == NodeLink::Use::kShares;
+  return call.client->ended() && (call.client->killed() || !is_plain_read);
 }
 
 std::string_view NothingFor(const Session& session) {
@@ -63,7 +65,8 @@ int64_t NodeForwarder::NowNs() const {
 
 void NodeForwarder::NoteForwards(Connection& connection) {
   const ForwardedCalls& calls = connection.forwarded;
-  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr || calls.has_lost_watch;
+  connection.session().forwards = calls.awaited > 0 || calls.own != nullptr ||
+                                  calls.has_lost_watch || calls.copy_slot_bits != 0;
 }
 
 // --- Where a command goes
@@ -84,6 +87,11 @@ bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
   const uint16_t place = parts_.groups->PrimaryOf(slot);
   return place != ClusterMap::kNobody &&
          parts_.groups->cluster_map().nodes[place].name == link.node();
+}
+
+bool NodeForwarder::IsInVain(const Call& call) const {
+  return !call.goes_to_nearest && !call.goes_to_any_owner && !call.place.in_doubt &&
+         parts_.groups->transactions().IsDown(call.hash_slot);
 }
 
 bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) const {
@@ -147,9 +155,9 @@ Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) 
   if (is_split && !HasWatchMoved(connection, route.slot)) return Route::Refused(errors::kCrossSlot);
   if (is_split) LoseWatch(connection);
   if (route.is_local()) return route;
-  return Send(connection,
-              {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
-              [&](Buffer* out, bool /*is_stamped*/) { AppendRequest(out, argv); });
+  return Send(
+      connection, {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
+      [&](Buffer* out, bool /*is_stamped*/, NodeLink* /*link*/) { AppendRequest(out, argv); });
 }
 
 Route NodeForwarder::FailTransaction(Connection& connection) {
@@ -161,27 +169,6 @@ Route NodeForwarder::FailTransaction(Connection& connection) {
   if (session.reply_mode == ReplyMode::kOn) session.replies.bytes().Append(NothingFor(session));
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
   return {.kind = Route::Kind::kSent};
-}
-
-bool NodeForwarder::KeepScripts(Session& session, const Command& command, Argv argv) {
-  const Services& services = parts_.shard->services();
-  const auto keep = [&](const Command& inner, Argv inner_argv) {
-    if (!BringsScript(services, inner, inner_argv)) return true;
-    if (services.router != nullptr &&
-        services.router->RouteOf(session, command, argv, {}) != Route::Kind::kLocal) {
-      return false;
-    }
-    if (parts_.shard->exclusive()) KeepScript(services, inner, inner_argv);
-    return true;
-  };
-  if (!command.Has(kRunsQueue)) return keep(command, argv);
-  std::vector<std::string_view> views;
-  for (size_t i = 0; i < session.transaction->size(); ++i) {
-    const Command& queued = session.transaction->command(i);
-    if (queued.spec.group != Group::kScripting) continue;
-    if (!keep(queued, session.transaction->Args(i, &views))) return false;
-  }
-  return true;
 }
 
 Route NodeForwarder::RouteTransaction(Connection& connection, const Command& command, Argv argv,
@@ -215,7 +202,7 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
       .reply_count = static_cast<uint32_t>(queue.size() + 2),
       .only_reads = OnlyReads(queue),
   };
-  route = Send(connection, call, [&](Buffer* out, bool is_stamped) {
+  route = Send(connection, call, [&](Buffer* out, bool is_stamped, NodeLink* /*link*/) {
     AppendTransaction(out, parts_.shard->services(), queue, is_stamped);
   });
   if (route.kind == Route::Kind::kSent) session.transaction.reset();
@@ -224,8 +211,11 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
 
 Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv, Route route) {
   Connection& connection = *parts_.batch->current().connection;
+  if (connection.forwarded.copy_slot_bits != 0 && FollowsCopyRead(connection, route.slot))
+    return AwaitReplies(connection);
   if (route.kind == Route::Kind::kCoordinated) {
-    return session.replies.awaited() > 0 ? AwaitReplies(connection) : route;
+    if (session.replies.awaited() > 0) return AwaitReplies(connection);
+    return RouteUnderLease(connection, command, argv, kNoSlot).value_or(route);
   }
   if (route.kind == Route::Kind::kAvailable) {
     // An earlier command for its slot may be on its way to an owner that has failed since.
@@ -248,8 +238,14 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (!is_elsewhere && !route.is_local()) return route;
   if (command.full_name == "watch") return RouteWatch(connection, argv, route);
   if (route.is_local()) return RouteLocal(connection, command, route);
-  if (command.reads_one_key && AnswersUnderLease(connection, command, argv, route.slot))
-    return {.kind = Route::Kind::kAnswered};
+  if (IsTriedInSlot(session, command)) return SendTrial(connection, command, argv, route.slot);
+  if (const auto leased = RouteUnderLease(connection, command, argv, route.slot)) return *leased;
+  return Forward(connection, command, argv, route);
+}
+
+Route NodeForwarder::Forward(Connection& connection, const Command& command, Argv argv,
+                             Route route) {
+  Session& session = connection.session();
   // A client that watches keys on another node would need a second dedicated link to block.
   if (command.Has(kBlocking) && connection.forwarded.watches) return route;
   const cluster::ShardAvailable& available = parts_.groups->router().available();
@@ -268,19 +264,9 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (command.spec.group == Group::kScripting && !KeepScripts(session, command, argv)) {
     return {.kind = Route::Kind::kWait};
   }
-  return Send(connection, call, [&](Buffer* out, bool is_stamped) {
+  return Send(connection, call, [&](Buffer* out, bool is_stamped, NodeLink* /*link*/) {
     AppendForwarded(out, parts_.shard->services(), command, argv, is_stamped);
   });
-}
-
-bool NodeForwarder::AnswersUnderLease(Connection& connection, const Command& command, Argv argv,
-                                      int slot) {
-  const bool may_overtake = (connection.forwarded.slot_bits & BitOfSlot(slot)) == 0 &&
-                            !MustAwait(connection, NodeLink::Use::kShares);
-  cluster::LeasedReplies& replies = parts_.groups->transactions().leased_replies();
-  if (may_overtake) return replies.Answer(connection.session(), command, argv);
-  replies.Count(connection.session(), command, argv);
-  return false;
 }
 
 bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request& request) {
@@ -303,7 +289,10 @@ bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request
   AppendForwarded(&command, parts_.shard->services(), *request.command, request.args,
                   call.is_stamped);
   NoteAwaited(connection, call.hash_slot);
+  const size_t parked_count = parked_.size();
   Park(call, std::move(command));
+  if (request.visit_round == Session::kLeasedReadRound && parked_.size() > parked_count)
+    parked_.back().is_urgent = has_urgent_ = true;
   return true;
 }
 
@@ -343,8 +332,7 @@ void NodeForwarder::NoteAwaited(Connection& connection, int slot) {
   ++uncounted_;
 }
 
-template <typename Write>
-Route NodeForwarder::Send(Connection& connection, Call call, const Write& write) {
+Route NodeForwarder::Send(Connection& connection, Call call, Write write) {
   if (MustAwait(connection, call.use)) return AwaitReplies(connection);
   Session& session = connection.session();
   ForwardedCalls& calls = connection.forwarded;
@@ -354,6 +342,9 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   call.client = &connection;
   call.caller = CallerOf(session, session.write_copies);
   call.goes_to_nearest &= call.caller->nearest_age_ms.has_value();
+  // Sent to another node, it would be refused, and hold up all that follow it on the link.
+  if (call.use == NodeLink::Use::kShares && IsInVain(call))
+    return Route::Refused(errors::kSlotNotServed);
   NodeLink* const link = LinkFor(call);
   const bool is_behind = link != nullptr && link->waiting_bytes() > kWaitingBytesMax;
   if (is_behind && calls.awaited > 0) return AwaitReplies(connection);
@@ -365,10 +356,10 @@ Route NodeForwarder::Send(Connection& connection, Call call, const Write& write)
   NoteAwaited(connection, call.hash_slot);
   if (link == nullptr) {
     Buffer command;
-    write(&command, call.is_stamped);
+    write(&command, call.is_stamped, nullptr);
     Park(call, std::move(command));
   } else {
-    write(link->Begin(call.caller), call.is_stamped);
+    write(link->Begin(call.caller), call.is_stamped, link);
     Add(link, call);
     if (filled_.empty() || filled_.back() != link) filled_.push_back(link);
   }
@@ -379,7 +370,8 @@ void NodeForwarder::Add(NodeLink* link, Call call) {
   if (call.is_stamped || call.use == NodeLink::Use::kBlocks) call.sent_ns = NowNs();
   if (!call.is_stamped) return link->Add(call);
   if (link->lane == nullptr) link->lane = lanes_.Take();
-  const Stamp stamp = StampLanes::Open(link->lane, call.hash_slot, &call.place);
+  Stamp stamp = StampLanes::Open(link->lane, call.hash_slot, &call.place);
+  if (call.is_trial) stamp.mark = Stamp::kOfTrial;
   link->Add(call, &stamp);
 }
 
@@ -411,7 +403,7 @@ void NodeForwarder::TakeReplies() {
     }
   }
   if (any_ended) RemoveEnded();
-  if (retries) RetryParked();
+  if (retries || has_urgent_) RetryParked(retries ? Retry::kAll : Retry::kUrgent);
 }
 
 void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
@@ -428,7 +420,8 @@ void NodeForwarder::Deliver(NodeLink* link, const NodeLink::Outcome& outcome) {
     Release(client, outcome.fate == NodeLink::Fate::kAnswered ? Reuse::kYes : Reuse::kNo);
   }
   if (client.killed()) return Finish(call, {});
-  if (outcome.fate == NodeLink::Fate::kAnswered) return Answer(call, outcome.reply);
+  if (outcome.fate == NodeLink::Fate::kAnswered)
+    return call.is_trial ? EndTrial(link, call, outcome.reply) : Answer(call, outcome.reply);
   // The watch was lost with the link, so EXEC returns nil.
   if (outcome.fate == NodeLink::Fate::kNotRun && call.use == NodeLink::Use::kUsesWatch) {
     return Finish(call, NothingFor(client.session()));
@@ -467,11 +460,11 @@ void NodeForwarder::Disconnect(const Call& call) {
 }
 
 void NodeForwarder::Park(Call call, Buffer command) {
-  // A disconnected client may have sent later commands elsewhere; this one must not run after them.
-  if (call.client->ended()) return Disconnect(call);
+  if (HasLostClient(call)) return Disconnect(call);
   const int64_t now_ns = NowNs();
-  if (call.give_up_ns == 0) call.give_up_ns = now_ns + kGiveUpNs;
-  if (now_ns >= call.give_up_ns) return GiveUp(call);
+  if (call.give_up_ns == 0)
+    call.give_up_ns = now_ns + parts_.groups->transactions().failover_wait_us() * kNsPerUs;
+  if (now_ns >= call.give_up_ns || IsInVain(call)) return GiveUp(call);
   ++call.client->forwarded.parked;
   parked_.push_back({.call = call, .command = std::move(command)});
   if (!retry_.active()) retry_.StartOnce(kRetryMs);
@@ -484,23 +477,27 @@ void NodeForwarder::GiveUp(const Call& call) {
 
 // A client's commands are retried in order, and only once all that it awaits are parked. Otherwise
 // two of them could take different links, and the later one could run first.
-void NodeForwarder::RetryParked() {
+void NodeForwarder::RetryParked(Retry which) {
+  has_urgent_ = false;
   std::deque<Parked> all = std::exchange(parked_, {});
   std::ranges::sort(all, IsSentBefore, &Parked::call);
   const Connection* client = nullptr;
   bool are_all_back = false;
+  bool is_due = false;
   for (Parked& parked : all) {
     const Call& call = parked.call;
     if (std::exchange(client, call.client) != call.client) {
-      are_all_back = call.client->ended() ||
+      are_all_back = HasLostClient(call) ||
                      call.client->forwarded.parked == call.client->session().replies.awaited();
+      is_due = which == Retry::kAll || parked.is_urgent;
     }
-    if (!are_all_back) {
+    if (!are_all_back || !is_due) {
+      has_urgent_ |= parked.is_urgent;
       parked_.push_back(std::move(parked));
       continue;
     }
     --call.client->forwarded.parked;
-    NodeLink* const link = call.client->ended() ? nullptr : LinkFor(call);
+    NodeLink* const link = HasLostClient(call) ? nullptr : LinkFor(call);
     if (link == nullptr) {
       Park(call, std::move(parked.command));
       continue;
@@ -517,6 +514,10 @@ void NodeForwarder::Finish(const Call& call, std::string_view reply) {
   ForwardedCalls& calls = connection.forwarded;
   LanePlace place = call.place;
   lanes_.Close(&place);
+  if (call.is_trial) {
+    calls.tried = nullptr;
+    calls.tried_args = std::vector<std::string>();
+  }
   if (--calls.awaited == 0) {
     calls.read_slots.clear();
     calls.slot_bits = 0;

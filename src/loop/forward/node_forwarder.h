@@ -10,11 +10,14 @@
 // whether it ran. For any other write only the client can find that out, so its connection is
 // closed, just as a direct connection to the failed node would have been.
 
+#include <absl/functional/function_ref.h>
+
 #include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -81,6 +84,7 @@ class NodeForwarder final : public Forwarder {
   struct Parked {
     Call call;
     Buffer command;
+    bool is_urgent = false;  // no node has refused it, so it need not wait for the timer
   };
 
   // Whether the command may be forwarded. It may not if another node has forwarded it, or if it
@@ -89,8 +93,23 @@ class NodeForwarder final : public Forwarder {
   Route RouteLocal(Connection& connection, const Command& command, Route route);
   Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
   Route RouteWatch(Connection& connection, Argv argv, Route route);
-  // Answers a read of a hot key here, if it overtakes no command on that key.
-  bool AnswersUnderLease(Connection& connection, const Command& command, Argv argv, int slot);
+  // For a command that the leader of its slot, another node, has to run.
+  Route Forward(Connection& connection, const Command& command, Argv argv, Route route);
+  // The same for a script of a client of standalone-port, which may turn out to need other slots.
+  Route SendTrial(Connection& connection, const Command& command, Argv argv, int slot);
+  void EndTrial(NodeLink* link, const Call& call, std::string_view reply);
+
+  // --- node_forwarder_reads.cc: reads that need not be forwarded
+  // The route of a read that this node can answer under a lease, if it overtakes no command on its keys.
+  std::optional<Route> RouteUnderLease(Connection& connection, const Command& command, Argv argv,
+                                       int slot);
+  bool SendsToCopy(Connection& connection, const Command& command, Argv argv, int slot);
+  // Whether a command of that slot could overtake a read that SendsToCopy has sent.
+  static bool FollowsCopyRead(Connection& connection, int slot);
+
+  static uint64_t BitOfSlot(int slot) {
+    return slot == kNoSlot ? UINT64_MAX : uint64_t{1} << (slot % 64);
+  }
   static Route AwaitReplies(Connection& connection);
   bool Leads(const NodeLink& link, int slot) const;
   // For a call whose `called_slot` is on a different node than the connection's watched keys:
@@ -105,11 +124,14 @@ class NodeForwarder final : public Forwarder {
   // Caches the scripts that a call contains (forwarded_scripts.h). Returns false if the call must
   // first wait for the other shards.
   bool KeepScripts(Session& session, const Command& command, Argv argv);
+  // Whether the call needs a leader, and its partition has had none for longer than commands wait.
+  bool IsInVain(const Call& call) const;
   // Whether a command with this use would overtake others of the connection.
   bool MustAwait(const Connection& connection, NodeLink::Use use) const;
   // `write` appends the command to a buffer, with room for a stamp if its second argument is true.
-  template <typename Write>
-  Route Send(Connection& connection, Call call, const Write& write);
+  // `link` is null if the command has to wait for a leader.
+  using Write = absl::FunctionRef<void(Buffer* out, bool is_stamped, NodeLink* link)>;
+  Route Send(Connection& connection, Call call, Write write);
   // Queues the call whose command was just written to the link's buffer, and stamps it if needed.
   void Add(NodeLink* link, Call call);
   // Updates Session::forwards, which makes all of the connection's commands pass the forwarder.
@@ -128,7 +150,8 @@ class NodeForwarder final : public Forwarder {
   // Closes the client's connection, since the outcome of its command is unknown.
   void Disconnect(const Call& call);
   void Park(Call call, Buffer command);
-  void RetryParked();
+  enum class Retry : bool { kUrgent, kAll };
+  void RetryParked(Retry which);
   void GiveUp(const Call& call);
   void Finish(const Call& call, std::string_view reply);
   // Releases the client's dedicated link. Reuse::kYes: the link has no state left, and may serve
@@ -145,6 +168,7 @@ class NodeForwarder final : public Forwarder {
   Timer retry_;
   StampLanes lanes_;
   bool retry_due_ = false;
+  bool has_urgent_ = false;  // among parked_
   uint64_t seen_roles_ = 0;
   uint64_t uncounted_ = 0;  // commands forwarded since the last Flush
   int64_t complained_ns_ = 0;

@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -58,6 +59,7 @@ class NodeLink final : private StreamHandler {
     bool goes_to_any_owner = false;  // its keys are available ones
     bool may_be_repeated = true;     // else it gets no stamp
     bool is_stamped = false;         // it has room for a stamp, and may be sent twice
+    bool is_trial = false;           // it is its client's ForwardedCalls::tried
     int64_t give_up_ns = 0;          // deadline for retries; set when the call is first parked
     int64_t sent_ns = 0;             // set for stamped and for blocking commands
     LanePlace place{};
@@ -114,6 +116,7 @@ class NodeLink final : private StreamHandler {
   bool has_long_rounds = false;  // the other node has kFeatureLongRounds
   int64_t began_ns = 0;
   StampLane* lane = nullptr;
+  std::set<std::string, std::less<>> sent_scripts;  // digests of those whose text it has carried
 
  private:
   enum class Phase : uint8_t { kConnects, kGreets, kProves, kServes };

@@ -183,6 +183,10 @@ void DeclareLoadOptions(ConfigRegistry& config, LiveOptions* options) {
                  &options->balance_cpu_percent_min);
   config.Integer({.name = "cluster-hot-key-reads", .min = 0, .max = 1'000'000},
                  &options->hot_key_reads_per_s);
+  config.Integer({.name = "cluster-copy-lease-reads", .min = 0, .max = 1'000'000},
+                 &options->copy_lease_reads_per_s);
+  config.Integer({.name = "cluster-failover-wait", .min = 500, .max = 9000},
+                 &options->failover_wait_ms);
   ScaleOptions& scale = options->scale;
   config.Integer({.name = "cluster-scale-cpu", .min = 1, .max = 100}, &scale.cpu_percent);
   config.Integer({.name = "cluster-scale-memory", .min = 1, .max = 100}, &scale.memory_percent);
@@ -213,6 +217,10 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
   config.Enum({.name = "cluster-preferred-endpoint-type"}, kEndpointTypes, &options->endpoint_type);
   DeclareMasterNames(config, &options->master_names);
   config.Enum({.name = "cluster-on-quorum-loss"}, kOnQuorumLoss, &options->on_quorum_loss);
+  config.Integer({.name = "cluster-replace-after", .min = 1, .max = kReplaceAfterMax},
+                 &options->replace_after_s);
+  config.Integer({.name = "cluster-heal-after", .min = 0, .max = kReplaceAfterMax},
+                 &options->heal_after_s);
   config.Enum({.name = "read-copies"}, kReadCopies, &options->reads.copies);
   config.Integer({.name = "read-max-age", .min = ReadLevel::kAnyAge, .max = INT32_MAX},
                  &options->reads.age_ms_max);
@@ -303,7 +311,8 @@ Durability DurabilityOf(const ClusterOptions& options) {
   return options.durability == DurabilitySetting::kOs ? Durability::kOs : Durability::kMem;
 }
 
-void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
+void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options,
+                           const ConfigApply& apply_secrets) {
   const auto immutable = [](std::string_view name) {
     return ParameterSpec{.name = name, .immutable = true};
   };
@@ -333,9 +342,6 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
                  &options->partitions);
   config.Integer({.name = "cluster-databases", .min = 1, .max = kDatabasesMax, .immutable = true},
                  &options->databases);
-  config.Integer(
-      {.name = "cluster-replace-after", .min = 1, .max = kReplaceAfterMax, .immutable = true},
-      &options->replace_after_s);
   config.Integer({.name = "cluster-port", .min = 0, .max = kMaxPort, .immutable = true},
                  &options->port);
   config.Integer(immutable("cluster-replica-port"), &options->replica_port);
@@ -345,7 +351,9 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options) {
   DeclareRelativePort(config, "sentinel-port", &options->given_sentinel_port);
   DeclareRelativePort(config, "sentinel-tls-port", &options->given_sentinel_tls_port);
   config.Enum(immutable("cluster-durability"), kDurabilities, &options->durability);
-  config.Text({.name = "cluster-secret", .immutable = true, .sensitive = true}, &options->secret);
+  config.Text({.name = "cluster-secret", .sensitive = true}, &options->secret, apply_secrets);
+  config.Text({.name = "cluster-secret-accepted", .sensitive = true}, &options->accepted_secret,
+              apply_secrets);
   config.Text(immutable("cluster-announce-ip"), &options->announce_host, {}, CheckAnnouncedHost);
   config.Integer({.name = "cluster-announce-port", .min = 0, .max = kMaxPort, .immutable = true},
                  &options->announce_port);

@@ -47,9 +47,13 @@ struct LiveOptions {
   EndpointType endpoint_type = EndpointType::kIp;
   std::vector<std::string> master_names{};
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
+  int64_t replace_after_s = 30;  // a node gone this long has its copies rebuilt elsewhere
+  int64_t heal_after_s = 0;      // 0: the same
   bool balances = true;
   int64_t balance_cpu_percent_min = 20;
-  int64_t hot_key_reads_per_s = 500;  // 0: no key is hot
+  int64_t hot_key_reads_per_s = 500;     // 0: no key is hot
+  int64_t copy_lease_reads_per_s = 500;  // 0: the node takes no copy leases
+  int64_t failover_wait_ms = 5000;
   ScaleOptions scale{};
   int64_t move_partitions = 8;
   int64_t move_bytes_per_s = 0;        // 0: no limit
@@ -66,6 +70,9 @@ struct LiveOptions {
   bool available_conditions = false;
 };
 inline const LiveOptions kUsualLiveOptions;
+inline int64_t HealAfterS(const LiveOptions& options) {
+  return options.heal_after_s != 0 ? options.heal_after_s : options.replace_after_s;
+}
 // As in NodeMetadata.
 uint8_t LeadPriorityOf(const LiveOptions& options);
 
@@ -87,8 +94,7 @@ struct ClusterOptions {
   WriteCopies write_copies = kUsualWriteCopies;
   int64_t partitions = 1024;
   int64_t databases = 1;
-  int64_t replace_after_s = 30;  // a node gone this long has its copies rebuilt elsewhere
-  int64_t port = 0;              // of the bus; 0: the clients' port + 10000
+  int64_t port = 0;  // of the bus; 0: the clients' port + 10000
   // Additional client ports, on which the node appears as a replica; 0: none.
   uint16_t replica_port = 0;
   uint16_t replica_tls_port = 0;
@@ -106,6 +112,7 @@ struct ClusterOptions {
   GivenPort given_sentinel_tls_port{};
   DurabilitySetting durability = DurabilitySetting::kOs;
   std::string secret{};
+  std::string accepted_secret{};
   std::string announce_host{};  // cluster-announce-ip
   int64_t announce_port = 0;
   // cluster-slot-stats-enabled: no, yes, or, as in later Redis releases, a list of stats.
@@ -124,8 +131,9 @@ inline bool IsDiskless(const ClusterOptions& options) {
 // How durable a write is when a replica acknowledges it.
 Durability DurabilityOf(const ClusterOptions& options);
 
-// `options` must outlive the registry.
-void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options);
+// `options` must outlive the registry. `apply_secrets` runs when CONFIG SET changes one.
+void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options,
+                           const ConfigApply& apply_secrets);
 
 // Call it after loading the config: rewrites the node lists to one plain address per word, without
 // duplicates.

@@ -6,6 +6,7 @@
 #include "base/key_slot.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "cluster/topology/topology_voters.h"
 #include "node/admin/drain_check.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver_bug.h"
@@ -30,6 +31,18 @@ std::string_view StateName(GroupHealth health) {
   return ClusterHealth::kPartitionStates[static_cast<size_t>(health)];
 }
 
+const char* RemedyForGone(const Node& node, const TopologyNode& member) {
+  if (member.status == NodeStatus::kDead) {
+    return "Bring it back if you can: it stays listed while partitions count on its copies";
+  }
+  if (node.health().condition().keeper.evicts && IsReplacementFutile(node.topology(), member)) {
+    return "Start it, or add a node. Its copies are not rebuilt on two nodes: that would evict "
+           "keys, and each of the two would still need the other";
+  }
+  return "Start it, or repair the network. After cluster-replace-after its copies are rebuilt on "
+         "other nodes";
+}
+
 void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health) {
   const auto judged = static_cast<size_t>(node.health().Of(member.id));
   const std::string_view state = ClusterHealth::kNodeStates[judged];
@@ -40,12 +53,7 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
   };
   const NodeReport* const report = node.health().ReportOf(member.id);
   if (node.health().Of(member.id) == NodeHealth::kGone) {
-    return add(
-        state, "is gone: it does not answer",
-        member.status == NodeStatus::kDead
-            ? "Bring it back if you can: it stays listed while partitions count on its copies"
-            : "Start it, or repair the network. After cluster-replace-after its copies are "
-              "rebuilt on other nodes");
+    return add(state, "is gone: it does not answer", RemedyForGone(node, member));
   }
   if (report == nullptr) return;
   if (!report->faulty.empty()) {
@@ -83,6 +91,19 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
   } else if (!report->is_whole) {
     add("catching_up", "is getting its copies", "Stop no other node until it has them");
   }
+}
+
+std::string RemedyForRisk(const TopologyState& topology) {
+  const size_t members = VotingNodes(topology).size();
+  if (members < topology.copies()) {
+    return Format("cluster-copies is %u, and the cluster has %zu: add nodes", topology.copies(),
+                  members);
+  }
+  if (members < kSafeVotersMin && topology.copies() > 1) {
+    return "Two nodes have no witness, so the loss of either stops all keys: add nodes";
+  }
+  return "Stop no node until they are safe. The cluster makes the copies by itself, where there "
+         "are nodes for them";
 }
 
 void AddPartitions(const Node& node, const ClusterMap& cluster_map, ClusterHealth* health) {
@@ -129,16 +150,11 @@ void AddPartitions(const Node& node, const ClusterMap& cluster_map, ClusterHealt
          kBringBack});
   }
   if (is_safe || (at_risk == 0 && of_topology == GroupHealth::kDown)) return;
-  const size_t members = node.topology().nodes().size();
-  const bool are_too_few = members < node.topology().copies();
   health->findings.push_back(
       {StateName(GroupHealth::kAtRisk),
        at_risk == 0 ? "the topology lacks a voter"
                     : Format("%zu of %d partitions lack a copy or a voter", at_risk, count),
-       are_too_few ? Format("cluster-copies is %u, and the cluster has %zu: add nodes",
-                            node.topology().copies(), members)
-                   : "Stop no node until they are safe. The cluster makes the copies by itself, "
-                     "where there are nodes for them"});
+       RemedyForRisk(node.topology())});
 }
 
 std::string UnreadyText(const HealthWatch& health) {

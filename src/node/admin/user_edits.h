@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -46,6 +47,19 @@ class UserEdits {
   UserRules now_;
   std::optional<UserRules> before_;
   std::set<std::string> superseded_;
+};
+
+// Where a node remembers its configured users from one start to the next. One without a disk leaves
+// a note in the topology for its successor. Thread-safe.
+class UserMemory {
+ public:
+  virtual ~UserMemory() = default;
+  // Returns the edits of this start. `notes`: those that the topology has, of all nodes.
+  virtual UserEdits Recall(const std::vector<std::string_view>& notes) = 0;
+  // The configuration of this start is in force in the cluster.
+  virtual void KeepConfigured() = 0;
+  // What the topology should have of this node; empty: nothing.
+  virtual std::string Note() = 0;
 };
 
 }  // namespace torc::cluster

@@ -125,8 +125,7 @@ std::vector<TopologyCommand> AvailableDriver::LookAtAbsentNodes() {
     orders.ignored = std::move(absences.given_up);
   });
   if (!absences.own) return absences.proposals;
-  const UnixMs left =
-      absences.own->dead_since - (context_->options->replace_after_s * 1000 + kNoticeMs);
+  const UnixMs left = absences.own->dead_since - (live.replace_after_s * 1000 + kNoticeMs);
   if (available.orders().drop_before != left) {
     available.Order([&](VnodeOrders& orders) { orders.drop_before = left; });
     Log(LogLevel::kWarning,

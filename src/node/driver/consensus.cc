@@ -11,7 +11,6 @@
 #include "net/clock.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver/messages.h"
-#include "node/shared_seed.h"
 
 namespace torc::cluster {
 namespace {
@@ -96,6 +95,7 @@ void Consensus::RunNode() {
   for (GroupDriver& groups : drivers_.groups()) groups.LookAtCopies();
   PublishRoutes(now.mono);
   if (now.mono >= leases_at_) PublishLeases(now.mono);
+  drivers_.KeepCopyLeases(clocks_.is_set() && !leave_asked_, now.mono);
   mover_->Pump(now.mono);
   // Shards make their turns only when the node has no output left.
   if (!context_.node->groups().output()->empty()) Drain();
@@ -218,12 +218,7 @@ void Consensus::DoOutput() {
     TORC_CHECK(saved.ok(), "a promise is on disk before it is given");
     PublishClusterId();
   }
-  if (context_.node->founded() && !std::exchange(has_told_seed_, true)) {
-    for (std::vector<ToShard>& messages : context_.messages) {
-      messages.push_back(
-          SeedMessage(context_.node->topology().cluster_id(), context_.options->secret));
-    }
-  }
+  seed_.TellOnce();
   for (const std::string& complaint : output_.complaints) {
     Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
   }

@@ -31,6 +31,7 @@
 #include "node/driver/node_addresses.h"
 #include "node/driver/partition_mover.h"
 #include "node/driver/remote_flushes.h"
+#include "node/driver/shared_seed.h"
 #include "node/driver/txn_post.h"
 #include "node/integrity/copy_watch.h"
 #include "node/replicas/shard_drivers.h"
@@ -137,6 +138,7 @@ class Consensus final : private BusHandler {
   LogRestorer restorer_{&context_, &compactor_};
   NodeAddresses addresses_{&context_};
   ClockKeeper clocks_{&context_};
+  SharedSeed seed_{&context_};
   MetadataSync metadata_{&context_};
   AvailableDriver available_{&context_};
   TxnPost txn_post_{&context_};
@@ -159,7 +161,6 @@ class Consensus final : private BusHandler {
   std::vector<GroupId> rerouted_;  // groups with a new leader since the last map
   NodeOutput output_;
   uint64_t messages_dropped_ = 0;  // other nodes' pub/sub messages
-  bool has_told_seed_ = false;     // the shards have been sent the hash seed
   bool has_witnesses_ = false;
 
   // Health.

@@ -39,6 +39,8 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
     return context_.shared_state->former_leads.ScannedElsewhere(context_.clock->WallMs() / 1000);
   }
   if (const auto bytes = DecodeRoom(payload)) return mover_->memory().OnRoom(from, *bytes);
+  if (const auto bytes = DecodeDiskExcess(payload))
+    return mover_->memory().OnDiskExcess(*bytes, context_.Mono());
   if (payload == EncodeHoldQuestion()) return mover_->memory().Greet(from);
   if (const auto holds = DecodeHold(payload))
     mover_->memory().OnHold(from, *holds, context_.Mono());

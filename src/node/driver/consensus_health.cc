@@ -30,11 +30,15 @@ NodeCondition Consensus::PresentCondition(MonoUs now) const {
     return context_.bus->Connected(member.first) &&
            !context_.bus->PeerClusterId(member.first).has_value();
   };
+  const LiveSettings& settings = context_.settings;
   return {.ailment = OwnAilment(now),
           .may_serve = clocks_.is_set(),
           .has_applied = !started_at_.has_value(),
           .is_diskless = IsDiskless(*context_.options),
-          .on_quorum_loss = context_.settings.cluster.on_quorum_loss,
+          .on_quorum_loss = settings.cluster.on_quorum_loss,
+          .heal_after_us = HealAfterS(settings.cluster) * 1'000'000,
+          .keeper = {.replace_after_us = settings.cluster.replace_after_s * 1'000'000,
+                     .evicts = settings.may_evict && settings.memory_limit_bytes != 0},
           .has_former_peer =
               std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release),
           .load = load_.summary(),
@@ -53,9 +57,7 @@ void Consensus::LookAtHealth(GossipNow now) {
       std::ranges::any_of(context_.node->gossip().members().all(), is_cut_off);
   cut_since_ = has_cut_link ? std::optional(cut_since_.value_or(now.mono)) : std::nullopt;
   context_.node->SetCondition(PresentCondition(now.mono));
-  const NodeReport& own = *context_.node->health().ReportOf(context_.node->id());
-  context_.shared_state->partitions_lacking =
-      own.at_risk.size() - static_cast<size_t>(std::ranges::count(own.at_risk, kTopologyGroup));
+  context_.shared_state->partitions_lacking = context_.node->health().incomplete();
   PublishHealth();
   health_log_.Look(*context_.shared_state->health.Get(), now.mono);
   if (!recovers_unasked_) return;
@@ -68,6 +70,15 @@ void Consensus::LookAtHealth(GossipNow now) {
 }
 
 void Consensus::PublishHealth() {
+  const HealthWatch& watch = context_.node->health();
+  const MonoUs now = context_.Mono();
+  std::vector<std::atomic<bool>>& is_down = context_.shared_state->is_down;
+  for (uint32_t i = 0; i < is_down.size(); ++i) {
+    const bool is_now =
+        watch.Of(GroupId(i)) == GroupHealth::kDown &&
+        watch.UnservedUs(GroupId(i), now) >= context_.settings.cluster.failover_wait_ms * 1000;
+    if (is_down[i] != is_now) is_down[i] = is_now;
+  }
   auto health =
       std::make_shared<ClusterHealth>(DescribeHealth(*context_.node, context_.cluster_map));
   health->load = load_.view();

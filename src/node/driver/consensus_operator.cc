@@ -54,6 +54,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
   }
   if (advice_.IsDue(now.mono)) Advise(now.mono);
   metadata_.LookAtUserEdits(now.mono);
+  seed_.Look(now);
   PublishLinks();
   PublishClusterId();
   drivers_.UpdatePeers();
@@ -172,6 +173,7 @@ void Consensus::DescribeSelf(GossipNow now) {
       started_at_.reset();
   }
   node_metadata.moved = EncodeMovedPartitions(drivers_.moved());
+  node_metadata.heal_after_s = static_cast<uint32_t>(HealAfterS(context_.settings.cluster));
   node_metadata.lead_priority = LeadPriorityOf(context_.settings.cluster);
   if (is_remote_ != IsRemote(context_.node->view(), context_.node->gossip(), is_remote_)) {
     is_remote_ = !is_remote_;

@@ -8,7 +8,6 @@
 #include "bus/exposure.h"
 #include "node/driver/consensus.h"
 #include "node/driver_bug.h"
-#include "node/shared_seed.h"
 
 namespace torc::cluster {
 namespace {
@@ -32,10 +31,7 @@ Status Consensus::Recover(const LogRestorer::LoadBase& load, const LogRestorer::
   }
   if (!opened.ok()) return opened.status();
   context_.folder = std::move(opened).value();
-  has_told_seed_ = context_.folder->state().cluster_id != 0;
-  context_.shared_state->awaits_seed = true;
-  if (has_told_seed_)
-    restore(SeedMessage(context_.folder->state().cluster_id, context_.options->secret));
+  if (std::optional<ToShard> seed = seed_.Restore()) restore(*std::move(seed));
   lost_ = std::make_unique<LostAndFound>(
       context_.disk, context_.log_queue.get(),
       IsDiskless(*context_.options) ? "" : folder + "/lost-and-found");
@@ -88,7 +84,6 @@ NodeSettings Consensus::Settings() const {
         (settings.section["cluster-nodes"].empty() ? "" : " ") + node;
   }
   settings.initial = addresses_.listed();
-  settings.keeper.replace_after_us = options.replace_after_s * 1'000'000;
   settings.address = addresses_.OwnAddress();
   settings.zone = options.live.zone;
   settings.weight = static_cast<uint32_t>(options.live.weight);
@@ -118,7 +113,10 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
                                                         .topology = &restorer_.topology(),
                                                         .seeds = addresses_.seeds()});
   if (!heard.ok()) return heard.status();
-  auto bus = context_.host->Listen({.bind = context_.bind, .port = port, .tls = context_.tls},
+  auto bus = context_.host->Listen({.bind = context_.bind,
+                                    .port = port,
+                                    .tls = context_.tls,
+                                    .expects_successors = IsDiskless(*context_.options)},
                                    identity_, this);
   if (!bus.ok()) return bus.status();
   context_.bus = std::move(bus).value();

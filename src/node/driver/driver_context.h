@@ -47,8 +47,7 @@ struct ConsensusParts {
   SharedNodeState* shared_state = nullptr;
   LinkProof* link_proof = nullptr;
   AvailableNode* available = nullptr;
-  UserEdits user_edits{};
-  std::function<void()> user_edits_shared = {};  // called once, in a turn
+  UserMemory* users = nullptr;  // null: nothing counts as edited
 };
 
 struct DriverContext : ConsensusParts {

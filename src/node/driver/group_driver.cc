@@ -134,6 +134,7 @@ void GroupDriver::OnStoreStep(const StoreStep& step) {
   ProposalTracker& tracker = context_->Tracker(step.group);
   const Replica* const replica = Find(step.group);
   const bool installs = step.kind == StoreStep::Kind::kInstall;
+  if (step.kind != StoreStep::Kind::kApply) copy_leases_.Close(step.group);
   if (installs || step.kind == StoreStep::Kind::kClear) parts_.compactor->NoteReplaced();
   auto loaded = installs ? parts_.mover->receiver().Take(step.group) : nullptr;
   if (replica == nullptr && step.kind == StoreStep::Kind::kApply) return;
@@ -205,12 +206,14 @@ void GroupDriver::OnWrite(const Write& write) {
     NoteWritten(write.group, bytes);
   } else if (write.kind == Write::Kind::kRetire && Find(write.group) == nullptr) {
     // The copy has moved to another node.
+    copy_leases_.Close(write.group);
     tracker.StoreStep({StoreStep::Kind::kClear, write.group, {}, {}, {}}, nullptr, nullptr, out_);
   }
 }
 
 void GroupDriver::NoteWritten(GroupId group, size_t bytes) {
   context_->Tracker(group).NoteWritten(bytes);
+  copy_leases_.NoteLogged(group);
   appended_bytes_ += bytes;
 }
 

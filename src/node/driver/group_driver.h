@@ -14,6 +14,7 @@
 #include "node/driver/log_compactor.h"
 #include "node/driver/lost_and_found.h"
 #include "node/driver/partition_mover.h"
+#include "node/reads/copy_lease_driver.h"
 
 namespace torc::cluster {
 
@@ -64,6 +65,8 @@ class alignas(64) GroupDriver {
   // Tells the shard which units have reached all copies, for `write-copies all`.
   void LookAtCopies();
   void PublishLeases();
+  CopyLeaseDriver& copy_leases() { return copy_leases_; }
+  std::span<ProposalTracker* const> trackers() const { return trackers_; }
   // Puts the messages for the shard into its mailbox. Returns whether the shard needs a wake-up.
   bool PostMessages();
   void ReleaseSpareRoom();
@@ -102,6 +105,7 @@ class alignas(64) GroupDriver {
   WriteTimer* timer_;
   size_t appended_bytes_ = 0;
   std::vector<GroupId> awaiting_all_;  // the shard waits for all their copies
+  CopyLeaseDriver copy_leases_{context_, shard_};
 };
 
 }  // namespace torc::cluster

@@ -10,6 +10,7 @@
 #include "base/release_feature.h"
 #include "base/text.h"
 #include "cluster/placement/load_plan.h"
+#include "cluster/topology/topology_voters.h"
 #include "node/admin/health_text.h"
 
 namespace torc::cluster {
@@ -106,8 +107,11 @@ LoadDriver::Survey LoadDriver::TakeSurvey() const {
     survey.is_changing |= !report->is_whole;
     survey.has_refusal |= !report->load->balances;
   }
+  // Two nodes with two copies are always at risk, so waiting would not help.
+  const bool is_pair = node.topology().copies() == 2 && VotingNodes(node.topology()).size() == 2;
+  const GroupHealth best = is_pair ? GroupHealth::kAtRisk : GroupHealth::kSafe;
   for (uint32_t i = 0; i < node.topology().partition_count(); ++i) {
-    survey.is_degraded |= node.health().Of(GroupId(i)) != GroupHealth::kSafe;
+    survey.is_degraded |= node.health().Of(GroupId(i)) > best;
   }
   return survey;
 }
@@ -169,8 +173,8 @@ void LoadDriver::BalanceThreads() {
   partitions.reserve(context_->trackers.size());
   for (const ProposalTracker& tracker : context_->trackers)
     partitions.push_back({tracker.shard(), tracker.leading()});
-  for (const LoadDetail::Partition& measured : gauge_.detail().partitions)
-    partitions[measured.id.value()].cpu = static_cast<double>(measured.cpu_us) / 1e6;
+  for (size_t i = 0; i < gauge_.partition_cpu().size(); ++i)
+    partitions[i].cpu = gauge_.partition_cpu()[i];
   const auto round =
       thread_balancer_.Look(partitions, context_->shards.size(), CpuMinOf(*context_));
   if (!round.has_value()) return;

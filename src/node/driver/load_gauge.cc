@@ -44,18 +44,28 @@ uint64_t LoadGauge::MeasurePartitions(double passed_us) {
   std::vector<SharedLoad::Partition>& partitions = context_->shared_state->load.partitions;
   uint64_t data_bytes = 0;
   double sampled_us = 0;
+  partition_cpu_.resize(partitions.size());
+  bound_us_.resize(partitions.size());
   for (size_t i = 0; i < partitions.size(); ++i) {
     const uint64_t bytes = partitions[i].bytes;
     data_bytes += bytes;
-    const double us_per_s =
+    const double free_us =
         static_cast<double>(partitions[i].sampled_ns.exchange(0)) * 1e3 / passed_us;
+    const double bound_us =
+        static_cast<double>(partitions[i].bound_ns.exchange(0)) * 1e3 / passed_us;
+    partition_cpu_[i] = (free_us + bound_us) / 1e6;
+    sampled_us += free_us + bound_us;
+    // What moving the lead would save: forwarding about doubles the work for this node's own clients.
+    // A second has few samples, so that work is remembered for several.
+    bound_us_[i] += (bound_us - bound_us_[i]) / 4;
+    const double us_per_s = std::max(free_us - std::max(bound_us, bound_us_[i]), 0.0);
     if (us_per_s == 0 && (bytes == 0 || !context_->trackers[i].leading())) continue;
     detail_.partitions.push_back(
         {PartitionId(static_cast<uint16_t>(i)), static_cast<uint64_t>(us_per_s), bytes});
-    sampled_us += us_per_s;
   }
   const double scale = std::min(
       static_cast<double>(detail_.other_cpu_us) / std::max(sampled_us, 1.0), kSampleScaleMax);
+  for (double& cpu : partition_cpu_) cpu *= scale;
   for (LoadDetail::Partition& partition : detail_.partitions) {
     partition.cpu_us = static_cast<uint64_t>(static_cast<double>(partition.cpu_us) * scale);
     detail_.other_cpu_us -= std::min(detail_.other_cpu_us, partition.cpu_us);

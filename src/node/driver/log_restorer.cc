@@ -128,7 +128,7 @@ void LogRestorer::TakeGroups(RecoveredLog* recovered, const std::optional<EndMar
   const MonoUs lost_tail_until =
       context_->damage->exists()
           ? LostTail::kKnownLoss
-          : context_->Mono() + context_->options->replace_after_s * 1'000'000;
+          : context_->Mono() + context_->options->live.replace_after_s * 1'000'000;
   for (GroupState& group : recovered->groups) {
     if (group.group != kTopologyGroup)
       context_->Tracker(group.group).Restored(group.state.checkpoint.index);

@@ -21,6 +21,7 @@ constexpr char kLoadQuestion = 21;
 constexpr uint8_t kLoadDetail = 22;
 constexpr char kHoldQuestion = 23;
 constexpr uint8_t kDigestWord = 24;
+constexpr uint8_t kDiskExcess = 25;
 
 }  // namespace
 
@@ -69,6 +70,21 @@ std::optional<int64_t> DecodeRoom(std::string_view bytes) {
   const auto room_bytes = static_cast<int64_t>(std::min(reader.Varint(), kBytesMax));
   if (!reader.done()) return std::nullopt;
   return kind == kRoomLeft ? room_bytes : -room_bytes;
+}
+
+std::string EncodeDiskExcess(uint64_t excess_bytes) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kDiskExcess);
+  writer.Varint(excess_bytes);
+  return bytes;
+}
+
+std::optional<uint64_t> DecodeDiskExcess(std::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.U8() != kDiskExcess) return std::nullopt;
+  const uint64_t excess_bytes = reader.Varint();
+  return reader.done() ? std::optional(excess_bytes) : std::nullopt;
 }
 
 std::string EncodeHold(bool holds) {

@@ -8,6 +8,7 @@
 namespace torc::cluster {
 namespace {
 
+constexpr int64_t kRepeatNoteUs = 300'000;
 constexpr int64_t kBusyLookUs = 100'000;
 // Gossip brings a newer epoch within so many looks.
 constexpr int kCurrentLooks = 4;
@@ -16,12 +17,21 @@ bool IsAllCommitted(const Replica* replica) {
   return replica == nullptr || replica->committed() == replica->log().last_index();
 }
 
+std::vector<std::string_view> UserNotesIn(const TopologyState& topology) {
+  std::vector<std::string_view> notes;
+  for (const auto& [name, bytes] : topology.policies()) {
+    if (name.starts_with(kUserNotePrefix)) notes.emplace_back(bytes);
+  }
+  return notes;
+}
+
 }  // namespace
 
 // The end of the topology's log counts only once it is committed again, but a client may have been told
 // that a user or a function there is kept.
 std::vector<SharedChange> MetadataSync::Begin(const TopologyState& heard) {
-  records_.SetEdits(std::move(context_->user_edits));
+  records_.SetEdits(context_->users == nullptr ? UserEdits()
+                                               : context_->users->Recall(UserNotesIn(heard)));
   if (context_->node->groups().Find(kTopologyGroup) == nullptr) return records_.Begin(heard);
   const TopologyState own = context_->node->NewestTopology();
   is_unsure_ = own.epoch() > heard.epoch();
@@ -93,8 +103,24 @@ bool MetadataSync::HasCurrentTopology() const {
          context_->node->gossip().board().epoch().epoch <= context_->node->epoch() && !is_unsure_;
 }
 
+void MetadataSync::PublishUserNote(MonoUs now) {
+  Node& node = *context_->node;
+  if (now < note_at_ || node.topology().Find(node.id()) == nullptr) return;
+  const TopologyCommand note{
+      .kind = TopologyCommand::Kind::kSetPolicy,
+      .name = std::string(kUserNotePrefix) + std::to_string(node.id().value()),
+      .bytes = context_->users->Note()};
+  const auto& policies = node.topology().policies();
+  const auto found = policies.find(note.name);
+  if (found == policies.end() ? note.bytes.empty() : found->second == note.bytes) return;
+  note_at_ = now + kRepeatNoteUs;
+  node.Request(note, context_->Now());
+}
+
 void MetadataSync::LookAtUserEdits(MonoUs now) {
-  if (!context_->user_edits_shared) return;
+  if (context_->users == nullptr) return;
+  PublishUserNote(now);
+  if (has_shared_edits_) return;
   if (current_looks_ < kCurrentLooks) {
     current_looks_ = HasCurrentTopology() ? current_looks_ + 1 : 0;
     if (current_looks_ < kCurrentLooks) return;
@@ -107,7 +133,8 @@ void MetadataSync::LookAtUserEdits(MonoUs now) {
       Log(LogLevel::kWarning, "Cluster: %s", line.c_str());
     }
   }
-  if (records_.has_shared_edits()) std::exchange(context_->user_edits_shared, nullptr)();
+  has_shared_edits_ = records_.has_shared_edits();
+  if (has_shared_edits_) context_->users->KeepConfigured();
 }
 
 }  // namespace torc::cluster

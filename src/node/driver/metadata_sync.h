@@ -40,6 +40,7 @@ class MetadataSync {
   bool LookAtLock(uint64_t ticket, MonoUs now);
   // Whether most members are connected, and nobody is known to have a newer topology.
   bool HasCurrentTopology() const;
+  void PublishUserNote(MonoUs now);
 
   DriverContext* context_;
   ClusterMetadata records_;
@@ -48,6 +49,8 @@ class MetadataSync {
   Epoch counted_epoch_;     // of the last topology whose metadata bytes were summed
   bool is_unsure_ = false;  // the records come from uncommitted entries
   int current_looks_ = 0;   // consecutive looks that found the topology current
+  bool has_shared_edits_ = false;
+  MonoUs note_at_{INT64_MIN};  // when the note may be proposed again
 };
 
 }  // namespace torc::cluster

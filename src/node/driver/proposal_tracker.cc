@@ -114,7 +114,8 @@ void ProposalTracker::ApplyCommitted(const Replica& replica, std::vector<ToShard
   for (LogIndex i = store_index_ + 1; i <= last; ++i) {
     if (!replica.log().Has(i)) continue;
     SharedBytes unit = Followed(i, replica.log().At(i));
-    if (!unit.empty()) Send({.kind = ToShard::Kind::kApply, .unit = std::move(unit)}, out);
+    if (!unit.empty())
+      Send({.kind = ToShard::Kind::kApply, .index = i, .unit = std::move(unit)}, out);
   }
   store_index_ = std::max(store_index_, last);
 }

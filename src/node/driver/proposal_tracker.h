@@ -88,6 +88,8 @@ class alignas(64) ProposalTracker {
   bool leading() const { return leading_; }
   // See Replica::DropStaleCopy.
   bool is_dropped() const { return is_dropped_; }
+  // The shard has a whole copy, and none of its own uncommitted units in it.
+  bool has_clean_copy() const { return is_whole_ && !leading_ && !stopping_ && !has_own_tail(); }
   // No message for the shard is held back.
   bool is_told_all() const { return !stopping_; }
   // All units are committed, or given up.
@@ -97,6 +99,7 @@ class alignas(64) ProposalTracker {
   // Entries wait for ApplyCommitted.
   bool is_behind() const { return store_index_ < due_index_; }
   Term term() const { return term_; }
+  UnitNumber appended() const { return appended_; }
   // The last index that the shard's store has, once it has read its messages.
   LogIndex store_index() const { return store_index_; }
   // Like store_index, but without the parts of an incomplete unit: no checkpoint contains those.

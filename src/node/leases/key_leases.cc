@@ -18,14 +18,17 @@ constexpr int64_t kFarDeadlineMs = 60'000;
 
 }  // namespace
 
-bool IsLeasable(const Command& command) {
+bool IsOfTimelessType(const Command& command) {
   using enum torc::Group;
   constexpr torc::Group kTimeless[] = {kString, kList,   kSet,  kSortedSet, kHash,
                                        kGeo,    kBitmap, kJson, kBloom,     kCuckoo};
+  return std::ranges::find(kTimeless, command.spec.group) != std::end(kTimeless);
+}
+
+bool IsLeasable(const Command& command) {
   const std::string_view tips = command.spec.tips;
   return command.reads_one_key && command.is_plain && !command.Has(kMayReplicate) &&
-         (tips.empty() || tips == "NONDETERMINISTIC_OUTPUT_ORDER") &&
-         std::ranges::find(kTimeless, command.spec.group) != std::end(kTimeless);
+         (tips.empty() || tips == "NONDETERMINISTIC_OUTPUT_ORDER") && IsOfTimelessType(command);
 }
 
 void KeyLeases::Suspend(const ShardState& state) {

@@ -14,6 +14,8 @@ namespace torc::cluster {
 
 // Whether the command's reply depends on nothing but its arguments and the value of its one key.
 bool IsLeasable(const Command& command);
+// Whether the command is on a type whose reads depend on nothing but the value and its deadlines.
+bool IsOfTimelessType(const Command& command);
 
 class KeyLeases {
  public:

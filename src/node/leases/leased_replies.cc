@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/clock_rates.h"
 #include "command/stats/monitors.h"
 #include "node/leases/key_leases.h"
 
@@ -130,7 +131,7 @@ void LeasedReplies::TakeGrant(HotKey* key, TxnMessage* grant) {
   if (grant->id != key->lease) EndLease(key);
   key->refusals = 0;
   key->lease = grant->id;
-  key->until = asked_at + granted_us * 7 / 8;
+  key->until = asked_at + LeastLocalUs(granted_us);
   for (size_t i = 0; i < key->asked.size(); ++i) {
     std::string& reply = key->reads[key->asked[i]].reply.emplace();
     if (bytes_ + grant->answers[i].size() <= kBytesMax) reply = std::move(grant->answers[i]);

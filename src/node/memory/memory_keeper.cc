@@ -6,8 +6,8 @@
 
 #include "base/memory.h"
 #include "node/driver/messages.h"
-#include "node/memory/shared_eviction.h"
 #include "node/shard/unit_codec.h"
+#include "store/tier/tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -30,6 +30,11 @@ int64_t MemoryOf(const ReplicatedLog& log) {
 bool BeginsWithPart(const ReplicatedLog& log) {
   const LogEntry& first = log.At(log.base_index() + 1);
   return first.kind == LogEntry::Kind::kEffects && IsUnitPart(first.payload);
+}
+
+bool IsStaleCopy(const Replica& replica) {
+  return replica.group() != kTopologyGroup && replica.role() != Role::kPrimary &&
+         replica.state().IsVoter() && (!replica.state().has_caught_up || replica.state().IsStale());
 }
 
 }  // namespace
@@ -242,17 +247,14 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
   figures.transit_bytes += unsaved_bytes;
   figures.is_current &= unsaved_bytes < kCheckpointBacklogBytes;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
-    const bool is_stale = group != kTopologyGroup && replica->role() != Role::kPrimary &&
-                          replica->state().IsVoter() &&
-                          (!replica->state().has_caught_up || replica->state().IsStale());
-    if (!is_stale) continue;
+    if (!IsStaleCopy(*replica)) continue;
     figures.stale_bytes +=
         static_cast<int64_t>(parts_.shared_state->partition_bytes[group.value()]);
   }
   return figures;
 }
 
-void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_hold) {
+std::map<NodeId, Holding> MemoryKeeper::HoldingsByLeader() const {
   std::map<NodeId, Holding> by_primary;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
     if (group == kTopologyGroup || IsWitness(*replica) || !replica->primary().has_value()) continue;
@@ -260,6 +262,11 @@ void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_h
     holding.bytes += parts_.shared_state->partition_bytes[group.value()];
     ++holding.partition_count;
   }
+  return by_primary;
+}
+
+void MemoryKeeper::TellPrimaries(std::optional<int64_t> room_bytes, bool tells_hold) {
+  const std::map<NodeId, Holding> by_primary = HoldingsByLeader();
   std::vector<Holding> holdings;
   holdings.reserve(by_primary.size());
   for (const auto& [primary, holding] : by_primary) holdings.push_back(holding);
@@ -283,6 +290,34 @@ bool MemoryKeeper::IsTierBehind(int64_t limit_bytes, MonoUs now) {
   if (std::exchange(applied_bytes_, applied) != applied || posted == applied) applied_at_ = now;
   return static_cast<int64_t>(posted - applied) > limit_bytes / 16 &&
          now < applied_at_ + kStoppedUs;
+}
+
+// Nodes with the same limits still differ in how much of their memory is left for keys, and so in
+// what they keep on disk. The fullest one cannot evict its copies by itself.
+void MemoryKeeper::LookAtDisk(MonoUs now) {
+  Tier* const tier = parts_.settings->store.tier;
+  if (tier == nullptr) return;
+  if (now >= disk_ration_until_) tier->set_ration_bytes(UINT64_MAX);
+  const int64_t limit = parts_.settings->disk_limit_bytes;
+  const int64_t excess = static_cast<int64_t>(tier->cold_bytes()) - limit - limit / 32;
+  if (limit == 0 || excess <= 0) return;
+  // Evictions would not show here, and would go on until no key is left.
+  const MemoryAccount::Figures figures = Measure(0, 0, now);
+  if (!figures.is_current || figures.moves ||
+      std::ranges::any_of(parts_.groups->replicas(),
+                          [](const auto& each) { return IsStaleCopy(*each.second); }))
+    return;
+  for (const auto& [leader, holding] : HoldingsByLeader())
+    parts_.send(leader, EncodeDiskExcess(static_cast<uint64_t>(excess)));
+}
+
+// Only a step at a time: the effect of the last one may not have reached that node yet.
+void MemoryKeeper::OnDiskExcess(uint64_t excess_bytes, MonoUs now) {
+  Tier* const tier = parts_.settings->store.tier;
+  if (tier == nullptr) return;
+  const uint64_t cold_bytes = tier->cold_bytes();
+  tier->set_ration_bytes(cold_bytes - std::min(excess_bytes / 4, cold_bytes / 100));
+  disk_ration_until_ = now + kSilenceUs;
 }
 
 bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
@@ -323,6 +358,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     was_written_ = false;
   }
   if (is_time) {
+    LookAtDisk(now);
     tell_at_ = now + (holds_ ? kHoldingTellUs : kTellUs);
     for (Shard& shard : shards_) shard.awaited_bytes = shard.posted_bytes;
   }

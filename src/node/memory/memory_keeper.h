@@ -1,6 +1,6 @@
 #pragma once
 
-// MemoryKeeper: keeps a node within its maxmemory, on the consensus thread. It truncates log tails,
+// MemoryKeeper: keeps a node within its maxmemory and maxdisk, on the consensus thread. It truncates log tails,
 // tells leaders how much room their keys have here (shared_eviction.h), and makes writers wait
 // (write_window.h). It checks ten times a second, and after each MemoryAccount::StepBytes appended.
 
@@ -14,6 +14,7 @@
 #include "cluster/raft/group_table.h"
 #include "node/driver/proposal_tracker.h"
 #include "node/memory/memory_account.h"
+#include "node/memory/shared_eviction.h"
 #include "node/shard_link.h"
 #include "node/shared_node_state.h"
 #include "node/transfer/snapshot_receiver.h"
@@ -64,6 +65,7 @@ class MemoryKeeper {
   // Handle the reports of a node that has copies of partitions led here.
   void OnRoom(NodeId from, int64_t room_bytes);
   void OnHold(NodeId from, bool holds, MonoUs now);
+  void OnDiskExcess(uint64_t excess_bytes, MonoUs now);
 
   // Returns true if replicas have output. `may_cut`: logs may be truncated now.
   bool Look(bool may_cut, MonoUs now);
@@ -102,6 +104,8 @@ class MemoryKeeper {
   // Whether entries pile up because the disk tier is slow. Not if it has stopped: one node's disk must
   // not end the writes of all.
   bool IsTierBehind(int64_t limit_bytes, MonoUs now);
+  void LookAtDisk(MonoUs now);
+  std::map<NodeId, Holding> HoldingsByLeader() const;
   MemoryAccount::Figures Measure(int64_t used_bytes, int64_t log_bytes, MonoUs now) const;
   // `room_bytes`: nothing if only the hold has changed.
   void TellPrimaries(std::optional<int64_t> room_bytes, bool tells_hold);
@@ -116,6 +120,7 @@ class MemoryKeeper {
   MonoUs tell_at_{INT64_MIN};
   MonoUs due_at_{INT64_MAX};
   MonoUs moves_until_{INT64_MIN};
+  MonoUs disk_ration_until_{INT64_MIN};
   bool has_arrivals_ = false;  // since the last look
   bool is_purging_ = false;
   uint64_t applied_bytes_ = 0;  // of entries, by all shards

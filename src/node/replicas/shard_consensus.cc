@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/release_feature.h"
 #include "cluster/wire/shard_batch_codec.h"
 #include "node/driver/copy_checks.h"
 #include "node/driver_bug.h"
@@ -58,6 +59,7 @@ Status ShardConsensus::OpenStreams(const FrameIdentity& identity) {
   if (!streams.ok()) return streams.status();
   streams_ = std::move(streams).value();
   outbox_ = std::make_unique<ShardOutbox>(streams_.get());
+  txn_streams_ = std::make_unique<TxnStreams>(outbox_.get());
   vnode_writer_ = std::make_unique<VnodeWriter>(context_, outbox_.get(), shard_);
   output_.message_sink = outbox_.get();
   if (!IsPlanted(DriverBug::kLogHeldBack)) output_.entry_sink = &entries_;
@@ -154,6 +156,7 @@ void ShardConsensus::ReleaseSpareRoom() {
   taken_.ReleaseRoom();
   entries_.ReleaseRoom();
   outbox_->ReleaseRoom();
+  txn_streams_->ReleaseRoom(context_->Mono());
   streams_->ReleaseRoom();
   notes_.ReleaseRoom();
   ReleaseRoom(&new_notes_);
@@ -184,6 +187,8 @@ void ShardConsensus::NoteHeard(NodeId from, size_t payload_bytes) {
 
 void ShardConsensus::OnBatch(NodeId from, std::string_view payload) {
   NoteHeard(from, payload.size());
+  if (payload.starts_with(TxnStreams::kStreamMark))
+    return TxnStreams::Receive(from, payload, &context_->messages[shard_]);
   if (payload.starts_with(VnodeWriter::kStreamMark))
     return context_->available->Receive(from, payload.substr(VnodeWriter::kStreamMark.size()),
                                         caller_);
@@ -192,7 +197,8 @@ void ShardConsensus::OnBatch(NodeId from, std::string_view payload) {
   for (size_t count = arrived_.size(); count == arrived_.size();) {
     for (count = 0; count < arrived_.size() && reader.Next(&arrived_[count]); ++count) {
       const RaftMessage& next = arrived_[count];
-      groups_->Prefetch(next.group, IsReply(next) ? Role::kPrimary : Role::kFollower);
+      const bool is_for_leader = IsReply(next) || next.kind == RaftMessage::Kind::kLeaseAsk;
+      groups_->Prefetch(next.group, is_for_leader ? Role::kPrimary : Role::kFollower);
     }
     for (RaftMessage& message : std::span(arrived_).first(count)) {
       Receive(message, now);
@@ -204,6 +210,10 @@ void ShardConsensus::OnBatch(NodeId from, std::string_view payload) {
 // Once a message is left to the node, so are all later ones: they keep their order.
 void ShardConsensus::Receive(const RaftMessage& message, MonoUs now) {
   Replica* const replica = groups_->FindOwn(message.group);
+  if (message.kind >= RaftMessage::Kind::kLeaseAsk) [[unlikely]] {
+    if (replica != nullptr) groups_->copy_leases().Receive(message, replica, now, &output_);
+    return;
+  }
   if (for_node_.empty() && replica != nullptr && IsOfReplication(message) &&
       message.to == replica->self()) [[likely]] {
     return replica->Receive(message, now, &output_);
@@ -221,6 +231,7 @@ void ShardConsensus::TakeProposals() {
   const MonoUs now = context_->Mono();
   if (context_->node->IsFenceDue(now)) return;
   size_t taken = 0;
+  bool has_streamed = false;
   for (size_t fetched = 0; taken < pending_.size(); ++taken) {
     for (; fetched < std::min(taken + kPrefetchedMessages, pending_.size()); ++fetched)
       groups_->Prefetch(GroupId(pending_[fetched].partition.value()), Role::kPrimary);
@@ -228,6 +239,10 @@ void ShardConsensus::TakeProposals() {
     if (GroupDriver::IsForGroup(message)) {
       if (Replica* const replica = groups_->Handle(message, now, &output_))
         touched_.push_back(replica);
+    } else if (message.may_stream &&
+               (context_->cluster_map.lacking_features & kFeatureShardCalls) == 0 &&
+               txn_streams_->Add(message, now)) {
+      has_streamed = true;
     } else if (IsNote(message)) {
       new_notes_.push_back(std::move(message));
     } else {
@@ -238,6 +253,7 @@ void ShardConsensus::TakeProposals() {
   // The first Flush of a replica sends all its entries in one message; a second finds nothing to do.
   for (Replica* replica : touched_) replica->Flush(now, &output_);
   touched_.clear();
+  if (has_streamed) txn_streams_->Flush();
   if (!new_notes_.empty() && notes_.Put(&new_notes_)) context_->host->Wake();
 }
 

@@ -1,4 +1,5 @@
 #include "node/replicas/shard_drivers.h"
+#include "base/release_feature.h"
 
 #include <algorithm>
 #include <utility>
@@ -122,6 +123,26 @@ void ShardDrivers::UpdatePeers() {
     shard->streams().SetPeers(cluster_id, peers_);
     shard->outbox().SetPeers(peers_);
   }
+}
+
+void ShardDrivers::KeepCopyLeases(bool may_hold, MonoUs now) {
+  SharedLeases& shared = context_->shared_state->copy_leases;
+  const bool wants = may_hold && now.value() < shared.wanted_until_us &&
+                     (context_->cluster_map.lacking_features & kFeatureShardCalls) == 0;
+  if (!wants) {
+    if (!std::exchange(renew_at_, std::nullopt).has_value()) return;
+    for (GroupDriver& groups : groups_) groups.copy_leases().ReturnAll(now, this);
+    shared.held_count = 0;
+    return;
+  }
+  if (now >= renew_at_.value_or(now)) {
+    renew_at_ = now + CopyLeaseDriver::kRenewUs;
+    size_t held_count = 0;
+    for (GroupDriver& groups : groups_)
+      held_count += groups.copy_leases().Renew(groups.trackers(), now, this);
+    shared.held_count = held_count;
+  }
+  context_->TickBy(*renew_at_);
 }
 
 bool ShardDrivers::HasLongUnit() const {

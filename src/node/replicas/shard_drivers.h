@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -37,6 +38,8 @@ class ShardDrivers final : private MessageSink {
 
   // --- While all are held
   void UpdatePeers();
+  // Renews the leases on copies while clients read them, and returns them afterwards.
+  void KeepCopyLeases(bool may_hold, MonoUs now);
   std::span<GroupDriver> groups() { return groups_; }
   GroupDriver& GroupsOf(GroupId group) { return groups_[context_->Tracker(group).shard()]; }
   std::span<const std::unique_ptr<ShardConsensus>> shards() const { return shards_; }
@@ -62,6 +65,7 @@ class ShardDrivers final : private MessageSink {
   std::vector<std::unique_ptr<ShardConsensus>> shards_;
   std::vector<StreamPeer> peers_;
   uint64_t link_changes_ = 0;
+  std::optional<MonoUs> renew_at_;  // nothing: no copy leases are asked for
   MonoUs look_at_{INT64_MIN};
   MonoUs active_until_{INT64_MIN};
   std::vector<ToConsensus> notes_;  // scratch space

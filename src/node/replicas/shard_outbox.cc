@@ -61,13 +61,17 @@ bool ShardOutbox::AddAppend(const RaftMessage& append, const ReplicatedLog& log,
   return batch != nullptr;
 }
 
-bool ShardOutbox::SendIfNear(NodeId node, size_t shard, std::string_view payload) {
+std::optional<size_t> ShardOutbox::ReachNear(NodeId node, size_t shard) {
   const auto peer = std::ranges::lower_bound(peers_, node, {}, &Peer::node);
-  if (peer == peers_.end() || peer->node != node || !peer->is_near) return false;
+  if (peer == peers_.end() || peer->node != node || !peer->is_near) return std::nullopt;
   shard %= peer->batches.size();
-  if (!streams_->Reach(node, shard)) return false;
-  streams_->Send(node, shard, payload);
-  return true;
+  return streams_->Reach(node, shard) ? std::optional(shard) : std::nullopt;
+}
+
+bool ShardOutbox::SendIfNear(NodeId node, size_t shard, std::string_view payload) {
+  const std::optional<size_t> reached = ReachNear(node, shard);
+  if (reached.has_value()) streams_->Send(node, *reached, payload);
+  return reached.has_value();
 }
 
 void ShardOutbox::Flush(MonoUs now) {

@@ -5,6 +5,7 @@
 // so a turn's writes are done first.
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -27,8 +28,9 @@ class ShardOutbox final : public MessageSink {
   // These refuse a message whose receiver has no stream from here.
   bool Add(const RaftMessage& message) override;
   bool AddAppend(const RaftMessage& append, const ReplicatedLog& log, size_t count) override;
-  // For a frame of another kind. False unless the node is near, and that shard of it, modulo their
-  // number, is connected.
+  // Returns `shard` modulo the node's number of shards, if the node is near and that shard is connected.
+  std::optional<size_t> ReachNear(NodeId node, size_t shard);
+  // For a frame of another kind. False if ReachNear fails.
   bool SendIfNear(NodeId node, size_t shard, std::string_view payload);
   // Gives the batches to the streams.
   void Flush(MonoUs now);

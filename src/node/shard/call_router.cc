@@ -10,6 +10,7 @@
 #include "node/available/available_node.h"
 #include "node/driver/messages.h"
 #include "node/driver_bug.h"
+#include "node/reads/local_reads.h"
 #include "node/shard/copy_applier.h"
 #include "node/txn/receipts.h"
 #include "node/txn/txn_coordinator.h"
@@ -136,15 +137,6 @@ ClusterSession& CallRouter::SessionOf(Session& session) {
   return ClusterPartOf(session, state_->parts);
 }
 
-bool CallRouter::SlotOfQueue(const Session& session, int* slot) const {
-  std::vector<std::string_view> views;
-  for (size_t i = 0; i < session.transaction->size(); ++i) {
-    const Argv argv = session.transaction->Args(i, &views);
-    if (!SlotOfCall(session.transaction->command(i), argv, {}, slot)) return false;
-  }
-  return true;
-}
-
 const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
                                        const Command* unobserved) {
   if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
@@ -156,7 +148,7 @@ const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() &&
                         !state_->locks.MayBlockReads(partition) &&
-                        (state_->cluster_map.distance_us == 0 || group.tail.empty()) &&
+                        (group.tail.empty() || !state_->reads->MayCommitLate(partition)) &&
                         (session.forward_round == 0 || !state_->refused.Has(session)) &&
                         !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return nullptr;
@@ -165,6 +157,10 @@ const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
   state_->slot = group.first_slot;
   state_->touched.Add(partition);
   return &state_->parts.shard->services();
+}
+
+const Services* CallRouter::ServicesOfCurrent() const {
+  return &state_->reads->services();
 }
 
 bool CallRouter::AdmitsLookup(PartitionId partition) {
@@ -192,12 +188,12 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
 }
 
 // Anything that may read, such as a script or a transaction, waits until the partition's tail is
-// committed. Where that takes a long round trip, a read whose key is not in the tail is answered early.
+// committed. Where that may take long, a read whose key is not in the tail is answered early.
 [[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command,
                                                                 const KeyRef& hint,
                                                                 PartitionId partition) {
   if (command.Has(kWrite)) return std::min(state_->write_copies, WriteCopies::kMost);
-  const bool is_early = state_->cluster_map.distance_us > 0 && command.reads_one_key &&
+  const bool is_early = command.reads_one_key && state_->reads->MayCommitLate(partition) &&
                         command.is_plain && hint.text.data() != nullptr &&
                         state_->parts.options->reads_by_lease &&
                         !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
@@ -254,8 +250,8 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
   }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
-  const bool fits =
-      runs_queue ? SlotOfQueue(session, &slot) : SlotOfCall(command, argv, hint, &slot);
+  const bool fits = runs_queue ? SlotOfQueue(*session.transaction, &slot)
+                               : SlotOfCall(command, argv, hint, &slot);
   state_->slot = slot;
   state_->write_copies = session.write_copies == WriteCopies::kConfigured
                              ? *state_->parts.write_copies
@@ -291,6 +287,18 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
       ++state_->role_changes;  // its shard is ahead of this one's cluster map, or lags
     }
     return {};
+  }
+  return JudgeNotLed(session, command, argv, came_us);
+}
+
+Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv argv,
+                              std::optional<int64_t> came_us) {
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  // For the shard's own clients the forwarder decides this, since it knows their earlier commands.
+  if (session.visiting && session.visit_round == Session::kLeasedReadRound) {
+    return state_->reads->Covers(session, command) && state_->reads->Admit(session, command, argv)
+               ? Route{.kind = Route::Kind::kCurrent}
+               : SendBack();
   }
   if (!state_->PrimaryElsewhere(partition) &&
       state_->cluster_map_count < state_->Of(partition).cluster_map_count) {
@@ -344,8 +352,8 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
                                  std::optional<int64_t> came_us) {
   const PartitionId partition = state_->PartitionOfSlot(state_->slot);
   const ReadLevel level = ReadLevelOf(session);
-  const bool takes_copy =
-      level.copies != ReadCopies::kMost && MayReadCopy(command) && session.transaction == nullptr;
+  const bool takes_copy = level.copies != ReadCopies::kMost && MayReadCopy(command) &&
+                          session.transaction == nullptr && !IsTriedInSlot(session, command);
   if (session.visiting || ((session.forward_round != 0 || session.standalone) && !takes_copy)) {
     // A read of a copy has no place in its client's order, so later commands may overtake it.
     if (!session.reads_copy) NoteRefused(session);
@@ -474,6 +482,9 @@ ClusterFigures CallRouter::figures() const {
           .partitions_lacking_copies = shared_state.partitions_lacking,
           .write_copies = *state_->parts.write_copies,
           .commands_forwarded = shared_state.commands_forwarded,
+          .copy_leases = shared_state.copy_leases.held_count,
+          .copy_lease_reads = shared_state.copy_leases.keys_read,
+          .copy_lease_suspensions = shared_state.copy_leases.suspensions,
           .transactions = shared_state.transactions,
           .transaction_conflicts = shared_state.transaction_conflicts,
           .transaction_retries = shared_state.transaction_retries,

@@ -36,6 +36,7 @@ class CallRouter final : public ClusterInterface {
   std::string_view Redirection(const Session& session, const Route& route) override;
   const Services* AdmitsRead(Session& session, const KeyRef& key,
                              const Command* unobserved) override;
+  const Services* ServicesOfCurrent() const override;
   void NoteSettings() override { state_->available.FollowSettings(); }
   const Command& AvailableForm(const Command& command) const override {
     return *state_->parts.available->FormOf(command).form;
@@ -58,6 +59,7 @@ class CallRouter final : public ClusterInterface {
   void HoldServed(Session& session) override;
   bool AdmitsLookup(PartitionId partition) override;
   std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
+  bool StaysInSlot(DbIndex db, const Command& command, Argv argv) override;
   void Publish(std::string_view channel, std::string_view message) override;
   const ClusterMap& cluster_map() const override { return state_->cluster_map; }
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const override {
@@ -95,11 +97,12 @@ class CallRouter final : public ClusterInterface {
   }
 
  private:
-  bool SlotOfQueue(const Session& session, int* slot) const;
   // Does the work of RouteOf, and leaves the call's slot in ShardState::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   // What the reply to a command on a partition that is led and held here has to wait for.
   WriteCopies AwaitedBy(const Command& command, const KeyRef& hint, PartitionId partition);
+  Route JudgeNotLed(Session& session, const Command& command, Argv argv,
+                    std::optional<int64_t> came_us);
   Route JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                          std::optional<int64_t> came_us);
   // The route to the leader of a partition that is not led here.
@@ -112,7 +115,9 @@ class CallRouter final : public ClusterInterface {
   // --- call_router_locks.cc: plain commands beside transactions (node/txn/)
   // Since when a lock has blocked the call; nothing if none does. The call is retried when a lock
   // is released.
-  std::optional<MonoUs> LockedSince(const Command& command, Argv argv, int slot);
+  enum class Touches : bool { kWhatItMay, kOnlyItsKeys };
+  std::optional<MonoUs> LockedSince(const Command& command, Argv argv, int slot,
+                                    Touches touches = Touches::kWhatItMay);
   // Nothing if the call may run.
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
   // The route that returns a command to its client's forwarder, which sends it here again.

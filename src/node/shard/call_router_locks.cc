@@ -20,11 +20,12 @@ void KeepOldest(std::optional<MonoUs>* oldest, std::optional<MonoUs> other) {
 
 }  // namespace
 
-std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv, int slot) {
+std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv, int slot,
+                                              Touches touches) {
   if (IsPlanted(DriverBug::kPlainIgnoresLocks)) return std::nullopt;
   LockSet needed;
   std::optional<MonoUs> since;
-  const bool is_script = RunsScript(command);
+  const bool is_script = RunsScript(command) && touches == Touches::kWhatItMay;
   if (IsFlush(command.full_name) || (is_script && slot == kNoSlot) ||
       ReadsByPattern(command, argv)) {
     needed.AddWhole(LockMode::kExclusive);
@@ -61,7 +62,10 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   if (!has_locks) return std::nullopt;
   std::optional<MonoUs> since;
   if (session.transaction == nullptr) {
-    since = LockedSince(command, argv, state_->slot);
+    // A trial that meets a lock on another key is taken back.
+    since =
+        LockedSince(command, argv, state_->slot,
+                    IsTriedInSlot(session, command) ? Touches::kOnlyItsKeys : Touches::kWhatItMay);
   } else if (command.Has(kRunsQueue)) {
     std::vector<std::string_view> views;
     for (size_t i = 0; i < session.transaction->size(); ++i) {
@@ -94,6 +98,7 @@ bool CallRouter::IsRoundRefused(const Session& link, PartitionId partition) cons
 }
 
 void CallRouter::NoteRefused(const Session& session) {
+  if (session.visit_round == Session::kLeasedReadRound) return;
   const bool is_forwarded =
       state_->parts.forwards || (session.id.value() & kStandaloneClientBit) != 0;
   if (session.forward_round != 0 || (session.visiting && is_forwarded))
@@ -111,6 +116,11 @@ bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
   if (!SlotOfCall(command, argv, {}, &slot)) return false;
   const std::optional<MonoUs> since = LockedSince(command, argv, slot);
   return since.has_value() && state_->parts.now() < *since + kLockIsStuckUs;
+}
+
+bool CallRouter::StaysInSlot(DbIndex db, const Command& command, Argv argv) {
+  return coordinator_->RunsAtLeader(command, argv) && RefusalInScript(db, command, argv).empty() &&
+         !LockedSince(command, argv, state_->slot).has_value();
 }
 
 bool CallRouter::IsLocked(const Command& command, Argv argv) {

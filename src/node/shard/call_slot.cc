@@ -26,4 +26,13 @@ bool SlotOfCall(const Command& command, Argv argv, const KeyRef& hint, int* slot
   return true;
 }
 
+bool SlotOfQueue(const Transaction& queue, int* slot) {
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const Argv argv = queue.Args(i, &views);
+    if (!SlotOfCall(queue.command(i), argv, {}, slot)) return false;
+  }
+  return true;
+}
+
 }  // namespace torc::cluster

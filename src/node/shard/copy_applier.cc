@@ -187,7 +187,7 @@ bool CopyApplier::HoldsUp(const ToShard& message) const {
     return waiting_.size() >= kWaitingMax || waiting_bytes_ >= kWaitingBytesMax ||
            state_->copies().tier()->reads().is_crowded();
   }
-  if (message.kind == ToShard::Kind::kTxn) return false;
+  if (message.kind == ToShard::Kind::kTxn || message.kind == ToShard::Kind::kLogged) return false;
   return message.kind == ToShard::Kind::kCheckpoint ||
          waiting_counts_[message.partition.value()] > 0;
 }

@@ -31,6 +31,9 @@ class CopyApplier {
   // Applies all of the partition's, and blocks for the keys that have not.
   void CatchUp(PartitionId partition);
   bool has_waiting() const { return !waiting_.empty(); }
+  bool HasWaiting(PartitionId partition) const {
+    return has_waiting() && waiting_counts_[partition.value()] > 0;
+  }
   // Whether the message must wait for those that do.
   bool HoldsUp(const ToShard& message) const;
 

@@ -81,6 +81,13 @@ class GroupTail {
     }
     return false;
   }
+  // Visits the undo images of the units up to `number`.
+  template <typename Visit>
+  void ForEachImage(UnitNumber number, const Visit& visit) const {
+    for (size_t i = 0; i < units_.size() && units_[i].number <= number; ++i) {
+      for (const UndoImage& image : units_[i].images) visit(image);
+    }
+  }
   bool has_waits() const {
     return !unit_waits_.empty() || !all_waits_.empty() || !read_waits_.empty();
   }

@@ -28,14 +28,15 @@ void LoadMeter::Sample() {
   // A fixed stride could keep hitting the same few clients.
   runs_left_ = rng_.Between(2, 2 * stride_ - 2);
   ++sample_count_;
+  const bool is_bound = std::exchange(is_bound_, false);
   const std::vector<PartitionId>& touched = state_->touched.list();
   if (touched.empty()) return;
   const int64_t took_us = CpuUs() - sample_began_us_;
   if (took_us <= 0 || took_us > kSampleUsMax) return;
   const auto each_ns = static_cast<uint64_t>(took_us * 1000 * stride_) / touched.size();
   for (const PartitionId partition : touched) {
-    state_->parts.shared_state->load.partitions[partition.value()].sampled_ns.fetch_add(
-        each_ns, std::memory_order_relaxed);
+    SharedLoad::Partition& load = state_->parts.shared_state->load.partitions[partition.value()];
+    (is_bound ? load.bound_ns : load.sampled_ns).fetch_add(each_ns, std::memory_order_relaxed);
   }
 }
 

@@ -26,6 +26,9 @@ class LoadMeter {
     if (--runs_left_ <= 1) [[unlikely]]
       Sample();
   }
+  // Before EndRun: the run is of a client of this node's standalone port. If the partition's lead moved
+  // away, the node would forward its commands, which costs no less.
+  void NoteBound() { is_bound_ = runs_left_ == 1; }
   // The thread has polled for requests in vain for so long, which is no load.
   void NoteSpin(int64_t duration_ns) { spun_ns_ += duration_ns; }
   // Call it between turns, on the shard's own thread.
@@ -47,6 +50,7 @@ class LoadMeter {
   int64_t stride_ = kStrideMin;     // the mean number of runs for each sample
   int64_t sample_count_ = 0;        // in this second
   int64_t sample_began_us_ = 0;
+  bool is_bound_ = false;  // the run that is being sampled
   int64_t spun_ns_ = 0;
   MonoUs publish_at_{INT64_MIN};
   MonoUs second_at_{INT64_MIN};

@@ -46,6 +46,7 @@ bool ShardGroups::TakeResumed() {
 bool ShardGroups::WorkBetweenTurns() {
   const MonoUs now = state_.parts.now();
   load_.Look(now);
+  reads_.Look(now);
   if (now >= release_room_at_) {
     release_room_at_ = now + kReleaseRoomUs;
     ReleaseSpareRoom();
@@ -124,6 +125,7 @@ void ShardGroups::EveryTick() {
   const EngineOptions& options = *state_.parts.options;
   const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
   const bool has_tier = tier != nullptr;
+  const bool may_evict = state_.parts.shard->eviction().may_evict();
   state_.parts.shared_state->settings.Set(
       {.cluster = *state_.parts.live,
        .store = {.types = state_.parts.types,
@@ -134,8 +136,9 @@ void ShardGroups::EveryTick() {
                  .memory_limit_bytes = MemoryLimitBytes(options)},
        .memory_limit_bytes = MemoryLimitBytes(options),
        .machine_memory_bytes = options.machine_memory_bytes,
-       .may_evict = state_.parts.shard->eviction().may_evict() && !has_tier,
-       .has_tier = has_tier});
+       .may_evict = may_evict && !has_tier,
+       .has_tier = has_tier,
+       .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
   const MonoUs now = state_.parts.now();
   if (!state_.cluster_map.founded || state_.cluster_map.primaries.empty() || now < capacity_at_)
     return;

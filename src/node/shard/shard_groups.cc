@@ -157,13 +157,15 @@ void ShardGroups::HandleMessages() {
     const ToShard::Kind kind = messages_[handled_].kind;
     at_checkpoint_ = kind == ToShard::Kind::kCheckpoint;
     taken_bytes += BacklogBytesOf(messages_[handled_]);
+    if (kind == ToShard::Kind::kApply) reads_.OnApply(messages_[handled_]);
     if (tier != nullptr && kind == ToShard::Kind::kApply) {
       ToShard& message = messages_[handled_++];
       applier_.ApplyWhenRead(message.partition, std::move(message.unit));
     } else if (!at_checkpoint_) {
       Handle(messages_[handled_++]);
     }
-    const bool is_quick = kind == ToShard::Kind::kApply || kind == ToShard::Kind::kCommitted;
+    const bool is_quick = kind == ToShard::Kind::kApply || kind == ToShard::Kind::kCommitted ||
+                          kind == ToShard::Kind::kLogged;
     if ((!is_quick || handled_ % kMessagesPerLook == 0) && state_.parts.now() > end) break;
   }
   applier_.Replay();
@@ -221,12 +223,13 @@ void ShardGroups::Handle(ToShard& message) {
   const PartitionId partition = message.partition;
   if (message.kind == ToShard::Kind::kApply)
     return applier_.Apply(partition, std::move(message.unit));
+  if (message.kind == ToShard::Kind::kLogged) return reads_.OnLogged(message);
   applier_.Replay();
   LocalGroup& group = state_.GroupOf(partition);
   Keyspace& copies = state_.copy_shard->keyspace();
   switch (message.kind) {
-    case ToShard::Kind::kApply:
-      return;  // handled above
+    case ToShard::Kind::kLeased:
+      return reads_.OnLeased(message);
     case ToShard::Kind::kClear:
       state_.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);
       [[fallthrough]];
@@ -306,7 +309,9 @@ void ShardGroups::HandleForNode(ToShard& message) {
       awaits_seed_ = true;
       return state_.parts.run_alone([this, seed = message.number] { AdoptSeed(seed); });
     case ToShard::Kind::kTxn:
-      return transactions_.Receive(NodeId(message.number), message.payloads[0]);
+      for (const std::string& bytes : message.payloads)
+        transactions_.Receive(NodeId(message.number), bytes);
+      return;
     case ToShard::Kind::kFlushDone:
       return state_.copy_reads.NoteNews();
     case ToShard::Kind::kClusterMap:
@@ -333,7 +338,7 @@ void ShardGroups::AwaitClusterMap() {
              .partition = PartitionId(static_cast<uint16_t>(shard)),
              .cluster_map = std::make_unique<ClusterMap>()});
   }
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the message owns it
 
 void ShardGroups::Recover(ToShard message) {
   if (message.kind != ToShard::Kind::kSeed) {
@@ -398,6 +403,7 @@ Status ShardGroups::LoadBase(const std::string& path, DamagedKeys damaged) {
 void ShardGroups::Commit(PartitionId partition, UnitNumber number) {
   LocalGroup& group = state_.GroupOf(partition);
   group.committed = std::max(group.committed, number);
+  reads_.OnCommitted(partition, number);
   group.tail.Commit(number, &state_.parts.shard->keyspace());
   if (!state_.events.empty()) SendEvents(&state_, state_.events.TakeCommitted(partition, number));
   group.tail.ReleaseUnits(number, [this](GroupWait wait) { state_.Met(wait); });

@@ -27,6 +27,7 @@
 #include "node/integrity/store_watch.h"
 #include "node/memory/capacity_watch.h"
 #include "node/memory/shared_eviction.h"
+#include "node/reads/local_reads.h"
 #include "node/shard/call_router.h"
 #include "node/shard/copy_applier.h"
 #include "node/shard/load_meter.h"
@@ -94,8 +95,8 @@ class ShardGroups final : public BackgroundWork {
   ThreadMoves& thread_moves() { return thread_moves_; }
   // When the next turn is due, by ShardGroupsParts::now.
   MonoUs due() const {
-    return std::min(
-        {transactions_.due(), thread_moves_.due(), state_.available.due(), comparer_.due()});
+    return std::min({transactions_.due(), thread_moves_.due(), state_.available.due(),
+                     comparer_.due(), reads_.due()});
   }
   LoadMeter& load() { return load_; }
   CommitWaits& waits() { return state_.waits; }
@@ -175,6 +176,7 @@ class ShardGroups final : public BackgroundWork {
   CallRouter router_{&state_, &metadata_, &transactions_.coordinator()};
   UnitProposer proposer_{&state_};
   CopyApplier applier_{&state_};
+  LocalReads& reads_ = transactions_.local_reads();
   CopyComparer comparer_{&state_, &proposer_};
   StoreWatch store_watch_{&state_};
   LoadMeter load_{&state_};

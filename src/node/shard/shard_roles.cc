@@ -56,6 +56,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   if ((state_.parts.shared_state->copy_faults.Of(partition) & ~CopyFaults::kUnreadable) != 0)
     state_.paused.Pause(partition, EndOfPause(state_, kPauseUs));
   transactions_.Lead(partition);
+  reads_.Lead(partition);
 }
 
 void ShardGroups::Pause(PartitionId partition, uint64_t number) {

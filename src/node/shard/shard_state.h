@@ -39,6 +39,7 @@ namespace torc::cluster {
 
 class AvailableNode;
 class CopyApplier;
+class LocalReads;
 class Receipts;
 class RemoteListeners;
 class TxnCoordinator;
@@ -108,6 +109,11 @@ struct ShardState {
   // The index of the partition's leader in the cluster map's nodes; kNobody if unknown.
   uint16_t PrimaryOf(PartitionId partition) const;
   bool PrimaryElsewhere(PartitionId partition) const;
+  // How long a command waits for its partition to get a leader, and whether that has passed already.
+  int64_t failover_wait_us() const { return parts.live->failover_wait_ms * 1000; }
+  bool IsDown(PartitionId partition) const {
+    return parts.shared_state->is_down[partition.value()] && !GroupOf(partition).leading;
+  }
   int64_t NowS() const { return parts.clock->WallMs() / 1000; }
 
   // Makes a reply wait for the group's last unit, which is not committed yet.
@@ -140,6 +146,7 @@ struct ShardState {
   LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
   PendingEvents events;
   CopyApplier* applier = nullptr;
+  LocalReads* reads = nullptr;
   TxnCoordinator* coordinator = nullptr;
   TxnLink* txn_link = nullptr;
   Receipts* receipts = nullptr;

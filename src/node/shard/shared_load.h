@@ -13,7 +13,9 @@ namespace torc::cluster {
 struct SharedLoad {
   struct Partition {
     std::atomic<uint64_t> sampled_ns = 0;  // an estimate of its CPU time
-    std::atomic<uint64_t> bytes = 0;       // not reset
+    std::atomic<uint64_t> bound_ns =
+        0;                            // the same for clients that stay at this node, whoever leads
+    std::atomic<uint64_t> bytes = 0;  // not reset
   };
 
   explicit SharedLoad(size_t partition_count) : partitions(partition_count) {}

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "command/key_extraction.h"
 #include "node/driver_bug.h"
+#include "node/reads/local_reads.h"
 #include "node/txn/txn_link.h"
 #include "types/string/string.h"
 
@@ -166,7 +167,11 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
   state_->last_changed = partition;
   // No reply waits for an expiry or eviction as such: a command that sees it has touched the
   // partition itself. But an early read has done so without waiting for any unit.
-  if (unit_cause_ == Cause::kCommand) state_->touched.Add(partition, state_->write_copies);
+  if (unit_cause_ == Cause::kCommand) {
+    const bool awaits_holders =
+        state_->write_copies == WriteCopies::kOne && !state_->reads->MayAcknowledgeEarly(partition);
+    state_->touched.Add(partition, awaits_holders ? WriteCopies::kMost : state_->write_copies);
+  }
   if (state_->has_early_read && state_->touched.awaited(partition) == WriteCopies::kOne &&
       unit_cause_ != Cause::kCommand) {
     state_->touched.Add(partition);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/release_feature.h"
 #include "base/text.h"
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
@@ -13,6 +14,7 @@ namespace {
 
 // So few partitions are locked one by one; of more, growing batches are tried without waiting.
 constexpr size_t kLockedSinglyMax = 4;
+constexpr size_t kPreparedEarlyMax = 128;
 
 size_t BytesOfWords(const Words& words) {
   constexpr size_t kWordBytes = 8;
@@ -133,43 +135,53 @@ bool Attempt::RequestSteps(PartitionId partition, bool may_wait) {
   return Request(partition, &party, TxnMessage::Kind::kRun);
 }
 
-// The other one is to be the primary: one that may write, and is led here if both may.
-std::optional<PartitionId> Attempt::ChooseSecondary() const {
-  if (parties_.size() != 2 || unsent_.size() != 2 || !parts_.holds_locks) return std::nullopt;
-  const auto rank = [this](PartitionId partition) {
-    return std::pair(parties_.at(partition).may_write,
-                     parts_.link->state().GroupOf(partition).leading.load());
+// One that may write, and is led here if any such is.
+std::optional<PartitionId> Attempt::ChooseEarlyPrimary() const {
+  if (parties_.size() < 2 || unsent_.size() != parties_.size() || !parts_.holds_locks)
+    return std::nullopt;
+  const ShardState& state = parts_.link->state();
+  const auto rank = [&](PartitionId partition) {
+    return std::pair(parties_.at(partition).may_write, state.GroupOf(partition).leading.load());
   };
-  const bool is_first = rank(unsent_[0]) < rank(unsent_[1]);
-  if (!parties_.at(unsent_[is_first ? 1 : 0]).may_write) return std::nullopt;
-  return unsent_[is_first ? 0 : 1];
+  const PartitionId best = std::ranges::max(unsent_, {}, rank);
+  const auto [may_write, is_near] = rank(best);
+  // With several secondaries, one's conflict wastes the intents of the others.
+  const bool pays =
+      parties_.size() == 2 ||
+      (is_near && !parts_.locks_first && parties_.size() <= kPreparedEarlyMax && WorkUs() == 0 &&
+       (state.cluster_map.lacking_features & kFeatureShardCalls) == 0);
+  return may_write && pays ? std::optional(best) : std::nullopt;
 }
 
-// The primary has its locks, so these are the last to be granted. And asked about the intent, it does
-// not say "aborted" of a transaction that it has yet to hear of.
-void Attempt::RequestSecondary() {
-  const PartitionId secondary = *std::exchange(secondary_, std::nullopt);
-  const auto& [other, its] =
-      parties_.begin()->first == secondary ? *parties_.rbegin() : *parties_.begin();
-  if (its.has_effects || IsPlanted(DriverBug::kPreparedBeforePrimary)) {
-    Party& party = parties_.at(secondary);
-    primary_ = party.next.other = other;
-    party.then = TxnMessage::Then::kPrepare;
+// The primary has its locks. So when asked about an intent, it does not say "aborted" of a transaction
+// that it has yet to hear of.
+void Attempt::RequestSecondaries() {
+  const PartitionId first = *std::exchange(early_primary_, std::nullopt);
+  if (parties_.at(first).has_effects || IsPlanted(DriverBug::kPreparedBeforePrimary))
+    primary_ = first;
+  for (auto& [partition, party] : parties_) {
+    if (partition == first) continue;
+    if (primary_.has_value()) {
+      party.next.other = first;
+      party.then = TxnMessage::Then::kPrepare;
+    }
+    if (!RequestSteps(partition, false)) return;
   }
-  RequestSteps(secondary, false);
 }
 
 void Attempt::Send(bool is_last) {
   if (bytes_ > kTxnBytesMax) return Fail(State::kTooLarge);
-  secondary_ = is_last ? ChooseSecondary() : std::nullopt;
+  early_primary_ = is_last ? ChooseEarlyPrimary() : std::nullopt;
   const bool is_next_in_order = unsent_.size() == 1 && parties_.rbegin()->first == unsent_[0] &&
                                 !parties_.rbegin()->second.is_held;
   const bool may_wait = is_next_in_order || !parts_.holds_locks;
   if (!node_calls_.empty()) state_ = State::kRunning;
+  if (early_primary_.has_value()) unsent_ = {*early_primary_};
   for (const PartitionId partition : std::exchange(unsent_, {})) {
-    if (partition != secondary_ && !RequestSteps(partition, may_wait)) return;
+    if (!RequestSteps(partition, may_wait)) return;
   }
-  if (secondary_.has_value() && IsPlanted(DriverBug::kPreparedBeforePrimary)) RequestSecondary();
+  if (early_primary_.has_value() && IsPlanted(DriverBug::kPreparedBeforePrimary))
+    RequestSecondaries();
 }
 
 void Attempt::LockNext() {
@@ -257,9 +269,14 @@ void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
   }
   party->answers.clear();
   if (phase_ == Phase::kSteps) party->has_effects = message->has_effects;
+  // An intent that only keeps read locks makes a secondary too.
+  if (phase_ == Phase::kPreparing) party->has_effects |= message->has_effects;
   const bool is_prepared = phase_ == Phase::kPreparing || party->then == TxnMessage::Then::kPrepare;
   const bool has_let_go = is_prepared ? !party->has_effects : !parts_.holds_locks;
   if (has_let_go) party->is_held = false;
+  // It has not logged its read locks, and another secondary may have got its locks only since.
+  if (has_let_go && party->then == TxnMessage::Then::kPrepare && parties_.size() > 2)
+    return Fail(State::kConflict);
   EndRound();
 }
 
@@ -267,7 +284,7 @@ void Attempt::EndRound() {
   if (awaited_count_ > 0 || !node_calls_.empty()) return;
   if (phase_ == Phase::kLocking) return LockNext();
   if (phase_ == Phase::kPreparing) return Decide();
-  if (secondary_.has_value()) return RequestSecondary();
+  if (early_primary_.has_value()) return RequestSecondaries();
   state_ = State::kIdle;
 }
 
@@ -277,7 +294,7 @@ void Attempt::EndRound() {
 // That is the instant at which the transaction has read.
 void Attempt::Commit() {
   phase_ = Phase::kPreparing;
-  if (primary_.has_value()) return Decide();  // the secondary is prepared
+  if (primary_.has_value()) return Decide();  // the secondaries are prepared
   for (const auto& [partition, party] : parties_) {
     // The lead of this node's own partitions is known here for certain, and is nearest.
     const bool is_near = parts_.link->state().GroupOf(partition).leading;
@@ -294,6 +311,7 @@ void Attempt::Commit() {
       continue;
     }
     party.next.other = primary_.value_or(PartitionId());
+    if (primary_.has_value()) party.next.parts.push_back({.partition = *primary_});
     if (!Request(partition, &party, TxnMessage::Kind::kPrepare)) return;
   }
   if (awaited_count_ == 0) Decide();

@@ -112,9 +112,9 @@ class Attempt {
   // False if the attempt has failed.
   bool Request(PartitionId partition, Party* party, TxnMessage::Kind kind);
   bool RequestSteps(PartitionId partition, bool may_wait);
-  // Of two partitions, the one to prepare along with its last steps, if that saves a round.
-  std::optional<PartitionId> ChooseSecondary() const;
-  void RequestSecondary();
+  // The partition to run first, so that the others can prepare along with their last steps.
+  std::optional<PartitionId> ChooseEarlyPrimary() const;
+  void RequestSecondaries();
   void LockNext();
   NodeId OwnerOf(int slot) const;
   void CallNode(NodeCall call);
@@ -148,7 +148,7 @@ class Attempt {
   size_t batch_count_ = 1;
   std::optional<PartitionId> conflict_;
   std::optional<PartitionId> primary_;
-  std::optional<PartitionId> secondary_;  // its last steps wait for the primary's answer
+  std::optional<PartitionId> early_primary_;  // the others' last steps wait for its answer
   std::vector<TxnPart> prepared_;
   MonoUs decided_at_;
 };

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "command/cluster/script_calls.h"
 #include "command/context.h"
 #include "node/txn/txn_message.h"
 
@@ -25,10 +26,6 @@ std::vector<CallKey> KeysOfEffect(const CommandRegistry& commands, const KeptEff
 bool ReadsByPattern(const Command& command, Argv argv);
 // The patterns of such a call.
 std::vector<std::string_view> SortPatterns(Argv argv);
-// EVAL, FCALL and their kin.
-inline bool RunsScript(const Command& command) {
-  return command.spec.group == torc::Group::kScripting && command.container == nullptr;
-}
 
 inline std::vector<std::string_view> ViewsOf(const Words& words) {
   return {words.begin(), words.end()};

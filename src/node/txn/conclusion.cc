@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "command/acl/access.h"
+#include "command/acl/audit_log.h"
 #include "command/index_control.h"
 #include "command/routing.h"
 #include "features/keys/migration.h"
@@ -72,6 +73,10 @@ class Conclusion {
     const AclUser* const user = std::exchange(client_->user, nullptr);
     RunChecked(command, args, reply);
     client_->user = user;
+    // The dispatcher audits no session without a user.
+    if (MayBeAudited(command))
+      AuditCommand(shard_->services(), *client_,
+                   {command, ViewsOf(args), client_->db, AuditedCall::EndOf(reply)});
   }
   void RunChecked(const Command& command, const Words& args, std::string_view reply) {
     Command known = command;
@@ -98,9 +103,14 @@ class Conclusion {
   CommandContext outer_;
 };
 
-void NoteCallOfScript(const Services& services, const Call& call) {
+void NoteCallOfScript(const Services& services, const Session& client, const Call& call) {
   ++services.stats->by_command[call.command->index].calls;
   ++services.stats->total_calls;
+  if (MayBeAudited(*call.command)) {
+    const AuditedCall::End end =
+        AuditedCall::EndOf(call.reply ? std::string_view(*call.reply) : std::string_view());
+    AuditCommand(services, client, {*call.command, ViewsOf(call.args), call.db, end});
+  }
   if (!services.process->monitors->any() || call.command->Has(kAdmin)) return;
   services.process->monitors->Feed(services.process->clock->WallUs(), call.db, "lua",
                                    ViewsOf(call.args), 0);
@@ -148,7 +158,7 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
     const auto [first, end] = program->CallsOf(i);
     for (size_t call = first; call < end; ++call) {
       if (program->calls()[call].of_script)
-        NoteCallOfScript(link->state().parts.shard->services(), program->calls()[call]);
+        NoteCallOfScript(link->state().parts.shard->services(), client, program->calls()[call]);
     }
   }
   if (request.is_queue) conclusion.RunItself({});

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "command/acl/audit_log.h"
 #include "command/index_control.h"
 #include "command/tier/readiness.h"
 #include "node/txn/blocking_call.h"
@@ -50,6 +51,10 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
   if (needs_metadata_lock_ && user_ != nullptr) user_name_ = user_->name();
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
+  if (OneRoundRead::Covers(parts->link->state(), *client, *item.command)) {
+    read_.emplace(parts->link, TxnId{parts->origin, number}, *client, &item.args);
+    return;
+  }
   const std::vector<std::string_view> argv = ViewsOf(item.args);
   const std::optional<BlockingCall> blocking = BlockingCallOf(*item.command, argv);
   if (!blocking.has_value()) return;
@@ -59,6 +64,17 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
                             {std::string(key), blocking->takes ? "1" : "0"});
   }
   if (blocking->timeout_us != 0) wait_until_ = began_at_ + blocking->timeout_us;
+}
+
+void CoordinatedCommand::Abandon() {
+  const Session* const client = std::exchange(client_, nullptr);
+  const Services& services = parts_->link->state().parts.shard->services();
+  if (kept_.has_value()) return;
+  for (const TxnRequest::Item& item : request_.items) {
+    if (!MayBeAudited(*item.command)) continue;
+    AuditCommand(services, *client,
+                 {*item.command, ViewsOf(item.args), item.db, AuditedCall::End::kAbandoned});
+  }
 }
 
 void CoordinatedCommand::EndWait() {
@@ -78,6 +94,8 @@ void CoordinatedCommand::EndWait() {
 void CoordinatedCommand::Receive(TxnMessage&& message) {
   if (message.kind == TxnMessage::Kind::kWake) {
     is_woken_ = true;
+  } else if (message.kind == TxnMessage::Kind::kReadAnswer) {
+    if (read_.has_value()) read_->Receive(std::move(message));
   } else if (attempt_ != nullptr && attempt_->id() == message.id) {
     attempt_->Receive(std::move(message));
   }
@@ -153,7 +171,9 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
     }
     if (now >= postponed_until_) EndPostponing();
     if (reply_.has_value()) return Conclude();
-    if (attempt_ != nullptr) {
+    if (read_.has_value()) {
+      if (const std::optional<Next> next = AdvanceRead(now)) return *next;
+    } else if (attempt_ != nullptr) {
       if (const std::optional<Next> next = AdvanceAttempt(now)) return *next;
     } else if (request_.has_waited && is_wait_over(now)) {
       const bool has_error = unblocked_.has_value() && !unblocked_->empty();
@@ -166,6 +186,16 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       return Next::kWait;
     }
   }
+}
+
+std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceRead(MonoUs now) {
+  using enum OneRoundRead::Progress;
+  const OneRoundRead::Progress progress = HasLostRights() ? kFailed : read_->Advance(now);
+  due_ = progress == kWaits ? read_->due() : now;
+  if (progress == kWaits) return Next::kWait;
+  if (progress == kDone) reply_ = read_->TakeReply();
+  read_.reset();
+  return std::nullopt;
 }
 
 std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceAttempt(MonoUs now) {
@@ -279,7 +309,10 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Failed(MonoUs now) {
   if (why == State::kTooLarge) GiveUp(kTxnTooLarge, true);
   if (why == State::kUnreadable) GiveUp(kUnreadableKeyError, true);
   if (why == State::kNodeSilent) GiveUp(kNodeIsSilent, true);
-  if (why == State::kNoLeader && now >= began_at_ + kTxnDownUs)
+  const ShardState& state = parts_->link->state();
+  const auto is_down = [&](const auto& known) { return state.IsDown(known.first); };
+  if (why == State::kNoLeader && (now >= began_at_ + state.failover_wait_us() ||
+                                  std::ranges::any_of(known_.partitions, is_down)))
     GiveUp(errors::kSlotNotServed, false);
   if (!reply_.has_value()) ++node.transaction_retries;
   return std::nullopt;

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "node/reads/one_round_read.h"
 #include "node/txn/conclusion.h"
 #include "node/txn/txn_program.h"
 
@@ -36,7 +37,7 @@ class CoordinatedCommand {
 
   void Receive(TxnMessage&& message);
   // The client has gone. What is being decided goes on; anything else is given up.
-  void Abandon() { client_ = nullptr; }
+  void Abandon();
   // CLIENT UNBLOCK: the wait ends with this error, or as by its timeout if that is empty.
   void Unblock(std::string_view error);
 
@@ -54,6 +55,7 @@ class CoordinatedCommand {
   void BeginAttempt();
   void EndAttempt();
   // Each returns nothing if there is more to do at once.
+  std::optional<Next> AdvanceRead(MonoUs now);
   std::optional<Next> AdvanceAttempt(MonoUs now);
   std::optional<Next> AdvanceProgram();
   // With all replies: commits, unless it has to begin again with the metadata lock.
@@ -80,6 +82,7 @@ class CoordinatedCommand {
   WriteCopies copies_;
   TxnRequest request_;
   KnownLocks known_;
+  std::optional<OneRoundRead> read_;  // comes before any attempt
   std::optional<int64_t> removed_;    // Stage::removed
   std::unique_ptr<Attempt> attempt_;  // null: the next begins at `due_`
   std::unique_ptr<TxnProgram> program_;

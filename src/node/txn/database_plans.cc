@@ -143,6 +143,16 @@ void PlanRandomKey(Stage& stage) {
   if (is_small) counts[partition] = "0";
 }
 
+void ReplyPage(Stage& stage, uint64_t partition, uint64_t position,
+               std::span<const std::string> keys) {
+  const bool is_over = partition >= stage.partition_count();
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(2);
+    reply.Bulk(std::to_string(is_over ? 0 : partition << kTablePositionBits | position));
+    WriteKeys(reply, keys);
+  });
+}
+
 // Even stages ask for keys, odd ones for the sizes of the partitions that follow, so that a call passes
 // over empty ones as on a single server. The memory has the state and then the keys so far.
 class ScanWalk {
@@ -212,13 +222,7 @@ class ScanWalk {
     AskForCounts(*stage_, partition_, std::min(partition_count, partition_ + window));
   }
   void End(uint64_t position) {
-    const bool is_over = partition_ >= stage_->partition_count();
-    const uint64_t cursor = is_over ? 0 : partition_ << kTablePositionBits | position;
-    stage_->ReplyBy([&](ReplyWriter& reply) {
-      reply.Array(2);
-      reply.Bulk(std::to_string(cursor));
-      WriteKeys(reply, std::span(stage_->call().memory).subspan(kStateWords));
-    });
+    ReplyPage(*stage_, partition_, position, std::span(stage_->call().memory).subspan(kStateWords));
   }
 
   Stage* stage_;
@@ -227,11 +231,62 @@ class ScanWalk {
   uint64_t seen_;
 };
 
+// A SCAN of a script that has scanned before, and so is likely to go on to the end. The script runs again
+// for each page (script_driver.h). COUNT is only a hint, so here it counts keys that match, and doubles
+// with each page.
+class LongScan final : public PlanState {
+ public:
+  LongScan(uint64_t cursor, uint64_t count, size_t repeat_count)
+      : partition_(cursor >> kTablePositionBits),
+        position_(cursor & ((uint64_t{1} << kTablePositionBits) - 1)),
+        goal_(std::min(std::min(count, kGoalMax) << std::min<size_t>(repeat_count, 10), kGoalMax)),
+        stretch_(goal_) {}
+
+  void GoOn(Stage& stage, const ScanOptions& options) {
+    uint64_t seen = 0;
+    for (const std::string& answer : stage.answers()) {
+      KeyList list = ListOf(answer);
+      seen += list.seen;
+      std::ranges::move(list.keys, std::back_inserter(keys_));
+      position_ = list.next;
+      if (position_ == 0) ++partition_;
+      if (position_ != 0 || keys_.size() >= goal_) break;
+    }
+    if (keys_.size() >= goal_ || partition_ >= stage.partition_count())
+      return ReplyPage(stage, partition_, position_, keys_);
+    const size_t asked = stage.answers().size();
+    const size_t width = position_ != 0 || asked == 0 ? 1 : seen < kRoundKeys ? 2 * asked : asked;
+    for (size_t i = 0; i < width && partition_ + i < stage.partition_count(); ++i)
+      AskForKeys(stage, partition_ + i, position_, stretch_, options);
+    stretch_ = std::min(4 * stretch_, kStretchMax);
+    stage.NoteProgress();
+  }
+
+ private:
+  // Together they stay below the 8,000 values that Lua's unpack takes.
+  static constexpr uint64_t kGoalMax = 2000;
+  static constexpr uint64_t kStretchMax = 4000;
+  // More partitions are asked at once until a round looks at so many keys.
+  static constexpr uint64_t kRoundKeys = 8000;
+
+  uint64_t partition_;
+  uint64_t position_;
+  uint64_t goal_;
+  uint64_t stretch_;  // keys that one partition looks at in a round
+  Words keys_;
+};
+
 void PlanScan(Stage& stage) {
   ArgCursor args(stage.argv(), 1);
   const std::optional<uint64_t> cursor = ParseScanCursor(args.Next());
   const ScanOptions options = ParseScanOptions(args, ScanKind::kKeys);
   if (!cursor || !args.ok() || !args.AtEnd()) return stage.Reply(stage.ReplyWithoutKeys());
+  if (Call& call = stage.call(); call.repeat_count > 0 && *cursor != 0) {
+    if (stage.number() == 0)
+      call.state = std::make_unique<LongScan>(*cursor, static_cast<uint64_t>(options.count),
+                                              call.repeat_count);
+    return static_cast<LongScan&>(*call.state).GoOn(stage, options);
+  }
   ScanWalk walk(&stage, options);
   if (stage.number() == 0) return walk.Begin(*cursor);
   stage.number() % 2 == 1 ? walk.TakeKeys() : walk.TakeCounts();

@@ -82,12 +82,17 @@ void Participant::Receive(TxnMessage&& message) {
   Enqueue(std::move(message));
 }
 
-void Participant::Enqueue(TxnMessage&& message) {
+LockSet Participant::LockSetOf(const LockRequest& request) const {
   LockSet locks;
-  locks.AddWhole(message.locks.whole);
-  for (const auto& [key, mode] : message.locks.keys) {
+  locks.AddWhole(request.whole);
+  for (const auto& [key, mode] : request.keys) {
     locks.Add(state().parts.shard->keyspace().HashOf(key), mode);
   }
+  return locks;
+}
+
+void Participant::Enqueue(TxnMessage&& message) {
+  LockSet locks = LockSetOf(message.locks);
   const PartitionId partition = message.partition;
   queues_[partition].push_back({std::move(message), std::move(locks), link_->now() + kLockLeaseUs});
   changed_.insert(partition);
@@ -174,6 +179,11 @@ void Participant::Grant(PartitionId partition) {
              Serves(partition) ? TxnMessage::Verdict::kLost : TxnMessage::Verdict::kNotLeader);
       return true;
     }
+    // Other secondaries may have their intents, and a backup waits until those are gone.
+    if (message.then == TxnMessage::Then::kPrepare && IsPaused(true)) {
+      Answer(message, TxnMessage::Verdict::kConflict);
+      return true;
+    }
     if (AwaitsTier(message) || MustHoldBack(message)) return false;
     const bool conflicts = state().locks.Conflicts(partition, message.id, request.locks) ||
                            (!is_holder && request.locks.Conflicts(ahead));
@@ -235,6 +245,9 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   hold.due = std::max(hold.due, now + kLockLeaseUs);
   Void(request, &hold);
   ExpireKeysOf(request);
+  hold.asked.keys.insert(hold.asked.keys.end(), request.locks.keys.begin(),
+                         request.locks.keys.end());
+  hold.asked.whole = std::max(hold.asked.whole, request.locks.whole);
   const LockSet& held = state().locks.Grant(request.partition, request.id, locks, now);
   const bool is_full = std::ranges::any_of(request.steps, &Step::checks_memory) && IsFull();
   TxnMessage answer = AnswerTo(request, TxnMessage::Verdict::kOk);

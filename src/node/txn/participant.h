@@ -57,6 +57,7 @@ class Participant {
     MonoUs due;  // it is given up then; once it is prepared, the primary is asked
     std::vector<PendingEffect> effects{};
     std::optional<PartitionId> primary{};  // it is prepared
+    LockRequest asked{};                   // all its locks, by name, until it is prepared
   };
   struct Request {
     TxnMessage message;
@@ -78,6 +79,7 @@ class Participant {
   void AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer);
   static TxnMessage AnswerTo(const TxnMessage& request, TxnMessage::Verdict verdict);
 
+  LockSet LockSetOf(const LockRequest& request) const;
   void Enqueue(TxnMessage&& message);
   void Keep(const TxnMessage& message);
   void Grant(PartitionId partition);
@@ -96,6 +98,9 @@ class Participant {
 
   // --- participant_commit.cc
   static std::vector<KeptEffect> TakeEffects(Hold* hold);
+  LockSet LocksOfEffects(const Hold& hold) const;
+  // Shared locks on what the transaction has locked here and does not change.
+  LockRequest TakeReads(Hold* hold) const;
   // `answer`: what it says if all goes well.
   void Prepare(const TxnMessage& request, TxnMessage answer);
   void Decide(const TxnMessage& request);

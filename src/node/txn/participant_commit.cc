@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/release_feature.h"
 #include "node/driver_bug.h"
 #include "node/txn/participant.h"
 #include "node/txn/txn_times.h"
@@ -18,9 +19,31 @@ std::vector<KeptEffect> Participant::TakeEffects(Hold* hold) {
   return effects;
 }
 
+LockSet Participant::LocksOfEffects(const Hold& hold) const {
+  LockSet locks;
+  for (const auto& [step, effect] : hold.effects) {
+    if (IsOfWholePartition(effect.args[0])) locks.AddWhole(LockMode::kExclusive);
+    for (const CallKey& key : KeysOfEffect(*state().parts.commands, effect)) {
+      locks.Add(state().parts.shard->keyspace().HashOf(key.text), LockMode::kExclusive);
+    }
+  }
+  return locks;
+}
+
+LockRequest Participant::TakeReads(Hold* hold) const {
+  LockSet covered = LocksOfEffects(*hold);
+  LockRequest reads{.whole = std::min(hold->asked.whole, LockMode::kShared)};
+  for (auto& [key, mode] : std::exchange(hold->asked.keys, {})) {
+    const uint64_t hash = state().parts.shard->keyspace().HashOf(key);
+    if (covered.keys().contains(hash)) continue;
+    covered.Add(hash, LockMode::kShared);
+    reads.keys.emplace_back(std::move(key), LockMode::kShared);
+  }
+  return reads;
+}
+
 void Participant::Lead(PartitionId partition) {
   const MonoUs now = link_->now();
-  const Keyspace& keyspace = state().parts.shard->keyspace();
   interests_.Adopt(partition, std::exchange(state().GroupOf(partition).handed_interests, {}));
   for (TxnRecord& record : store_.RecordsOf(partition)) {
     const Name name{partition, record.id};
@@ -31,14 +54,10 @@ void Participant::Lead(PartitionId partition) {
     if (IsPlanted(DriverBug::kIntentNotRestored)) continue;
     Hold& hold = holds_[name] = {.now = {}, .due = now, .primary = record.primary};
     ++state().parts.shared_state->intents;
-    LockSet locks;
-    for (KeptEffect& effect : record.effects) {
-      if (IsOfWholePartition(effect.args[0])) locks.AddWhole(LockMode::kExclusive);
-      for (const CallKey& key : KeysOfEffect(*state().parts.commands, effect)) {
-        locks.Add(keyspace.HashOf(key.text), LockMode::kExclusive);
-      }
-      hold.effects.push_back({0, std::move(effect)});
-    }
+    for (KeptEffect& effect : record.effects) hold.effects.push_back({0, std::move(effect)});
+    LockSet locks = LocksOfEffects(hold);
+    if (!IsPlanted(DriverBug::kReadLocksNotRestored))
+      locks.Merge(LockSetOf(store_.ReadsOf(partition, record.id)));
     if (!IsPlanted(DriverBug::kIntentNotLocked))
       state().locks.Grant(partition, record.id, locks, now);
   }
@@ -53,15 +72,21 @@ void Participant::Prepare(const TxnMessage& request, TxnMessage answer) {
   }
   Hold& hold = found->second;
   Void(request, &hold);
-  if (hold.effects.empty()) {
+  const bool has_primary = request.kind == TxnMessage::Kind::kRun || !request.parts.empty();
+  const bool keeps_reads = has_primary && !IsPlanted(DriverBug::kReadLocksGivenUp) &&
+                           (state().cluster_map.lacking_features & kFeatureShardCalls) == 0;
+  const LockRequest reads = keeps_reads ? TakeReads(&hold) : LockRequest();
+  answer.has_effects = !hold.effects.empty() || !reads.empty();
+  if (!answer.has_effects) {
     Unlock(name);
   } else if (IsPaused(true)) {
     // It begins again, and waits for its locks. So a backup finds a moment without intents.
     return Answer(request, TxnMessage::Verdict::kConflict);
   } else {
     TxnRecord intent{.id = request.id, .primary = request.other, .effects = TakeEffects(&hold)};
-    store_.Write(request.partition, {}, &intent, TakeSettled(request.partition, link_->now()));
-    if (state().parts.shared_state->changes.is_on()) {
+    store_.Write(request.partition, {}, &intent, TakeSettled(request.partition, link_->now()),
+                 reads);
+    if (state().parts.shared_state->changes.is_on() && !intent.effects.empty()) {
       TxnPart& part = answer.parts.emplace_back(TxnPart{.partition = request.partition});
       for (const KeptEffect& effect : intent.effects)
         part.effects.push_back({effect.db, effect.args});

@@ -38,6 +38,7 @@ struct Call {
   bool has_waited = false;  // a blocking command that has found nothing before
   bool of_script = false;   // OOM is its reply, and not the end of the transaction
   uint64_t interest = 0;    // for kWatch, kCheckWatch and kAwait
+  size_t repeat_count = 0;  // its script has called this command so often before
   std::optional<std::string> reply{};
   // The indexes that go if the transaction commits (conclusion.h).
   enum class Drop : uint8_t { kNone, kNamed, kOfDatabase, kAll };  // the name is args[1]

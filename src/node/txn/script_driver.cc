@@ -113,6 +113,8 @@ ScriptCalls::Answer ScriptDriver::Call(CommandContext& outer, Session& session,
                      .locks_exclusively = !parts_.command->Has(kReadonly),
                      .is_inside = true,
                      .of_script = true};
+  if (const auto last = last_calls_.find(&command); last != last_calls_.end())
+    call.repeat_count = calls[last->second].repeat_count + 1;
   if (services().process->commands->has_renamed()) call.args[0] = command.own_name();
   return CallAnew(outer, session, command, argv, std::move(call));
 }

@@ -14,7 +14,6 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "node/txn/txn_times.h"
 #include "types/search/search_rounds.h"
 
 namespace torc::cluster {
@@ -71,7 +70,7 @@ void AskNodesForOpen(Stage& stage) {
 
 void RenewSearchDeadline(Stage& stage) {
   stage.call().memory[kDeadlineWord] =
-      std::to_string(stage.state().parts.now().value() + kTxnDownUs);
+      std::to_string(stage.state().parts.now().value() + stage.state().failover_wait_us());
 }
 
 void GoOnWithRound(Stage& stage, SearchRound round) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "command/routing.h"
+#include "node/reads/local_reads.h"
 #include "node/shard/warm_copies.h"
 #include "node/txn/node_calls.h"
 #include "node/txn/txn_times.h"
@@ -69,6 +70,7 @@ MonoUs ShardTransactions::due() const {
 // A commit may concern clients of other shards: those that are blocked on a key, or have it in a cache.
 bool ShardTransactions::NeedsAllShards(const TxnMessage& message) const {
   if (state_->parts.shard->exclusive()) return false;
+  if (message.kind == TxnMessage::Kind::kRead) return !state_->reads->HoldsKeysOf(message);
   if (message.kind >= TxnMessage::Kind::kNodeCall && message.kind < TxnMessage::Kind::kAnswer)
     return NodeCallNeedsAll(message);
   return (message.kind == TxnMessage::Kind::kDecide || message.kind == TxnMessage::Kind::kCommit) &&
@@ -93,6 +95,12 @@ void ShardTransactions::Deliver(TxnMessage&& message) {
   if (PassOn(&message)) return;
   if (NeedsAllShards(message)) {
     for_all_shards_.push_back(std::move(message));
+  } else if (message.kind == TxnMessage::Kind::kRead) {
+    state_->reads->Answer(message);
+  } else if (message.kind == TxnMessage::Kind::kReadAnswer) {
+    coordinator_.Receive(std::move(message));
+  } else if (message.kind == TxnMessage::Kind::kTouched) {
+    for (const std::string& batch : message.answers) TouchKeys(state_, batch);
   } else if (message.kind == TxnMessage::Kind::kReadKeys) {
     WarmReadKeys(*state_, message);
   } else if (message.kind >= TxnMessage::Kind::kLeaseAsk) {

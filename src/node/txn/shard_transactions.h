@@ -10,6 +10,7 @@
 
 #include "node/leases/key_leases.h"
 #include "node/leases/leased_replies.h"
+#include "node/reads/local_reads.h"
 #include "node/txn/participant.h"
 #include "node/txn/receipts.h"
 #include "node/txn/remote_listeners.h"
@@ -26,6 +27,7 @@ class ShardTransactions {
   Participant& participant() { return participant_; }
   KeyLeases& key_leases() { return key_leases_; }
   LeasedReplies& leased_replies() { return leased_replies_; }
+  LocalReads& local_reads() { return local_reads_; }
   void Lead(PartitionId partition);
   void HandOver(PartitionId partition);
   void Follow(PartitionId partition);
@@ -42,6 +44,11 @@ class ShardTransactions {
   // A command that takes long is in its middle.
   bool MustStandStill() const;
   MonoUs now() const { return link_.now(); }
+  // As ShardState's.
+  int64_t failover_wait_us() const { return state_->failover_wait_us(); }
+  bool IsDown(int slot) const {
+    return slot != kNoSlot && state_->IsDown(state_->PartitionOfSlot(slot));
+  }
 
  private:
   bool is_quiet() const {
@@ -64,6 +71,7 @@ class ShardTransactions {
   TxnCoordinator coordinator_{&link_, &scratch_};
   KeyLeases key_leases_{&link_, &scratch_, &participant_};
   LeasedReplies leased_replies_{&link_};
+  LocalReads local_reads_{state_};
   Receipts receipts_{state_};
   RemoteListeners listeners_{state_};
   std::vector<TxnMessage> for_all_shards_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/release_feature.h"
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "features/scripting/scripting.h"
@@ -48,7 +49,7 @@ TxnCoordinator::TxnCoordinator(TxnLink* link, Scratch* scratch)
 // --- Which way a command goes
 
 std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Command& command,
-                                             Argv argv) const {
+                                             Argv argv) {
   const CommandTable::Row row = table_.Of(command, argv);
   const bool is_queued = client.transaction != nullptr && !command.Has(kNeverQueued);
   // A single server queues CLUSTER, and has the error among the replies of EXEC.
@@ -71,13 +72,32 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
       (command.has_one_key || SlotOfCall(command, argv, {}, &slot))) {
     return std::nullopt;
   }
+  if (row.way == Way::kScript && MayTryInSlot(client, command, argv) && trials_.Admits(argv[1]))
+    return std::nullopt;
   return row.plan != nullptr || row.refusal.empty() ? kCoordinatedRoute
                                                     : Route::Refused(row.refusal);
 }
 
+// Functions are not tried: the leader may lack a library that this node has.
+bool TxnCoordinator::MayTryInSlot(const Session& client, const Command& command, Argv argv) const {
+  const std::string_view name = command.spec.name;
+  int slot = kNoSlot;
+  if (!name.starts_with("eval") || !client.standalone || client.reply_mode != ReplyMode::kOn ||
+      IsObservedHere(client) || (state_->cluster_map.lacking_features & kFeatureShardCalls) != 0 ||
+      !SlotOfCall(command, argv, {}, &slot) || slot == kNoSlot)
+    return false;
+  return !name.starts_with("evalsha") ||
+         state_->parts.shard->services().process->scripting->scripts().Peek(argv[1]) != nullptr;
+}
+
+bool TxnCoordinator::RunsAtLeader(const Command& command, Argv argv) const {
+  const CommandTable::Row row = table_.Of(command, argv);
+  return row.way == Way::kKeys && row.refusal.empty() && command.spec.group != torc::Group::kSearch;
+}
+
 // Only what Redis Cluster refuses takes another way. So does WATCH, for an EXEC that may follow.
 std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, const Command& command,
-                                                      Argv argv) const {
+                                                      Argv argv) {
   const ClusterMap& cluster_map = state_->cluster_map;
   const bool has_watches = client.cluster != nullptr && client.cluster->watches != nullptr;
   if (client.visiting || client.forward_round != 0 || !client.watches.empty()) return std::nullopt;
@@ -228,6 +248,7 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
     request.items.push_back(ItemOf(command, argv, client.db));
     request.is_too_large = TravellingBytes(command, argv) > kTxnBytesMax;
   }
+  if (MayTryInSlot(client, command, argv)) trials_.NoteCoordinated(argv[1]);
   if (command.full_name == "watch") AddWatches(client, number, &request);
   client.cluster->coordinated = number;
   commands_[number] = {

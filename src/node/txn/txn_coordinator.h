@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "node/txn/coordinated_command.h"
+#include "node/txn/script_trials.h"
 
 namespace torc::cluster {
 
@@ -22,10 +23,11 @@ class TxnCoordinator {
   TxnCoordinator(TxnLink* link, Scratch* scratch);
 
   // The route of a call of a standalone client; nothing if it is that of any client's.
-  std::optional<Route> RouteOf(const Session& client, const Command& command, Argv argv) const;
+  std::optional<Route> RouteOf(const Session& client, const Command& command, Argv argv);
   // The same for a cluster client, with cluster-cross-slot.
-  std::optional<Route> RouteAcrossSlots(const Session& client, const Command& command,
-                                        Argv argv) const;
+  std::optional<Route> RouteAcrossSlots(const Session& client, const Command& command, Argv argv);
+  // Whether a script's call needs nothing but the leader, if its keys are in one slot.
+  bool RunsAtLeader(const Command& command, Argv argv) const;
   // For a call that is not coordinated: nothing if it has the lock on users, libraries and indexes, or
   // needs none.
   std::optional<Route> AwaitMetadataLock(const Session& client, const Command& command) const;
@@ -53,6 +55,7 @@ class TxnCoordinator {
   };
 
   bool IsObservedHere(const Session& client) const;
+  bool MayTryInSlot(const Session& client, const Command& command, Argv argv) const;
   std::optional<Route> RouteOfQueue(const Session& client) const;
   TxnRequest::Item ItemOf(const Command& command, Argv argv, DbIndex db) const;
   size_t TravellingBytes(const Command& command, Argv argv) const;
@@ -65,6 +68,7 @@ class TxnCoordinator {
   ShardState* state_;
   CommandTable table_;
   ScriptGuesses guesses_;
+  ScriptTrials trials_;
   Rng rng_;
   CoordinatorParts parts_;
   uint64_t last_number_ = 0;

@@ -9,7 +9,8 @@ void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage&& message) {
   state->outgoing.push_back({.kind = ToConsensus::Kind::kTxn,
                              .term = Term(to.shard),
                              .number = to.node.value(),
-                             .payload = EncodeTxnMessage(message)});
+                             .payload = EncodeTxnMessage(message),
+                             .may_stream = MayStream(message.kind)});
 }
 
 void SendEvents(ShardState* state, const Words& events) {

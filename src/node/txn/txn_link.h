@@ -1,7 +1,7 @@
 #pragma once
 
 // TxnLink: how the parties to transactions on one shard send messages. A message may be lost, but
-// those from one shard to another arrive in order and at most once.
+// arrives at most once. Those from one shard to another arrive in order, unless they MayStream.
 
 #include <cstdint>
 #include <functional>
@@ -68,7 +68,7 @@ class TxnLink {
   std::map<NodeId, uint64_t> last_stalls_;
 };
 
-// The same as TxnLink::Send, always by way of the consensus thread, which wakes the receiver: for a
+// The same as TxnLink::Send, but never by the shard's own inbox, so that the receiver is woken: for a
 // thread that has only borrowed the shard.
 void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage&& message);
 // Whether keyspace events go to this node, which is another one and has a standalone port.

@@ -27,6 +27,9 @@ void Fields(auto& io, Like<KeptEffect> auto& v) {
 void Fields(auto& io, Like<std::pair<std::string, LockMode>> auto& v) {
   io(v.first, v.second);
 }
+void Fields(auto& io, Like<LockRequest> auto& v) {
+  io(v.keys, v.whole);
+}
 void Fields(auto& io, Like<TxnPart> auto& v) {
   io(v.partition, v.term, v.index, v.effects);
 }
@@ -36,14 +39,14 @@ void Fields(auto& io, Like<Step> auto& v) {
 }
 void Fields(auto& io, Like<TxnMessage> auto& v) {
   io(v.kind, v.id, v.partition, v.other, v.serial, v.from.shard, v.copies);
-  if (v.kind == TxnMessage::Kind::kRun)
-    io(v.is_first, v.may_wait, v.then, v.now, v.locks.keys, v.locks.whole);
+  if (v.kind == TxnMessage::Kind::kRun) io(v.is_first, v.may_wait, v.then, v.now, v.locks);
   if (v.kind == TxnMessage::Kind::kRun || v.kind == TxnMessage::Kind::kNodeCall ||
       v.kind >= TxnMessage::Kind::kLeaseAsk)
     io(v.steps);
   if (v.kind == TxnMessage::Kind::kDecide) io(v.secondaries);
   if (v.kind <= TxnMessage::Kind::kDecide) io(v.voided);
   if (v.kind > TxnMessage::Kind::kNodeCall) io(v.verdict, v.has_effects, v.answers);
+  if (v.kind == TxnMessage::Kind::kReadAnswer) io(v.age_us, v.hit_count);
   io.Last(v.parts);
 }
 void Fields(auto& io, Like<TxnRecord> auto& v) {
@@ -80,7 +83,7 @@ constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
 }
 constexpr uint64_t GreatestOf(TxnMessage::Kind /*type*/) {
-  return static_cast<uint64_t>(TxnMessage::Kind::kReadKeys);
+  return static_cast<uint64_t>(TxnMessage::Kind::kReadAnswer);
 }
 constexpr uint64_t GreatestOf(TxnMessage::Verdict /*type*/) {
   return static_cast<uint64_t>(TxnMessage::Verdict::kTooLarge);
@@ -218,6 +221,13 @@ std::string EncodeTxnRecord(const TxnRecord& record) {
 }
 std::optional<TxnRecord> DecodeTxnRecord(std::string_view bytes) {
   return DecodeFields<TxnRecord>(bytes);
+}
+
+std::string EncodeLockRequest(const LockRequest& locks) {
+  return EncodeFields(locks);
+}
+std::optional<LockRequest> DecodeLockRequest(std::string_view bytes) {
+  return DecodeFields<LockRequest>(bytes);
 }
 
 std::string EncodeHandedInterests(const HandedInterests& interests) {

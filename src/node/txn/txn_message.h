@@ -77,6 +77,7 @@ enum class LockMode : uint8_t { kNone, kShared, kExclusive };
 struct LockRequest {
   std::vector<std::pair<std::string, LockMode>> keys{};
   LockMode whole = LockMode::kNone;
+  bool empty() const { return keys.empty() && whole == LockMode::kNone; }
   bool operator==(const LockRequest&) const = default;
 };
 
@@ -134,7 +135,7 @@ struct TxnMessage {
     // --- From the coordinator to a participant
     kRun,      // takes locks and tries steps
     kKeep,     // the coordinator is alive; serial: microseconds beyond the usual lease
-    kPrepare,  // logs the effects as an intent; without effects, confirms and gives up the locks
+    kPrepare,  // logs an intent; in a transaction without a primary, confirms and gives up the locks
     kDecide,   // to the primary: commits
     kRelease,  // aborts; also the primary's answer to kAsk
     kForget,   // to the primary: the coordinator knows the outcome
@@ -162,6 +163,10 @@ struct TxnMessage {
     kLeaseReturn,  // id
     // --- From a leader to a follower
     kReadKeys,  // steps: databases, with keys as their args (shard/warm_copies.h)
+    // --- Reads without locks (node/reads/)
+    kTouched,  // to a leader. answers[0]: keys that were read at a copy
+    kRead,  // serial; steps[0]: a command with some of its keys; its number: 1 if copies are to answer
+    kReadAnswer,  // serial; answers[0]: the reply. kNotLeader, kConflict: a key is not current there
   };
   enum class Verdict : uint8_t {
     kOk,
@@ -197,10 +202,20 @@ struct TxnMessage {
   Verdict verdict = Verdict::kOk;
   bool has_effects = false;
   Words answers{};
+  uint64_t age_us = 0;     // kReadAnswer: none of its keys has changed for so long
+  uint32_t hit_count = 0;  // kReadAnswer
   // Only where changes are kept. The answer to kPrepare: its own; kDecide: those; kCommit: the primary's.
+  // Also kPrepare, if the transaction has a primary: only that partition.
   std::vector<TxnPart> parts{};
   bool operator==(const TxnMessage&) const = default;
 };
+
+// Whether such messages may go straight from shard to shard (replicas/txn_streams.h). They stay correct
+// if one overtakes another: at worst a lock or an interest is kept until its time is up.
+constexpr bool MayStream(TxnMessage::Kind kind) {
+  using enum TxnMessage::Kind;
+  return kind <= kApplied || kind == kAnswer || kind >= kTouched;
+}
 
 std::string EncodeTxnMessage(const TxnMessage& message);
 // Nothing if the bytes are not exactly one.
@@ -219,6 +234,10 @@ struct TxnRecord {
 };
 std::string EncodeTxnRecord(const TxnRecord& record);
 std::optional<TxnRecord> DecodeTxnRecord(std::string_view bytes);
+
+// Beside an intent: the locks that its effects do not imply.
+std::string EncodeLockRequest(const LockRequest& locks);
+std::optional<LockRequest> DecodeLockRequest(std::string_view bytes);
 
 // A watch whose key is unchanged when its partition's leader hands over (key_interests.h).
 struct HandedWatch {

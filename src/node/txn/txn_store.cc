@@ -20,6 +20,10 @@ std::string RecordName(TxnId id) {
   return name;
 }
 
+std::string NameOfReads(TxnId id) {
+  return RecordName(id) + 'r';
+}
+
 std::string_view NameInKey(std::string_view key) {
   return key.substr(key.find('}') + 1);
 }
@@ -57,6 +61,12 @@ Words TxnStore::NamesOf(PartitionId partition, size_t name_bytes) {
   });
   std::ranges::sort(names);
   return names;
+}
+
+bool TxnStore::Has(PartitionId partition, std::string_view name) {
+  const Keyspace& keyspace = state_->parts.shard->keyspace();
+  return keyspace.Peek(kSystemDb, keyspace.Ref(key_.assign(TagOf(partition)).append(name))).entry !=
+         nullptr;
 }
 
 std::string_view TxnStore::Get(PartitionId partition, std::string_view name) {
@@ -108,7 +118,8 @@ void TxnStore::Apply(PartitionId partition, const KeptEffect& effect) {
 }
 
 void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
-                     const TxnRecord* record, std::span<const TxnId> erased) {
+                     const TxnRecord* record, std::span<const TxnId> erased,
+                     const LockRequest& reads) {
   Shard& shard = *state_->parts.shard;
   state_->slot = state_->GroupOf(partition).first_slot;
   state_->write_copies = WriteCopies::kMost;
@@ -117,8 +128,13 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
   for (const KeptEffect& effect : effects) Apply(partition, effect);
   if (record != nullptr)
     Put(partition, RecordName(record->id), EncodeTxnRecord(*record), &shard.feed());
+  if (record != nullptr && !reads.empty())
+    Put(partition, NameOfReads(record->id), EncodeLockRequest(reads), &shard.feed());
   Words names;
-  for (const TxnId id : erased) names.push_back(RecordName(id));
+  for (const TxnId id : erased) {
+    names.push_back(RecordName(id));
+    if (std::string name = NameOfReads(id); Has(partition, name)) names.push_back(std::move(name));
+  }
   Erase(partition, names);
   shard.feed().EndUnit();
   state_->flushed_alone.reset();
@@ -141,6 +157,13 @@ std::vector<TxnRecord> TxnStore::RecordsOf(PartitionId partition) {
     records.push_back(std::move(*record));
   }
   return records;
+}
+
+LockRequest TxnStore::ReadsOf(PartitionId partition, TxnId id) {
+  if (!Has(partition, NameOfReads(id))) return {};
+  std::optional<LockRequest> reads = DecodeLockRequest(Get(partition, NameOfReads(id)));
+  TORC_CHECK(reads.has_value(), "a record that is committed can be read");
+  return *std::move(reads);
 }
 
 }  // namespace torc::cluster

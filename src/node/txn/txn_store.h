@@ -18,9 +18,11 @@ class TxnStore {
   explicit TxnStore(ShardState* state) : state_(state), replayer_(state->parts.shard) {}
 
   // One unit: applies the effects, writes the record if there is one, and removes those of `erased`.
+  // `reads` are kept beside the record, and go with it.
   void Write(PartitionId partition, std::span<const KeptEffect> effects, const TxnRecord* record,
-             std::span<const TxnId> erased);
+             std::span<const TxnId> erased, const LockRequest& reads = {});
   std::vector<TxnRecord> RecordsOf(PartitionId partition);
+  LockRequest ReadsOf(PartitionId partition, TxnId id);
   // One unit that writes and erases the record without a name: only the log has it.
   void LogHandedInterests(PartitionId partition, std::string_view interests);
 
@@ -34,6 +36,7 @@ class TxnStore {
 
  private:
   const std::string& TagOf(PartitionId partition);
+  bool Has(PartitionId partition, std::string_view name);
   void Apply(PartitionId partition, const KeptEffect& effect);
   void Flush(PartitionId partition, const KeptEffect& flush);
 

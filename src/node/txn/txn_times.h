@@ -26,8 +26,7 @@ inline constexpr int64_t kLockIsStuckUs = 200'000;
 inline constexpr int64_t kParticipantSilenceUs = 1'000'000;
 inline constexpr int64_t kNodeSilenceUs = 3'000'000;
 inline constexpr int64_t kTxnRetryUs = 10'000;
-// Then the client gets an error: without a leader, and in any case.
-inline constexpr int64_t kTxnDownUs = 5'000'000;
+// A transaction that is not decided after this long fails with an error.
 inline constexpr int64_t kTxnPatienceUs = 10'000'000;
 
 // So long messages and invalidations wait for the reply to their client's command.

@@ -36,7 +36,7 @@ std::vector<TableWithRows> TablesWithColdKeys(const Keyspace& keyspace) {
 
 // Eviction goes on a little below maxdisk, or each new key would be a job.
 bool IsDiskFull(const Tier& tier) {
-  return tier.excess_bytes() > -tier.limit_bytes() / 256;
+  return tier.excess_bytes() > -tier.limit_bytes() / 256 || tier.is_above_ration();
 }
 
 // Keys, since where they are and how many bytes they take there differs from node to node.
@@ -78,7 +78,9 @@ void ColdReads::Tick(bool expires) {
   if (!has_jobs()) mailbox_->FreeSpent();
   expires_ = expires;
   has_no_victims_ = has_no_indexed_victims_ = false;
-  if (tier_->shared().excess_bytes() > 0 || tier_->spiller().IsCrowdedOut()) StartEvicting();
+  const Tier& shared = tier_->shared();
+  if (shared.excess_bytes() > 0 || shared.is_above_ration() || tier_->spiller().IsCrowdedOut())
+    StartEvicting();
   if (!expires_) return;
   const std::vector<TableWithRows> tables = TablesWithColdKeys(tier_->keyspace());
   for (size_t i = 0; i < tables.size() && expiring_tables_.size() < kExpiryJobsMax; ++i) {
@@ -144,8 +146,8 @@ void ColdReads::FinishExpiry(ColdJob* job) {
 
 // --- Eviction
 
-// Most of a node's disk holds copies, which only their leaders evict. Their nodes are as full as this
-// one, so the leaders of the largest partitions go first, and all stay level.
+// Most of a node's disk holds copies, which only their leaders evict. A full node asks them to
+// (Tier::set_ration_bytes). The leaders of the largest partitions go first, and all stay level.
 // Of strong and available keys, the kind that takes more of the disk goes.
 bool ColdReads::LeavesEvictionToOthers() const {
   if (ScopeOf(eviction_->options().policy) == KeyScope::kAll &&
@@ -222,7 +224,7 @@ void ColdReads::FinishEviction(ColdJob* job) {
     }
     evicted_none_ = false;
   }
-  if (!evicted_none_ && NeedsRoom(*table)) StartEvicting();
+  if (may_evict && !evicted_none_ && NeedsRoom(*table)) StartEvicting();
 }
 
 }  // namespace torc

@@ -106,6 +106,10 @@ class Tier {
   void FitInto(size_t memory_bytes);
   // By how much they exceed the limit; negative: they are below it.
   int64_t excess_bytes() const { return static_cast<int64_t>(cold_bytes()) - limit_bytes(); }
+  // Cold keys are evicted down to this too, for the sake of a node that has their copies. It refuses
+  // no write.
+  void set_ration_bytes(uint64_t bytes) { ration_bytes_ = bytes; }
+  bool is_above_ration() const { return cold_bytes() > ration_bytes_; }
   // The share of cold_bytes that available keys have, as far as they may be evicted.
   void AddAvailableBytes(uint64_t bytes) { available_bytes_ += bytes; }  // modulo 2^64
   bool is_mostly_available() const { return available_bytes_ > cold_bytes() / 2; }
@@ -147,6 +151,7 @@ class Tier {
   std::atomic<uint64_t> cold_bytes_{0};
   std::atomic<uint64_t> resident_bytes_{0};
   std::atomic<int64_t> indexed_bytes_max_{INT64_MAX};
+  std::atomic<uint64_t> ration_bytes_{UINT64_MAX};
   std::atomic<uint64_t> available_bytes_{0};
   std::atomic<uint64_t> wake_count_{0};
   std::atomic<uint64_t> put_count_{0};

@@ -124,6 +124,26 @@ TEST_CASE(
   CHECK(trio.at(trio.other).committed() >= last.index);
 }
 
+TEST_CASE("a leader knows that its witness has not heard of a copy that has caught up") {
+  ReplicaOptions options;
+  options.quiesce_us = 10'000'000;
+  Trio trio(options);
+  const LeaderState& leader = trio.at(trio.primary).leader_state();
+  trio.StarveOther();
+  const LogIndex index = trio.Propose(trio.primary, "x").index;
+  for (int i = 0; i < 500 && trio.at(kWitness).committed() < index; ++i)
+    trio.Run(GroupTable::kTickUs);
+  REQUIRE(trio.at(kWitness).committed() == index);
+  CHECK_FALSE(leader.HasUntoldCommit(trio.now()));
+  trio.loses = nullptr;
+  for (int i = 0; i < 500 && leader.KnownToAll() < index; ++i) trio.Run(GroupTable::kTickUs);
+  REQUIRE(trio.at(kWitness).state().needed < index);
+  CHECK(leader.HasUntoldCommit(trio.now()));
+  trio.Run(1'000'000);
+  CHECK(trio.at(kWitness).state().needed == index);
+  CHECK_FALSE(leader.HasUntoldCommit(trio.now()));
+}
+
 TEST_CASE("a witness has its end of the log again after a restart") {
   Trio trio;
   trio.StarveOther();

@@ -181,6 +181,19 @@ TEST_CASE("the keeper declares the dead, one at a time, and never when it may be
   CHECK(gone[0].kind == CommandKind::kRemove);
 }
 
+TEST_CASE("a cluster that evicts replaces a node only if three voters remain") {
+  const auto replaces = [](size_t nodes, uint32_t copies, const KeeperOptions& options) {
+    TopologyState state = Founded(nodes);
+    state.Apply({.kind = CommandKind::kSetCopies, .copies = copies});
+    return !TopologyKeeper(options).Decide(state, {NodeId(1)}, {NodeId(1)}, MonoUs(0)).empty();
+  };
+  const KeeperOptions evicting{.replace_after_us = 0, .evicts = true};
+  CHECK_FALSE(replaces(3, 2, evicting));
+  CHECK(replaces(3, 2, {.replace_after_us = 0}));
+  CHECK(replaces(4, 2, evicting));
+  CHECK(replaces(3, 1, evicting));
+}
+
 TEST_CASE("who lost its disk is another node, and what it was is dead at once") {
   TopologyState topology = Founded(3);
   TopologyNode again = Node(9);

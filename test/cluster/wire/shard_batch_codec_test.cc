@@ -102,7 +102,7 @@ TEST_CASE("a shard's batch refuses what no replica sends") {
     AppendToShardBatch(message, &batch);
     return !ReadShardBatch(batch.view()).has_value();
   };
-  CHECK(is_refused(ShardMessage(static_cast<RaftMessage::Kind>(11))));
+  CHECK(is_refused(ShardMessage(static_cast<RaftMessage::Kind>(15))));
   CHECK(is_refused(ShardMessage(RaftMessage::Kind::kBegin)));  // without its membership
   RaftMessage message = ShardMessage(RaftMessage::Kind::kHeartbeat);
   CHECK_FALSE(is_refused(message));

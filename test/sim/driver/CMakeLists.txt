@@ -15,8 +15,11 @@ add_executable(test_sim_driver ${tests} $<TARGET_OBJECTS:torc_doctest_main>)
 torc_compile_test(test_sim_driver torc_test_headers)
 target_link_libraries(test_sim_driver PRIVATE torc_driver_sim)
 list(JOIN long_cases_sim_driver "," long_cases)
-add_test(NAME sim_driver COMMAND test_sim_driver "--test-case-exclude=${long_cases}")
-set_tests_properties(sim_driver PROPERTIES TIMEOUT 600 COST 120)
+# In two tests, which run side by side: under ASan they take minutes.
+set(own_file "*/driver_test.cc")
+add_test(NAME sim_driver COMMAND test_sim_driver "--test-case-exclude=${long_cases}" --source-file=${own_file})
+add_test(NAME sim_driver_rest COMMAND test_sim_driver "--test-case-exclude=${long_cases}" --source-file-exclude=${own_file})
+set_tests_properties(sim_driver sim_driver_rest PROPERTIES TIMEOUT 600 COST 120 FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 
 add_executable(sim_driver EXCLUDE_FROM_ALL driver_main.cc)
 target_link_libraries(sim_driver PRIVATE torc_driver_sim)

@@ -18,13 +18,16 @@ namespace {
 struct Loaded : Simulation {
   static constexpr int64_t kReadsPerSecond = 400;
 
-  Loaded(uint64_t seed, const Shape& shape)
+  Loaded(uint64_t seed, const Shape& shape, std::optional<size_t> only_entry = {})
       : Simulation(seed,
                    [=](DriverWorld* chosen) {
                      shape(chosen);
+                     if (only_entry.has_value())
+                       chosen->options.standalone_port = kSimClientPort + 1;
                      chosen->command_cpu_us =
                          static_cast<int64_t>(shape.machines) * 300'000 / kReadsPerSecond;
                    }),
+        entry(only_entry),
         keys(static_cast<size_t>(shape.partitions)) {
     Found();
     AwaitSettled();
@@ -59,7 +62,10 @@ struct Loaded : Simulation {
       error_count += is_error ? 1 : 0;
     };
     if (const auto leader = LeaderOf(world, GroupId(partition)))
-      Call(&world, *leader, {.commands = {{"GET", keys[partition]}}, .answer = note});
+      Call(&world, entry.value_or(*leader),
+           {.commands = {{"GET", keys[partition]}},
+            .answer = note,
+            .is_standalone = entry.has_value()});
   }
 
   // The busiest node's share of the reads, relative to the mean.
@@ -80,6 +86,7 @@ struct Loaded : Simulation {
     CHECK(result.violation == "");
   }
 
+  std::optional<size_t> entry;    // the machine whose standalone port gets all reads
   std::vector<std::string> keys;  // by partition
   std::vector<uint32_t> ranked;   // partitions, the hottest first
   std::vector<double> sums;       // of the weights before each rank
@@ -116,6 +123,15 @@ TEST_CASE_FIXTURE(Quiet,
     CHECK(!IsBalancedByLoad(NodeAt(it.world, 0)->topology()));
     it.CheckEnd();
   }
+}
+
+TEST_CASE_FIXTURE(Quiet, "a node keeps the leads that only its own standalone clients use") {
+  Loaded it(1, {.machines = 3, .partitions = 12}, 0);
+  const double before = it.Busiest();
+  CHECK(before > 1.4);
+  it.world.RunFor(15'000'000);
+  CHECK(it.Busiest() >= before);
+  CHECK(it.error_count == 0);
 }
 
 TEST_CASE_FIXTURE(Quiet, "under faults the balancer goes on, and loses no write") {

@@ -18,7 +18,7 @@ struct Cache : Simulation {
       : Simulation(1, [=](DriverWorld* chosen) {
           Shape{.machines = 5, .copies = 1}(chosen);
           chosen->options.live.on_quorum_loss = choice;
-          chosen->options.replace_after_s = 8;
+          chosen->options.live.replace_after_s = 8;
         }) {
     Found();
     clients.Start(6, {.think_us_max = 240'000});

@@ -1,6 +1,7 @@
 #include "sim/driver/cluster_watch.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -19,11 +20,36 @@ std::vector<std::pair<uint32_t, uint32_t>> AppendsOf(const LogEntry& entry) {
   if (entry.kind != LogEntry::Kind::kEffects || !unit.Decode(entry.payload)) return appends;
   for (const UnitEffect& effect : unit.effects) {
     const auto args = unit.Args(effect);
-    if (args[0] != "RPUSH") continue;
+    if (args[0] != "RPUSH" && !(args[0] == "APPEND" && args[1].starts_with('{'))) continue;
     appends.emplace_back(ParseUint64(args[1].substr(args[1].find('}') + 1)).value(),
-                         ParseUint64(args[2]).value());
+                         std::stoul(std::string(args[2])));
   }
   return appends;
+}
+
+// Also brings `locks` up to date with the entry.
+bool BreaksReadLock(const LogEntry& entry, std::map<std::string, LockRequest>* locks) {
+  constexpr size_t kNameBytes = 17;  // of the read locks beside an intent (node/FORMAT.md)
+  UnitView unit;
+  if (entry.kind != LogEntry::Kind::kEffects) return false;
+  if (!unit.Decode(entry.payload)) {
+    locks->clear();
+    return false;
+  }
+  for (const UnitEffect& effect : unit.effects) {
+    const auto args = unit.Args(effect);
+    if (args[0] == "RPUSH" || args[0] == "APPEND") {
+      const auto covers = [&](const auto& lock) {
+        return std::ranges::count(lock.second.keys | std::views::keys, args[1]) > 0;
+      };
+      if (std::ranges::any_of(*locks, covers)) return true;
+    }
+    if (effect.db != kSystemDb) continue;
+    for (size_t i = 1; args[0] == "DEL" && i < args.size(); ++i) locks->erase(std::string(args[i]));
+    if (args[0] == "SET" && args[1].size() == args[1].find('}') + 1 + kNameBytes)
+      locks->emplace(args[1], DecodeLockRequest(args[2]).value());
+  }
+  return false;
 }
 
 // Raft's rules for changes of membership: one at a time, and not before the leader has committed.
@@ -77,10 +103,13 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
     world_->Violate("two leaders" + Where(replica));
   if (ChangesTooEarly(replica)) world_->Violate("members change too early" + Where(replica));
   CheckVoters(replica);
+  CheckHolders(replica, HoldsLease(machine, &replica));
   const MemberTable& members = world_->machines[machine].process->node().gossip().members();
-  for (const Member& voter : replica.membership().voters) {
-    if (members.DistanceUs(voter.node) > 0) extension_us_ = CoalescedHeartbeat::kExtensionUsMax;
-  }
+  const auto is_far = [&](const Member& member) { return members.DistanceUs(member.node) > 0; };
+  // A learner promises too, and may be a voter before that has lapsed.
+  if (std::ranges::any_of(replica.membership().voters, is_far) ||
+      std::ranges::any_of(replica.membership().learners, is_far))
+    extension_us_ = CoalescedHeartbeat::kExtensionUsMax;
   if (!HoldsLease(machine, &replica)) return;
   const MonoUs now = world_->machines[machine].clock.Mono(world_->now());
   if (replica.leader_state().lease().until() >
@@ -89,11 +118,29 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
   for (size_t other = 0; other < world_->machines.size(); ++other) {
     const Replica* const rival = ReplicaAt(*world_, other, replica.group());
     if (other == machine || !HoldsLease(other, rival)) continue;
-    // A group is recovered beside a leader that can commit nothing, and so answers nobody.
+    // A group is recovered beside a leader that answers nobody: it can commit nothing, or has no data.
     const Replica& older = rival->term() < replica.term() ? *rival : replica;
-    if (GenerationOf(rival->term()) == GenerationOf(replica.term()) || older.Established())
+    if (GenerationOf(rival->term()) == GenerationOf(replica.term()) ||
+        (older.Established() && !IsWitness(older)))
       world_->Violate("leases overlap" + Where(replica) + ": " + Describe(replica) + "; " +
                       Describe(*rival));
+  }
+}
+
+// A copy that may answer reads has all that is committed, and is in the leader's term.
+void ClusterWatch::CheckHolders(const Replica& leader, bool holds_lease) {
+  if (leader.group() == kTopologyGroup || !leader.Established()) return;
+  for (size_t machine = 0; machine < world_->machines.size(); ++machine) {
+    const DriverMachine& at = world_->machines[machine];
+    if (at.process == nullptr) continue;
+    const auto& lease = at.process->shared_state().copy_leases.partitions[leader.group().value()];
+    if (at.clock.Mono(world_->now()).value() >= lease.held_until_us) continue;
+    const Replica* const holder = ReplicaAt(*world_, machine, leader.group());
+    if (holder != nullptr && holder->term() > leader.term()) continue;
+    if (holder == nullptr || holder->term() < leader.term() ||
+        holder->log().last_index() < leader.committed())
+      world_->Violate("a leased copy lacks a committed entry" + Where(leader));
+    if (!holds_lease) world_->Violate("a copy's lease outlasts its leader's" + Where(leader));
   }
 }
 
@@ -179,7 +226,13 @@ void ClusterWatch::CheckCommitted(const Node& node, const Replica& replica) {
     const uint64_t hash =
         HashBytes(entry.payload, entry.term.value() * 4 + static_cast<uint64_t>(entry.kind));
     const auto [first, is_new] = group.committed.try_emplace(compared);
-    if (is_new) first->second = {hash, entry.term, replica.term(), AppendsOf(entry)};
+    if (is_new) {
+      first->second = {hash, entry.term, replica.term(), AppendsOf(entry)};
+      if (!group.committed.contains(compared - 1) || std::next(first) != group.committed.end())
+        group.read_locks.clear();  // their end may not have been seen
+      if (std::next(first) == group.committed.end() && BreaksReadLock(entry, &group.read_locks))
+        world_->Violate("a key changes that a prepared transaction has read" + Where(replica));
+    }
     if (first->second.hash != hash)
       world_->Violate("two committed entries at " + std::to_string(compared.value()) +
                       Where(replica));

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cluster/node.h"
+#include "node/txn/txn_message.h"
 #include "sim/check_losses.h"
 #include "sim/driver/driver_world.h"
 
@@ -42,6 +43,7 @@ class ClusterWatch {
     std::map<Term, NodeId> leaders;
     std::map<LogIndex, CommittedEntry> committed;
     std::map<std::pair<NodeId, uint64_t>, LogIndex> compared;  // by node and birth
+    std::map<std::string, LockRequest> read_locks;  // as of the last entry, by their record
   };
 
   // False if the node belongs to a cluster that another has taken the place of.
@@ -49,6 +51,7 @@ class ClusterWatch {
   void CheckLeader(size_t machine, const Replica& replica);
   std::vector<const Replica*> SoundVoters(const Replica& leader) const;
   void CheckVoters(const Replica& leader);
+  void CheckHolders(const Replica& leader, bool holds_lease);
   bool HoldsLease(size_t machine, const Replica* replica) const;
   void CheckCommitted(const Node& node, const Replica& replica);
   bool BeginsGeneration(const Replica& replica, const Group& group) const;

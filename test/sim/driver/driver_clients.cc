@@ -1,9 +1,11 @@
 #include "sim/driver/driver_clients.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
 #include "base/key_slot.h"
+#include "base/text.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -16,8 +18,14 @@ constexpr int64_t kTxnClientPatienceUs = 2'000'000;
 constexpr int64_t kThinkUsMax = 300'000;  // between WATCH and MULTI
 constexpr int kHopsMax = 3;
 
-std::vector<std::string> CommandOf(const Access& access) {
+// Of an element of a list that is kept as a string.
+constexpr int kDigits = 6;
+
+std::vector<std::string> CommandOf(const Access& access, const DriverClients::Mix& mix) {
   const std::string key = DriverClients::NameOfKey(access.key);
+  if (mix.reads_everywhere && IsRead(access.kind)) return {"GET", key};
+  if (mix.reads_everywhere && access.kind == Access::Kind::kAppend)
+    return {"APPEND", key, Format("%0*u", kDigits, access.value)};
   switch (access.kind) {
     case Access::Kind::kSet:
       return {"SET", key, std::to_string(access.value)};
@@ -31,8 +39,27 @@ std::vector<std::string> CommandOf(const Access& access) {
   return {"LRANGE", key, "0", "-1"};
 }
 
+std::vector<std::string> DeclaringScriptOf(const std::vector<Access>& accesses,
+                                           const DriverClients::Mix& mix) {
+  std::vector<std::string> words = {"EVAL",
+                                    "local out = {} for i = 1, #ARGV, 3 do "
+                                    "out[#out + 1] = redis.call(unpack(ARGV, i, ARGV[i] == 'GET' "
+                                    "and i + 1 or i + 2)) end return out",
+                                    "1", DriverClients::NameOfKey(accesses[0].key)};
+  for (const Access& access : accesses) {
+    std::vector<std::string> call = CommandOf(access, mix);
+    call.resize(3);
+    words.insert(words.end(), call.begin(), call.end());
+  }
+  // Scripts that leave their slot would cost all others their trials.
+  words[1] += " -- " + std::to_string(accesses[0].key / 2 * 10 + accesses.back().key / 2);
+  return words;
+}
+
 // It declares no key, and each call waits for the reply to the one before.
-std::vector<std::string> ScriptOf(const std::vector<Access>& accesses) {
+std::vector<std::string> ScriptOf(const std::vector<Access>& accesses,
+                                  const DriverClients::Mix& mix) {
+  if (mix.reads_everywhere) return DeclaringScriptOf(accesses, mix);
   std::vector<std::string> words = {
       "EVAL",
       "local out = {} for i = 1, #ARGV, 2 do "
@@ -47,11 +74,12 @@ std::vector<std::string> ScriptOf(const std::vector<Access>& accesses) {
 }
 
 // The last access appends, the others read.
-std::vector<std::vector<std::string>> WatchedOf(const std::vector<Access>& accesses) {
+std::vector<std::vector<std::string>> WatchedOf(const std::vector<Access>& accesses,
+                                                const DriverClients::Mix& mix) {
   const std::vector<Access> reads(accesses.begin(), accesses.end() - 1);
   std::vector<std::string> watch = {"WATCH"};
   for (const Access& read : reads) watch.push_back(DriverClients::NameOfKey(read.key));
-  return {watch, ScriptOf(reads), {"MULTI"}, CommandOf(accesses.back()), {"EXEC"}};
+  return {watch, ScriptOf(reads, mix), {"MULTI"}, CommandOf(accesses.back(), mix), {"EXEC"}};
 }
 
 uint32_t NumberOf(const RespValue& value) {
@@ -75,6 +103,34 @@ void DriverClients::Start(uint32_t count, Mix mix) {
   leaders_.assign(count, std::vector<size_t>(kKeys));
   for (uint32_t client = 0; client < count; ++client) GoOn(client);
   if (mix_.across_slots > 0) GoOnWatching();
+  if (mix_.reads_everywhere) GoOnReading();
+}
+
+void DriverClients::GoOnReading() {
+  world_->After(world_->rng.Between(1, mix_.think_us_max / 2), [this] {
+    if (is_stopped_) return;
+    const auto key = static_cast<uint32_t>(world_->rng.Below(kKeys));
+    ReadAnywhere(key, static_cast<uint32_t>(world_->rng.Below(kKeys)));
+    GoOnReading();
+  });
+}
+
+void DriverClients::ReadSoon(size_t id, int64_t us_max) {
+  if (!mix_.reads_everywhere || std::ranges::all_of(history_[id].accesses, IsRead, &Access::kind))
+    return;
+  world_->After(world_->rng.Between(1, us_max), [this, id] {
+    const std::vector<Access>& accesses = history_[id].accesses;
+    if (!is_stopped_) ReadAnywhere(accesses.back().key, accesses[0].key);
+  });
+}
+
+void DriverClients::ReadAnywhere(uint32_t key, uint32_t other_key) {
+  std::vector<Access> reads = {AccessOf(key, false)};
+  const bool reads_both =
+      mix_.across_slots > 0 && key != other_key && std::min(key, other_key) >= kKeys / 2;
+  if (reads_both) reads.push_back(AccessOf(other_key, false));
+  Begin(static_cast<uint32_t>(leaders_.size()) + one_off_count_++, std::move(reads),
+        reads_both ? Form::kGetMany : Form::kForwarded);
 }
 
 void DriverClients::StartHotReads() {
@@ -116,8 +172,9 @@ void DriverClients::GoOn(uint32_t client) {
       const bool writes = rng.Chance(0.5);
       access = AccessOf(is_list ? key ^ static_cast<uint32_t>(rng.Below(2)) : key, writes);
     }
-    Begin(client, std::move(accesses),
-          rng.Chance(mix_.forwarded) ? Form::kForwarded : Form::kCluster);
+    Form form = rng.Chance(mix_.forwarded) ? Form::kForwarded : Form::kCluster;
+    if (mix_.reads_everywhere && accesses.size() > 1 && rng.Chance(0.5)) form = Form::kScript;
+    Begin(client, std::move(accesses), form);
   });
 }
 
@@ -175,6 +232,7 @@ size_t DriverClients::Begin(uint32_t client, std::vector<Access> accesses, Form 
                                                 : world_->rng.Below(world_->machines.size());
   const size_t id = Record(client, std::move(accesses), form);
   Send(id, machine, kHopsMax);
+  ReadSoon(id, 12 * world_->network_us);
   return id;
 }
 
@@ -193,7 +251,7 @@ void DriverClients::BeginPipeline() {
                         .key = kKeys / 2 + static_cast<uint32_t>(rng.Below(3)),
                         .value = writes ? ++last_value_ : 0,
                         .list = {}};
-    call.commands.push_back(CommandOf(access));
+    call.commands.push_back(CommandOf(access, mix_));
     Record(static_cast<uint32_t>(leaders_.size()) + one_off_count_++, {access}, Form::kForwarded);
   }
   if (Call(world_, rng.Below(world_->machines.size()), std::move(call))) return;
@@ -208,7 +266,8 @@ void DriverClients::TakePipeline(size_t first_id, size_t count, const Replies& r
     if (replies[i].IsError()) continue;
     const Access& access = history_[first_id + i].accesses[0];
     const bool is_read = IsRead(access.kind);
-    const int64_t length = is_read ? std::ssize(access.list) : replies[i].integer;
+    const int64_t length = is_read ? std::ssize(access.list)
+                                   : replies[i].integer / (mix_.reads_everywhere ? kDigits : 1);
     if (length - (is_read ? 0 : 1) < std::exchange(lengths[access.key], length)) {
       world_->Violate("operation " + std::to_string(first_id + i) +
                       " overtakes one of its pipeline");
@@ -225,11 +284,13 @@ void DriverClients::Send(size_t id, size_t machine, int hops_left) {
                   .is_standalone = !is_cluster,
                   .patience_us = is_cluster ? kPatienceUs : kTxnClientPatienceUs};
   if (accesses.size() > 1) call.commands.push_back({"MULTI"});
-  for (const Access& access : accesses) call.commands.push_back(CommandOf(access));
+  for (const Access& access : accesses) call.commands.push_back(CommandOf(access, mix_));
   if (accesses.size() > 1) call.commands.push_back({"EXEC"});
-  if (forms_[id] == Form::kScript) call.commands = {ScriptOf(accesses)};
+  if (forms_[id] == Form::kScript) call.commands = {ScriptOf(accesses, mix_)};
+  if (forms_[id] == Form::kGetMany)
+    call.commands = {{"MGET", NameOfKey(accesses[0].key), NameOfKey(accesses[1].key)}};
   if (forms_[id] == Form::kWatched) {
-    call.commands = WatchedOf(accesses);
+    call.commands = WatchedOf(accesses, mix_);
     call.think_us = world_->rng.Between(0, kThinkUsMax);
   }
   call.answer = [this, id, hops_left, count = call.commands.size()](Replies replies) {
@@ -267,7 +328,12 @@ void DriverClients::TakeReplies(size_t id, Replies replies, int hops_left) {
     if (accesses[i].kind == Access::Kind::kGet) accesses[i].value = NumberOf(results.at(i));
     for (const RespValue& element : results.at(i).items)
       accesses[i].list.push_back(NumberOf(element));
+    const std::string& text = results.at(i).text;
+    for (size_t at = 0; accesses[i].kind == Access::Kind::kReadList && at < text.size();
+         at += kDigits)
+      accesses[i].list.push_back(static_cast<uint32_t>(std::stoul(text.substr(at, kDigits))));
   }
+  ReadSoon(id, 1);
   End(id, Ending::kOk);
 }
 

@@ -30,6 +30,9 @@ class DriverClients {
     double across_slots = 0;
     double forwarded = 0;  // of the others
     int64_t think_us_max = 60'000;
+    // Lists are strings that grow by APPEND. They are read at any standalone port, also by MGET, and most
+    // of all around each write. Scripts declare their first key.
+    bool reads_everywhere = false;
   };
   // Each sends one operation after the other, until Stop.
   void Start(uint32_t count, Mix mix);
@@ -51,13 +54,17 @@ class DriverClients {
   const History& history() const { return history_; }
 
  private:
-  enum class Form : uint8_t { kCluster, kForwarded, kMulti, kScript, kWatched };
+  enum class Form : uint8_t { kCluster, kForwarded, kMulti, kScript, kWatched, kGetMany };
 
   Access AccessOf(uint32_t key, bool writes);
   void SendOneOff(size_t machine, Access access);
   void GoOn(uint32_t client);
   void BeginStandalone(uint32_t client);
   void GoOnWatching();
+  void GoOnReading();
+  // A read of that operation's first and last key, or of one of them, some time within `us_max`.
+  void ReadSoon(size_t id, int64_t us_max);
+  void ReadAnywhere(uint32_t key, uint32_t other_key);
   size_t Record(uint32_t client, std::vector<Access> accesses, Form form);
   size_t Begin(uint32_t client, std::vector<Access> accesses, Form form = Form::kCluster);
   void Send(size_t id, size_t machine, int hops_left);

@@ -94,7 +94,7 @@ int64_t DriverFaults::Duration() {
   Rng& rng = world_->rng;
   int64_t us = rng.Between(1, rng.Chance(0.3) ? 50'000 : kFaultUsMax);
   if (workload_ == Workload::kHealing && rng.Chance(0.2))
-    us += world_->options.replace_after_s * 1'500'000;
+    us += world_->options.live.replace_after_s * 1'500'000;
   over_at_ = std::max(over_at_, world_->now() + us);
   return us;
 }
@@ -273,6 +273,10 @@ void DriverFaults::Spring(size_t from, size_t to) {
                  Format("sends message %d to %s, and blow %d falls", static_cast<int>(ambush.kind),
                         HostOf(to).c_str(), static_cast<int>(ambush.blow)));
   if (ambush.blow == Blow::kStallLink) return Stall(from, to);
+  if (ambush.blow == Blow::kMuteReceiver) {
+    world_->without_raft = to;
+    return world_->After(kFaultUsMax / 2, [world = world_] { world->without_raft.reset(); });
+  }
   if (ambush.blow == Blow::kSeverSender || ambush.blow == Blow::kEndSender) Sever(from, to);
   world_->AfterInLife(from, 0, [this, ambush, from, to] {
     if (ambush.blow == Blow::kEndSender) Kill(from);

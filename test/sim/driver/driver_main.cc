@@ -15,10 +15,10 @@ int main(int argc, char** argv) {
   const uint64_t seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1000;
   const uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 1;
   // In the order of Workload.
-  constexpr std::array<std::string_view, 15> kNames = {
-      "driver",  "transactions", "logs",      "forwarding", "elections",
-      "healing", "recovery",     "operators", "members",    "schemes",
-      "queries", "sites",        "hot",       "tier",       "available"};
+  constexpr std::array<std::string_view, 16> kNames = {
+      "driver",   "transactions", "logs",      "forwarding", "elections", "healing",
+      "recovery", "operators",    "members",   "schemes",    "queries",   "sites",
+      "hot",      "tier",         "available", "copies"};
   const auto* const name = std::ranges::find(kNames, argc > 3 ? argv[3] : kNames[0]);
   if (name == kNames.end()) {
     std::fprintf(stderr, "There is no workload '%s'\n", argv[3]);
@@ -39,7 +39,7 @@ int main(int argc, char** argv) {
     operations += result.operations;
     operations_ok += result.operations_ok;
     breaks += result.breaks;
-    leased_reads += result.hot_key_hits;
+    leased_reads += result.hot_key_hits + result.copy_reads;
     thread_moves += result.thread_moves;
     traces ^= result.trace;
     if (result.violation.empty()) continue;

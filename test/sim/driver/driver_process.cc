@@ -163,6 +163,7 @@ DriverProcess::~DriverProcess() {
   world_->machines[machine_].process = nullptr;
   world_->forwarded_count += shared_state_.commands_forwarded;
   world_->hot_key_hits += shared_state_.hot_key_hits;
+  world_->copy_reads += shared_state_.copy_leases.keys_read;
   world_->thread_moves += shared_state_.thread_moves;
   if (shared_state_.copy_faults.found_count() > 0)
     world_->Violate("a copy has failed to apply an entry, or differs from the others");

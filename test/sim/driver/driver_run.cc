@@ -3,6 +3,7 @@
 #include <array>
 #include <optional>
 
+#include "node/txn/txn_times.h"
 #include "sim/driver/available_clients.h"
 #include "sim/driver/bulk_writer.h"
 #include "sim/driver/cluster_truth.h"
@@ -19,7 +20,7 @@ void ChooseCache(Rng* rng, ClusterOptions* options) {
   const bool heals = options->live.on_quorum_loss != OnQuorumLoss::kWait;
   if (!heals || rng->Chance(0.5)) options->durability = DurabilitySetting::kNone;
   options->copies = rng->Between(heals ? 1 : 2, 3);
-  options->replace_after_s = 8;
+  options->live.replace_after_s = 8;
 }
 
 void ChooseOptions(Workload workload, Rng* rng, ClusterOptions* options) {
@@ -34,7 +35,7 @@ void ChooseOptions(Workload workload, Rng* rng, ClusterOptions* options) {
   if (rng->Chance(0.5)) options->live.log_memory_bytes = 1;
   if (workload == Workload::kOperators || workload == Workload::kSchemes) options->copies = 3;
   if (workload == Workload::kHealing) ChooseCache(rng, options);
-  if (workload == Workload::kElections && rng->Chance(0.6)) options->replace_after_s = 1;
+  if (workload == Workload::kElections && rng->Chance(0.6)) options->live.replace_after_s = 1;
 }
 
 // Five to seven nodes are in the config file, and up to three more come later.
@@ -46,7 +47,7 @@ void ChooseMembers(DriverWorld* world) {
   world->ListNodes(listed);
   if (listed > 5 && rng.Chance(0.3)) options.copies = 5;
   if (rng.Chance(0.15)) options.durability = DurabilitySetting::kMem;
-  options.replace_after_s = rng.Between(1, 4);
+  options.live.replace_after_s = rng.Between(1, 4);
 }
 
 // Three nodes found the cluster and the others join under the faults. But an operator begins with a whole
@@ -117,6 +118,25 @@ Workload WorkloadWithTier(uint64_t seed) {
   return seed % kSeedsPerLongLog == 0 ? Workload::kLongLogs : kOthers[seed % kOthers.size()];
 }
 
+Workload WorkloadWithCopyReads(uint64_t seed) {
+  constexpr std::array kOthers = {Workload::kForwarding, Workload::kElections, Workload::kMembers,
+                                  Workload::kHealing};
+  return seed % 2 == 1 ? Workload::kTransactions : kOthers[seed / 2 % kOthers.size()];
+}
+
+void ChooseCopyReads(DriverWorld* world) {
+  Rng& rng = world->rng;
+  world->options.standalone_port = kSimClientPort + 1;
+  world->options.live.copy_lease_reads_per_s = 1;
+  world->reads_by_lease = true;
+  world->has_tier = world->options.durability >= DurabilitySetting::kOs && rng.Chance(0.1);
+  for (DriverMachine& machine : world->machines) {
+    machine.clock = NodeClock{rng.Between(0, 1'000'000'000), rng.Between(-20'000, 20'000),
+                              rng.Between(-200, 200)};
+    if (rng.Chance(0.4)) machine.shard_count = 1;
+  }
+}
+
 // Some seeds have a disk tier, new bases, or the time in which deletions are forgotten.
 DriverResult RunAvailable(uint64_t seed) {
   Simulation it(seed, [=](DriverWorld* world) {
@@ -149,9 +169,20 @@ DriverResult RunAvailable(uint64_t seed) {
   return result;
 }
 
+// Some steps are late by so much that a secondary asks its primary meanwhile.
+void DelaySomeSteps(DriverWorld* world) {
+  world->on_txn_message = [world, ambush = std::move(world->on_txn_message)](
+                              TxnMessage::Kind kind, size_t from, size_t to) {
+    const bool is_late = kind == TxnMessage::Kind::kRun && world->rng.Chance(0.2);
+    return std::max(ambush(kind, from, to), is_late ? kInDoubtUs * 3 / 2 : 0);
+  };
+}
+
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   const bool has_tier = workload == Workload::kTier;
   if (has_tier) workload = WorkloadWithTier(seed);
+  const bool reads_copies = workload == Workload::kCopyReads;
+  if (reads_copies) workload = WorkloadWithCopyReads(seed);
   const bool queries = workload == Workload::kQueries;
   const bool has_hot_keys = workload == Workload::kHotKeys;
   if (queries || has_hot_keys) workload = Workload::kTransactions;
@@ -160,7 +191,9 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   Simulation it(seed, [=](DriverWorld* world) {
     Choose(workload, world);
     world->has_tier = has_tier;
+    if (reads_copies) ChooseCopyReads(world);
     if (has_hot_keys) {
+      world->options.live.copy_lease_reads_per_s = 0;
       world->reads_by_lease = true;
       world->options.live.hot_key_reads_per_s = 1;
     }
@@ -173,9 +206,13 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   IndexClients index_clients(&it.world);
   it.Found();
   if (queries) index_clients.Start();
-  it.clients.Start(static_cast<uint32_t>(rng.Between(3, 6)), MixOf(workload));
+  DriverClients::Mix mix = MixOf(workload);
+  mix.reads_everywhere = reads_copies;
+  it.clients.Start(static_cast<uint32_t>(rng.Between(3, 6)), mix);
   if (has_hot_keys) it.clients.StartHotReads();
   if (seed % 3 == 0) MoveBetweenThreads(&it);
+  if (seed % 11 == 0 && workload == Workload::kTransactions && !has_hot_keys)
+    DelaySomeSteps(&it.world);
   // Large values bring about new bases.
   if (workload == Workload::kLongLogs) bulk_writer.Start(rng.Chance(0.3) ? 0.7 : 0.05);
   if (workload == Workload::kRecovery) {

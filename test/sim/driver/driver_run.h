@@ -26,6 +26,7 @@ enum class Workload : uint8_t {
   kHotKeys,    // as kTransactions, and readers that hold leases of a few keys
   kTier,       // one of the others, by the seed, with a disk tier (sim_tier.h)
   kAvailable,  // AvailableClients, beside a few others
+  kCopyReads,  // one of the others, by the seed, with reads at all nodes, which lease their copies
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 
@@ -39,6 +40,7 @@ struct Ambush {
     kKillReceiver,
     kRestartSender,  // in order, so its partitions get other leaders
     kKillAll,
+    kMuteReceiver,  // Raft's frames from it are lost for a while, and those of transactions are not
     kCount,
   };
   TxnMessage::Kind kind{};

@@ -20,6 +20,7 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
     sum.queries_ok += result.queries_ok;
     sum.forwarded += result.forwarded;
     sum.hot_key_hits += result.hot_key_hits;
+    sum.copy_reads += result.copy_reads;
     sum.cold_reads += result.cold_reads;
     sum.thread_moves += result.thread_moves;
     sum.breaks += result.breaks;
@@ -60,6 +61,10 @@ TEST_CASE_FIXTURE(Quiet, "nodes in far zones, with witnesses and readers, break 
 
 TEST_CASE_FIXTURE(Quiet, "no read under the lease of a hot key is stale under random faults") {
   CHECK(Play(Workload::kHotKeys, 2).hot_key_hits > 50);
+}
+
+TEST_CASE_FIXTURE(Quiet, "no read without locks is stale or torn under random faults") {
+  CHECK(Play(Workload::kCopyReads, 2).copy_reads > 50);
 }
 
 TEST_CASE_FIXTURE(Quiet, "keys in a disk tier break no rule under random faults") {

@@ -124,6 +124,7 @@ class DriverWorld {
   bool reads_by_lease = true;
   uint64_t forwarded_count = 0;  // commands, by processes that have ended
   uint64_t hot_key_hits = 0;     // likewise
+  uint64_t copy_reads = 0;       // likewise
   uint64_t thread_moves = 0;     // likewise
   // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
   bool drops_stale_copies = false;
@@ -144,6 +145,7 @@ class DriverWorld {
   std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
   // Until then some frames of the groups are lost, late or doubled.
   SimTime storm_until{0};
+  std::optional<size_t> without_raft;  // a machine whose replication frames do not leave it
   double storm_loss = 0;
   // Hear of each turn that may have changed a machine's replicas: the one checks, the other may strike.
   std::function<void(size_t machine)> on_turn;

@@ -89,7 +89,7 @@ Failovers StrikeHalf(Ailing ailing, size_t nodes, uint64_t clusters) {
 FalseFailovers PauseForMinutes(uint32_t minutes) {
   Simulation it(11, [](DriverWorld* world) {
     Shape{.machines = 5}(world);
-    world->options.replace_after_s = 3600;
+    world->options.live.replace_after_s = 3600;
   });
   DriverWorld& world = it.world;
   it.Found();

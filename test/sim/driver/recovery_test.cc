@@ -108,7 +108,7 @@ TEST_CASE_FIXTURE(Quiet, "while one of three nodes is away, neither of the other
   CHECK(it.All(MayStop));
   it.Kill(0);
   for (int i = 0; i < 8; ++i) {
-    it.world.RunFor(i < 7 ? 1'000'000 : it.world.options.replace_after_s * 1'000'000);
+    it.world.RunFor(i < 7 ? 1'000'000 : it.world.options.live.replace_after_s * 1'000'000);
     CHECK(it.All([](const HealthWatch& health) { return !MayStop(health); }));
   }
   it.cluster.Start(0);

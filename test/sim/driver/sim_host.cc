@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "net/event_loop.h"
 #include "node/driver/messages.h"
+#include "node/replicas/txn_streams.h"
 #include "sim/driver/driver_process.h"
 
 namespace torc::cluster::sim {
@@ -94,6 +95,7 @@ class SimTransport final : public Transport {
     if (kind == FrameKind::kGossip &&
         (world_->without_gossip == target || world_->without_gossip == host_->machine_))
       return;
+    if (kind == FrameKind::kReplication && world_->without_raft == host_->machine_) return;
     if (world_->frame_loss > 0 && world_->rng.Chance(world_->frame_loss)) return;
     SimTime& last = last_arrival_[{target, way}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
@@ -176,12 +178,14 @@ class SimTransport final : public Transport {
           if (!world->severed.contains({from, target})) arrive(peer, bytes);
         });
   }
-  // The frame is one of txn_post.h, if it is any.
+  // The frame is one of txn_post.h or txn_streams.h, if it is any.
   int64_t TellOfTransactions(std::string_view payload, size_t target) {
-    if (!world_->on_txn_message || !payload.starts_with(kTxnFrameKind)) return 0;
+    const bool is_streamed = payload.starts_with(TxnStreams::kStreamMark);
+    if (!world_->on_txn_message || !(is_streamed || payload.starts_with(kTxnFrameKind))) return 0;
+    payload.remove_prefix(is_streamed ? TxnStreams::kStreamMark.size() : 1);
     int64_t stall_us = 0;
-    for (ByteReader reader(payload.substr(1)); reader.remaining() > 0;) {
-      for (int numbers = 0; numbers < 4; ++numbers) reader.Varint();
+    for (ByteReader reader(payload); reader.remaining() > 0;) {
+      for (int numbers = 0; numbers < 4 && !is_streamed; ++numbers) reader.Varint();
       if (const auto message = DecodeTxnMessage(reader.Blob(SIZE_MAX))) {
         stall_us = world_->on_txn_message(message->kind, host_->machine_, target);
       }
@@ -240,9 +244,12 @@ class SimStreams final : public ShardStreams {
   void Send(NodeId node, size_t shard, std::string_view payload) override {
     constexpr size_t kWaysOfShard = 16;
     SimTransport& bus = *host_->transport_;
-    bus.Carry(bus.MachineOf(node), node,
-              static_cast<int>((parts_.shard + 1) * kWaysOfShard + shard), FrameKind::kReplication,
-              payload, [from = bus.self(), shard](SimTransport* at, std::string bytes) {
+    // An ambush stalls transactions and not Raft, and no storm doubles their messages.
+    const bool is_txn = payload.starts_with(TxnStreams::kStreamMark);
+    const auto way = static_cast<int>((parts_.shard + 1) * kWaysOfShard + shard);
+    bus.Carry(bus.MachineOf(node), node, is_txn ? -way : way,
+              is_txn ? FrameKind::kForward : FrameKind::kReplication, payload,
+              [from = bus.self(), shard](SimTransport* at, std::string bytes) {
                 at->host()->streams_[shard]->Arrive(from, std::move(bytes));
               });
   }

@@ -107,6 +107,7 @@ DriverResult Simulation::Finish(Losses losses) {
   result.forwarded = world.forwarded_count;
   result.cold_reads = world.cold_reads;
   result.hot_key_hits = world.hot_key_hits;
+  result.copy_reads = world.copy_reads;
   result.thread_moves = world.thread_moves;
   result.copies_dropped = world.dropped_count;
   result.story = DescribeSettings(world) + cluster.story() + unsettled;

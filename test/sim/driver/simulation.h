@@ -25,6 +25,7 @@ struct DriverResult {
   uint64_t queries_ok = 0;
   uint64_t forwarded = 0;  // commands, from one node to another
   uint64_t hot_key_hits = 0;
+  uint64_t copy_reads = 0;
   uint64_t cold_reads = 0;
   uint64_t thread_moves = 0;
   uint64_t ambushes = 0;  // that were sprung

@@ -24,7 +24,7 @@ struct Sites : Simulation {
                      Shape{names.size(), kPartitions,
                            names.find('w') == std::string::npos ? 3 : 2}(chosen);
                      chosen->options.standalone_port = kSimClientPort + 1;
-                     chosen->options.replace_after_s = 15;
+                     chosen->options.live.replace_after_s = 15;
                      chosen->options.live.leader_zones = {"a", "b"};
                      PlaceInSites(chosen, names, round_trip_us);
                    }),

@@ -7,13 +7,30 @@ import ssl
 
 from copying.link import Address, Login
 
+USUAL_PORT = 6379
+
+
+def _without_url_parts(text: str) -> str:
+    """HOST:PORT of redis://HOST[:PORT][/0]. What else a URL may say is refused, so that it is never ignored."""
+    scheme, is_url, rest = text.partition("://")
+    if not is_url:
+        return text
+    if "@" in rest or "?" in rest:
+        raise ValueError("the URL may have only host and port: user and password have options of their own (--help)")
+    if scheme not in ("redis", "valkey"):
+        raise ValueError(f"write redis:// or HOST:PORT, not {scheme}://. TLS has options of its own (--help)")
+    place, _, database = rest.partition("/")
+    if database not in ("", "0"):
+        raise ValueError(f"'{text}' names a database, but this works on all")
+    return place if ":" in place.rpartition("]")[2] else f"{place}:{USUAL_PORT}"
+
 
 def address(text: str) -> Address:
-    """For argparse: HOST:PORT."""
+    """For argparse: HOST:PORT, or a redis:// URL."""
     try:
         if "," in text:
             raise ValueError(f"'{text}' is not HOST:PORT of one server")
-        return Address.parse(text)
+        return Address.parse(_without_url_parts(text))
     except ValueError as error:
         raise argparse.ArgumentTypeError(str(error)) from None
 

@@ -62,6 +62,12 @@ class Node:
         return nodes
 
 
+class SingleServer(Failure):
+    def __init__(self, server: Node) -> None:
+        super().__init__(f"{server.address} is a single server, not a node of a cluster")
+        self.server = server
+
+
 def first_that_answers(addresses: list[Address], login: Login) -> Node:
     """Raises a Failure unless it is a node of a Torc cluster, at either port."""
     failures = []
@@ -77,7 +83,7 @@ def first_that_answers(addresses: list[Address], login: Login) -> Node:
         if is_standalone_port(info):
             return Node(nodes_of(Place([address], login)).known[0], login)
         if info.get("cluster_enabled") != "1":
-            raise Failure(f"{address} is a single server, not a node of a cluster")
+            raise SingleServer(node)
         return node
     raise Failure("; ".join(failures))
 

@@ -124,7 +124,7 @@
   {{- $own = append $own (splitList " " . | first) }}
 {{- end }}
 {{- range $directive, $_ := $v.config }}
-  {{- if has $directive (list "requirepass" "cluster-secret") }}
+  {{- if has $directive (list "requirepass" "cluster-secret" "cluster-secret-accepted") }}
     {{- $causes = append $causes (printf "config.%s would be stored in a ConfigMap: put it into the Secret (existingSecret)" $directive) }}
   {{- else if has $directive $own }}
     {{- $causes = append $causes (printf "config.%s is set by the chart, from its other values" $directive) }}

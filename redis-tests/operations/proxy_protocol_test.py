@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+"""proxy-protocol-from: the PROXY headers of load balancers, sound and faulty. The addresses in them are only text.
+
+proxy_protocol_test.py --server PATH [unittest's arguments]
+"""
+import os
+import shutil
+import socket
+import ssl
+import struct
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from certificates import Certificates  # noqa: E402
+from cluster_under_test import Client, ReplyError  # noqa: E402
+from free_ports import free_port  # noqa: E402
+from server_under_test import Server, take_flags  # noqa: E402
+from standalone_cluster import StandaloneCluster, find_haproxy  # noqa: E402
+
+BALANCER = "127.0.0.2"
+LINE = b"PROXY TCP4 192.0.2.7 192.0.2.1 4711 6379\r\n"
+V4 = bytes([192, 0, 2, 7, 192, 0, 2, 1]) + struct.pack("!HH", 4711, 6379)
+V6 = socket.inet_pton(socket.AF_INET6, "2001:db8::7") + bytes(16) + struct.pack("!HH", 4711, 6379)
+
+
+def block(body, family=0x11, command=0x21):
+    return b"\r\n\r\n\0\r\nQUIT\n" + struct.pack("!BBH", command, family, len(body)) + body
+
+
+class Connecting(unittest.TestCase):
+    def connect(self, port, sent=b"", source=BALANCER):
+        link = socket.create_connection(("127.0.0.1", port), 30, (source, 0))
+        self.addCleanup(link.close)
+        link.sendall(sent)
+        return link
+
+    def address_of(self, link, before=b""):
+        link.sendall(before + b"CLIENT INFO\r\n")
+        with link.makefile("rb") as lines:
+            return next(line for line in lines if line.startswith(b"id=")).split()[1].decode().removeprefix("addr=")
+
+
+class OneServer(Connecting):
+    def setUp(self):
+        server = Server(SERVER, "--threads", "2", "--protected-mode", "no", "--proxy-protocol-from", BALANCER + "/31")
+        self.addCleanup(server.stop)
+        self.port, self.admin = server.port, Client(server.port, 30)
+        self.addCleanup(self.admin.close)
+
+    def test_the_client_is_shown_on_every_thread(self):
+        for header, shown in ((LINE, "192.0.2.7:4711"), (block(V4), "192.0.2.7:4711"), (block(V4.ljust(4080)), "192.0.2.7:4711"),
+                              (b"PROXY TCP6 2001:db8::7 ::1 4711 1\r\n", "[2001:db8::7]:4711"),
+                              (block(V6, 0x21), "[2001:db8::7]:4711"), (b"PROXY UNKNOWN".ljust(105) + b"\r\n", BALANCER),
+                              (block(b"", 0, 0x20), BALANCER), (block(V4, command=0x20), BALANCER)):
+            for cut in (0, 9):
+                self.assertIn(shown, self.address_of(self.connect(self.port, header[:cut]), header[cut:]))
+        self.connect(self.port, LINE + b"AUTH nobody wrong\r\n").recv(100)
+        self.assertIn("addr=192.0.2.7:4711", str(self.admin.call("ACL", "LOG")))
+
+    def test_a_faulty_header_is_named_and_nothing_after_it_runs(self):
+        for header, fault in ((b"", b"missing"), (LINE.replace(b"4711", b"65536"), b"malformed"), (block(V4[:-1]), b"malformed"),
+                              (LINE.replace(b"TCP4", b"TCP6"), b"malformed"), (block(V4, command=0x31), b"malformed"),
+                              (b"PROXY UNKNOWN".ljust(106) + b"\r\n", b"too long"), (block(V4.ljust(4081)), b"too long")):
+            self.assertIn(b"PROXY header is " + fault, self.connect(self.port, header + b"SET k v\r\n").recv(200))
+        self.assertEqual(self.admin.call("DBSIZE"), 0)
+
+    def test_a_header_that_is_cut_or_late_is_refused_and_a_probe_is_not(self):
+        probe, cut = self.connect(self.port), self.connect(self.port, LINE[:-1])
+        for link in (probe, cut):
+            link.shutdown(socket.SHUT_WR)
+        self.assertEqual(probe.recv(200), b"")
+        self.assertIn(b"is incomplete", cut.recv(200))
+        self.admin.call("CONFIG", "SET", "maxclients", 1)
+        late = self.connect(self.port, LINE[:-1])
+        self.assertIn(b"maxclients", self.connect(self.port).recv(200))
+        self.assertIn(b"is incomplete", late.recv(200))
+
+    def test_only_listed_addresses_are_believed(self):
+        link = self.connect(self.port, LINE, "127.0.0.4")
+        for stranger in (link, self.connect(self.port, block(V4), "127.0.0.4")):
+            self.assertRegex(stranger.recv(200), b"unknown command 'PROXY'.*proxy-protocol-from")
+        self.assertIn("127.0.0.4:", self.address_of(link))
+        with self.assertRaisesRegex(ReplyError, "is no IP address"):
+            self.admin.call("CONFIG", "SET", "proxy-protocol-from", "balancer")
+        self.admin.call("CONFIG", "SET", "proxy-protocol-from", "::1 127.0.0.4")
+        self.assertEqual(self.address_of(self.connect(self.port, LINE, "127.0.0.4")), "192.0.2.7:4711")
+        self.admin.call("CONFIG", "SET", "proxy-protocol-from", "")
+        self.assertIn("127.0.0.4:", self.address_of(self.connect(self.port, source="127.0.0.4")))
+
+    def test_protected_mode_judges_the_client(self):
+        self.admin.call("CONFIG", "SET", "protected-mode", "yes")
+        self.assertIn(b"-DENIED", self.connect(self.port, LINE).recv(200))
+
+    def test_tls_begins_after_the_header(self):
+        files, port = Certificates(), free_port()
+        self.addCleanup(shutil.rmtree, files.folder)
+        self.admin.call("CONFIG", "SET", "tls-cert-file", files["server.crt"], "tls-key-file", files["server.key"],
+                        "tls-auth-clients", "no", "tls-port", port)
+        context = ssl.create_default_context(cafile=files["ca.crt"])
+        for header in (LINE, block(V4)):
+            with context.wrap_socket(self.connect(port, header), server_hostname="server") as link:
+                self.assertEqual(self.address_of(link), "192.0.2.7:4711")
+
+
+class BehindHaproxy(Connecting):
+    @unittest.skipUnless(find_haproxy(), "haproxy is not installed")
+    def test_the_standalone_port_takes_headers_and_nodes_need_none(self):
+        for option in ("send-proxy", "send-proxy-v2"):
+            cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 8", "proxy-protocol-from 127.0.0.1"))
+            self.addCleanup(cluster.stop)
+            cluster.start_placed()
+            port = cluster.start_proxy(server_options=option)
+            for count in range(1, 4):
+                link = self.connect(port, b"INCR k\r\n", "127.0.0.9")
+                self.assertEqual(link.recv(100), b":%d\r\n" % count)
+                self.assertEqual(self.address_of(link), "%s:%d" % link.getsockname())
+            self.assertNotIn("PROXY", cluster.logs())
+
+
+if __name__ == "__main__":
+    SERVER = os.path.abspath(take_flags(sys.argv, "--server")[0])
+    unittest.main()

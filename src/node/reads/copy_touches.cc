@@ -1,0 +1,85 @@
+#include "node/reads/copy_touches.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "node/txn/txn_link.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr size_t kTouchBatchBytes = size_t{32} << 10;
+
+// As on the wire. All nodes hash with one seed.
+struct TouchedKey {
+  uint64_t hash;
+  uint32_t db;
+  uint32_t partition;
+};
+
+void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) {
+  constexpr size_t kTogether = 64;
+  Keyspace& served = state.parts.shard->keyspace();
+  const auto sought = [&](size_t i) {
+    return served.Seek(DbIndex(keys[i].db),
+                       {{}, keys[i].hash, PartitionId(static_cast<uint16_t>(keys[i].partition))});
+  };
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (i % kTogether == 0)
+      EntryTable::Prefetch(std::min(kTogether, keys.size() - i),
+                           [&](size_t ahead) { return sought(i + ahead); });
+    const auto [table, hash] = sought(i);
+    if (table == nullptr) continue;
+    const auto slot = table->Find(
+        hash, [&](const Entry* entry) { return served.HashOf(entry->key()) == keys[i].hash; });
+    if (slot) served.access_clock().Touch(slot.entry());
+  }
+}
+
+}  // namespace
+
+void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs now) {
+  const AccessClock& clock = state_->parts.shard->keyspace().access_clock();
+  const bool counts = clock.kind() == ClockKind::kLfu || clock.kind() == ClockKind::kS3Fifo ||
+                      (clock.kind() == ClockKind::kLru && entry.clock() != clock.Fresh());
+  const uint16_t leader = counts ? state_->PrimaryOf(key.partition) : ClusterMap::kNobody;
+  if (leader == ClusterMap::kNobody) return;
+  std::string& batch = batches_[state_->cluster_map.nodes[leader].id];
+  const TouchedKey touched{key.hash, db.value(), key.partition.value()};
+  batch.append(reinterpret_cast<const char*>(&touched), sizeof(touched));
+  due_ = std::min(due_, now + kWaitUs);
+  if (batch.size() >= kTouchBatchBytes) Flush();
+}
+
+void CopyTouches::Flush() {
+  due_ = MonoUs(INT64_MAX);
+  for (auto& [leader, batch] : std::exchange(batches_, {})) {
+    TxnMessage message{.kind = TxnMessage::Kind::kTouched};
+    message.answers.push_back(std::move(batch));
+    PostTxnMessage(state_, {NodeId(leader), static_cast<uint32_t>(state_->parts.shard->index())},
+                   std::move(message));
+  }
+}
+
+void TouchKeys(ShardState* state, std::string_view batch) {
+  std::vector<std::vector<TouchedKey>> by_shard(state->shards.size());
+  for (; batch.size() >= sizeof(TouchedKey); batch.remove_prefix(sizeof(TouchedKey))) {
+    const auto key = LoadLe<TouchedKey>(batch.data());
+    if (key.partition < state->groups.size())
+      by_shard[state->owners[key.partition]->parts.shard->index()].push_back(key);
+  }
+  for (size_t shard = 0; shard < by_shard.size(); ++shard) {
+    if (state->shards[shard] == state) {
+      TouchOwnKeys(*state, by_shard[shard]);
+    } else if (!by_shard[shard].empty()) {
+      state->parts.shard->services().router->Notify(
+          shard, [owner = state->shards[shard], keys = std::move(by_shard[shard])] {
+            TouchOwnKeys(*owner, keys);
+          });
+    }
+  }
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,192 @@
+#include "node/reads/local_reads.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "command/key_extraction.h"
+#include "node/driver_bug.h"
+#include "node/leases/key_leases.h"
+#include "node/shard/copy_applier.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc::cluster {
+namespace {
+
+// The nodes' clocks differ by less. Nearer to its deadline only the leader can say whether a key lives.
+constexpr int64_t kNearDeadlineMs = 100;
+constexpr size_t kKeptKeysMax = 1024;
+
+}  // namespace
+
+// Without a BusyHost no command yields: the copies change between turns, whatever is locked.
+LocalReads::LocalReads(ShardState* state)
+    : state_(state),
+      shared_(&state->parts.shared_state->copy_leases),
+      dataset_(static_cast<int>(state->groups.size())) {
+  state_->reads = this;
+  const Services& own = state_->parts.shard->services();
+  dataset_.AddShard(own.keyspace);
+  process_.commands = own.process->commands;
+  process_.types = own.process->types;
+  process_.options = own.process->options;
+  process_.clock = own.process->clock;
+  process_.dataset = &dataset_;
+  services_.process = &process_;
+  services_.keyspace = own.keyspace;
+  services_.eviction = own.eviction;
+  services_.feed = own.feed;
+  services_.lacking_features = own.lacking_features;
+}
+
+bool LocalReads::Covers(const Session& session, const Command& command) const {
+  if (!command.is_plain || !command.Has(kReadonly) || command.Has(kMayReplicate) ||
+      (command.Has(kMayYield) && !command.has_one_key))
+    return false;
+  // EXISTS, TYPE, TTL and their kin, which leave the access clock alone.
+  const bool only_looks = command.spec.group == torc::Group::kGeneric && command.Has(kFast) &&
+                          command.spec.name != "touch";
+  return (only_looks || IsOfTimelessType(command)) && state_->parts.options->reads_by_lease &&
+         session.tracking == nullptr && session.forward_round == 0 && !session.reads_copy &&
+         !state_->parts.shard->services().process->monitors->any();
+}
+
+bool LocalReads::IsLeased(PartitionId partition, MonoUs now) const {
+  if (IsPlanted(DriverBug::kCopyLeaseNeverLapses)) now = MonoUs(0);
+  return now.value() < shared_->Of(partition).held_until_us;
+}
+
+// The lease is read before the notices: the driver sets them in the other order.
+bool LocalReads::IsCurrentAtCopy(const KeyRef& key, MonoUs now) const {
+  const ShardState& owner = state_->Of(key.partition);
+  const UnappliedKeys& unapplied = owner.reads->unapplied_;
+  return IsLeased(key.partition, now) &&
+         unapplied.last_notice(key.partition) == shared_->Of(key.partition).last_notice &&
+         !unapplied.MayHave(key) && !owner.applier->HasWaiting(key.partition) &&
+         state_->parts.shared_state->copy_faults.Of(key.partition) == 0;
+}
+
+bool LocalReads::AddKey(DbIndex db, std::string_view text, MonoUs now) {
+  const KeyRef key = state_->parts.shard->keyspace().Ref(text);
+  if (!state_->Holds(key.partition) || !state_->available.IsPlainlyStrong(db, text)) return false;
+  ShardState& owner = state_->Of(key.partition);
+  if (IsCurrentAtCopy(key, now)) {
+    keys_.push_back({key, owner.copy_shard.get(), true});
+    return true;
+  }
+  const LocalGroup& group = owner.groups[key.partition.value()];
+  keys_.push_back({key, owner.parts.shard});
+  return group.leading && !owner.paused.Has(key.partition) && !group.tail.MayHaveChanged(text) &&
+         (!owner.locks.IsWanted(key.partition, key.hash) ||
+          IsPlanted(DriverBug::kLockUnseenByRead));
+}
+
+bool LocalReads::FindEntry(DbIndex db, Key* key) const {
+  const Keyspace& keyspace = key->source->keyspace();
+  key->entry = PeekInMemory(keyspace, db, key->ref).entry;
+  if (key->entry == nullptr)
+    return keyspace.tier() == nullptr || !keyspace.tier()->MayBeCold(db, key->ref);
+  const UnixMs latest = state_->parts.shard->now() + (key->is_copy ? kNearDeadlineMs : 0);
+  return !key->entry->ExpiredAt(latest) && !key->entry->PartsDueAt(latest);
+}
+
+bool LocalReads::FindCurrent(const Session& session, const Command& command, Argv argv,
+                             MonoUs now) {
+  constexpr size_t kTogether = 64;
+  keys_.clear();
+  if (command.has_one_key) {
+    return AddKey(session.db, argv[FirstKeyPosition(command, argv.size())], now) &&
+           FindEntry(session.db, keys_.data()) &&
+           !(command.Has(kMayYield) && keys_[0].source->IsLong(session, command, argv));
+  }
+  for (const KeyArgument& key : KeysOf(command, argv).value_or(std::vector<KeyArgument>())) {
+    if (!AddKey(session.db, argv[key.position], now)) return false;
+  }
+  for (size_t i = 0; i < keys_.size(); ++i) {
+    if (i % kTogether == 0) {
+      EntryTable::Prefetch(std::min(kTogether, keys_.size() - i), [&](size_t ahead) {
+        return keys_[i + ahead].source->keyspace().Seek(session.db, keys_[i + ahead].ref);
+      });
+    }
+    if (!FindEntry(session.db, &keys_[i])) return false;
+  }
+  return !keys_.empty();
+}
+
+void LocalReads::Open(const Session& session, const Command& command, MonoUs now) {
+  const AccessClock& clock = services_.keyspace->access_clock();
+  const bool touches = !session.no_touch && command.spec.group != torc::Group::kGeneric;
+  for (const Key& key : keys_) {
+    Keyspace& keyspace = key.source->keyspace();
+    dataset_.SetOwner(key.ref.partition, &keyspace);
+    if (!key.is_copy) continue;
+    ++unpublished_reads_;
+    if (keyspace.now() != clock.now()) keyspace.SetNow(clock.now(), clock.kind());
+    if (touches && key.entry != nullptr) touches_.Add(session.db, key.ref, *key.entry, now);
+  }
+}
+
+// Each key has been current since before the first was judged, so all are current at that instant.
+bool LocalReads::Admit(const Session& session, const Command& command, Argv argv) {
+  const MonoUs now = state_->parts.now();
+  const auto is_proven = [&](const Key& key) {
+    return key.is_copy || state_->parts.shared_state->LeaseHolds(key.ref.partition, now);
+  };
+  if (!FindCurrent(session, command, argv, now) || !std::ranges::all_of(keys_, is_proven))
+    return false;
+  Open(session, command, now);
+  // INFO does not show what the copies count.
+  KeyspaceStats& stats = services_.keyspace->stats();
+  for (const Key& key : keys_) {
+    if (key.is_copy) ++(key.entry != nullptr ? stats.hits : stats.misses);
+  }
+  return true;
+}
+
+void LocalReads::NoteDemand(size_t key_count) {
+  const int64_t reads_per_s = state_->parts.live->copy_lease_reads_per_s;
+  const int64_t second = state_->parts.shard->now().value() / 1000;
+  if (std::exchange(demand_second_, second) != second) demand_ = 0;
+  if (demand_ >= reads_per_s) return;
+  demand_ += static_cast<int64_t>(key_count * state_->shards.size());
+  if (demand_ >= reads_per_s)
+    shared_->wanted_until_us = state_->parts.now().value() + kLeasesWantedUs;
+}
+
+bool LocalReads::HasHolders(PartitionId partition) const {
+  const int64_t until_us = shared_->Of(partition).granted_until_us;
+  return until_us != INT64_MIN && state_->parts.now().value() < until_us;
+}
+
+bool LocalReads::MayAcknowledgeEarly(PartitionId partition) {
+  shared_->Of(partition).early_unit = state_->GroupOf(partition).proposed;
+  return !HasHolders(partition);
+}
+
+void LocalReads::Lead(PartitionId partition) {
+  shared_->Of(partition).early_unit = 0;  // those of earlier terms may never have been appended
+  ages_.NotePartition(partition, state_->parts.now());
+}
+
+void LocalReads::OnLeased(const ToShard& message) {
+  unapplied_.OnLeased(message);
+  ages_.NotePartition(message.partition, state_->parts.now());
+}
+
+void LocalReads::NoteAges(PartitionId partition, UnitNumber number) {
+  if (IsPlanted(DriverBug::kChangeLeavesNoAge)) return;
+  const MonoUs now = state_->parts.now();
+  state_->GroupOf(partition).tail.ForEachImage(number, [&](const UndoImage& image) {
+    if (image.db == kSystemDb) return;
+    image.is_of_table() ? ages_.NotePartition(partition, now)
+                        : ages_.NoteKey(services_.keyspace->HashOf(image.key_text()), now);
+  });
+}
+
+void LocalReads::Look(MonoUs now) {
+  if (unpublished_reads_ > 0) shared_->keys_read += std::exchange(unpublished_reads_, 0);
+  if (keys_.capacity() > kKeptKeysMax) keys_ = std::vector<Key>();
+  ages_.DropIfUnused(now);
+  if (now >= touches_.due()) touches_.Flush();
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,109 @@
+#pragma once
+
+// LocalReads: strong reads that this node answers without asking anybody, from partitions that it leads
+// and from copies that it has leased (README.md). A key is *current* here if no other value of it can
+// have been shown or acknowledged to any client.
+
+#include <cstdint>
+#include <vector>
+
+#include "node/reads/copy_touches.h"
+#include "node/reads/unapplied_keys.h"
+#include "node/shard/shard_state.h"
+
+namespace torc::cluster {
+
+class LocalReads {
+ public:
+  // `state` must outlive it.
+  explicit LocalReads(ShardState* state);
+  LocalReads(const LocalReads&) = delete;
+  LocalReads& operator=(const LocalReads&) = delete;
+
+  // Whether any copy would give the session the same reply as the leader, and nobody observes the read.
+  bool Covers(const Session& session, const Command& command) const;
+  // Counts keys that a client reads and other nodes may lead. Frequent reads make the node take leases.
+  void NoteDemand(size_t key_count);
+  // For a command that it Covers: whether all keys are current in the shards at hand. If so the read is
+  // counted, and must run at once, with services().
+  bool Admit(const Session& session, const Command& command, Argv argv);
+  const Services& services() const { return services_; }
+  // Whether any shard of this node has a lease on its copy of the partition.
+  bool IsLeased(PartitionId partition, MonoUs now) const;
+
+  // --- For OneRoundRead (local_reads_answer.cc)
+  // Whether the key is led here, or seems current at a leased copy.
+  bool MayAnswer(const KeyRef& key, MonoUs now) const;
+  // Whether other nodes are likely to have leases on their copies.
+  bool MayAskCopies(MonoUs now) const {
+    return now >= asks_copies_from_ && now.value() < shared_->wanted_until_us;
+  }
+  void NoteUnleased(MonoUs now);
+  // Whether the shards at hand have all keys of a kRead.
+  bool HoldsKeysOf(const TxnMessage& read) const;
+  void Answer(const TxnMessage& read);
+
+  // --- For a partition that is led here
+  // Whether its commits may wait for holders.
+  bool HasHolders(PartitionId partition) const;
+  // Whether they may wait for those, or for a far node.
+  bool MayCommitLate(PartitionId partition) const {
+    return state_->cluster_map.distance_us > 0 || HasHolders(partition);
+  }
+  // Whether the unit just proposed may be acknowledged before it commits, for `write-copies 1`.
+  bool MayAcknowledgeEarly(PartitionId partition);
+  void Lead(PartitionId partition);
+
+  // --- The replicas' messages of these names
+  void OnLeased(const ToShard& message);
+  void OnLogged(const ToShard& message) { unapplied_.OnLogged(message); }
+  void OnApply(const ToShard& message) {
+    if (unapplied_.HasLogged(message.partition))
+      unapplied_.OnApply(message, &ages_, state_->parts.now());
+  }
+  // Before the units leave the tail.
+  void OnCommitted(PartitionId partition, UnitNumber number) {
+    if (ages_.is_kept()) NoteAges(partition, number);
+  }
+
+  MonoUs due() const { return touches_.due(); }
+  void Look(MonoUs now);
+
+ private:
+  // Leases are kept so long after reads were frequent enough.
+  static constexpr int64_t kLeasesWantedUs = 3'000'000;
+  struct Key {
+    KeyRef ref;
+    Shard* source = nullptr;  // the shard that serves its partition, or that one's copies
+    bool is_copy = false;
+    const Entry* entry = nullptr;
+  };
+
+  // Fills keys_. False unless there are keys, and all are current.
+  bool FindCurrent(const Session& session, const Command& command, Argv argv, MonoUs now);
+  bool AddKey(DbIndex db, std::string_view text, MonoUs now);
+  bool IsCurrentAtCopy(const KeyRef& key, MonoUs now) const;
+  // False if the key may be on disk, or its deadline is too near.
+  bool FindEntry(DbIndex db, Key* key) const;
+  // Runs the read on keys_, and leaves it to the client's node to count hits and misses.
+  void RunForOther(Session& reader, const Command& command, Argv argv, TxnMessage* answer);
+  void NoteAges(PartitionId partition, UnitNumber number);
+  // Makes services() reach keys_, and notes their use for eviction.
+  void Open(const Session& session, const Command& command, MonoUs now);
+
+  ShardState* state_;
+  SharedLeases* shared_;
+  UnappliedKeys unapplied_{state_->parts.commands, &state_->copies()};
+  KeyAges ages_;
+  MonoUs asks_copies_from_{INT64_MIN};
+  CopyTouches touches_{state_};
+  Dataset dataset_;  // has the sources of keys_
+  ProcessServices process_;
+  Services services_;
+  std::vector<Key> keys_;
+  int64_t demand_ = 0;  // in demand_second_, as if all shards had as much
+  int64_t demand_second_ = 0;
+  uint64_t unpublished_reads_ = 0;
+};
+
+}  // namespace torc::cluster

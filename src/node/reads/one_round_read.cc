@@ -1,0 +1,153 @@
+#include "node/reads/one_round_read.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/release_feature.h"
+#include "cluster/clock_rates.h"
+#include "node/reads/local_reads.h"
+#include "node/txn/plan.h"
+#include "resp/resp_text.h"
+
+namespace torc::cluster {
+namespace {
+
+// Only the first asks copies, where a write shows for longer than at its leader.
+constexpr int kReadRoundsMax = 3;
+// Beside two round trips, and the time for the keys.
+constexpr int64_t kReadRoundUs = 200'000;
+constexpr int64_t kReadRoundUsPerKey = 5;
+
+}  // namespace
+
+// A round that is repeated would send keymiss events twice.
+bool OneRoundRead::Covers(const ShardState& state, const Session& client, const Command& command) {
+  const NotificationOptions& events = state.parts.options->notifications;
+  return command.spec.tips.starts_with("REQUEST_POLICY:MULTI_SHARD") &&
+         state.reads->Covers(client, command) &&
+         (state.cluster_map.lacking_features & kFeatureShardCalls) == 0 &&
+         events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
+}
+
+OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client, const Words* args)
+    : link_(link),
+      id_(id),
+      blank_{.db = client.db,
+             .protocol = static_cast<uint8_t>(client.protocol),
+             .no_touch = client.no_touch},
+      args_(args) {}
+
+OneRoundRead::Part* OneRoundRead::PartFor(const KeyRef& key, MonoUs now) {
+  const ShardState& state = link_->state();
+  const bool is_first = round_count_ == 1;
+  const bool is_here =
+      is_first ? state.reads->MayAnswer(key, now) : state.GroupOf(key.partition).leading.load();
+  if (!is_here && !state.PrimaryElsewhere(key.partition)) return nullptr;
+  const uint16_t place = is_here ? ClusterMap::kNobody : state.PrimaryOf(key.partition);
+  if (const auto part = std::ranges::find(parts_, place, &Part::place); part != parts_.end())
+    return &*part;
+  // A node that is asked anyway may have a copy. But a key that is not current at this node's is not there either.
+  if (!is_here && is_first && state.reads->MayAskCopies(now) &&
+      !state.reads->IsLeased(key.partition, now)) {
+    for (const uint16_t replica : state.cluster_map.replicas[key.partition.value()]) {
+      const auto part = std::ranges::find(parts_, replica, &Part::place);
+      if (part == parts_.end() || state.cluster_map.nodes[replica].distance_us > 0 ||
+          state.cluster_map.nodes[place].distance_us > 0)
+        continue;
+      part->step.number = 1;
+      return &*part;
+    }
+  }
+  Part& part = parts_.emplace_back(Part{place, key.partition, blank_});
+  part.step.args.reserve(args_->size() / parts_.size() + 1);
+  part.step.args.push_back(args_->front());
+  return &part;
+}
+
+bool OneRoundRead::BeginRound(MonoUs now) {
+  const ShardState& state = link_->state();
+  if (++round_count_ > kReadRoundsMax) return false;
+  first_serial_ += parts_.size();
+  parts_.clear();
+  part_of_key_.clear();
+  part_of_key_.reserve(args_->size());
+  for (const std::string& key : std::span(*args_).subspan(1)) {
+    Part* const part = PartFor(state.parts.shard->keyspace().Ref(key), now);
+    if (part == nullptr || !state.available.IsPlainlyStrong(blank_.db, key)) return false;
+    part->step.args.push_back(key);
+    ++part->key_count;
+    part_of_key_.push_back(static_cast<uint16_t>(part - parts_.data()));
+  }
+  began_at_ = now;
+  due_ = now + kReadRoundUs + 2 * state.cluster_map.distance_us +
+         kReadRoundUsPerKey * std::ssize(*args_);
+  awaited_count_ = parts_.size();
+  hit_count_ = 0;
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    Part& part = parts_[i];
+    TxnMessage read{.kind = TxnMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
+    read.steps.push_back(std::move(part.step));
+    const ShardAddress to = part.place == ClusterMap::kNobody
+                                ? ShardAddress{NodeId(state.cluster_map.own_id),
+                                               static_cast<uint32_t>(state.parts.shard->index())}
+                                : ShardAddress{NodeId(state.cluster_map.nodes[part.place].id),
+                                               part.first_partition.value()};
+    link_->Send(to, std::move(read));
+  }
+  return true;
+}
+
+void OneRoundRead::Receive(TxnMessage&& answer) {
+  using enum TxnMessage::Verdict;
+  const uint64_t index = answer.serial - first_serial_;
+  if (answer.id != id_ || index >= parts_.size() || parts_[index].reply.has_value()) return;
+  const MonoUs now = link_->now();
+  --awaited_count_;
+  parts_[index].reply = answer.answers.empty() ? std::string() : std::move(answer.answers[0]);
+  hit_count_ += std::min<uint64_t>(answer.hit_count, parts_[index].key_count);
+  has_failed_ |= answer.verdict == kLost || answer.verdict == kTooLarge;
+  if (answer.verdict == kNotLeader) link_->state().reads->NoteUnleased(now);
+  const auto age_us = static_cast<int64_t>(std::min<uint64_t>(answer.age_us, INT32_MAX));
+  // A single node has read at one instant anyway.
+  const bool held_at_start = parts_.size() == 1 || LeastLocalUs(age_us) > now - began_at_ + 1;
+  needs_round_ |= answer.verdict != kOk || !held_at_start;
+}
+
+OneRoundRead::Progress OneRoundRead::Advance(MonoUs now) {
+  if (has_failed_) return Progress::kFailed;
+  if (awaited_count_ > 0) return now < due_ ? Progress::kWaits : Progress::kFailed;
+  if (std::exchange(needs_round_, false))
+    return BeginRound(now) ? Progress::kWaits : Progress::kFailed;
+  if (!Merge()) return Progress::kFailed;
+  KeyspaceStats& stats = link_->state().parts.shard->keyspace().stats();
+  stats.hits += hit_count_;
+  stats.misses += part_of_key_.size() - hit_count_;
+  return Progress::kDone;
+}
+
+// Counts are added up, and arrays are put in the order of the keys.
+bool OneRoundRead::Merge() {
+  if (std::ranges::all_of(parts_, [](const Part& part) { return part.reply->starts_with(':'); })) {
+    int64_t sum = 0;
+    for (const Part& part : parts_)
+      sum += std::clamp<int64_t>(IntegerOf(*part.reply), 0, INT32_MAX);
+    reply_ = ":" + std::to_string(sum) + "\r\n";
+    return true;
+  }
+  std::vector<std::vector<std::string_view>> elements;
+  size_t bytes = 0;
+  for (const Part& part : parts_) {
+    if (elements.emplace_back(ElementsOf(*part.reply)).size() != part.key_count) return false;
+    std::ranges::reverse(elements.back());
+    bytes += part.reply->size();
+  }
+  reply_ = EncodedArrayHead(part_of_key_.size());
+  reply_.reserve(bytes);
+  for (const uint16_t part : part_of_key_) {
+    reply_.append(elements[part].back());
+    elements[part].pop_back();
+  }
+  return true;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,61 @@
+#pragma once
+
+// OneRoundRead: an MGET or EXISTS over several nodes, with one request for each node and no locks
+// (README.md). It succeeds if all values are older than the round, for then they all held at its start.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/txn/txn_link.h"
+
+namespace torc::cluster {
+
+class OneRoundRead {
+ public:
+  static bool Covers(const ShardState& state, const Session& client, const Command& command);
+
+  // For a command that it Covers. `link` and `args` must outlive it.
+  OneRoundRead(TxnLink* link, TxnId id, const Session& client, const Words* args);
+
+  void Receive(TxnMessage&& answer);
+  // kFailed: the keys change too often, or a node cannot answer. The command has to take locks.
+  enum class Progress : uint8_t { kWaits, kDone, kFailed };
+  Progress Advance(MonoUs now);
+  MonoUs due() const { return due_; }
+  std::string TakeReply() { return std::move(reply_); }
+
+ private:
+  // What one node is asked.
+  struct Part {
+    uint16_t place = 0;  // in the cluster map's nodes; kNobody: this node
+    PartitionId first_partition;
+    Step step;
+    size_t key_count = 0;
+    std::optional<std::string> reply{};
+  };
+
+  // Each returns false or null if the command has to take locks.
+  bool BeginRound(MonoUs now);
+  Part* PartFor(const KeyRef& key, MonoUs now);
+  bool Merge();
+
+  TxnLink* link_;
+  TxnId id_;
+  Step blank_;  // the client's settings
+  const Words* args_;
+  int round_count_ = 0;
+  uint64_t first_serial_ = 0;  // of this round's parts
+  MonoUs began_at_;
+  MonoUs due_;
+  std::vector<Part> parts_;
+  std::vector<uint16_t> part_of_key_;
+  size_t awaited_count_ = 0;
+  uint64_t hit_count_ = 0;
+  bool needs_round_ = true;
+  bool has_failed_ = false;
+  std::string reply_;
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,170 @@
+// What clients of the standalone port wait for, and for how long: leased copies, and partitions that are down.
+#include <doctest/doctest.h>
+
+#include "base/key_slot.h"
+#include "sim/driver/cluster_truth.h"
+#include "sim/driver/quiet.h"
+#include "sim/driver/simulation.h"
+
+namespace torc::cluster::sim {
+namespace {
+
+struct Waits : Simulation {
+  static constexpr int64_t kQuickUs = 40'000;
+
+  explicit Waits(const Setup& more = [](DriverWorld* /*world*/) {})
+      : Simulation(1, [&](DriverWorld* made) {
+          Shape()(made);
+          made->options.standalone_port = kSimClientPort + 1;
+          made->options.live.copy_lease_reads_per_s = 1;
+          more(made);
+        }) {
+    Found();
+    AwaitSettled();
+  }
+
+  std::string KeyLedBy(size_t machine) const {
+    for (std::string key = "k";; key += 'k') {
+      const PartitionId partition =
+          PartitionOf(KeySlot(key), static_cast<int>(world.options.partitions));
+      if (LeaderOf(world, GroupId(partition.value())) == machine) return key;
+    }
+  }
+  // Returns the reply's text, and sets waited_us.
+  std::string Ask(size_t machine, const std::vector<std::string>& words) {
+    std::optional<Replies> got;
+    const SimTime began = world.now();
+    REQUIRE(Call(&world, machine,
+                 {.commands = {words},
+                  .answer = [&](Replies replies) { got = std::move(replies); },
+                  .is_standalone = true}));
+    while (!got.has_value()) world.RunFor(100);
+    waited_us = world.now() - began;
+    REQUIRE(got->size() == 1);
+    return got->front().text;
+  }
+  const SharedLeases& LeasesAt(size_t machine) {
+    return cluster.process(machine)->shared_state().copy_leases;
+  }
+  // Whether reads of the key make the machine answer them from its copy.
+  bool Leases(size_t machine, const std::string& key) {
+    Ask(machine, {"GET", key});
+    world.RunFor(400'000);
+    const uint64_t before = LeasesAt(machine).keys_read;
+    Ask(machine, {"GET", key});
+    return LeasesAt(machine).keys_read > before;
+  }
+
+  int64_t waited_us = 0;
+};
+
+TEST_CASE_FIXTURE(Quiet,
+                  "a write waits for a holder that hangs, but a read of another key does not") {
+  Waits it;
+  const std::string key = it.KeyLedBy(0);
+  REQUIRE(it.Leases(1, key));
+  it.cluster.Suspend(1, 500'000);
+  Call(&it.world, 0, {{{"SET", key, "first"}}});
+  it.world.RunFor(10'000);
+  it.Ask(0, {"GET", "{" + key + "}other"});
+  CHECK(it.waited_us < Waits::kQuickUs);
+  CHECK(it.Ask(0, {"SET", key, "second"}) == "OK");
+  CHECK(it.waited_us > Waits::kQuickUs);
+  CHECK(it.waited_us < 250'000);
+  CHECK(it.Ask(1, {"GET", key}) == "second");
+}
+
+TEST_CASE_FIXTURE(Quiet, "a write with W 1 waits for the holders, and then keeps leases away") {
+  Waits it;
+  const std::string key = it.KeyLedBy(0);
+  REQUIRE(it.Leases(1, key));
+  it.cluster.Cut(0, 1, 100'000);
+  CHECK(it.Ask(0, {"QUORUM", key, "W", "1", "SET", key, "new"}) == "OK");
+  CHECK(it.Ask(1, {"GET", key}) == "new");
+  CHECK_FALSE(it.Leases(1, key));
+  for (const size_t follower : {1U, 2U}) it.cluster.Suspend(follower, 100'000);
+  CHECK(it.Ask(0, {"QUORUM", key, "W", "1", "SET", key, "newer"}) == "OK");
+  CHECK(it.waited_us < Waits::kQuickUs);
+  it.world.RunFor(1'500'000);
+  CHECK(it.Leases(1, key));
+}
+
+TEST_CASE_FIXTURE(Quiet, "a node that keeps pausing holds no leases for a while") {
+  for (const int64_t pause_us : {80'000, 300'000}) {
+    CAPTURE(pause_us);
+    Waits it;
+    const std::string key = it.KeyLedBy(0);
+    int delayed_count = 0;
+    for (int i = 0; i < 6; ++i) {
+      it.Leases(1, key);
+      it.cluster.Suspend(1, pause_us);
+      it.Ask(0, {"INCR", key});
+      delayed_count += it.waited_us > Waits::kQuickUs ? 1 : 0;
+    }
+    CHECK(delayed_count == 3);
+    CHECK(it.LeasesAt(1).suspensions == 1);
+    it.world.RunFor(10'000'000);
+    CHECK(it.Leases(1, key));
+  }
+}
+
+TEST_CASE_FIXTURE(Quiet, "leases are returned when reads end, and when their node shuts down") {
+  Waits it;
+  const std::string key = it.KeyLedBy(0);
+  REQUIRE(it.Leases(1, key));
+  it.world.RunFor(4'000'000);
+  CHECK(it.LeasesAt(1).held_count == 0);
+  REQUIRE(it.Leases(1, key));
+  it.cluster.process(1)->Leave([] {});
+  it.world.RunFor(10'000);
+  it.cluster.Kill(1, DriverCluster::kForGood);
+  CHECK(it.Ask(0, {"SET", key, "new"}) == "OK");
+  CHECK(it.waited_us < Waits::kQuickUs);
+}
+
+TEST_CASE_FIXTURE(Quiet, "no copy is leased in another site, or where clocks are not trusted") {
+  for (const bool is_far : {true, false}) {
+    Waits it([=](DriverWorld* world) {
+      world->reads_by_lease = is_far;
+      if (is_far) PlaceInSites(world, "abc", 40'000);
+    });
+    it.world.RunFor(5'000'000);
+    CHECK_FALSE(it.Leases(1, it.KeyLedBy(0)));
+  }
+}
+
+TEST_CASE_FIXTURE(Quiet,
+                  "commands wait for a failover, but not for a partition that has long been down") {
+  for (const int64_t copies : {1, 3}) {
+    CAPTURE(copies);
+    Waits it([=](DriverWorld* world) {
+      world->options.copies = copies;
+      world->options.live.failover_wait_ms = 2000;
+    });
+    const std::string lost = it.KeyLedBy(2);
+    const std::string other = it.KeyLedBy(1);
+    it.cluster.Kill(2, 8'000'000);
+    if (copies == 3) it.cluster.Kill(1, 8'000'000);
+    CHECK(it.Ask(0, {"GET", lost}).starts_with("CLUSTERDOWN"));
+    CHECK(it.waited_us >= 2'000'000);
+    CHECK(it.waited_us < 3'100'000);
+    it.world.RunFor(4'000'000);
+    const std::vector<std::vector<std::string>> commands = {
+        {"GET", lost},
+        {"SET", lost, "v"},
+        {"MGET", other, lost},
+        {"MSET", other, "v", lost, "v"},
+        {"EVAL", "return redis.call('GET', KEYS[1])", "1", lost}};
+    for (const std::vector<std::string>& words : commands) {
+      CAPTURE(words[0]);
+      CHECK(it.Ask(0, words).starts_with("CLUSTERDOWN"));
+      CHECK(it.waited_us < Waits::kQuickUs);
+    }
+    if (copies == 1) CHECK(it.Ask(0, {"SET", other, "v"}) == "OK");
+    REQUIRE(it.world.RunUntil([&] { return it.cluster.process(0)->health()->slots_down == 0; }));
+    CHECK(it.Ask(0, {"SET", lost, "v"}) == "OK");
+  }
+}
+
+}  // namespace
+}  // namespace torc::cluster::sim
