@@ -1,12 +1,9 @@
 #include "lsm/lsm_store.h"
 
-#include <fcntl.h>
-#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -23,6 +20,7 @@
 #include "lsm/reader_pool.h"
 #include "lsm/rocks_encryption.h"
 #include "lsm/rocks_options.h"
+#include "lsm/rocks_retries.h"
 #include "lsm/tier_folder.h"
 
 namespace torc {
@@ -46,17 +44,30 @@ Status StatusOfRocks(const rocksdb::Status& status) {
   if (status.IsNotFound()) return Status::NotFound({});
   if (status.IsIncomplete()) return Status::Unavailable({});
   return status.IsCorruption() ? Status::Corruption(status.ToString())
-                               : Status::IoError(status.ToString());
+                               : Status::IoError(TextOfRocks(status));
+}
+
+std::unique_ptr<rocksdb::Env> EnvOfStore(const LsmOptions& options, const std::string& folder) {
+  const auto encrypted = options.keys.empty() ? nullptr : EncryptedRocksEnv({options.keys.front()});
+  return RetryingRocksEnv(encrypted ? *encrypted : *rocksdb::Env::Default(), folder,
+                          options.BufferBytes());
 }
 
 enum class Stall : uint8_t { kRefuse, kWait };
+
+rocksdb::WriteOptions WriteOptionsFor(Stall stall) {
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  options.no_slowdown = stall == Stall::kRefuse;
+  return options;
+}
 
 class RocksStore final : public LsmStore {
  public:
   explicit RocksStore(LsmOptions options)
       : options_(std::move(options)),
         folder_(options_.directory),
-        env_(options_.keys.empty() ? nullptr : EncryptedRocksEnv({options_.keys.front()})),
+        env_(EnvOfStore(options_, folder_.live())),
         scrub_(options_.keys),
         pool_(options_.read_threads + 1) {}  // one may be compacting
   ~RocksStore() override {
@@ -94,7 +105,8 @@ class RocksStore final : public LsmStore {
   Status CatchUp();
   uint64_t Property(const std::string& name) const;
   uint64_t FileBytes() const;
-  void ResumeIfThereIsRoom();
+  // Asks RocksDB itself, whose events may report the end of one error after the start of the next.
+  bool IsStopped();
   void Compact(uint64_t live_bytes);
   void WarnIfSlow();
   void ScrubKept();
@@ -113,13 +125,13 @@ class RocksStore final : public LsmStore {
   std::atomic<int> freeze_count_{0};  // snapshots that wait to be kept
   std::atomic<int> snapshot_count_{0};
   std::atomic<bool> is_damaged_{false};
+  std::atomic<bool> was_stopped_{false};  // at the last Tidy
   std::atomic<uint64_t> disk_reads_{0};
   std::atomic<uint64_t> put_bytes_{0};
 
   std::atomic<int> wait_count_{0};  // calls of AwaitRoom since the last Tidy
   int64_t slow_ticks_ = 0;  // calls of Tidy in a row with many of those; negative after a warning
   std::atomic<bool> is_tidying_{false};
-  std::atomic<bool> is_resuming_{false};
   int64_t rest_ticks_ = 0;  // calls of Tidy until the next compaction may begin; the tidier's
   ReaderPool pool_;         // last: its work uses the rest
 };
@@ -207,7 +219,7 @@ Status RocksStore::OpenDatabase() {
     rocks.create_if_missing = kept_directory_.empty();
     const rocksdb::Status status = rocksdb::DB::Open(rocks, folder_.live(), &opened);
     db_.reset(opened);
-    return status.ok() ? Status::Ok() : Status::IoError(status.ToString());
+    return status.ok() ? Status::Ok() : Status::IoError(TextOfRocks(status));
   };
   const auto kept = folder_.Prepare();
   if (kept.ok()) kept_directory_ = kept->value_or("");
@@ -226,7 +238,6 @@ Status RocksStore::OpenDatabase() {
 
 void RocksStore::StopThreads() {
   if (db_ != nullptr) db_->DisableManualCompaction();
-  if (is_resuming_) rocksdb::CancelAllBackgroundWork(db_.get());
   pool_.Stop();
 }
 
@@ -241,9 +252,9 @@ void RocksStore::NoteDamage() {
 
 Status RocksStore::Judged(const rocksdb::Status& read) {
   if (read.ok() || read.IsNotFound()) return StatusOfRocks(read);
-  if (LacksResources(read)) return Status::ResourceExhausted(read.ToString());
+  if (LacksResources(read)) return Status::ResourceExhausted(TextOfRocks(read));
   NoteDamage();
-  return Status::IoError(read.ToString());
+  return Status::IoError(TextOfRocks(read));
 }
 
 Status RocksStore::GetAt(const rocksdb::Snapshot* instant, std::string_view key,
@@ -288,10 +299,13 @@ Status RocksStore::Scan(std::string_view from, std::string_view to, const Visit&
 
 Status RocksStore::Write(rocksdb::WriteBatch* batch, Stall stall) {
   if (stall == Stall::kRefuse && freeze_count_ > 0) return Status::Unavailable({});
-  rocksdb::WriteOptions options;
-  options.disableWAL = true;
-  options.no_slowdown = stall == Stall::kRefuse;
-  return StatusOfRocks(db_->Write(options, batch));
+  return StatusOfRocks(db_->Write(WriteOptionsFor(stall), batch));
+}
+
+bool RocksStore::IsStopped() {
+  const Unmetered unmetered;
+  rocksdb::WriteBatch empty;
+  return db_->Write(WriteOptionsFor(Stall::kRefuse), &empty).IsIOError();
 }
 
 // Once RocksDB 7.8 has recovered from a failed write, its Flush reports success without waiting.
@@ -299,7 +313,8 @@ Status RocksStore::FlushBuffers() {
   using Names = rocksdb::DB::Properties;
   TORC_RETURN_IF_ERROR(StatusOfRocks(db_->Flush({})));
   while (Property(Names::kNumImmutableMemTable) > 0) {
-    if (events_->is_failing()) return Status::IoError("its newest keys cannot be written");
+    if (events_->is_failing() || IsStopped())
+      return Status::IoError("its newest keys cannot be written");
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   return Property(Names::kNumEntriesActiveMemTable) == 0
@@ -384,7 +399,7 @@ ColdStoreStats RocksStore::stats() {
           .disk_reads = disk_reads_,
           .put_bytes = put_bytes_,
           .written_bytes = events_->written_bytes(),
-          .is_failing = events_->is_failing(),
+          .is_failing = events_->is_failing() || (was_stopped_ && IsStopped()),
           .is_damaged = is_damaged_};
 }
 
@@ -429,28 +444,11 @@ void RocksStore::ScrubKept() {
   NoteDamage();
 }
 
-// A Resume that fails may make RocksDB 7.8 lose a request to flush, and the next one then waits for ever.
-// So it is tried only when the disk has room for what it will write.
-void RocksStore::ResumeIfThereIsRoom() {
-  const uint64_t bytes =
-      Property(rocksdb::DB::Properties::kSizeAllMemTables) + options_.BufferBytes();
-  const std::string path = folder_.live() + "/room";
-  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (descriptor < 0) return;
-  ::unlink(path.c_str());
-  const bool has_room = ::posix_fallocate(descriptor, 0, static_cast<off_t>(bytes)) == 0;
-  ::close(descriptor);
-  if (!has_room) return;
-  is_resuming_ = true;
-  if (db_->Resume().ok()) events_->NoteRecovered();
-  is_resuming_ = false;
-}
-
 void RocksStore::Tidy(uint64_t live_bytes) {
   WarnIfSlow();
   if (is_tidying_.exchange(true)) return;
   pool_.Run([this, live_bytes] {
-    if (events_->is_failing()) ResumeIfThereIsRoom();
+    was_stopped_ = IsStopped();
     if (!events_->is_failing() && CatchUp().ok()) Compact(live_bytes);
     ScrubKept();
     is_tidying_ = false;

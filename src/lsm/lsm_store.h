@@ -37,8 +37,8 @@ class LsmStore : public ColdStore {
 
   // The folder of that state; empty if there is none.
   virtual const std::string& kept_directory() const = 0;
-  // About once a second, and it does not block: recovers from a failure of the disk, compacts if the
-  // files hold much more than `live_bytes`, and checks a part of the kept state.
+  // About once a second, and it does not block: compacts if the files hold much more than
+  // `live_bytes`, and checks a part of the kept state.
   virtual void Tidy(uint64_t live_bytes) = 0;
   // Waits for all work. From then on Run does it on the caller's thread.
   virtual void StopThreads() = 0;

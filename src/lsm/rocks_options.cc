@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "lsm/rocks_retries.h"
 #include "store/tier/cold_row.h"
 
 namespace torc {
@@ -46,10 +47,6 @@ int LsmOptions::OpenFilesMax() const {
 
 void RocksEvents::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
                                     rocksdb::Status* error) {
-  // RocksDB would give up for good on any error but a full disk: a quota, say.
-  if (error->IsIOError() && error->severity() > rocksdb::Status::kHardError) {
-    *error = rocksdb::Status(*error, rocksdb::Status::kHardError);
-  }
   if (error->IsCorruption()) on_damage_();
   if (is_failing_.exchange(true)) return;
   if (error->IsCorruption()) {
@@ -61,9 +58,8 @@ void RocksEvents::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
   }
   Log(LogLevel::kWarning,
       "The disk tier cannot be written: %s. Keys on disk can still be read, but no more go there, "
-      "so "
-      "maxmemory-policy evicts keys or refuses writes. Check space and permissions in tier-dir",
-      error->ToString().c_str());
+      "so maxmemory-policy evicts keys or refuses writes. Check space and permissions in tier-dir",
+      TextOfRocks(*error).c_str());
 }
 
 void RocksEvents::OnCompactionBegin(rocksdb::DB* /*db*/,
@@ -75,8 +71,9 @@ void RocksEvents::OnFlushBegin(rocksdb::DB* /*db*/, const rocksdb::FlushJobInfo&
   YieldToShards();
 }
 
-void RocksEvents::NoteRecovered() {
-  if (is_failing_.exchange(false)) Log(LogLevel::kNotice, "The disk tier can be written again");
+void RocksEvents::OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) {
+  if (info.new_bg_error.ok() && is_failing_.exchange(false))
+    Log(LogLevel::kNotice, "The disk tier can be written again");
 }
 
 // RocksDB keeps only the text of an errno.

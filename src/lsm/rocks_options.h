@@ -31,7 +31,7 @@ class RocksEvents final : public rocksdb::EventListener {
     written_bytes_ += info.total_blob_bytes;
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
-  void NoteRecovered();
+  void OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) override;
 
   uint64_t written_bytes() const { return written_bytes_; }
   bool is_failing() const { return is_failing_; }

@@ -1,15 +1,22 @@
 #include "lsm/lsm_store.h"
 
 #include <doctest/doctest.h>
+#include <rocksdb/env.h>
 
 #include <array>
+#include <atomic>
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <string>
+#include <thread>
 
 #include "base/log.h"
+#include "base/text.h"
 #include "lsm/lsm_archive.h"
+#include "support/file_size_limit.h"
 
 namespace torc {
 namespace {
@@ -55,6 +62,83 @@ std::string AllRowsOf(ColdReader& reader) {
     return true;
   });
   return scanned.ok() ? text : scanned.message();
+}
+
+template <typename Done>
+bool HappensInTime(Done done) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (!done()) {
+    if (std::chrono::steady_clock::now() > deadline) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  }
+  return true;
+}
+
+// Occupies all threads of one of RocksDB's pools, so that its jobs are scheduled and do not start.
+class BusyPool {
+ public:
+  explicit BusyPool(rocksdb::Env::Priority pool) : pool_(pool) {
+    const int thread_count = rocksdb::Env::Default()->GetBackgroundThreads(pool);
+    for (int i = 0; i < thread_count; ++i) rocksdb::Env::Default()->Schedule(Occupy, this, pool);
+    REQUIRE(HappensInTime([&] { return busy_count_ == thread_count; }));
+  }
+  ~BusyPool() {
+    is_over_ = true;
+    HappensInTime([this] { return busy_count_ == 0; });
+  }
+
+  bool has_waiting_job() const { return rocksdb::Env::Default()->GetThreadPoolQueueLen(pool_) > 0; }
+
+ private:
+  static void Occupy(void* argument) {
+    auto* const self = static_cast<BusyPool*>(argument);
+    ++self->busy_count_;
+    HappensInTime([self] { return self->is_over_.load(); });
+    --self->busy_count_;
+  }
+
+  rocksdb::Env::Priority pool_;
+  std::atomic<int> busy_count_{0};
+  std::atomic<bool> is_over_{false};
+};
+
+TEST_CASE("a store recovers with all rows if a compaction fails just before a flush starts") {
+  StoreInFolder folder;
+  size_t row_count = 0;
+  const auto fill_until_job_waits = [&](const BusyPool& pool) {
+    return HappensInTime([&] {
+      for (int i = 0; i < 500; ++i) {
+        // Files overlap, so that a compaction has to write.
+        const std::string key = Format("k%zu:%zu", row_count % 1000, row_count);
+        if (folder.Put(key, "row") == StatusCode::kOk) ++row_count;
+      }
+      return pool.has_waiting_job();
+    });
+  };
+  const auto is_failing = [&] {
+    folder.store->Tidy(UINT32_MAX);
+    return folder.store->stats().is_failing;
+  };
+  auto compactions = std::make_unique<BusyPool>(rocksdb::Env::LOW);
+  REQUIRE(fill_until_job_waits(*compactions));
+  auto flushes = std::make_unique<BusyPool>(rocksdb::Env::HIGH);
+  REQUIRE(fill_until_job_waits(*flushes));
+  bool has_failed = false;
+  {
+    const FileSizeLimit limit(1000);
+    compactions.reset();
+    has_failed = HappensInTime(is_failing);
+    flushes.reset();
+    const BusyPool after_that_flush(rocksdb::Env::HIGH);
+  }
+  REQUIRE(has_failed);
+  REQUIRE(HappensInTime([&] { return !is_failing(); }));
+
+  folder.Keep(folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep).get());
+  folder.Reopen();
+  size_t found_count = 0;
+  CHECK(folder.store->Scan("a", "z", [&](auto, auto) { return ++found_count > 0; }).ok());
+  CHECK(found_count == row_count);
 }
 
 TEST_CASE("what is kept is the store at one instant, while erasures go on and show at once") {
