@@ -30,7 +30,8 @@ std::string Line(const Effect& effect) {
 
 }  // namespace
 
-Shadow::Shadow(Clock* clock) : shard_({.partition_count = 7, .hash_seed = 99}, clock) {
+Shadow::Shadow(Clock* clock)
+    : clock_(clock), shard_({.partition_count = 7, .hash_seed = 99}, &clock_) {
   shard_.shard().Welcome(session_, ClientId(1));
   session_.internal = true;
 }

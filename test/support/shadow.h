@@ -2,7 +2,8 @@
 
 // Shadow replay: every effect of one shard is applied to a second one. Both must then hold the same
 // data, or an effect is missing, superfluous, or not as deterministic as it says. The shadow has
-// another number of partitions and another hash seed, so that nothing can depend on either.
+// another number of partitions, another hash seed and a clock that is behind, so that nothing can depend
+// on these.
 
 #include <cstdint>
 #include <string>
@@ -30,8 +31,21 @@ class Shadow final : public EffectSink {
   const std::vector<std::string>& failures() const { return failures_; }
 
  private:
+  class LateClock final : public Clock {
+   public:
+    explicit LateClock(Clock* source) : source_(source) {}
+    int64_t WallMs() override { return source_->WallMs() - kLateMs; }
+    int64_t WallUs() override { return source_->WallUs() - kLateMs * 1000; }
+    int64_t MonoNs() override { return source_->MonoNs(); }
+
+   private:
+    static constexpr int64_t kLateMs = 50;
+    Clock* source_;
+  };
+
   void Replay(const Effect& effect);
 
+  LateClock clock_;
   TestShard shard_;
   Session session_;
   std::vector<std::string> lines_;

@@ -90,9 +90,10 @@ struct ClaimArgs {
   StreamId last_id;
 };
 
-// What stands behind the ids. A time that cannot be is the present: clients reckon it by their own
-// clocks.
-void ParseClaimOptions(ArgCursor& args, int64_t now_ms, ClaimArgs* claim) {
+// What stands behind the ids. A time in the future becomes the present, because clients go by their own
+// clocks. A replay keeps it: it is the time of a leader whose clock is ahead.
+void ParseClaimOptions(const CommandContext& context, ArgCursor& args, ClaimArgs* claim) {
+  const int64_t now_ms = context.time_of_day().value();
   std::optional<int64_t> delivered_ms;
   while (!args.AtEnd() && args.ok()) {
     if (args.Take("FORCE")) {
@@ -116,7 +117,8 @@ void ParseClaimOptions(ArgCursor& args, int64_t now_ms, ClaimArgs* claim) {
                 "'");
     }
   }
-  const bool sane = delivered_ms && *delivered_ms >= 0 && *delivered_ms <= now_ms;
+  const bool sane =
+      delivered_ms && *delivered_ms >= 0 && (*delivered_ms <= now_ms || context.session.internal);
   claim->rules.delivered_ms = sane ? *delivered_ms : now_ms;
 }
 
@@ -167,7 +169,7 @@ void Xclaim(CommandContext& context, ArgCursor args) {
     claim.ids.push_back(*id);
     args.Next();
   }
-  ParseClaimOptions(args, context.time_of_day().value(), &claim);
+  ParseClaimOptions(context, args, &claim);
   if (!args.Done(context.reply)) return;
   ConsumerGroup* const group = found.stream->WriteGroup(group_name);
   const bool advanced = claim.last_id > group->last_id;
