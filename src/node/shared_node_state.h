@@ -45,12 +45,13 @@ class Posted {
 };
 
 struct LiveSettings {
+  bool has_tier() const { return store.tier != nullptr; }
+
   LiveOptions cluster{};
   LoadedPartition::Settings store{};
   size_t memory_limit_bytes = 0;  // 0: none
   size_t machine_memory_bytes = 0;
-  bool may_evict = false;        // for want of memory
-  bool has_tier = false;         // keys go to disk instead
+  bool may_evict = false;        // for want of memory; not with a tier
   int64_t disk_limit_bytes = 0;  // above which cold keys are evicted; 0: none are
 };
 

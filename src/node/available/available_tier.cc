@@ -36,7 +36,7 @@ void AvailableTier::Configure(size_t memory_limit_bytes, bool is_removable) {
 
 bool AvailableTier::Turn() {
   const bool was_awaited = tier_->reads().has_finished() && tier_->reads().Finish() != 0;
-  if (tier_->shared().excess_bytes() > 0) tier_->reads().StartEvicting();
+  if (tier_->shared().needs_eviction()) tier_->reads().StartEvicting();
   return was_awaited;
 }
 

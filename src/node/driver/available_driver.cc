@@ -120,7 +120,7 @@ std::vector<TopologyCommand> AvailableDriver::LookAtAbsentNodes() {
                         .hint_bytes_max = static_cast<size_t>(live.hint_memory_bytes)};
     // Nothing evicts them.
     if (const size_t limit = context_->settings.memory_limit_bytes;
-        limit != 0 && !context_->settings.has_tier)
+        limit != 0 && !context_->settings.has_tier())
       orders.retention.hint_bytes_max = std::min(orders.retention.hint_bytes_max, limit / 4);
     orders.ignored = std::move(absences.given_up);
   });

@@ -40,7 +40,7 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
   }
   if (const auto bytes = DecodeRoom(payload)) return mover_->memory().OnRoom(from, *bytes);
   if (const auto bytes = DecodeDiskExcess(payload))
-    return mover_->memory().OnDiskExcess(*bytes, context_.Mono());
+    return mover_->memory().OnDiskExcess(from, *bytes, context_.Mono());
   if (payload == EncodeHoldQuestion()) return mover_->memory().Greet(from);
   if (const auto holds = DecodeHold(payload))
     mover_->memory().OnHold(from, *holds, context_.Mono());

@@ -77,7 +77,7 @@ void LoadGauge::Summarize(uint64_t data_bytes, MonoUs now) {
   const LiveSettings& settings = context_->settings;
   summary_.threads = static_cast<uint32_t>(context_->shards.size());
   summary_.balances = settings.cluster.balances;
-  summary_.evicts = (settings.may_evict || settings.has_tier) && settings.memory_limit_bytes != 0;
+  summary_.evicts = (settings.may_evict || settings.has_tier()) && settings.memory_limit_bytes != 0;
   summary_.limit_bytes =
       std::min<uint64_t>(settings.memory_limit_bytes != 0 ? settings.memory_limit_bytes
                                                           : settings.machine_memory_bytes,

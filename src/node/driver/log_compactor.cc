@@ -82,7 +82,7 @@ void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   if (checkpoint_.phase == Checkpointing::Phase::kLoggingItems) return AdoptIfLogged();
   uint64_t limit = std::max(kLogBytesMin, base_bytes_);
   // Beside the base, a disk tier saves what it knows of its keys, which may be most of the memory.
-  if (context_->settings.has_tier)
+  if (context_->settings.has_tier())
     limit = std::max<uint64_t>(limit, context_->settings.memory_limit_bytes / 2);
   limit += 2 * context_->available->size_bytes();
   // A move loads the machine enough, and the partitions that leave need not be saved.

@@ -96,7 +96,7 @@ void PartitionMover::OnTransfer(std::string_view payload) {
   const size_t limit = context_->settings.memory_limit_bytes;
   // A snapshot that only replaces a voter's older copy is accepted however full the node is.
   const bool is_full = piece->offset == 0 && limit != 0 && !context_->settings.may_evict &&
-                       !context_->settings.has_tier &&
+                       !context_->settings.has_tier() &&
                        !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
   if (!is_full) {
     compactor_->NoteReceived(piece->bytes.size());

@@ -297,7 +297,8 @@ bool MemoryKeeper::IsTierBehind(int64_t limit_bytes, MonoUs now) {
 void MemoryKeeper::LookAtDisk(MonoUs now) {
   Tier* const tier = parts_.settings->store.tier;
   if (tier == nullptr) return;
-  if (now >= disk_ration_until_) tier->set_ration_bytes(UINT64_MAX);
+  disk_limits_.DropLapsed(now);
+  tier->set_ration_bytes(static_cast<uint64_t>(disk_limits_.LowestBytes()));
   const int64_t limit = parts_.settings->disk_limit_bytes;
   const int64_t excess = static_cast<int64_t>(tier->cold_bytes()) - limit - limit / 32;
   if (limit == 0 || excess <= 0) return;
@@ -312,12 +313,13 @@ void MemoryKeeper::LookAtDisk(MonoUs now) {
 }
 
 // Only a step at a time: the effect of the last one may not have reached that node yet.
-void MemoryKeeper::OnDiskExcess(uint64_t excess_bytes, MonoUs now) {
+void MemoryKeeper::OnDiskExcess(NodeId from, uint64_t excess_bytes, MonoUs now) {
   Tier* const tier = parts_.settings->store.tier;
   if (tier == nullptr) return;
   const uint64_t cold_bytes = tier->cold_bytes();
-  tier->set_ration_bytes(cold_bytes - std::min(excess_bytes / 4, cold_bytes / 100));
-  disk_ration_until_ = now + kSilenceUs;
+  const uint64_t step_bytes = std::min(excess_bytes / 4, cold_bytes / 100);
+  disk_limits_.Set(from, static_cast<int64_t>(cold_bytes - step_bytes), now + kSilenceUs);
+  tier->set_ration_bytes(static_cast<uint64_t>(disk_limits_.LowestBytes()));
 }
 
 bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
@@ -342,7 +344,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     verdict = account_.Look(Measure(static_cast<int64_t>(AllocatedBytes()), log_bytes, now), now);
   } else {
     account_ = {};
-    verdict.holds_writers = limit != 0 && parts_.settings->has_tier && IsTierBehind(limit, now);
+    verdict.holds_writers = limit != 0 && parts_.settings->has_tier() && IsTierBehind(limit, now);
   }
   if (limit != 0) ReturnFreePages();
   const bool has_dropped = std::exchange(has_arrivals_, false) && rations &&

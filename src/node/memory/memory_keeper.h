@@ -14,6 +14,7 @@
 #include "cluster/raft/group_table.h"
 #include "node/driver/proposal_tracker.h"
 #include "node/memory/memory_account.h"
+#include "node/memory/node_limits.h"
 #include "node/memory/shared_eviction.h"
 #include "node/shard_link.h"
 #include "node/shared_node_state.h"
@@ -65,7 +66,7 @@ class MemoryKeeper {
   // Handle the reports of a node that has copies of partitions led here.
   void OnRoom(NodeId from, int64_t room_bytes);
   void OnHold(NodeId from, bool holds, MonoUs now);
-  void OnDiskExcess(uint64_t excess_bytes, MonoUs now);
+  void OnDiskExcess(NodeId from, uint64_t excess_bytes, MonoUs now);
 
   // Returns true if replicas have output. `may_cut`: logs may be truncated now.
   bool Look(bool may_cut, MonoUs now);
@@ -120,7 +121,7 @@ class MemoryKeeper {
   MonoUs tell_at_{INT64_MIN};
   MonoUs due_at_{INT64_MAX};
   MonoUs moves_until_{INT64_MIN};
-  MonoUs disk_ration_until_{INT64_MIN};
+  NodeLimits disk_limits_;     // on the cold keys here
   bool has_arrivals_ = false;  // since the last look
   bool is_purging_ = false;
   uint64_t applied_bytes_ = 0;  // of entries, by all shards

@@ -51,27 +51,23 @@ std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t roo
 
 void SharedEviction::Allow(NodeId node, int64_t room_bytes, MonoUs now) {
   constexpr int64_t kLapseUs = 500'000;
-  std::erase_if(limits_, [=](const Limit& limit) { return limit.node == node; });
-  limits_.push_back(
-      {node, static_cast<int64_t>(eviction_->RationedBytes()) + room_bytes, now + kLapseUs});
+  limits_.Set(node, static_cast<int64_t>(eviction_->RationedBytes()) + room_bytes, now + kLapseUs);
   PassOnLimit();
 }
 
 void SharedEviction::NoteServed(int64_t bytes) {
-  for (Limit& limit : limits_) limit.bytes += bytes;
+  limits_.RaiseAll(bytes);
   PassOnLimit();
 }
 
 void SharedEviction::PassOnLimit() {
-  int64_t bytes = INT64_MAX;
-  for (const Limit& limit : limits_) bytes = std::min(bytes, limit.bytes);
   eviction_->Ration(
-      {.key_bytes_max = static_cast<size_t>(std::max<int64_t>(bytes, 0)),
+      {.key_bytes_max = static_cast<size_t>(limits_.LowestBytes()),
        .replaces_budget = shared_state_->rations_keys.load(std::memory_order_relaxed)});
 }
 
 bool SharedEviction::Step(MonoUs now) {
-  std::erase_if(limits_, [=](const Limit& limit) { return now >= limit.until; });
+  limits_.DropLapsed(now);
   PassOnLimit();
   return eviction_->MeetRation() == Eviction::Outcome::kBehind;
 }

@@ -13,6 +13,7 @@
 
 #include "cluster/ids.h"
 #include "command/services.h"
+#include "node/memory/node_limits.h"
 #include "node/shared_node_state.h"
 #include "store/eviction.h"
 
@@ -52,11 +53,6 @@ class SharedEviction {
   void Weigh(const Dataset& dataset, MonoUs now);
 
  private:
-  struct Limit {
-    NodeId node;
-    int64_t bytes = 0;  // of the keys that are served
-    MonoUs until;
-  };
   void PassOnLimit();
 
   Eviction* eviction_;
@@ -64,7 +60,7 @@ class SharedEviction {
   const Keyspace* copies_;
   ShardAvailable* available_;
   SharedNodeState* shared_state_;
-  std::vector<Limit> limits_;
+  NodeLimits limits_;  // on the keys that are served
   size_t published_bytes_ = 0;
   size_t weighed_bytes_ = 0;
   size_t garbage_bytes_ = 0;

@@ -137,7 +137,6 @@ void ShardGroups::EveryTick() {
        .memory_limit_bytes = MemoryLimitBytes(options),
        .machine_memory_bytes = options.machine_memory_bytes,
        .may_evict = may_evict && !has_tier,
-       .has_tier = has_tier,
        .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
   const MonoUs now = state_.parts.now();
   if (!state_.cluster_map.founded || state_.cluster_map.primaries.empty() || now < capacity_at_)

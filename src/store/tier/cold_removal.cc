@@ -36,7 +36,7 @@ std::vector<TableWithRows> TablesWithColdKeys(const Keyspace& keyspace) {
 
 // Eviction goes on a little below maxdisk, or each new key would be a job.
 bool IsDiskFull(const Tier& tier) {
-  return tier.excess_bytes() > -tier.limit_bytes() / 256 || tier.is_above_ration();
+  return tier.excess_bytes() > -tier.limit_bytes() / 256 || tier.needs_eviction();
 }
 
 // Keys, since where they are and how many bytes they take there differs from node to node.
@@ -78,9 +78,7 @@ void ColdReads::Tick(bool expires) {
   if (!has_jobs()) mailbox_->FreeSpent();
   expires_ = expires;
   has_no_victims_ = has_no_indexed_victims_ = false;
-  const Tier& shared = tier_->shared();
-  if (shared.excess_bytes() > 0 || shared.is_above_ration() || tier_->spiller().IsCrowdedOut())
-    StartEvicting();
+  if (tier_->shared().needs_eviction() || tier_->spiller().IsCrowdedOut()) StartEvicting();
   if (!expires_) return;
   const std::vector<TableWithRows> tables = TablesWithColdKeys(tier_->keyspace());
   for (size_t i = 0; i < tables.size() && expiring_tables_.size() < kExpiryJobsMax; ++i) {

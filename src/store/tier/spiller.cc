@@ -80,9 +80,9 @@ Spiller::Freed Spiller::SpillOne() {
 
 bool Spiller::RefusesWrites() {
   constexpr int kEvictionsMax = 16;
+  if (!tier_->shared().needs_eviction() || tier_->reads().StartEvicting()) return false;
   const int64_t excess_bytes = tier_->shared().excess_bytes();
   if (excess_bytes <= 0) return false;
-  if (tier_->reads().StartEvicting()) return false;
   // Where any key may go and none of this shard's should, another shard or node makes room.
   if (eviction_->may_evict() && ScopeOf(eviction_->options().policy) == KeyScope::kAll)
     return false;
