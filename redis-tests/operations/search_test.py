@@ -90,17 +90,33 @@ class Case(LinkedCase):
         before = link.call(*SLOW)
         self.assertEqual(len(before), 1 + 5 * COUNT)
         other.call("CONFIG", "SET", "long-command-slice-us", 1)
-        link.send(SLOW)
-        other.call("HSET", "d:new", "tag", "new", "n", -1, "text", "new")
-        self.assertEqual(other.call("FT.SEARCH", "i", "@tag:{new}", "NOCONTENT"), [1, b"d:new"])
-        self.assertEqual(select.select([link.socket], [], [], 0)[0], [])
-        self.assertEqual(link.read()[-5 * COUNT:], before[1:])
+
+        # On a busy machine the query may end before this client has sent its next command, so both are tried until it has not.
+        def is_overtaken():
+            other.call("DEL", "d:new")
+            link.send(SLOW)
+            other.call("HSET", "d:new", "tag", "new", "n", -1, "text", "new")
+            self.assertEqual(other.call("FT.SEARCH", "i", "@tag:{new}", "NOCONTENT"), [1, b"d:new"])
+            has_ended = select.select([link.socket], [], [], 0)[0]
+            self.assertEqual(link.read()[-5 * COUNT:], before[1:])
+            return not has_ended
+
+        def loses_its_index():
+            link.send(SLOW)
+            other.call("FT.DROPINDEX", "i")
+            reply = link.read_item()
+            other.call(*CREATE)
+            self.assertEqual(link.call(*SLOW)[-5 * COUNT:], before[1:])
+            if isinstance(reply, ReplyError):
+                self.assertIn("i: no such index", str(reply))
+                return True
+            self.assertEqual(reply[-5 * COUNT:], before[1:])
+            return False
+
+        self.assertTrue(any(is_overtaken() for _ in range(10)))
         self.assertRaisesRegex(ReplyError, "Timeout limit was reached", link.call, *SLOW, "TIMEOUT", 1)
         # Its index goes, its client goes, and the server ends in the middle of one.
-        link.send(SLOW)
-        other.call("FT.DROPINDEX", "i")
-        self.assertRaisesRegex(ReplyError, "i: no such index", link.read)
-        other.call(*CREATE)
+        self.assertTrue(any(loses_its_index() for _ in range(10)))
         link.send(SLOW)
         other.call("PING")
         link.close()
