@@ -10,6 +10,7 @@ from copying.link import Address, Link, Login, Reply, ReplyError, pack, scan
 SAMPLES = 100
 SAMPLE_BYTES_MAX = 200_000
 KEYS_AT_ONCE = 1000
+BYTES_AT_ONCE = 2 << 20  # in the source's memory; as replies they take many times as much here
 PENDING_COMPARED = 100  # the first entries of each group; of the others, how many each consumer has
 
 
@@ -58,6 +59,24 @@ TYPE = Question(("TYPE",))
 def different(copier: Copier, db: int, keys: Sequence[bytes]) -> set[bytes]:
     """Which of them are not the same at the target. Of a type that is not known here, only the name is compared."""
     copier.flush()
+    return {key for some in _groups_of(copier, db, keys) for key in _different_in_group(copier, db, some)}
+
+
+def _groups_of(copier: Copier, db: int, keys: Sequence[bytes]) -> Iterator[list[bytes]]:
+    """A group ends with the key that takes it to BYTES_AT_ONCE. A source that tells no sizes gets one group."""
+    group: list[bytes] = []
+    group_bytes = 0
+    for key, size in zip(keys, copier.ask(db, [pack("MEMORY", "USAGE", key) for key in keys])):
+        group.append(key)
+        group_bytes += size if isinstance(size, int) else 0
+        if group_bytes >= BYTES_AT_ONCE:
+            yield group
+            group, group_bytes = [], 0
+    if group:
+        yield group
+
+
+def _different_in_group(copier: Copier, db: int, keys: Sequence[bytes]) -> set[bytes]:
     kinds = [check(kind) for kind in copier.ask(db, [pack("TYPE", key) for key in keys])]
     asked = [(key, question) for key, kind in zip(keys, kinds) for question in QUESTIONS.get(kind, [TYPE])]
     if copier.has_deadlines:
