@@ -20,6 +20,7 @@ inputs_of() {
     sim) echo "$code test $pages" ;;
     package) echo "$code test/package redis-tests/support $pages" ;;
     kubernetes) echo "$code redis-tests $pages" ;;
+    tsan) echo "$code test/support test/tsan* redis-tests :!redis-tests/kubernetes $pages" ;;
     *) echo "$code test/support redis-tests :!redis-tests/kubernetes $pages" ;;
   esac
 }
