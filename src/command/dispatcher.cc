@@ -10,6 +10,7 @@
 #include "command/blocking.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/dispatcher_run.h"
+#include "command/stats/client_line.h"
 #include "command/stats/latency_monitor.h"
 #include "command/stats/monitors.h"
 #include "command/stats/process_totals.h"
@@ -185,12 +186,8 @@ void Dispatcher::AnnounceScript(const CommandContext& context) {
 }
 
 [[gnu::noinline]] void Dispatcher::FeedMonitors(const CommandContext& context) {
-  std::string address;
-  if (context.session.script_caller != nullptr) {
-    address = "lua";
-  } else if (services_->clients != nullptr) {
-    address = services_->clients->TransportOf(context.session).peer_address;
-  }
+  const std::string address =
+      context.session.script_caller != nullptr ? "lua" : PeerAddressOf(*services_, context.session);
   services_->process->monitors->Feed(services_->process->clock->WallUs(), context.session.db,
                                      address, context.argv, context.redacted_args());
 }
@@ -213,11 +210,9 @@ void NoteIn(CommandLog* Services::*log, const Services& services, const CommandC
     session.noted.emplace_back(log, amount);
     return;
   }
-  std::string address;
-  if (services.clients != nullptr) address = services.clients->TransportOf(session).peer_address;
   (services.*log)
       ->Add(context.argv, context.redacted_args(), services.process->clock->WallUs(), amount,
-            std::move(address), session.name);
+            PeerAddressOf(services, session), session.name);
 }
 
 void NoteDuration(const Services& services, const CommandContext& context, int64_t duration_ns) {

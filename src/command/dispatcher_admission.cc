@@ -12,6 +12,7 @@
 #include "command/cluster/sentinel_view.h"
 #include "command/dispatcher.h"
 #include "command/index_control.h"
+#include "command/stats/client_line.h"
 #include "command/stats/process_totals.h"
 #include "command/tier/readiness.h"
 #include "resp/errors.h"
@@ -107,10 +108,7 @@ void Dispatcher::RefuseHttp(Session& session) {
   const int64_t now_ns = services_->process->clock->MonoNs();
   if (http_logged_ns_ && now_ns - *http_logged_ns_ < kLogPauseNs) return;
   http_logged_ns_ = now_ns;
-  std::string address;
-  if (services_->clients != nullptr) {
-    address = services_->clients->TransportOf(session).peer_address;
-  }
+  const std::string address = PeerAddressOf(*services_, session);
   Log(LogLevel::kWarning,
       "Possible SECURITY ATTACK: a client sent POST or Host:, which is HTTP, perhaps from a web "
       "page that abuses its reader's browser. The connection from %s is closed.",

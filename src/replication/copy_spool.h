@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
-#include "torc/env.h"
+#include "persist/folderless_disk.h"
 
 namespace torc {
 
-class CopySpool final : public Disk, public std::enable_shared_from_this<CopySpool> {
+class CopySpool final : public FolderlessDisk, public std::enable_shared_from_this<CopySpool> {
  public:
   // A single reader frees what it has read. For several, the owner calls FreeBefore.
   enum class Readers : uint8_t { kOne, kSeveral };
@@ -28,17 +28,6 @@ class CopySpool final : public Disk, public std::enable_shared_from_this<CopySpo
 
   StatusOr<std::unique_ptr<File>> Open(const std::string& path, Mode mode) override;
   Status Remove(const std::string& path) override;
-  Status Rename(const std::string& /*from*/, const std::string& /*to*/) override {
-    return Status::Ok();
-  }
-  Status SyncDirectory(const std::string& /*path*/) override { return Status::Ok(); }
-  Status MakeDirectory(const std::string& /*path*/) override { return Status::Ok(); }
-  StatusOr<std::vector<std::string>> List(const std::string& /*path*/) override {
-    return std::vector<std::string>();
-  }
-  StatusOr<std::unique_ptr<DirectoryLock>> Lock(const std::string& /*path*/) override {
-    return std::make_unique<DirectoryLock>();
-  }
 
  private:
   class Handle;

@@ -151,12 +151,7 @@ bool ReplicaService::MustStream(const ReplicaSession& replica, const std::string
 // Frees what all readers have been sent. Returns whether the job may make more.
 bool ReplicaService::PaceStreamedCopy() {
   constexpr uint64_t kAheadBytesMax = uint64_t{1} << 20;
-  Session* slowest = nullptr;
-  for (Session* session : replicas_) {
-    if (session->replica->copy != copy_) continue;
-    if (slowest == nullptr || session->replica->copy_bytes_sent < slowest->replica->copy_bytes_sent)
-      slowest = session;
-  }
+  Session* const slowest = LeastCopied(copy_.get());
   if (slowest == nullptr) job_->Cancel();
   if (slowest == nullptr || !job_->status().ok()) return true;
   const uint64_t sent_bytes = slowest->replica->copy_bytes_sent;
@@ -329,8 +324,8 @@ void ReplicaService::LookAt(Session& session, int64_t now_ms) {
 void ReplicaService::EveryTick(int64_t now_ms) {
   RemoveOldCopies();
   if (replicas_.empty()) return;
-  if (const ReplicaSession* least = LeastCopied()) {
-    least->copy->log.Note("Copying to a replica", CopyProgress(*least));
+  if (const Session* least = LeastCopied()) {
+    least->replica->copy->log.Note("Copying to a replica", CopyProgress(*least->replica));
   }
   const bool says_blank = now_ms - blank_ms_ >= kMsPerS;
   if (says_blank) blank_ms_ = now_ms;
@@ -354,12 +349,14 @@ void ReplicaService::PingAll(int64_t now_ms) {
 
 // --- What is told of them
 
-const ReplicaSession* ReplicaService::LeastCopied() const {
-  const ReplicaSession* least = nullptr;
-  for (const Session* session : replicas_) {
+Session* ReplicaService::LeastCopied(const FirstCopy* copy) const {
+  Session* least = nullptr;
+  for (Session* session : replicas_) {
     const ReplicaSession& replica = *session->replica;
     if (replica.phase != Phase::kGetsCopy || replica.copy == nullptr) continue;
-    if (least == nullptr || replica.copy_bytes_sent < least->copy_bytes_sent) least = &replica;
+    if (copy != nullptr && replica.copy.get() != copy) continue;
+    if (least == nullptr || replica.copy_bytes_sent < least->replica->copy_bytes_sent)
+      least = session;
   }
   return least;
 }
@@ -429,8 +426,8 @@ void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
                static_cast<long long>(follows ? (now_ms - replica.heard_ms) / kMsPerS : 0)));
   }
   if (acknowledged) out.Field("repl_unacknowledged_bytes", parts_.stream->end() - *acknowledged);
-  if (const ReplicaSession* least = LeastCopied()) {
-    out.Field("progress_copy_out", CopyProgress(*least).InfoValue());
+  if (const Session* least = LeastCopied()) {
+    out.Field("progress_copy_out", CopyProgress(*least->replica).InfoValue());
   }
 }
 

@@ -103,8 +103,8 @@ class ReplicaService {
   bool IsSilent(const Session& session, int64_t now_ms) const;
   void LookAt(Session& session, int64_t now_ms);
   Session* AwaitingCopy() const;
-  // Of those that are being sent a copy, the one that has the least of it; null: there is none.
-  const ReplicaSession* LeastCopied() const;
+  // Of those that are being sent `copy`, or any copy, the one that has the least of it; null: there is none.
+  Session* LeastCopied(const FirstCopy* copy = nullptr) const;
   Progress CopyProgress(const ReplicaSession& replica) const;
   int64_t MonoMs() const { return parts_.services->process->clock->MonoNs() / kNsPerMs; }
 

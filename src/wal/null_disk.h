@@ -5,27 +5,14 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "torc/env.h"
+#include "persist/folderless_disk.h"
 
 namespace torc::cluster {
 
-class NullDisk final : public Disk {
+class NullDisk final : public FolderlessDisk {
  public:
   StatusOr<std::unique_ptr<File>> Open(const std::string& path, Mode mode) override;
-  Status Rename(const std::string& /*from*/, const std::string& /*to*/) override {
-    return Status::Ok();
-  }
-  Status Remove(const std::string& /*path*/) override { return Status::Ok(); }
-  Status SyncDirectory(const std::string& /*path*/) override { return Status::Ok(); }
-  Status MakeDirectory(const std::string& /*path*/) override { return Status::Ok(); }
-  StatusOr<std::vector<std::string>> List(const std::string& /*path*/) override {
-    return std::vector<std::string>();
-  }
-  StatusOr<std::unique_ptr<DirectoryLock>> Lock(const std::string& /*path*/) override {
-    return std::make_unique<DirectoryLock>();
-  }
 };
 
 }  // namespace torc::cluster

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/user_data.h"
 #include "command/acl/access.h"
+#include "command/stats/client_line.h"
 
 namespace torc {
 namespace {
@@ -69,11 +70,8 @@ std::string AuditWord(std::string_view text) {
 
 // Whoever has asked for these lines gets them at `loglevel warning` too.
 void WriteAuditLine(const Services& services, const Session& client, const std::string& text) {
-  const std::string address = services.clients == nullptr
-                                  ? std::string()
-                                  : services.clients->TransportOf(client).peer_address;
   Log(std::clamp(CurrentLogLevel(), LogLevel::kNotice, LogLevel::kWarning), "Audit: addr=%s %s",
-      address.c_str(), text.c_str());
+      PeerAddressOf(services, client).c_str(), text.c_str());
 }
 
 bool IsAdministrative(const Command& command, Argv argv) {

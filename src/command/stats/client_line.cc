@@ -130,4 +130,8 @@ bool IsLocalCaller(const Services& services, const Session& session) {
          StartsWith(transport.peer_address, "[::1]") || StartsWith(transport.peer_address, "::1:");
 }
 
+std::string PeerAddressOf(const Services& services, const Session& session) {
+  return services.clients == nullptr ? "" : services.clients->TransportOf(session).peer_address;
+}
+
 }  // namespace torc

@@ -26,6 +26,9 @@ std::string ClientFlagLetters(const Session& session, const Transport& transport
 // clients' addresses (an embedded engine) it did.
 bool IsLocalCaller(const Services& services, const Session& session);
 
+// Its address and port; empty in an embedded engine.
+std::string PeerAddressOf(const Services& services, const Session& session);
+
 // The kinds of clients that TYPE filters tell apart.
 enum class ClientType : uint8_t { kNormal, kReplica, kPubsub, kMaster };
 // "normal", "slave", "replica", "pubsub", "master" in any case.
