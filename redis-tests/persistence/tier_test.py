@@ -249,7 +249,7 @@ class Tier(server_in_folder.FolderTest):
         for _ in range(4):
             resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (100_000, resource.RLIM_INFINITY))
             await_that(lambda: has_status_after_writes("failing"), self.told)
-            tried = int(info_of(link, "server")["uptime_in_seconds"]) + 2  # it tries to go on once a second
+            tried = int(info_of(link, "server")["uptime_in_seconds"]) + 2  # by then its first try to go on has failed
             await_that(lambda: int(info_of(link, "server")["uptime_in_seconds"]) >= tried, self.told)
             resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
             await_that(lambda: info_of(link, "tier")["tier_status"] == "ok", self.told)
