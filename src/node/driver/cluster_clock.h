@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <utility>
 
@@ -25,6 +26,14 @@ class ClusterClock final : public Clock {
   int64_t WallMs() override { return mono_().value() / 1000 + at_boot_ms_; }
   int64_t WallUs() override { return mono_().value() + at_boot_ms_ * 1000; }
   int64_t MonoNs() override { return system_->MonoNs(); }
+
+  // The nodes agree on whole milliseconds only. If the machine's own clock is as near as that can tell,
+  // it is the better one to order events of different nodes by: returns how far it is ahead, else 0.
+  int64_t FineOffsetUs() {
+    constexpr int64_t kNearUs = 3000;
+    const int64_t offset_us = system_->WallUs() - WallUs();
+    return std::abs(offset_us) <= kNearUs ? offset_us : 0;
+  }
 
   // What the time was when the monotonic clock was 0. Thread-safe.
   void Set(int64_t at_boot_ms) { at_boot_ms_ = at_boot_ms; }
