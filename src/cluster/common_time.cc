@@ -9,6 +9,8 @@ namespace {
 
 // Clocks that differ by less than this count as agreeing.
 constexpr int64_t kAgreeMs = 500;
+// Two readings of a clock that has not moved differ by this much.
+constexpr int64_t kRoundingMs = 1;
 constexpr int64_t kWaitUs = 5'000'000;
 constexpr int64_t kLastsUs = 10'000'000;
 
@@ -54,7 +56,8 @@ bool CommonTime::Look(const std::vector<int64_t>& clocks_ms, size_t members, Mon
   if (!most.has_value() || std::abs(*most - clock_ms_) < kAgreeMs) {
     differs_at_.reset();
     const int64_t difference = most.value_or(clock_ms_) - clock_ms_;
-    clock_ms_ += std::clamp<int64_t>(difference, -1, 1);
+    is_slewing_ = std::abs(difference) > (is_slewing_ ? 0 : kRoundingMs);
+    if (is_slewing_) clock_ms_ += std::clamp<int64_t>(difference, -1, 1);
     return false;
   }
   if (!differs_at_.has_value()) differs_at_ = now;

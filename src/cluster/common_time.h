@@ -40,6 +40,7 @@ class CommonTime {
  private:
   int64_t clock_ms_;
   bool known_;
+  bool is_slewing_ = false;
   std::optional<MonoUs> began_{};       // time of the first Look
   std::optional<MonoUs> differs_at_{};  // since when the majority has differed from clock_ms_
 };

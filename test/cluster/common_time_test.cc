@@ -63,6 +63,16 @@ TEST_CASE("small differences are made up for without a step back in time") {
   CHECK(time.clock_ms() == kNowMs - 300);
 }
 
+TEST_CASE("the time stands firm while readings of the clocks differ only by their rounding") {
+  CommonTime time(kNowMs + 5);
+  MonoUs now = kStart;
+  LookFor(&time, {kNowMs, kNowMs, kNowMs}, 3, &now, 1);
+  for (const int64_t reading_ms : {kNowMs + 1, kNowMs, kNowMs - 1, kNowMs + 1}) {
+    LookFor(&time, {reading_ms, reading_ms, reading_ms}, 3, &now, 1);
+    CHECK(time.clock_ms() == kNowMs);
+  }
+}
+
 TEST_CASE("when most clocks are set, and stay so, the cluster follows") {
   CommonTime time(kNowMs);
   MonoUs now = kStart;
