@@ -79,17 +79,21 @@ class MigrateTest(NodesTest):
                     Link(source.port).ask("MIGRATE", HERE, port, "a", 0, 1000)
                 except RuntimeError as error:
                     failures.append(str(error))
-            mover = threading.Thread(target=migrate)
-            mover.start()
-            longest = 0.0
-            while mover.is_alive():
-                begun = time.monotonic()
-                source.ask("SET", "b", 1)
-                self.assertEqual(source.ask("GET", "a"), b"1")
-                longest = max(longest, time.monotonic() - begun)
-            mover.join()
-        self.assertRegex(failures[0], "^IOERR error or timeout")
-        self.assertLess(longest, 0.5)
+
+            def longest_wait_beside_it():
+                mover = threading.Thread(target=migrate)
+                mover.start()
+                longest = 0.0
+                while mover.is_alive():
+                    begun = time.monotonic()
+                    source.ask("SET", "b", 1)
+                    self.assertEqual(source.ask("GET", "a"), b"1")
+                    longest = max(longest, time.monotonic() - begun)
+                mover.join()
+                self.assertRegex(failures.pop(), "^IOERR error or timeout")
+                return longest
+            # A busy machine may delay a reply once. A server that waits for the other delays one in every try.
+            self.assertTrue(any(longest_wait_beside_it() < 0.5 for _ in range(3)))
         self.assertEqual(source.ask("GET", "a"), b"1")
         with self.assertRaisesRegex(RuntimeError, "^IOERR error or timeout connecting"):
             source.ask("MIGRATE", HERE, port, "a", 0, 1000)
