@@ -23,6 +23,8 @@ class Clock {
   virtual int64_t WallMs() = 0;
   // Microseconds since the Unix epoch, for TIME and log stamps. May jump.
   virtual int64_t WallUs() = 0;
+  // The same, for events that are put in order with those of other machines.
+  virtual int64_t EventUs() { return WallUs(); }
   // Monotonic nanoseconds with an arbitrary origin: what a command took. Must be cheap (some 10 ns).
   virtual int64_t MonoNs() = 0;
 };

@@ -211,7 +211,7 @@ void NoteIn(CommandLog* Services::*log, const Services& services, const CommandC
     return;
   }
   (services.*log)
-      ->Add(context.argv, context.redacted_args(), services.process->clock->WallUs(), amount,
+      ->Add(context.argv, context.redacted_args(), services.process->clock->EventUs(), amount,
             PeerAddressOf(services, session), session.name);
 }
 

@@ -225,7 +225,7 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
   for (const RemoteBatch::Noted& noted : batch.noted) {
     auto& connection = *static_cast<Connection*>(noted.request->origin);
     (services.*noted.log)
-        ->Add(noted.request->args, 0, services.process->clock->WallUs(), noted.amount,
+        ->Add(noted.request->args, 0, services.process->clock->EventUs(), noted.amount,
               connection.stream().PeerAddress(), connection.session().name);
   }
 }

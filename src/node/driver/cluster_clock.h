@@ -27,12 +27,13 @@ class ClusterClock final : public Clock {
   int64_t WallUs() override { return mono_().value() + at_boot_ms_ * 1000; }
   int64_t MonoNs() override { return system_->MonoNs(); }
 
-  // The nodes agree on whole milliseconds only. If the machine's own clock is as near as that can tell,
-  // it is the better one to order events of different nodes by: returns how far it is ahead, else 0.
-  int64_t FineOffsetUs() {
+  // The nodes agree on whole milliseconds only. The machine's own clock is finer, so it is used
+  // wherever it is as near to the common time as that can tell.
+  int64_t EventUs() override {
     constexpr int64_t kNearUs = 3000;
-    const int64_t offset_us = system_->WallUs() - WallUs();
-    return std::abs(offset_us) <= kNearUs ? offset_us : 0;
+    const int64_t common_us = WallUs();
+    const int64_t own_us = system_->WallUs();
+    return std::abs(own_us - common_us) <= kNearUs ? own_us : common_us;
   }
 
   // What the time was when the monotonic clock was 0. Thread-safe.

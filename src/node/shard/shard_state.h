@@ -16,7 +16,6 @@
 #include "command/cluster/commit_waits.h"
 #include "engine/shard.h"
 #include "node/available/shard_available.h"
-#include "node/driver/cluster_clock.h"
 #include "node/link_proof.h"
 #include "node/memory/write_window.h"
 #include "node/shard/call_slot.h"
@@ -58,7 +57,7 @@ struct ShardGroupsParts {
   bool forwards = false;                                 // cluster-forward
   bool crosses_slots = false;                            // cluster-cross-slot
   uint16_t standalone_port = 0;
-  ClusterClock* clock = nullptr;
+  Clock* clock = nullptr;
   ShardPort* port = nullptr;
   SharedNodeState* shared_state = nullptr;
   const LinkProof* link_proof = nullptr;

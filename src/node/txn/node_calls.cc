@@ -16,12 +16,12 @@ namespace torc::cluster {
 namespace {
 
 // A reply has only the seconds of its entries, so their microseconds follow it, as one string.
-void AddSlowlogTimes(const Services& services, int64_t offset_us, Session* proxy) {
+void AddSlowlogTimes(const Services& services, Session* proxy) {
   const size_t count = ElementsOf(proxy->replies.bytes().view()).size();
   const auto& entries = GatheredLog(services, &Services::slowlog).entries();
   std::string times;
   for (size_t i = 0; i < std::min(count, entries.size()); ++i)
-    times += std::to_string(entries[i].unix_time_us + offset_us) + " ";
+    times += std::to_string(entries[i].unix_time_us) + " ";
   if (count > 0) ReplyWriter(&proxy->replies.bytes(), proxy->protocol).Bulk(times);
 }
 
@@ -51,8 +51,7 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
   }
   state.parts.shard->BeginBatch();
   RunHandler(services, proxy, *command, argv, state.parts.shard->now());
-  if (command->full_name == "slowlog|get")
-    AddSlowlogTimes(services, state.parts.clock->FineOffsetUs(), &proxy);
+  if (command->full_name == "slowlog|get") AddSlowlogTimes(services, &proxy);
   if (proxy.close_after_reply && services.clients != nullptr) {
     if (Session* const client = services.clients->SessionOf(proxy.id))
       client->close_after_reply = true;

@@ -11,10 +11,10 @@ TEST_CASE("the machine's clock refines the common time only where the two are ne
   FakeClock system;
   ClusterClock clock(&system, [] { return MonoUs(250); });
   clock.Set(system.WallMs() + 1);
-  CHECK(clock.WallUs() + clock.FineOffsetUs() == system.WallUs());
+  CHECK(clock.EventUs() == system.WallUs());
   for (const int64_t wrong_ms : {-3'600'000, -10, 10}) {
     clock.Set(system.WallMs() + wrong_ms);
-    CHECK(clock.FineOffsetUs() == 0);
+    CHECK(clock.EventUs() == clock.WallUs());
   }
 }
 

@@ -27,8 +27,7 @@ constexpr int kPartitions = 4;
 class MemberShard {
  public:
   explicit MemberShard(FakeClock* clock)
-      : cluster_clock_(clock, [clock] { return MonoUs(clock->WallUs()); }),
-        shared_state_(kPartitions),
+      : shared_state_(kPartitions),
         test_({.partition_count = kPartitions, .hash_seed = 7}, clock),
         snapshots_({.settings = &snapshot_settings_,
                     .services = &test_.shard().services(),
@@ -41,7 +40,7 @@ class MemberShard {
     parts.types = test_.shard().services().process->types;
     parts.config = &test_.config();
     parts.live = &live_;
-    parts.clock = &cluster_clock_;
+    parts.clock = clock;
     parts.port = &port_;
     parts.shared_state = &shared_state_;
     parts.snapshots = &snapshots_;
@@ -90,7 +89,6 @@ class MemberShard {
   uint64_t Digest() { return test_.shard().keyspace().Digest() + groups_->copies().Digest(); }
 
  private:
-  ClusterClock cluster_clock_;
   LiveOptions live_{.move_slice_us = 0};  // one step a turn
   SharedNodeState shared_state_;
   TestShard test_;
