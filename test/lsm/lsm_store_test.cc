@@ -5,18 +5,17 @@
 
 #include <array>
 #include <atomic>
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "base/log.h"
 #include "base/text.h"
 #include "lsm/lsm_archive.h"
 #include "support/file_size_limit.h"
+#include "support/poll.h"
 
 namespace torc {
 namespace {
@@ -64,15 +63,8 @@ std::string AllRowsOf(ColdReader& reader) {
   return scanned.ok() ? text : scanned.message();
 }
 
-template <typename Done>
-bool HappensInTime(Done done) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-  while (!done()) {
-    if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
-  return true;
-}
+using testing::PollUntil;
+constexpr int kPatienceMs = 60'000;
 
 // Occupies all threads of one of RocksDB's pools, so that its jobs are scheduled and do not start.
 class BusyPool {
@@ -80,11 +72,11 @@ class BusyPool {
   explicit BusyPool(rocksdb::Env::Priority pool) : pool_(pool) {
     const int thread_count = rocksdb::Env::Default()->GetBackgroundThreads(pool);
     for (int i = 0; i < thread_count; ++i) rocksdb::Env::Default()->Schedule(Occupy, this, pool);
-    REQUIRE(HappensInTime([&] { return busy_count_ == thread_count; }));
+    REQUIRE(PollUntil(kPatienceMs, [&] { return busy_count_ == thread_count; }));
   }
   ~BusyPool() {
     is_over_ = true;
-    HappensInTime([this] { return busy_count_ == 0; });
+    PollUntil(kPatienceMs, [this] { return busy_count_ == 0; });
   }
 
   bool has_waiting_job() const { return rocksdb::Env::Default()->GetThreadPoolQueueLen(pool_) > 0; }
@@ -93,7 +85,7 @@ class BusyPool {
   static void Occupy(void* argument) {
     auto* const self = static_cast<BusyPool*>(argument);
     ++self->busy_count_;
-    HappensInTime([self] { return self->is_over_.load(); });
+    PollUntil(kPatienceMs, [self] { return self->is_over_.load(); });
     --self->busy_count_;
   }
 
@@ -106,7 +98,7 @@ TEST_CASE("a store recovers with all rows if a compaction fails just before a fl
   StoreInFolder folder;
   size_t row_count = 0;
   const auto fill_until_job_waits = [&](const BusyPool& pool) {
-    return HappensInTime([&] {
+    return PollUntil(kPatienceMs, [&] {
       for (int i = 0; i < 500; ++i) {
         // Files overlap, so that a compaction has to write.
         const std::string key = Format("k%zu:%zu", row_count % 1000, row_count);
@@ -127,12 +119,12 @@ TEST_CASE("a store recovers with all rows if a compaction fails just before a fl
   {
     const FileSizeLimit limit(1000);
     compactions.reset();
-    has_failed = HappensInTime(is_failing);
+    has_failed = PollUntil(kPatienceMs, is_failing);
     flushes.reset();
     const BusyPool after_that_flush(rocksdb::Env::HIGH);
   }
   REQUIRE(has_failed);
-  REQUIRE(HappensInTime([&] { return !is_failing(); }));
+  REQUIRE(PollUntil(kPatienceMs, [&] { return !is_failing(); }));
 
   folder.Keep(folder.store->TakeSnapshot(ColdStore::Purpose::kToKeep).get());
   folder.Reopen();

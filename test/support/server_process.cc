@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <chrono>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -77,17 +76,6 @@ void WriteFile(const std::string& path, std::string_view bytes) {
 
 std::string ProcessEnd::Print() const {
   return signal != 0 ? Format("ended by signal %d", signal) : Format("exited with %d", exit_code);
-}
-
-int64_t SteadyMs() {
-  using std::chrono::steady_clock;
-  return std::chrono::duration_cast<std::chrono::milliseconds>(
-             steady_clock::now().time_since_epoch())
-      .count();
-}
-
-void PollPause() {
-  ::poll(nullptr, 0, 5);
 }
 
 StatusOr<std::unique_ptr<ServerProcess>> ServerProcess::Start(ServerOptions options) {

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "support/poll.h"
 #include "torc/status.h"
 
 namespace torc::testing {
@@ -90,23 +91,5 @@ class ServerProcess {
   bool end_expected_ = false;
   std::optional<ProcessEnd> end_;
 };
-
-// Milliseconds of a clock that only goes forward; for bounded polls.
-int64_t SteadyMs();
-// Calls `done` every few milliseconds until it returns true or the time is up; its last answer.
-template <typename Done>
-bool PollUntil(int timeout_ms, Done done);
-// Lets a few milliseconds pass between two looks at the world: the step of every bounded poll.
-void PollPause();
-
-template <typename Done>
-bool PollUntil(int timeout_ms, Done done) {
-  const int64_t deadline = SteadyMs() + timeout_ms;
-  while (!done()) {
-    if (SteadyMs() >= deadline) return done();
-    PollPause();
-  }
-  return true;
-}
 
 }  // namespace torc::testing
