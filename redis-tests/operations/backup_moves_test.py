@@ -109,11 +109,20 @@ class OneCopy(Filled):
             self.until(lambda: "was drained" in self.nodes[2].log(), 60, self.cluster.logs)
         self.assertRegex(self.save_and_check(drain, status=1), b"slots have moved.*\n.*cut off")
 
-    def test_it_waits_for_available_keys_that_have_not_followed_their_slots_yet(self):
+    def drain_many_keys(self):
         leaving = self.nodes[2]
         tag = self.key_of(leaving)
         self.replies(self.link(leaving.port), *(("SET", f"cart:{{{tag}}}{i}", 1) for i in range(10_000)))
         leaving.call("CLUSTER", "DRAIN")
+        return leaving
+
+    def test_a_drained_node_is_listed_until_it_has_handed_over_its_available_keys(self):
+        leaving = self.drain_many_keys()
+        self.until(lambda: len(self.nodes[0].call("CLUSTER", "NODES").splitlines()) == 2, 60, self.cluster.logs)
+        self.assertEqual(leaving.figures("INFO", "available")["available_items"], "0")
+
+    def test_it_waits_for_available_keys_that_have_not_followed_their_slots_yet(self):
+        leaving = self.drain_many_keys()
         self.until(lambda: all(leaving.port not in self.leader_ports(node).values() for node in self.nodes),
                    60, self.cluster.logs)
         self.assertEqual(available_keys.wait_for_hints(self.place), 0)

@@ -105,7 +105,9 @@ void TopologyProposer::AskToJoinOrLeave() {
   if (has_new_metadata) Propose({.command = ShowNodeMetadata(groups_->node(), *metadata_)});
   if (has_new_weight) Propose({.command = {.kind = Kind::kSetWeight, .nodes = {self}}});
   if (is_in && has_to_say) Propose({.command = ReadsWitnesses(groups_->node())});
-  if (is_known && !is_in && groups_->replicas().empty()) {
+  // Available keys follow their slots later, and a backup asks only members whether they have some.
+  const bool is_empty = groups_->replicas().empty() && !health_->condition().has_available_keys;
+  if (is_known && !is_in && is_empty) {
     Propose({.command = {.kind = Kind::kRemove, .nodes = {*known}}});
   }
 }

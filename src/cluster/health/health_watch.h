@@ -32,6 +32,7 @@ struct NodeCondition {
   bool has_former_peer = false;  // it is connected to a member whose release sends no reports
   std::optional<ReportedLoad> load{};
   uint8_t store_troubles = 0;
+  bool has_available_keys = false;
 };
 
 class HealthWatch {

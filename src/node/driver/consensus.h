@@ -179,7 +179,7 @@ class Consensus final : private BusHandler {
   MonoUs join_at_{INT64_MIN};
   std::vector<std::pair<int, int>> claims_;  // slots, by CLUSTER ADDSLOTS; first and last
   bool has_met_ = false;                     // by CLUSTER MEET: it joins others
-  bool has_left_ = false;                    // it was drained of all strong keys
+  bool has_left_ = false;                    // it was drained
   bool said_left_ = false;
   bool rests_ = false;  // by CLUSTER DRAIN FOR restart
   bool said_rests_ = false;

@@ -42,7 +42,8 @@ NodeCondition Consensus::PresentCondition(MonoUs now) const {
           .has_former_peer =
               std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release),
           .load = load_.summary(),
-          .store_troubles = context_.shared_state->store_troubles};
+          .store_troubles = context_.shared_state->store_troubles,
+          .has_available_keys = context_.available->size_bytes() > 0};
 }
 
 void Consensus::LookAtHealth(GossipNow now) {

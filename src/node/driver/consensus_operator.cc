@@ -60,7 +60,7 @@ bool Consensus::LookAtOperators(GossipNow now) {
   drivers_.UpdatePeers();
   mover_->PublishProgress(now.mono);
   KeepChanges();
-  // Its available keys go to their new owners by themselves.
+  // It may have taken writes for others since it asked to leave.
   if (has_left_ && !said_left_ && context_.available->size_bytes() == 0) {
     said_left_ = true;
     Log(LogLevel::kNotice,

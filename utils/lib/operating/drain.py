@@ -47,6 +47,6 @@ def _is_member(node: Node, node_id: str) -> bool:
 def _what_is_left(node: Node, node_id: str) -> str | None:
     if _is_member(node, node_id):
         slots = node.listed()[node_id].slots
-        return f"still leads {slots} slots" if slots else "leads nothing, and still has copies or votes"
+        return f"still leads {slots} slots" if slots else "leads nothing, and still has copies, votes or available keys"
     items = int(node.fields("INFO", "everything").get("available_items", 0))
     return f"still has {items:,} items of available keys to hand over" if items else None
