@@ -8,6 +8,7 @@ const { ports, range, until, run } = require('./common.js');
 const kCount = 500;
 const heard = [];
 let cluster;
+let isConnected = false;
 
 // node-redis 4 asks for the slots anew when a node says MOVED, and not when one is lost: what is for that node waits until it
 // returns, in a Redis Cluster too. So commands fail at once here, and whoever sees one fail makes a new client.
@@ -18,15 +19,23 @@ async function connect() {
     maxCommandRedirections: 64,  // it overlooks the keys of EVAL, and tries nodes at random
   });
   cluster.on('error', () => {});
+  isConnected = false;
   await cluster.connect();
+  isConnected = true;
+}
+
+async function reconnect() {
+  await cluster.disconnect().catch(() => {});
+  await connect().catch(() => {});
 }
 
 async function write(key, value) {
+  // A client that could not reach a node at its start keeps that error for the node's slots, also after its return.
+  if (!isConnected) await reconnect();
   try {
     await cluster.set(key, value);
   } catch (error) {
-    await cluster.disconnect().catch(() => {});
-    await connect().catch(() => {});
+    await reconnect();
     throw error;
   }
 }
