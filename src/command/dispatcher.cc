@@ -228,7 +228,8 @@ void NoteDuration(const Services& services, const CommandContext& context, int64
   NoteDuration(services, context, duration_ns);
   NoteIn(&Services::large_requests, services, context, RequestBytes(context.argv));
   NoteIn(&Services::large_replies, services, context, static_cast<int64_t>(reply_bytes));
-  if (services.stats->hot_keys) services.stats->hot_keys->Note(context, duration_ns, reply_bytes);
+  if (services.stats->hot_keys)
+    services.stats->hot_keys->Note(services, context, duration_ns, reply_bytes);
   if (services.stats->slots) services.stats->slots->Note(context, duration_ns, reply_bytes);
 }
 

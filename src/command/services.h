@@ -243,6 +243,11 @@ struct ProcessServices {
 struct Services {
   // Whether this shard may serve blocked clients, and send invalidations.
   bool ReachesObservers() const { return has_turn || process->exclusive; }
+  // Whether this thread may use that shard's keyspace now.
+  bool Holds(const Keyspace& owner) const {
+    return &owner == keyspace || process->exclusive ||
+           std::ranges::count(borrowed_keyspaces, &owner) > 0;
+  }
 
   ProcessServices* process = nullptr;
   bool has_turn = false;  // to borrow shards (engine/world.h)

@@ -38,7 +38,8 @@ bool HotKeys::IsSelected(const CommandContext& context) const {
   return std::ranges::binary_search(settings_.slots, slot);
 }
 
-void HotKeys::Note(const CommandContext& context, int64_t duration_ns, size_t reply_bytes) {
+void HotKeys::Note(const Services& services, const CommandContext& context, int64_t duration_ns,
+                   size_t reply_bytes) {
   const Command& command = context.command;
   if (!ActiveAt(context.now)) return;
   // What a script or a transaction did was noted command by command.
@@ -57,19 +58,17 @@ void HotKeys::Note(const CommandContext& context, int64_t duration_ns, size_t re
   for (const KeyArgument& key : *keys) {
     if ((key.use & kKeyNotKey) != 0) continue;
     const KeyRef ref = context.Key(context.argv[key.position]);
-    const size_t shard = context.Owner(ref).shard_index();
-    HotKeys* const there = (context.services.process->shards)[shard]->stats->hot_keys.get();
+    const Keyspace& owner = services.process->dataset->Owner(ref.partition);
+    // A command that has run on several nodes is noted by its client's shard, which borrows no other.
+    const bool is_held = services.Holds(owner);
+    HotKeys* const there =
+        is_held ? services.process->shards[owner.shard_index()]->stats->hot_keys.get() : this;
     if (there == nullptr) continue;
-    there->NoteKey(context, ref,
-                   {cost.cpu_ns / keys->size() + 1, cost.net_bytes / keys->size() + 1});
+    const uint64_t hash = HashBytes(ref.text, context.session.db.value());
+    if (settings_.cpu) there->by_cpu_.Add(hash, ref.text, cost.cpu_ns / keys->size() + 1);
+    if (settings_.net) there->by_net_.Add(hash, ref.text, cost.net_bytes / keys->size() + 1);
+    if (settings_.size && is_held && command.Has(kWrite)) there->NoteSize(context, hash, ref);
   }
-}
-
-void HotKeys::NoteKey(const CommandContext& context, const KeyRef& key, const Cost& cost) {
-  const uint64_t hash = HashBytes(key.text, context.session.db.value());
-  if (settings_.cpu) by_cpu_.Add(hash, key.text, cost.cpu_ns);
-  if (settings_.net) by_net_.Add(hash, key.text, cost.net_bytes);
-  if (settings_.size && context.command.Has(kWrite)) NoteSize(context, hash, key);
 }
 
 // Keeps the kSizedKeys largest; one that has shrunk, or is gone, makes room for another.

@@ -18,6 +18,7 @@
 namespace torc {
 
 class CommandContext;
+struct Services;
 struct KeyRef;
 
 // Of a request.
@@ -60,7 +61,9 @@ class HotKeys {
   HotKeys(const HotKeysSettings& settings, UnixMs now, const CpuTimes& before);
 
   // The command ran for so long and answered so many bytes.
-  void Note(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
+  // `services`: the shard's own. Those of the context may show a copy, and know no other shard.
+  void Note(const Services& services, const CommandContext& context, int64_t duration_ns,
+            size_t reply_bytes);
   void Stop(UnixMs now);
 
   bool ActiveAt(UnixMs now) const { return !stopped_ && !Over(now); }
@@ -82,7 +85,6 @@ class HotKeys {
   };
 
   bool IsSelected(const CommandContext& context) const;
-  void NoteKey(const CommandContext& context, const KeyRef& key, const Cost& cost);
   void NoteSize(const CommandContext& context, uint64_t hash, const KeyRef& key);
   bool Over(UnixMs now) const {
     return settings_.duration_ms > 0 && now.value() - started_.value() >= settings_.duration_ms;

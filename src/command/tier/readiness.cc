@@ -17,9 +17,7 @@ namespace {
 // The tier of the partition's shard; null unless this thread has that shard.
 KeyspaceTier* HeldTier(const Services& services, PartitionId partition) {
   Keyspace& owner = services.process->dataset->Owner(partition);
-  const bool is_held = &owner == services.keyspace || services.process->exclusive ||
-                       std::ranges::count(services.borrowed_keyspaces, &owner) > 0;
-  return is_held ? owner.tier() : nullptr;
+  return services.Holds(owner) ? owner.tier() : nullptr;
 }
 
 struct NamedKey {

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -36,12 +37,24 @@ struct HotKeysReport {
   Items by_size;
 };
 
-// The heaviest of all: no key is on two shards.
-void Merge(Items* into, Items items, size_t count) {
-  into->insert(into->end(), items.begin(), items.end());
-  std::stable_sort(into->begin(), into->end(),
-                   [](const auto& a, const auto& b) { return a.weight > b.weight; });
-  if (into->size() > count) into->resize(count);
+// A key that is read together with others can be on several shards.
+void Merge(Items* into, const Items& items, bool adds_weights) {
+  const auto earlier_count = std::ssize(*into);
+  for (const HeavyHitters::Item& item : items) {
+    const auto end = into->begin() + earlier_count;
+    const auto same = std::ranges::find(into->begin(), end, item.text, &HeavyHitters::Item::text);
+    if (same == end) {
+      into->push_back(item);
+    } else {
+      same->weight =
+          adds_weights ? same->weight + item.weight : std::max(same->weight, item.weight);
+    }
+  }
+}
+
+void KeepHeaviest(Items* items, size_t count) {
+  std::ranges::stable_sort(*items, std::greater(), &HeavyHitters::Item::weight);
+  if (items->size() > count) items->resize(count);
 }
 
 std::optional<HotKeysReport> Report(const Services& services) {
@@ -53,11 +66,13 @@ std::optional<HotKeysReport> Report(const Services& services) {
     report.totals.all += shard.totals().all;
     report.totals.selected += shard.totals().selected;
     report.totals.sampled += shard.totals().sampled;
-    Merge(&report.by_cpu, shard.TopByCpu(), shard.settings().count);
-    Merge(&report.by_net, shard.TopByNet(), shard.settings().count);
-    Merge(&report.by_size, shard.TopBySize(), shard.settings().count);
+    Merge(&report.by_cpu, shard.TopByCpu(), true);
+    Merge(&report.by_net, shard.TopByNet(), true);
+    Merge(&report.by_size, shard.TopBySize(), false);
   }
   if (report.first == nullptr) return std::nullopt;
+  for (Items* const items : {&report.by_cpu, &report.by_net, &report.by_size})
+    KeepHeaviest(items, report.first->settings().count);
   return report;
 }
 
