@@ -58,6 +58,7 @@ struct ScanOptions {
   int64_t count = 10;
   bool no_values = false;  // HSCAN's NOVALUES, ZSCAN's NOSCORES
 
+  bool filters() const { return pattern != "*" || type.has_value(); }
   bool Matches(std::string_view text) const { return pattern == "*" || GlobMatch(pattern, text); }
 };
 

@@ -29,12 +29,16 @@ template <class Traits>
 template <class Visitor>
 uint64_t Table<Traits>::Scan(uint64_t cursor, Visitor&& visit) const {
   constexpr uint32_t kHomesMax = 16;
+  constexpr uint32_t kAhead = 3;
   constexpr int kShift = 64 - kTablePositionBits;
   TableSegment* const segment = SegmentOf(cursor << kShift);
   const uint32_t n = segment->bucket_count;
   uint32_t home = segment->Home(cursor << kShift);
   bool any = false;
   for (uint32_t homes = 0; home < n && !any && homes < kHomesMax; ++homes) {
+    // Each entry is a cache miss, and most walks go on.
+    if (home + kAhead < n)
+      EachIn(segment->buckets()[home + kAhead], [](Entry* entry) { __builtin_prefetch(entry); });
     const uint64_t next = segment->PositionAfter(home);
     for (uint32_t step = 0, b = home; step < n; ++step) {
       const TableBucket& bucket = segment->buckets()[b];

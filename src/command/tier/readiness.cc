@@ -317,4 +317,15 @@ bool AwaitsWalk(const Services& services, DbIndex db, PartitionId partition, uin
   return waits;
 }
 
+bool StepReadsDisk(const Services& services, DbIndex db, PartitionId partition, uint64_t position) {
+  const KeyspaceTier* const tier = HeldTier(services, partition);
+  if (tier == nullptr) return false;
+  bool lacks_rows = tier->reads().LacksRows(db, partition, position);
+  if (services.cluster == nullptr) return lacks_rows;
+  services.cluster->VisitAvailable(db, partition, [&](const Keyspace& values, PartitionId) {
+    lacks_rows |= values.tier()->reads().LacksRows(db, partition, position);
+  });
+  return lacks_rows;
+}
+
 }  // namespace torc

@@ -79,4 +79,7 @@ bool AwaitsKeysOfBatch(const Services& services, DbIndex db, const RequestBatch&
 bool AwaitsWalk(const Services& services, DbIndex db, PartitionId partition, uint64_t position,
                 uint64_t* count);
 
+// Whether a walk's step from this position would block to read rows. False without a tier.
+bool StepReadsDisk(const Services& services, DbIndex db, PartitionId partition, uint64_t position);
+
 }  // namespace torc

@@ -56,25 +56,55 @@ int64_t ScanStep(const CommandContext& context, const Keyspace& owner, Partition
   return seen;
 }
 
-// Empty stretches are walked too, but only so many in one call.
-int64_t ScanStepsMax(const ScanOptions& options, int partition_count) {
-  constexpr int64_t kStepsPerKeyMax = 10;
-  return std::min(options.count, std::numeric_limits<int64_t>::max() / (2 * kStepsPerKeyMax)) *
-             kStepsPerKeyMax +
-         partition_count;
-}
+// How far one call goes: until it has seen COUNT keys. If a filter has left fewer, it goes on for a slice of
+// time, but not to keys that it would have to read from the disk.
+class ScanLimit {
+ public:
+  // All must outlive it.
+  ScanLimit(const CommandContext* context, const ScanOptions* options, const Met* met)
+      : context_(context), options_(options), met_(met) {
+    // Empty stretches are walked too, but only so many.
+    constexpr int64_t kStepsPerKeyMax = 10;
+    const ProcessServices& process = *context->services.process;
+    steps_left_ =
+        std::min(options->count, std::numeric_limits<int64_t>::max() / (2 * kStepsPerKeyMax)) *
+            kStepsPerKeyMax +
+        process.dataset->partition_count();
+    if (options->filters() && process.options->long_command_slice_us > 0)
+      end_ns_ = process.clock->MonoNs() + process.options->long_command_slice_us * kNsPerUs;
+  }
 
-// Walks on from `cursor` until about `count` entries were seen; returns the next cursor.
+  void NoteSeen(int64_t count) { seen_ += count; }
+  bool AllowsStep(uint64_t partition, uint64_t position) {
+    if (seen_ < options_->count && steps_left_-- > 0) return true;
+    const Services& services = context_->services;
+    // Each expired key is work for later.
+    const size_t found = met_->keys.size() + met_->expired.size();
+    return end_ns_.has_value() && found < static_cast<uint64_t>(options_->count) &&
+           services.process->clock->MonoNs() < *end_ns_ &&
+           !StepReadsDisk(services, context_->session.db,
+                          PartitionId(static_cast<uint16_t>(partition)), position);
+  }
+
+ private:
+  const CommandContext* context_;
+  const ScanOptions* options_;
+  const Met* met_;
+  int64_t seen_ = 0;
+  int64_t steps_left_;
+  std::optional<int64_t> end_ns_;
+};
+
+// Walks on from `cursor`; returns the next cursor.
 uint64_t ScanFrom(CommandContext& context, uint64_t cursor, const ScanOptions& options, Met* met) {
   const Dataset& dataset = *context.services.process->dataset;
   uint64_t partition = cursor >> kPositionBits;
   uint64_t position = cursor & kPositionMask;
-  int64_t steps_left = ScanStepsMax(options, dataset.partition_count());
-  int64_t seen = 0;
+  ScanLimit limit(&context, &options, met);
   const auto partition_count = static_cast<uint64_t>(dataset.partition_count());
-  while (partition < partition_count && seen < options.count && steps_left-- > 0) {
+  while (partition < partition_count && limit.AllowsStep(partition, position)) {
     const PartitionId id(static_cast<uint16_t>(partition));
-    seen += ScanStep(context, dataset.Owner(id), id, options, &position, met);
+    limit.NoteSeen(ScanStep(context, dataset.Owner(id), id, options, &position, met));
     if (position == 0) ++partition;
   }
   return partition < partition_count ? partition << kPositionBits | position : 0;
@@ -87,16 +117,15 @@ std::optional<uint64_t> ScanNodeFrom(CommandContext& context, uint64_t cursor,
   const auto partition_count = static_cast<uint64_t>(dataset.partition_count());
   NodeCursor at(cursor, dataset.partition_count(), context.now.value() / 1000);
   const uint64_t first = at.ForClient();
-  int64_t steps_left = ScanStepsMax(options, dataset.partition_count());
-  int64_t seen = 0;
+  ScanLimit limit(&context, &options, met);
   size_t earlier_keys = 0;  // of partitions before the one that is scanned
   while (at.partition < partition_count &&
-         ((seen < options.count && steps_left-- > 0) || at.ForClient() == first)) {
+         (limit.AllowsStep(at.partition, at.position) || at.ForClient() == first)) {
     const PartitionId id(static_cast<uint16_t>(at.partition));
     const ClusterInterface::Scanned scanned = context.services.cluster->ScanOf(id, at.began_s);
     if (scanned.is_gone && cursor != 0) return std::nullopt;
     if (scanned.keyspace != nullptr) {
-      seen += ScanStep(context, *scanned.keyspace, id, options, &at.position, met);
+      limit.NoteSeen(ScanStep(context, *scanned.keyspace, id, options, &at.position, met));
       if (at.position != 0) continue;
     }
     ++at.partition;

@@ -231,16 +231,20 @@ class ScanWalk {
   uint64_t seen_;
 };
 
-// A SCAN of a script that has scanned before, and so is likely to go on to the end. The script runs again
-// for each page (script_driver.h). COUNT is only a hint, so here it counts keys that match, and doubles
-// with each page.
+// A SCAN whose COUNT, which is only a hint, counts the keys that match: one with a filter, or of a script
+// that has scanned before. Such a script is likely to go on to the end, and runs again for each page
+// (script_driver.h). So its count doubles with each page, and it looks at any number of keys.
 class LongScan final : public PlanState {
  public:
+  // Together with kStretchMax it stays below the 8,000 values that Lua's unpack takes.
+  static constexpr uint64_t kGoalMax = 2000;
+
   LongScan(uint64_t cursor, uint64_t count, size_t repeat_count)
       : partition_(cursor >> kTablePositionBits),
         position_(cursor & ((uint64_t{1} << kTablePositionBits) - 1)),
         goal_(std::min(std::min(count, kGoalMax) << std::min<size_t>(repeat_count, 10), kGoalMax)),
-        stretch_(goal_) {}
+        stretch_(goal_),
+        unseen_(repeat_count == 0 ? kSeenGoal : kAllKeys) {}
 
   void GoOn(Stage& stage, const ScanOptions& options) {
     uint64_t seen = 0;
@@ -252,7 +256,8 @@ class LongScan final : public PlanState {
       if (position_ == 0) ++partition_;
       if (position_ != 0 || keys_.size() >= goal_) break;
     }
-    if (keys_.size() >= goal_ || partition_ >= stage.partition_count())
+    unseen_ -= std::min(unseen_, seen);
+    if (keys_.size() >= goal_ || unseen_ == 0 || partition_ >= stage.partition_count())
       return ReplyPage(stage, partition_, position_, keys_);
     const size_t asked = stage.answers().size();
     const size_t width = position_ != 0 || asked == 0 ? 1 : seen < kRoundKeys ? 2 * asked : asked;
@@ -263,16 +268,16 @@ class LongScan final : public PlanState {
   }
 
  private:
-  // Together they stay below the 8,000 values that Lua's unpack takes.
-  static constexpr uint64_t kGoalMax = 2000;
   static constexpr uint64_t kStretchMax = 4000;
   // More partitions are asked at once until a round looks at so many keys.
   static constexpr uint64_t kRoundKeys = 8000;
+  static constexpr uint64_t kSeenGoal = 2 * kRoundKeys;
 
   uint64_t partition_;
   uint64_t position_;
   uint64_t goal_;
   uint64_t stretch_;  // keys that one partition looks at in a round
+  uint64_t unseen_;   // keys that the call may still look at
   Words keys_;
 };
 
@@ -281,10 +286,11 @@ void PlanScan(Stage& stage) {
   const std::optional<uint64_t> cursor = ParseScanCursor(args.Next());
   const ScanOptions options = ParseScanOptions(args, ScanKind::kKeys);
   if (!cursor || !args.ok() || !args.AtEnd()) return stage.Reply(stage.ReplyWithoutKeys());
-  if (Call& call = stage.call(); call.repeat_count > 0 && *cursor != 0) {
-    if (stage.number() == 0)
-      call.state = std::make_unique<LongScan>(*cursor, static_cast<uint64_t>(options.count),
-                                              call.repeat_count);
+  Call& call = stage.call();
+  const auto count = static_cast<uint64_t>(options.count);
+  const size_t repeat_count = *cursor == 0 ? 0 : call.repeat_count;
+  if (repeat_count > 0 || (options.filters() && count <= LongScan::kGoalMax)) {
+    if (stage.number() == 0) call.state = std::make_unique<LongScan>(*cursor, count, repeat_count);
     return static_cast<LongScan&>(*call.state).GoOn(stage, options);
   }
   ScanWalk walk(&stage, options);

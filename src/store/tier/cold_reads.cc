@@ -119,6 +119,14 @@ bool ColdReads::AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& 
   return true;
 }
 
+bool ColdReads::LacksRows(DbIndex db, PartitionId partition, uint64_t position) const {
+  const KeyspaceTier* const holder = HolderOf(db, partition);
+  if (holder == nullptr) return false;
+  const PartitionTable& table = *holder->keyspace().TableOf(db, partition);
+  return table.cold_counts.keys > 0 &&
+         windows_.StateOf(table.cold->id, {.position = position}) != ColdWindows::State::kRead;
+}
+
 void ColdReads::VoidJobs() {
   void_before_ = ++erased_count_;
   windows_.DropAll();

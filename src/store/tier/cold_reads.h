@@ -51,6 +51,8 @@ class ColdReads {
   bool WasFetched(DbIndex db, const KeyRef& key) const;
   // Whether a walk should wait until the next job ends. Begins to read the rows if it should.
   bool AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& wanted);
+  // Whether the partition has rows, and those at the position were not read ahead.
+  bool LacksRows(DbIndex db, PartitionId partition, uint64_t position) const;
   ColdWindows& windows() { return windows_; }
   ReadSample& sample() { return sample_; }
   // Notes a read, unless it is the one that brings the key into memory.
