@@ -12,6 +12,7 @@
 
 #include "node/txn/attempt.h"
 #include "node/txn/scratch.h"
+#include "resp/reply_parts.h"
 #include "resp/resp_text.h"
 
 namespace torc::cluster {
@@ -147,20 +148,6 @@ class Stage {
   bool uses_scratch_ = false;
   std::optional<bool> has_available_keys_;
 };
-
-// --- Replies, as a partition's leader gives them
-inline bool IsError(std::string_view reply) {
-  return reply.starts_with('-');
-}
-inline bool IsNull(std::string_view reply) {
-  return reply == "$-1\r\n" || reply == "*-1\r\n" || reply == "_\r\n";
-}
-// 0 if it is none.
-int64_t IntegerOf(std::string_view reply);
-// Of a bulk or simple string; empty if it is neither.
-std::string_view TextOf(std::string_view reply);
-// Of an array or a map, each a reply.
-std::vector<std::string_view> ElementsOf(std::string_view reply);
 
 // --- The plans
 // key_plans.cc: for any command with keys.
