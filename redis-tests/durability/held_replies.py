@@ -39,6 +39,7 @@ SET @a 1 | GETDEL @a
 SET @a 1 | GETEX @a EX 100
 SET @a 1 | DELEX @a IFEQ 1
 SET @a 1 | DELIFEQ @a 1
+SET @a 1 | DELMATCH @a
 | APPEND @a x
 | SETRANGE @a 3 x
 | INCR @a

@@ -102,6 +102,8 @@ PROBES: dict[str, list[Probe]] = {
     "`QUORUM` in `MULTI` or a script": [
         "MULTI; QUORUM $a W all SET $a v; EXEC",
         "EVAL \"return redis.call('QUORUM', KEYS[1], 'W', 'all', 'GET', KEYS[1])\" 1 $a"],
+    "`DELMATCH`": ["SET $a v; DELMATCH $a"],
+    "`DELMATCH` in `MULTI` or a script": ["MULTI; DELMATCH $a; EXEC", "EVAL \"return redis.call('DELMATCH', KEYS[1])\" 1 $a"],
     "`CHANGES`": ["CHANGES $"],
     "`CLUSTER`": ["CLUSTER INFO"],
     "snapshots by `SYNC` (`redis-cli --rdb`)": [snapshot],

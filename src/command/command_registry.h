@@ -32,6 +32,12 @@ using FlagsOfCall = uint32_t (*)(const Services& services, uint32_t flags,
 using ReadAhead = bool (*)(const Services& services, DbIndex db,
                            std::span<const std::string_view> argv);
 
+// Of a command that takes several turns: does a slice of its work, and replies nothing. It changes keys only
+// by running other commands. Its handler runs once all is done. kWaits: it goes on when the disk tier has
+// read something.
+enum class Advanced : uint8_t { kWholly, kPartly, kWaits };
+using Advance = Advanced (*)(CommandContext& context);
+
 // What a call needs of the keys that it names, where they are in the disk tier.
 enum class ValueNeed : uint8_t {
   kValue,
@@ -59,6 +65,7 @@ struct Command {
   Handler handler = nullptr;            // null in a pure container
   FlagsOfCall flags_of_call = nullptr;  // null: its spec's
   ReadAhead read_ahead = nullptr;       // null: it needs only the keys that it names
+  Advance advance = nullptr;            // null: it takes one turn
   ValueNeedOfCall value_need = AlwaysNeeds<ValueNeed::kValue>;
   std::string full_name;        // "config|get", "get": as error texts and statistics name it
   std::string called;           // what clients call it; empty: it is hidden from them
@@ -107,6 +114,7 @@ class CommandRegistry {
            ReadAhead read_ahead = nullptr);
   // Of the command that was added last.
   void Needs(ValueNeedOfCall need) { commands_.back().value_need = need; }
+  void AdvancesBy(Advance advance) { commands_.back().advance = advance; }
   // Gives each container without one a HELP subcommand made of its subcommands' specs.
   void AddHelp();
   // rename-command: clients reach the command that they call `name` as `new_name` from now on, or

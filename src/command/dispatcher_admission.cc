@@ -160,6 +160,7 @@ void Dispatcher::Refuse(Session& session, const Command* command, ReplyWriter& r
   if (command != nullptr && services_->stats != nullptr) {
     ++services_->stats->by_command[command->index].rejected_calls;
   }
+  session.unfinished.reset();
   if (command != nullptr && command->spec.group == Group::kSearch)
     services_->process->indexes->Forget(*services_, session);
   if (command != nullptr && command->Has(kRunsQueue)) {

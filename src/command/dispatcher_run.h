@@ -12,7 +12,6 @@
 #include "command/cluster/cluster_interface.h"
 #include "command/cluster/script_calls.h"
 #include "command/dispatcher.h"
-#include "command/index_control.h"
 #include "command/stats/monitors.h"
 #include "command/tier/readiness.h"
 #include "command/tracking.h"
@@ -162,6 +161,19 @@ inline Outcome StandBack(Session& session, const CommandSpec* command_before) {
   return Outcome::kDeferred;
 }
 
+// kDone: the handler may run.
+inline Outcome RunSlice(const Services& services, Session& session, const Command& command,
+                        Argv argv, UnixMs now) {
+  if (command.advance == nullptr) [[likely]]
+    return Outcome::kDone;
+  ReplyWriter reply(&session.replies.bytes(), session.protocol);
+  ChangeRecord none;
+  CommandContext context(command, argv, session, reply, now, services, &none);
+  const Advanced advanced = command.advance(context);
+  if (advanced == Advanced::kWaits) return Outcome::kDeferred;
+  return advanced == Advanced::kPartly ? Outcome::kUnfinished : Outcome::kDone;
+}
+
 [[gnu::noinline, gnu::flatten]] inline bool IsPlainlyBelowLimit(const Eviction& eviction) {
   return eviction.PlainlyFits();
 }
@@ -229,9 +241,8 @@ template <bool kCalm>
       return Finish(session, reply_from, nullptr, mode);
     }
   }
-  if (!kCalm && command->spec.group == Group::kSearch &&
-      !services_->process->indexes->Advance(*services_, session, *command, argv)) [[unlikely]]
-    return Outcome::kUnfinished;
+  const Outcome slice = kCalm ? Outcome::kDone : RunSlice(*services_, session, *command, argv, now);
+  if (slice != Outcome::kDone) return slice;
   if (!kCalm && IsTriedInSlot(session, *command))
     return ExecuteInSlot(session, *command, argv, now);
   Session* const before = services_->outbox->BeginExecuting(&session);

@@ -30,9 +30,6 @@ class IndexControl {
   virtual void Unload(std::string_view shared_name) = 0;
   // Drops the indexes of a database, or all. `services`: of the shard that runs the flush.
   virtual void Flush(const Services& services, std::optional<DbIndex> db) = 0;
-  // Works on a client's query for a slice. True if its handler may run: it has the reply then.
-  virtual bool Advance(const Services& services, const Session& session, const Command& command,
-                       std::span<const std::string_view> argv) = 0;
   // Winds up the queries that nobody asks for any more. True if deferred calls are to be tried again.
   virtual bool Tick() = 0;
   // The partition has a new owner in the data set. All shards are borrowed, and no query runs.
@@ -44,7 +41,7 @@ class IndexControl {
   // A slice of its background work; true if there is more to do at once.
   virtual bool Work(const Services& services) = 0;
   // Whether the call queries an index that is being built: it is deferred, and not answered in part.
-  // One with a time limit is not, nor one whose index is stalled: Advance works on those.
+  // One with a time limit is not, nor one whose index is stalled: those take several turns.
   virtual bool MustWait(const Session& session, const Command& command,
                         std::span<const std::string_view> argv) = 0;
   // The client has gone, or its query is refused halfway.

@@ -67,6 +67,12 @@ struct ReplyLimit {
   bool is_exceeded = false;
 };
 
+// What a command that takes several turns keeps between them (Command::advance).
+class UnfinishedCommand {
+ public:
+  virtual ~UnfinishedCommand() = default;
+};
+
 class CommandLog;
 struct Services;
 struct Stamp;
@@ -131,6 +137,7 @@ struct Session {
   std::unique_ptr<FieldSets> field_sets;         // null unless some are prepared
   std::unique_ptr<ReplicaSession> replica;       // null unless its client is another server
   std::unique_ptr<ClusterSession> cluster;       // null until it is needed
+  std::unique_ptr<UnfinishedCommand> unfinished;
   bool monitor = false;
   // Watched keys, each with the table that knows its record.
   std::vector<std::pair<WatchTable*, WatchTable::Watch>> watches;

@@ -19,7 +19,7 @@ void SetAuditedEvents(int events);
 void AuditFailedLogin(const Services& services, const Session& session, std::string_view user);
 
 inline bool MayBeAudited(const Command& command) {
-  return command.Has(kAdmin) || command.spec.group == Group::kServer;
+  return command.Has(kAdmin) || command.spec.group == Group::kServer || command.advance != nullptr;
 }
 
 // A command that MayBeAudited, after it has run.

@@ -8,6 +8,7 @@ void RegisterKeyBasicCommands(CommandRegistry& registry);   // DEL, EXISTS, TYPE
 void RegisterKeyExpiryCommands(CommandRegistry& registry);  // EXPIRE, TTL, PERSIST, …
 void RegisterKeyMoveCommands(CommandRegistry& registry);    // RENAME, COPY, MOVE
 void RegisterKeyScanCommands(CommandRegistry& registry);    // SCAN, KEYS, RANDOMKEY
+void RegisterKeyMatchCommand(CommandRegistry& registry);    // DELMATCH
 void RegisterKeyDumpCommands(CommandRegistry& registry);    // DUMP, RESTORE
 void RegisterKeyMigrateCommand(CommandRegistry& registry);  // MIGRATE
 
@@ -16,6 +17,7 @@ inline void RegisterKeyCommands(CommandRegistry& registry) {
   RegisterKeyExpiryCommands(registry);
   RegisterKeyMoveCommands(registry);
   RegisterKeyScanCommands(registry);
+  RegisterKeyMatchCommand(registry);
   RegisterKeyDumpCommands(registry);
   RegisterKeyMigrateCommand(registry);
 }

@@ -317,7 +317,9 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
     if (came_us && route->kind == Route::Kind::kRetry) session.cluster->waits_since_us = came_us;
     return *route;
   }
-  if (command.spec.group == torc::Group::kSearch && session.transaction == nullptr) {
+  const bool is_of_cluster =
+      command.spec.group == torc::Group::kSearch || command.advance != nullptr;
+  if (is_of_cluster && session.transaction == nullptr) {
     if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
   }
   const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;

@@ -1,6 +1,9 @@
 #include "node/txn/command_table.h"
 
+#include <algorithm>
+
 #include "base/text.h"
+#include "features/keys/match_deletion.h"
 #include "node/txn/blocking_call.h"
 #include "node/txn/search_plans.h"
 #include "resp/errors.h"
@@ -27,6 +30,7 @@ CommandTable::Row RowOf(const Command& command) {
     return {.way = Way::kRefused, .refusal = refusal};
   }
   if (RunsScript(command)) return {.way = Way::kScript};
+  if (IsMatchDeletion(command)) return {.way = Way::kDatabase};
   if (const Plan plan = DatabasePlanOf(command)) return {Way::kDatabase, plan};
   if (const Plan plan = NodePlanOf(command)) return {Way::kNodes, plan};
   if (UsesCursor(command)) return {Way::kNodes, PlanCursor};

@@ -1,6 +1,7 @@
 #include "node/txn/coordinated_command.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/text.h"
@@ -51,6 +52,12 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
   if (needs_metadata_lock_ && user_ != nullptr) user_name_ = user_->name();
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
+  if (IsMatchDeletion(*item.command)) {
+    deletion_ = std::make_unique<MatchDeletion>(*parts->link->state().parts.commands, item.args[1]);
+    deletion_item_ = item;
+    FollowDeletion();
+    return;
+  }
   if (OneRoundRead::Covers(parts->link->state(), *client, *item.command)) {
     read_.emplace(parts->link, TxnId{parts->origin, number}, *client, &item.args);
     return;
@@ -70,7 +77,9 @@ void CoordinatedCommand::Abandon() {
   const Session* const client = std::exchange(client_, nullptr);
   const Services& services = parts_->link->state().parts.shard->services();
   if (kept_.has_value()) return;
-  for (const TxnRequest::Item& item : request_.items) {
+  const std::span<const TxnRequest::Item> items =
+      deletion_ != nullptr ? std::span(&deletion_item_, 1) : std::span(request_.items);
+  for (const TxnRequest::Item& item : items) {
     if (!MayBeAudited(*item.command)) continue;
     AuditCommand(services, *client,
                  {*item.command, ViewsOf(item.args), item.db, AuditedCall::End::kAbandoned});
@@ -170,6 +179,10 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       return Next::kOver;
     }
     if (now >= postponed_until_) EndPostponing();
+    if (reply_.has_value() && deletion_ != nullptr && !client_->close_after_reply) {
+      deletion_->Take(*std::exchange(reply_, std::nullopt), *client_);
+      FollowDeletion();
+    }
     if (reply_.has_value()) return Conclude();
     if (read_.has_value()) {
       if (const std::optional<Next> next = AdvanceRead(now)) return *next;
@@ -279,12 +292,34 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Commit() {
 }
 
 std::optional<CoordinatedCommand::Next> CoordinatedCommand::Committed(MonoUs now) {
+  if (client_ != nullptr && deletion_ != nullptr) {
+    reply_ = *program_->ReplyOf(0);
+    EndAttempt();
+    return std::nullopt;
+  }
   if (client_ == nullptr || request_.awaited.empty() || !IsNull(*program_->ReplyOf(0))) {
     return Conclude();
   }
   EndAttempt();
   BeginWait(now);
   return std::nullopt;
+}
+
+void CoordinatedCommand::FollowDeletion() {
+  TxnRequest::Item& item = request_.items[0];
+  if (deletion_->is_over()) {
+    item = std::move(deletion_item_);
+    reply_ = deletion_->reply();
+    return deletion_.reset();
+  }
+  item.command = &deletion_->command();
+  item.args = deletion_->args();
+  item.row = parts_->table->Of(*item.command, ViewsOf(item.args));
+  known_ = {};
+  removed_.reset();
+  has_conflicted_ = false;
+  silence_us_ = kParticipantSilenceUs;
+  began_at_ = due_ = parts_->link->now();
 }
 
 void CoordinatedCommand::BeginWait(MonoUs now) {

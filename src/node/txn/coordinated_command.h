@@ -2,6 +2,7 @@
 
 // CoordinatedCommand: one command of a client of the standalone port, from its arrival to its reply.
 // It makes attempts until one commits, and between them waits for keys if the command blocks.
+// A DELMATCH does so for each of its calls in turn.
 
 #include <cstdint>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "features/keys/match_deletion.h"
 #include "node/reads/one_round_read.h"
 #include "node/txn/conclusion.h"
 #include "node/txn/txn_program.h"
@@ -66,6 +68,8 @@ class CoordinatedCommand {
   // Without effect. A blocking command that has waited goes on waiting unless `is_final`.
   void GiveUp(std::string_view error, bool is_final);
   void BeginWait(MonoUs now);
+  // Makes the deletion's next call the request, or at its end the DELMATCH itself.
+  void FollowDeletion();
   // Messages and invalidations follow the reply, as on a single server, unless that takes long.
   void EndPostponing();
   Next Conclude();
@@ -102,6 +106,9 @@ class CoordinatedCommand {
   MonoUs wait_until_{INT64_MAX};
   bool is_woken_ = false;
   std::optional<std::string> unblocked_;
+  // Of a DELMATCH, until it is over.
+  std::unique_ptr<MatchDeletion> deletion_;
+  TxnRequest::Item deletion_item_{};
 };
 
 }  // namespace torc::cluster

@@ -82,8 +82,8 @@ class Indexes final : public IndexControl {
   void Flush(const Services& services, std::optional<DbIndex> db) override;
   bool Work(const Services& services) override;
   bool MustWait(const Session& session, const Command& command, Argv argv) override;
-  bool Advance(const Services& services, const Session& session, const Command& command,
-               Argv argv) override;
+  // Works on a client's query for a slice. True if its handler may run: it has the reply then.
+  bool Advance(const Services& services, const Session& session, const Command& command, Argv argv);
   void Forget(const Services& services, const Session& session) override;
   bool Tick() override;
   void NoteMoved(PartitionId partition) override;

@@ -139,6 +139,13 @@ StatusOr<QueryJob*> WorkOnQuery(const SearchClient& client,
   return job->state() == QueryJob::State::kDone ? job : nullptr;
 }
 
+Advanced AdvanceQuery(CommandContext& context) {
+  const Services& services = context.services;
+  return Indexes::Of(services).Advance(services, context.session, context.command, context.argv)
+             ? Advanced::kWholly
+             : Advanced::kPartly;
+}
+
 // Indexes::Advance has done the work, but in a transaction or a script, which nothing interrupts.
 void RunQuery(CommandContext& context, ArgCursor /*args*/) {
   Session& session = context.session;
@@ -254,8 +261,8 @@ bool Indexes::MustWait(const Session& session, const Command& command, Argv argv
 
 bool Indexes::Advance(const Services& services, const Session& session, const Command& command,
                       Argv argv) {
-  if (!command.Has(kMayYield) || session.internal || session.transaction != nullptr ||
-      process_->server == nullptr || services.cluster != nullptr) {
+  if (session.internal || session.transaction != nullptr || process_->server == nullptr ||
+      services.cluster != nullptr) {
     return true;
   }
   const auto record = Open(session, command, argv, argv[1]);
@@ -280,6 +287,7 @@ void RegisterQueryCommands(CommandRegistry& registry) {
   const auto add = [&](std::string_view name, Arity arity, uint32_t flags, Handler handler,
                        std::string_view syntax, std::string_view summary) {
     registry.Add(SearchSpec(name, arity, kReadonly | flags, syntax, summary), handler);
+    if ((flags & kMayYield) != 0) registry.AdvancesBy(AdvanceQuery);
   };
   constexpr std::string_view kQuerySyntax = "index query [option [option ...]]";
   add("ft.search", AtLeast(3), kMayYield, RunQuery, kQuerySyntax,

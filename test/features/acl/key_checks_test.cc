@@ -70,8 +70,10 @@ TEST_CASE("commands without keys are known by name") {
     const bool prepares = command.container != nullptr && command.container->spec.name == "himport";
     // These check the prefixes of their index (types/search/index_commands_test.cc).
     const bool searches = command.spec.group == Group::kSearch;
+    // It checks each key that it finds (features/keys/key_match_test.cc).
+    const bool deletes_matches = command.spec.name == "delmatch";
     CHECK_MESSAGE((named || help || waits_for_all || tests_itself || prepares || searches ||
-                   harmless.contains(command.spec.group)),
+                   deletes_matches || harmless.contains(command.spec.group)),
                   command.full_name << " has neither keys nor a reason");
   }
 }
