@@ -20,7 +20,8 @@ torc_label_black_box(sanitizers
   differential differential_threads_4 differential_tier_random differential_pauses_4 differential_newer_log
   differential_pubsub_threads memcached_differential copies_threads own_input_threads large_replies durability_kill_threads
   replication_faults released cluster_faults cluster_standalone_faults cluster_standalone_differential
-  cluster_available_keys operations_effects operations_shortcuts operations_thread_moves matrix_sample)
+  cluster_available_keys operations_effects operations_invalidation operations_noisy_client
+  operations_shortcuts operations_thread_moves matrix_sample)
 
 # Under ThreadSanitizer: work that threads share, on one server and in a cluster.
 torc_label_black_box(races
@@ -30,6 +31,6 @@ torc_label_black_box(races
   cluster_quorum cluster_sites cluster_standalone_faults operations_delayed_flush operations_flush operations_healing
   operations_hot_keys operations_json operations_lead_change operations_read_lease operations_scan operations_scripts
   operations_shortcuts operations_sketches operations_thread_moves operations_waiter_order operations_audit streamed_copy
-  replication_faults)
+  operations_noisy_client operations_invalidation replication_faults)
 
 torc_weigh_tests(${CMAKE_CURRENT_SOURCE_DIR}/weights.txt)

@@ -22,7 +22,10 @@ TEST_CASE("CLIENT INFO has Redis's fields in Redis's order") {
       "id addr laddr fd name age idle flags db sub psub ssub multi qbuf qbuf-free argv-mem "
       "multi-mem rbs rbp obl oll "
       "omem tot-mem events cmd user redir resp ";
-  CHECK(names == common + (server.Since(7, 2) ? "lib-name lib-ver " : ""));
+  // Valkey 8 has added them.
+  const bool has_totals = !InfoValue(client.Do("INFO server").text, "torc_version").empty();
+  CHECK(names == common + (server.Since(7, 2) ? "lib-name lib-ver " : "") +
+                     (has_totals ? "tot-net-in tot-net-out tot-cmds " : ""));
   CHECK(ClientInfoValue(line, "laddr") == "127.0.0.1:" + std::to_string(server.port()));
   CHECK(ClientInfoValue(line, "cmd") == "client|info");
   CHECK(ClientInfoValue(line, "flags") == "N");

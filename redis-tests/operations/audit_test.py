@@ -52,6 +52,9 @@ class OneServer(unittest.TestCase):
     def test_a_flush_by_a_script_is_its_callers(self):
         self.assertEqual(self.audit("EVAL redis.call('FLUSHDB') 0"), ['user="default" db=0 ran flushdb'])
 
+    def test_a_deletion_by_pattern_is_one_line(self):
+        self.assertEqual(self.audit("SET page:1 v", "DELMATCH page:*", "ACL USAGE"), ['user="default" db=0 ran delmatch "page:*"'])
+
     def test_a_shutdown_is_logged_before_the_end(self):
         self.link.send(("SHUTDOWN", "NOSAVE"))
         await_that(lambda: 'ran shutdown "NOSAVE"' in self.log(), self.log)

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "command/acl/traffic.h"
 #include "command/blocked_command.h"
 #include "command/cluster/cluster_session.h"
 #include "command/cluster/quorum.h"
@@ -121,6 +122,9 @@ struct Session {
   int64_t created_unix_ms = 0;
   int64_t last_used_unix_ms = 0;
   uint64_t commands = 0;
+  uint64_t bytes_in = 0;  // read from its client
+  uint64_t bytes_out = 0;
+  Traffic settled;  // the part of these three that has been added to a user's
   // What it was sent since somebody last asked tells of data: it waits for the log.
   bool tells_data = false;
   ReplyLimit reply_limit;

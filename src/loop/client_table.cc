@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "command/acl/access.h"
+
 namespace torc {
 
 Connection* ClientTable::Add(Stream stream, ConnectionOwner* owner, ClientId id) {
@@ -32,7 +34,11 @@ void ClientTable::Uncount(Connection* connection) {
 
 void ClientTable::Remove(Connection* connection) {
   Uncount(connection);
-  if (connection->killed()) --killed_count_;
+  if (connection->killed()) {
+    --killed_count_;
+  } else {
+    SettleTraffic(connection->session());
+  }
   connections_.erase(connection->session().id.value());
   count_.store(connections_.size(), std::memory_order_relaxed);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "command/acl/access.h"
 #include "resp/resp_text.h"
 #include "store/flush_key.h"
 
@@ -55,6 +56,7 @@ std::span<char> Connection::ReadTarget() {
 
 void Connection::OnRead(std::string_view bytes) {
   owner_->bytes_in += bytes.size();
+  session_.bytes_in += bytes.size();
   ++owner_->reads;
   if (gateway_ != nullptr) [[unlikely]]
     bytes = TranslateRequests(bytes);
@@ -158,6 +160,14 @@ void Connection::NoteUnread() {
   congested_ = stream_.pending_bytes() > kUnreadBytesMax;
 }
 
+void Connection::Kill() {
+  if (killed_) return;
+  if (killed_count_ != nullptr) ++*killed_count_;
+  // Now, since the removal of its user passes over a killed session.
+  SettleTraffic(session_);
+  ended_ = killed_ = true;
+}
+
 void Connection::OnEnd(StreamEnd end) {
   (void)end;
   ended_ = true;
@@ -193,10 +203,10 @@ void Connection::GiveAway(size_t ready_bytes) {
   Buffer bytes = session_.replies.Take(ready_bytes);
   if (stream_.encrypted()) {
     if (!stream_.Seal(bytes.view())) return Kill();
-    owner_->bytes_out += stream_.sealed().size();
+    CountSent(stream_.sealed().size());
     stream_.SealedSent(0);
   } else {
-    owner_->bytes_out += bytes.size();
+    CountSent(bytes.size());
     stream_.WriteLater(std::move(bytes));
   }
   NoteUnread();
@@ -215,7 +225,7 @@ void Connection::Sent(size_t sendable_bytes, int64_t result) {
   if (result < 0) return Kill();
   const auto sent_bytes = static_cast<size_t>(result);
   ++owner_->writes;
-  owner_->bytes_out += sendable_bytes;
+  CountSent(sendable_bytes);
   if (stream_.encrypted()) return stream_.SealedSent(sent_bytes);
   if (gateway_ != nullptr) [[unlikely]]
     return SentTranslated(sent_bytes);
@@ -255,7 +265,7 @@ void Connection::SpeakMemcached(const int64_t* value_bytes_max, Clock* clock) {
   if (killed_) return {};
   const std::string_view sendable = stream_.encrypted() ? stream_.sealed() : output.view();
   if (!is_behind || sendable.empty()) return sendable;
-  owner_->bytes_out += sendable.size();
+  CountSent(sendable.size());
   stream_.encrypted() ? stream_.SealedSent(0) : stream_.WriteLater(std::move(output));
   NoteUnread();
   return {};

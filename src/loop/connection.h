@@ -168,10 +168,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   // The peer sends no more: the connection is closed once its commands have run. Or it was killed.
   bool ended() const { return ended_; }
   // Closed at the next occasion, whatever it still has to get, or has sent.
-  void Kill() {
-    if (!killed_ && killed_count_ != nullptr) ++*killed_count_;
-    ended_ = killed_ = true;
-  }
+  void Kill();
   // Where those that were killed and are still there are counted.
   void CountKillsIn(size_t* count) { killed_count_ = count; }
   bool killed() const { return killed_; }
@@ -213,6 +210,10 @@ class Connection final : public StreamHandler, public ClientSocket {
     int32_t args_left = 0;  // behind them
     size_t rest_bytes = 0;  // the same, once the request was parsed
   };
+  void CountSent(size_t bytes) {
+    owner_->bytes_out += bytes;
+    session_.bytes_out += bytes;
+  }
   // More or less waits for the client than before.
   void NoteUnread();
   size_t unsent_bytes() const { return stream_.pending_bytes() + stream_.sealed().size(); }

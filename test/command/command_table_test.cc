@@ -259,7 +259,7 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
             // Redis 8.6
             "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset", "hotkeys|start",
             "hotkeys|stop", "xcfgset", "cluster|drain", "cluster|health", "cluster|recover",
-            "client|quorum", "changes", "object|tier", "delmatch"});
+            "client|quorum", "changes", "object|tier", "delmatch", "acl|usage"});
 }
 
 TEST_CASE("every command says what it is for, and its syntax can be read") {

@@ -45,6 +45,13 @@ std::string DatabaseName(const AclVerdict& verdict) {
 
 }  // namespace
 
+void SettleTraffic(Session& session) {
+  if (!CountsForUser(session)) return;
+  const Traffic total{session.commands, session.bytes_in, session.bytes_out};
+  session.user->traffic().Add(total - session.settled);
+  session.settled = total;
+}
+
 AclVerdict CheckAccess(const Session& session, const Command& command, Argv argv) {
   if (MayDoEverything(session)) return {};
   AclCall call(command, argv, SelectedFor(session));

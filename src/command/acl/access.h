@@ -27,6 +27,15 @@ inline bool MayDoEverything(const Session& session) {
   return session.user == nullptr || session.user->unrestricted();
 }
 
+// Whether what the session does counts for its user. Another node's link does not: the commands on it
+// count where their clients are.
+inline bool CountsForUser(const Session& session) {
+  return session.authenticated && session.user != nullptr && session.forward_round == 0;
+}
+// Adds what the session has caused since the last call to its user's traffic. Call it before the session
+// ends or gets another user.
+void SettleTraffic(Session& session);
+
 // Checks a call without logging a refusal, as redis.acl_check_cmd needs.
 AclVerdict CheckAccess(const Session& session, const Command& command, Argv argv);
 // For SORT's BY and GET: whether the session's user may run the command and read any key.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "command/acl/acl_selector.h"
+#include "command/acl/traffic.h"
 
 namespace torc {
 
@@ -30,6 +31,9 @@ class AclUser {
   const std::vector<std::string>& password_hashes() const { return password_hashes_; }
   // The first is the root selector.
   const std::vector<AclSelector>& selectors() const { return selectors_; }
+
+  // What its sessions have settled (SettleTraffic in access.h).
+  Traffic& traffic() const { return traffic_; }
 
   // Applies one ACL rule, which may be a selector in parentheses. `channels` is as above, for new
   // or reset selectors. A failed rule may still change the user, so apply rules to a copy.
@@ -63,6 +67,7 @@ class AclUser {
   bool unrestricted_ = false;
   std::vector<std::string> password_hashes_;  // 64 hexadecimal digits each
   std::vector<AclSelector> selectors_;
+  mutable Traffic traffic_;
 };
 
 // ACL rules with each selector joined into one: the words of "(+get ~x)" are one rule. If a

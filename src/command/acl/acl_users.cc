@@ -159,6 +159,7 @@ Status AclUsers::Load(std::string_view text, const std::string& path,
   if (!reader.faults.empty()) {
     return Status::InvalidArgument(reader.faults + std::string(kNothingChanged));
   }
+  const Traffic default_traffic = default_user_->traffic();
   const auto given = reader.table.find(kDefaultName);
   if (given != reader.table.end()) {
     *default_user_ = std::move(*given->second);
@@ -166,6 +167,7 @@ Status AclUsers::Load(std::string_view text, const std::string& path,
   } else {
     *default_user_ = NewDefaultUser(kDefaultName);
   }
+  default_user_->traffic() = default_traffic;
   auto own = users_.extract(users_.find(kDefaultName));
   *replaced = std::move(users_);
   users_ = std::move(reader.table);

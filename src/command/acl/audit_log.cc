@@ -37,6 +37,7 @@ constexpr std::string_view kPolledSubcommands[] = {"count-failure-reports",
                                                    "log",
                                                    "replicas",
                                                    "slaves",
+                                                   "usage",
                                                    "users"};
 
 std::atomic<int> g_audited_events = 0;

@@ -105,6 +105,9 @@ std::string ClientLine(const Session& session, const Transport& transport, UnixM
   AddNumber(&line, "resp", static_cast<uint64_t>(session.protocol));
   Add(&line, "lib-name", session.lib_name);
   Add(&line, "lib-ver", session.lib_version);
+  AddNumber(&line, "tot-net-in", session.bytes_in);
+  AddNumber(&line, "tot-net-out", session.bytes_out);
+  AddNumber(&line, "tot-cmds", session.commands);
   return line;
 }
 

@@ -52,6 +52,9 @@ void Load(CommandContext& context, ArgCursor /*args*/) {
   DisconnectSessions(context, [stays](const Session& session) {
     return session.user != stays && session.user != nullptr;
   });
+  for (const auto& [name, before] : replaced) {
+    if (const AclUser* const user = users.Find(name)) user->traffic().Add(before->traffic());
+  }
   context.reply.Ok();
 }
 constexpr CommandSpec LoadSpec() {

@@ -1,8 +1,10 @@
-// ACL WHOAMI, USERS, LIST, GETUSER, SETUSER, DELUSER.
+// ACL WHOAMI, USERS, LIST, USAGE, GETUSER, SETUSER, DELUSER.
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "command/acl/access.h"
@@ -42,6 +44,34 @@ void List(CommandContext& context, ArgCursor /*args*/) {
 constexpr CommandSpec kList =
     AclSpec("list", Exactly(2), kAdmin, "", "O(N) with N the number of users",
             "Shows all users, each by the rules that make it.");
+
+void Usage(CommandContext& context, ArgCursor /*args*/) {
+  std::map<const AclUser*, uint64_t> connections;
+  if (ClientDirectory* const clients = context.services.clients) {
+    clients->ForEach([&](Session& session, const ClientSocket& /*socket*/) {
+      SettleTraffic(session);
+      if (CountsForUser(session)) ++connections[session.user];
+    });
+  }
+  const auto& users = context.services.process->access->users.all();
+  context.reply.Map(users.size());
+  for (const auto& [name, user] : users) {
+    const std::pair<std::string_view, uint64_t> figures[] = {
+        {"connections", connections[user.get()]},
+        {"tot-net-in", user->traffic().bytes_in},
+        {"tot-net-out", user->traffic().bytes_out},
+        {"tot-cmds", user->traffic().commands}};
+    context.reply.Bulk(name);
+    context.reply.Map(std::size(figures));
+    for (const auto& [figure, value] : figures) {
+      context.reply.Bulk(figure);
+      context.reply.Integer(static_cast<int64_t>(value));
+    }
+  }
+}
+constexpr CommandSpec kUsage =
+    AclSpec("usage", Exactly(2), kAdmin, "", "O(N) with N the number of users and connections",
+            "Shows each user's connections, commands and bytes.");
 
 // Redis knows no rules for databases: they are shown where there are any.
 size_t FieldsOf(const AclSelector& selector) {
@@ -159,6 +189,7 @@ void RegisterAclUserCommands(CommandRegistry& registry) {
   registry.Add(kWhoami, Whoami);
   registry.Add(kUsers, Users);
   registry.Add(kList, List);
+  registry.Add(kUsage, Usage);
   registry.Add(kGetUser, GetUser);
   registry.Add(kSetUser, SetUser);
   registry.Add(kDelUser, DelUser);

@@ -31,6 +31,7 @@ void DisconnectSessions(CommandContext& context, const std::function<bool(const 
   std::vector<ClientId> others;
   const auto let_go = [&](Session& session) {
     if (!fits(session)) return;
+    SettleTraffic(session);
     session.user = nobody;
     session.authenticated = false;
     if (session.id == context.session.id) {

@@ -18,6 +18,8 @@ bool Authenticate(CommandContext& context, std::string_view name, std::string_vi
     context.reply.Error(errors::kWrongPass);
     return false;
   }
+  // What has come with a first AUTH is the new user's.
+  if (session.commands > 0) SettleTraffic(session);
   session.user = user;
   session.authenticated = true;
   return true;

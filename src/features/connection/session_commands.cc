@@ -236,6 +236,7 @@ void Reset(CommandContext& context, ArgCursor /*args*/) {
   session.db = DbIndex(0);
   session.protocol = 2;
   const AclUsers& users = context.services.process->access->users;
+  SettleTraffic(session);
   session.user = &users.default_user();
   session.authenticated = users.open();
   session.name.clear();

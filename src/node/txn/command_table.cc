@@ -68,6 +68,8 @@ CommandTable::Row CommandTable::Of(const Command& command, Argv argv) const {
   }
   if (command.full_name == "client|tracking" && !EqualsIgnoreCase(argv[2], "ON")) return {};
   if (command.full_name == "config|set" && !SetsSharedConfig(argv)) return {};
+  const auto is_slots = [](std::string_view word) { return EqualsIgnoreCase(word, "SLOTS"); };
+  if (command.full_name == "hotkeys|start" && std::ranges::any_of(argv, is_slots)) return {};
   return row;
 }
 

@@ -52,6 +52,11 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
   state.parts.shard->BeginBatch();
   RunHandler(services, proxy, *command, argv, state.parts.shard->now());
   if (command->full_name == "slowlog|get") AddSlowlogTimes(services, &proxy);
+  // A report does not say how many keys were asked for.
+  if (command->full_name == "hotkeys|get" && services.stats->hot_keys != nullptr) {
+    const auto count = static_cast<int64_t>(services.stats->hot_keys->settings().count);
+    ReplyWriter(&proxy.replies.bytes(), proxy.protocol).Integer(count);
+  }
   if (proxy.close_after_reply && services.clients != nullptr) {
     if (Session* const client = services.clients->SessionOf(proxy.id))
       client->close_after_reply = true;

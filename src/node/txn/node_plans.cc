@@ -336,6 +336,11 @@ Plan NodePlanOf(const Command& command) {
       {"slowlog|len", PlanAnywhere},
       {"slowlog|reset", PlanEverywhere},
       {"latency|histogram", PlanLatencyHistogram},
+      {"hotkeys|start", PlanHotkeysChange},
+      {"hotkeys|stop", PlanHotkeysChange},
+      {"hotkeys|reset", PlanHotkeysChange},
+      {"hotkeys|get", PlanHotkeysGet},
+      {"acl|usage", PlanUsage},
       {"info", PlanInfo}};
   for (const auto& [name, plan] : kPlans) {
     if (name == command.full_name) return plan;

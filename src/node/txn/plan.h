@@ -168,6 +168,10 @@ void PlanMigrate(Stage& stage);
 Plan DatabasePlanOf(const Command& command);
 Plan NodePlanOf(const Command& command);
 void PlanInfo(Stage& stage);
+// figure_plans.cc
+void PlanHotkeysChange(Stage& stage);
+void PlanHotkeysGet(Stage& stage);
+void PlanUsage(Stage& stage);
 // Its plan only prepares the nodes: the command itself runs on the connection.
 inline bool ListensToNodes(const Command& command) {
   return command.full_name == "monitor" || command.full_name == "client|tracking";

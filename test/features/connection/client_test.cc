@@ -52,7 +52,7 @@ TEST_CASE("CLIENT INFO has every field of Redis 7.2, in its order") {
         "\"id=1 addr=127.0.0.1:10001 laddr=127.0.0.1:6379 fd=101 name=me age=5 idle=0 flags=T db=2 "
         "sub=0 psub=0 ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=10 multi-mem=0 rbs=0 rbp=0 obl=0 "
         "oll=0 omem=0 tot-mem=0 events=r cmd=client|info user=default redir=-1 resp=2 lib-name=lib "
-        "lib-ver=\\n\"");
+        "lib-ver= tot-net-in=0 tot-net-out=0 tot-cmds=4\\n\"");
   engine.Run("HELLO 3");
   CHECK(engine.Run("CLIENT INFO").find("(verbatim) \"") == 0);
 }
