@@ -153,6 +153,8 @@ run_tests() {
 run_black_box() {
   local slots=$((jobs * 4))
   [[ $1 == dev ]] || slots=$((jobs * 3))
+  # A suppressed report stops a node while its stack is symbolised. Under more load that takes long enough for a failover.
+  [[ $1 != tsan ]] || slots=$((jobs * 3 / 2))
   run_tests "$1/redis-tests" "${@:2}" -j "$slots"
 }
 
