@@ -53,7 +53,8 @@ class OneServer(unittest.TestCase):
         self.assertEqual(self.audit("EVAL redis.call('FLUSHDB') 0"), ['user="default" db=0 ran flushdb'])
 
     def test_a_deletion_by_pattern_is_one_line(self):
-        self.assertEqual(self.audit("SET page:1 v", "DELMATCH page:*", "ACL USAGE"), ['user="default" db=0 ran delmatch "page:*"'])
+        self.assertEqual(self.audit("SET page:1 v", "DELMATCH page:*", "ACL USAGE"),
+                         ['user="default" db=0 ran delmatch "page:*"'])
 
     def test_a_shutdown_is_logged_before_the_end(self):
         self.link.send(("SHUTDOWN", "NOSAVE"))

@@ -136,7 +136,7 @@ class Invalidation(LinkedCase):
         self.assertEqual(first.read(), count)
         self.assertEqual(second.call("DBSIZE"), 100)
         self.cluster.nodes[1].kill()
-        with self.assertRaisesRegex(ReplyError, "^(CLUSTERDOWN|TRYAGAIN) DELMATCH has removed 0 keys, and its next step failed: "):
+        with self.assertRaisesRegex(ReplyError, "^(CLUSTERDOWN|TRYAGAIN) DELMATCH has removed 0 keys, and its next step failed"):
             first.call("DELMATCH", "stays:*")
         for node in self.cluster.nodes[1:]:
             node.start()

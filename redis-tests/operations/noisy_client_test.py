@@ -42,7 +42,8 @@ def run(link, commands):
 
 class NoisyClient(LinkedCase):
     def start_cluster(self, *lines):
-        self.cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 16", "cluster-hot-key-reads 0", *lines), threads=(1, 2, 1))
+        self.cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 16", "cluster-hot-key-reads 0", *lines),
+                                         threads=(1, 2, 1))
         self.addCleanup(self.cluster.stop)
         self.cluster.start_placed()
         return [node.standalone_port for node in self.cluster.nodes]
@@ -52,7 +53,8 @@ class NoisyClient(LinkedCase):
         for link in noisy:
             run(link, LOGIN + GETS)
         lines = [dict(field.split(b"=", 1) for field in line.split()) for line in admin.call("CLIENT", "LIST").splitlines()]
-        self.assertEqual([{name: int(line[name]) for name in NOISE} for line in lines if line[b"name"] == b"noisy"], [NOISE] * len(ports))
+        shown = [{name: int(line[name]) for name in NOISE} for line in lines if line[b"name"] == b"noisy"]
+        self.assertEqual(shown, [NOISE] * len(ports))
         self.assertEqual(usage(admin), noise_of(len(ports), len(ports)))
         noisy[0].close()
         self.until(lambda: usage(admin) == noise_of(len(ports), len(ports) - 1))

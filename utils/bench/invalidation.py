@@ -49,7 +49,8 @@ def delete_pattern_s(port: int) -> float:
 def delmatch(port: int, prefix: str, count: int) -> tuple[float, list[float]]:
     """Its seconds, and the milliseconds that each GET of another client has taken meanwhile."""
     with contextlib.closing(Client(port, 600)) as link, contextlib.closing(Client(port, 60)) as other:
-        began, waits_ms = time.monotonic(), []
+        waits_ms: list[float] = []
+        began = time.monotonic()
         link.send(("DELMATCH", f":1:{prefix}:*"))
         while not select.select([link.socket], [], [], 0.001)[0]:
             asked = time.monotonic()
@@ -66,7 +67,8 @@ def measure(ports: dict[str, int], keys: int, rounds: int) -> None:
     seconds: dict[str, list[float]] = {name: [] for name in ports}
     for _, name in in_turn(rounds, ports):
         seconds[name].append(delete_pattern_s(ports[name]))
-    print(f"| | delete_pattern of {RARE:,}, s | times faster | DELMATCH of {RARE:,}, s | of {keys:,}, s | GET meanwhile: p99, worst, ms |")
+    print(f"| | delete_pattern of {RARE:,}, s | times faster | DELMATCH of {RARE:,}, s | of {keys:,}, s | "
+          "GET meanwhile: p99, worst, ms |")
     print("|---|---|---|---|---|---|")
     for name, port in ports.items():
         median_s = statistics.median(seconds[name])
