@@ -111,7 +111,8 @@ class Invalidation(LinkedCase):
         self.until(lambda: len(matching(third, "cart:*")) == 300)
         self.assertEqual(third.call("DELMATCH", "*:*[1-9]"), (MANY + 300) * 9 // 10)
         self.assertEqual(self.cluster.nodes[1].call("DELMATCH", "other:*"), MANY // 10)
-        self.assertEqual((first.call("DBSIZE"), second.call("DBSIZE")), (30, 10))
+        # A leader may be the last owner to hear that an available key is deleted.
+        self.until(lambda: (first.call("DBSIZE"), second.call("DBSIZE")) == (30, 10))
 
         first.call("ACL", "SETUSER", "shop", "on", "nopass", "~other:[0-4]", "+@all")
         second.call("AUTH", "shop", "any")

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
 #include "support/engine_harness.h"
 
 namespace torc {
@@ -27,7 +28,7 @@ struct Pages {
 Pages PagesOf(EngineHarness& engine, const std::string& options) {
   Pages pages;
   for (std::string cursor; cursor != "0"; ++pages.count) {
-    const Reply page = engine.Ask("SCAN 0" + cursor + " " + options);
+    const Reply page = engine.Ask(Format("SCAN 0%s %s", cursor.c_str(), options.c_str()));
     cursor = page.elements[0].text;
     pages.key_count += page.elements[1].elements.size();
   }
