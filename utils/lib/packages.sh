@@ -10,12 +10,12 @@ build_packages=(
   liblua5.1-0-dev lua-cjson-dev
   libstemmer-dev libutf8proc-dev
 )
-# All builds but the release use these, which take half the time.
-quick_build_packages=("${build_packages[@]}" clang-16 mold)
+# All builds but the release use these. The first two halve the time. The tests share the build, so configuring it needs the rest.
+quick_build_packages=("${build_packages[@]}" clang-16 mold doctest-dev libhiredis-dev)
 # To test it as well.
 test_packages=(
   "${quick_build_packages[@]}"
-  git python3 python3-cryptography openssl iproute2 doctest-dev libhiredis-dev redis-server redis-tools haproxy memcached
+  git python3 python3-cryptography openssl iproute2 redis-server redis-tools haproxy memcached
   python3-redis python3-rq python3-django-redis php-cli php-redis php-predis php-symfony-cache
   php-illuminate-redis php-illuminate-cache php-illuminate-queue prometheus-redis-exporter prometheus
 )
