@@ -4,6 +4,7 @@
 cluster_test.py --server PATH [unittest's arguments]
 """
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -254,7 +255,9 @@ class Three(ClusterTest):
         node, command = self.long_command(self.client())
         link, other = Client(node.port, 60), self.link(node.port)
         self.addCleanup(link.close)
+        link.call("CLIENT", "SETNAME", "long")
         link.send(command)
+        self.until(lambda: re.search(rb" name=long .* cmd=sunionstore ", other.call("CLIENT", "LIST")))
         self.assertEqual(other.call("CLUSTER", "DRAIN"), "OK")
         self.assertEqual(link.read(), 20000)
         self.until(lambda: not self.answers(other, "{k}large"), 30)
