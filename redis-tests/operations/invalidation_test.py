@@ -85,9 +85,12 @@ class Invalidation(LinkedCase):
         link.send(("DELMATCH", "page:*"))
         link.close()
         sizes = set()
-        while 0 not in sizes:
+
+        def is_empty():
             other.send(*[("DBSIZE",), ("PING",)] * 10)
-            sizes |= {other.read() for _ in range(20)}
+            sizes.update(other.read() for _ in range(20))
+            return 0 in sizes
+        self.until(is_empty)
         self.assertGreater(len(sizes - {"PONG", 0, 100000}), 0)
 
     def test_keys_on_disk_go_without_a_read_that_blocks(self):
