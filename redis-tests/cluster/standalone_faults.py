@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Transactions over all nodes, by standalone-port, while nodes are killed, paused, wiped and restarted.
 
-standalone_faults.py --server PATH [--seconds 20] [--seed N]
+standalone_faults.py --server PATH [--seconds 20] [--seed N] [--pools]
 
 Clients move money between accounts, by MULTI, by WATCH and by a script, and append the name of each transfer to the lists
 of both accounts. Others read all accounts at once, or pop jobs that transactions have pushed. It fails unless
@@ -30,6 +30,7 @@ from standalone_cluster import StandaloneCluster  # noqa: E402
 
 ACCOUNTS = [f"account:{i}" for i in range(10)]
 QUEUES = ["jobs:high", "jobs:middle", "jobs:low"]
+POOLS = ("pool accounts prefix account: policy allkeys-s3fifo max 1gb", "pool jobs prefix jobs: min 1mb max-ttl 3600")
 TRANSFER = """
 local from, to, name = ARGV[1], ARGV[2], ARGV[3]
 local had = tonumber(redis.call('GET', from) or 0)
@@ -236,8 +237,10 @@ def main():
     parser.add_argument("--server", required=True)
     parser.add_argument("--seconds", type=float, default=20)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+    parser.add_argument("--pools", action="store_true", help="most keys are in pools that lose none")
     options = parser.parse_args()
-    cluster = StandaloneCluster(os.path.abspath(options.server), lines=("cluster-partitions 32",))
+    pools = POOLS if options.pools else ()
+    cluster = StandaloneCluster(os.path.abspath(options.server), lines=("cluster-partitions 32", *pools))
     try:
         cluster.start_placed()
         run = Run(cluster, options.seed)

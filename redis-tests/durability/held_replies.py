@@ -239,6 +239,10 @@ SET @a 1 | SWAPDB 0 1
 SET @a 1 | FLUSHDB
 SET @a 1 | FLUSHALL
 FUNCTION LOAD $library@a | FUNCTION FLUSH
+| POOL SET @a prefix @a
+POOL SET @a prefix @a & SET @a 1 | POOL FLUSH @a
+POOL SET @a prefix @a | POOL DEL @a
+| POOL LOAD $rules
 """
 # While a change of @a is on its way to the disk. EXEC: of a transaction begun before, with @a watched.
 READS = """
@@ -288,6 +292,7 @@ class Words:
             "$himport": b"redis.call('HIMPORT', 'PREPARE', 'f', 'a') return redis.call('HIMPORT', 'SET', KEYS[1], 'f', '1')",
             "$get": b"return redis.call('GET', KEYS[1] or ARGV[1])",
             "$one": b"return 1",
+            "$rules": b"pool loaded db 9",
         }
         self.texts["$sha"] = client.ask("SCRIPT", "LOAD", self.texts["$incr"])
         client.ask("FUNCTION", "LOAD", LIBRARY.format("dumped"))

@@ -117,8 +117,20 @@ class SingleServer(PageTest):
         chart.send_keys(Keys.ESCAPE)
         self.assertRegex(chart.get_attribute("aria-valuetext"), "^now: ")
 
+    def test_a_pool_that_is_nearly_full_is_named(self):
+        server = self.start("--pool", "jobs", "prefix", "job:", "max", "1mb", "--pool", "cache", "db", "1", "policy", "allkeys-lru")
+        client = Client(server.port)
+        self.addCleanup(client.close)
+        self.open()
+        self.wait_text("#tables", "noeviction, max 1")
+        self.assertEqual(self.text("#notices"), "")
+        for number in range(1000):
+            client.call("SET", f"job:{number}", "x" * 1000)
+        self.wait_text("#notices", "The pool jobs is nearly full")
+        self.assertEqual(self.browser.get_log("browser"), [])
+
     def test_it_fits_a_phone(self):
-        self.start()
+        self.start("--pool", "pages", "prefix", "page:", "policy", "allkeys-s3fifo", "min", "10mb", "max", "100mb")
         self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
                                      {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": True})
         self.addCleanup(self.browser.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})

@@ -64,6 +64,12 @@ def indexed(column: Column, key: str) -> None:
     fail_unless(found[0] == 1, "the index lacks the key")
 
 
+def pooled(column: Column, key: str) -> None:
+    ttl = run(column, "POOL SET probed prefix $a ttl 100; SET $a v; TTL $a", key)
+    fail_unless(ttl > 0, "the key lacks its pool's TTL")
+    run(column, "POOL DEL probed", key)
+
+
 Probe = Union[str, Callable[[Column, str], None]]
 INDEX = "FT.CREATE $i PREFIX 1 $a SCHEMA f NUMERIC"
 SET = "return redis.call('SET', KEYS[#KEYS], 1)"
@@ -104,6 +110,7 @@ PROBES: dict[str, list[Probe]] = {
         "EVAL \"return redis.call('QUORUM', KEYS[1], 'W', 'all', 'GET', KEYS[1])\" 1 $a"],
     "`DELMATCH`": ["SET $a v; DELMATCH $a"],
     "`DELMATCH` in `MULTI` or a script": ["MULTI; DELMATCH $a; EXEC", "EVAL \"return redis.call('DELMATCH', KEYS[1])\" 1 $a"],
+    "pools": [pooled],
     "`CHANGES`": ["CHANGES $"],
     "`CLUSTER`": ["CLUSTER INFO"],
     "snapshots by `SYNC` (`redis-cli --rdb`)": [snapshot],

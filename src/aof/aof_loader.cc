@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/user_data.h"
 #include "command/index_control.h"
+#include "command/pool/pool_rules.h"
 #include "features/scripting/scripting.h"
 #include "persist/rdb_format.h"
 
@@ -113,7 +114,8 @@ Status AofLoader::OpenSnapshot(uint64_t size_bytes) {
                          .databases = services.process->options->databases,
                          .now = UnixMs(shard_->clock().WallMs()),
                          .add_function = FunctionAdder(services),
-                         .add_index = IndexAdder(services.process->indexes)});
+                         .add_index = IndexAdder(services.process->indexes),
+                         .set_pools = PoolRulesLoader(services)});
   return Status::Ok();
 }
 

@@ -18,9 +18,11 @@ enum ReleaseFeature : uint16_t {
   kFeatureLongRounds = 512,  // a link changes its caller within a round
   // Transactions on the streams between shards, reads without locks, and scripts at their leader.
   kFeatureShardCalls = 1024,
+  kFeaturePools = 2048,  // their shared rules, and the notes on fills in replies to other nodes
 };
 inline constexpr uint16_t kAllReleaseFeatures =
     kFeatureSketches | kFeatureJson | kFeatureIndexes | kFeatureItems | kFeatureSites |
-    kFeatureAvailableSteps | kFeatureVnodes | kFeatureLongRounds | kFeatureShardCalls;
+    kFeatureAvailableSteps | kFeatureVnodes | kFeatureLongRounds | kFeatureShardCalls |
+    kFeaturePools;
 
 }  // namespace torc

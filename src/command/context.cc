@@ -25,17 +25,30 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
 [[gnu::flatten]] Entry* CommandContext::Read(const KeyRef& key, Touch touch) {
   Keyspace& owner = Owner(key);
   const Keyspace::Found found = owner.Find(session.db, key, now);
+  if (owner.pools().active()) [[unlikely]]
+    return ReadInPool(key, found.entry, touch);
   if (!found) {
-    ++owner.stats().misses;
-    if (services.feed->wants_events())
-      Notify(session.db, EventClass::kKeyMiss, "keymiss", key.text);
+    CountMiss(owner, key);
     return nullptr;
   }
   ++owner.stats().hits;
-  if (touch == Touch::kAlways || (touch == Touch::kYes && !session.no_touch)) {
-    owner.access_clock().Touch(found.entry);
-  }
+  if (Touches(touch)) owner.access_clock().Touch(found.entry);
   return found.entry;
+}
+
+[[gnu::noinline, gnu::flatten]] Entry* CommandContext::ReadInPool(const KeyRef& key, Entry* entry,
+                                                                  Touch touch) {
+  Keyspace& owner = Owner(key);
+  KeyspacePools::Pool& pool = owner.pools().Of(session.db, key.text);
+  if (entry == nullptr) {
+    ++pool.stats.misses;
+    CountMiss(owner, key);
+    return nullptr;
+  }
+  ++pool.stats.hits;
+  ++owner.stats().hits;
+  if (Touches(touch)) pool.clock->Touch(entry);
+  return entry;
 }
 
 [[gnu::flatten]] Keyspace::Found CommandContext::Write(const KeyRef& key) {
@@ -43,13 +56,14 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   const Keyspace::Found found = owner.Find(session.db, key, now);
   if (!found) return found;
   owner.BeforeWrite(session.db, key.partition, found.entry);
-  if (!session.no_touch) owner.access_clock().TouchWritten(found.entry);
+  if (!session.no_touch) owner.pools().ClockOf(session.db, key.text).TouchWritten(found.entry);
   return found;
 }
 
 [[gnu::flatten]] Keyspace::Found CommandContext::WritePart(const KeyRef& key) {
   const Keyspace::Found found = Find(key);
-  if (found && !session.no_touch) Owner(key).access_clock().TouchWritten(found.entry);
+  if (found && !session.no_touch)
+    Owner(key).pools().ClockOf(session.db, key.text).TouchWritten(found.entry);
   return found;
 }
 

@@ -36,7 +36,7 @@ bool Dispatcher::IsCalm(const Session& session) const {
   return session.authenticated && MayDoEverything(session) && !session.internal &&
          session.reply_mode == ReplyMode::kOn && session.transaction == nullptr &&
          session.subscriptions == nullptr && session.tracking == nullptr && !session.monitor &&
-         !session.on_sentinel_port && !process.gate.closed() &&
+         !session.on_sentinel_port && !session.is_over_limit && !process.gate.closed() &&
          process.pause.mode == PauseMode::kNone && !process.monitors->any();
 }
 

@@ -12,6 +12,7 @@
 #include "command/cluster/sentinel_view.h"
 #include "command/dispatcher.h"
 #include "command/index_control.h"
+#include "command/pool/pool_writes.h"
 #include "command/stats/client_line.h"
 #include "command/stats/process_totals.h"
 #include "command/tier/readiness.h"
@@ -187,6 +188,13 @@ bool Dispatcher::AdmitToMemory(Session& session, const Command& command, Argv ar
 
 bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, ReplyWriter& reply) {
   const Eviction::Outcome outcome = services_->eviction->MakeRoom(0);
+  if (services_->keyspace->pools().is_pressed() && command.Has(kDenyOom)) [[unlikely]] {
+    const std::string refusal = RefusalOfFullPool(*services_, session.db, command, argv);
+    if (!refusal.empty()) {
+      Refuse(session, &command, reply, refusal);
+      return false;
+    }
+  }
   if (outcome < Eviction::Outcome::kLater) [[likely]]
     return true;
   // Until another shard has made room only small commands may go on. With a disk tier all may:
@@ -196,6 +204,9 @@ bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, Re
     return true;
   // How much a client may queue is limited by client-query-buffer-limit.
   if ((FlagsOf(session, command, argv) & kDenyOom) == 0) return true;
+  if (outcome == Eviction::Outcome::kFull &&
+      MakeRoomInOwnPool(*services_, session.db, command, argv))
+    return true;
   Refuse(session, &command, reply, errors::kOom);
   return false;
 }
@@ -206,6 +217,10 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
   if (!session.authenticated && !command.Has(kNoAuth) &&
       !services_->process->access->users.open()) {
     Refuse(session, &command, reply, errors::kNoAuth);
+    return false;
+  }
+  if (session.is_over_limit && !command.Has(kNoAuth)) [[unlikely]] {
+    Refuse(session, &command, reply, kUserIsTooFast);
     return false;
   }
   if (session.on_sentinel_port && !IsCommandOfSentinel(command)) [[unlikely]] {

@@ -189,6 +189,7 @@ class IndexControl;
 class ReplicationControl;
 class LatencyMonitor;
 class Monitors;
+class PoolRules;
 class PubsubRegistry;
 class Scripting;
 class TrackingTable;
@@ -226,6 +227,7 @@ struct ProcessServices {
   Entropy* entropy = nullptr;
   AccessControl* access = nullptr;
   AclFile* acl_file = nullptr;  // null: there is none
+  PoolRules* pools = nullptr;
   Dataset* dataset = nullptr;
   LatencyMonitor* latency = nullptr;
   Monitors* monitors = nullptr;

@@ -15,6 +15,7 @@
 #include "command/cluster/cluster_session.h"
 #include "command/cluster/quorum.h"
 #include "command/field_sets.h"
+#include "command/pool/fill_session.h"
 #include "command/replication.h"
 #include "command/reply_queue.h"
 #include "command/subscriptions.h"
@@ -100,6 +101,7 @@ struct Session {
   bool internal = false;   // shadow replay, log replay: no authentication, no pause, no statistics
   bool in_script = false;  // its command is called by a script
   bool visiting = false;   // runs commands of clients of other shards: none of its own
+  bool is_over_limit = false;      // of its user: the commands in hand are refused
   bool close_after_reply = false;  // QUIT, CLIENT KILL of itself, a protocol error
   // Not 0: its client is another node, which sends what its own clients want. Another number each
   // time it begins anew after a refusal.
@@ -141,6 +143,7 @@ struct Session {
   std::unique_ptr<FieldSets> field_sets;         // null unless some are prepared
   std::unique_ptr<ReplicaSession> replica;       // null unless its client is another server
   std::unique_ptr<ClusterSession> cluster;       // null until it is needed
+  std::unique_ptr<FillSession> fills;            // likewise
   std::unique_ptr<UnfinishedCommand> unfinished;
   bool monitor = false;
   // Watched keys, each with the table that knows its record.

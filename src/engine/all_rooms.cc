@@ -9,6 +9,7 @@
 #include "features/keys/key_commands.h"
 #include "features/persistence/log_commands.h"
 #include "features/persistence/snapshot_commands.h"
+#include "features/pools/pool_commands.h"
 #include "features/pubsub/pubsub_commands.h"
 #include "features/replication/replication_commands.h"
 #include "features/scripting/scripting.h"
@@ -65,6 +66,7 @@ void RegisterAllCommands(CommandRegistry& registry) {
   RegisterSortCommands(registry);
   RegisterSearchCommands(registry);
   RegisterSuggestionCommands(registry);
+  RegisterPoolCommands(registry);
   RegisterKeyCommands(registry);
   RegisterConnectionCommands(registry);
   RegisterAdminCommands(registry);
@@ -100,6 +102,7 @@ TypeTable AllTypes() {
 
 void RegisterAllInfo(InfoSections& info, const Services* services) {
   RegisterAdminInfo(info, services);
+  RegisterPoolInfo(info, services);
   RegisterScriptingInfo(info, services);
   RegisterSearchInfo(info, services);
 }

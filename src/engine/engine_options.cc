@@ -40,7 +40,11 @@ Status SetPercentiles(std::string* percentiles, ConfigWords words) {
 void DeclareEviction(ConfigRegistry& config, EngineOptions* options) {
   constexpr int64_t kInt64Max = std::numeric_limits<int64_t>::max();
   constexpr int64_t kInt32Max = std::numeric_limits<int32_t>::max();
-  config.MemoryOrPercent({.name = "maxmemory", .min = 0, .max = kInt64Max}, &options->memory_max);
+  config.MemoryOrPercent(
+      {.name = "maxmemory", .min = 0, .max = kInt64Max}, &options->memory_max,
+      [options] { return options->pools.CheckFit(MemoryLimitBytes(*options), kInt64Max); });
+  config.Directive(
+      "pool", {.load = [options](ConfigWords words) { return options->pools.AddOfFile(words); }});
   EvictionOptions& eviction = options->eviction;
   config.Enum({.name = "maxmemory-policy"}, EvictionPolicyChoices(), &eviction.policy);
   config.Integer({.name = "maxmemory-samples", .min = 1, .max = kInt32Max}, &eviction.samples);
@@ -110,6 +114,12 @@ void DeclareAccess(ConfigRegistry& config, EngineOptions* options) {
 size_t MemoryLimitBytes(const EngineOptions& options) {
   if (options.memory_max >= 0) return static_cast<size_t>(options.memory_max);
   return options.machine_memory_bytes / 100 * static_cast<size_t>(-options.memory_max);
+}
+
+Status CheckPools(const EngineOptions& options, bool is_cluster_node) {
+  return options.pools.CheckFit(MemoryLimitBytes(options), is_cluster_node
+                                                               ? DatabasesOfNode(options.command)
+                                                               : options.command.databases);
 }
 
 void DeclareEngineOptions(ConfigRegistry& config, EngineOptions* options) {

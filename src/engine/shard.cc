@@ -31,6 +31,12 @@ bool WorkForAWhile(Clock& clock, const Step& step) {
   return true;
 }
 
+bool TickPools(Clock& clock, Keyspace* keyspace) {
+  if (keyspace == nullptr || !keyspace->pools().active()) return false;
+  keyspace->pools().Tick();
+  return WorkForAWhile(clock, [&](size_t items_max) { return keyspace->pools().Work(items_max); });
+}
+
 }  // namespace
 
 Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const TypeTable* types,
@@ -80,6 +86,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
     process.services.options = &options->command;
     process.services.clock = clock;
     process.services.access = &options->access;
+    process.services.pools = &options->pools;
     process.services.dataset = &process.dataset;
     process.services.latency = &options->latency;
     process.services.monitors = &process.monitors;
@@ -108,6 +115,8 @@ void Shard::DealPartitions() {
     const PartitionId partition(static_cast<uint16_t>(i));
     services_.process->dataset->SetOwner(partition, shards[ShardOf(partition, shards.size())]);
   }
+  for (const Services* shard : services_.process->shards)
+    shard->eviction->set_fair_share(1 / static_cast<double>(shards.size()));
 }
 
 void Shard::ShareMemory(MemoryLedger* ledger) {
@@ -120,6 +129,7 @@ void Shard::Adopt(Shard& other) {
   other.keyspace_.set_feed(&feed_);
   // The other has slept through a change.
   other.budget_.set_limit_bytes(MemoryLimitBytes(*options_));
+  other.eviction_.pool_limits().Follow();
   if (other.keyspace_.locks().locks_keys()) keyspace_.locks().NoteBorrowedLocks(true);
   feed_.AddGuest(&other.feed_);
   services_.borrowed_keyspaces.push_back(&other.keyspace_);
@@ -172,7 +182,8 @@ void Shard::BeginTurn() {
   budget_.set_limit_bytes(MemoryLimitBytes(*options_));
   const bool paused = MayNotRemoveKeys();
   keyspace_.expiry().SuspendExpiry(paused);
-  if (budget_.limited()) eviction_.Suspend(paused);
+  eviction_.pool_limits().Follow();
+  if (eviction_.limited()) eviction_.Suspend(paused);
   stats_.track_latency = options_->command.latency_tracking;
 }
 
@@ -205,6 +216,8 @@ bool Shard::Tick() {
     }
     more |= WorkForAWhile(
         *clock_, [&](size_t items_max) { return keyspace_.graveyard().Reclaim(items_max); });
+    more |= TickPools(*clock_, &keyspace_);
+    more |= TickPools(*clock_, keyspace_.partitions().twin());
     defrag_.EveryTick();
     more |= services_.process->indexes->Work(services_);
   }
@@ -223,7 +236,8 @@ int64_t Shard::MsUntilTick() const {
   constexpr int64_t kRestMs = 1000;
   const bool works = keyspace_.graveyard().has_garbage() || options_->defrag.enabled ||
                      services_.process->pause.mode != PauseMode::kNone ||
-                     budget_.ExcessBytes() > 0 || services_.process->indexes->needs_tick();
+                     budget_.ExcessBytes() > 0 || services_.process->indexes->needs_tick() ||
+                     !keyspace_.pools().is_counted() || keyspace_.pools().is_pressed();
   if (works) return 0;
   // The first key expires in that time.
   const int64_t then_ms = now_.value() + kRestMs;

@@ -13,6 +13,7 @@
 #include "command/acl/access.h"
 #include "command/blocking.h"
 #include "command/dispatcher.h"
+#include "command/pool/pool_rules.h"
 #include "command/pubsub.h"
 #include "command/services.h"
 #include "command/session.h"
@@ -37,6 +38,7 @@ namespace torc {
 struct EngineOptions {
   KeyspaceOptions keyspace;
   EvictionOptions eviction;
+  PoolRules pools{&keyspace};
   DefragOptions defrag;
   int64_t memory_max = 0;           // maxmemory: bytes, 0 for no limit, or -N for N % of
   size_t machine_memory_bytes = 0;  // what the process may have of the machine; 0: unknown
@@ -52,6 +54,8 @@ struct EngineOptions {
 };
 // maxmemory in bytes; 0: no limit.
 size_t MemoryLimitBytes(const EngineOptions& options);
+// Whether the rules of pools fit maxmemory and the databases. Call it once the configuration is loaded.
+Status CheckPools(const EngineOptions& options, bool is_cluster_node);
 // Declares them under Redis's names. `options` must outlive the registry.
 void DeclareEngineOptions(ConfigRegistry& config, EngineOptions* options);
 

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "command/blocking.h"
 #include "command/index_control.h"
+#include "command/pool/pool_rules.h"
 #include "command/tracking.h"
 #include "engine/snapshots.h"
 #include "features/scripting/scripting.h"
@@ -81,7 +82,8 @@ Status Snapshots::BeginLoadOf(Disk* disk, const std::string& path, bool replace,
           .now = UnixMs(NowMs()),
           .add_function = FunctionAdder(services, replace ? FunctionLibraries::Existing::kReplace
                                                           : FunctionLibraries::Existing::kRefuse),
-          .add_index = IndexAdder(services.process->indexes)});
+          .add_index = IndexAdder(services.process->indexes),
+          .set_pools = PoolRulesLoader(services)});
   services.process->gate.loading = true;
   return Status::Ok();
 }
@@ -142,6 +144,8 @@ void Snapshots::EmptyDataSet() {
   Services& services = *parts_.services;
   services.process->scripting->functions().Flush();
   if (services.cluster == nullptr) services.process->indexes->Flush(services, std::nullopt);
+  if (const auto set_pools = PoolRulesLoader(services))
+    (void)set_pools({}).ok();  // the config file's rules have been accepted before
   for (Keyspace* shard : services.process->dataset->shards()) {
     for (const DbIndex db : shard->NonEmptyDatabases()) {
       shard->Flush(db, Keyspace::FlushMode::kNow);

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/index_control.h"
+#include "command/pool/pool_rules.h"
 #include "command/replication.h"
 #include "engine/background_work.h"
 #include "engine/snapshot_load.h"
@@ -60,6 +61,7 @@ SnapshotJob::Options Snapshots::JobOptions(std::string temp_name, std::string na
                      .aof_base = aof_base,
                      .functions = parts_.services->process->scripting->functions().Sources(),
                      .indexes = parts_.services->process->indexes->Save(),
+                     .pools = parts_.services->process->pools->Save(),
                      .stream_id = place.id,
                      .stream_position = place.position,
                      .stream_db = place.db},

@@ -11,6 +11,7 @@
 #include "http/info_fields.h"
 #include "http/metric_families.h"
 #include "http/metric_names.h"
+#include "store/pool/keyspace_pools.h"
 
 namespace torc {
 namespace {
@@ -115,10 +116,24 @@ class MetricsWriter {
     if (ttl_ms) out_.Add("redis_db_avg_ttl_seconds", kGauge, label, FormatDouble(*ttl_ms / 1000));
   }
 
-  // Fields of which there are several: databases, replicas, shards, types of values, errors.
+  void Pool(std::string_view name, std::string_view figures) {
+    const std::string label = Label("pool", name);
+    out_.Add("torc_pool_info", kGauge, label + "," + Label("policy", InfoPart(figures, "policy")),
+             "1");
+    out_.Add("torc_pool_resident_keys", kGauge, label, InfoPart(figures, "resident_keys"));
+    for (const std::string part : {"used_memory", "min_memory", "max_memory"})
+      out_.Add("torc_pool_" + part + "_bytes", kGauge, label, InfoPart(figures, part));
+    for (const PoolCounter& counter : kPoolCounters) {
+      out_.Add("torc_pool_" + std::string(counter.name) + "_total", kCounter, label,
+               InfoPart(figures, counter.name));
+    }
+  }
+
+  // Fields of which there are several: databases, pools, replicas, shards, types of values, errors.
   void Numbered(std::string_view name, std::string_view figures) {
     constexpr std::string_view kOfType = "mem_keys_";
     constexpr std::string_view kOfError = "errorstat_";
+    constexpr std::string_view kOfPool = "pool_";
     constexpr std::string_view kOfShard = "shard";
     if (StartsWith(name, "db") && !InfoPart(figures, "keys").empty())
       return Database(name, figures);
@@ -127,6 +142,7 @@ class MetricsWriter {
       out_.Add("torc_type_keys", kGauge, label, InfoPart(figures, "keys"));
       out_.Add("torc_type_bytes", kGauge, label, InfoPart(figures, "bytes"));
     }
+    if (StartsWith(name, kOfPool)) return Pool(name.substr(kOfPool.size()), figures);
     if (StartsWith(name, kOfError) && !InfoPart(figures, "count").empty()) {
       out_.Add("redis_errors_total", kCounter, Label("err", name.substr(kOfError.size())),
                InfoPart(figures, "count"));

@@ -33,11 +33,12 @@ struct FieldFamily {
   std::string_view prefix;
   std::string_view name;  // in the document
 };
-constexpr std::array<FieldFamily, 6> kFamilies = {{{"db", "databases"},
+constexpr std::array<FieldFamily, 7> kFamilies = {{{"db", "databases"},
                                                    {"shard", "shards"},
                                                    {"slave", "replicas"},
                                                    {"mem_keys_", "types"},
                                                    {"errorstat_", "errors"},
+                                                   {"pool_", "pools"},
                                                    {"progress_", "progress"}}};
 
 // What tells a field of this family from the others of it; nothing if it is none.

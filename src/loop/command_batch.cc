@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/shard.h"
+#include "loop/fill_waits.h"
 #include "node/available/shard_available.h"
 
 namespace torc {
@@ -30,6 +31,8 @@ CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, siz
   if (connection->deferred || connection->waiting != Waiting::kNothing) return work;
   if (session.blocked != nullptr || session.close_after_reply || connection->killed()) return work;
   if (connection->congested() || IsCoordinated(session)) return work;
+  if (session.fills != nullptr && !FillWaits::Resume(*connection)) [[unlikely]]
+    return work;
   const ParseLimits limits{.bulk_bytes_max = static_cast<uint64_t>(
                                shard.services().process->options->proto_max_bulk_bytes),
                            .authenticated = session.authenticated};

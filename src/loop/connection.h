@@ -27,12 +27,23 @@ class NodeLink;
 
 enum class ClientProtocol : uint8_t { kResp, kMemcached, kSentinel };
 
-// Why a connection's next command does not run yet, with several shards.
+// Why a connection's next command does not run yet.
 enum class Waiting : uint8_t {
   kNothing,
   kReplies,  // for the replies of other shards to its commands so far
   kShards,   // for shards to be borrowed
   kRoom,     // for another shard to take what it was sent
+  kQuota,    // for its user's limits to allow more
+};
+
+class UserMeter;
+
+// A connection's part in the limits of its user (UserQuotas).
+struct UserSeat {
+  std::shared_ptr<UserMeter> meter{};  // null: the user has none
+  uint64_t charged_bytes_out = 0;
+  bool is_counted = false;  // among the user's connections
+  bool has_turn = false;    // it has waited, and comes before those that still do
 };
 
 // A connection's commands that other nodes have (NodeForwarder).
@@ -117,6 +128,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   [[gnu::cold]] void Discard();
   // What was put aside of the request that comes first; it does not count as input any more.
   bool has_put_aside() const { return aside_ != nullptr; }
+  size_t aside_bytes() const { return aside_ == nullptr ? 0 : aside_->bytes; }
   // The blocks that the first request fills, from which its values may be taken.
   std::vector<Buffer*> AsideBlocks();
   // Those parsed last, of so many bytes of the input, have been executed.
@@ -173,6 +185,12 @@ class Connection final : public StreamHandler, public ClientSocket {
   void CountKillsIn(size_t* count) { killed_count_ = count; }
   bool killed() const { return killed_; }
 
+  // Whether it is the server that keeps the next command from running, so the client is not idle.
+  bool is_held_up() const {
+    return deferred || waiting == Waiting::kQuota ||
+           (session_.fills != nullptr && session_.fills->withholds_reply());
+  }
+
   // For the owner's lists.
   bool queued = false;       // in the list of the ready
   bool deferred = false;     // a command waits for the end of a pause
@@ -186,6 +204,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   size_t sent_to = 0;        // the shard of its last command that went to another
   ShardSet wanted_shards;    // kShards: these
   ForwardedCalls forwarded;
+  UserSeat seat;
   int64_t soft_limit_since_ms = 0;  // beyond the soft output limit since then; 0: is not
 
  private:

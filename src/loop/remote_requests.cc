@@ -6,8 +6,10 @@
 #include <span>
 
 #include "command/key_extraction.h"
+#include "command/pool/fill_read.h"
 #include "command/routing.h"
 #include "command/tier/readiness.h"
+#include "loop/fill_waits.h"
 #include "loop/forward/node_forwarder.h"
 #include "store/part_prefetcher.h"
 #include "store/tier/keyspace_tier.h"
@@ -238,6 +240,8 @@ void RemoteRequests::TakeNoted(Session& visitor, RemoteBatch* batch,
 
 void RemoteRequests::Answer(Connection& connection, uint32_t slot, std::string_view reply) {
   ReplyQueue& queue = connection.session().replies;
+  if (reply.starts_with(kNotedReplyHead)) [[unlikely]]
+    reply = FillWaits::TakeNote(connection, reply);
   if (&connection == long_command_->client()) [[unlikely]] {
     long_command_->KeepReply(slot, reply);
   } else if (!queue.Fill(slot, reply, &spare_slots_)) {

@@ -72,7 +72,7 @@ void AnswerBroken(Connection& connection, CommandStats* stats) {
   }
 }
 
-// The rest of a pipeline that waits for a cluster's write window or for the disk tier takes no memory in the kernel's hands.
+// The rest of a pipeline that waits for a cluster's write window, the disk tier or its user's limits takes no memory in the kernel's hands.
 void Throttle(Connection& connection) {
   const bool has_enough = connection.input().size() >= InputBuffer::kLargeBytesMin;
   if (!has_enough || !connection.stream().reading()) return;
@@ -115,6 +115,8 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
       tick_(loop, &shard->clock(), &options->hz, [this] { OnTick(); }),
       deadline_timer_(loop, &shard->clock()),
       transaction_timer_(loop, &shard->clock()),
+      fill_waits_(loop, &shard->clock(), this),
+      quotas_(loop, &shard->clock(), this),
       replication_(shard, &clients_),
       log_(&shard->feed(), shard->index(), &replication_.stream()),
       borrower_(shard, &log_),
@@ -224,6 +226,8 @@ void ShardLoop::BeginTurn() {
     if (groups_ != nullptr && groups_->TakeRelease()) ReleaseHeld();
   }
   if (forwarder_ != nullptr) forwarder_->TakeReplies();
+  fill_waits_.Look();
+  quotas_.Look();
   CollectOutput();
 }
 
@@ -390,7 +394,13 @@ size_t ShardLoop::RunCommands(const Work& work) {
   return work.command_count;
 }
 
-size_t ShardLoop::RunOffering(const Work& work, RequestBlock request) {
+size_t ShardLoop::RunWork(const Work& work) {
+  const bool has_put_aside = work.command_count > 0 && work.connection->has_put_aside();
+  Buffer* const block = CommandBatch::BlockOf(work);
+  if (!has_put_aside && block == nullptr) [[likely]]
+    return RunCommands(work);
+  RequestBlock request =
+      has_put_aside ? RequestBlock(work.connection->AsideBlocks()) : RequestBlock(block);
   Keyspace& keyspace = shard_->keyspace();
   RequestBlock* const outer = keyspace.OfferRequest(&request);
   const size_t run = RunCommands(work);
@@ -406,15 +416,16 @@ void ShardLoop::Execute() {
   sender_.LendBuffer(session);
   if (pool_ != nullptr || forwarder_ != nullptr) session.replies.BeginRun();
   const ExecutingCommand outer = NoteExecuting({});
-  size_t run = 0;
-  if (work.command_count > 0 && connection.has_put_aside()) [[unlikely]] {
-    run = RunOffering(work, RequestBlock(connection.AsideBlocks()));
-  } else if (Buffer* const block = CommandBatch::BlockOf(work); block != nullptr) [[unlikely]] {
-    run = RunOffering(work, RequestBlock(block));
-  } else {
-    run = RunCommands(work);
-  }
+  const size_t run =
+      UserQuotas::Concerns(connection)
+          ? quotas_.Run(&batch_, [this](const Work& allowed) { return RunWork(allowed); })
+          : RunWork(work);
+  // A client that has just named a user counts among its connections.
+  if (connection.seat.meter == nullptr && UserQuotas::Concerns(connection)) [[unlikely]]
+    UserQuotas::Seat(connection);
   NoteExecuting(outer);
+  if (session.fills != nullptr) [[unlikely]]
+    FillWaits::TakeBackReply(connection, run == work.command_count ? work.wire_bytes : 0);
   if (groups_ != nullptr) HoldForGroups(work);
   if (run < work.command_count || session.blocked != nullptr ||
       (groups_ != nullptr && run > 0 &&
@@ -441,9 +452,12 @@ void ShardLoop::SendReplies() {
 void ShardLoop::Finish(const Work& work) {
   Connection& connection = *work.connection;
   Session& session = connection.session();
-  const bool has_more = work.has_more;
+  const bool has_more =
+      (session.fills != nullptr && fill_waits_.Follow(connection)) || work.has_more;
   connection.backlog = has_more;
   sender_.TakeBuffer(session);
+  if (connection.seat.meter != nullptr) [[unlikely]]
+    quotas_.NoteSent(connection);
   const bool awaits_disk = connection.deferred && shard_->keyspace().tier() != nullptr &&
                            shard_->pause().mode == PauseMode::kNone;
   if (connection.ended()) {
@@ -469,7 +483,8 @@ void ShardLoop::Finish(const Work& work) {
   connection.input().Settle(limited ? 0 : connection.parser().wanted_bytes());
   if (!has_more && limits_.IsOverInput(connection)) return Close(&connection);
   clients_.Count(&connection);
-  if (awaits_disk || (connection.deferred && groups_ != nullptr && groups_->holds_writers()))
+  if (awaits_disk || connection.waiting == Waiting::kQuota ||
+      (connection.deferred && groups_ != nullptr && groups_->holds_writers()))
     Throttle(connection);
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
@@ -480,6 +495,8 @@ void ShardLoop::Close(Connection* connection) {
   if ((pool_ != nullptr || forwarder_ != nullptr) && !MayClose(*connection)) return;
   if (connection->queued) std::erase(ready_, connection);
   if (connection->deferred) std::erase(deferred_, connection);
+  if (connection->session().fills != nullptr) fill_waits_.Forget(*connection);
+  quotas_.Forget(*connection);
   shard_->Farewell(connection->session());
   if (connection->held) std::erase(held_, connection);
   limits_.Forget(connection);
@@ -516,7 +533,7 @@ void ShardLoop::OnTick() {
   // Every client is looked at about once a second.
   const size_t ticks_per_s = tick_.resting() ? 1 : static_cast<size_t>(options_->hz);
   clients_.VisitSome(clients_.size() / ticks_per_s + 5, [&](Connection& connection) {
-    const bool waits = connection.deferred || &connection == long_command_.client();
+    const bool waits = connection.is_held_up() || &connection == long_command_.client();
     if (!waits) ReplySender::ReleaseKept(connection.session());
     if (!waits) connection.ShrinkGateway(0);
     clients_.Count(&connection);

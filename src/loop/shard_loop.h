@@ -27,6 +27,7 @@
 #include "loop/command_batch.h"
 #include "loop/command_router.h"
 #include "loop/deadline_timer.h"
+#include "loop/fill_waits.h"
 #include "loop/forward/node_forwarder.h"
 #include "loop/idle_spin.h"
 #include "loop/long_command.h"
@@ -37,6 +38,7 @@
 #include "loop/shard_replication.h"
 #include "loop/tick_timer.h"
 #include "loop/turn_slices.h"
+#include "loop/user_quotas.h"
 #include "net/event_loop.h"
 #include "node/shard/shard_groups.h"
 
@@ -139,8 +141,8 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void Execute();
   // Runs the commands; returns how many were run.
   size_t RunCommands(const Work& work);
-  // The same where a large request fills blocks of its own, which its values may keep.
-  size_t RunOffering(const Work& work, RequestBlock request);
+  // The same, also where a large request fills blocks of its own, which its values may keep.
+  size_t RunWork(const Work& work);
   // Sends the replies of all connections just served.
   void SendReplies();
   void Finish(const Work& work);
@@ -187,6 +189,8 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   TickTimer tick_;
   DeadlineTimer deadline_timer_;
   DeadlineTimer transaction_timer_;
+  FillWaits fill_waits_;
+  UserQuotas quotas_;
   LoopStats stats_;
   CommandBatch batch_;
   ReplySender sender_;

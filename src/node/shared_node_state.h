@@ -60,6 +60,7 @@ class SharedNodeState {
   explicit SharedNodeState(size_t partition_count)
       : is_down(partition_count),
         partition_bytes(partition_count),
+        protected_bytes(partition_count),
         changes(partition_count),
         copy_faults(partition_count),
         former_leads(partition_count),
@@ -108,6 +109,7 @@ class SharedNodeState {
   // By partition: it has had no leader for cluster-failover-wait, so no command waits for one.
   std::vector<std::atomic<bool>> is_down;
   std::vector<std::atomic<uint64_t>> partition_bytes;  // set by the shards if they may evict
+  std::vector<std::atomic<uint64_t>> protected_bytes;  // the part of those that pools do not give
   std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, but more recent
   std::atomic<uint64_t> garbage_bytes = 0;             // part of that: dropped, not yet freed
   std::atomic<uint64_t> checkpoint_backlog_bytes = 0;  // set by the first shard

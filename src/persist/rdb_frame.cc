@@ -38,6 +38,7 @@ void WriteRdbHeader(const RdbHeader& header, std::span<Keyspace* const> shards, 
   }
   WriteField(writer, "aof-base", header.aof_base ? 1 : 0);
   WriteField(writer, "torc-ver", kTorcVersion);
+  if (!header.pools.empty()) WriteField(writer, "torc-pools", header.pools);
   for (const std::string& index : header.indexes) WriteField(writer, "torc-index", index);
   for (const std::string& function : header.functions) {
     writer.U8(static_cast<uint8_t>(RdbOpcode::kFunction2));

@@ -20,6 +20,7 @@ struct RdbHeader {
   bool aof_base = false;                    // the file is the base of an append-only log
   std::vector<std::string> functions = {};  // the sources of all libraries
   std::vector<std::string> indexes = {};    // the definitions of all indexes
+  std::string pools = {};                   // their rules; empty: there are none
   // The place in a history of changes that the file stands at, and the database selected there.
   std::string stream_id = {};  // empty: there is none
   uint64_t stream_position = 0;

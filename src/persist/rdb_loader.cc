@@ -252,8 +252,10 @@ void RdbLoader::ReadField() {
   if (name == "repl-id") stats_.stream_id = value;
   if (name == "repl-offset") stats_.stream_position = ParseInt64(value).value_or(-1);
   if (name == "repl-stream-db") stats_.stream_db = ParseInt64(value).value_or(-1);
-  if (name == "torc-index" && options_.add_index && reader_->ok()) {
-    if (const Status added = options_.add_index(value); !added.ok()) reader_->Fail(added.message());
+  for (const auto& [field, take] :
+       {std::pair("torc-index", &options_.add_index), {"torc-pools", &options_.set_pools}}) {
+    if (name != field || !*take || !reader_->ok()) continue;
+    if (const Status taken = (*take)(value); !taken.ok()) reader_->Fail(taken.message());
   }
   if (!reader_->ok()) return;
   if (name == kTierIdField) return AdoptKeptTier(value);
@@ -347,7 +349,7 @@ const TypeOps* RdbLoader::OpsFor(uint8_t byte) {
 }
 
 uint32_t RdbLoader::Clock() const {
-  const AccessClock& clock = first_shard_->access_clock();
+  const AccessClock& clock = first_shard_->pools().ClockOf(db_, key_);
   if (clock.kind() == ClockKind::kLfu) {
     return frequency_ >= 0 ? clock.ClockForCount(static_cast<uint32_t>(frequency_)) : clock.Fresh();
   }

@@ -57,6 +57,8 @@ class RdbLoader {
     std::function<Status(std::string_view)> add_function = {};
     // Likewise the definition of each index.
     std::function<Status(std::string_view)> add_index = {};
+    // Likewise the rules of all pools.
+    std::function<Status(std::string_view)> set_pools = {};
     // Gets the list of a checkpoint's archive (cold_import.h), unless the disk tier has those keys.
     // Null: such a file is an error.
     std::string* cold_archive = nullptr;

@@ -74,6 +74,11 @@ Status SplitRdb(RdbReader* reader, const TypeTable& types, size_t piece_bytes,
                     .now = UnixMs(0),
                     .add_function = TextCollector(&definitions.functions),
                     .add_index = TextCollector(&definitions.indexes),
+                    .set_pools =
+                        [&](std::string_view text) {
+                          definitions.pools = text;
+                          return Status::Ok();
+                        },
                     .visit_key = [&](DbIndex db, const Entry& entry) { piece.Add(db, entry); }});
   while (loader.Step(1)) {
     if (piece.cost_bytes() >= piece_bytes) TORC_RETURN_IF_ERROR(piece.PassTo(sink));

@@ -142,7 +142,8 @@ void DiskTier::EverySecond() {
   const int64_t margin_bytes = tier_->limit_bytes() / (was_full_ ? 10 : 100);
   const bool is_full = tier_->excess_bytes() > -margin_bytes;
   if (std::exchange(was_full_, is_full) || !is_full) return;
-  const bool evicts = engine_->eviction.policy != EvictionPolicy::kNoEviction;
+  const bool evicts = engine_->eviction.policy != EvictionPolicy::kNoEviction ||
+                      (engine_->keyspace.pools != nullptr && engine_->keyspace.pools->evicts());
   Log(evicts ? LogLevel::kNotice : LogLevel::kWarning,
       "Keys on disk take %s, and %s %s: beyond it %s", HumanBytes(tier_->cold_bytes()).c_str(),
       tier_->limit_bytes() < options_.disk_bytes_max ? "maxmemory can keep track of" : "maxdisk is",

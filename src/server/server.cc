@@ -112,7 +112,8 @@ Status Server::Configure(const CommandLine& command_line) {
   TORC_RETURN_IF_ERROR(users_.Settle(files, options_.working_directory));
   users_.NoteIncluded(included);
   included_ = ValuesOfIncluded(included, config_);
-  return Status::Ok();
+  engine_options_.machine_memory_bytes = MachineMemoryBytes();
+  return CheckPools(engine_options_, cluster_options_.enabled);
 }
 
 Status Server::EnterDirectory() {
@@ -235,7 +236,6 @@ Status Server::WatchSignals() {
 Status Server::Start() {
   thread_count_ = options_.threads > 0 ? static_cast<size_t>(options_.threads)
                                        : std::min(ShardsFor(UsableCores()), ShardSet::kShardsMax);
-  engine_options_.machine_memory_bytes = MachineMemoryBytes();
   TORC_RETURN_IF_ERROR(PrepareProcess());
   TORC_RETURN_IF_ERROR(supervision_.Begin());
   (void)oom_score_.Apply();  // why not is in the log

@@ -66,6 +66,13 @@ struct DropColdTable {
 };
 using ColdTablePtr = std::unique_ptr<ColdTable, DropColdTable>;
 
+// What each pool has in a table (pool/keyspace_pools.h).
+struct PoolCensus;
+struct DropPoolCensus {
+  void operator()(PoolCensus* census) const;
+};
+class PoolTable;
+
 // Keys that are on disk and not in memory.
 struct ColdCounts {
   void Add(const ColdCounts& other) {
@@ -102,6 +109,7 @@ struct PartitionTable : EntryTable {
   size_t parts_deadline_count = 0;          // of entries whose parts may have deadlines
   std::shared_ptr<TableObserver> observer;  // null: none. It moves with the table
   FiguresByType by_type;
+  std::unique_ptr<PoolCensus, DropPoolCensus> census;  // null: there are no pools
 };
 
 // A key with what is computed from it once: valid as long as the text it views.
@@ -141,6 +149,7 @@ struct KeyspaceOptions {
   bool shares_seed = false;  // all nodes of its cluster have it, also after a restart
   AccessClockOptions access;
   ValueLimits limits;
+  std::shared_ptr<const PoolTable> pools{};  // null: there are no rules
 };
 
 // One numbered database of a shard.

@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "base/ids.h"
-#include "store/flush_key.h"
+#include "store/pool/pool_rosters.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc {
@@ -13,8 +13,12 @@ namespace {
 
 constexpr size_t kLentBytesMax = size_t{256} << 10;
 
-bool IsKept(const SampledKey& key) {
-  return key.entry->key() == kFlushKey;
+// After a sample has found no key: true if the next one may, because rosters were incomplete.
+bool ListsMore(KeyspacePools& pools) {
+  constexpr size_t kListedPerStep = 256;
+  if (!pools.active() || !pools.rosters().is_listing()) return false;
+  pools.rosters().ListSome(kListedPerStep);
+  return true;
 }
 
 }  // namespace
@@ -40,7 +44,8 @@ void Eviction::NoteExceeded(bool exceeded) {
 }
 
 Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
-  behind_ = is_calm_ = false;
+  is_calm_ = false;
+  behind_ = keyspace_->pools().is_pressed() && MeetCeilings();
   if (ration_.has_value() && may_evict()) [[unlikely]] {
     const Outcome outcome = MeetRation();
     if (ration_->replaces_budget) {
@@ -91,8 +96,7 @@ bool Eviction::IsFullOfBuffers() const {
   if (outcome != Outcome::kFull) return outcome;
   // Where every key may go, a shard that gave nothing now will be asked again.
   const Asked answer = peers_->AskFattest(excess, own_bytes, true);
-  const bool every_key = may_evict() && ScopeOf(options_->policy) == KeyScope::kAll;
-  const bool later = answer == Asked::kWill || (answer == Asked::kHasNone && every_key);
+  const bool later = answer == Asked::kWill || (answer == Asked::kHasNone && MayEvictAny());
   return later ? Outcome::kLater : Outcome::kFull;
 }
 
@@ -116,18 +120,6 @@ Eviction::Outcome Eviction::MeetRation() {
     if (begin_ns == 0) begin_ns = clock_->MonoNs();
     if (clock_->MonoNs() - begin_ns >= SliceNs()) return Outcome::kBehind;
   }
-}
-
-void Eviction::Evict(const SampledKey& key, uint64_t hash) {
-  if (take_victim_ != nullptr) return (*take_victim_)(key, hash);
-  if (!is_sparing_ || !spares_(key.partition)) keyspace_->sampler().Evict(key, hash);
-}
-
-bool Eviction::ShowVictim(const TakeVictim& take) {
-  take_victim_ = &take;
-  const bool has_any = EvictOne();
-  take_victim_ = nullptr;
-  return has_any;
 }
 
 Eviction::Outcome Eviction::FreeOne() {
@@ -166,6 +158,9 @@ size_t Eviction::Weigh() const {
       keyspace_->tier() == nullptr ? nullptr : keyspace_->partitions().twin();
   const size_t copy_bytes = twin == nullptr ? 0 : twin->usage().data_bytes();
   const size_t other_bytes = twin == nullptr || others_ == nullptr ? 0 : others_->ResidentBytes();
+  const KeyspacePools& pools = keyspace_->pools();
+  if (pools.active() && pools.is_counted() && keyspace_->tier() == nullptr)
+    return pool_limits_.GivableBytes();
   return keyspace_->usage().data_bytes() + copy_bytes + other_bytes;
 }
 
@@ -191,166 +186,141 @@ Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
     budget_->Renew(wanted_bytes, false);  // others may have made room meanwhile
     if (clock_->MonoNs() - begin_ns > slice_ns) break;
   }
-  behind_ = budget_->ExcessBytes() > 0;
-  NoteExceeded(behind_);
+  const bool is_exceeded = budget_->ExcessBytes() > 0;
+  behind_ |= is_exceeded;
+  NoteExceeded(is_exceeded);
   return budget_->ExcessBytes(wanted_bytes) > 0 ? Outcome::kBehind : Outcome::kFits;
 }
 
-void Eviction::NoteInherited(PartitionId partition) {
-  if (inherited_at_.size() <= partition.value()) inherited_at_.resize(partition.value() + 1);
-  inherited_at_[partition.value()] = keyspace_->now();
+// --- Victims
+
+bool Eviction::MayEvictAny() const {
+  if (keyspace_->pools().active()) return pool_limits_.MayAllGive();
+  return may_evict() && ScopeOf(options_->policy) == KeyScope::kAll;
+}
+
+bool Eviction::MayTake(const SampledKey& key) const {
+  const KeyspacePools& pools = keyspace_->pools();
+  const PoolId pool = pools.active() ? pools.IdOf(key.db, key.entry->key()) : kDefaultPool;
+  if (pools.active())
+    return taken_from_.value_or(pool) == pool && pool_limits_.MayGive(pool, *key.entry);
+  return ScopeOf(options_->policy) == KeyScope::kAll || key.entry->has_expiry();
 }
 
 uint64_t Eviction::Score(const SampledKey& key) const {
-  const Entry& entry = *key.entry;
-  if (policy() == EvictionPolicy::kVolatileTtl) {
-    return std::numeric_limits<uint64_t>::max() - static_cast<uint64_t>(entry.expiry_ms());
-  }
-  if (policy() == EvictionPolicy::kAllkeysS3Fifo) {
-    return keyspace_->s3_fifo().Age(entry.clock());
-  }
-  const AccessClock& clock = keyspace_->access_clock();
-  const uint64_t score = clock.Dispensability(entry);
-  if (inherited_at_.empty() || clock.kind() != ClockKind::kLru) return score;
-  const size_t i = key.partition.value();
-  const int64_t led_ms =
-      keyspace_->now() - (i < inherited_at_.size() ? inherited_at_[i] : UnixMs(0));
-  const int64_t idle_ms = std::clamp<int64_t>(led_ms, 0, clock.IdleMs(entry));
-  // Among the keys of one takeover, the oldest write goes first.
-  return static_cast<uint64_t>(idle_ms) * (AccessClock::kMask + 1) + score;
+  const KeyspacePools& pools = keyspace_->pools();
+  return picker_.Score(pools.active() ? pool_limits_.PolicyOf(pools.IdOf(key.db, key.entry->key()))
+                                      : options_->policy,
+                       key);
 }
 
-void Eviction::Offer(const SampledKey& key) {
-  // A key that cannot leave memory would be the best candidate for ever.
-  if (take_victim_ != nullptr && !keyspace_->tier()->MaySpill(*key.entry)) return;
-  const uint64_t score = Score(key);
-  if (pool_count_ == kPoolSize && pool_[kPoolSize - 1].score >= score) return;
-  const auto end = pool_.begin() + static_cast<ptrdiff_t>(pool_count_);
-  const auto same = std::find_if(
-      pool_.begin(), end, [&](const Candidate& other) { return other.key.entry == key.entry; });
-  if (same != end || IsKept(key)) return;
-  if (pool_count_ < kPoolSize) ++pool_count_;
-  size_t at = pool_count_ - 1;
-  for (; at > 0 && pool_[at - 1].score < score; --at) pool_[at] = pool_[at - 1];
-  pool_[at] = {score, keyspace_->HashOf(key.entry->key()), key};
+void Eviction::Evict(const Victim& victim) {
+  if (!is_sparing_ || !spares_(victim.key.partition))
+    keyspace_->sampler().Evict(victim.key, victim.hash);
 }
 
-// Samples some keys into the pool; false if there are none.
-bool Eviction::FillPool() {
-  std::array<SampledKey, kSamplesMax> sampled;
-  if (policy() == EvictionPolicy::kVolatileTtl) {
-    const size_t count = keyspace_->sampler().SampleEarliest(
-        [](void* self, const SampledKey& key) { static_cast<Eviction*>(self)->Offer(key); }, this);
-    if (count > 0) return true;
+std::optional<Victim> Eviction::Pick(PoolLimits::Purpose purpose) {
+  const KeyspacePools& pools = keyspace_->pools();
+  uint32_t tried = 0;
+  while (pools.active() && pools.is_counted()) {
+    const std::optional<VictimScope> scope = pool_limits_.DrawGivers(purpose, tried);
+    if (!scope) break;
+    if (const std::optional<Victim> victim = picker_.Pick(*scope)) return victim;
+    tried |= BitOf(scope->policy);
   }
-  const auto wanted = static_cast<size_t>(
-      std::clamp<int64_t>(options_->samples, 1, static_cast<int64_t>(kSamplesMax)));
-  const size_t count =
-      keyspace_->sampler().Sample(ScopeOf(policy()), std::span(sampled).first(wanted));
-  for (size_t i = 0; i < count; ++i) Offer(sampled[i]);
-  return count > 0;
+  // A spill loses no key, so floors yield to it when nothing else is left.
+  if (purpose == PoolLimits::Purpose::kSpill)
+    return picker_.Pick({.policy = OverAllKeys(options_->policy), .only_spillable = true});
+  return pools.active() ? std::nullopt : picker_.Pick({.policy = options_->policy});
 }
 
-bool Eviction::EvictAny() {
-  SampledKey key;
-  if (keyspace_->sampler().Sample(ScopeOf(policy()), {&key, 1}) == 0) return false;
-  if (IsKept(key)) [[unlikely]] {
-    std::array<SampledKey, kSamplesMax> others;
-    const auto sampled =
-        std::span(others).first(keyspace_->sampler().Sample(ScopeOf(policy()), others));
-    const auto other = std::ranges::find_if_not(sampled, IsKept);
-    if (other == sampled.end()) return false;
-    key = *other;
-  }
-  Evict(key, keyspace_->HashOf(key.entry->key()));
-  return true;
-}
-
-bool Eviction::TakeBest(Candidate* best) {
-  if (pool_policy_ != policy()) pool_count_ = 0;
-  pool_policy_ = policy();
-  // Each round takes a candidate out of the pool, and stale ones are rare.
-  constexpr int kRoundsMax = 64;
-  for (int round = 0; round < kRoundsMax; ++round) {
-    // For the earliest deadlines the pool comes from one segment: it is used up before the next.
-    const bool fill = policy() != EvictionPolicy::kVolatileTtl || pool_count_ == 0;
-    if (fill && !FillPool()) return false;
-    if (pool_count_ == 0) continue;
-    *best = pool_[0];
-    --pool_count_;
-    std::copy(pool_.begin() + 1, pool_.begin() + 1 + static_cast<ptrdiff_t>(pool_count_),
-              pool_.begin());
-    if (!keyspace_->sampler().StillThere(best->key, best->hash)) continue;
-    if (ScopeOf(policy()) == KeyScope::kVolatile && !best->key.entry->has_expiry()) continue;
-    if (Score(best->key) >= best->score) return true;
-  }
-  return false;
+bool Eviction::ShowVictim(const TakeVictim& take, std::optional<PoolId> pool) {
+  constexpr auto kSpill = PoolLimits::Purpose::kSpill;
+  const std::optional<Victim> victim =
+      pool ? picker_.Pick(pool_limits_.ScopeOfPool(*pool, kSpill)) : Pick(kSpill);
+  if (victim) take(victim->key, victim->hash);
+  return victim.has_value();
 }
 
 bool Eviction::EvictOne() {
-  switch (policy()) {
-    case EvictionPolicy::kAllkeysRandom:
-    case EvictionPolicy::kVolatileRandom:
-      return EvictAny();
-    case EvictionPolicy::kAllkeysS3Fifo:
-      return EvictS3Fifo();
-    default:
-      break;
+  constexpr size_t kCountedPerStep = 256;
+  KeyspacePools& pools = keyspace_->pools();
+  if (!pools.is_counted()) [[unlikely]] {
+    pools.CountSome(kCountedPerStep);
+    return true;
   }
-  Candidate best;
-  if (!TakeBest(&best)) return EvictAny();
-  Evict(best.key, best.hash);
-  return true;
+  const std::optional<Victim> victim = Pick(PoolLimits::Purpose::kEviction);
+  if (victim) Evict(*victim);
+  return victim || ListsMore(pools);
 }
 
 bool Eviction::EvictEither() {
   // Where scores do not decide, each side gives in proportion to its bytes.
   const bool prefers_others = keyspace_->rng().Below(RationedBytes() + 1) < others_->bytes();
-  const bool has_scores = policy() != EvictionPolicy::kAllkeysRandom &&
-                          policy() != EvictionPolicy::kVolatileRandom &&
-                          policy() != EvictionPolicy::kAllkeysS3Fifo;
-  Candidate best;
-  if (!has_scores || !TakeBest(&best))
-    return (prefers_others && others_->Evict(0)) || EvictOne() || others_->Evict(0);
-  if (!others_->Evict(Score(best.key) + (prefers_others ? 0 : 1))) Evict(best.key, best.hash);
+  const std::optional<Victim> best = keyspace_->pools().active()
+                                         ? std::nullopt
+                                         : picker_.PickByScore({.policy = options_->policy});
+  if (!best) return (prefers_others && others_->Evict(0)) || EvictOne() || others_->Evict(0);
+  if (!others_->Evict(Score(best->key) + (prefers_others ? 0 : 1))) Evict(*best);
   return true;
 }
 
-bool Eviction::EndTrial() {
-  S3Fifo& s3_fifo = keyspace_->s3_fifo();
-  const auto arrival = s3_fifo.TakeOldest();
-  if (!arrival) return false;
-  const SampledKey key = keyspace_->sampler().FindOnTrial(*arrival);
-  if (key.entry == nullptr) return false;
-  if (S3Fifo::Uses(key.entry->clock()) > 0 || IsKept(key)) {
-    key.entry->set_clock(s3_fifo.Establish());
-    return false;
-  }
-  s3_fifo.Remember(arrival->hash);
-  Evict(key, arrival->hash);
+// --- Pools
+
+bool Eviction::EvictOneOf(PoolId pool) {
+  if (suspended_ || pool_limits_.PolicyOf(pool) == EvictionPolicy::kNoEviction) return false;
+  const std::optional<Victim> victim =
+      picker_.Pick(pool_limits_.ScopeOfPool(pool, PoolLimits::Purpose::kEviction));
+  if (!victim) return ListsMore(keyspace_->pools());
+  if (!MayEvictFrom(victim->key.partition)) return false;
+  Evict(*victim);
   return true;
 }
 
-bool Eviction::EvictS3Fifo() {
-  // Bounds the work of one eviction: rounds that end a trial well or pass over a used key.
-  constexpr int kRoundsMax = 128;
-  S3Fifo& s3_fifo = keyspace_->s3_fifo();
-  const size_t key_count = keyspace_->usage().key_count();
-  for (int round = 0; round < kRoundsMax; ++round) {
-    if (s3_fifo.trial_is_full(key_count)) {
-      if (EndTrial()) return true;
-      continue;
-    }
-    Candidate best;
-    if (!TakeBest(&best)) break;
-    Entry* const entry = best.key.entry;
-    if (S3Fifo::Uses(entry->clock()) == 0) {
-      Evict(best.key, best.hash);
-      return true;
-    }
-    entry->set_clock(s3_fifo.PassOver(entry->clock()));
+bool Eviction::FreeOneOf(PoolId pool) {
+  const KeyspacePools::Pool& own = keyspace_->pools().all()[pool];
+  if (KeyspaceTier* const tier = keyspace_->tier()) {
+    const auto fair_bytes = own.ceiling_bytes / static_cast<int64_t>(tier->shared().shard_count());
+    return tier->spiller().SpillOneOf(pool, fair_bytes) == Spiller::Freed::kOne;
   }
-  return EvictAny();
+  const double fair_bytes = static_cast<double>(own.ceiling_bytes) * fair_share_;
+  if (static_cast<double>(own.own.bytes) > fair_bytes) return EvictOneOf(pool);
+  if (suspended_ || others_ == nullptr || others_->bytes() == 0) return false;
+  taken_from_ = pool;
+  const bool has_evicted = others_->Evict(0);
+  taken_from_.reset();
+  return has_evicted;
+}
+
+bool Eviction::MeetCeilings() {
+  constexpr int kEvictionsPerLook = 8;
+  pool_limits_.Follow();
+  int64_t begin_ns = 0;  // most writes evict a key or two
+  int freed_count = 0;
+  bool is_pressed = false;
+  for (const PoolId pool : pool_limits_.bounded()) {
+    while (pool_limits_.IsAboveCeiling(pool) && FreeOneOf(pool)) {
+      if (++freed_count % kEvictionsPerLook != 0) continue;
+      if (begin_ns == 0) begin_ns = clock_->MonoNs();
+      if (clock_->MonoNs() - begin_ns >= SliceNs()) return true;
+    }
+    is_pressed |= pool_limits_.IsAboveCeiling(pool);
+  }
+  keyspace_->pools().set_pressed(is_pressed);
+  return false;
+}
+
+bool Eviction::MakeRoomIn(PoolId pool, size_t wanted_bytes) {
+  constexpr int kEvictionsMax = 1000;
+  const int64_t& bytes = keyspace_->pools().all()[pool].own.bytes;
+  const int64_t target = bytes - static_cast<int64_t>(wanted_bytes);
+  if (target < 0 || keyspace_->tier() != nullptr) return false;
+  for (int i = 0; i < kEvictionsMax && bytes > target; ++i) {
+    const int64_t before = bytes;
+    if (!EvictOneOf(pool)) return false;
+    if (bytes == before) return true;  // its keys are being listed, which may take long
+  }
+  return bytes <= target;
 }
 
 }  // namespace torc

@@ -2,12 +2,7 @@
 
 // Eviction: makes room in one shard's keyspace when its budget is spent.
 //
-// No order is kept between keys: it would cost two links each. Instead a few entries are sampled
-// where they lie side by side in the table, the best candidates of all samples so far wait in a
-// small pool, and the best of those goes (the idea is Redis's; with 5 samples and a pool of 16 it
-// comes within some tenths of a percent of an exact order). A candidate that was used since it was
-// sampled is passed over. volatile-ttl needs no luck: the table knows the segment with the earliest
-// deadline.
+// Pools say whose turn it is (pool/pool_limits.h), and the policy which key goes (victim_picker.h).
 //
 // Flushed databases and dropped large values are freed before any key is evicted for their sake.
 //
@@ -19,27 +14,27 @@
 // With several shards the one with the most to give evicts: one that has much less, or nothing that
 // may go, asks it to, and goes on meanwhile.
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "base/ids.h"
 #include "store/eviction_policy.h"
 #include "store/keyspace.h"
 #include "store/memory_budget.h"
+#include "store/pool/pool_limits.h"
 #include "store/tier/spiller.h"
+#include "store/victim_picker.h"
 #include "torc/env.h"
 
 namespace torc {
 
 struct EvictionOptions {
   EvictionPolicy policy = EvictionPolicy::kNoEviction;
-  int64_t samples = 5;    // effective up to kSamplesMax
+  int64_t samples = 5;    // effective up to VictimPicker::kSamplesMax
   int64_t tenacity = 10;  // 0 to 100: how long a slice may take; 100: as long as it needs
 };
 
@@ -75,8 +70,6 @@ class OtherKeys {
 
 class Eviction {
  public:
-  static constexpr size_t kSamplesMax = 64;
-
   enum class Outcome : uint8_t {
     kFits,
     kBehind,  // the slice is over; Continue goes on
@@ -89,15 +82,34 @@ class Eviction {
       : options_(options), keyspace_(keyspace), budget_(budget), clock_(clock) {}
 
   // Whether there is any limit: only then is the rest worth asking.
-  bool limited() const { return budget_->limited(); }
+  bool limited() const { return budget_->limited() || pool_limits_.has_ceilings(); }
   // Whether keys may go at all.
-  bool may_evict() const { return options_->policy != EvictionPolicy::kNoEviction; }
+  bool may_evict() const {
+    return options_->policy != EvictionPolicy::kNoEviction ||
+           (keyspace_->pools().active() && keyspace_->pools().table().evicts());
+  }
+  // Whether every key may.
+  bool MayEvictAny() const;
   // The same, or whether they may go to disk.
   bool may_make_room() const { return may_evict() || keyspace_->tier() != nullptr; }
   // Evicts until `wanted_bytes` more would fit, or the slice is over.
   Outcome MakeRoom(size_t wanted_bytes);
   // Whether MakeRoom(0) would do nothing and return kFits. It may say no although it would.
-  bool PlainlyFits() const { return is_calm_ && budget_->ExcessBytes() == 0; }
+  bool PlainlyFits() const {
+    return is_calm_ && budget_->ExcessBytes() == 0 && !keyspace_->pools().is_pressed();
+  }
+
+  // --- Pools
+
+  Keyspace& keyspace() const { return *keyspace_; }
+  PoolLimits& pool_limits() { return pool_limits_; }
+  const PoolLimits& pool_limits() const { return pool_limits_; }
+  // After MakeRoom has found nothing that may go: a pool below its floor still replaces its own keys.
+  // True if it has freed so many bytes.
+  bool MakeRoomIn(PoolId pool, size_t wanted_bytes);
+  // This shard's part of the partitions that the process holds. It evicts for a ceiling only while it
+  // has more than that part of it: else the first shard to see a pool full would give all of its keys.
+  void set_fair_share(double share) { fair_share_ = share; }
   // In a cluster the nodes that hold copies of the shard's keys say how many bytes these may take.
   struct KeyRation {
     size_t key_bytes_max = SIZE_MAX;
@@ -110,15 +122,15 @@ class Eviction {
   size_t RationedBytes() const {
     return keyspace_->usage().data_bytes() + (others_ == nullptr ? 0 : others_->bytes());
   }
-  // The higher, the sooner the key goes.
+  // For OtherKeys: whether the key may be evicted now, and how soon; the higher, the sooner.
+  bool MayTake(const SampledKey& key) const;
   uint64_t Score(const SampledKey& key) const;
   // Evicts until the keys are within their ration, or the slice is over.
   Outcome MeetRation();
   // MeetRation passes over partitions for which `spares` is true at the moment.
   void set_spared(std::function<bool(PartitionId)> spares) { spares_ = std::move(spares); }
-  // Another node has served the partition until now, and nobody knows which of its keys were read
-  // there. Under LRU all count as used now: else the ones that are read most would seem the oldest.
-  void NoteInherited(PartitionId partition);
+  void NoteInherited(PartitionId partition) { picker_.NoteInherited(partition); }
+
   // After each command: see MemoryBudget.
   void EndCommand() {
     if (budget_->limited()) budget_->SettleOverdraft();
@@ -133,7 +145,8 @@ class Eviction {
   bool Continue() { return behind_ && (MakeRoom(0) == Outcome::kBehind || behind_); }
   // Let Continue look whether memory is above the limit: that may have shrunk.
   void Remind() {
-    behind_ |= budget_->ExcessBytes() > 0;
+    if (keyspace_->pools().active()) pool_limits_.SetCeilings();
+    behind_ |= budget_->ExcessBytes() > 0 || keyspace_->pools().is_pressed();
     NoteWeight();
   }
   // While suspended (CLIENT PAUSE, a log that is read or cannot be written) nothing is evicted and
@@ -145,13 +158,15 @@ class Eviction {
   bool is_suspended() const { return suspended_; }
 
   // --- For the disk tier
-  // Bytes of the shard's keys in memory, with its copies.
+  // Bytes of the shard's keys in memory, with its copies; without a tier, as far as their pools can give.
   size_t Weigh() const;
-  // Evicts the best candidate in memory; false if there is none.
+  // Evicts the best candidate in memory; false if there is none. While the keys of pools are being
+  // counted it may do a step of that instead.
   bool EvictOne();
   // Shows `take` the key that would go next if any key might, and evicts nothing. False if there is none.
   using TakeVictim = std::function<void(const SampledKey& key, uint64_t hash)>;
-  bool ShowVictim(const TakeVictim& take);
+  // `pool`: of that one only.
+  bool ShowVictim(const TakeVictim& take, std::optional<PoolId> pool = std::nullopt);
   bool MayEvictFrom(PartitionId partition) const {
     return may_evict() && !suspended_ && (spares_ == nullptr || !spares_(partition));
   }
@@ -167,13 +182,6 @@ class Eviction {
   }
 
  private:
-  struct Candidate {
-    uint64_t score = 0;  // the higher, the sooner it goes
-    uint64_t hash = 0;
-    SampledKey key;  // its entry may be gone: it is compared, never read
-  };
-  static constexpr size_t kPoolSize = 16;
-
   // With a tier: the keys have left, and the excess is recent. A snapshot's buffer, for one, holds
   // what is spilled ahead of its walk, and empties by itself.
   bool IsFullOfBuffers() const;
@@ -181,24 +189,18 @@ class Eviction {
   // Evicts while there is an excess, within a slice.
   Outcome Work(size_t wanted_bytes);
   Outcome WorkSlice(size_t wanted_bytes, int64_t begin_ns);
-  void Evict(const SampledKey& key, uint64_t hash);
-  // The policy in force, or while a victim is shown its counterpart for all keys.
-  EvictionPolicy policy() const {
-    return take_victim_ == nullptr ? options_->policy : OverAllKeys(options_->policy);
-  }
+  void Evict(const Victim& victim);
+  std::optional<Victim> Pick(PoolLimits::Purpose purpose);
   // Spills or evicts a key. kBehind: the disk is.
   Outcome FreeOne();
   Outcome MeetBudget(size_t wanted_bytes);
   // A key of the keyspace or one of the others, whichever the policy prefers.
   bool EvictEither();
-  bool EvictAny();
-  bool EvictS3Fifo();
-  // Decides about the oldest key on trial; true if it went.
-  bool EndTrial();
-  // The best candidate there is now; false if samples gave none.
-  bool TakeBest(Candidate* best);
-  bool FillPool();
-  void Offer(const SampledKey& key);
+  // Frees keys of pools that are above their ceilings, within a slice. True if it is not done.
+  bool MeetCeilings();
+  // Spills or evicts a key of such a pool; false if this shard has none to give.
+  bool FreeOneOf(PoolId pool);
+  bool EvictOneOf(PoolId pool);
   int64_t SliceNs() const;
   void NoteExceeded(bool exceeded);
 
@@ -206,16 +208,15 @@ class Eviction {
   Keyspace* keyspace_;
   MemoryBudget* budget_;
   Clock* clock_;
-  std::array<Candidate, kPoolSize> pool_;  // by descending score
-  size_t pool_count_ = 0;
-  EvictionPolicy pool_policy_ = EvictionPolicy::kNoEviction;
-  EvictionPeers* peers_ = nullptr;  // null: there is one shard
+  PoolLimits pool_limits_{&options_->policy, keyspace_, budget_};
+  VictimPicker picker_{keyspace_, &options_->samples};
+  double fair_share_ = 1;
+  std::optional<PoolId> taken_from_;  // while other keys are evicted for this pool's ceiling
+  EvictionPeers* peers_ = nullptr;    // null: there is one shard
   std::atomic<size_t> weight_bytes_{0};
   std::optional<KeyRation> ration_;
   OtherKeys* others_ = nullptr;
   std::function<bool(PartitionId)> spares_;
-  std::vector<UnixMs> inherited_at_;         // by partition
-  const TakeVictim* take_victim_ = nullptr;  // while ShowVictim runs
   bool is_sparing_ = false;
   bool is_calm_ = false;  // in this turn MakeRoom has found nothing but the budget to matter
   bool behind_ = false;

@@ -19,7 +19,8 @@ constexpr ConfigChoice kChoices[] = {Choice("volatile-lru", EvictionPolicy::kVol
                                      Choice("allkeys-fifo", EvictionPolicy::kAllkeysFifo),
                                      Choice("allkeys-s3fifo", EvictionPolicy::kAllkeysS3Fifo),
                                      Choice("volatile-lrm", EvictionPolicy::kVolatileLrm),
-                                     Choice("allkeys-lrm", EvictionPolicy::kAllkeysLrm)};
+                                     Choice("allkeys-lrm", EvictionPolicy::kAllkeysLrm),
+                                     Choice("volatile-s3fifo", EvictionPolicy::kVolatileS3Fifo)};
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 // The eviction policies, under the names that maxmemory-policy gives them: which keys may go, and
 // what an entry's access clock must remember so that the right ones do.
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -25,10 +26,18 @@ enum class EvictionPolicy : uint8_t {
   kVolatileFifo,
   kVolatileTtl,
   kVolatileLrm,
+  kVolatileS3Fifo,
 };
+inline constexpr size_t kEvictionPolicyCount = 14;
+
+// For sets of policies.
+constexpr uint32_t BitOf(EvictionPolicy policy) {
+  return 1U << static_cast<int>(policy);
+}
 
 // What the access clock of an entry holds (access_clock.h).
 enum class ClockKind : uint8_t { kLru, kLrm, kLfu, kFifo, kS3Fifo };
+inline constexpr size_t kClockKindCount = 5;
 
 // Which keys a policy may take.
 enum class KeyScope : uint8_t { kAll, kVolatile };
@@ -47,6 +56,7 @@ constexpr ClockKind ClockKindOf(EvictionPolicy policy) {
     case EvictionPolicy::kVolatileFifo:
       return ClockKind::kFifo;
     case EvictionPolicy::kAllkeysS3Fifo:
+    case EvictionPolicy::kVolatileS3Fifo:
       return ClockKind::kS3Fifo;
     case EvictionPolicy::kAllkeysLrm:
     case EvictionPolicy::kVolatileLrm:
@@ -60,6 +70,10 @@ constexpr KeyScope ScopeOf(EvictionPolicy policy) {
   return policy >= EvictionPolicy::kVolatileLru ? KeyScope::kVolatile : KeyScope::kAll;
 }
 
+constexpr bool MayEvictUnder(EvictionPolicy policy, bool has_expiry) {
+  return policy != EvictionPolicy::kNoEviction && (has_expiry || ScopeOf(policy) == KeyScope::kAll);
+}
+
 // The policy that ranks keys as this one does, or else by their last use, and may take any.
 constexpr EvictionPolicy OverAllKeys(EvictionPolicy policy) {
   switch (policy) {
@@ -71,6 +85,8 @@ constexpr EvictionPolicy OverAllKeys(EvictionPolicy policy) {
       return EvictionPolicy::kAllkeysFifo;
     case EvictionPolicy::kVolatileLrm:
       return EvictionPolicy::kAllkeysLrm;
+    case EvictionPolicy::kVolatileS3Fifo:
+      return EvictionPolicy::kAllkeysS3Fifo;
     case EvictionPolicy::kNoEviction:
     case EvictionPolicy::kVolatileLru:
     case EvictionPolicy::kVolatileTtl:

@@ -114,7 +114,10 @@ bool Graveyard::Reclaim(size_t items_max) {
 }
 
 bool Graveyard::Bury(std::unique_ptr<Database> database) {
-  for (PartitionTable& table : database->tables) table.cold.reset();
+  for (PartitionTable& table : database->tables) {
+    table.cold.reset();
+    table.census.reset();
+  }
   graveyard_keys_ += database->key_count;
   const bool is_needed = keyspace_->snapshot_.Needs(database.get());
   (is_needed ? kept_ : graveyard_).push_back(std::move(database));
@@ -123,6 +126,7 @@ bool Graveyard::Bury(std::unique_ptr<Database> database) {
 
 void Graveyard::Bury(PartitionTable table) {
   table.cold.reset();
+  table.census.reset();
   if (table.empty()) return;
   auto database = std::make_unique<Database>();
   database->counts_as_lazy = true;

@@ -21,6 +21,7 @@ bool HasDeadlines(const Database& database) {
   const FoundEntry found = keyspace_->Peek(db, key);
   if (found.entry->ExpiredAt(now)) {
     if (!expiry_suspended_ && !keyspace_->locks_.IsLocked(key.hash)) {
+      keyspace_->pools_.NoteExpiring(db, key.partition, *found.entry);
       keyspace_->BeforeWrite(db, key.partition, found.entry);
       EmitExpired(db, key.text);
       keyspace_->Remove(db, key, found);
@@ -36,6 +37,7 @@ bool HasDeadlines(const Database& database) {
 
 void KeyExpiry::EmitExpired(DbIndex db, std::string_view key) {
   ++keyspace_->stats_.expired_keys;
+  if (keyspace_->pools_.active()) ++keyspace_->pools_.Of(db, key).stats.expired_keys;
   if (!keyspace_->feed_->active()) return;
   const std::array<std::string_view, 2> args = {"DEL", key};
   const KeyEvent event{EventClass::kExpired, "expired", key, db};
@@ -90,6 +92,7 @@ size_t KeyExpiry::SweepTable(DbIndex db, PartitionId partition, UnixMs now, size
     keyspace_->BeforeWrite(db, partition, entry);
     // If the entry goes because its last part expired, ExpireParts has already emitted the effect.
     if (entry->ExpiredAt(now)) {
+      keyspace_->pools_.NoteExpiring(db, partition, *entry);
       EmitExpired(db, entry->key());
       ++keyspace_->stats_.expired_by_sweep;
     }

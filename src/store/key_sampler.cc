@@ -83,21 +83,13 @@ size_t KeySampler::SampleVolatile(std::span<SampledKey> out) {
   }
   if (count > 0) return count;
   // They are rare: the index of deadlines finds one, and forgets where there are none any more.
-  struct Taken {
-    std::span<SampledKey> out;
-    size_t count = 0;
-  } taken{out};
-  SampleEarliest(
-      [](void* context, const SampledKey& key) {
-        auto* const into = static_cast<Taken*>(context);
-        if (into->count < into->out.size()) into->out[into->count++] = key;
-      },
-      &taken);
-  return taken.count;
+  SampleEarliest([&](const SampledKey& key) {
+    if (count < out.size()) out[count++] = key;
+  });
+  return count;
 }
 
-size_t KeySampler::SampleEarliest(void (*show)(void* context, const SampledKey& key),
-                                  void* context) {
+size_t KeySampler::SampleEarliest(absl::FunctionRef<void(const SampledKey& key)> show) {
   // A segment's rank may be too low; having been visited it is right, and the next one may be
   // lower.
   constexpr int kVisitsMax = 64;
@@ -131,7 +123,7 @@ size_t KeySampler::SampleEarliest(void (*show)(void* context, const SampledKey& 
       if (!entry->has_expiry() || keyspace_->locks_.IsLocked(*entry)) return;
       ++count;
       key.entry = entry;
-      show(context, key);
+      show(key);
     });
   }
   return count;
@@ -156,6 +148,7 @@ SampledKey KeySampler::FindOnTrial(const S3Fifo::Arrival& arrival) const {
 
 void KeySampler::EmitEvicted(DbIndex db, std::string_view key) {
   ++keyspace_->stats_.evicted_keys;
+  if (keyspace_->pools_.active()) ++keyspace_->pools_.Of(db, key).stats.evicted_keys;
   if (!keyspace_->feed_->active()) return;
   const std::array<std::string_view, 2> args = {"DEL", key};
   const KeyEvent event{EventClass::kEvicted, "evicted", key, db};

@@ -3,6 +3,8 @@
 // KeySampler: picks keys of a keyspace at random or by deadline, for eviction and RANDOMKEY. Only
 // RandomKey picks keys that are on disk.
 
+#include <absl/functional/function_ref.h>
+
 #include <span>
 #include <string_view>
 
@@ -22,10 +24,10 @@ class KeySampler {
   size_t Sample(KeyScope scope, std::span<SampledKey> out);
   // Shows all keys with a deadline that lie together with the one whose deadline is earliest;
   // returns how many there were.
-  size_t SampleEarliest(void (*show)(void* context, const SampledKey& key), void* context);
+  size_t SampleEarliest(absl::FunctionRef<void(const SampledKey& key)> show);
   // Whether the sampled entry is still the one of its key. Reads nothing of it before it knows.
   bool StillThere(const SampledKey& key, uint64_t hash) const;
-  // The key on trial that an arrival of allkeys-s3fifo tells of; its entry is null if it has gone.
+  // The key on trial that an arrival of S3-FIFO tells of; its entry is null if it has gone.
   SampledKey FindOnTrial(const S3Fifo::Arrival& arrival) const;
   // Removes a key, with the effect and the event of an eviction.
   void Evict(const SampledKey& key, uint64_t hash);

@@ -49,6 +49,7 @@ Keyspace::Keyspace(const KeyspaceOptions* options, const TypeTable* types, Effec
       rng_(options->hash_seed + 2) {}
 
 Keyspace::~Keyspace() {
+  pools_.ForgoFills();
   databases_.push_back(std::move(system_));
   graveyard_.FreeAll(databases_);
 }
@@ -74,7 +75,8 @@ Database& Keyspace::GetOrMake(DbIndex db) {
   database = std::make_unique<Database>();
   database->tables.reserve(static_cast<size_t>(options_->partition_count));
   for (int i = 0; i < options_->partition_count; ++i) {
-    database->tables.emplace_back(options_->hash_seed);
+    pools_.Enter(db, PartitionId(static_cast<uint16_t>(i)),
+                 database->tables.emplace_back(options_->hash_seed));
   }
   return *database;
 }
@@ -136,10 +138,8 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
   entry->set_mark(table.mark);
   usage_.CountIn(database, table, *entry);
   if (entry->boxed()) usage_.NoteNew(&table, entry);
-  if (s3_fifo_.active()) [[unlikely]] {
-    entry->set_clock(found ? found.entry->clock()
-                           : s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
-  }
+  if (s3_fifo_.active()) [[unlikely]]
+    pools_.RankArrival(db, key, entry, found.entry);
   if (found) {
     usage_.CountOut(database, table, *found.entry);
     table.Replace(SlotNow(table, key, found), entry);
@@ -161,9 +161,8 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
   entry->set_mark(table.mark);
   usage_.CountIn(database, table, *entry);
   if (entry->boxed()) usage_.AddValueBytes(table, *entry, ops(*entry).outside_bytes(*entry));
-  if (s3_fifo_.active()) [[unlikely]] {
-    entry->set_clock(s3_fifo_.Arrive(db, key.partition, key.hash, database.key_count));
-  }
+  if (s3_fifo_.active()) [[unlikely]]
+    pools_.RankArrival(db, key, entry, nullptr);
   table.Insert(key.hash, entry);
   if (writes_are_shown_) [[unlikely]]
     ShowNewKey(tier_.get(), undo_log_, db, key, entry);
@@ -262,8 +261,10 @@ void Keyspace::ForEach(DbIndex db, const std::function<void(const Entry&)>& visi
 void Keyspace::Flush(DbIndex db, FlushMode mode) {
   // This many items are freed before the command returns; more would stall the other clients.
   constexpr size_t kItemsAtOnce = 1000;
+  pools_.NoteAllCleared();
   if (Get(db) == nullptr) return;
   std::unique_ptr<Database> database = std::move(databases_[db.value()]);
+  for (PartitionTable& table : database->tables) pools_.Leave(table);
   partitions_.NoteFlush();
   database->counts_as_lazy = mode == FlushMode::kInBackground;
   if (undo_log_ != nullptr) return undo_.KeepFlushed(db, std::move(database));
@@ -297,6 +298,14 @@ void Keyspace::Swap(DbIndex a, DbIndex b) {
   const size_t needed = std::max(a.value(), b.value()) + size_t{1};
   if (databases_.size() < needed) databases_.resize(needed);
   std::swap(databases_[a.value()], databases_[b.value()]);
+  pools_.NoteAllCleared();
+  for (const DbIndex db : {a, b}) {
+    for (int i = 0; pools_.active() && Get(db) != nullptr && i < options_->partition_count; ++i) {
+      const PartitionId partition(static_cast<uint16_t>(i));
+      pools_.Leave(*TableOf(db, partition));
+      pools_.Enter(db, partition, *TableOf(db, partition));
+    }
+  }
 }
 
 std::vector<DbIndex> Keyspace::NonEmptyDatabases() const {
@@ -307,9 +316,9 @@ std::vector<DbIndex> Keyspace::NonEmptyDatabases() const {
   return out;
 }
 
-uint64_t Keyspace::EntryDigest(DbIndex db, const Entry& entry) const {
+uint64_t EntryDigest(const Keyspace& keyspace, DbIndex db, const Entry& entry) {
   uint64_t digest = HashBytes(entry.key(), db.value() + 0x51ed27);
-  digest = ops(entry).digest(entry, digest);
+  digest = keyspace.ops(entry).digest(entry, digest);
   const int64_t tail[2] = {entry.expiry_ms(), static_cast<int64_t>(entry.type())};
   return HashBytes({reinterpret_cast<const char*>(tail), sizeof(tail)}, digest);
 }
@@ -317,7 +326,7 @@ uint64_t Keyspace::EntryDigest(DbIndex db, const Entry& entry) const {
 uint64_t Keyspace::Digest() const {
   uint64_t digest = 0;
   for (const DbIndex db : NonEmptyDatabases()) {
-    ForEach(db, [&](const Entry& entry) { digest += EntryDigest(db, entry); });
+    ForEach(db, [&](const Entry& entry) { digest += EntryDigest(*this, db, entry); });
   }
   return digest;
 }

@@ -33,6 +33,7 @@
 #include "store/keyspace_undo.h"
 #include "store/keyspace_usage.h"
 #include "store/locked_keys.h"
+#include "store/pool/keyspace_pools.h"
 #include "store/request_block.h"
 #include "store/s3_fifo.h"
 #include "store/snapshot_walk.h"
@@ -113,12 +114,14 @@ class Keyspace {
   PartitionTable* TableOf(DbIndex db, PartitionId partition) const;  // null: an unused database
   // A hash of all logical content: equal content gives equal digests, however it was written.
   uint64_t Digest() const;
-  uint64_t EntryDigest(DbIndex db, const Entry& entry) const;
 
   // --- Time
   void SetNow(UnixMs now, ClockKind clock) {
     access_clock_.SetNow(now, clock);
-    s3_fifo_.SetActive(clock == ClockKind::kS3Fifo);
+    if (options_->pools != nullptr || pools_.active()) [[unlikely]]
+      pools_.Follow();
+    s3_fifo_.SetActive((clock == ClockKind::kS3Fifo || pools_.has_s3_fifo()) &&
+                       !pools_.is_stand_in());
   }
   UnixMs now() const { return access_clock_.now(); }
 
@@ -138,9 +141,11 @@ class Keyspace {
   KeyspaceUndo& undo() { return undo_; }
   // Null: all keys are in memory.
   KeyspaceTier* tier() const { return tier_.get(); }
-  S3Fifo& s3_fifo() { return s3_fifo_; }
   KeyspaceStats& stats() { return stats_; }
   const KeyspaceStats& stats() const { return stats_; }
+  KeyspacePools& pools() { return pools_; }
+  const KeyspacePools& pools() const { return pools_; }
+  // The one that maxmemory-policy needs. A key's pool may need another: KeyspacePools::ClockOf.
   AccessClock& access_clock() { return access_clock_; }
   const AccessClock& access_clock() const { return access_clock_; }
   const TypeOps& ops(const Entry& entry) const;
@@ -194,8 +199,12 @@ class Keyspace {
   KeyspaceUsage usage_{this};
   KeyspacePartitions partitions_{this};
   KeyspaceUndo undo_{this};
+  KeyspacePools pools_{this, &access_clock_, &s3_fifo_};
   WatchTable watches_{this, feed_};
 };
+
+// One entry's part of Keyspace::Digest, which is their sum.
+uint64_t EntryDigest(const Keyspace& keyspace, DbIndex db, const Entry& entry);
 
 // Keyspace::Peek, but a key on disk is not found.
 FoundEntry PeekInMemory(const Keyspace& keyspace, DbIndex db, const KeyRef& key);

@@ -19,8 +19,13 @@ Keyspace* KeyspacePartitions::twin() const {
   return keyspace_->twin_;
 }
 
+size_t KeyspacePartitions::database_count() const {
+  return keyspace_->databases_.size();
+}
+
 PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
   TORC_CHECK(!keyspace_->usage_.is_writing(), "between commands");
+  keyspace_->pools_.NoteCleared(partition);
   PartitionData data;
   for (uint32_t i = 0; i <= keyspace_->databases_.size(); ++i) {
     const DbIndex db = i < keyspace_->databases_.size() ? DbIndex(i) : kSystemDb;
@@ -32,7 +37,9 @@ PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
     database->expiry_count -= table.expiry_count;
     database->parts_deadline_count -= table.parts_deadline_count;
     keyspace_->usage_.CountOut(table);
+    keyspace_->pools_.Leave(table);
     PartitionTable taken = std::exchange(table, PartitionTable(keyspace_->options_->hash_seed));
+    keyspace_->pools_.Enter(db, partition, table);
     if (taken.has_keys()) data.emplace_back(db, std::move(taken));
   }
   return data;
@@ -51,7 +58,10 @@ void KeyspacePartitions::PutPartition(PartitionId partition, PartitionData data)
     database.expiry_count += table.expiry_count;
     database.parts_deadline_count += table.parts_deadline_count;
     keyspace_->usage_.CountIn(table);
-    database.tables[partition.value()] = std::move(table);
+    PartitionTable& place = database.tables[partition.value()];
+    keyspace_->pools_.Leave(place);
+    place = std::move(table);
+    keyspace_->pools_.Enter(db, partition, place);
   }
 }
 
@@ -71,6 +81,7 @@ size_t KeyspacePartitions::KeyCount(DbIndex db, PartitionId partition) const {
 }
 
 void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
+  keyspace_->pools_.NoteCleared(partition);
   if (KeyCount(db, partition) == 0) return;
   Database& database = *keyspace_->Get(db);
   PartitionTable& table = database.tables[partition.value()];
@@ -78,10 +89,13 @@ void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
   database.key_count -= table.size();
   database.expiry_count -= table.expiry_count;
   database.parts_deadline_count -= table.parts_deadline_count;
+  keyspace_->pools_.Leave(table);
   keyspace_->undo_.KeepFlushed(db, partition, &table);
+  keyspace_->pools_.Enter(db, partition, table);
 }
 
 void KeyspacePartitions::Swap(DbIndex a, DbIndex b, PartitionId partition) {
+  keyspace_->pools_.NoteCleared(partition);
   if (a == b || KeyCount(a, partition) + KeyCount(b, partition) == 0) return;
   for (const DbIndex db : {a, b}) {
     keyspace_->snapshot_.ShowAll(&keyspace_->GetOrMake(db).tables[partition.value()]);

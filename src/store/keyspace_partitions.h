@@ -35,6 +35,8 @@ class KeyspacePartitions {
   void Flush(DbIndex db, PartitionId partition);  // only while there is an UndoLog
   void Swap(DbIndex a, DbIndex b, PartitionId partition);
   size_t KeyCount(DbIndex db, PartitionId partition) const;
+  // No database from this one on has been used.
+  size_t database_count() const;
   // The number of database flushes so far. Each may invalidate a table returned by TableOf.
   uint64_t flush_count() const { return flush_count_; }
   void NoteFlush() { ++flush_count_; }

@@ -15,6 +15,11 @@ auto FindWriting(List& writing, const Entry& entry) {
   return writing.end();
 }
 
+[[gnu::noinline]] void CountInPool(PartitionTable& table, const Entry& entry, int64_t keys) {
+  table.census->Count(entry, {keys, entry.has_expiry() ? keys : 0,
+                              keys * static_cast<int64_t>(entry.allocated_bytes())});
+}
+
 }  // namespace
 
 void KeyspaceUsage::CountIn(Database& database, PartitionTable& table, const Entry& entry) {
@@ -32,6 +37,8 @@ void KeyspaceUsage::CountIn(Database& database, PartitionTable& table, const Ent
   const size_t bytes = entry.allocated_bytes();
   figures.entry_bytes += bytes;
   data_bytes_ += bytes;
+  if (table.census != nullptr) [[unlikely]]
+    CountInPool(table, entry, 1);
 }
 
 void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const Entry& entry) {
@@ -49,6 +56,8 @@ void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const En
   const size_t bytes = entry.allocated_bytes();
   figures.entry_bytes -= bytes;
   data_bytes_ -= bytes;
+  if (table.census != nullptr) [[unlikely]]
+    CountInPool(table, entry, -1);
   if (!entry.boxed()) return;
   if (table.observer != nullptr) [[unlikely]]
     table.observer->OnRemoved(entry);
@@ -64,6 +73,8 @@ void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const En
 void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes) {
   table.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
   data_bytes_ += bytes;
+  if (table.census != nullptr) [[unlikely]]
+    table.census->Count(entry, {.bytes = static_cast<int64_t>(bytes)});
 }
 
 [[gnu::noinline]] void KeyspaceUsage::NoteWriting(DbIndex db, PartitionId partition,

@@ -42,7 +42,7 @@ class PrivateValue {
                                     .encoding = entry_->encoding(),
                                     .boxed = true,
                                     .inline_bytes = Entry::kBoxBytes,
-                                    .clock = owner_->access_clock().Fresh()});
+                                    .clock = owner_->pools().ClockOf(db, key.text).Fresh()});
     put->set_value_box(entry_->value_box());
     Entry::Delete(std::exchange(entry_, nullptr));
     return put;

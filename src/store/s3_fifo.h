@@ -1,6 +1,6 @@
 #pragma once
 
-// What the policy allkeys-s3fifo remembers beside the entries (the idea: Yang, Zhang, Qiu, Yue,
+// What the policies allkeys-s3fifo and volatile-s3fifo remember beside the entries (the idea: Yang, Zhang, Qiu, Yue,
 // Rashmi, "FIFO queues are all you need for cache eviction", SOSP 2023).
 //
 // New keys are on trial: their hashes stand in a ring in order of arrival, no more than a tenth
@@ -8,7 +8,7 @@
 // go at once and leave a byte of their hash; a new key whose byte is found is established from the
 // start. Among established keys the one with the oldest stamp of some samples is looked at: if it
 // was used since, it gets a new stamp and loses a use, else it goes. So keys that are asked for
-// once pass through without displacing any other.
+// once pass through without displacing any other. Each pool has a ring of its own.
 //
 // An entry's 28-bit clock: bit 0: established; bits 1 and 2: uses, up to 3; 25 bits: a stamp that
 // counts arrivals. Beside it the ring takes 16 bytes for each tenth key and the bytes of hashes one
@@ -17,10 +17,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <optional>
 #include <vector>
 
 #include "base/ids.h"
+#include "store/pool/pool_rule.h"
 
 namespace torc {
 
@@ -43,7 +43,7 @@ class S3Fifo {
 
   // --- Clocks
   // The clock of a key that has just come; `key_count`: of all there are.
-  uint32_t Arrive(DbIndex db, PartitionId partition, uint64_t hash, size_t key_count);
+  uint32_t Arrive(PoolId pool, DbIndex db, PartitionId partition, uint64_t hash, size_t key_count);
   static bool Established(uint32_t clock) { return (clock & 1) != 0; }
   static uint32_t Uses(uint32_t clock) { return clock >> 1 & kUsesMax; }
   static uint32_t Used(uint32_t clock) { return Uses(clock) < kUsesMax ? clock + 2 : clock; }
@@ -53,15 +53,18 @@ class S3Fifo {
   uint32_t PassOver(uint32_t clock) { return Clock(true, Uses(clock) - 1); }
   // How long an established key has stood; 0 for one on trial. Keys whose clock was made under
   // another policy seem to be something, too: they do not get stuck.
-  uint64_t Age(uint32_t clock) const;
+  uint64_t Age(uint32_t clock, PoolId pool) const;
 
   // --- The ring
-  bool trial_is_full(size_t key_count) const {
-    constexpr size_t kTrialPart = 10;
-    return ring_.size() > key_count / kTrialPart;
+  static bool IsTrialFull(int64_t trial_count, int64_t key_count) {
+    constexpr int64_t kTrialPart = 10;
+    return trial_count > key_count / kTrialPart;
   }
-  // The oldest on trial; it may be gone by now.
-  std::optional<Arrival> TakeOldest();
+  size_t TrialSize(PoolId pool) const { return pool < rings_.size() ? rings_[pool].size() : 0; }
+  // The pool's oldest on trial, of which there must be one. Its key may be gone by now.
+  Arrival TakeOldest(PoolId pool);
+  // The pools are others now. Keys on trial count as established.
+  void EndTrials() { rings_.clear(); }
   // It was evicted.
   void Remember(uint64_t hash) { prints_[PlaceOf(hash)] = PrintOf(hash); }
 
@@ -91,7 +94,7 @@ class S3Fifo {
 
   bool active_ = false;
   uint64_t arrivals_ = 0;
-  std::deque<Arrival> ring_;
+  std::vector<std::deque<Arrival>> rings_;  // by pool
   std::vector<uint8_t> prints_;
 };
 

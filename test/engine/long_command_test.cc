@@ -319,7 +319,7 @@ TEST_CASE_FIXTURE(Long, "a key that is used is not evicted") {
   others.action = [&] {
     held = engine.keyspace().sampler().Sample(KeyScope::kAll, sampled) +
            engine.keyspace().sampler().Sample(KeyScope::kVolatile, sampled) +
-           engine.keyspace().sampler().SampleEarliest([](void*, const SampledKey&) {}, nullptr);
+           engine.keyspace().sampler().SampleEarliest([](const SampledKey&) {});
   };
   engine.Run("LPOS list nothing");
   CHECK(held == 0);
@@ -358,7 +358,7 @@ TEST_CASE_FIXTURE(Long, "a transaction that watches the key fails only if the co
 TEST_CASE_FIXTURE(Long, "a snapshot that begins in the middle holds the state before") {
   struct Seen final : SnapshotVisitor {
     void Visit(DbIndex db, const Entry& entry) override {
-      digest += keyspace->EntryDigest(db, entry);
+      digest += EntryDigest(*keyspace, db, entry);
     }
     const Keyspace* keyspace = nullptr;
     uint64_t digest = 0;

@@ -101,7 +101,7 @@ TEST_CASE("a partition leaves one keyspace for another with all that is counted 
 struct DigestOfShown final : SnapshotVisitor {
   explicit DigestOfShown(const Keyspace* of) : keyspace(of) {}
   void Visit(DbIndex db, const Entry& entry) override {
-    digest += keyspace->EntryDigest(db, entry);
+    digest += EntryDigest(*keyspace, db, entry);
     ++count;
   }
   const Keyspace* keyspace;

@@ -33,7 +33,7 @@ void Contains(const std::string& text, const std::string& part) {
 TEST_CASE("what may not be asked for is null") {
   CHECK(Document({{"INFO", Text("# Server\r\nrole:master\r\n")}}) ==
         R"({"time_unix_ms":1000,"info":{"role":"master"},"databases":{},"shards":{},"replicas":{},)"
-        R"("types":{},"errors":{},"progress":{},)"
+        R"("types":{},"errors":{},"pools":{},"progress":{},)"
         R"("commands":null,"latency_us":null,"slowlog":null,"hotkeys":null,)"
         "\"cluster\":null}\n");
 }

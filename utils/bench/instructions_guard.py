@@ -2,7 +2,7 @@
 """Whether the main commands take more instructions than they did: user space, pipeline 16, counted by callgrind.
 
 utils/bench/instructions_guard.py SERVER [--update | --cluster | --available | --tier | --replicated | --scripts |
-                                          --beside FORMER]
+                                          --pools | --beside FORMER]
 
 Compares with instructions.json beside it, and fails if a command takes 2 % more in the best of three tries.
 A SET over all slots of a cluster of three is counted at its leader and at a follower. It may take 5 % more, since it depends on
@@ -13,6 +13,7 @@ how the threads of three processes meet.
 --tier compares them on a single server: without a limit, with maxmemory, and with a disk tier too.
 --replicated compares only that SET.
 --scripts compares a one-key EVAL with 1, 2 and 4 threads instead, with and without a pipeline. It counts all threads.
+--pools compares SET and GET without rules, and with 1 and 100 pools, of which the last has the keys.
 --beside compares with another build instead, as a single server and as such a node, and fails at 1 % more.
 """
 import argparse
@@ -248,6 +249,15 @@ def compare_tier(server: str) -> None:
         print(f"{' '.join(more):45}", measure(server, ("SET", "GET"), more), flush=True)
 
 
+def compare_pools(server: str) -> None:
+    plain = measure(server, ("SET", "GET"))
+    for count in (1, 100):
+        prefixes = [*(f"k{number}:" for number in range(1, count)), "key:"]
+        rules = [word for number, prefix in enumerate(prefixes) for word in ("--pool", f"p{number}", "prefix", prefix)]
+        for command, taken in measure(server, ("SET", "GET"), rules).items():
+            print(f"{command}, {count:3} rules{plain[command]:7}{taken:7}{taken / plain[command]:7.3f}", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
@@ -257,6 +267,7 @@ def main() -> None:
     instead.add_argument("--available", action="store_true")
     instead.add_argument("--tier", action="store_true")
     instead.add_argument("--replicated", action="store_true")
+    instead.add_argument("--pools", action="store_true")
     instead.add_argument("--scripts", action="store_true")
     instead.add_argument("--beside", metavar="FORMER")
     options = parser.parse_args()
@@ -270,6 +281,8 @@ def main() -> None:
         return compare_available(server)
     if options.tier:
         return compare_tier(server)
+    if options.pools:
+        return compare_pools(server)
     if options.scripts:
         return compare_threads(server)
     if options.beside:

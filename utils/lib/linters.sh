@@ -35,7 +35,7 @@ check_flake8() {
 # of what it imports only the signatures count.
 check_mypy() {
   linted_files python | { grep -vE '^(test|redis-tests)/' || true; } |
-    MYPYPATH=utils/lib:redis-tests/support:redis-tests/cluster xargs -r -d '\n' -n 1 /usr/bin/mypy --config-file= \
+    MYPYPATH=utils/lib:redis-tests/support:redis-tests/cluster:redis-tests/ecosystem xargs -r -d '\n' -n 1 /usr/bin/mypy --config-file= \
       --cache-dir build/mypy --no-error-summary --disallow-untyped-defs --follow-imports=silent
 }
 

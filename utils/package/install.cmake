@@ -15,7 +15,7 @@ if(TORC_SERVER)
     install(FILES ${PROJECT_BINARY_DIR}/package/${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section}
       COMPONENT server)
   endforeach()
-  install(FILES conf/torc.conf conf/cluster.conf conf/cache.conf DESTINATION ${CMAKE_INSTALL_SYSCONFDIR}/torc
+  install(FILES conf/torc.conf conf/cluster.conf conf/cache.conf conf/webapp.conf DESTINATION ${CMAKE_INSTALL_SYSCONFDIR}/torc
     COMPONENT configuration)
   # In the folders of the checkout: programs find lib/ beside themselves.
   install(DIRECTORY utils/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)

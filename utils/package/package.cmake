@@ -35,7 +35,7 @@ install_service(/etc/torc ${made}/torc.conf)
 install_service(/lib/systemd/system ${debian}/torc-server.service)
 install_service(/usr/share/doc/torc ${debian}/copyright ${made}/changelog)
 install_service(/usr/share/doc/torc/examples conf/cluster.conf)
-install_service(/usr/share/doc/torc/examples conf/cache.conf)
+install_service(/usr/share/doc/torc/examples conf/cache.conf conf/webapp.conf)
 install(FILES ${debian}/logrotate DESTINATION /etc/logrotate.d RENAME torc-server COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES ${debian}/copyright ${made}/changelog DESTINATION /usr/share/doc/libtorc-dev COMPONENT engine-texts
   EXCLUDE_FROM_ALL)

@@ -95,6 +95,9 @@ std::string_view AclFaultText(AclFault fault) {
              "channels";
     case AclFault::kNoSuchPassword:
       return "The password you are trying to remove from the user does not exist";
+    case AclFault::kBadLimit:
+      return "A limit takes a number, max-bytes also a size such as 10mb, and over-limit takes "
+             "wait or refuse";
     case AclFault::kBadHash:
       return "The password hash must be exactly 64 characters and contain only lowercase "
              "hexadecimal characters";

@@ -33,6 +33,7 @@ enum class AclFault : uint8_t {
   kChannelsAfterAll,
   kNoSuchPassword,
   kBadHash,
+  kBadLimit,
 };
 // Returns Redis's error text for the fault.
 std::string_view AclFaultText(AclFault fault);

@@ -38,6 +38,7 @@ AclUser::AclUser(std::string name, AclSelector::Channels channels) : name_(std::
 void AclUser::Reset(AclSelector::Channels channels) {
   enabled_ = nopass_ = false;
   sanitize_payload_ = true;
+  limits_ = {};
   password_hashes_.clear();
   selectors_.assign(1, AclSelector(channels));
 }
@@ -66,6 +67,9 @@ AclFault AclUser::Apply(std::string_view rule, const CommandRegistry& registry,
     selectors_.erase(selectors_.begin() + 1, selectors_.end());
   } else if (rule.find_first_of("><#!") == 0) {
     fault = ApplyPassword(rule);
+  } else if (UserLimits::IsRule(rule)) {
+    if (!limits_.Apply(rule)) fault = AclFault::kBadLimit;
+    if (meter_ == nullptr) meter_ = std::make_shared<UserMeter>();
   } else if (rule.front() == '(' && rule.back() == ')') {
     fault = AddSelector(rule.substr(1, rule.size() - 2), registry, channels);
   } else {
@@ -155,6 +159,7 @@ std::string AclUser::Rules() const {
   std::string text;
   for (const std::string_view flag : Flags()) text.append(flag).append(" ");
   for (const std::string& hash : password_hashes_) text.append("#").append(hash).append(" ");
+  if (const std::string limits = limits_.Rules(); !limits.empty()) text += limits + " ";
   text += selectors_.front().Rules();
   for (size_t i = 1; i < selectors_.size(); ++i) text.append(" (" + selectors_[i].Rules() + ")");
   return text;

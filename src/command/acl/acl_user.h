@@ -6,12 +6,14 @@
 //
 // A user in the table of acl_users.h never moves in memory, because sessions point to it.
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "command/acl/acl_selector.h"
 #include "command/acl/traffic.h"
+#include "command/acl/user_limits.h"
 
 namespace torc {
 
@@ -31,6 +33,10 @@ class AclUser {
   const std::vector<std::string>& password_hashes() const { return password_hashes_; }
   // The first is the root selector.
   const std::vector<AclSelector>& selectors() const { return selectors_; }
+
+  const UserLimits& limits() const { return limits_; }
+  // Null until it has a limit. Connections share it, since they may outlive the user.
+  const std::shared_ptr<UserMeter>& meter() const { return meter_; }
 
   // What its sessions have settled (SettleTraffic in access.h).
   Traffic& traffic() const { return traffic_; }
@@ -68,6 +74,8 @@ class AclUser {
   std::vector<std::string> password_hashes_;  // 64 hexadecimal digits each
   std::vector<AclSelector> selectors_;
   mutable Traffic traffic_;
+  UserLimits limits_;
+  std::shared_ptr<UserMeter> meter_;
 };
 
 // ACL rules with each selector joined into one: the words of "(+get ~x)" are one rule. If a

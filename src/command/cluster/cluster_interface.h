@@ -211,7 +211,7 @@ using ChangeVisitor = std::function<bool(DbIndex db, Argv words)>;
 enum class ChangesRead : uint8_t { kOk, kNotKept, kNoCluster, kNoPlace, kGap };
 
 // What all nodes of a cluster have in common beside their keys.
-enum class ClusterText : uint8_t { kUser, kLibrary, kSetting, kIndex };
+enum class ClusterText : uint8_t { kUser, kLibrary, kSetting, kIndex, kPools };
 
 using TableVisitor = std::function<void(const Keyspace& values, PartitionId partition)>;
 

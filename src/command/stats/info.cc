@@ -17,7 +17,7 @@ std::string InfoSections::Text(const std::vector<std::string_view>& names,
   out.reserve(kUsualBytes);
   for (const Section& section : sections_) {
     bool wanted = (all && section.shown != Shown::kOnlyByName) ||
-                  (by_default && section.shown == Shown::kByDefault);
+                  (by_default && section.shown <= Shown::kByDefaultWhenFilled);
     for (const std::string_view name : names) wanted |= EqualsIgnoreCase(name, section.name);
     if (!wanted) continue;
     const size_t section_start = out.size();
@@ -29,8 +29,9 @@ std::string InfoSections::Text(const std::vector<std::string_view>& names,
     const size_t fields_start = out.size();
     InfoWriter writer(&out, client);
     for (const Write& write : section.writes) write(writer);
-    if (out.size() == fields_start && section.shown == Shown::kWhenFilled)
-      out.resize(section_start);
+    const bool needs_fields =
+        section.shown == Shown::kWhenFilled || section.shown == Shown::kByDefaultWhenFilled;
+    if (out.size() == fields_start && needs_fields) out.resize(section_start);
   }
   return out;
 }

@@ -50,6 +50,7 @@ class InfoSections {
   using Write = std::function<void(InfoWriter&)>;
   enum class Shown {
     kByDefault,
+    kByDefaultWhenFilled,
     kOnlyInAll,
     kWhenFilled,  // as kOnlyInAll, but only if there is anything to tell
     kOnlyByName,  // not even in "all"

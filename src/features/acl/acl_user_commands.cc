@@ -10,6 +10,7 @@
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/value_type.h"
 #include "features/acl/acl_commands.h"
 #include "features/acl/user_sessions.h"
 
@@ -56,11 +57,15 @@ void Usage(CommandContext& context, ArgCursor /*args*/) {
   const auto& users = context.services.process->access->users.all();
   context.reply.Map(users.size());
   for (const auto& [name, user] : users) {
-    const std::pair<std::string_view, uint64_t> figures[] = {
+    std::vector<std::pair<std::string_view, uint64_t>> figures = {
         {"connections", connections[user.get()]},
         {"tot-net-in", user->traffic().bytes_in},
         {"tot-net-out", user->traffic().bytes_out},
         {"tot-cmds", user->traffic().commands}};
+    if (user->limits().any()) {
+      figures.emplace_back("limit-waits", user->meter()->waits);
+      figures.emplace_back("limit-refusals", user->meter()->refusals);
+    }
     context.reply.Bulk(name);
     context.reply.Map(std::size(figures));
     for (const auto& [figure, value] : figures) {
@@ -96,7 +101,8 @@ void GetUser(CommandContext& context, ArgCursor args) {
   if (user == nullptr) return context.reply.Null();
   ReplyWriter& reply = context.reply;
   const auto& selectors = user->selectors();
-  reply.Map(3 + FieldsOf(selectors[0]));
+  const std::string limits = user->limits().Rules();
+  reply.Map((limits.empty() ? 3 : 4) + FieldsOf(selectors[0]));
   reply.Bulk("flags");
   const auto flags = user->Flags();
   reply.Set(flags.size());
@@ -111,6 +117,9 @@ void GetUser(CommandContext& context, ArgCursor args) {
     reply.Map(FieldsOf(selectors[i]));
     ReplySelector(reply, selectors[i]);
   }
+  if (limits.empty()) return;
+  reply.Bulk("limits");
+  reply.Bulk(limits);
 }
 constexpr CommandSpec kGetUser =
     AclSpec("getuser", Exactly(3), kAdmin, "username",
@@ -133,6 +142,9 @@ void SetUser(CommandContext& context, ArgCursor args) {
   const std::optional<std::string> old_channels =
       old == nullptr ? std::nullopt : std::optional(ChannelsOf(*old));
   ClusterInterface* const cluster = context.services.cluster;
+  if (std::ranges::any_of(context.argv.subspan(3), UserLimits::IsRule) &&
+      RefuseUntilUpgraded(context, kFeaturePools))
+    return;
   if (cluster != nullptr) {
     size_t bytes = 0;
     for (const std::string_view rule : context.argv) bytes += rule.size();

@@ -7,6 +7,8 @@
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/pool/pool_figures.h"
+#include "command/pool/pool_rules.h"
 #include "command/tracking.h"
 #include "features/admin/access.h"
 #include "features/admin/admin_commands.h"
@@ -33,6 +35,10 @@ void ConfigGet(CommandContext& context, ArgCursor args) {
     context.reply.Bulk(value.name);
     if (context.session.standalone && EqualsIgnoreCase(value.name, "databases")) {
       context.reply.BulkInteger(DatabasesOfNode(*context.services.process->options));
+      continue;
+    }
+    if (EqualsIgnoreCase(value.name, "maxmemory-policy")) {
+      context.reply.Bulk(NameOf(PolicyOfDatabase(context.services, context.session.db)));
       continue;
     }
     // ACL commands, `user` lines and aclfile override it.
@@ -117,6 +123,7 @@ void ConfigResetstat(CommandContext& context, ArgCursor /*args*/) {
     stats = {};
     stats.changes = changes;
   }
+  ResetPoolStats(context.services);
   if (context.services.process->server != nullptr) context.services.process->server->ResetStats();
   context.reply.Ok();
 }

@@ -41,7 +41,8 @@ void DebugObject(CommandContext& context, ArgCursor args) {
   Buffer serialized;
   RdbWriter writer(&serialized, {});
   ops.save(entry, writer);
-  const int64_t idle_s = context.Owner(key).access_clock().IdleMs(entry) / 1000;
+  const int64_t idle_s =
+      context.Owner(key).pools().ClockOf(context.session.db, key.text).IdleMs(entry) / 1000;
   context.reply.SimpleString(
       Format("Value at:%p refcount:%" PRId64
              " encoding:%s serializedlength:%zu lru:%u lru_seconds_idle:%" PRId64,
@@ -56,7 +57,7 @@ void DebugDigest(CommandContext& context, ArgCursor /*args*/) {
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {
       const auto add = [&](const Entry& entry) {
-        if (!entry.ExpiredAt(context.now)) digest += keyspace->EntryDigest(db, entry);
+        if (!entry.ExpiredAt(context.now)) digest += EntryDigest(*keyspace, db, entry);
       };
       keyspace->ForEach(db, add, {.failure = &failure});
     }

@@ -16,6 +16,7 @@
 #include "command/acl/access.h"
 #include "command/cluster/available_keys.h"
 #include "command/cluster/cluster_interface.h"
+#include "command/pool/pool_rules.h"
 #include "command/pubsub.h"
 #include "command/replication.h"
 #include "command/services.h"
@@ -128,7 +129,9 @@ void MemorySection(InfoWriter& out, const Services& services) {
   AllocatorFields(out, allocator);
   const MemoryBudget& budget = services.eviction->budget();
   Bytes(out, "maxmemory", budget.limit_bytes());
-  out.Field("maxmemory_policy", NameOf(services.eviction->options().policy));
+  out.Field("maxmemory_policy",
+            NameOf(out.client() == nullptr ? services.eviction->options().policy
+                                           : PolicyOfDatabase(services, out.client()->db)));
   out.Field("mem_not_counted_for_evict", uint64_t{budget.uncounted_bytes()});
   out.Field("mem_aof_buffer", uint64_t{budget.uncounted_bytes()});
   if (services.process->replication == nullptr) {

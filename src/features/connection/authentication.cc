@@ -18,6 +18,13 @@ bool Authenticate(CommandContext& context, std::string_view name, std::string_vi
     context.reply.Error(errors::kWrongPass);
     return false;
   }
+  const int64_t connections_max = user->limits().connections;
+  if (connections_max != 0 && user->meter()->connections >= connections_max &&
+      !(session.authenticated && session.user == user && session.commands > 0)) {
+    ++user->meter()->refusals;
+    context.reply.Error(kUserHasTooManyConnections);
+    return false;
+  }
   // What has come with a first AUTH is the new user's.
   if (session.commands > 0) SettleTraffic(session);
   session.user = user;

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "command/context.h"
+#include "command/pool/pool_writes.h"
 #include "command/tier/readiness.h"
 #include "command/tier/unread_keys.h"
 #include "features/keys/key_commands.h"
@@ -17,7 +18,10 @@ using Touch = CommandContext::Touch;
 void Del(CommandContext& context, ArgCursor args) {
   int64_t removed = 0;
   for (const std::string_view text : args.Rest()) {
-    if (!RemoveKey(context, context.Key(text))) continue;
+    const KeyRef key = context.Key(text);
+    const bool existed = RemoveKey(context, key);
+    NoteDeletedInPool(context, key);
+    if (!existed) continue;
     context.Changed(EventClass::kGeneric, "del", text);
     ++removed;
   }
@@ -170,7 +174,7 @@ void ObjectIdletime(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const Entry* entry = ObjectEntry(context, key);
   if (entry == nullptr) return;
-  AccessClock& clock = context.Owner(key).access_clock();
+  AccessClock& clock = context.Owner(key).pools().ClockOf(context.session.db, key.text);
   if (clock.kind() == ClockKind::kLfu || clock.kind() == ClockKind::kS3Fifo) {
     return context.reply.Error(errors::kLfuSelected);
   }
@@ -195,7 +199,7 @@ void ObjectFreq(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const Entry* entry = ObjectEntry(context, key);
   if (entry == nullptr) return;
-  AccessClock& clock = context.Owner(key).access_clock();
+  AccessClock& clock = context.Owner(key).pools().ClockOf(context.session.db, key.text);
   if (clock.kind() != ClockKind::kLfu) {
     return context.reply.Error(errors::kLfuNotSelected);
   }

@@ -133,8 +133,9 @@ void Restore(CommandContext& context, ArgCursor args) {
   }
   Keyspace& owner = context.Owner(key);
   const int64_t expiry_ms = DeadlineOf(*ttl_ms, options, context.time_of_day());
-  Entry* entry = LoadPayload(owner, *context.services.process->types, key.text, payload, expiry_ms,
-                             ClockFor(owner.access_clock(), options));
+  Entry* entry =
+      LoadPayload(owner, *context.services.process->types, key.text, payload, expiry_ms,
+                  ClockFor(owner.pools().ClockOf(context.session.db, key.text), options));
   if (entry == nullptr) return context.reply.Error(kBadFormat);
   if (RefuseUntilUpgraded(context, ReleaseFeature{owner.ops(*entry).release_feature}))
     return FreeEntry(owner, entry);

@@ -6,6 +6,7 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/pool/pool_writes.h"
 #include "command/tier/unread_keys.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
@@ -60,6 +61,7 @@ bool ConditionsHold(const ExpireConditions& conditions, const Entry& entry, int6
 
 void ExpireAtOnce(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
   context.Owner(key).Remove(context.session.db, key, found);
+  NoteDeletedInPool(context, key);
   context.Changed(EventClass::kGeneric, "del", key.text);
   if (context.recording()) context.Replay({"DEL", std::string(key.text)});
 }

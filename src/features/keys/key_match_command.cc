@@ -1,4 +1,4 @@
-// DELMATCH on a single server: it takes as many turns as it needs, a slice of time in each.
+// DELMATCH and POOL FLUSH on a single server: they take as many turns as they need, a slice of time in each.
 
 #include <memory>
 #include <utility>
@@ -18,7 +18,7 @@ namespace {
 void RunNextCall(CommandContext& outer, MatchDeletion& deletion, Argv argv) {
   Session proxy;
   proxy.id = outer.session.id;
-  proxy.db = outer.session.db;
+  proxy.db = deletion.db();
   proxy.name = outer.session.name;
   proxy.internal = outer.session.internal;
   outer.services.dispatcher->RunForScript(outer, proxy, deletion.command(), argv);
@@ -30,16 +30,18 @@ Advanced AdvanceDelmatch(CommandContext& context) {
   const ProcessServices& process = *context.services.process;
   Session& session = context.session;
   if (session.unfinished == nullptr)
-    session.unfinished = std::make_unique<MatchDeletion>(*process.commands, context.argv[1]);
+    session.unfinished = std::make_unique<MatchDeletion>(context.services, session, context.argv);
   auto& deletion = static_cast<MatchDeletion&>(*session.unfinished);
   const bool has_turns = process.server != nullptr && !session.internal;
   const int64_t slice_ns = has_turns ? process.options->long_command_slice_us * kNsPerUs : 0;
   const int64_t end_ns = process.clock->MonoNs() + slice_ns;
   while (!deletion.is_over()) {
     const std::vector<std::string_view> argv(deletion.args().begin(), deletion.args().end());
-    if (has_turns &&
-        ReadinessOf(context.services, session, deletion.command(), argv, {}) == Readiness::kLater)
-      return Advanced::kWaits;
+    const DbIndex own_db = std::exchange(session.db, deletion.db());
+    const bool waits = has_turns && ReadinessOf(context.services, session, deletion.command(), argv,
+                                                {}) == Readiness::kLater;
+    session.db = own_db;
+    if (waits) return Advanced::kWaits;
     RunNextCall(context, deletion, argv);
     if (slice_ns > 0 && process.clock->MonoNs() >= end_ns && !deletion.is_over())
       return Advanced::kPartly;
@@ -66,10 +68,23 @@ constexpr CommandSpec kDelmatch = {
     .complexity = "O(N) with N the keys of the database; others are served meanwhile",
     .summary = "Deletes all keys that match a pattern."};
 
+constexpr CommandSpec kPoolFlush = {.name = "flush",
+                                    .parent = "pool",
+                                    .arity = Exactly(3),
+                                    .group = Group::kServer,
+                                    .since = "8.0.0",
+                                    .flags = kDelmatch.flags,
+                                    .acl = kDelmatch.acl,
+                                    .syntax = "name",
+                                    .complexity = kDelmatch.complexity,
+                                    .summary = "Deletes all keys of a pool."};
+
 }  // namespace
 
 void RegisterKeyMatchCommand(CommandRegistry& registry) {
   registry.Add(kDelmatch, Delmatch);
+  registry.AdvancesBy(AdvanceDelmatch);
+  registry.Add(kPoolFlush, Delmatch);
   registry.AdvancesBy(AdvanceDelmatch);
 }
 

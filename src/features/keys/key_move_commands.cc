@@ -182,7 +182,7 @@ void Copy(CommandContext& context, ArgCursor args) {
   if (taken) context.Notify(to.db, EventClass::kNew, "new", to.key.text);
   Keyspace& target = context.Owner(to.key);
   Entry::Shape shape = ShapeOf(*context.Find(from.key).entry);
-  shape.clock = target.access_clock().Fresh();
+  shape.clock = target.pools().ClockOf(to.db, to.key.text).Fresh();
   Entry* copy = target.Put(to.db, to.key, FindAt(context, to), shape);
   // Found again: the look-up of the target may have removed an expired key and moved entries.
   const Entry& original = *context.Find(from.key).entry;

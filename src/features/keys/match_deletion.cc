@@ -4,7 +4,9 @@
 #include <array>
 #include <utility>
 
+#include "base/release_feature.h"
 #include "command/acl/access.h"
+#include "command/pool/pool_rules.h"
 #include "resp/reply_parts.h"
 #include "resp/resp_text.h"
 
@@ -17,18 +19,69 @@ constexpr size_t kPageKeysGoal = 256;
 constexpr size_t kUnlinkedKeysMax = 2 * kPageKeysGoal;
 constexpr size_t kUnlinkedBytesGoal = size_t{256} << 10;
 
-std::string RemovedText(int64_t count) {
-  return " DELMATCH has removed " + std::to_string(count) + (count == 1 ? " key" : " keys");
+// Matches all keys that begin with one of them, and perhaps more.
+std::string PatternOfPrefixes(std::span<const std::string> prefixes) {
+  std::string_view common = prefixes.front();
+  for (const std::string& prefix : prefixes)
+    common = {common.begin(), std::ranges::mismatch(common, prefix).in1};
+  std::string pattern;
+  for (const char c : common)
+    pattern.append(std::string_view("*?[\\").find(c) == std::string_view::npos ? "" : "\\") += c;
+  return pattern + "*";
 }
 
 }  // namespace
 
-MatchDeletion::MatchDeletion(const CommandRegistry& commands, std::string_view pattern)
-    : scan_(commands.FindOwn("scan")),
-      unlink_(commands.FindOwn("unlink")),
-      del_(commands.FindOwn("del")),
-      pattern_(pattern) {
-  ChooseNext(Session());
+MatchDeletion::MatchDeletion(const Services& services, const Session& client, Argv argv)
+    : scan_(services.process->commands->FindOwn("scan")),
+      unlink_(services.process->commands->FindOwn("unlink")),
+      del_(services.process->commands->FindOwn("del")),
+      invalidate_(services.process->commands->FindFull("pool|invalidate")),
+      pools_(services.keyspace->options().pools),
+      db_(client.db),
+      last_db_(client.db) {
+  if (argv.size() == 2) {
+    pattern_ = argv[1];
+  } else {
+    ChoosePool(services, client, argv[2]);
+  }
+  if (is_over()) return;
+  const uint16_t* const lacking = services.lacking_features;
+  invalidates_fills_ = pools_ != nullptr &&
+                       (lacking == nullptr || (*lacking & kFeaturePools) == 0) &&
+                       (pool_ ? pools_->rules()[*pool_].leases_fills()
+                              : std::ranges::any_of(pools_->rules(), &PoolRule::leases_fills));
+  if (invalidates_fills_) {
+    command_ = invalidate_;
+    args_ = {"POOL", "INVALIDATE"};
+  } else {
+    ChooseNext(client);
+  }
+}
+
+void MatchDeletion::ChoosePool(const Services& services, const Session& client,
+                               std::string_view name) {
+  pool_ = pools_ == nullptr ? std::nullopt : pools_->Named(name);
+  if (!pool_) {
+    reply_ = EncodedError(kNoSuchPool);
+  } else if (*pool_ != kDefaultPool) {
+    db_ = last_db_ = pools_->rules()[*pool_].db;
+    pattern_ = PatternOfPrefixes(pools_->rules()[*pool_].prefixes);
+  } else {
+    auto count =
+        static_cast<size_t>(client.standalone ? DatabasesOfNode(*services.process->options) : 1);
+    for (const Keyspace* shard : services.process->dataset->shards()) {
+      if (!client.standalone) count = std::max(count, shard->partitions().database_count());
+    }
+    db_ = DbIndex(0);
+    last_db_ = DbIndex(static_cast<uint32_t>(count - 1));
+  }
+}
+
+std::string MatchDeletion::RemovedText() const {
+  return (pool_ ? " POOL FLUSH" : " DELMATCH") +
+         (" has removed " + std::to_string(removed_count_)) +
+         (removed_count_ == 1 ? " key" : " keys");
 }
 
 void MatchDeletion::Take(std::string_view reply, const Session& client) {
@@ -36,13 +89,13 @@ void MatchDeletion::Take(std::string_view reply, const Session& client) {
     // Clients go by the first word.
     const std::string_view text = reply.substr(1, reply.find('\r') - 1);
     const size_t word_end = std::min(text.find(' '), text.size());
-    reply_ = EncodedError(std::string(text.substr(0, word_end)) + RemovedText(removed_count_) +
+    reply_ = EncodedError(std::string(text.substr(0, word_end)) + RemovedText() +
                           ", and its next step failed:" + std::string(text.substr(word_end)));
     return;
   }
   if (command_ == scan_) {
     TakePage(reply);
-  } else {
+  } else if (command_ == unlink_) {
     removed_count_ += IntegerOf(reply);
   }
   ChooseNext(client);
@@ -52,7 +105,9 @@ void MatchDeletion::TakePage(std::string_view reply) {
   const std::vector<std::string_view> page = ElementsOf(reply);
   cursor_ = TextOf(page[0]);
   if (cursor_ == "0") cursor_.reset();
-  for (const std::string_view key : ElementsOf(page[1])) found_.emplace_back(TextOf(key));
+  for (const std::string_view key : ElementsOf(page[1])) {
+    if (!pool_ || pools_->PoolOf(db_, TextOf(key)) == *pool_) found_.emplace_back(TextOf(key));
+  }
 }
 
 void MatchDeletion::ChooseNext(const Session& client) {
@@ -68,12 +123,19 @@ void MatchDeletion::ChooseNext(const Session& client) {
     found_.pop_back();
   }
   if (args_.size() > 1) return;
+  if (!cursor_.has_value() && db_ != last_db_) {
+    db_ = DbIndex(db_.value() + 1);
+    cursor_ = "0";
+  }
   if (cursor_.has_value()) {
     command_ = scan_;
     args_ = {"SCAN", *cursor_, "MATCH", pattern_, "COUNT", std::to_string(kPageKeysGoal)};
+  } else if (std::exchange(invalidates_fills_, false)) {
+    command_ = invalidate_;
+    args_ = {"POOL", "INVALIDATE"};
   } else if (has_left_keys_) {
-    reply_ = EncodedError("NOPERM" + RemovedText(removed_count_) +
-                          ". Others match that this user may not delete");
+    reply_ =
+        EncodedError("NOPERM" + RemovedText() + ". Others match that this user may not delete");
   } else {
     reply_ = EncodedInteger(removed_count_);
   }
@@ -82,7 +144,8 @@ void MatchDeletion::ChooseNext(const Session& client) {
 bool MatchDeletion::MayDelete(const Session& client, std::string_view key) const {
   const auto allows = [&](const Command* command) {
     const std::array<std::string_view, 2> argv = {command->own_name(), key};
-    return CheckAccess(client, *command, argv).allowed();
+    AclCall call(*command, argv, db_);
+    return client.user->Check(call).allowed();
   };
   return MayDoEverything(client) || allows(unlink_) || allows(del_);
 }

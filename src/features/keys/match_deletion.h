@@ -1,39 +1,44 @@
 #pragma once
 
-// MatchDeletion: DELMATCH as a series of SCAN and UNLINK calls, each atomic by itself. Whoever runs them
+// MatchDeletion: DELMATCH or POOL FLUSH as a series of SCAN and UNLINK calls, each atomic by itself. Whoever runs them
 // serves other clients in between: key_match_command.cc on a single server, and the coordinator in a
 // cluster (node/txn/coordinated_command.h). So logs, replicas and copies see only UNLINK.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "command/command_registry.h"
+#include "command/arg_cursor.h"
+#include "command/services.h"
 #include "command/session.h"
 
 namespace torc {
 
 inline bool IsMatchDeletion(const Command& command) {
-  return command.full_name == "delmatch";
+  return command.full_name == "delmatch" || command.full_name == "pool|flush";
 }
 
 class MatchDeletion final : public UnfinishedCommand {
  public:
-  // The registry must outlive it.
-  MatchDeletion(const CommandRegistry& commands, std::string_view pattern);
+  // `argv`: the client's call of a command for which IsMatchDeletion.
+  MatchDeletion(const Services& services, const Session& client, Argv argv);
 
   bool is_over() const { return reply_.has_value(); }
   // The call to run next, until it is over.
   const Command& command() const { return *command_; }
   const std::vector<std::string>& args() const { return args_; }
+  DbIndex db() const { return db_; }
   // Takes that call's reply. Keys that `client` may not delete are left.
   void Take(std::string_view reply, const Session& client);
-  // DELMATCH's own, once it is over.
+  // The client's, once it is over.
   const std::string& reply() const { return *reply_; }
 
  private:
+  void ChoosePool(const Services& services, const Session& client, std::string_view name);
+  std::string RemovedText() const;
   void TakePage(std::string_view reply);
   void ChooseNext(const Session& client);
   bool MayDelete(const Session& client, std::string_view key) const;
@@ -41,7 +46,15 @@ class MatchDeletion final : public UnfinishedCommand {
   const Command* scan_;
   const Command* unlink_;
   const Command* del_;
-  std::string pattern_;
+  const Command* invalidate_;
+  std::shared_ptr<const PoolTable> pools_;  // as they were at its start
+  std::optional<PoolId> pool_;              // nothing: it deletes from all
+  // Fills of keys that do not exist, and values in their grace, are found by no SCAN. They are
+  // invalidated before the first call, and after the last.
+  bool invalidates_fills_ = false;
+  DbIndex db_;
+  DbIndex last_db_;
+  std::string pattern_ = "*";
   std::optional<std::string> cursor_ = "0";  // nothing: the scan has ended
   std::vector<std::string> found_;           // and not yet in a call of UNLINK
   const Command* command_ = nullptr;

@@ -8,6 +8,7 @@
 #include "command/cluster/cluster_interface.h"
 #include "command/dispatcher.h"
 #include "command/key_extraction.h"
+#include "command/pool/pool_writes.h"
 #include "command/routing.h"
 #include "features/scripting/function_library.h"
 #include "features/scripting/lua_entry.h"
@@ -157,7 +158,12 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
     if (!session_->internal && !gate.log_failure.empty()) return gate.log_failure;
     if (!session_->internal && !gate.replication_refusal.empty()) return gate.replication_refusal;
   }
-  if (memory_full_ && command.Has(kDenyOom) && !may_grow()) return errors::kOom;
+  if (command.Has(kDenyOom) && !may_grow()) {
+    const bool is_pool_full =
+        !session_->internal && context_->services.eviction->limited() &&
+        !RefusalOfFullPool(context_->services, session_->db, command, argv_).empty();
+    if (memory_full_ || is_pool_full) return errors::kOom;
+  }
   if ((identity_.flags & kScriptOnlyDeclaredKeys) != 0 && !KeysAreDeclared(command)) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }

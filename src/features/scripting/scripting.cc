@@ -41,8 +41,7 @@ bool MemoryIsFull(const CommandContext& context) {
   if (!eviction.limited()) return false;
   if (context.session.transaction == nullptr)
     return eviction.MakeRoom(0) == Eviction::Outcome::kFull;
-  return eviction.options().policy == EvictionPolicy::kNoEviction &&
-         eviction.budget().ExcessBytes() > 0;
+  return !eviction.may_evict() && eviction.budget().ExcessBytes() > 0;
 }
 
 // Whether the value on the stack's top is an error that a call gave and that was counted then.

@@ -139,8 +139,11 @@ void AvailableNode::Follow(const EngineOptions& options, bool is_removable) {
   settings_ = {options.keyspace, options.command, options.eviction, MemoryLimitBytes(options),
                is_removable};
   // Its queues need one place where all keys come and go.
-  if (options.eviction.policy == EvictionPolicy::kAllkeysS3Fifo)
-    settings_.eviction.policy = EvictionPolicy::kAllkeysLru;
+  if (ClockKindOf(options.eviction.policy) == ClockKind::kS3Fifo) {
+    settings_.eviction.policy = ScopeOf(options.eviction.policy) == KeyScope::kAll
+                                    ? EvictionPolicy::kAllkeysLru
+                                    : EvictionPolicy::kVolatileLru;
+  }
   for (const auto& vnode : vnodes_) {
     if (vnode != nullptr) vnode->FollowSettings();
   }

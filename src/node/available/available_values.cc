@@ -106,6 +106,7 @@ AvailableValues::AvailableValues(available::Coordinator* coordinator, EngineOpti
       options_(options),
       shard_(options, process.commands, process.types, process.config, process.clock) {
   keyspace().expiry().SuspendExpiry(true);
+  keyspace().pools().ForgoFills();
   session_.internal = true;
   coordinator->set_values(this);
   coordinator->set_busy([this](Slot slot) { return copier_.IsBusy(slot); });
@@ -241,7 +242,7 @@ void AvailableValues::Show(const NameParts& name, const Item& item) {
     if (!found) ShowDeadline(name.key);
     return;
   }
-  if (found) keyspace().access_clock().TouchWritten(found.entry);
+  if (found) keyspace().pools().ClockOf(db, key.text).TouchWritten(found.entry);
   has_arrived_due_ |= !item.live(now_.wall);
   const bool is_plain = item.SiblingCount() == 1 && item.counter_entries().empty();
   const std::string merged = is_plain ? std::string() : ShownString(item);

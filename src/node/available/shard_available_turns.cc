@@ -47,8 +47,10 @@ bool ShardAvailable::WorkOn() {
   values.changes().set_on(state_.parts.live->changes_memory_bytes > 0);
   const bool has_news = vnode_->Work({state_.parts.now(), state_.parts.shard->now()});
   resumes_ |= has_news;
+  constexpr size_t kCountedPerTurn = 1024;
+  values.keyspace().pools().Work(kCountedPerTurn);
   TellEvents(values);
-  vnode_->MoveStats(&state_.parts.shard->keyspace().stats());
+  vnode_->MoveStats(&state_.parts.shard->keyspace());
   Release();
   fetches_.Release();
   return has_news;
@@ -66,7 +68,7 @@ void ShardAvailable::Await(Awaited awaited) {
 size_t ShardAvailable::CountAwaited() {
   for (Awaited& awaited : awaited_) {
     Vnode& at = *awaited.at->vnode_;
-    at.MoveStats(&state_.parts.shard->keyspace().stats());
+    at.MoveStats(&state_.parts.shard->keyspace());
     if (awaited.job <= at.values().copier().ended_count()) awaited.job = 0;
     awaited.batch = at.coordinator().batch();
   }

@@ -53,7 +53,7 @@ class Vnode {
   std::vector<std::pair<uint32_t, std::string>> KeysIn(Slot slot) const;
   // Removes the best of a few keys, if its Eviction::Score at that shard is at least `score_min`.
   bool Evict(std::span<const PartitionId> partitions, uint64_t score_min, Shard* shard);
-  void MoveStats(KeyspaceStats* to);
+  void MoveStats(Keyspace* served);
   // Whether the partition could come or go.
   bool IsAtRest(PartitionId partition);
   void Give(PartitionId partition, Vnode* to);

@@ -59,7 +59,8 @@ bool Vnode::Evict(std::span<const PartitionId> partitions, uint64_t score_min, S
   constexpr size_t kSamplesGoal = 12;
   constexpr int kTriesMax = 32;
   values_.SetNow({values_.now().mono, shard->now()});
-  const bool takes_any = ScopeOf(shard->eviction().options().policy) == KeyScope::kAll;
+  const bool takes_any = ScopeOf(shard->eviction().options().policy) == KeyScope::kAll ||
+                         shard->keyspace().pools().active();
   Keyspace& keyspace = values_.keyspace();
   const std::vector<DbIndex> databases = keyspace.NonEmptyDatabases();
   // The shard knows since when it leads a partition. Its clock must not be behind the keys'.
@@ -74,7 +75,7 @@ bool Vnode::Evict(std::span<const PartitionId> partitions, uint64_t score_min, S
     const PartitionId partition = partitions[keyspace.rng().Below(partitions.size())];
     const auto look = [&](Entry* entry) {
       if (values_.copier().IsBusy({entry->key(), db.value()})) return true;
-      if (!takes_any && !entry->has_expiry()) return true;
+      if (!shard->eviction().MayTake({db, partition, entry})) return true;
       if (const uint64_t score = eviction.Score({db, partition, entry}); score >= score_min) {
         best = {db, partition, entry};
         score_min = score;
@@ -93,7 +94,9 @@ bool Vnode::Evict(std::span<const PartitionId> partitions, uint64_t score_min, S
   return true;
 }
 
-void Vnode::MoveStats(KeyspaceStats* to) {
+void Vnode::MoveStats(Keyspace* served) {
+  values_.keyspace().pools().MoveStats(&served->pools());
+  KeyspaceStats* const to = &served->stats();
   KeyspaceStats& own = values_.keyspace().stats();
   to->hits += std::exchange(own.hits, 0);
   to->cold_hits += std::exchange(own.cold_hits, 0);

@@ -71,7 +71,7 @@ std::optional<RangeDigest> DigestOfRange(const Keyspace& keyspace, PartitionId p
       sum.digest += LengthDigestOf(keyspace, entry);
       return;
     }
-    sum.digest += keyspace.EntryDigest(range.db, entry);
+    sum.digest += EntryDigest(keyspace, range.db, entry);
     sum.size_bytes += keyspace.usage().EntryBytes(entry);
   };
   Status failure;

@@ -95,7 +95,7 @@ void KeyLeases::Grant(const TxnMessage& ask, const Scratch::Key& key) {
     return reader.first == ask.from || reader.second <= now;
   });
   lease.readers.emplace_back(ask.from, lease.until);
-  keyspace.access_clock().Touch(keyspace.Peek(key.first, ref).entry);
+  keyspace.pools().ClockOf(key.first, ref.text).Touch(keyspace.Peek(key.first, ref).entry);
   grant.id = lease.id;
   grant.steps[0].number = static_cast<uint64_t>(until - now);
   // A renewal tells nothing new of the key, so it need not wait for a commit.

@@ -90,8 +90,14 @@ void SharedEviction::Weigh(const Dataset& dataset, MonoUs now) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (&dataset.Owner(partition) != served_) continue;
     size_t bytes = 0;
-    for (const DbIndex db : served) bytes += served_->TableOf(db, partition)->data_bytes();
-    for (const DbIndex db : copied) bytes += copies_->TableOf(db, partition)->data_bytes();
+    size_t protected_bytes = 0;
+    const auto add = [&](const PartitionTable& table) {
+      bytes += table.data_bytes();
+      protected_bytes += eviction_->pool_limits().ProtectedBytes(table);
+    };
+    for (const DbIndex db : served) add(*served_->TableOf(db, partition));
+    for (const DbIndex db : copied) add(*copies_->TableOf(db, partition));
+    shared_state_->protected_bytes[i].store(protected_bytes, std::memory_order_relaxed);
     shared_state_->partition_bytes[i].store(bytes + available_->EvictableBytesOf(partition),
                                             std::memory_order_relaxed);
     garbage -= std::min(garbage, bytes);

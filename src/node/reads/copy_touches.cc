@@ -34,14 +34,14 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) 
     if (table == nullptr) continue;
     const auto slot = table->Find(
         hash, [&](const Entry* entry) { return served.HashOf(entry->key()) == keys[i].hash; });
-    if (slot) served.access_clock().Touch(slot.entry());
+    if (slot) served.pools().ClockOf(DbIndex(keys[i].db), slot.entry()->key()).Touch(slot.entry());
   }
 }
 
 }  // namespace
 
 void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs now) {
-  const AccessClock& clock = state_->parts.shard->keyspace().access_clock();
+  const AccessClock& clock = state_->parts.shard->keyspace().pools().ClockOf(db, key.text);
   const bool counts = clock.kind() == ClockKind::kLfu || clock.kind() == ClockKind::kS3Fifo ||
                       (clock.kind() == ClockKind::kLru && entry.clock() != clock.Fresh());
   const uint16_t leader = counts ? state_->PrimaryOf(key.partition) : ClusterMap::kNobody;

@@ -83,6 +83,11 @@ bool LocalReads::AddKey(DbIndex db, std::string_view text, MonoUs now) {
 bool LocalReads::FindEntry(DbIndex db, Key* key) const {
   const Keyspace& keyspace = key->source->keyspace();
   key->entry = PeekInMemory(keyspace, db, key->ref).entry;
+  // Only the leader knows who fills a key.
+  const KeyspacePools& pools = services_.keyspace->pools();
+  if (key->entry == nullptr && key->is_copy && pools.fills() != nullptr &&
+      pools.all()[pools.IdOf(db, key->ref.text)].rule->leases_fills())
+    return false;
   if (key->entry == nullptr)
     return keyspace.tier() == nullptr || !keyspace.tier()->MayBeCold(db, key->ref);
   const UnixMs latest = state_->parts.shard->now() + (key->is_copy ? kNearDeadlineMs : 0);

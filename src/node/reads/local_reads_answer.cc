@@ -40,6 +40,7 @@ void LocalReads::Answer(const TxnMessage& read) {
   const Command* const command = CommandOf(*state_->parts.commands, argv);
   const MonoUs now = state_->parts.now();
   Session reader;
+  reader.visiting = true;
   reader.db = step.db;
   reader.protocol = step.protocol;
   reader.no_touch = step.no_touch;

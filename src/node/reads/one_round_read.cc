@@ -5,6 +5,7 @@
 
 #include "base/release_feature.h"
 #include "cluster/clock_rates.h"
+#include "command/pool/fill_read.h"
 #include "node/reads/local_reads.h"
 #include "node/txn/plan.h"
 #include "resp/resp_text.h"
@@ -83,6 +84,7 @@ bool OneRoundRead::BeginRound(MonoUs now) {
          kReadRoundUsPerKey * std::ssize(*args_);
   awaited_count_ = parts_.size();
   hit_count_ = 0;
+  fill_note_.awaited = 0;
   for (size_t i = 0; i < parts_.size(); ++i) {
     Part& part = parts_[i];
     TxnMessage read{.kind = TxnMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
@@ -104,6 +106,12 @@ void OneRoundRead::Receive(TxnMessage&& answer) {
   const MonoUs now = link_->now();
   --awaited_count_;
   parts_[index].reply = answer.answers.empty() ? std::string() : std::move(answer.answers[0]);
+  if (const std::optional<NotedReply> noted = ParseNotedReply(*parts_[index].reply)) {
+    std::ranges::copy(noted->note.taken, std::back_inserter(fill_note_.taken));
+    if (noted->note.awaited != 0)
+      fill_note_ = {noted->note.awaited, noted->note.wait_ms, fill_note_.taken};
+    parts_[index].reply = std::string(noted->reply);
+  }
   hit_count_ += std::min<uint64_t>(answer.hit_count, parts_[index].key_count);
   has_failed_ |= answer.verdict == kLost || answer.verdict == kTooLarge;
   if (answer.verdict == kNotLeader) link_->state().reads->NoteUnleased(now);

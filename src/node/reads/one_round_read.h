@@ -24,6 +24,8 @@ class OneRoundRead {
   enum class Progress : uint8_t { kWaits, kDone, kFailed };
   Progress Advance(MonoUs now);
   MonoUs due() const { return due_; }
+  // The leases of all rounds, and what the last one would wait for.
+  const FillNote& fill_note() const { return fill_note_; }
   std::string TakeReply() { return std::move(reply_); }
 
  private:
@@ -55,6 +57,7 @@ class OneRoundRead {
   uint64_t hit_count_ = 0;
   bool needs_round_ = true;
   bool has_failed_ = false;
+  FillNote fill_note_;
   std::string reply_;
 };
 

@@ -18,6 +18,24 @@ namespace {
 constexpr int64_t kCapacityUs = 10'000'000;
 constexpr size_t kReclaimItems = 200;
 
+// Of the partitions that the node holds, each shard can evict from those that it leads.
+void SetFairShares(const ShardState& state) {
+  const ClusterMap& map = state.cluster_map;
+  const auto is_self = [&](uint16_t place) {
+    return place < map.nodes.size() && map.nodes[place].myself;
+  };
+  size_t held_count = 0;
+  for (size_t i = 0; i < map.primaries.size(); ++i)
+    held_count +=
+        is_self(map.primaries[i]) || std::ranges::any_of(map.replicas[i], is_self) ? 1U : 0U;
+  for (const ShardState* shard : state.shards) {
+    const auto led_count = std::ranges::count_if(
+        shard->groups, [](const LocalGroup& group) { return group.leading.load(); });
+    shard->parts.shard->eviction().set_fair_share(
+        std::min(Ratio(static_cast<size_t>(led_count), held_count), 1.0));
+  }
+}
+
 }  // namespace
 
 void ShardGroups::ReleaseSpareRoom() {
@@ -62,6 +80,7 @@ bool ShardGroups::WorkBetweenTurns() {
   // Copies keep up the graphs of their vector sets, so that a failover need not build them.
   const Services& of_copies = state_.copy_shard->services();
   owes |= of_copies.process->indexes->Work(of_copies);
+  if (state_.parts.shard->index() == 0) metadata_.SharePoolLines(now);
   if (eviction.may_evict())
     shared_eviction_.Weigh(*state_.parts.shard->services().process->dataset, now);
   if (state_.available.survey() && Survey()) return true;
@@ -138,6 +157,7 @@ void ShardGroups::EveryTick() {
        .machine_memory_bytes = options.machine_memory_bytes,
        .may_evict = may_evict && !has_tier,
        .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
+  if (options.pools.table() != nullptr) SetFairShares(state_);
   const MonoUs now = state_.parts.now();
   if (!state_.cluster_map.founded || state_.cluster_map.primaries.empty() || now < capacity_at_)
     return;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/release_feature.h"
 #include "base/text.h"
 #include "cluster/topology/metadata_record.h"
 #include "command/index_control.h"
@@ -12,12 +13,15 @@ namespace {
 
 constexpr std::string_view kUserPrefix = "user/";
 constexpr std::string_view kSettingPrefix = "setting/";
+// An earlier release takes it for a setting, and only warns of it.
+constexpr std::string_view kPoolsName = "setting/pools";
 constexpr size_t kNameBytesMax = 400;
 // How far back HasJustFollowed looks.
 constexpr int64_t kJustUs = 10'000'000;
 
 std::string_view PrefixOf(ClusterText kind) {
   if (kind == ClusterText::kSetting) return kSettingPrefix;
+  if (kind == ClusterText::kPools) return kPoolsName;
   if (kind == ClusterText::kIndex) return SharedChange::kIndexPrefix;
   return kind == ClusterText::kUser ? kUserPrefix : SharedChange::kLibraryPrefix;
 }
@@ -82,7 +86,38 @@ void ShardMetadata::Share(ClusterText kind, std::string_view name,
   state_->outgoing.push_back(std::move(message));
 }
 
+void ShardMetadata::FollowPools(std::string_view text) {
+  const Services& services = state_->parts.shard->services();
+  cluster_pools_ = text;
+  const Status loaded = services.process->pools->Load(
+      text, has_shared_pool_lines_ ? PoolRules::FileLines::kIgnore : PoolRules::FileLines::kApply);
+  FollowPoolRules(services);
+  if (loaded.ok()) return;
+  Log(LogLevel::kWarning,
+      "Cluster: cannot follow the cluster's rules of pools: %s. Give this node the same release "
+      "and "
+      "configuration",
+      loaded.message().c_str());
+}
+
+void ShardMetadata::SharePoolLines(MonoUs now) {
+  const PoolRules& pools = state_->parts.options->pools;
+  if (has_shared_pool_lines_ || !pools.has_file_lines()) [[likely]]
+    return;
+  const ClusterMap& map = state_->cluster_map;
+  if (pool_lines_change_ || !map.founded || (map.lacking_features & kFeaturePools) != 0 ||
+      state_->metadata_hold.Want(now) != MetadataHold::Answer::kHeld)
+    return;
+  std::string text = pools.Save();
+  has_shared_pool_lines_ = text == cluster_pools_;
+  if (has_shared_pool_lines_) return;
+  Share(ClusterText::kPools, {}, std::move(text));
+  pool_lines_change_ = shared_.back();
+  shared_.pop_back();  // no client waits for it
+}
+
 void ShardMetadata::FollowText(const SharedChange& change, When when) {
+  if (change.name == kPoolsName) return FollowPools(change.text.value_or(""));
   if (StartsWith(change.name, SharedChange::kIndexPrefix))
     return FollowIndex(*state_->parts.shard->services().process->indexes, change);
   if (StartsWith(change.name, kSettingPrefix)) {
@@ -140,6 +175,10 @@ void ShardMetadata::EndTexts(UnitNumber number, bool is_kept) {
   const auto ended = pending_.extract(number);
   if (ended.empty()) return;
   state_->parts.shared_state->pending_text_bytes -= ended.mapped().size_bytes;
+  if (number == pool_lines_change_) {
+    pool_lines_change_.reset();
+    has_shared_pool_lines_ = is_kept;
+  }
   if (const std::optional<GroupWait> wait = ended.mapped().wait) {
     is_kept ? state_->Met(*wait) : state_->Failed(*wait);
   } else {

@@ -1,6 +1,6 @@
 #pragma once
 
-// ShardMetadata: users, function libraries and indexes, which all nodes of a cluster share. A command
+// ShardMetadata: users, function libraries, indexes and the rules of pools, which all nodes of a cluster share. A command
 // takes the cluster's lock (metadata_hold.h) and changes them on this node, and its reply waits until
 // the topology has committed the change.
 //
@@ -28,6 +28,9 @@ class ShardMetadata {
   enum class When : uint8_t { kAtStart, kRunning };
   // Applies a change that a client of another node has made.
   void FollowText(const SharedChange& change, When when);
+  // On the first shard, between turns: gives the cluster the `pool` lines of this node's config file that
+  // it has not seen. It takes the lock for that, so that it knows the cluster's current rules.
+  void SharePoolLines(MonoUs now);
   // Passes MetadataLock to the shard that has asked for it. Call it after the changes before it.
   void GrantLock(size_t shard, uint64_t ticket);
 
@@ -45,11 +48,17 @@ class ShardMetadata {
     std::optional<GroupWait> wait{};
   };
 
+  void FollowPools(std::string_view text);
+
   ShardState* state_;
   std::vector<UnitNumber> shared_;
   std::map<UnitNumber, Pending> pending_;
   MonoUs tidy_at_{INT64_MIN};  // when to prune ShardState::followed_texts next
   bool follows_text_ = false;
+  // Of the first shard.
+  std::string cluster_pools_;  // as last heard
+  bool has_shared_pool_lines_ = false;
+  std::optional<UnitNumber> pool_lines_change_;  // while it is being committed
 };
 
 }  // namespace torc::cluster

@@ -13,6 +13,7 @@ ShardState::ShardState(ShardGroupsParts given)
                                          parts.clock)),
       groups(static_cast<size_t>(parts.options->keyspace.partition_count)) {
   parts.shard->services().lacking_features = &cluster_map.lacking_features;
+  copy_shard->keyspace().pools().ForgoFills();
 }
 
 bool ShardState::Holds(PartitionId partition) const {

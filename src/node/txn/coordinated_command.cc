@@ -8,6 +8,7 @@
 #include "command/acl/access.h"
 #include "command/acl/audit_log.h"
 #include "command/index_control.h"
+#include "command/pool/fill_read.h"
 #include "command/tier/readiness.h"
 #include "node/txn/blocking_call.h"
 #include "node/txn/txn_times.h"
@@ -53,7 +54,8 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
   if (request_.is_queue) return;
   const TxnRequest::Item& item = request_.items[0];
   if (IsMatchDeletion(*item.command)) {
-    deletion_ = std::make_unique<MatchDeletion>(*parts->link->state().parts.commands, item.args[1]);
+    deletion_ = std::make_unique<MatchDeletion>(parts->link->state().parts.shard->services(),
+                                                *client, ViewsOf(item.args));
     deletion_item_ = item;
     FollowDeletion();
     return;
@@ -207,6 +209,14 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceRead(MonoUs n
   due_ = progress == kWaits ? read_->due() : now;
   if (progress == kWaits) return Next::kWait;
   if (progress == kDone) reply_ = read_->TakeReply();
+  if (const FillNote& note = read_->fill_note(); note.awaited != 0 || !note.taken.empty()) {
+    std::vector<std::string_view> args = ViewsOf(request_.items[0].args);
+    args[0] = request_.items[0].command->called;
+    if (TakeFillNote(*client_, note, args) && progress == kDone) {
+      client_->fills->state = FillSession::State::kWaits;
+      reply_ = "";
+    }
+  }
   read_.reset();
   return std::nullopt;
 }
@@ -314,6 +324,7 @@ void CoordinatedCommand::FollowDeletion() {
   }
   item.command = &deletion_->command();
   item.args = deletion_->args();
+  item.db = deletion_->db();
   item.row = parts_->table->Of(*item.command, ViewsOf(item.args));
   known_ = {};
   removed_.reset();

@@ -27,6 +27,7 @@ constexpr std::string_view kAddedFields[] = {"connected_clients",
                                              "total_error_replies"};
 
 // Of lines like "cmdstat_get:calls=2,usec=5": by the line's name, each figure in its order.
+// One that is a word keeps it in its name.
 using LineFigures = std::map<std::string_view, std::vector<std::pair<std::string_view, int64_t>>>;
 
 void AddFigures(std::string_view name, std::string_view list, LineFigures* lines) {
@@ -34,7 +35,8 @@ void AddFigures(std::string_view name, std::string_view list, LineFigures* lines
   const std::vector<std::string_view> figures = Split(list, ',');
   for (size_t i = 0; i < figures.size(); ++i) {
     const size_t equals = figures[i].find('=');
-    if (i == sums.size()) sums.emplace_back(figures[i].substr(0, equals), 0);
+    const bool is_word = !ParseDouble(figures[i].substr(equals + 1)).has_value();
+    if (i == sums.size()) sums.emplace_back(is_word ? figures[i] : figures[i].substr(0, equals), 0);
     sums[i].second += ParseInt64(figures[i].substr(equals + 1)).value_or(0);
   }
 }
@@ -44,7 +46,9 @@ std::string TextOfFigures(const LineFigures& lines) {
   for (const auto& [name, sums] : lines) {
     text.append(name);
     for (size_t i = 0; i < sums.size(); ++i) {
-      text.append(i == 0 ? ":" : ",").append(sums[i].first).append("=");
+      text.append(i == 0 ? ":" : ",").append(sums[i].first);
+      if (sums[i].first.find('=') != std::string_view::npos) continue;
+      text += '=';
       // It follows calls and usec.
       text += sums[i].first == "usec_per_call" && i == 2
                   ? Format("%.2f", static_cast<double>(sums[1].second) /
@@ -99,6 +103,7 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
   std::map<std::string_view, int64_t> sums;
   LineFigures commands;
   LineFigures errors;
+  LineFigures pools;
   for (const std::string& reply : replies) {
     if (!reply.starts_with('$')) continue;
     for (const std::string_view line : Split(TextOf(reply), '\n')) {
@@ -106,6 +111,7 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
       const std::string_view value = TrimBlanks(line.substr(line.find(':') + 1));
       if (name.starts_with("cmdstat_")) AddFigures(name, value, &commands);
       if (name.starts_with("errorstat_")) AddFigures(name, value, &errors);
+      if (name.starts_with("pool_")) AddFigures(name, value, &pools);
       if (std::ranges::count(kAddedFields, name) > 0) sums[name] += ParseInt64(value).value_or(0);
     }
   }
@@ -113,6 +119,7 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
   for (const auto& [name, sum] : sums) ReplaceField(&info, name, std::to_string(sum));
   ReplaceSection(&info, "# Commandstats\r\n", TextOfFigures(commands));
   ReplaceSection(&info, "# Errorstats\r\n", TextOfFigures(errors));
+  ReplaceSection(&info, "# Pools\r\n", TextOfFigures(pools));
   return info;
 }
 

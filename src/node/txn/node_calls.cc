@@ -31,7 +31,8 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
   const Command* const command = CommandOf(*state.parts.commands, argv);
   const auto is_allowed = [&] {
     if (step.op == Step::Op::kDigest)
-      return command->full_name == "acl|getuser" || command->full_name == "function|dump";
+      return command->full_name == "acl|getuser" || command->full_name == "function|dump" ||
+             command->full_name == "pool|list";
     return NodePlanOf(*command) != nullptr && !ListensToNodes(*command);
   };
   if (command == nullptr || !is_allowed()) {

@@ -81,7 +81,8 @@ void PlanAddedArrays(Stage& stage) {
 
 // A node that misses a SCRIPT LOAD gets the script when it needs it (PlanFetchScript).
 void PlanEverywhere(Stage& stage) {
-  const Nodes nodes = stage.name() == "script|load" ? Nodes::kAllThatAnswer : Nodes::kAll;
+  const bool may_miss_nodes = stage.name() == "script|load" || stage.name() == "pool|invalidate";
+  const Nodes nodes = may_miss_nodes ? Nodes::kAllThatAnswer : Nodes::kAll;
   if (HasAllReplies(stage, nodes)) stage.Reply(std::move(stage.answers()[0]));
 }
 
@@ -288,6 +289,7 @@ void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
   Words digested;
   if (call.command->own_name() == "acl") digested = {"ACL", "GETUSER", user};
   if (call.command->own_name() == "function") digested = {"FUNCTION", "DUMP"};
+  if (call.command->own_name() == "pool") digested = {"POOL", "LIST"};
   stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, std::move(digested));
 }
 
@@ -297,7 +299,8 @@ void PlanAwaitSharedText(Stage& stage) {
 
 bool ChangesSharedText(const Command& command) {
   constexpr std::string_view kNames[] = {"acl|setuser",     "acl|deluser",    "function|load",
-                                         "function|delete", "function|flush", "function|restore"};
+                                         "function|delete", "function|flush", "function|restore",
+                                         "pool|set",        "pool|del",       "pool|load"};
   return std::ranges::count(kNames, command.full_name) > 0 ||
          (command.spec.group == torc::Group::kSearch && command.Has(kWrite));
 }
@@ -340,6 +343,7 @@ Plan NodePlanOf(const Command& command) {
       {"hotkeys|stop", PlanHotkeysChange},
       {"hotkeys|reset", PlanHotkeysChange},
       {"hotkeys|get", PlanHotkeysGet},
+      {"pool|invalidate", PlanEverywhere},
       {"acl|usage", PlanUsage},
       {"info", PlanInfo}};
   for (const auto& [name, plan] : kPlans) {

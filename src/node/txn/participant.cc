@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "command/pool/pool_writes.h"
 #include "command/tier/readiness.h"
 #include "command/tier/unread_keys.h"
 #include "node/driver_bug.h"
@@ -24,6 +25,14 @@ FetchPart FetchPartOfSteps(const CommandRegistry& commands, const std::vector<St
   };
   return !steps.empty() && std::ranges::all_of(steps, needs_only_heads) ? FetchPart::kHead
                                                                         : FetchPart::kValue;
+}
+
+bool GrowsFullPool(const ShardState& state, const Step& step) {
+  const Services& services = state.parts.shard->services();
+  if (!services.keyspace->pools().is_pressed() || step.args.empty()) return false;
+  const std::vector<std::string_view> argv = ViewsOf(step.args);
+  const Command* const command = CommandOf(*state.parts.commands, argv);
+  return command != nullptr && !RefusalOfFullPool(services, step.db, *command, argv).empty();
 }
 
 }  // namespace
@@ -256,7 +265,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   if (!request.steps.empty()) {
     Trial trial({&state(), scratch_, request.partition, hold.now, &held, &hold.effects});
     for (const Step& step : request.steps) {
-      if (step.checks_memory && is_full) {
+      if (step.checks_memory && (is_full || GrowsFullPool(state(), step))) {
         answer.answers.push_back(EncodedError(errors::kOom));
       } else {
         answer.answers.push_back(step.is_of_interest() ? interests_.Run(request, step)

@@ -49,7 +49,8 @@ Scratch::Scratch(const ShardGroupsParts& parts)
   shard_.services().stats->track_latency = false;
   shard_.services().slowlog = shard_.services().large_requests = shard_.services().large_replies =
       &no_log_;
-  shard_.keyspace().s3_fifo().SetActive(false);
+  shard_.keyspace().pools().StandInFor(&parts.shard->keyspace().pools());
+  shard_.keyspace().pools().ForgoFills();
   shard_.services().lacking_features = parts.shard->services().lacking_features;
   shard_.feed().Add(this);
   session_.standalone = true;
@@ -65,7 +66,7 @@ Scratch::~Scratch() {
 
 void Scratch::Begin(UnixMs now) {
   now_ = now;
-  keyspace().access_clock().SetNow(now, ClockKindOf(options_->eviction.policy));
+  keyspace().SetNow(now, ClockKindOf(options_->eviction.policy));
 }
 
 void Scratch::Remove(const Key& key) {

@@ -62,6 +62,7 @@ Trial::~Trial() {
   }
   served_->stats().hits += std::exchange(tried.stats().hits, 0);
   served_->stats().misses += std::exchange(tried.stats().misses, 0);
+  tried.pools().MoveStats(&served_->pools());
   parts_.scratch->End();
 }
 
@@ -140,6 +141,7 @@ void Trial::RunOnAll(const Step& step) {
   const int64_t db_count = DatabasesOfNode(parts_.state->parts.options->command);
   for (uint32_t db = 0; step.args[0] == "FLUSHALL" && db < db_count; ++db)
     concerned.emplace_back(db);
+  served_->pools().NoteCleared(parts_.partition);
   if (std::ranges::none_of(concerned, [this](DbIndex db) { return Count(db) > 0; })) return;
   const KeptEffect effect{.db = step.db, .args = step.args};
   ApplyToAll(effect);
@@ -184,7 +186,8 @@ std::string Trial::RunCommand(const Step& step) {
   const auto is_here = [this](const CallKey& key) {
     return served_->Ref(key.text).partition == parts_.partition;
   };
-  if (keys.empty() || !std::ranges::all_of(keys, is_here)) return std::string(kMalformedStep);
+  if (command == nullptr || keys.empty() || !std::ranges::all_of(keys, is_here))
+    return std::string(kMalformedStep);
   for (const CallKey& key : keys) Load(key.db, key.text, command->value_need(argv));
   if (has_failed()) return {};
   Scratch::Result result = parts_.scratch->Run(*command, step);

@@ -2,6 +2,7 @@
 #include "base/memory.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace torc {
@@ -26,20 +27,32 @@ Status ListByDeadline(ColdJob* job, ColdStore* store, int64_t until_ms) {
   });
 }
 
-// Samples neighbours in hash order, as eviction does in memory.
+// The higher, the sooner the key goes.
+uint64_t ScoreOfRow(EvictionPolicy policy, const ColdRow& head, const ColdJob& job) {
+  if (policy == EvictionPolicy::kVolatileTtl) return ~static_cast<uint64_t>(head.facts.expiry_ms);
+  const bool is_random = policy == EvictionPolicy::kAllkeysRandom ||
+                         policy == EvictionPolicy::kVolatileRandom ||
+                         ClockKindOf(policy) == ClockKind::kS3Fifo;
+  AccessClock clock(&job.clock, 0);
+  clock.SetNow(job.now, ClockKindOf(policy));
+  return is_random ? 0 : clock.Dispensability(head.clock);
+}
+
+// Samples neighbours in hash order, as eviction does in memory. Each policy gives the same share of its rows.
 Status ListVictims(ColdJob* job, ColdStore* store) {
-  const bool is_volatile = ScopeOf(job->policy) == KeyScope::kVolatile;
-  AccessClock clock(&job->clock, 0);
-  clock.SetNow(job->now, ClockKindOf(job->policy));
-  const bool is_random = job->policy == EvictionPolicy::kAllkeysRandom ||
-                         job->policy == EvictionPolicy::kVolatileRandom ||
-                         job->policy == EvictionPolicy::kAllkeysS3Fifo;
-  std::vector<std::pair<uint64_t, ColdJob::Item>> sampled;
-  size_t left =
-      job->policy == EvictionPolicy::kVolatileTtl ? 0 : kVictimsPerJob * kSamplesPerVictim;
+  // Rows of pools that give nothing are passed over, up to so many.
+  constexpr size_t kPassedMax = 16384;
+  const bool has_pools = job->pools != nullptr;
+  std::map<EvictionPolicy, std::vector<std::pair<uint64_t, ColdJob::Item>>> sampled;
+  const bool is_by_deadline = job->policy == EvictionPolicy::kVolatileTtl && !has_pools;
+  size_t left = is_by_deadline ? 0 : kVictimsPerJob * kSamplesPerVictim;
+  size_t passed_count = 0;
   const auto sample = [&](const RowName& name, const ColdRow& head) {
-    if (!is_volatile || head.facts.has_expiry()) {
-      sampled.emplace_back(is_random ? 0 : clock.Dispensability(head.clock), ItemOfRow(*job, name));
+    const EvictionPolicy policy = job->PolicyOf(name.key);
+    if (MayEvictUnder(policy, head.facts.has_expiry())) {
+      sampled[policy].emplace_back(ScoreOfRow(policy, head, *job), ItemOfRow(*job, name));
+    } else if (has_pools && ++passed_count < kPassedMax) {
+      return true;
     }
     return --left > 0;
   };
@@ -47,10 +60,13 @@ Status ListVictims(ColdJob* job, ColdStore* store) {
        {HashRange{.first = job->first_hash | 1}, HashRange{.last = (job->first_hash | 1) - 1}}) {
     if (left > 0) TORC_RETURN_IF_ERROR(ScanHeads(*store, job->place.table, hashes, sample));
   }
-  if (sampled.empty() && is_volatile) return ListByDeadline(job, store, kNoColdDeadline);
-  std::ranges::sort(sampled, [](const auto& a, const auto& b) { return a.first > b.first; });
-  sampled.resize((sampled.size() + kSamplesPerVictim - 1) / kSamplesPerVictim);
-  for (auto& [score, item] : sampled) job->items.push_back(std::move(item));
+  if (sampled.empty() && (has_pools || ScopeOf(job->policy) == KeyScope::kVolatile))
+    return ListByDeadline(job, store, kNoColdDeadline);
+  for (auto& [policy, rows] : sampled) {
+    std::ranges::sort(rows, [](const auto& a, const auto& b) { return a.first > b.first; });
+    rows.resize((rows.size() + kSamplesPerVictim - 1) / kSamplesPerVictim);
+    for (auto& [score, item] : rows) job->items.push_back(std::move(item));
+  }
   return Status::Ok();
 }
 

@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "ds/table.h"
 #include "store/access_clock.h"
+#include "store/pool/pool_table.h"
 #include "store/tier/cold_row.h"
 #include "store/tier/cold_store.h"
 
@@ -59,6 +60,10 @@ struct ColdJob {
     std::string bytes{};  // the row's head or body
   };
 
+  EvictionPolicy PolicyOf(std::string_view key) const {
+    return pools == nullptr ? policy : pools->PolicyOf(pools->PoolOf(place.db, key), policy);
+  }
+
   Purpose purpose = Purpose::kCommand;
   uint64_t began = 0;  // the count of erased rows at that time
   std::vector<Item> items{};
@@ -71,6 +76,7 @@ struct ColdJob {
   int64_t earliest_ms = 0;   // of the table's deadlines; afterwards, of those that are no items
   UnixMs now{};
   EvictionPolicy policy = EvictionPolicy::kNoEviction;
+  std::shared_ptr<const PoolTable> pools{};  // null: `policy` holds for all keys
   AccessClockOptions clock{};
   uint64_t first_hash = 0;
   size_t rows_goal = 0;

@@ -93,7 +93,7 @@ void ColdReads::Warm(DbIndex db, const KeyRef& key) {
   constexpr size_t kAwaitedMax = 256;
   Keyspace& copies = *tier_->keyspace().partitions().twin();
   if (const FoundEntry found = PeekInMemory(copies, db, key))
-    return copies.access_clock().Touch(found.entry);
+    return copies.pools().ClockOf(db, key.text).Touch(found.entry);
   if (awaited_.size() < kAwaitedMax && !is_crowded()) Want(db, key, FetchCause::kElsewhere);
 }
 
@@ -192,7 +192,7 @@ Entry* ColdReads::Install(ColdJob::Item* item, const ColdRow& row) {
     return nullptr;
   }
   if (item->cause == FetchCause::kElsewhere)
-    holder.keyspace().access_clock().Touch(installed->entry);
+    holder.keyspace().pools().ClockOf(item->place.db, item->key).Touch(installed->entry);
   if (item->cause == FetchCause::kRead) ++holder.keyspace().stats().cold_hits;
   return installed->entry;
 }

@@ -139,6 +139,8 @@ class ColdReads {
   bool expires_ = false;
   bool is_evicting_ = false;
   bool evicted_none_ = false;
+  int vain_job_count_ = 0;         // of evictions in a row, while there are pools
+  bool finds_no_victims_ = false;  // they were so many that writes are refused
   // Until the next Tick: among all cold keys, and among those that an index covers.
   bool has_no_victims_ = false;
   bool has_no_indexed_victims_ = false;

@@ -39,6 +39,22 @@ bool IsDiskFull(const Tier& tier) {
   return tier.excess_bytes() > -tier.limit_bytes() / 256 || tier.needs_eviction();
 }
 
+// At most so many of a table's cold keys may be evicted.
+size_t EvictableOf(const ColdCounts& counts, DbIndex db, const PoolTable* pools,
+                   EvictionPolicy of_server) {
+  const auto under = [&](EvictionPolicy policy) {
+    if (MayEvictUnder(policy, false)) return counts.keys;
+    return MayEvictUnder(policy, true) ? counts.expiries : 0;
+  };
+  if (pools == nullptr) return under(of_server);
+  size_t count = under(pools->PolicyOf(pools->PoolOf(db, ""), of_server));
+  for (const PoolRule& rule : pools->rules()) {
+    if (rule.db == db && !rule.prefixes.empty())
+      count = std::max(count, under(rule.policy.value_or(of_server)));
+  }
+  return count;
+}
+
 // Keys, since where they are and how many bytes they take there differs from node to node.
 size_t KeysPerPartition(const Keyspace& keyspace, const std::function<bool(PartitionId)>& counts) {
   const std::vector<DbIndex> databases = keyspace.NonEmptyDatabases();
@@ -148,8 +164,7 @@ void ColdReads::FinishExpiry(ColdJob* job) {
 // (Tier::set_ration_bytes). The leaders of the largest partitions go first, and all stay level.
 // Of strong and available keys, the kind that takes more of the disk goes.
 bool ColdReads::LeavesEvictionToOthers() const {
-  if (ScopeOf(eviction_->options().policy) == KeyScope::kAll &&
-      tier_->is_of_available() != tier_->shared().is_mostly_available())
+  if (eviction_->MayEvictAny() && tier_->is_of_available() != tier_->shared().is_mostly_available())
     return true;
   // Available keys are in one keyspace, whoever leads them.
   const Keyspace& own = tier_->keyspace();
@@ -169,7 +184,7 @@ bool ColdReads::NeedsRoom(const PartitionTable& table) const {
 }
 
 bool ColdReads::StartEvicting() {
-  if (is_evicting_) return true;
+  if (is_evicting_) return !finds_no_victims_;
   const bool is_disk_full = IsDiskFull(tier_->shared());
   bool& has_none = is_disk_full ? has_no_victims_ : has_no_indexed_victims_;
   if (has_none || !eviction_->may_evict() || eviction_->is_suspended()) return false;
@@ -179,7 +194,7 @@ bool ColdReads::StartEvicting() {
     if (tier_->is_of_available() && !eviction_->MayEvictFrom(each.partition)) return size_t{0};
     if (!is_disk_full && each.table->observer == nullptr) return size_t{0};
     const ColdCounts& counts = each.table->cold_counts;
-    return ScopeOf(policy) == KeyScope::kAll ? counts.keys : counts.expiries;
+    return EvictableOf(counts, each.db, keyspace.options().pools.get(), policy);
   };
   const std::vector<TableWithRows> tables = TablesWithColdKeys(keyspace);
   uint64_t total = 0;
@@ -192,11 +207,13 @@ bool ColdReads::StartEvicting() {
   }
   auto job = JobOfTable(ColdJob::Purpose::kEviction, chosen->db, chosen->partition);
   job->policy = policy;
+  job->pools = keyspace.options().pools;
   job->clock = keyspace.options().access;
   job->first_hash = keyspace.rng().Next();
   is_evicting_ = true;
   Start(std::move(job));
-  return true;
+  has_none = finds_no_victims_;  // it looks again at the next tick
+  return !finds_no_victims_;
 }
 
 void ColdReads::FinishEviction(ColdJob* job) {
@@ -206,12 +223,13 @@ void ColdReads::FinishEviction(ColdJob* job) {
   evicted_none_ = true;
   const PartitionTable* const table = TableAt(job->place);
   const bool may_evict = table != nullptr && eviction_->MayEvictFrom(partition) &&
-                         job->policy == eviction_->options().policy;
+                         job->policy == eviction_->options().policy &&
+                         job->pools == keyspace.options().pools;
   for (ColdJob::Item& item : job->items) {
     const KeyRef key{item.key, item.hash, partition};
     const std::optional<ColdRow> row = RowOf(*job, &item);
     if (!row || !may_evict || !NeedsRoom(*table) || keyspace.locks().IsLocked(key.hash)) continue;
-    if (ScopeOf(job->policy) == KeyScope::kVolatile && !row->facts.has_expiry()) continue;
+    if (!MayEvictUnder(job->PolicyOf(key.text), row->facts.has_expiry())) continue;
     if (tier_->MayRemoveUnread(*table)) {
       tier_->RemoveUnread(db, key, row->facts);
       keyspace.sampler().EmitEvicted(db, key.text);
@@ -222,6 +240,10 @@ void ColdReads::FinishEviction(ColdJob* job) {
     }
     evicted_none_ = false;
   }
+  // The counts of a table do not tell of which pools its cold keys are. Only the jobs find that out.
+  constexpr int kVainJobsMax = 16;
+  vain_job_count_ = evicted_none_ && job->pools != nullptr ? vain_job_count_ + 1 : 0;
+  finds_no_victims_ = vain_job_count_ >= kVainJobsMax;
   if (may_evict && !evicted_none_ && NeedsRoom(*table)) StartEvicting();
 }
 

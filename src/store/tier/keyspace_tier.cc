@@ -163,7 +163,7 @@ StatusOr<FoundEntry> KeyspaceTier::Install(DbIndex db, const KeyRef& key, const 
   Entry* entry = Decode(key.text, row);
   if (entry == nullptr) return DamagedRow();
   entry = Entry::Backed(entry, row.facts.size_class);
-  const AccessClock& clock = keyspace_->access_clock();
+  const AccessClock& clock = keyspace_->pools().ClockOf(db, key.text);
   // Under these a read is no use, and a key that is only read would leave again at once.
   if (clock.kind() == ClockKind::kFifo || clock.kind() == ClockKind::kLrm) {
     entry->set_clock(clock.Fresh());

@@ -31,25 +31,38 @@ void Spiller::NoteStays(const Entry& entry) {
       ShownData(entry.key()).c_str(), HumanBytes(keyspace.usage().EntryBytes(entry)).c_str());
 }
 
-Spiller::Freed Spiller::SpillOwn() {
+Spiller::Freed Spiller::SpillOwn(std::optional<PoolId> pool) {
   // Some keys cannot leave, and where the disk fails only backed ones can.
   constexpr int kTriesMax = 16;
   using Spilled = KeyspaceTier::Spilled;
   for (int i = 0; i < kTriesMax; ++i) {
     Spilled spilled = Spilled::kStays;
-    const bool has_any = eviction_->ShowVictim([&](const SampledKey& key, uint64_t hash) {
+    const auto spill = [&](const SampledKey& key, uint64_t hash) {
       // A key that has just come has its old age, until the command that wants it has run.
       if (i < kTriesMax / 4 && key.entry->is_backed() &&
           tier_->reads().WasFetched(key.db, {{}, hash, key.partition}))
         return;
       spilled = AwaitsSnapshot(key) ? Spilled::kStalled : tier_->Spill(key, hash);
       if (spilled == Spilled::kStays && i + 1 == kTriesMax) NoteStays(*key.entry);
-    });
-    if (!has_any) break;
+    };
+    if (!eviction_->ShowVictim(spill, pool)) break;
     if (spilled == Spilled::kDone) return Freed::kOne;
     if (spilled == Spilled::kStalled) return Freed::kStalled;
   }
   return Freed::kNone;
+}
+
+Spiller::Freed Spiller::SpillOneOf(PoolId pool, int64_t kept_bytes) {
+  const KeyspacePools& pools = tier_->keyspace().pools();
+  const Keyspace* const twin = tier_->keyspace().partitions().twin();
+  const bool is_alike =
+      twin != nullptr && twin->pools().active() && &twin->pools().table() == &pools.table();
+  const int64_t own_bytes = pools.all()[pool].own.bytes;
+  const int64_t copy_bytes = is_alike ? twin->pools().all()[pool].own.bytes : 0;
+  if (own_bytes + copy_bytes <= kept_bytes || tier_->reads().awaits_room()) return Freed::kNone;
+  const Freed freed = (copy_bytes > own_bytes ? twin->tier()->spiller() : *this).SpillOwn(pool);
+  if (freed == Freed::kStalled) tier_->reads().AwaitRoom();
+  return freed;
 }
 
 // The served keys, the copies and the available keys get equal shares of the memory. So a partition
@@ -84,8 +97,7 @@ bool Spiller::RefusesWrites() {
   const int64_t excess_bytes = tier_->shared().excess_bytes();
   if (excess_bytes <= 0) return false;
   // Where any key may go and none of this shard's should, another shard or node makes room.
-  if (eviction_->may_evict() && ScopeOf(eviction_->options().policy) == KeyScope::kAll)
-    return false;
+  if (eviction_->MayEvictAny()) return false;
   // Their owner is at it, unless the excess grows.
   if (eviction_->may_evict() && tier_->shared().is_mostly_available() &&
       excess_bytes < tier_->shared().limit_bytes() / 8)

@@ -10,7 +10,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
+#include "store/pool/pool_rule.h"
 #include "store/sampled_key.h"
 
 namespace torc {
@@ -27,7 +29,10 @@ class Spiller {
 
   // Spills a key of this keyspace, of its twin, or an available one.
   Freed SpillOne();
-  Freed SpillOwn();
+  // Only of this keyspace. `pool`: only of that one.
+  Freed SpillOwn(std::optional<PoolId> pool = std::nullopt);
+  // A key of the pool, of this keyspace or its twin, unless they have no more than `kept_bytes` of it.
+  Freed SpillOneOf(PoolId pool, int64_t kept_bytes);
   // Whether writes are refused, because the disk's share is full and nothing may be evicted.
   bool RefusesWrites();
   // Whether memory is full, and keys have little of it. Then cold keys that are indexed are evicted.

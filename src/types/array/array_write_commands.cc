@@ -23,7 +23,7 @@ ArrayValue* FindOrCreateArray(CommandContext& context, const KeyRef& key) {
                       {.type = ValueType::kArray,
                        .boxed = true,
                        .inline_bytes = Entry::kBoxBytes,
-                       .clock = owner.access_clock().Fresh()});
+                       .clock = owner.pools().ClockOf(context.session.db, key.text).Fresh()});
     entry->set_value_box(new ArrayValue);
   }
   return &ArrayOf(*entry);

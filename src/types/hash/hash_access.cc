@@ -46,7 +46,7 @@ void HashEdit::Finish() {
                        .encoding = static_cast<uint8_t>(value_.encoding()),
                        .boxed = true,
                        .inline_bytes = Entry::kBoxBytes,
-                       .clock = owner.access_clock().Fresh()});
+                       .clock = owner.pools().ClockOf(db, hash_.key.text).Fresh()});
     value_.StoreIn(entry);
     if (deadline_ms != kNoLeastRank) {
       owner.SetPartsDeadline(db, hash_.key, owner.Peek(db, hash_.key), deadline_ms);

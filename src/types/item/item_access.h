@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "command/context.h"
+#include "command/pool/pool_writes.h"
 #include "memcached/meta_flags.h"
 #include "types/string/string.h"
 
@@ -52,6 +53,8 @@ class ItemAccess {
 
   // The deadline for an expiration time of memcached's.
   int64_t DeadlineOf(int64_t exptime) const;
+  // The deadline that the key's pool makes of one.
+  int64_t InPool(int64_t expiry_ms) const { return DeadlineInPool(context_, key_, expiry_ms); }
   uint64_t FreshCas() const;
   // The CAS of the next version: E's, a fresh one if clients use it on this key, or else none.
   uint64_t CasOfWrite() const;

@@ -1,6 +1,7 @@
 // MC.GET, MC.GETS, MC.GAT, MC.VIVIFY: the commands that return an item.
 
 #include "base/release_feature.h"
+#include "command/pool/fill_read.h"
 #include "command/value_type.h"
 #include "memcached/item_reply.h"
 #include "types/item/item_access.h"
@@ -9,13 +10,23 @@
 namespace torc {
 namespace {
 
+void ReplyItemOrNull(ReplyWriter& reply, const Entry* entry) {
+  if (entry == nullptr || entry->type() != ValueType::kString) return reply.Null();
+  reply.Array(2);
+  reply.Bulk(StringView(*entry).text());
+  reply.Integer(ItemHeaderOf(*entry).flags);
+}
+
 [[gnu::flatten]] void McGet(CommandContext& context, ArgCursor args) {
-  Entry* const entry = context.Read(context.Key(args.Key()));
-  if (entry == nullptr || entry->type() != ValueType::kString) return context.reply.Null();
-  context.reply.Array(2);
-  context.reply.Bulk(StringView(*entry).text());
-  context.reply.Integer(ItemHeaderOf(*entry).flags);
-  MarkFetched(entry);
+  const KeyRef key = context.Key(args.Key());
+  if (Entry* const entry = context.Read(key)) {
+    ReplyItemOrNull(context.reply, entry);
+    if (entry->type() == ValueType::kString) MarkFetched(entry);
+    return;
+  }
+  FillRead fill(context);
+  ReplyItemOrNull(context.reply, fill.Miss(key));
+  fill.End();
 }
 
 constexpr CommandSpec kMcGet = {.name = "mc.get",
@@ -60,7 +71,8 @@ void FetchExisting(CommandContext& context, ItemAccess& access, Entry* entry) {
   const memcached::MetaFlags& flags = access.flags();
   const StringView value(*entry);
   ItemVersion item = {ItemHeaderOf(*entry), value.text(), entry->expiry_ms()};
-  AccessClock& clock = context.Owner(access.key()).access_clock();
+  AccessClock& clock =
+      context.Owner(access.key()).pools().ClockOf(context.session.db, access.key().text);
   ItemUse use = UseOf(clock, *entry, item.header);
   use.hides_value = flags.Has('C') && flags.cas != 0 && flags.cas == item.header.cas;
   if (!flags.Has('u')) {

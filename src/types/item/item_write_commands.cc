@@ -5,6 +5,7 @@
 
 #include "base/release_feature.h"
 #include "base/text.h"
+#include "command/pool/pool_writes.h"
 #include "command/value_type.h"
 #include "memcached/item_reply.h"
 #include "resp/errors.h"
@@ -26,9 +27,10 @@ bool BeginWrite(CommandContext& context, ItemAccess& access) {
 }
 
 void StoreWhole(ItemAccess& access, std::string_view value, int64_t exptime) {
+  const int64_t wanted_ms = access.DeadlineOf(exptime);
   const ItemVersion item = {{.cas = access.CasOfWrite(), .flags = access.flags().client_flags},
                             value,
-                            access.DeadlineOf(exptime)};
+                            access.flags().mode == 'E' ? wanted_ms : access.InPool(wanted_ms)};
   access.Write(item);
   access.Reply(item, kWithoutValue);
 }
@@ -107,6 +109,7 @@ void McDel(CommandContext& context, ArgCursor /*args*/) {
   ItemAccess access(context);
   if (!BeginWrite(context, access)) return;
   const memcached::MetaFlags& flags = access.flags();
+  if (!access.is_taken()) NoteDeletedInPool(context, access.key());
   const bool keeps_key = flags.Has('I') || flags.Has('x');
   if (keeps_key ? access.string() == nullptr : !access.is_taken()) return context.reply.Null();
   if (flags.Has('C') && access.CasDiffers()) {

@@ -246,7 +246,7 @@ Entry* NewList(Keyspace& keyspace, DbIndex db, const KeyRef& key) {
                                .encoding = static_cast<uint8_t>(ListEncoding::kListpack),
                                .boxed = true,
                                .inline_bytes = sizeof(void*),
-                               .clock = keyspace.access_clock().Fresh()});
+                               .clock = keyspace.pools().ClockOf(db, key.text).Fresh()});
   entry->set_value_box(NewBlock(0));
   return entry;
 }

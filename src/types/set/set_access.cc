@@ -27,7 +27,7 @@ void PutSet(CommandContext& context, const KeyRef& key, Keyspace::Found found, S
                             .encoding = static_cast<uint8_t>(value.encoding()),
                             .boxed = true,
                             .inline_bytes = sizeof(void*),
-                            .clock = owner.access_clock().Fresh()});
+                            .clock = owner.pools().ClockOf(context.session.db, key.text).Fresh()});
   value.StoreIn(entry);
 }
 

@@ -76,7 +76,7 @@ bool SketchKey::Store(std::optional<PagedBytes> bytes) {
                         .encoding = static_cast<uint8_t>(kind_),
                         .boxed = true,
                         .inline_bytes = Entry::kBoxBytes,
-                        .clock = owner.access_clock().Fresh()});
+                        .clock = owner.pools().ClockOf(context.session.db, key_.text).Fresh()});
     entry_->set_value_box(new PagedBytes);
   }
   SketchBytesOf(*entry_) = *std::move(bytes);

@@ -35,8 +35,9 @@ StreamKey StreamForUpdate(CommandContext& context, const KeyRef& key, Entry* ent
   Keyspace& owner = context.Owner(key);
   owner.BeforeWrite(context.session.db, key.partition, entry);
   // The look-up was a read, which all other clocks have counted.
-  if (owner.access_clock().kind() == ClockKind::kLrm && !context.session.no_touch)
-    owner.access_clock().TouchWritten(entry);
+  if (owner.pools().ClockOf(context.session.db, key.text).kind() == ClockKind::kLrm &&
+      !context.session.no_touch)
+    owner.pools().ClockOf(context.session.db, key.text).TouchWritten(entry);
   return found;
 }
 
@@ -49,11 +50,12 @@ StreamValue* WriteLockedStream(CommandContext& context, const KeyRef& key) {
 
 StreamValue* CreateStream(CommandContext& context, const KeyRef& key) {
   Keyspace& keyspace = context.Owner(key);
-  Entry* const entry = keyspace.Put(context.session.db, key, {},
-                                    {.type = ValueType::kStream,
-                                     .boxed = true,
-                                     .inline_bytes = sizeof(void*),
-                                     .clock = keyspace.access_clock().Fresh()});
+  Entry* const entry =
+      keyspace.Put(context.session.db, key, {},
+                   {.type = ValueType::kStream,
+                    .boxed = true,
+                    .inline_bytes = sizeof(void*),
+                    .clock = keyspace.pools().ClockOf(context.session.db, key.text).Fresh()});
   auto* const stream = new StreamValue;
   entry->set_value_box(stream);
   return stream;

@@ -123,7 +123,7 @@ StoredText StoredTextOf(std::string_view bytes, StringEncoding encoding) {
 }
 
 uint32_t ClockFor(const StringPlace& place) {
-  const AccessClock& clock = place.keyspace->access_clock();
+  const AccessClock& clock = place.keyspace->pools().ClockOf(place.db, place.key.text);
   return place.found ? clock.Rewritten(*place.found.entry) : clock.Fresh();
 }
 

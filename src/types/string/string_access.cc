@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "command/pool/pool_writes.h"
 #include "command/value_type.h"
 #include "command/yielder.h"
 #include "resp/errors.h"
@@ -54,6 +55,7 @@ void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t si
 
 void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
   context.Owner(key).Remove(context.session.db, key, found);
+  NoteDeletedInPool(context, key);
   context.Changed(EventClass::kGeneric, "del", key.text);
   if (context.recording()) context.Replay({"DEL", std::string(key.text)});
 }

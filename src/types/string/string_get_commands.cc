@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "command/context.h"
+#include "command/pool/fill_read.h"
 #include "command/yielder.h"
 #include "resp/errors.h"
 #include "types/string/key_walk.h"
@@ -15,14 +16,19 @@
 namespace torc {
 namespace {
 
+[[gnu::noinline]] void ReplyMissOfGet(CommandContext& context, const KeyRef& key) {
+  FillRead fill(context);
+  const Entry* const expired = fill.Miss(key);
+  expired == nullptr ? context.reply.Null() : context.reply.Bulk(StringView(*expired).text());
+  fill.End();
+}
+
 [[gnu::flatten]] void Get(CommandContext& context, ArgCursor args) {
   const StringKey string = ReadString(context, context.Key(args.Key()));
   if (string.wrong_type) return;
-  if (string.entry == nullptr) {
-    context.reply.Null();
-  } else {
-    context.reply.Bulk(StringView(*string.entry).text());
-  }
+  if (string.entry != nullptr) return context.reply.Bulk(StringView(*string.entry).text());
+  if (!context.services.keyspace->pools().active()) return context.reply.Null();
+  ReplyMissOfGet(context, context.Key(context.argv[1]));
 }
 
 constexpr CommandSpec kGet = {.name = "get",
@@ -118,9 +124,11 @@ void MakeReplyRoom(CommandContext& context, Argv keys) {
 void Mget(CommandContext& context, ArgCursor args) {
   constexpr size_t kLargeBytes = size_t{64} << 10;
   const Argv keys = args.Rest();
+  FillRead fill(context);
   context.reply.Array(keys.size());
   ForEachKey(context, keys, 1, [&](size_t i, const KeyRef& key) {
     const Entry* entry = context.Read(key);
+    if (entry == nullptr) entry = fill.Miss(key);
     if (entry == nullptr || entry->type() != ValueType::kString) return context.reply.Null();
     const StringView string(*entry);
     const size_t bytes = string.text().size();
@@ -128,6 +136,7 @@ void Mget(CommandContext& context, ArgCursor args) {
       MakeReplyRoom(context, keys.subspan(i));
     context.reply.Bulk(string.text());
   });
+  fill.End();
 }
 
 constexpr CommandSpec kMget = {.name = "mget",

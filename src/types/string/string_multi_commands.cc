@@ -5,6 +5,7 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/pool/pool_writes.h"
 #include "resp/errors.h"
 #include "types/string/key_walk.h"
 #include "types/string/string.h"
@@ -38,10 +39,18 @@ void StorePairs(CommandContext& context, Argv pairs) {
   });
 }
 
+void StorePairsInPools(CommandContext& context, Argv pairs) {
+  ForEachKey(context, pairs, 2, [&](size_t i, const KeyRef& key) {
+    const int64_t expiry_ms = DeadlineInPool(context, key, Entry::kNoExpiry);
+    StoreOne(context, key, pairs[i + 1], expiry_ms, expiry_ms != Entry::kNoExpiry);
+    ReplayString(context, key.text, pairs[i + 1], expiry_ms);
+  });
+}
+
 void Mset(CommandContext& context, ArgCursor args) {
   const Argv pairs = args.Rest();
   if (pairs.size() % 2 != 0) return context.reply.Error(errors::WrongArgumentCount("mset"));
-  StorePairs(context, pairs);
+  PoolsSetDeadlines(context) ? StorePairsInPools(context, pairs) : StorePairs(context, pairs);
   context.reply.Ok();
 }
 
@@ -138,19 +147,14 @@ void Msetex(CommandContext& context, ArgCursor args) {
   if (!rest.Done(context.reply)) return;
   if (!MsetexConditionHolds(context, options, pairs)) return context.reply.Integer(0);
   for (size_t i = 0; i < pairs.size(); i += 2) {
-    int64_t key_expiry_ms = expiry_ms;
-    if (options.keep_ttl) {
-      const Keyspace::Found found = context.Find(context.Key(pairs[i]));
-      if (found) key_expiry_ms = found.entry->expiry_ms();
-    }
-    StoreOne(context, context.Key(pairs[i]), pairs[i + 1], key_expiry_ms,
-             options.expiry.has_value());
-    if (!context.recording()) continue;
-    ReplayForm form{"SET", std::string(pairs[i]), std::string(pairs[i + 1])};
-    if (key_expiry_ms != Entry::kNoExpiry) {
-      form.insert(form.end(), {"PXAT", std::to_string(key_expiry_ms)});
-    }
-    context.Replay(std::move(form));
+    const KeyRef key = context.Key(pairs[i]);
+    const Keyspace::Found kept = options.keep_ttl ? context.Find(key) : Keyspace::Found();
+    const int64_t wanted_ms = kept ? kept.entry->expiry_ms() : expiry_ms;
+    const bool is_nx = options.condition == MsetexOptions::Condition::kNoneExists;
+    const int64_t key_expiry_ms = is_nx ? wanted_ms : DeadlineInPool(context, key, wanted_ms);
+    StoreOne(context, key, pairs[i + 1], key_expiry_ms,
+             options.expiry.has_value() || key_expiry_ms != wanted_ms);
+    ReplayString(context, key.text, pairs[i + 1], key_expiry_ms);
   }
   context.reply.Integer(1);
 }

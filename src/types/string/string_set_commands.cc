@@ -8,6 +8,7 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/pool/pool_writes.h"
 #include "command/value_type.h"
 #include "resp/errors.h"
 #include "types/string/string.h"
@@ -111,6 +112,14 @@ void Store(CommandContext& context, const KeyRef& key, Keyspace::Found found,
   }
 }
 
+// Store for a value that pools may give another deadline.
+void StoreInPool(CommandContext& context, const KeyRef& key, Keyspace::Found found,
+                 std::string_view value, int64_t expiry_ms, bool expiry_is_new) {
+  const int64_t pooled_ms =
+      PoolsSetDeadlines(context) ? DeadlineInPool(context, key, expiry_ms) : expiry_ms;
+  Store(context, key, found, value, pooled_ms, expiry_is_new || pooled_ms != expiry_ms);
+}
+
 bool ConditionHolds(const SetOptions& options, const Entry* entry) {
   switch (options.condition) {
     case SetCondition::kAlways:
@@ -152,13 +161,15 @@ bool OldValueFits(CommandContext& context, const SetOptions& options, const Entr
     return;
   }
   if (options.keep_ttl && found) expiry_ms = found.entry->expiry_ms();
-  Store(context, key, found, value, expiry_ms, options.expiry.has_value());
+  const auto store = options.condition == SetCondition::kIfAbsent ? Store : StoreInPool;
+  store(context, key, found, value, expiry_ms, options.expiry.has_value());
   if (!options.get) context.reply.Ok();
 }
 
 // Most SETs have no option, and nobody who listens for their events.
 [[gnu::flatten]] void Set(CommandContext& context, ArgCursor args) {
-  if (context.argv.size() > 3 || context.services.feed->wants_events())
+  if (context.argv.size() > 3 || context.services.feed->wants_events() ||
+      PoolsSetDeadlines(context))
     return SetInGeneral(context, args);
   const KeyRef key = context.Key(context.argv[1]);
   SetString({&context.Owner(key), context.session.db, key, context.Find(key)}, context.argv[2],
@@ -219,7 +230,7 @@ void SetWithTtl(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   const int64_t expiry_ms =
       DeadlineMs({unit, ttl}, context.time_of_day(), context.command.spec.name, args);
   if (!args.Done(context.reply)) return;
-  Store(context, key, context.Find(key), value, expiry_ms, true);
+  StoreInPool(context, key, context.Find(key), value, expiry_ms, true);
   context.reply.Ok();
 }
 
@@ -264,7 +275,7 @@ void Getset(CommandContext& context, ArgCursor args) {
   const StringKey old = ReadString(context, key);
   if (old.wrong_type) return;
   ReplyString(context.reply, old.entry);
-  Store(context, key, context.Find(key), value, Entry::kNoExpiry, false);
+  StoreInPool(context, key, context.Find(key), value, Entry::kNoExpiry, false);
 }
 
 constexpr CommandSpec kGetset = {.name = "getset",
@@ -285,7 +296,8 @@ void Getdel(CommandContext& context, ArgCursor args) {
   const StringKey old = ReadString(context, key);
   if (old.wrong_type) return;
   ReplyString(context.reply, old.entry);
-  if (old.entry != nullptr) RemoveKey(context, key, context.Find(key));
+  if (old.entry == nullptr) return NoteDeletedInPool(context, key);
+  RemoveKey(context, key, context.Find(key));
 }
 
 constexpr CommandSpec kGetdel = {.name = "getdel",

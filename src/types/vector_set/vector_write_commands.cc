@@ -110,7 +110,7 @@ void Vadd(CommandContext& context, ArgCursor args) {
                       {.type = ValueType::kVectorSet,
                        .boxed = true,
                        .inline_bytes = Entry::kBoxBytes,
-                       .clock = owner.access_clock().Fresh()});
+                       .clock = owner.pools().ClockOf(context.session.db, key.text).Fresh()});
     entry->set_value_box(new VectorSet(addition.shape));
   }
   VectorSet& set = VectorSetOf(*entry);

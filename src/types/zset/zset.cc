@@ -253,7 +253,7 @@ Entry* NewZset(Keyspace& keyspace, DbIndex db, const KeyRef& key, Keyspace::Foun
                                .encoding = static_cast<uint8_t>(encoding),
                                .boxed = true,
                                .inline_bytes = sizeof(void*),
-                               .clock = keyspace.access_clock().Fresh()});
+                               .clock = keyspace.pools().ClockOf(db, key.text).Fresh()});
   entry->set_value_box(size == ZsetSize::kSmall ? nullptr
                                                 : NewLargeZset(keyspace.options().hash_seed));
   return entry;

@@ -104,7 +104,7 @@ uint64_t GuardedDigest(EngineHarness& engine) {
   for (const DbIndex db : keyspace.NonEmptyDatabases()) {
     keyspace.ForEach(db, [&](const Entry& entry) {
       const bool is_guarded = entry.key().starts_with("ro:") || entry.key().starts_with("no:");
-      if (is_guarded) digest += keyspace.EntryDigest(db, entry);
+      if (is_guarded) digest += EntryDigest(keyspace, db, entry);
     });
   }
   return digest;

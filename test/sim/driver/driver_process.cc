@@ -286,7 +286,7 @@ std::optional<uint64_t> DriverProcess::DigestOf(const std::string& key) {
   ShardSide& side = SideOf(first_shard_.shard().keyspace().Ref(key).partition);
   for (const Keyspace* keyspace : {&side.shard->keyspace(), &side.groups->copies()}) {
     const Keyspace::Found found = keyspace->Peek(DbIndex(0), keyspace->Ref(key));
-    if (found) return keyspace->EntryDigest(DbIndex(0), *found.entry);
+    if (found) return EntryDigest(*keyspace, DbIndex(0), *found.entry);
   }
   return std::nullopt;
 }

@@ -14,7 +14,7 @@ class Recorder final : public SnapshotVisitor {
  public:
   explicit Recorder(const Keyspace* keyspace) : keyspace_(keyspace) {}
   void Visit(DbIndex db, const Entry& entry) override {
-    digest += keyspace_->EntryDigest(db, entry);
+    digest += EntryDigest(*keyspace_, db, entry);
   }
   uint64_t digest = 0;
 

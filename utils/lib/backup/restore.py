@@ -54,7 +54,21 @@ class Restore:
         copy_definitions(contents.definitions, self.place, {}, replace=False)
         if lost := sum(max(0, count - evicted.get(address, count)) for address, count in self._count_evicted().items()):
             raise Refusal(f"the target has evicted {lost:,} keys meanwhile: it has too little memory for this backup")
+        self._restore_pools(contents.pools)
         return self.keys_restored
+
+    def _restore_pools(self, rules: dict[bytes, list[bytes]]) -> None:
+        """After the keys, so that no ceiling evicts one before it is compared."""
+        for name, rule in rules.items():
+            try:
+                with closing(Link(self.place.find().addresses[0], self.place.login)) as link:
+                    own = {known[0]: known for known in link.ask("POOL", "LIST")}.get(name, rule)
+                    if own == rule or self.replace:
+                        link.ask("POOL", "SET", *rule)
+                    else:
+                        self.say(f"the target has the pool {name.decode()} already, and keeps its own")
+            except ReplyError as error:
+                raise Refusal(f"all keys are restored, but the target does not take the pool {name.decode()}: {error}") from error
 
     def _check(self, pieces: Pieces) -> Contents:
         trial = Trial(self.place, self.rules)

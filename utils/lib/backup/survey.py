@@ -1,7 +1,7 @@
 """The first pass over a backup: what it has, and whether a target would take it. Nothing is changed at the target."""
 from __future__ import annotations
 
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from typing import Callable, Sequence
 
@@ -26,6 +26,7 @@ class Contents:
     functions: set[bytes] = field(default_factory=set)  # from FUNCTION DUMP
     definitions: Definitions = field(default_factory=dict)
     siblings: Siblings = field(default_factory=dict)
+    pools: dict[bytes, list[bytes]] = field(default_factory=dict)  # from POOL LIST, by name
 
     @property
     def keys(self) -> int:
@@ -41,6 +42,8 @@ def survey(pieces: Pieces, visit: Callable[[Address], None] = lambda _: None) ->
             with closing(Link(server)) as link:
                 contents.counts = add([contents.counts, count_keys(link)])
                 contents.definitions |= definitions_of(link)
+                with suppress(ReplyError):  # a redis-server may stand in
+                    contents.pools |= {rule[0]: rule for rule in link.ask("POOL", "LIST")}
                 if link.ask("FUNCTION", "LIST"):
                     contents.functions.add(link.ask("FUNCTION", "DUMP"))
             visit(server)

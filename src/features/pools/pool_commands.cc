@@ -1,0 +1,139 @@
+#include "features/pools/pool_commands.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/release_feature.h"
+#include "command/cluster/cluster_interface.h"
+#include "command/context.h"
+#include "command/pool/pool_rules.h"
+#include "command/value_type.h"
+#include "resp/errors.h"
+
+namespace torc {
+namespace {
+
+constexpr CommandSpec PoolSub(std::string_view name, Arity arity, uint32_t flags,
+                              std::string_view syntax, std::string_view summary) {
+  return {.name = name,
+          .parent = "pool",
+          .arity = arity,
+          .group = Group::kServer,
+          .since = "8.0.0",
+          .flags = flags | kAdmin | kNoScript,
+          .syntax = syntax,
+          .complexity = "O(N) with N the number of rules",
+          .summary = summary};
+}
+
+constexpr CommandSpec kPool = {.name = "pool",
+                               .arity = AtLeast(2),
+                               .group = Group::kServer,
+                               .since = "8.0.0",
+                               .complexity = "Depends on the subcommand.",
+                               .summary = "Shows and changes the rules of pools."};
+
+// False: replied why the cluster cannot take new rules.
+bool MayChangePools(CommandContext& context) {
+  if (RefuseUntilUpgraded(context, kFeaturePools)) return false;
+  const ClusterInterface* const cluster = context.services.cluster;
+  if (cluster == nullptr) return true;
+  size_t bytes = context.services.process->pools->Save().size();
+  for (const std::string_view word : context.argv) bytes += word.size();
+  const std::string_view refusal =
+      cluster->cluster_map().founded ? cluster->RefusalOfText({}, bytes) : errors::kClusterDown;
+  if (!refusal.empty()) context.reply.Error(refusal);
+  return refusal.empty();
+}
+
+// Logs, replicas and other nodes get all rules, so none of them can differ.
+void PassOnPools(CommandContext& context) {
+  FollowPoolRules(context.services);
+  std::string text = context.services.process->pools->Save();
+  if (context.services.cluster != nullptr) {
+    context.services.cluster->Share(ClusterText::kPools, {}, std::move(text));
+  } else {
+    context.ChangedSilently();
+    context.Replay({"POOL", "LOAD", std::move(text)});
+  }
+  context.reply.Ok();
+}
+
+void PoolSet(CommandContext& context, ArgCursor args) {
+  StatusOr<PoolRule> rule = ParsePoolRule(args.Rest());
+  if (!rule.ok()) return context.reply.Error("ERR " + rule.status().message());
+  if (!MayChangePools(context)) return;
+  const ProcessServices& process = *context.services.process;
+  const Status set =
+      process.pools->Set(*std::move(rule), context.services.eviction->budget().limit_bytes(),
+                         context.services.cluster != nullptr ? DatabasesOfNode(*process.options)
+                                                             : process.options->databases);
+  if (!set.ok()) return context.reply.Error("ERR " + set.message());
+  PassOnPools(context);
+}
+
+constexpr CommandSpec kPoolSet =
+    PoolSub("set", AtLeast(3), kWrite,
+            "name [DB database] [PREFIX prefix [PREFIX prefix ...]] [POLICY policy] [MIN floor] "
+            "[MAX ceiling] "
+            "[TTL seconds] [MAX-TTL max-seconds] [FILL-WAIT milliseconds] [GRACE grace-seconds]",
+            "Adds a pool's rule, or replaces it.");
+
+void PoolDel(CommandContext& context, ArgCursor args) {
+  if (!MayChangePools(context)) return;
+  if (!context.services.process->pools->Remove(args.Next()))
+    return context.reply.Error(kNoSuchPool);
+  PassOnPools(context);
+}
+
+constexpr CommandSpec kPoolDel =
+    PoolSub("del", Exactly(3), kWrite, "name", "Removes a pool's rule, and keeps its keys.");
+
+void PoolList(CommandContext& context, ArgCursor /*args*/) {
+  const PoolRules::ByName& rules = context.services.process->pools->rules();
+  context.reply.Array(rules.size());
+  for (const auto& [name, rule] : rules) {
+    const std::vector<std::string> words = WordsOf(rule);
+    context.reply.Array(words.size());
+    for (const std::string& word : words) context.reply.Bulk(word);
+  }
+}
+
+constexpr CommandSpec kPoolList = PoolSub("list", Exactly(2), kLoading | kStale, {},
+                                          "Returns each rule as the arguments of POOL SET.");
+
+void PoolLoad(CommandContext& context, ArgCursor args) {
+  if (!MayChangePools(context)) return;
+  const ProcessServices& process = *context.services.process;
+  const Status loaded =
+      process.pools->Load(args.Next(), process.gate.loading ? PoolRules::FileLines::kApply
+                                                            : PoolRules::FileLines::kIgnore);
+  if (!loaded.ok()) return context.reply.Error("ERR " + loaded.message());
+  PassOnPools(context);
+}
+
+constexpr CommandSpec kPoolLoad = PoolSub("load", Exactly(3), kWrite | kSystemCommand, "rules",
+                                          "Replaces all rules, as logs and replicas do.");
+
+void PoolInvalidate(CommandContext& context, ArgCursor /*args*/) {
+  for (Keyspace* keyspace : context.AllKeyspaces()) keyspace->pools().NoteAllCleared();
+  context.reply.Ok();
+}
+
+constexpr CommandSpec kPoolInvalidate =
+    PoolSub("invalidate", Exactly(2), 0, {},
+            "Drops the values that are in their grace, and takes the fills under way for stale.");
+
+}  // namespace
+
+void RegisterPoolCommands(CommandRegistry& registry) {
+  registry.Add(kPool, nullptr);
+  registry.Add(kPoolSet, PoolSet);
+  registry.Add(kPoolDel, PoolDel);
+  registry.Add(kPoolList, PoolList);
+  registry.Add(kPoolLoad, PoolLoad);
+  registry.Add(kPoolInvalidate, PoolInvalidate);
+}
+
+}  // namespace torc
