@@ -44,6 +44,8 @@ groups:
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
           and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
           unless on (job, instance) torc_tier_max_bytes
+          unless on (job, instance) (torc_pool_used_memory_bytes > 1.05 * torc_pool_min_memory_bytes
+                                     and on (job, instance, pool) torc_pool_info{policy!="noeviction"})
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -53,6 +55,7 @@ groups:
         expr: >-
           torc_tier_used_bytes / torc_tier_max_bytes > 0.9
           and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+          unless on (job, instance) torc_pool_info{policy!="noeviction"}
         for: 5m
         labels: {severity: warning}
         annotations:

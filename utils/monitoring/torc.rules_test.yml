@@ -75,6 +75,12 @@ tests:
       - {series: 'redis_memory_max_bytes{job="torc", instance="without-limit"}', values: 0x15}
       - {series: 'redis_instance_info{job="torc", instance="a", maxmemory_policy="noeviction"}', values: 1x15}
       - {series: 'redis_instance_info{job="torc", instance="without-limit", maxmemory_policy="noeviction"}', values: 1x15}
+      - {series: 'redis_memory_used_bytes{job="torc", instance="pooled"}', values: 95x15}
+      - {series: 'redis_memory_max_bytes{job="torc", instance="pooled"}', values: 100x15}
+      - {series: 'redis_instance_info{job="torc", instance="pooled", maxmemory_policy="noeviction"}', values: 1x15}
+      - {series: 'torc_pool_info{job="torc", instance="pooled", pool="cache", policy="allkeys-lru"}', values: 1x15}
+      - {series: 'torc_pool_used_memory_bytes{job="torc", instance="pooled", pool="cache"}', values: 50x15}
+      - {series: 'torc_pool_min_memory_bytes{job="torc", instance="pooled", pool="cache"}', values: 10x15}
       - {series: 'redis_current_eviction_exceeded_time_ms{job="torc", instance="b"}', values: 20000x15}
     alert_rule_test:
       - eval_time: 15m
