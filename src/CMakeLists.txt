@@ -47,6 +47,7 @@ endforeach()
 target_link_libraries(torc_types_bitmap PUBLIC torc_types_string)
 target_link_libraries(torc_types_hll PUBLIC torc_types_string)
 target_link_libraries(torc_types_item PUBLIC torc_types_string torc_memcached)
+target_link_libraries(torc_types_set PUBLIC torc_types_hash)
 target_link_libraries(torc_types_zset PUBLIC torc_types_set)
 target_link_libraries(torc_types_geo PUBLIC torc_types_zset)
 target_link_libraries(torc_types_sort PUBLIC torc_types_hash torc_types_list torc_types_set torc_types_string

@@ -14,6 +14,8 @@ AVAILABLE_PREFIX = "cart:"
 DOCUMENTS = 40
 MEMCACHED = "memcached"  # as the first word of a command: the second is a request to that port
 KEY = object()  # stands for the thing's key
+# For each member, whether it has a TTL.
+WITH_TTLS = "for i, m in ipairs(ARGV) do ARGV[i] = math.min(redis.call('FIELDTTL', KEYS[1], m), 0) end return ARGV"
 
 
 class Thing(NamedTuple):
@@ -46,6 +48,8 @@ def values(g, count):
         "list": ([("RPUSH", KEY, *words)], [("LRANGE", KEY, 0, -1)]),
         "set": ([("SADD", KEY, *words)], [("SMEMBERS", KEY)]),
         "integers": ([("SADD", KEY, *range(g, g + count))], [("SMEMBERS", KEY)]),
+        "member-ttls": ([("SADD", KEY, *words), ("FIELDPEXPIREAT", KEY, FAR_MS + g, *words[::2])],
+                        [("SMEMBERS", KEY), ("EVAL_RO", WITH_TTLS, 1, KEY, *few)]),
         "hash": ([("HSET", KEY, *flat(enumerate(words)))], [("HGETALL", KEY)]),
         "field-ttls": ([("HSET", KEY, *flat(enumerate(words))),
                         ("HPEXPIREAT", KEY, FAR_MS + g, "FIELDS", count // 2, *range(count // 2))],

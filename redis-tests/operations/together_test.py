@@ -88,6 +88,7 @@ PROBES: dict[str, list[Probe]] = {
     "`DELIFEQ`, `SMOVE`": [
         "SET $a v NX", "SET $a v XX", "ZADD $a GT 1 m", "ZADD $a LT 1 m", "SET $a v GET", "SET $a v IFEQ w", "SETNX $a v",
         "HSETNX $a f v", "MSETNX $a v", "GETSET $a v", "GETDEL $a", "HGETDEL $a FIELDS 1 f", "DELIFEQ $a v", "SMOVE $a $b m"],
+    "`SADDEX`, `FIELDEXPIRE`": ["SADDEX $a 100 m", "SADD $a m; FIELDEXPIRE $a 100 m"],
     "`HIMPORT`": ["HIMPORT PREPARE $i f; HIMPORT SET $a $i v"],
     "`MGET`, `MSET`, `DEL`, `UNLINK`, `EXISTS`, `TOUCH` over several slots": [
         "MGET $a $c", "MSET $a 1 $c 2", "DEL $a $c", "UNLINK $a $c", "EXISTS $a $c", "TOUCH $a $c"],

@@ -40,4 +40,23 @@ int64_t DeadlineMs(const ExpiryArg& arg, UnixMs now, std::string_view command, A
   return deadline.value_or(0);
 }
 
+int64_t FieldDeadline(std::string_view text, ExpiryUnit unit, UnixMs now, std::string_view command,
+                      ArgCursor& args) {
+  const auto value = ParseInt64(text);
+  if (!value) {
+    args.Fail(errors::kNotInteger);
+    return 0;
+  }
+  if (*value < 0) {
+    args.Fail("ERR invalid expire time, must be >= 0");
+    return 0;
+  }
+  const auto deadline_ms = DeadlineFrom(*value, unit, now);
+  if (!deadline_ms || *deadline_ms > kFieldDeadlineMax) {
+    args.Fail(errors::InvalidExpireTime(command));
+    return 0;
+  }
+  return *deadline_ms;
+}
+
 }  // namespace torc

@@ -29,4 +29,13 @@ int64_t DeadlineMs(const ExpiryArg& arg, UnixMs now, std::string_view command, A
 // A deadline from a number that may be negative or past (EXPIRE and its kin); nothing on overflow.
 std::optional<int64_t> DeadlineFrom(int64_t value, ExpiryUnit unit, UnixMs now);
 
+// The latest deadline of a field or member, in Unix milliseconds: Redis's (7.4.1 takes this one and refuses
+// the next), in the year 4199.
+inline constexpr int64_t kFieldDeadlineMax = (int64_t{1} << 46) - 1;
+
+// The deadline of a field or member that a number means; errors are latched: not a number, negative, too
+// late.
+int64_t FieldDeadline(std::string_view text, ExpiryUnit unit, UnixMs now, std::string_view command,
+                      ArgCursor& args);
+
 }  // namespace torc

@@ -21,7 +21,7 @@ inline bool RefuseUntilUpgraded(CommandContext& context, ReleaseFeature feature)
   if (lacking == nullptr || (*lacking & feature) == 0 || context.session.internal) return false;
   const char* const name = feature == kFeatureSketches ? "filters and sketches"
                            : feature == kFeatureJson   ? "JSON"
-                           : feature == kFeaturePools  ? "pools and limits"
+                           : feature == kFeaturePools  ? "pools, limits and TTLs in sets"
                            : feature == kFeatureItems  ? "memcached's protocol"
                                                        : "indexes and vector sets";
   context.reply.Error(

@@ -7,6 +7,8 @@ namespace {
 
 using Place = RecordView::Place;
 
+constexpr std::string_view kNoValue = "";
+
 // Room for ranks: 0 behind every value. Returns where the record at `marked` is now.
 Place AddRanks(CompactBlock* block, Place marked) {
   const CompactNeedle unranked(kUnranked);
@@ -16,7 +18,8 @@ Place AddRanks(CompactBlock* block, Place marked) {
   for (Place at = old.Begin(); at < old.End();) {
     if (at == marked) moved = wide.view().End();
     const Place next = old.Next(at);
-    wide.AppendRange(old.block(), at, next, 2);
+    wide.AppendRange(old.block(), at, next, old.parts());
+    if (old.parts() == kKeyOnly) wide.Append(CompactNeedle(kNoValue));
     wide.Append(unranked);
     at = next;
   }
@@ -51,8 +54,11 @@ CompactBlock CopyRecords(const RecordView& from, std::span<const CompactBlock::R
 
 void AppendRecord(CompactBlock* block, const CompactNeedle& key, const CompactNeedle* value) {
   const Place end = block->view().End();
-  if (value == nullptr) return block->Insert(end, key);
-  if (block->view().tag() == kKeyValue) return block->InsertAll(end, key, *value);
+  const uint8_t parts = block->view().tag();
+  if (parts == kKeyOnly) return block->Insert(end, key);
+  if (value == nullptr)
+    return block->InsertAll(end, key, CompactNeedle(kNoValue), CompactNeedle(kUnranked));
+  if (parts == kKeyValue) return block->InsertAll(end, key, *value);
   block->InsertAll(end, key, *value, CompactNeedle(kUnranked));
 }
 

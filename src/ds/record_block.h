@@ -4,7 +4,7 @@
 //
 //   tag 1   key | key | key | …                            a set
 //   tag 2   key | value | key | value | …                  a hash
-//   tag 3   key | value | rank | key | value | rank | …    a hash some of whose records have ranks
+//   tag 3   key | value | rank | key | value | rank | …    some have ranks; a set's values are empty
 //
 // The block's tag is the number of elements of a record. Keys are unique and in the order in which
 // they came. A rank is a positive integer by which the owner wants to find records in order (a
@@ -60,11 +60,11 @@ class RecordView {
 CompactBlock NewRecordBlock(const CompactNeedle& key, const CompactNeedle* value);
 // A block of these records of another one.
 CompactBlock CopyRecords(const RecordView& from, std::span<const CompactBlock::Range> records);
-// Adds a record whose key is not there yet. `value` exactly if the block has values.
+// Adds a record whose key is not there yet. `value` may be null unless the block is a hash's.
 void AppendRecord(CompactBlock* block, const CompactNeedle& key, const CompactNeedle* value);
 void ReplaceValue(CompactBlock* block, RecordView::Place at, const CompactNeedle& value);
 // Gives a record a rank, or takes it away (kUnranked). The first rank gives every record of the
-// block one more element; the record may move.
+// block three elements; the record may move.
 void SetRank(CompactBlock* block, RecordView::Place at, int64_t rank);
 void EraseRecord(CompactBlock* block, RecordView::Place at);
 

@@ -355,9 +355,13 @@ CompactBlock RecordTrie::Merge(const Branch& branch) {
     }
     for (Place at = leaf.Begin(); at < leaf.End(); at = leaf.Next(at)) {
       const CompactText key(leaf.Key(at));
+      const Place appended = merged.view().End();
+      if (leaf.parts() == kKeyOnly) {
+        AppendRecord(&merged, CompactNeedle(key.view()), nullptr);
+        continue;
+      }
       const CompactText value(leaf.Value(at));
       const CompactNeedle value_needle(value.view());
-      const Place appended = merged.view().End();
       AppendRecord(&merged, CompactNeedle(key.view()), &value_needle);
       torc::SetRank(&merged, appended, leaf.Rank(at));
     }

@@ -1,8 +1,7 @@
 #pragma once
 
-// Deadlines of a value's parts (fields of a hash) in RDB files. Version 10 has no word for them:
-// they follow the record of their key as AUX fields, which Redis passes over, and so does an older
-// Torc.
+// Deadlines of a value's parts (fields of a hash, members of a set) in RDB files. Version 10 has no word for them:
+// they follow the record of their key as AUX fields, which Redis passes over.
 //
 //   AUX "torc-field-deadlines" listpack: deadline, part, deadline, part, …
 //
@@ -14,6 +13,7 @@
 
 #include "ds/compact_block.h"
 #include "persist/rdb_packed.h"
+#include "persist/rdb_reader.h"
 #include "persist/rdb_writer.h"
 
 namespace torc {
@@ -34,6 +34,8 @@ class PartDeadlineWriter {
   ListpackBuilder batch_;
 };
 
+// If such a field comes next, reads up to its value and returns true.
+bool TakePartDeadlinesHead(RdbReader& reader);
 // The value of such a field: gives each deadline to `set`, which says whether there is such a part.
 // Null if all was well, else what is wrong.
 const char* ReadPartDeadlines(std::string_view batch,

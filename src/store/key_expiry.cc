@@ -57,11 +57,13 @@ size_t KeyExpiry::ExpireParts(DbIndex db, PartitionId partition, Entry* entry, U
   });
   keyspace_->stats_.expired_parts += count;
   if (parts.empty()) return count;
-  std::vector<std::string_view> args = {"HDEL", entry->key()};
+  const bool is_set = entry->type() == ValueType::kSet;
+  std::vector<std::string_view> args = {is_set ? "SREM" : "HDEL", entry->key()};
   args.insert(args.end(), parts.begin(), parts.end());
   const std::array<KeyEvent, 2> events = {
-      KeyEvent{EventClass::kHash, "hexpired", entry->key(), db,
-               std::span<const std::string_view>(args).subspan(2)},
+      is_set ? KeyEvent{EventClass::kSet, "sexpired", entry->key(), db}
+             : KeyEvent{EventClass::kHash, "hexpired", entry->key(), db,
+                        std::span<const std::string_view>(args).subspan(2)},
       KeyEvent{EventClass::kGeneric, "del", entry->key(), db}};
   const size_t event_count = type.length(*entry) == 0 ? 2 : 1;
   keyspace_->feed_->BeginUnit();

@@ -202,6 +202,8 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
         std::set<std::string>{
             "delifeq", "msetex", "quorum", "getversions", "setversion", "cluster|policy",
             "cluster|repair", "cluster|scanavailable",
+            // Dragonfly: deadlines of members; the last is Torc's own
+            "saddex", "fieldexpire", "fieldttl", "fieldpexpireat",
             // Redis 7.4: deadlines of fields
             "hexpire", "hexpireat", "hexpiretime", "hpersist", "hpexpire", "hpexpireat",
             "hpexpiretime", "hpttl", "httl",

@@ -71,7 +71,7 @@ std::optional<Kind> KindOf(const Entry& entry) {
     case ValueType::kHash:
       return Kind::kHash;
     case ValueType::kSet:
-      return Kind::kSet;
+      return entry.has_parts_deadline() ? std::nullopt : std::optional(Kind::kSet);
     case ValueType::kSortedSet:
       return Kind::kZset;
     default:

@@ -1,6 +1,6 @@
 #pragma once
 
-// "FIELDS count field …" as HEXPIRE and its kin end with, and what a deadline is allowed to be.
+// "FIELDS count field …" as HEXPIRE and its kin end with.
 
 #include <cstdint>
 #include <string>
@@ -11,10 +11,6 @@
 #include "command/expiry_args.h"
 
 namespace torc {
-
-// The latest deadline of a field, in Unix milliseconds: Redis's (7.4.1 takes this one and refuses
-// the next), in the year 4199.
-inline constexpr int64_t kFieldDeadlineMax = (int64_t{1} << 46) - 1;
 
 // Takes the word FIELDS, a count, and the fields, which must be all that is left. Errors are
 // latched.
@@ -27,11 +23,6 @@ void TakeFieldList(ArgCursor& args, size_t words_per_field, std::string_view bad
 // Takes the next argument, which is none of the command's options.
 void FailUnknownArgument(ArgCursor& args);
 inline constexpr std::string_view kMissingFields = "ERR missing FIELDS argument";
-
-// The deadline that a command's number means; errors are latched: not a number, negative, too
-// late.
-int64_t FieldDeadline(std::string_view text, ExpiryUnit unit, UnixMs now, std::string_view command,
-                      ArgCursor& args);
 
 // A deadline that is over deletes at once; where effects are replayed they say so themselves.
 inline bool IsPast(const CommandContext& context, int64_t deadline_ms) {

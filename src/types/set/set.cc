@@ -55,6 +55,20 @@ CompactElement SetView::At(uint64_t position) const {
   return {.is_integer = true, .integer = number, .text = {}};
 }
 
+std::optional<int64_t> SetView::DeadlineOf(const CompactNeedle& member) const {
+  if (!Contains(member)) return std::nullopt;
+  return has_deadlines() ? trie().Find(member).rank() : kUnranked;
+}
+
+void SetView::ForEachDeadline(
+    const std::function<void(const CompactElement&, int64_t ms)>& visit) const {
+  if (!has_deadlines()) return;
+  trie().ForEach([&](RecordView leaf, RecordView::Place at) {
+    if (leaf.Rank(at) != kUnranked) visit(leaf.Key(at), leaf.Rank(at));
+    return true;
+  });
+}
+
 size_t SetView::allocated_bytes() const {
   if (encoding_ == SetEncoding::kHashtable)
     return AllocationSize(sizeof(RecordTrie)) + trie().size_bytes();
@@ -211,6 +225,22 @@ void SetValue::RemoveAt(uint64_t position) {
   IntSet integers = IntSet::Adopt(box_);
   integers.RemoveAt(static_cast<uint32_t>(position));
   box_ = integers.Release();
+}
+
+bool SetValue::SetDeadline(const CompactNeedle& member, int64_t deadline_ms,
+                           const ValueLimits& limits) {
+  if (encoding_ != SetEncoding::kHashtable) {
+    if (!view().Contains(member)) return false;
+    BecomeTrie(limits);
+  }
+  return trie().SetRank(member, deadline_ms);
+}
+
+size_t SetValue::TakeDue(int64_t now_ms, size_t members_max,
+                         const std::function<void(std::string_view)>& taken) {
+  if (!view().has_deadlines()) return 0;
+  return trie().TakeDue(now_ms, members_max,
+                        [&](const CompactElement& member) { taken(CompactText(member).view()); });
 }
 
 void SetValue::PrepareFor(size_t size_hint, const ValueLimits& limits) {

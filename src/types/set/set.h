@@ -9,10 +9,15 @@
 //
 // The names are Redis's, as are the moments of conversion: OBJECT ENCODING shows them. A set grows
 // from one into the next and never goes back, but for what a command builds anew.
+//
+// A member's deadline is its record's rank, so the first one makes the set a trie. The entry holds the
+// earliest, as that of a hash does.
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -60,6 +65,14 @@ class SetView {
     ForEachSmall(fn);
     return 0;
   }
+  // The member's deadline, or kUnranked if it has none; nothing if it is not there.
+  std::optional<int64_t> DeadlineOf(const CompactNeedle& member) const;
+  // The earliest deadline of a member, or something earlier; kNoLeastRank if there is none.
+  int64_t least_deadline_ms() const {
+    return encoding_ == SetEncoding::kHashtable ? trie().least_rank() : kNoLeastRank;
+  }
+  bool has_deadlines() const { return least_deadline_ms() != kNoLeastRank; }
+  void ForEachDeadline(const std::function<void(const CompactElement&, int64_t ms)>& visit) const;
   // O(1).
   SetValue Clone() const;
   size_t allocated_bytes() const;
@@ -106,6 +119,12 @@ class SetValue {
   bool Add(const CompactNeedle& member, const ValueLimits& limits);
   bool Remove(const CompactNeedle& member);
   void RemoveAt(uint64_t position);
+  // False if the member is not there.
+  bool SetDeadline(const CompactNeedle& member, int64_t deadline_ms, const ValueLimits& limits);
+  // Removes members whose deadline is before `now_ms`, about `members_max` of them, giving each to
+  // `taken` before; returns how many.
+  size_t TakeDue(int64_t now_ms, size_t members_max,
+                 const std::function<void(std::string_view)>& taken);
   // Becomes large at once if `size_hint` members to come would make it so.
   void PrepareFor(size_t size_hint, const ValueLimits& limits);
   // Becomes a set of integers if that is all it holds, and few enough.
@@ -146,6 +165,8 @@ extern const TypeOps kSetType;
 inline constexpr uint32_t kSetRdbTypes = (1U << 2) | (1U << 11) | (1U << 20);
 uint8_t SetRdbType(const Entry& entry);
 void SaveSet(const Entry& entry, RdbWriter& writer);
+void SaveSetDeadlines(const Entry& entry, RdbWriter& writer);
+int SaveSetWhole(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadSet(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneSet(const Entry& entry);
 void RebuildSet(const Entry& entry, const CommandSink& emit);

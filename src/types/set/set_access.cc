@@ -6,11 +6,23 @@
 #include "resp/errors.h"
 
 namespace torc {
+namespace {
+
+[[gnu::noinline]] FoundSet WithoutDue(const Entry& entry, UnixMs now) {
+  SetValue rest = SetView(entry).Clone();
+  rest.TakeDue(now.value(), SIZE_MAX, [](std::string_view) {});
+  return {.exists = rest.size() > 0, .view = rest.view(), .without_due = std::move(rest)};
+}
+
+}  // namespace
 
 FoundSet ReadSet(CommandContext& context, const KeyRef& key) {
   const Entry* entry = context.Read(key);
   if (RefuseOtherType(context, entry, ValueType::kSet)) return {.wrong_type = true, .view = {}};
   if (entry == nullptr) return {};
+  // A write must see what those see who replay it.
+  if (entry->PartsDueAt(context.now) && !context.command.Has(kWrite)) [[unlikely]]
+    return WithoutDue(*entry, context.now);
   return {.exists = true, .view = SetView(*entry)};
 }
 

@@ -3,6 +3,7 @@
 // Sets by key, for commands: look-ups that reply WRONGTYPE themselves, and what every change ends
 // with.
 
+#include <optional>
 #include <string_view>
 
 #include "command/context.h"
@@ -14,9 +15,11 @@ struct FoundSet {
   bool wrong_type = false;  // already replied
   bool exists = false;
   SetView view;
+  // What the view reads while due members may not be removed (CLIENT PAUSE): the set without them.
+  std::optional<SetValue> without_due = {};
 };
 
-// Counts a hit or a miss. The view outlives reads of other keys.
+// Counts a hit or a miss. The view lives as long as the result, whatever else is read.
 FoundSet ReadSet(CommandContext& context, const KeyRef& key);
 
 // A key looked up for writing a set.

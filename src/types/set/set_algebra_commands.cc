@@ -22,14 +22,16 @@ constexpr uint64_t kUnitsOfInsertion = 24;
 enum class Operation : uint8_t { kIntersect, kUnite, kSubtract };
 
 // The sets of the given keys in order, a missing one as an empty view; nothing, and the error is
-// replied, if a key holds something else.
-std::optional<std::vector<SetView>> ReadAll(CommandContext& context, Argv keys) {
+// replied, if a key holds something else. `kept` must outlive the views.
+std::optional<std::vector<SetView>> ReadAll(CommandContext& context, Argv keys,
+                                            std::vector<SetValue>* kept) {
   std::vector<SetView> sets;
   sets.reserve(keys.size());
   for (const std::string_view key : keys) {
-    const FoundSet set = ReadSet(context, context.Key(key));
+    FoundSet set = ReadSet(context, context.Key(key));
     if (set.wrong_type) return std::nullopt;
     sets.push_back(set.view);
+    if (set.without_due) kept->push_back(*std::move(set.without_due));
   }
   return sets;
 }
@@ -77,7 +79,8 @@ void Combine(Operation operation, std::vector<SetView> sets, Pace& pace, Fn&& fn
 }
 
 void ReplyCombined(CommandContext& context, Operation operation, Argv keys) {
-  auto sets = ReadAll(context, keys);
+  std::vector<SetValue> kept;
+  auto sets = ReadAll(context, keys, &kept);
   if (!sets) return;
   const size_t mark = context.reply.SetLater();
   size_t count = 0;
@@ -123,7 +126,8 @@ SetValue CombinedSet(CommandContext& context, Operation operation, const KeyRef&
 void StoreCombined(CommandContext& context, ArgCursor args, Operation operation,
                    std::string_view event) {
   const KeyRef target = context.Key(args.Key());
-  auto sets = ReadAll(context, args.Rest());
+  std::vector<SetValue> kept;
+  auto sets = ReadAll(context, args.Rest(), &kept);
   if (!sets) return;
   SetValue result = CombinedSet(context, operation, target, *std::move(sets));
   const uint64_t count = result.size();
@@ -241,7 +245,8 @@ void CountCombined(CommandContext& context, ArgCursor args, Operation operation)
     }
   }
   if (!options.Done(context.reply)) return;
-  auto sets = ReadAll(context, keys);
+  std::vector<SetValue> kept;
+  auto sets = ReadAll(context, keys, &kept);
   if (!sets) return;
   int64_t count = 0;
   Yielder yielder(context);

@@ -1,11 +1,13 @@
 // Sets on disk: RDB type 2 (members as strings), 11 (an intset), and, read only, 20 (a listpack:
-// Redis 7.2).
+// Redis 7.2). Deadlines of members stand behind them (persist/part_deadlines.h), in DUMP's payload too.
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <vector>
 
 #include "persist/cloned_trie.h"
+#include "persist/part_deadlines.h"
 #include "persist/rdb_format.h"
 #include "persist/rdb_packed.h"
 #include "persist/rdb_reader.h"
@@ -55,6 +57,19 @@ void LoadPacked(Cursor cursor, SetValue* set, RdbReader& reader, const ValueLimi
   if (!cursor.ok()) reader.Fail("a set's packed members are damaged");
 }
 
+// They are read with the members, and not by TypeOps::load_deadline: a small set needs the limits to grow.
+void LoadDeadlines(SetValue* set, RdbReader& reader, const ValueLimits& limits) {
+  while (reader.ok() && TakePartDeadlinesHead(reader)) {
+    const std::string_view batch = reader.String();
+    if (!reader.ok()) return;
+    const char* const wrong = ReadPartDeadlines(batch, [&](std::string_view member, int64_t ms) {
+      return member.size() <= CompactBlock::kElementBytesMax &&
+             set->SetDeadline(CompactNeedle(member), ms, limits);
+    });
+    if (wrong != nullptr) reader.Fail(wrong);
+  }
+}
+
 }  // namespace
 
 uint8_t SetRdbType(const Entry& entry) {
@@ -79,11 +94,27 @@ void SaveSet(const Entry& entry, RdbWriter& writer) {
   });
 }
 
+void SaveSetDeadlines(const Entry& entry, RdbWriter& writer) {
+  PartDeadlineWriter deadlines(&writer);
+  SetView(entry).ForEachDeadline(
+      [&](const CompactElement& member, int64_t ms) { deadlines.Add(member, ms); });
+  deadlines.Finish();
+}
+
+int SaveSetWhole(const Entry& entry, RdbWriter& writer) {
+  if (!SetView(entry).has_deadlines()) return 0;
+  writer.U8(SetRdbType(entry));
+  SaveSet(entry, writer);
+  SaveSetDeadlines(entry, writer);
+  return kRdbVersionWritten;
+}
+
 LoadedValue LoadSet(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits) {
   SetValue set;
   switch (static_cast<RdbType>(rdb_type)) {
     case RdbType::kSet:
       set = LoadStrings(reader, limits);
+      LoadDeadlines(&set, reader, limits);
       break;
     case RdbType::kSetIntset:
       LoadPacked(IntsetCursor(reader.String()), &set, reader, limits);
@@ -97,6 +128,7 @@ LoadedValue LoadSet(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limi
   if (!reader.ok() || value.empty) return value;
   value.encoding = static_cast<uint8_t>(set.encoding());
   value.boxed = true;
+  value.parts_deadline_ms = set.view().least_deadline_ms();
   value.box = set.Release();
   return value;
 }
@@ -125,6 +157,11 @@ void RebuildSet(const Entry& entry, const CommandSink& emit) {
     return true;
   });
   if (!members.empty()) flush();
+  SetView(entry).ForEachDeadline([&](const CompactElement& member, int64_t deadline_ms) {
+    emit(std::array<std::string_view, 4>{"FIELDPEXPIREAT", entry.key(),
+                                         DecimalText(deadline_ms).view(),
+                                         CompactText(member).view()});
+  });
 }
 
 }  // namespace torc

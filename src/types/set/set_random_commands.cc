@@ -83,7 +83,8 @@ std::vector<std::string> PopFrom(CommandContext& context, const KeyRef& key, Ent
     value.RemoveAt(position);
     pace.Step(2 * kUnitsOfPick);
   }
-  if (value.size() * kRebuildRatio <= count && value.encoding() != SetEncoding::kListpack) {
+  if (value.size() * kRebuildRatio <= count && value.encoding() != SetEncoding::kListpack &&
+      !entry->has_parts_deadline()) {
     Rebuild(&value, LimitsOf(context, key), pace);
   }
   value.StoreIn(entry);
@@ -95,7 +96,8 @@ void PopSome(CommandContext& context, const WritableSet& set, uint64_t count) {
   constexpr uint64_t kSlicesWorthACopy = 4;
   std::vector<std::string> popped;
   Yielder yielder(context);
-  if (yielder.IsLong(kElementsOfPick * count / kSlicesWorthACopy)) {
+  if (yielder.IsLong(kElementsOfPick * count / kSlicesWorthACopy) &&
+      !set.found.entry->has_parts_deadline()) {
     WorkingCopy copy(context, yielder, set.key, set.found);
     popped = PopFrom(context, set.key, copy.entry(), count, copy.pace());
     copy.Commit();

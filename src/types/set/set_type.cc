@@ -25,6 +25,7 @@ void FreeValue(Entry* entry) {
 
 void CopyValue(const Entry& from, Entry* to) {
   SetView(from).Clone().StoreIn(to);
+  if (from.has_parts_deadline()) to->set_parts_deadline_ms(from.parts_deadline_ms());
 }
 
 bool Relocate(Entry* entry, BlockMover& mover, uint64_t* place, size_t items_max) {
@@ -54,6 +55,9 @@ uint64_t DigestValue(const Entry& entry, uint64_t seed) {
     sum += HashBytes(CompactText(member).view(), seed);
     return true;
   });
+  SetView(entry).ForEachDeadline([&](const CompactElement& member, int64_t deadline_ms) {
+    sum += HashBytes(CompactText(member).view(), seed ^ static_cast<uint64_t>(deadline_ms));
+  });
   return sum ^ seed;
 }
 
@@ -64,6 +68,15 @@ void PrefetchMember(const Entry& entry, std::string_view member) {
     return CompactBlock::PrefetchRest(entry.value_box());
   if (member.empty() || member.size() > CompactBlock::kElementBytesMax) return;
   set.trie().Prefetch(CompactNeedle(member));
+}
+
+size_t TakeDueMembers(Entry* entry, UnixMs now, size_t members_max,
+                      const std::function<void(std::string_view)>& taken) {
+  SetValue set = SetValue::TakeFrom(entry);
+  const size_t count = set.TakeDue(now.value(), members_max, taken);
+  entry->set_parts_deadline_ms(set.view().least_deadline_ms());
+  set.StoreIn(entry);
+  return count;
 }
 
 }  // namespace
@@ -77,11 +90,14 @@ const TypeOps kSetType = {.name = "set",
                           .reference_count = ReferenceCount,
                           .digest = DigestValue,
                           .prefetch_part = PrefetchMember,
+                          .take_due_parts = TakeDueMembers,
+                          .save_deadlines = SaveSetDeadlines,
                           .relocate = Relocate,
                           .rdb_types = kSetRdbTypes,
                           .rdb_type = SetRdbType,
                           .save = SaveSet,
                           .load = LoadSet,
+                          .save_whole = SaveSetWhole,
                           .clone = CloneSet,
                           .rebuild = RebuildSet};
 
