@@ -60,9 +60,10 @@ class Monitoring(unittest.TestCase):
         self.addCleanup(node.close)
         node.call("CONFIG", "SET", "cluster-slot-stats-enabled", "yes")
         node.call("GET", "key")
-        # There are no figures of types and errors before there are any.
+        # There are no figures of pools, types and errors before there are any.
         client = Client(primary.port)
         self.addCleanup(client.close)
+        client.call("POOL", "SET", "cache", "db", 1)
         client.call("SET", "key", "value")
         with self.assertRaises(ReplyError):
             client.call("GET")
