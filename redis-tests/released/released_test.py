@@ -54,6 +54,11 @@ SADD numbers 1 2 3 500000
 SADD words one two 3
 SADD popped a
 SPOP popped
+SADD tags kept deadline 7
+FIELDPEXPIREAT tags {FAR_MS} deadline 7
+POOL SET pages db 7 prefix page: prefix views/ policy volatile-s3fifo min 1mb max 40% ttl 60 max-ttl 90 fill-wait 500 grace 3
+POOL SET gone db 1
+POOL DEL gone
 HSET hash field value number 17 {"f" * 80} long
 HINCRBY hash number 3
 HSET fields kept v deadline v gone v
@@ -228,6 +233,8 @@ def value_of(link, key, kind):
         return [[name, link.ask("VEMB", key, name), link.ask("VGETATTR", key, name)] for name in link.ask("VRANGE", key, "-", "+")]
     if key == b"item":
         return link.ask("MC.GETS", key, "v c u")[:3]
+    if key == b"tags":
+        return [[member, min(link.ask("FIELDTTL", key, member), 10**6)] for member in sorted(link.ask("SMEMBERS", key))]
     if kind == b"string":
         return link.ask("GET", key)
     if kind == b"list":
@@ -255,6 +262,8 @@ def data_of(link):
             data[f"{database} {key.decode()}"] = readable(held)
     link.ask("SELECT", 0)
     data["functions"] = readable(link.ask("FUNCTION", "LIST", "WITHCODE"))
+    if pools := link.ask("POOL", "LIST"):
+        data["pools"] = readable(pools)
     if link.ask("FT._LIST"):
         data["indexes"] = readable([link.ask("FT._DUMP"), link.ask("FT.SEARCH", "alias", "value @number:[20 20]", "NOCONTENT")])
     return data
@@ -333,7 +342,7 @@ def write_files(binary, folder):
     with open(os.path.join(folder, "users.acl"), "wb") as file:
         file.write(ACL)
     with Server(binary, folder, "--aclfile", os.path.join(folder, "users.acl")) as server:
-        server.link.ask("ACL", "SETUSER", "carl", "on", "~*", "+@all", "-@admin")
+        server.link.ask("ACL", "SETUSER", "carl", "on", "~*", "+@all", "-@admin", "max-requests=100", "over-limit=refuse")
         server.link.ask("ACL", "SAVE")
         held["users"] = users_of(server.link)
     return held

@@ -11,7 +11,8 @@ namespace {
 [[gnu::noinline]] FoundSet WithoutDue(const Entry& entry, UnixMs now) {
   SetValue rest = SetView(entry).Clone();
   rest.TakeDue(now.value(), SIZE_MAX, [](std::string_view) {});
-  return {.exists = rest.size() > 0, .view = rest.view(), .without_due = std::move(rest)};
+  const SetView view = rest.view();
+  return {.exists = view.size() > 0, .view = view, .without_due = std::move(rest)};
 }
 
 }  // namespace
