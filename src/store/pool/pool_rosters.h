@@ -51,7 +51,7 @@ class PoolRosters {
     absl::btree_set<Listed> keys{};
   };
 
-  // Null if the key has gone, or is not in the pool or scope any more.
+  // Null unless the key exists, and is in that pool and scope.
   Entry* EntryOf(const Listed& listed, PoolId pool, KeyScope scope) const;
   // Drops some keys that have gone.
   void Weed(PoolId pool, Roster* roster);
