@@ -549,9 +549,10 @@ class ReplicationTest(NodesTest):
 
 
 class FakePrimary:
-    """Answers one replica after another with what a test has prepared."""
+    """Answers one replica after another with what a test has prepared. One that hangs leaves it to the replica to close."""
 
-    def __init__(self, copies):
+    def __init__(self, copies, hangs=False):
+        self.hangs = hangs
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         self.copies = copies
@@ -571,6 +572,8 @@ class FakePrimary:
                         break
                     client.sendall(b"+OK\r\n")
                 client.sendall(b"+FULLRESYNC " + b"a" * 40 + b" 0\r\n" + copy)
+                if self.hangs:
+                    file.read()
         self.listener.close()
 
 
@@ -615,8 +618,25 @@ class BadPrimaryTest(NodesTest):
         await_that(lambda: "four times the memory here" in replica.told(), replica.told)
         await_that(lambda: os.listdir(replica.directory) == ["log"], lambda: str(os.listdir(replica.directory)))
 
+    def test_a_shutdown_leaves_no_file_of_a_copy_that_is_being_received(self):
+        primary = FakePrimary([b"$9000000\r\n" + bytes(3_000_000)], hangs=True)
+        replica = self.node()
+        replica.ask("REPLICAOF", "127.0.0.1", primary.port)
+        await_that(lambda: "temp-primary.rdb" in os.listdir(replica.directory), replica.told)
+        replica.kill(signal.SIGTERM)
+        self.assertEqual(os.listdir(replica.directory), ["log"])
+
 
 class BadReplicaTest(NodesTest):
+    def test_a_shutdown_leaves_no_file_of_a_copy_that_is_being_sent(self):
+        primary = self.node()
+        primary.ask("SET", "k", os.urandom(30_000_000))
+        with socket.create_connection(("127.0.0.1", primary.port)) as reader:
+            reader.sendall(b"SYNC\r\n")
+            await_that(lambda: "The copy for replicas is made" in primary.told(), primary.told)
+            primary.kill(signal.SIGTERM)
+        self.assertEqual(os.listdir(primary.directory), ["log"])
+
     def test_one_that_never_reads_is_shown_and_then_dropped(self):
         primary, replica = self.node(None, "--client-output-buffer-limit", "replica 4mb 0 0"), self.node()
         replica.follow(primary)

@@ -1,5 +1,7 @@
 #include "host/work_thread.h"
 
+#include <latch>
+#include <memory>
 #include <utility>
 
 #include "host/scheduling.h"
@@ -76,6 +78,12 @@ void WorkThread::Wait() {
     changed_.wait(lock, [this] { return !finished_.empty(); });
   }
   Deliver();
+}
+
+void WorkThread::AwaitWork() {
+  const auto done = std::make_shared<std::latch>(1);
+  Run([done] { done->count_down(); }, [] {});
+  done->wait();
 }
 
 }  // namespace torc

@@ -28,6 +28,8 @@ class WorkThread final : public WorkQueue {
 
   void Run(std::function<void()> work, std::function<void()> then) override;
   void Wait() override;
+  // Blocks until the work that has been given so far is done. Runs no `then`.
+  void AwaitWork();
 
  private:
   struct Item {

@@ -69,6 +69,7 @@ PrimaryLink::PrimaryLink(Parts parts, std::string host, int64_t port, bool place
 }
 
 PrimaryLink::~PrimaryLink() {
+  if (phase_ == Phase::kLoads) RemoveCopy();
   parts_.shard->Farewell(session_);
 }
 
@@ -355,12 +356,16 @@ void PrimaryLink::LoadCopy() {
   if (!begun.ok()) OnLoaded(begun, {});
 }
 
+void PrimaryLink::RemoveCopy() {
+  parts_.queue->Run([disk = parts_.disk] { (void)disk->Remove(kCopyName).ok(); }, [] {});
+}
+
 void PrimaryLink::OnLoaded(const Status& status, const RdbLoadStats& stats) {
   has_news_ = true;
   const bool was_in_memory = receiver_->is_in_memory();
   receiver_.reset();
   if (!status.ok()) {
-    parts_.queue->Run([disk = parts_.disk] { (void)disk->Remove(kCopyName).ok(); }, [] {});
+    RemoveCopy();
     parts_.snapshots->EmptyDataSet();
     parts_.data_set_came(false);
     return Lose("its copy cannot be loaded: " + status.message());

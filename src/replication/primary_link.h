@@ -127,6 +127,7 @@ class PrimaryLink final : public StreamHandler {
   bool ReceiveCopy();
   Progress CopyProgress() const;
   void LoadCopy();
+  void RemoveCopy();
   void OnLoaded(const Status& status, const RdbLoadStats& stats);
   bool Apply();
   bool AwaitsTier();

@@ -502,6 +502,10 @@ int Server::Run() {
   if (cluster_ != nullptr) cluster_->Stop();
   append_log_->Close();
   for (ShardLoop* loop : shard_loops_) loop->CloseAll();
+  // Unfinished copies and snapshots are removed here, since the process may end without destructors.
+  replication_.reset();
+  snapshots_->CancelSave();
+  disk_thread_->AwaitWork();
   supervision_.RemovePidFile();
   Log(LogLevel::kWarning, "Torc is now ready to exit, bye bye...");
   return 0;
