@@ -1,6 +1,9 @@
 #include "command/cluster/available_policy.h"
 
+#include <utility>
+
 #include "base/bytes.h"
+#include "base/check.h"
 
 namespace torc {
 namespace {
@@ -9,7 +12,7 @@ constexpr uint8_t kPolicyFormat = 1;
 constexpr size_t kObjectionBytesMax = 4096;
 
 void PutRules(const AvailableRules& rules, ByteWriter* out) {
-  out->Varint(rules.size());
+  out->Varint(rules.list().size());
   for (const AvailableRule& rule : rules) {
     out->U16(static_cast<uint16_t>(rule.db.value()));
     out->Blob(rule.prefix);
@@ -24,30 +27,32 @@ bool GetFlag(ByteReader* in) {
 }
 
 AvailableRules GetRules(ByteReader* in) {
-  AvailableRules rules;
-  for (uint64_t count = in->Varint(); count > 0 && in->ok(); --count) {
+  std::vector<AvailableRule> rules;
+  uint64_t count = in->Varint();
+  if (count > AvailableRules::kCountMax) in->Invalidate();
+  for (; count > 0 && in->ok(); --count) {
     AvailableRule& rule = rules.emplace_back();
     rule.db = DbIndex(in->U16());
     rule.prefix = in->Blob(SIZE_MAX);
     rule.last_writer_wins = GetFlag(in);
   }
-  return rules;
+  return AvailableRules(std::move(rules));
 }
 
 }  // namespace
 
-const AvailableRule* RuleOf(const AvailableRules& rules, DbIndex db, std::string_view key) {
-  const AvailableRule* best = nullptr;
-  for (const AvailableRule& rule : rules) {
-    if (rule.db != db || !key.starts_with(rule.prefix)) continue;
-    if (best == nullptr || rule.prefix.size() > best->prefix.size()) best = &rule;
-  }
-  return best;
+AvailableRules::AvailableRules(std::vector<AvailableRule> list) : list_(std::move(list)) {
+  TORC_CHECK(list_.size() <= kCountMax, "who reads rules counts them");
+  std::vector<PrefixIndex::Row> rows;
+  rows.reserve(list_.size());
+  for (const AvailableRule& rule : list_)
+    rows.push_back({rule.db, rule.prefix, static_cast<PrefixIndex::RuleId>(rows.size() + 1)});
+  index_ = std::make_shared<const PrefixIndex>(rows);
 }
 
 KeyMode AvailablePolicy::ModeOf(DbIndex db, std::string_view key) const {
-  const bool is_available = HasRule(rules, db, key);
-  if (next && is_available != HasRule(*next, db, key)) return KeyMode::kChanging;
+  const bool is_available = rules.Of(db, key) != nullptr;
+  if (next && is_available != (next->Of(db, key) != nullptr)) return KeyMode::kChanging;
   return is_available ? KeyMode::kAvailable : KeyMode::kStrong;
 }
 

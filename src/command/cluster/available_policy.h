@@ -5,15 +5,16 @@
 // would change their mode, and look whether there are any; only if none has, the change holds
 // (node/available/policy_change.h).
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/ids.h"
+#include "store/prefix_index.h"
 
 namespace torc {
 
@@ -23,20 +24,32 @@ struct AvailableRule {
   bool last_writer_wins = false;  // clients see no siblings
   bool operator==(const AvailableRule&) const = default;
 };
-using AvailableRules = std::vector<AvailableRule>;
 
-// The one with the longest prefix; null: the key is strong.
-const AvailableRule* RuleOf(const AvailableRules& rules, DbIndex db, std::string_view key);
+// A list of rules, which never changes, with its index.
+class AvailableRules {
+ public:
+  // A configuration may name more than CLUSTER POLICY takes.
+  static constexpr size_t kCountMax = 16384;
 
-// Whether there is one. Without a call: most reads ask.
-[[gnu::always_inline]] inline bool HasRule(const AvailableRules& rules, DbIndex db,
-                                           std::string_view key) {
-  for (const AvailableRule& rule : rules) {
-    if (std::ranges::mismatch(rule.prefix, key).in1 == rule.prefix.end() && rule.db == db)
-      return true;
+  AvailableRules() = default;
+  explicit AvailableRules(std::vector<AvailableRule> list);
+
+  const std::vector<AvailableRule>& list() const { return list_; }
+  auto begin() const { return list_.begin(); }
+  auto end() const { return list_.end(); }
+  bool empty() const { return list_.empty(); }
+
+  // The one with the longest prefix; null: the key is strong. Without a call: most reads ask.
+  [[gnu::always_inline]] const AvailableRule* Of(DbIndex db, std::string_view key) const {
+    const PrefixIndex::RuleId id = empty() ? PrefixIndex::kNoRule : index_->Find(db, key);
+    return id == PrefixIndex::kNoRule ? nullptr : &list_[id - 1];
   }
-  return false;
-}
+  bool operator==(const AvailableRules& other) const { return list_ == other.list_; }
+
+ private:
+  std::vector<AvailableRule> list_;
+  std::shared_ptr<const PrefixIndex> index_;
+};
 
 enum class KeyMode : uint8_t { kStrong, kAvailable, kChanging };
 

@@ -34,7 +34,7 @@ AvailablePolicy PolicyInForce(const CommandContext& context) {
 }
 
 void ShowRules(const AvailableRules& rules, ReplyWriter& reply) {
-  reply.Array(rules.size());
+  reply.Array(rules.list().size());
   for (const AvailableRule& rule : rules) {
     reply.Map(3);
     reply.Bulk("db");
@@ -47,8 +47,9 @@ void ShowRules(const AvailableRules& rules, ReplyWriter& reply) {
 }
 
 // The rules as the arguments want them.
-AvailableRules TakeRuleChange(const CommandContext& context, ArgCursor& args,
-                              AvailableRules rules) {
+std::vector<AvailableRule> TakeRuleChange(const CommandContext& context, ArgCursor& args,
+                                          const AvailableRules& in_force) {
+  std::vector<AvailableRule> rules = in_force.list();
   AvailableRule rule;
   const bool has_db = args.TakeWith("DB", 1);
   if (has_db) {
@@ -67,7 +68,7 @@ AvailableRules TakeRuleChange(const CommandContext& context, ArgCursor& args,
   if (args.Take("STRONG")) {
     if (known != rules.end()) {
       rules.erase(known);
-    } else if (RuleOf(rules, rule.db, rule.prefix) != nullptr) {
+    } else if (in_force.Of(rule.db, rule.prefix) != nullptr) {
       args.Fail("ERR these keys are available by a wider rule: make that one STRONG");
     }
     return rules;
@@ -111,7 +112,7 @@ void ClusterPolicy(CommandContext& context, ArgCursor args) {
   if (context.session.blocked != nullptr) return AwaitPolicyChange(context);
   AvailablePolicy policy = PolicyInForce(context);
   if (args.AtEnd()) return ShowRules(policy.rules, context.reply);
-  AvailableRules next = TakeRuleChange(context, args, policy.rules);
+  AvailableRules next(TakeRuleChange(context, args, policy.rules));
   if (!args.Done(context.reply)) return;
   if (policy.next) return context.reply.Error(kOtherChange);
   if (next == policy.rules) return context.reply.Ok();

@@ -253,7 +253,7 @@ std::string_view AvailableCall::Replace(KeyName key) {
 // --- Siblings
 
 bool AvailableCall::ShowsSiblings() const {
-  const AvailableRule* const rule = RuleOf(*parts_.rules, context_.session.db, context_.argv[1]);
+  const AvailableRule* const rule = parts_.rules->Of(context_.session.db, context_.argv[1]);
   return rule != nullptr && !rule->last_writer_wins;
 }
 

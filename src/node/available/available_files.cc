@@ -130,7 +130,7 @@ Status AvailableFiles::CheckPrefixes(const AvailableRules& rules) {
   for (int i = 0; i < kSlotCount; ++i) {
     const Slot slot(static_cast<uint16_t>(i));
     for (const auto& [db, key] : HolderOf(slot).KeysIn(slot)) {
-      if (RuleOf(rules, DbIndex(db), key) != nullptr || !HolderOf(slot).values().Has({key, db}))
+      if (rules.Of(DbIndex(db), key) != nullptr || !HolderOf(slot).values().Has({key, db}))
         continue;
       return Status::InvalidArgument(Format(
           "this node has the available key '%s', which no cluster-available-prefix begins: set the "
@@ -157,11 +157,15 @@ StatusOr<AvailablePolicy> AvailableFiles::FindPolicy() {
     return *parts_.policy;
   }
   if (!is_missing) return read;
-  AvailablePolicy configured;
+  std::vector<AvailableRule> configured;
   for (const std::string& prefix : parts_.prefixes) {
-    if (!prefix.empty()) configured.rules.push_back({.prefix = prefix});
+    if (!prefix.empty()) configured.push_back({.prefix = prefix});
   }
-  return configured;
+  if (configured.size() > AvailableRules::kCountMax) {
+    return Status::InvalidArgument(
+        Format("available keys have at most %zu prefixes", AvailableRules::kCountMax));
+  }
+  return AvailablePolicy{.rules = AvailableRules(std::move(configured))};
 }
 
 // u64 version · the policy · u32 CRC32C of both.

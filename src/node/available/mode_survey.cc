@@ -20,7 +20,7 @@ std::string ObjectionTo(std::string_view mode, DbIndex db, std::string_view key)
 ModeSurvey::ModeSurvey(std::shared_ptr<const AvailablePolicy> policy) : policy_(std::move(policy)) {
   const auto add = [this](const AvailableRules& rules, const AvailableRules& others, KeyMode mode) {
     for (const AvailableRule& rule : rules) {
-      if (RuleOf(others, rule.db, rule.prefix) == nullptr &&
+      if (others.Of(rule.db, rule.prefix) == nullptr &&
           std::ranges::count(dbs_, std::pair(rule.db, mode)) == 0)
         dbs_.emplace_back(rule.db, mode);
     }

@@ -204,7 +204,7 @@ Route ShardAvailable::JudgeStrong(const Session& session, const Command& command
   if (state_.parts.available->is_broken() && Flushes(FlushedBy(command, session.db)))
     return Route::Refused(kNotWritten);
   const bool would_remove_nothing = command.full_name == "flushdb" &&
-                                    RuleOf(cluster_map_.policy->rules, session.db, "") != nullptr &&
+                                    cluster_map_.policy->rules.Of(session.db, "") != nullptr &&
                                     !MayRemoveKeys();
   if (!would_remove_nothing) return {};
   return Refuse(command,

@@ -50,7 +50,7 @@ class ShardAvailable final : public OtherKeys {
   // Whether the key is strong, and stays so. Most reads ask.
   bool IsPlainlyStrong(DbIndex db, std::string_view key) const {
     return !in_use() || (!key.empty() && !may_begin_[static_cast<uint8_t>(key[0])]) ||
-           (!cluster_map_.policy->next && !HasRule(cluster_map_.policy->rules, db, key));
+           (!cluster_map_.policy->next && cluster_map_.policy->rules.Of(db, key) == nullptr);
   }
   // As ClusterInterface::AdmitsRead, for all other keys.
   const Services* AdmitsRead(const Session& session, const Command& command, const KeyRef& key);

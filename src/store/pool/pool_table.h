@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "store/pool/pool_rule.h"
-#include "store/pool/prefix_index.h"
+#include "store/prefix_index.h"
 
 namespace torc {
 
@@ -39,7 +39,7 @@ struct PoolLayout {
     std::atomic<int64_t> expiries = 0;
   };
 
-  explicit PoolLayout(std::span<const PoolRule> rules) : index(rules), totals(rules.size()) {}
+  explicit PoolLayout(std::span<const PoolRule> rules);
 
   const PrefixIndex index;
   std::vector<Total> totals;                  // by pool; each keyspace lags by some kilobytes

@@ -68,7 +68,7 @@ struct ThreeOwners {
   FakeClock clock;
   TestShard plain{{}, &clock};
   available::FewNodes nodes{kCount, kCount};
-  AvailableRules rules{{}};
+  AvailableRules rules{{AvailableRule()}};
   std::deque<EngineOptions> options;
   std::deque<AvailableValues> values;
 };

@@ -142,7 +142,7 @@ TEST_CASE("without available keys the log keeps its first format") {
 
 TEST_CASE("a policy that was adopted holds after a restart, whatever the configuration says") {
   SimDisk disk;
-  AvailablePolicy policy = {.version = 2, .rules = {{.prefix = "count:"}}};
+  AvailablePolicy policy = {.version = 2, .rules = AvailableRules({{.prefix = "count:"}})};
   REQUIRE(LoneStart(&disk, "cart:").files.Adopt(policy).ok());
   LoneStart(&disk, "cart:").Set("count:1");
   LoneStart lone(&disk, "");

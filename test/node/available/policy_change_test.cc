@@ -9,7 +9,7 @@
 namespace torc::cluster {
 namespace {
 
-const AvailableRules kCarts = {{.prefix = "cart:"}};
+const AvailableRules kCarts({{.prefix = "cart:"}});
 
 // Three nodes with two surveyors each, which have been asked to make carts available.
 struct Changing {

@@ -1,5 +1,6 @@
 #pragma once
-// PrefixIndex: finds the pool of a key, by the longest prefix that a rule names in its database.
+// PrefixIndex: finds the rule of a key, by the longest prefix that a rule names in its database. Pools and
+// the cluster's policy of available keys both use it.
 //
 // A PATRICIA tree (Morrison 1968) that branches on bytes. The descent reads only the bytes in which
 // prefixes differ, and ends at the longest prefix that the key can have. One comparison decides; if it
@@ -16,19 +17,26 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "store/pool/pool_rule.h"
 
 namespace torc {
 
 class PrefixIndex {
  public:
-  // A rule's place is its PoolId. No database may have a prefix twice.
-  explicit PrefixIndex(std::span<const PoolRule> rules);
+  using RuleId = uint16_t;
+  static constexpr RuleId kNoRule = 0;
+  struct Row {
+    DbIndex db;
+    std::string_view prefix;
+    RuleId rule;
+  };
+
+  // Of rows with the same database and prefix the first counts.
+  explicit PrefixIndex(std::span<const Row> rows);
   PrefixIndex(const PrefixIndex&) = delete;
   PrefixIndex& operator=(const PrefixIndex&) = delete;
 
-  [[gnu::always_inline]] PoolId Find(DbIndex db, std::string_view key) const {
-    if (db.value() >= root_count_) return kDefaultPool;
+  [[gnu::always_inline]] RuleId Find(DbIndex db, std::string_view key) const {
+    if (db.value() >= root_count_) return kNoRule;
     const Node* node = roots_[db.value()];
     while (node->offset < key.size()) {
       const Node* const child = (*node->children)[static_cast<uint8_t>(key[node->offset])];
@@ -37,7 +45,7 @@ class PrefixIndex {
     }
     const Prefix* prefix = node->longest;
     while (!prefix->Begins(key)) prefix = prefix->shorter;
-    return prefix->pool;
+    return prefix->rule;
   }
 
  private:
@@ -51,7 +59,7 @@ class PrefixIndex {
 
     std::string text{};
     DbIndex db{};
-    PoolId pool = kDefaultPool;
+    RuleId rule = kNoRule;
     uint64_t head = 0;  // the first eight bytes of the text
     uint64_t head_mask = 0;
     const Prefix* shorter = nullptr;  // the longest prefix of this one; at last none_

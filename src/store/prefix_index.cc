@@ -1,23 +1,23 @@
-#include "store/pool/prefix_index.h"
+#include "store/prefix_index.h"
 
 #include <algorithm>
 #include <tuple>
 
 namespace torc {
 
-PrefixIndex::PrefixIndex(std::span<const PoolRule> rules) {
-  for (size_t pool = 0; pool < rules.size(); ++pool) {
-    for (const std::string& text : rules[pool].prefixes) {
-      Prefix prefix{.text = text, .db = rules[pool].db, .pool = static_cast<PoolId>(pool)};
-      for (size_t i = 0; i < std::min(text.size(), sizeof(uint64_t)); ++i) {
-        prefix.head |= uint64_t{static_cast<uint8_t>(text[i])} << (8 * i);
-        prefix.head_mask |= uint64_t{0xff} << (8 * i);
-      }
-      prefixes_.push_back(std::move(prefix));
+PrefixIndex::PrefixIndex(std::span<const Row> rows) {
+  for (const Row& row : rows) {
+    Prefix prefix{.text = std::string(row.prefix), .db = row.db, .rule = row.rule};
+    for (size_t i = 0; i < std::min(row.prefix.size(), sizeof(uint64_t)); ++i) {
+      prefix.head |= uint64_t{static_cast<uint8_t>(row.prefix[i])} << (8 * i);
+      prefix.head_mask |= uint64_t{0xff} << (8 * i);
     }
+    prefixes_.push_back(std::move(prefix));
   }
-  std::ranges::sort(prefixes_, {},
-                    [](const Prefix& prefix) { return std::tie(prefix.db, prefix.text); });
+  const auto place = [](const Prefix& prefix) { return std::tie(prefix.db, prefix.text); };
+  std::ranges::stable_sort(prefixes_, {}, place);
+  const auto is_same = [&](const Prefix& a, const Prefix& b) { return place(a) == place(b); };
+  prefixes_.erase(std::unique(prefixes_.begin(), prefixes_.end(), is_same), prefixes_.end());
   nodes_.reserve(2 * prefixes_.size());
   for (auto first = prefixes_.begin(); first != prefixes_.end();) {
     const DbIndex db = first->db;
